@@ -230,6 +230,46 @@ describe("a queue", { timeout: 60_000 }, () => {
     await untilCounts(queue, { dead: 1 });
   });
 
+  it("runs the other jobs beside one that is released again and again", async () => {
+    await using queue = await newQueue({ name: "kinds", partitions: 1 });
+    await queue.addBatch(values(4));
+    const done: unknown[] = [];
+    await queue.work({
+      handler: (job) => (job.json() === 0 ? job.release() : done.push(job.json())),
+    });
+    await until(() => expect(done).toEqual([1, 2, 3]));
+  });
+
+  it("spares the jobs that a silent worker had locked ahead, and then blames only a begun one", async () => {
+    await using queue = await newQueue({ name: "crashes", partitions: 1, attempts: 1 });
+    await queue.addBatch(values(3));
+    const { leader } = (await log.admin().describeQueue("crashes")).partitions[0]!;
+    const broker = await log.connection({ brokerId: leader });
+    for (const isSuspect of [false, false, true]) {
+      const [locked, answered] = [deferred<{ token: number; ranges: unknown }>(), deferred<void>()];
+      const stream = broker.open("QueueService", "work", {
+        onMessage: ({ deliveries: [delivery], receipts }) => {
+          if (delivery !== undefined) locked.resolve(delivery.locks[0]!);
+          if (receipts.length > 0) answered.resolve();
+        },
+        onEnd: () => {},
+      });
+      const ask = { id: 1, maxJobs: 3, maxWaitMs: 10_000, start: "JOB_START_AHEAD" } as const;
+      stream.write({ open: { queue: "crashes" }, asks: [ask], stopsRenewing: true });
+      const { token, ranges } = await locked.promise;
+      expect(ranges).toMatchObject([{ count: 3, attempt: 1, isSuspect }]);
+      const settlements = [{ token, offset: 1, action: "JOB_ACTION_BEGIN" }] as const;
+      stream.write({ reports: [{ id: 1, settlements: isSuspect ? settlements : [] }] });
+      await answered.promise;
+      stream.cancel();
+      await cluster.advance(31_000);
+    }
+    await untilCounts(queue, { waiting: 2, dead: 1 });
+    await queue.work({ handler: () => {} });
+    await untilCounts(queue, { dead: 1 });
+    expect(await queue.peek()).toMatchObject([{ offset: 1n, error: { code: "LOCK_EXPIRED" } }]);
+  });
+
   it("serves plain calls, whose locks run out when the clock is moved", async () => {
     await using queue = await newQueue({ name: "plain", replicationFactor: 1 });
     await queue.addBatch(values(2));

@@ -1,14 +1,15 @@
-import type { Logger } from "@stratalog/base";
+import type { LogFields, Logger } from "@stratalog/base";
 
-/** The default logger: writes warnings and errors to stderr. */
+/** The default logger: writes warnings and errors to stderr, each with its `stack` if it has one. */
 export const stderrLogger: Logger = {
   debug: () => {},
   info: () => {},
-  warn: (_fields, message) => tell(message),
-  error: (_fields, message) => tell(message),
+  warn: tell,
+  error: tell,
   child: () => stderrLogger,
 };
 
-function tell(message: string): void {
-  process.stderr.write(`stratalog: ${message}\n`);
+function tell({ stack }: LogFields, message: string): void {
+  const details = typeof stack === "string" ? `${stack.replaceAll(/^/gm, "  ")}\n` : "";
+  process.stderr.write(`stratalog: ${message}\n${details}`);
 }

@@ -22,6 +22,11 @@ const LOCK_MS = 10_000;
 export class ScriptedQueue {
   readonly time = new ManualTime();
   readonly warnings: string[] = [];
+  /** The fields of each warning. */
+  readonly warningFields: Readonly<Record<string, unknown>>[] = [];
+  readonly asks: WorkAsk[] = [];
+  /** Offsets that are handed out as suspects. */
+  readonly suspects = new Set<number>();
   readonly log: Stratalog;
   /** What each broker was sent, also while it was silent. */
   readonly reports: (WorkReport & { readonly broker: number })[] = [];
@@ -40,7 +45,10 @@ export class ScriptedQueue {
     const { time } = this;
     const logger = {
       ...silentLogger,
-      warn: (_: unknown, text = "") => void this.warnings.push(text),
+      warn: (fields: Readonly<Record<string, unknown>>, text = "") => {
+        this.warningFields.push(fields);
+        this.warnings.push(text);
+      },
     };
     const transport = { connect: (address: string) => this.#connect(address) };
     const environment = {
@@ -116,6 +124,7 @@ export class ScriptedQueue {
       this.reports.push({ ...report, broker });
       send({ receipts: [{ id: report.id, ...this.receipt(report) }] });
     }
+    this.asks.push(...asks);
     if (this.silent.has(broker)) return;
     if (recall)
       for (const { ask } of this.#waiting.splice(0)) send({ deliveries: [{ id: ask.id }] });
@@ -133,7 +142,8 @@ export class ScriptedQueue {
       const builder = new BatchBuilder();
       const ranges = this.#priorities.slice(first, first + ask.maxJobs).map((priority, index) => {
         builder.append({ key: null, value: encodeUtf8("job"), timestampMs: 1 });
-        return { offset: first + index, count: 1, attempt: 1, priority };
+        const offset = first + index;
+        return { offset, count: 1, attempt: 1, priority, isSuspect: this.suspects.has(offset) };
       });
       const batch = builder.build();
       patchBaseOffset(batch, 0, first);

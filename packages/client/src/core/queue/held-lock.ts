@@ -32,6 +32,11 @@ export class HeldLock<Job> {
     return !this.isRenewing && nowMs >= this.#sinceMs + RENEW_SHARE * this.lockMs;
   }
 
+  /** The time since the lock was taken or last renewed. */
+  ageMs(nowMs: number): number {
+    return nowMs - this.#sinceMs;
+  }
+
   /** Notes the success of a renewal that was sent at `sentMs`. */
   noteRenewed(sentMs: number): void {
     this.isRenewing = false;

@@ -3,7 +3,10 @@ import type { JobError } from "./job-error.ts";
 
 /** What became of a job. */
 export interface Outcome {
-  readonly action: "done" | "retry" | "fail" | "release";
+  /** "begin" is no end: it announces a suspect, and is sent like an outcome. */
+  readonly action: "done" | "retry" | "fail" | "release" | "begin";
+  /** For a release: the job takes turns with the other waiting jobs, instead of going first. */
+  readonly yields?: boolean | undefined;
   readonly delayMs?: number | undefined;
   readonly failure?: JobError | undefined;
 }
@@ -11,6 +14,7 @@ export interface Outcome {
 /** Jobs with the same object as their outcome can share one settlement. */
 export const JOB_DONE: Outcome = { action: "done" };
 export const JOB_RELEASED: Outcome = { action: "release" };
+export const JOB_YIELDED: Outcome = { action: "release", yields: true };
 
 /** An outcome on its way to a broker. */
 export interface Settling {
@@ -26,6 +30,7 @@ const ACTIONS: Readonly<Record<Outcome["action"], JobAction>> = {
   retry: "JOB_ACTION_RETRY",
   fail: "JOB_ACTION_FAIL",
   release: "JOB_ACTION_RELEASE",
+  begin: "JOB_ACTION_BEGIN",
 };
 
 /** Sorts outcomes of one partition, and joins neighbours that are alike into runs. */
@@ -49,24 +54,28 @@ export function runsOf<Item extends Settling>(items: Item[]): Item[][] {
 /** A run, which is never empty, for the wire. */
 export function settlementOf(run: readonly Settling[]): Input<JobSettlement> {
   const { token, offset, outcome } = run[0] as Settling;
-  const { action, delayMs, failure } = outcome;
-  return { token, offset, count: run.length, action: ACTIONS[action], delayMs, failure };
+  const { action, delayMs, failure, yields } = outcome;
+  return { token, offset, count: run.length, action: ACTIONS[action], delayMs, failure, yields };
 }
 
 /**
- * The outcomes that did not count. A repeated one is refused also when its first try took effect,
- * so it counts, unless it says "done" of a job that is still in the queue.
+ * The outcomes that did not count, or may not have. A repeated one is refused also when its first
+ * try took effect. A "done" has counted if the job has left the queue. Any other outcome has counted
+ * if its lock cannot have run out yet, because then nothing else can have taken the job from it.
  */
 export function lostOf<Item extends Settling>(
   runs: readonly (readonly Item[])[],
   refused: readonly RefusedJobs[],
+  isLockValid: (item: Item) => boolean,
 ): Set<Item> {
   const lost = new Set<Item>();
-  for (const { index, offset, count, finished } of refused) {
+  for (const { index, offset, count, finished, expired } of refused) {
     const run = runs[index] ?? [];
     const start = offset - (run[0]?.offset ?? 0);
     for (const item of run.slice(start, start + count)) {
-      if (!item.isRepeated || (item.outcome.action === "done" && !finished)) lost.add(item);
+      const { action } = item.outcome;
+      const hasCounted = action === "done" ? finished : !expired && isLockValid(item);
+      if (!item.isRepeated || action === "begin" || !hasCounted) lost.add(item);
     }
   }
   return lost;

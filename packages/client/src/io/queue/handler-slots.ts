@@ -1,14 +1,17 @@
 import { CodedError, type Deferred, deferred, type ErrorCode, type Timer } from "@stratalog/base";
+import { errorChain } from "../../core/error-chain.ts";
 import { isPromiseLike } from "../../core/json-form.ts";
 import { jobErrorOf } from "../../core/queue/job-error.ts";
 import { JOB_DONE, JOB_RELEASED, type Outcome } from "../../core/queue/settlement.ts";
 import { WorkPace } from "../../core/queue/work-pace.ts";
 import { isRetriable } from "../../core/retry-policy.ts";
 import type { ClientEnvironment } from "../../ports/environment.ts";
+import type { Scope } from "../scope.ts";
 import type { HeldJob } from "./held-job.ts";
 import type { Job } from "./job.ts";
 import { JobSupply, type JobTaker, type SupplyOptions } from "./job-supply.ts";
 import { limitJob } from "./job-timeout.ts";
+import { SuspectLine } from "./suspect-line.ts";
 import type { JobContext, JobHandler } from "./work-options.ts";
 
 /** How handlers run. */
@@ -26,7 +29,10 @@ const PASSING: readonly ErrorCode[] = ["ABORTED", "CLOSED", "LOCK_LOST", "QUEUE_
 /** Runs a handler for the jobs of a supply, `concurrency` at a time. */
 export class HandlerSlots implements JobTaker {
   readonly supply: JobSupply;
+  readonly suspects: SuspectLine;
+  readonly #queue: string;
   readonly #environment: ClientEnvironment;
+  readonly #scope: Scope;
   readonly #options: SlotOptions;
   readonly #pace: WorkPace;
   /** With the timer of `timeoutMs`. */
@@ -37,20 +43,35 @@ export class HandlerSlots implements JobTaker {
 
   constructor(supply: SupplyOptions, options: SlotOptions) {
     this.#environment = supply.cluster.environment;
+    this.#scope = supply.cluster.scope;
     this.#options = options;
     this.#pace = new WorkPace(options.concurrency);
+    this.#queue = supply.queue.name;
+    this.suspects = new SuspectLine(supply.cluster, {
+      concurrency: options.concurrency,
+      runningCount: () => this.#running.size,
+      announce: (job) => this.supply.announce(job),
+      run: (job) => this.#runSuspect(job),
+      onChange: () => {
+        this.supply.flushSoon();
+        this.onJobs();
+      },
+    });
     this.supply = new JobSupply(supply, this);
     void this.supply.ended.then(() => {
       for (const job of this.#running.keys()) this.#free(job);
+      this.suspects.close();
     });
   }
 
   get freeCount(): number {
-    return this.#options.concurrency - this.#running.size;
+    const { holdsOthers, reservedCount } = this.suspects;
+    if (holdsOthers) return 0;
+    return Math.max(0, this.#options.concurrency - this.#running.size - reservedCount);
   }
 
   aheadCount(nowMs: number, jobBytes: number): number {
-    return this.#pace.aheadCount(nowMs, jobBytes);
+    return this.suspects.holdsOthers ? 0 : this.#pace.aheadCount(nowMs, jobBytes);
   }
 
   onSurplus(): void {
@@ -83,13 +104,31 @@ export class HandlerSlots implements JobTaker {
     return nowMs + SLICE_MS;
   }
 
+  async #runSuspect(job: HeldJob): Promise<void> {
+    const { clock, logger } = this.#environment;
+    const [queue, { partition }, { offset, attempt }] = [this.#queue, job.lock, job];
+    // If the process ends now, this line names the job.
+    logger.info(
+      { queue, partition, offset, attempt },
+      `job ${partition}/${offset} of queue ${queue} runs alone, because a worker died with it`,
+    );
+    const receipt = deferred<void>();
+    job.onReceipt = () => receipt.resolve();
+    job.isStarted = true;
+    this.#run(job, clock.monotonicMs());
+    while (this.#running.has(job)) await this.suspects.nextChange();
+    // Until the leader has this outcome, it would blame this job for the next suspect's crash.
+    await this.#scope.waitFor(Promise.race([receipt.promise, this.supply.ended]), job.lock.lockMs);
+  }
+
   #run(job: HeldJob, startMs: number): void {
     const { handler, timeoutMs } = this.#options;
     const { timers } = this.#environment;
+    const { failures } = this.supply;
     const timer =
       timeoutMs === undefined
         ? undefined
-        : limitJob(job, { timers, timeoutMs }, () => this.#onTimeout(job));
+        : limitJob(job, { timers, timeoutMs, failures }, () => this.#onTimeout(job));
     this.#running.set(job, timer);
     // Only jobs with a record reach the pile. An outcome on its way must not keep the batch.
     const record = job.record as Job<unknown, unknown>;
@@ -98,21 +137,35 @@ export class HandlerSlots implements JobTaker {
     try {
       result = handler(record, new HandlerContext(job));
     } catch (error) {
-      this.#finish(job, this.#failureOf(error), startMs);
+      this.#fail(job, error, startMs);
       return;
     }
     if (!isPromiseLike(result)) {
       this.#finish(job, JOB_DONE, startMs);
       return;
     }
-    const end = (outcome: Outcome): void => {
-      this.#finish(job, outcome, startMs);
-      this.onJobs();
-    };
     Promise.resolve(result).then(
-      () => end(JOB_DONE),
-      (error: unknown) => end(this.#failureOf(error)),
+      () => {
+        this.#finish(job, JOB_DONE, startMs);
+        this.onJobs();
+      },
+      (error: unknown) => {
+        this.#fail(job, error, startMs);
+        this.onJobs();
+      },
     );
+  }
+
+  #fail(job: HeldJob, error: unknown, startMs: number): void {
+    const { abortReason, isSettled } = job;
+    const outcome = this.#failureOf(error);
+    this.#finish(job, outcome, startMs);
+    // A handler that only passes on why its signal aborted has nothing to add to that warning.
+    const isAborted = abortReason !== undefined && errorChain(error).includes(abortReason);
+    if (isAborted || outcome.action === "release") return;
+    const failed = job.outcome.action === "fail" ? "has failed for good" : "has failed";
+    const what = isSettled ? "was already settled when its handler threw" : failed;
+    this.supply.failures.note(job, what, error);
   }
 
   #failureOf(error: unknown): Outcome {
@@ -145,6 +198,7 @@ export class HandlerSlots implements JobTaker {
     this.#running.get(job)?.cancel();
     if (!this.#running.delete(job)) return false;
     this.supply.flushSoon();
+    this.suspects.wake();
     if (this.#running.size === 0) this.#idle?.resolve();
     return true;
   }

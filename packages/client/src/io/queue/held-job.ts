@@ -1,20 +1,24 @@
-import { CodedError, type Deferred, deferred, type Timer } from "@stratalog/base";
+import { CodedError, type Deferred, deferred, type Logger, type Timer } from "@stratalog/base";
 import type { JobRange } from "@stratalog/protocol";
 import type { HeldLock } from "../../core/queue/held-lock.ts";
-import { type Outcome, JOB_RELEASED, type Settling } from "../../core/queue/settlement.ts";
+import { type Outcome, JOB_RELEASED } from "../../core/queue/settlement.ts";
 import type { Job, JobHandle } from "./job.ts";
+import type { Reported } from "./report-box.ts";
 
 /** Sends the outcomes of jobs to their leaders. */
 export interface Settler {
+  readonly logger: Logger;
   send(job: HeldJob): void;
 }
 
 /** A job from its arrival at a worker until a broker has its outcome. */
-export class HeldJob implements JobHandle, Settling {
+export class HeldJob implements JobHandle, Reported {
   readonly lock: HeldLock<HeldJob>;
   readonly offset: number;
   readonly attempt: number;
   readonly priority: number;
+  /** Workers have died while they held it, so it runs alone. */
+  readonly isSuspect: boolean;
   readonly arrivedMs: number;
   /** Undefined until its batch has been read, and after a handler has got it. */
   record: Job<unknown, unknown> | undefined;
@@ -27,6 +31,7 @@ export class HeldJob implements JobHandle, Settling {
   isRepeated = false;
   /** Present when the application has settled it by hand. */
   answer: Deferred<void> | undefined;
+  onReceipt: (() => void) | undefined;
   /** Is cancelled when the job is settled. */
   timer: Timer | undefined;
   /** Why its signal has aborted. */
@@ -45,6 +50,7 @@ export class HeldJob implements JobHandle, Settling {
     this.offset = offset;
     this.attempt = range.attempt;
     this.priority = range.priority;
+    this.isSuspect = range.isSuspect;
     this.arrivedMs = arrival.nowMs;
     this.#settler = arrival.settler;
     lock.jobs.add(this);
@@ -52,6 +58,10 @@ export class HeldJob implements JobHandle, Settling {
 
   get token(): number {
     return this.lock.token;
+  }
+
+  get logger(): Logger {
+    return this.#settler.logger;
   }
 
   get signal(): AbortSignal {

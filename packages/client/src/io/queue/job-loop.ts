@@ -129,7 +129,8 @@ export class JobLoop implements JobTaker {
   #keep(job: HeldJob): void {
     const { timers, logger } = this.#cluster.environment;
     const timeoutMs = this.#timeoutMs;
-    if (timeoutMs !== undefined) limitJob(job, { timers, timeoutMs });
+    if (timeoutMs !== undefined)
+      limitJob(job, { timers, timeoutMs, failures: this.supply.failures });
     this.#given = this.#given.filter(({ isSettled }) => !isSettled);
     if (this.#given.push(job) !== UNSETTLED_WARNED) return;
     const text = `a loop holds ${UNSETTLED_WARNED} jobs: call done, retry, fail or release on each`;

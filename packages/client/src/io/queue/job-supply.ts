@@ -1,16 +1,17 @@
-import { CodedError, deferred, type Timer } from "@stratalog/base";
-import type { LockedJobs, QueueDescription } from "@stratalog/protocol";
+import { CodedError, deferred, type Logger, type Timer } from "@stratalog/base";
+import type { JobStart, LockedJobs, QueueDescription } from "@stratalog/protocol";
 import type { ConsumerSerdes } from "../../core/consumed-record.ts";
 import { planAsks } from "../../core/queue/ask-plan.ts";
 import { HeldLock } from "../../core/queue/held-lock.ts";
 import { JobPile } from "../../core/queue/job-pile.ts";
 import { type Outcome, JOB_RELEASED } from "../../core/queue/settlement.ts";
 import type { Cluster } from "../cluster.ts";
+import { FailureLog } from "./failure-log.ts";
 import { HeldJob, type Settler } from "./held-job.ts";
 import { LeaderLinks } from "./leader-links.ts";
 import { LockWatch, TICK_MS } from "./lock-watch.ts";
 import { loadCodecsOf, readJobs } from "./read-jobs.ts";
-import { ReportBox } from "./report-box.ts";
+import { ReportBox, type Reported } from "./report-box.ts";
 
 /** Who runs the jobs of a supply. */
 export interface JobTaker {
@@ -22,6 +23,8 @@ export interface JobTaker {
   onJobs(): void;
   /** Jobs have waited too long, and were given back. */
   onSurplus(): void;
+  /** Runs suspects alone. Without it, an expired lock costs each of its jobs an attempt. */
+  readonly suspects?: { readonly holdsOthers: boolean; add(job: HeldJob): void };
 }
 
 /** Which jobs a supply locks, and in whose name. */
@@ -39,14 +42,18 @@ const PILE_MS_MAX = 200;
 const OUTCOMES_MAX = 50_000;
 /** Ticks between two searches for callers who have waited too long. */
 const GIVE_UP_TICKS = 10;
+/** Ticks for which jobs wait for the brokers' answers after the event loop was blocked. */
+const CATCH_UP_TICKS = 10;
 
 /** Locks jobs for a worker, keeps their locks, and brings their outcomes to the brokers. */
 export class JobSupply implements Settler {
   readonly locks: LockWatch;
+  readonly failures: FailureLog;
+  readonly logger: Logger;
   readonly #options: SupplyOptions;
   readonly #taker: JobTaker;
   readonly #links: LeaderLinks;
-  readonly #reports: ReportBox;
+  readonly #reports: ReportBox<HeldLock<HeldJob>>;
   readonly #pile = new JobPile<HeldJob>();
   readonly #accepted = deferred<void>();
   readonly #ended = deferred<CodedError | undefined>();
@@ -60,24 +67,28 @@ export class JobSupply implements Settler {
   #lastAskId = 0;
   #isFlushDue = false;
   #tickCount = 0;
+  /** Present while no job may begin, so that renewals and outcomes can reach the brokers first. */
+  #pause: { readonly sinceMs: number; readonly untilTick: number } | undefined;
   #timer: Timer;
 
   constructor(options: SupplyOptions, taker: JobTaker) {
     const { cluster, queue, worker, lockMs } = options;
     this.#options = options;
     this.#taker = taker;
-    this.locks = new LockWatch(queue.name, cluster.environment.logger, this.#now());
+    this.logger = cluster.environment.logger;
+    this.locks = new LockWatch(queue.name, this.logger, this.#now());
+    this.failures = new FailureLog(queue.name, cluster.environment);
     const tooLate = "the broker has ended it";
     this.#reports = new ReportBox({
       onLockEnded: (lock) => this.locks.lose(lock, this.#now(), tooLate),
-      onRefused: ([job]) => this.#explainRefusal(job as HeldJob, tooLate),
+      onRefused: ([job]) => this.#explainRefusal(job as Reported, tooLate),
       onFailed: (link, partition, error) => this.#links.noteRefusal(link, partition, error),
       onFailure: (error) => this.#end(error),
     });
     const open = { queue: queue.name, topic: queue.topic, queueId: queue.queueId, worker, lockMs };
     this.#links = new LeaderLinks(cluster, open, {
       onLayout: () => this.#accepted.resolve(),
-      onReceipt: (_link, receipt) => this.#reports.onReceipt(receipt),
+      onReceipt: (_link, receipt) => this.#reports.onReceipt(receipt, this.#now()),
       onJobs: (jobs, askedMs) => this.#onJobs(jobs, askedMs),
       onChange: () => this.#onChange(),
       onEnd: (ended) => this.#reports.takeBack((link) => link === ended),
@@ -109,12 +120,25 @@ export class JobSupply implements Settler {
 
   /** The next job to begin. */
   next(nowMs: number): HeldJob | undefined {
+    if (this.locks.isBehind(nowMs)) this.#catchUp(this.locks.catchUp(nowMs), nowMs);
+    if (this.#pause !== undefined) return undefined;
     for (let job = this.#pile.take(); job !== undefined; job = this.#pile.take()) {
       if (job.isSettled || !this.locks.check(job.lock, nowMs)) continue;
       job.isStarted = true;
       return job;
     }
     return undefined;
+  }
+
+  /** Tells a suspect's leader that it is about to run. Gives it back unless that is confirmed. */
+  async announce(job: HeldJob): Promise<boolean> {
+    const { lock, token, offset } = job;
+    const [answer, outcome] = [deferred<void>(), { action: "begin" } as const];
+    const settledMs = this.#now();
+    this.#reports.add({ lock, token, offset, outcome, answer, settledMs, isRepeated: false });
+    this.flushSoon();
+    await answer.promise.catch(() => job.settle(JOB_RELEASED));
+    return !job.isSettled && this.locks.check(lock, this.#now());
   }
 
   send(job: HeldJob): void {
@@ -171,11 +195,12 @@ export class JobSupply implements Settler {
         jobs.push(new HeldJob(lock, range, offset, arrival));
       }
     }
-    this.locks.add(lock);
+    const isOld = this.locks.add(lock, arrival.nowMs);
     if (this.#state !== "running") {
       for (const job of jobs) job.settle(JOB_RELEASED);
       return;
     }
+    if (isOld) this.#catchUp([lock], arrival.nowMs);
     const loading = loadCodecsOf(locked.batches);
     if (loading === undefined) this.#read(jobs, locked);
     else void this.#readAfter(loading, jobs, locked);
@@ -192,16 +217,35 @@ export class JobSupply implements Settler {
 
   #read(jobs: readonly HeldJob[], { partition, batches }: LockedJobs): void {
     const { queue, serdes } = this.#options;
+    const { suspects } = this.#taker;
     const message = readJobs(jobs, batches, { topic: queue.topic, partition, serdes });
     const unreadable: Outcome = { action: "retry", failure: { code: "UNREADABLE", message } };
     this.#jobBytes = batches.reduce((sum, batch) => sum + batch.length, 1) / jobs.length;
     for (const job of jobs) {
-      if (job.record === undefined) job.settle(unreadable);
+      if (job.record === undefined) {
+        job.settle(unreadable);
+        this.failures.note(job, "could not be read", message);
+      } else if (job.isSuspect && suspects !== undefined) suspects.add(job);
       else this.#pile.add(job);
     }
+    // Jobs that must stand back for a suspect go back at once, or its crash would count for them.
+    if (suspects?.holdsOthers !== true) return;
+    for (const job of this.#pile.takeOlder(Number.POSITIVE_INFINITY)) job.settle(JOB_RELEASED);
+  }
+
+  /**
+   * A renewal takes several turns of the event loop. If a handler that computes for long began in
+   * each of them, locks would run out although no single handler lasts as long as a lock.
+   */
+  #catchUp(locks: readonly HeldLock<HeldJob>[], nowMs: number): void {
+    for (const lock of locks) this.#reports.renew(lock);
+    if (this.#reports.isIdle) return;
+    this.#pause = { sinceMs: nowMs, untilTick: this.#tickCount + CATCH_UP_TICKS };
+    this.flushSoon();
   }
 
   #onChange(): void {
+    if (this.#reports.isIdle) this.#pause = undefined;
     this.flushSoon();
     if (this.#pile.size > 0) this.#taker.onJobs();
   }
@@ -212,7 +256,7 @@ export class JobSupply implements Settler {
     this.flushSoon();
   }
 
-  #explainRefusal(job: HeldJob, why: string): CodedError {
+  #explainRefusal(job: Reported, why: string): CodedError {
     if (job.abortReason?.code === "LOCK_LOST") return job.abortReason;
     return this.locks.explain(job, this.#now(), why);
   }
@@ -244,18 +288,29 @@ export class JobSupply implements Settler {
     }
     const { recalls, asks } = planAsks(serving, { room, slack });
     for (const link of recalls) link.recall();
+    let freeSlots = serving.reduce((left, link) => left - link.askedCount, room - slack);
     for (const { source, maxJobs, waits } of asks) {
+      freeSlots -= maxJobs;
       this.#lastAskId = (this.#lastAskId + 1) >>> 0;
-      source.ask(this.#lastAskId, { maxJobs, waits, askedMs: nowMs });
+      source.ask(this.#lastAskId, { maxJobs, waits, askedMs: nowMs }, this.#startOf(freeSlots));
     }
+  }
+
+  /** `freeSlots` is what is left when the ask is filled; below 0 its jobs may have to wait. */
+  #startOf(freeSlots: number): JobStart {
+    if (this.#taker.suspects === undefined) return "JOB_START_UNSPECIFIED";
+    return freeSlots >= 0 ? "JOB_START_AT_ONCE" : "JOB_START_AHEAD";
   }
 
   #tick(): void {
     const { environment, options } = this.#options.cluster;
     this.#timer = environment.timers.after(TICK_MS, () => this.#tick());
     const nowMs = this.#now();
+    const isBehind = this.locks.isBehind(nowMs);
+    if (isBehind) this.#catchUp(this.locks.catchUp(nowMs), nowMs);
     for (const lock of this.locks.tick(nowMs)) this.#reports.renew(lock);
-    const surplus = this.#pile.takeOlder(nowMs - PILE_MS_MAX);
+    // A pause does not count as waiting, or a slow network would let no job begin at all.
+    const surplus = this.#pile.takeOlder((this.#pause?.sinceMs ?? nowMs) - PILE_MS_MAX);
     for (const job of surplus) job.settle(JOB_RELEASED);
     if (surplus.length > 0) this.#taker.onSurplus();
     this.#reports.tick();
@@ -266,7 +321,13 @@ export class JobSupply implements Settler {
       this.#reports.giveUp(nowMs - options.requestTimeoutMs, timedOut);
     }
     this.#links.tick(TICK_MS, nowMs);
-    this.flushSoon();
+    // A running handler may block the event loop again before the end of this turn.
+    if (isBehind) this.#flush();
+    else this.flushSoon();
+    if (this.#pause !== undefined && this.#tickCount > this.#pause.untilTick) {
+      this.#pause = undefined;
+      this.#onChange();
+    }
   }
 
   #end(error: CodedError | undefined): void {
@@ -276,6 +337,7 @@ export class JobSupply implements Settler {
     this.#timer.cancel();
     this.#stopWatching();
     this.#links.close();
+    this.failures.close();
     for (const job of this.locks.jobs()) job.takeAway(JOB_RELEASED, reason);
     this.#reports.giveUp(Number.POSITIVE_INFINITY, () => reason);
     this.#ended.resolve(error);

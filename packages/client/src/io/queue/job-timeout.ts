@@ -1,4 +1,5 @@
 import { CodedError, SUBCODE, type Timer, type Timers } from "@stratalog/base";
+import type { FailureLog } from "./failure-log.ts";
 import type { HeldJob } from "./held-job.ts";
 
 /** The code of an attempt that `timeoutMs` has ended. */
@@ -10,15 +11,16 @@ const TIMED_OUT = "HANDLER_TIMED_OUT";
  */
 export function limitJob(
   job: HeldJob,
-  limit: { readonly timers: Timers; readonly timeoutMs: number },
+  limit: { readonly timers: Timers; readonly timeoutMs: number; readonly failures: FailureLog },
   onTimeout?: () => void,
 ): Timer {
-  const { timers, timeoutMs } = limit;
+  const { timers, timeoutMs, failures } = limit;
   const timer = timers.after(timeoutMs, () => {
     const message = `the job was not finished within timeoutMs, ${timeoutMs} ms`;
     const details = { subcode: SUBCODE.handlerTimedOut, timeoutMs };
     const reason = new CodedError("ABORTED", message, { details });
     job.takeAway({ action: "retry", failure: { code: TIMED_OUT, message } }, reason);
+    failures.note(job, "has timed out", message);
     onTimeout?.();
   });
   if (onTimeout === undefined) job.timer = timer;

@@ -1,8 +1,9 @@
-import { CodedError } from "@stratalog/base";
+import type { Logger } from "@stratalog/base";
 import type { RecordCursor } from "@stratalog/record-batch";
 import { ConsumedRecord, type RecordOrigin } from "../../core/consumed-record.ts";
 import { jobErrorOf } from "../../core/queue/job-error.ts";
-import { JOB_DONE, type Outcome, JOB_RELEASED } from "../../core/queue/settlement.ts";
+import { JOB_DONE, type Outcome, JOB_YIELDED } from "../../core/queue/settlement.ts";
+import { checkDone, delayOf, errorOfFail } from "./settle-options.ts";
 
 /** What a job needs of the worker that holds it. */
 export interface JobHandle {
@@ -10,15 +11,15 @@ export interface JobHandle {
   readonly priority: number;
   readonly token: number;
   readonly signal: AbortSignal;
+  readonly logger: Logger;
   settleByHand(outcome: Outcome): Promise<void>;
 }
-
-const DELAY_MS_MAX = 366 * 86_400_000;
 
 /**
  * A record that this worker has locked. The first of `done`, `retry`, `fail` and `release` counts.
  * Each resolves when a majority of the replicas has the outcome, and rejects with LOCK_LOST when
- * the job is no longer this worker's.
+ * the job is no longer this worker's. That error has `outcomeUnknown` when the call had to be sent
+ * again, and its first try may have counted.
  */
 export class Job<Key = Uint8Array, Value = Uint8Array> extends ConsumedRecord<Key, Value> {
   readonly #handle: JobHandle;
@@ -50,7 +51,9 @@ export class Job<Key = Uint8Array, Value = Uint8Array> extends ConsumedRecord<Ke
   }
 
   /** The job is never handed out again. */
-  done(): Promise<void> {
+  done(): Promise<void>;
+  done(options?: unknown): Promise<void> {
+    if (options !== undefined) checkDone(options, this.#handle.logger);
     return this.#handle.settleByHand(JOB_DONE);
   }
 
@@ -59,39 +62,26 @@ export class Job<Key = Uint8Array, Value = Uint8Array> extends ConsumedRecord<Ke
    * back-off. After its last attempt it is dead.
    */
   retry(options: { readonly delayMs?: number; readonly error?: unknown } = {}): Promise<void> {
-    const delayMs = delayOf("retry", options);
+    const delayMs = delayOf("retry", options, this.#handle.logger);
     const failure = options.error === undefined ? undefined : jobErrorOf(options.error);
     return this.#handle.settleByHand({ action: "retry", delayMs, failure });
   }
 
-  /** The job is dead at once. `error` is an Error, a text, or `{ code, message }`. */
-  fail(error?: unknown): Promise<void> {
-    return this.#handle.settleByHand({ action: "fail", failure: jobErrorOf(error) });
+  /** The job is dead at once. `error` is an Error, a string, or `{ code, message }`. */
+  fail(error?: unknown): Promise<void>;
+  fail(error?: unknown, options?: unknown): Promise<void> {
+    const failure = jobErrorOf(errorOfFail(error, options, this.#handle.logger));
+    return this.#handle.settleByHand({ action: "fail", failure });
   }
 
-  /** Gives the job back, for now or for after `delayMs`. The attempt does not count. */
+  /**
+   * Gives the job back, for now or for after `delayMs`. The attempt does not count. Released jobs
+   * take turns with the other waiting jobs, so they cannot hold those up.
+   */
   release(options: { readonly delayMs?: number } = {}): Promise<void> {
-    const delayMs = delayOf("release", options);
+    const delayMs = delayOf("release", options, this.#handle.logger);
     return this.#handle.settleByHand(
-      delayMs === undefined ? JOB_RELEASED : { ...JOB_RELEASED, delayMs },
+      delayMs === undefined ? JOB_YIELDED : { ...JOB_YIELDED, delayMs },
     );
   }
-}
-
-/** Throws INVALID_REQUEST, also for what would lose a delay in silence, such as `retry(5000)`. */
-function delayOf(call: string, options: { readonly delayMs?: number }): number | undefined {
-  const isObject = typeof options === "object" && options !== null && !(options instanceof Error);
-  if (!isObject || Object.keys(options).some((name) => name !== "delayMs" && name !== "error")) {
-    const fields = call === "retry" ? "{ delayMs, error }" : "{ delayMs }";
-    throw new CodedError("INVALID_REQUEST", `${call} takes ${fields}`);
-  }
-  const { delayMs } = options;
-  if (delayMs === undefined) return undefined;
-  if (typeof delayMs === "number" && delayMs >= 0 && delayMs <= DELAY_MS_MAX) {
-    return Math.ceil(delayMs);
-  }
-  throw new CodedError(
-    "INVALID_REQUEST",
-    `${call}: delayMs is ${String(delayMs)}; it may be 0 to ${DELAY_MS_MAX} (a number)`,
-  );
 }

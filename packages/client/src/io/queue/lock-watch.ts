@@ -2,6 +2,7 @@ import { CodedError, type Logger } from "@stratalog/base";
 import type { HeldLock } from "../../core/queue/held-lock.ts";
 import { JOB_RELEASED } from "../../core/queue/settlement.ts";
 import type { HeldJob } from "./held-job.ts";
+import type { Reported } from "./report-box.ts";
 
 type Lock = HeldLock<HeldJob>;
 
@@ -10,6 +11,9 @@ export const TICK_MS = 100;
 /** Many locks end for one reason, which is logged once in this time. */
 const WARNING_PAUSE_MS = 1_000;
 
+/** A delay of this share of a lock's time puts the lock at risk if it happens again and again. */
+const RISKY_SHARE = 0.1;
+
 /** A worker's locks: finds those to renew, and tells the application of those that have ended. */
 export class LockWatch {
   readonly #queue: string;
@@ -17,6 +21,10 @@ export class LockWatch {
   readonly #locks = new Set<Lock>();
   #isRenewing = true;
   #tickedMs: number;
+  /** When the last tick ran, or all locks were last renewed. */
+  #attendedMs: number;
+  /** For how long the locks may go without attention. It is always longer than a tick. */
+  #unattendedMsMax = Number.POSITIVE_INFINITY;
   /** The last time that the event loop stood still for longer than a tick. */
   #block = { endMs: Number.NEGATIVE_INFINITY, durationMs: 0 };
   #warnedMs = Number.NEGATIVE_INFINITY;
@@ -24,11 +32,26 @@ export class LockWatch {
   constructor(queue: string, logger: Logger, nowMs: number) {
     this.#queue = queue;
     this.#logger = logger;
-    this.#tickedMs = nowMs;
+    this.#tickedMs = this.#attendedMs = nowMs;
   }
 
-  add(lock: Lock): void {
+  /** Returns whether the lock has been so long on its way that it needs a renewal first. */
+  add(lock: Lock, nowMs: number): boolean {
     this.#locks.add(lock);
+    this.#unattendedMsMax = Math.max(1.5 * TICK_MS, RISKY_SHARE * lock.lockMs);
+    return lock.ageMs(nowMs) >= this.#unattendedMsMax;
+  }
+
+  /** Whether the event loop has been blocked for a risky share of a lock's time. */
+  isBehind(nowMs: number): boolean {
+    return nowMs - this.#attendedMs >= this.#unattendedMsMax;
+  }
+
+  /** Returns every lock that still holds, for a renewal before its time. */
+  catchUp(nowMs: number): Lock[] {
+    this.#attendedMs = nowMs;
+    if (!this.#isRenewing) return [];
+    return [...this.#locks].filter((lock) => lock.jobs.size > 0 && this.check(lock, nowMs));
   }
 
   /** Lets the locks run out. */
@@ -44,7 +67,7 @@ export class LockWatch {
   /** Returns the locks that are due for a renewal. */
   tick(nowMs: number): Lock[] {
     this.#noteBlock(nowMs);
-    this.#tickedMs = nowMs;
+    this.#tickedMs = this.#attendedMs = nowMs;
     const due: Lock[] = [];
     for (const lock of this.#locks) {
       if (lock.jobs.size === 0) this.#locks.delete(lock);
@@ -75,7 +98,11 @@ export class LockWatch {
   }
 
   /** Logs that a job's lock has ended, and returns that as an error. */
-  explain({ lock, offset }: HeldJob, nowMs: number, why: string): CodedError {
+  explain(
+    { lock, offset }: Pick<Reported, "lock" | "offset">,
+    nowMs: number,
+    why: string,
+  ): CodedError {
     this.#noteBlock(nowMs);
     const { partition, lockMs } = lock;
     const blockedMs = Math.round(this.#block.durationMs);

@@ -1,18 +1,26 @@
-import type { CodedError } from "@stratalog/base";
+import type { CodedError, Deferred } from "@stratalog/base";
 import { fromWireError, type WorkReceipt } from "@stratalog/protocol";
 import { isAccessError } from "../../core/access-errors.ts";
 import type { HeldLock } from "../../core/queue/held-lock.ts";
-import { lostOf, runsOf, settlementOf } from "../../core/queue/settlement.ts";
-import type { HeldJob } from "./held-job.ts";
+import { lostOf, runsOf, settlementOf, type Settling } from "../../core/queue/settlement.ts";
 import type { WorkLink } from "./work-link.ts";
 
-type Lock = HeldLock<HeldJob>;
+/** An outcome, with those who wait for its answer. */
+export interface Reported extends Settling {
+  readonly lock: HeldLock<unknown>;
+  readonly settledMs: number;
+  /** Learns whether the outcome has counted, or that no answer came in time. */
+  answer: Deferred<void> | undefined;
+  /** Is called when a leader has answered, whatever it said. */
+  readonly onReceipt?: (() => void) | undefined;
+  readonly abortReason?: CodedError | undefined;
+}
 
 /** Gets what the receipts say. */
-export interface ReportListener {
+export interface ReportListener<Lock> {
   onLockEnded(lock: Lock): void;
   /** Outcomes that came too late. Returns the error for those who wait for them. */
-  onRefused(jobs: ReadonlySet<HeldJob>): CodedError;
+  onRefused(jobs: ReadonlySet<Reported>): CodedError;
   /** The report will be sent again. */
   onFailed(link: WorkLink, partition: number, error: CodedError): void;
   /** No retry helps. */
@@ -20,17 +28,17 @@ export interface ReportListener {
 }
 
 /** What waits to be sent for one partition. */
-interface Unsent {
-  readonly jobs: HeldJob[];
+interface Unsent<Lock> {
+  readonly jobs: Reported[];
   readonly locks: Lock[];
   /** The link that has just failed to serve the partition; it is tried again at the next tick. */
   failedAt?: WorkLink | undefined;
 }
 
-interface Report {
+interface Report<Lock> {
   readonly link: WorkLink;
   readonly partition: number;
-  readonly runs: readonly (readonly HeldJob[])[];
+  readonly runs: readonly (readonly Reported[])[];
   readonly locks: readonly Lock[];
   readonly sentMs: number;
 }
@@ -40,19 +48,24 @@ const ITEMS_MAX = 5_000;
 const REPORTS_MAX = 5_000;
 
 /** Sends outcomes and renewals to the partitions' leaders, again and again until one answers. */
-export class ReportBox {
+export class ReportBox<Lock extends HeldLock<unknown>> {
   /** Outcomes that no broker has answered. */
   outcomeCount = 0;
-  readonly #listener: ReportListener;
-  readonly #unsent = new Map<number, Unsent>();
-  readonly #sent = new Map<number, Report>();
+  readonly #listener: ReportListener<Lock>;
+  readonly #unsent = new Map<number, Unsent<Lock>>();
+  readonly #sent = new Map<number, Report<Lock>>();
   #lastId = 0;
 
-  constructor(listener: ReportListener) {
+  constructor(listener: ReportListener<Lock>) {
     this.#listener = listener;
   }
 
-  add(job: HeldJob): void {
+  /** Whether every outcome and renewal has been answered. */
+  get isIdle(): boolean {
+    return this.#unsent.size === 0 && this.#sent.size === 0;
+  }
+
+  add(job: Reported): void {
     this.outcomeCount++;
     this.#unsentOf(job.lock.partition).jobs.push(job);
   }
@@ -78,7 +91,7 @@ export class ReportBox {
     }
   }
 
-  onReceipt({ id, refused, endedTokens, error }: WorkReceipt): void {
+  onReceipt({ id, refused, endedTokens, error }: WorkReceipt, nowMs: number): void {
     const report = this.#sent.get(id);
     if (report === undefined) return;
     this.#sent.delete(id);
@@ -86,13 +99,14 @@ export class ReportBox {
       this.#onError(report, fromWireError(error));
       return;
     }
-    const lost = lostOf(report.runs, refused);
+    const lost = lostOf(report.runs, refused, ({ lock }) => lock.isValid(nowMs));
     const refusal = lost.size === 0 ? undefined : this.#listener.onRefused(lost);
     for (const run of report.runs) {
       this.outcomeCount -= run.length;
       for (const job of run) {
-        if (refusal !== undefined && lost.has(job)) job.answer?.reject(refusal);
-        else job.answer?.resolve();
+        if (refusal === undefined || !lost.has(job)) job.answer?.resolve();
+        else job.answer?.reject(mayHaveCounted(job) ? refusal.withOutcomeUnknown() : refusal);
+        job.onReceipt?.();
       }
     }
     const ended = new Set(endedTokens);
@@ -128,24 +142,24 @@ export class ReportBox {
     }
   }
 
-  #onError(report: Report, error: CodedError): void {
+  #onError(report: Report<Lock>, error: CodedError): void {
     this.#putBack(report, error.outcomeUnknown).failedAt = report.link;
     const isFinal = ["QUEUE_NOT_FOUND", "INVALID_REQUEST"].includes(error.code);
     if (isFinal || isAccessError(error)) this.#listener.onFailure(error);
     else this.#listener.onFailed(report.link, report.partition, error);
   }
 
-  #putBack({ partition, runs, locks }: Report, mayHaveCounted: boolean): Unsent {
+  #putBack({ partition, runs, locks }: Report<Lock>, isRepeated: boolean): Unsent<Lock> {
     const unsent = this.#unsentOf(partition);
     for (const job of runs.flat()) {
-      job.isRepeated ||= mayHaveCounted;
+      job.isRepeated ||= isRepeated;
       unsent.jobs.push(job);
     }
     unsent.locks.push(...locks);
     return unsent;
   }
 
-  #unsentOf(partition: number): Unsent {
+  #unsentOf(partition: number): Unsent<Lock> {
     let unsent = this.#unsent.get(partition);
     if (unsent === undefined) {
       unsent = { jobs: [], locks: [] };
@@ -153,4 +167,9 @@ export class ReportBox {
     }
     return unsent;
   }
+}
+
+/** A refused "done" has not counted, because its job is still in the queue. */
+function mayHaveCounted({ isRepeated, outcome }: Reported): boolean {
+  return isRepeated && outcome.action !== "done";
 }

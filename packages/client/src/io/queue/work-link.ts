@@ -1,6 +1,7 @@
 import type { CodedError } from "@stratalog/base";
 import type {
   Input,
+  JobStart,
   LockedJobs,
   WorkAsk,
   WorkLayout,
@@ -76,12 +77,12 @@ export class WorkLink implements AskSource {
     return this.#asks.size === 0 && this.#reportCount === 0;
   }
 
-  ask(id: number, ask: OpenAsk): void {
+  ask(id: number, ask: OpenAsk, start: JobStart): void {
     const { maxJobs, waits } = ask;
     this.#asks.set(id, ask);
     this.askedCount += maxJobs;
     this.lastAskId = id;
-    this.#message().asks.push({ id, maxJobs, maxWaitMs: waits ? ASK_WAIT_MS : 0 });
+    this.#message().asks.push({ id, maxJobs, maxWaitMs: waits ? ASK_WAIT_MS : 0, start });
   }
 
   recall(): void {

@@ -64,10 +64,23 @@ const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 /** The range of a lock's time. */
 export const LOCK_MS = wholeNumberFrom(1_000, 43_200_000);
 
+const OF_THE_QUEUE = "it is a setting of the queue: give it to createQueue or alterQueue";
+const HINTS = {
+  attempts: OF_THE_QUEUE,
+  backoffMs: OF_THE_QUEUE,
+  maxBackoffMs: OF_THE_QUEUE,
+  retry: OF_THE_QUEUE,
+  removeDone: OF_THE_QUEUE,
+  removeOnComplete: "give removeDone to createQueue or alterQueue",
+  from: "it is a setting of the queue: give it to createQueue",
+};
+
 /** The rules of a loop's options. */
 export const JOBS_OPTIONS: OptionSetOf<JobsOptions> = {
   owner: "jobs",
   code: "INVALID_CONFIG",
+  refusesDryRun: true,
+  hints: HINTS,
   rules: {
     timeoutMs: { kind: numberFrom(1, TIMEOUT_MS_MAX), otherWords: ["timeout"] },
     lockMs: { kind: LOCK_MS, otherWords: ["lockDuration", "visibilityTimeout", "ackWait"] },
@@ -76,12 +89,12 @@ export const JOBS_OPTIONS: OptionSetOf<JobsOptions> = {
   },
 };
 
-const OF_THE_QUEUE = "it is a setting of the queue: give it to createQueue or alterQueue";
-
 /** The rules of a worker's options, with the names that other clients use for them. */
 export const WORK_OPTIONS: OptionSetOf<WorkOptions> = {
   owner: "work",
   code: "INVALID_CONFIG",
+  refusesDryRun: true,
+  hints: { ...HINTS, onError: "errors of the handler go to the logger of connect" },
   rules: {
     handler: { kind: aFunction, isRequired: true, otherWords: ["processor", "handleMessage"] },
     concurrency: { kind: wholeNumberFrom(1, 10_000), otherWords: ["prefetch"] },

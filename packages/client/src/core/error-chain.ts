@@ -1,0 +1,51 @@
+/** Causes can form a circle, and an AggregateError can have thousands of errors. */
+const ERRORS_MAX = 8;
+const TEXT_LENGTH_MAX = 1_000;
+
+/** A thrown value, and then its causes, those of an AggregateError included. */
+export function errorChain(thrown: unknown): readonly unknown[] {
+  const chain = [thrown];
+  for (const error of chain) {
+    const errors = fieldOf(error, "errors");
+    const parts: readonly unknown[] = Array.isArray(errors) ? errors.slice(0, ERRORS_MAX) : [];
+    for (const cause of [fieldOf(error, "cause"), ...parts]) {
+      if (cause !== undefined && !chain.includes(cause) && chain.length < ERRORS_MAX)
+        chain.push(cause);
+    }
+  }
+  return chain;
+}
+
+/** The name, code and message of one thrown value, which need not be an Error. */
+export function errorText(thrown: unknown): string {
+  const [name, code, message] = ["name", "code", "message"].map((key) => fieldOf(thrown, key));
+  if (typeof message !== "string") return valueText(thrown).slice(0, TEXT_LENGTH_MAX);
+  const title = typeof name === "string" ? name : "Error";
+  const label = typeof code === "string" || typeof code === "number" ? ` [${code}]` : "";
+  return `${title}${label}: ${message.slice(0, TEXT_LENGTH_MAX)}`;
+}
+
+/** The stack of one thrown value; undefined when it has none. */
+export function errorStack(thrown: unknown): string | undefined {
+  const stack = fieldOf(thrown, "stack");
+  return typeof stack === "string" ? stack : undefined;
+}
+
+/** Describing an error must not throw another, whatever its getters do. */
+function fieldOf(value: unknown, name: string): unknown {
+  try {
+    return typeof value === "object" && value !== null ? Reflect.get(value, name) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function valueText(value: unknown): string {
+  try {
+    return typeof value === "object"
+      ? (JSON.stringify(value) ?? "an object")
+      : String(value as string);
+  } catch {
+    return "an object that cannot be shown";
+  }
+}
