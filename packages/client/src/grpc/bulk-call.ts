@@ -39,7 +39,7 @@ const STATUS_OF_HTTP: Readonly<Record<number, Status>> = {
   504: Status.UNAVAILABLE,
 };
 
-/** One stream of batches in gRPC's wire format. */
+/** One stream in gRPC's wire format. */
 export class BulkCall<Request, Response> implements OutgoingStream<Request> {
   readonly #stream: ClientHttp2Stream;
   readonly #options: BulkCallOptions<Request, Response>;
@@ -69,7 +69,7 @@ export class BulkCall<Request, Response> implements OutgoingStream<Request> {
 
   /** Returns false when the caller should wait for `onDrain`. An ended call drops the request. */
   write(request: Request): boolean {
-    if (this.#isEnded || this.#stream.closed) return true;
+    if (this.#isEnded || this.#stream.closed || this.#stream.writableEnded) return true;
     const parts = this.#options.method.encode(request);
     this.#pendingBytes += writeMessage(this.#stream, parts, (_error, sizeBytes) =>
       this.#handleWritten(sizeBytes),
@@ -88,6 +88,13 @@ export class BulkCall<Request, Response> implements OutgoingStream<Request> {
   cancel(): void {
     this.#isCancelled = true;
     this.#stream.close(constants.NGHTTP2_CANCEL);
+    // The stream itself closes only once its connection can send, which a dead host prevents.
+    process.nextTick(() => this.#finish(this.#brokenError()));
+  }
+
+  /** Ends the call with a retriable error, because its connection has no room for it. */
+  turnAway(): void {
+    this.#finish(this.#callError(Status.UNAVAILABLE, "the connection has too many streams"));
   }
 
   #handleWritten(sizeBytes: number): void {

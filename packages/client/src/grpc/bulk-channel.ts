@@ -7,7 +7,14 @@ import {
 } from "node:http2";
 import { connect as connectTcp, isIP, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
-import { backgroundTimers, type Logger, type Timer, type Timers } from "@stratalog/base";
+import {
+  backgroundTimers,
+  CodedError,
+  type Logger,
+  SUBCODE,
+  type Timer,
+  type Timers,
+} from "@stratalog/base";
 import { keepAlive } from "@stratalog/protocol";
 import type { OutgoingStream, StreamListener } from "../ports/transport.ts";
 import { BulkCall } from "./bulk-call.ts";
@@ -37,10 +44,15 @@ export const CONNECT_TIMEOUT_MS = 5_000;
 /** HTTP/2's default of 64 KiB per round trip would limit a consumer. */
 const WINDOW_BYTES = 8 * 1024 * 1024;
 
+/** The streams that a connection is assumed to allow until the broker has sent its settings. */
+const ASSUMED_STREAMS = 100;
+/** Connections of one channel; all channels together stay below `max.connections.per.ip`. */
+const CONNECTIONS_MAX = 32;
+
 /** One HTTP/2 connection; closed `idleMs` after its last call. */
 interface Dialled {
   readonly session: ClientHttp2Session;
-  readonly calls: Set<{ cancel(): void }>;
+  readonly calls: Set<{ cancel(): void; turnAway(): void }>;
   /** Whether the connection was ever established; nothing can have been sent before. */
   wasConnected: boolean;
   idleTimer?: Timer;
@@ -50,14 +62,18 @@ interface Dialled {
  * The streams of one method to one broker, in gRPC's wire format but without the gRPC library. The
  * library copies each batch that it sends twice into new memory, which would double a producer's
  * processor time, and keeps the pieces of a received one until it is whole. Here batches go from
- * their own memory to the socket, and each piece to its place. The streams share a connection.
+ * their own memory to the socket, and each piece to its place.
+ *
+ * HTTP/2 lets a stream beyond the broker's `connection.max.streams` wait until another ends, which
+ * for these long-lived streams may be never. So the channel opens a further connection when the
+ * others are full. The library does not reveal that limit.
  */
 export class BulkChannel<Request, Response> {
   readonly #method: BulkMethod<Request, Response>;
   readonly #options: BulkChannelOptions;
-  #dialled: Dialled | undefined;
   /** Also the connections that take no new calls. */
   readonly #open = new Set<Dialled>();
+  #streamsPerConnection = ASSUMED_STREAMS;
   #keepaliveMs = KEEPALIVE_MS;
 
   constructor(method: BulkMethod<Request, Response>, options: BulkChannelOptions) {
@@ -65,9 +81,10 @@ export class BulkChannel<Request, Response> {
     this.#options = options;
   }
 
+  /** Throws INVALID_REQUEST when the channel has as many streams as it may open. */
   open(listener: StreamListener<Response>, token?: string): OutgoingStream<Request> {
     const { address } = this.#options;
-    const dialled = this.#usable() ?? this.#dial();
+    const dialled = this.#withRoom();
     dialled.idleTimer?.cancel();
     dialled.session.ref();
     const stream: ClientHttp2Stream = dialled.session.request(
@@ -95,11 +112,21 @@ export class BulkChannel<Request, Response> {
     return call;
   }
 
-  #usable(): Dialled | undefined {
-    const session = this.#dialled?.session;
-    // After a GOAWAY frame the connection accepts no new calls.
-    const isOpen = session !== undefined && !session.closed && !session.destroyed;
-    return isOpen ? this.#dialled : undefined;
+  /** The oldest connection with room, so that the newer ones become idle and close. */
+  #withRoom(): Dialled {
+    const usable = [...this.#open].filter(takesCalls);
+    const found = usable.find(({ calls }) => calls.size < this.#streamsPerConnection);
+    if (found !== undefined) return found;
+    const { openedBy } = this.#method;
+    if (openedBy === undefined || usable.length < CONNECTIONS_MAX) return this.#dial();
+    const limit = CONNECTIONS_MAX * this.#streamsPerConnection;
+    throw new CodedError(
+      "INVALID_REQUEST",
+      `too many ${openedBy}: one client can have at most ${limit} of their streams to the broker ` +
+        `at ${this.#options.address} (${CONNECTIONS_MAX} connections times the broker's ` +
+        "connection.max.streams). Close those that are no longer needed, or raise that setting",
+      { details: { subcode: SUBCODE.tooManyStreams, limit } },
+    );
   }
 
   #dial(): Dialled {
@@ -112,7 +139,6 @@ export class BulkChannel<Request, Response> {
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
     });
     const dialled: Dialled = { session, calls: new Set(), wasConnected: false };
-    this.#dialled = dialled;
     this.#open.add(dialled);
     const timer = timers.after(CONNECT_TIMEOUT_MS, () => {
       session.destroy(new Error(`no connection within ${CONNECT_TIMEOUT_MS} ms`));
@@ -132,6 +158,11 @@ export class BulkChannel<Request, Response> {
       const stop = keepAlive(session, socket, watch);
       session.on("close", stop);
     });
+    session.on("remoteSettings", ({ maxConcurrentStreams = ASSUMED_STREAMS }) => {
+      this.#streamsPerConnection = Math.max(1, maxConcurrentStreams);
+      // Their owners open these streams again, and they then go to a connection with room.
+      for (const call of [...dialled.calls].slice(this.#streamsPerConnection)) call.turnAway();
+    });
     session.on("goaway", (code, _lastStream, text) => {
       if (code === constants.NGHTTP2_ENHANCE_YOUR_CALM) this.#pingLessOften(text);
     });
@@ -144,7 +175,7 @@ export class BulkChannel<Request, Response> {
   #rest(dialled: Dialled): void {
     const { session, wasConnected } = dialled;
     const { idleMs } = this.#method;
-    if (idleMs === 0 || !wasConnected || this.#usable() !== dialled) return session.close();
+    if (idleMs === 0 || !wasConnected || !takesCalls(dialled)) return session.close();
     session.unref();
     dialled.idleTimer = backgroundTimers.after(idleMs, () => session.close());
   }
@@ -171,6 +202,11 @@ export class BulkChannel<Request, Response> {
       session.destroy();
     }
   }
+}
+
+/** After a GOAWAY frame a connection accepts no new calls. */
+function takesCalls({ session }: Dialled): boolean {
+  return !session.closed && !session.destroyed;
 }
 
 /** A placeholder, because `connect` demands a URL. `dialSocket` decides the real address. */

@@ -2,18 +2,24 @@ import {
   type ConsumeRequest,
   type ConsumeResponse,
   encodeProduceParts,
+  type GroupSessionRequest,
+  type GroupSessionResponse,
   type Input,
   messageCodec,
   PROTOBUF_PACKAGE,
   type ProduceStreamRequest,
   type ProduceStreamResponse,
+  type WorkRequest,
+  type WorkResponse,
 } from "@stratalog/protocol";
 
-/** A streaming method that carries record batches in bulk. */
+/** A streaming method, whose streams have connections of their own. */
 export interface BulkMethod<Request, Response> {
   readonly path: string;
   /** Whether a stream that ends early leaves in doubt what the broker has stored. */
   readonly isWrite: boolean;
+  /** What opens these streams, for the error at the limit. Undefined if there is no limit. */
+  readonly openedBy: string | undefined;
   /** How long a connection without calls stays open. */
   readonly idleMs: number;
   /** The consecutive parts of a request's message. */
@@ -24,11 +30,17 @@ export interface BulkMethod<Request, Response> {
 const produceResponses = messageCodec<ProduceStreamResponse>("ProduceStreamResponse");
 const consumeRequests = messageCodec<ConsumeRequest>("ConsumeRequest");
 const consumeResponses = messageCodec<ConsumeResponse>("ConsumeResponse");
+const groupRequests = messageCodec<GroupSessionRequest>("GroupSessionRequest");
+const groupResponses = messageCodec<GroupSessionResponse>("GroupSessionResponse");
+const workRequests = messageCodec<WorkRequest>("WorkRequest");
+const workResponses = messageCodec<WorkResponse>("WorkResponse");
 
 /** Batches to a broker. */
 export const PRODUCE_STREAM: BulkMethod<Input<ProduceStreamRequest>, ProduceStreamResponse> = {
   path: `/${PROTOBUF_PACKAGE}.ProduceService/ProduceStream`,
   isWrite: true,
+  // The producers of a client share a bounded number of streams.
+  openedBy: undefined,
   idleMs: 0,
   encode: encodeProduceParts,
   decode: (message) => produceResponses.decode(message),
@@ -38,8 +50,29 @@ export const PRODUCE_STREAM: BulkMethod<Input<ProduceStreamRequest>, ProduceStre
 export const CONSUME: BulkMethod<Input<ConsumeRequest>, ConsumeResponse> = {
   path: `/${PROTOBUF_PACKAGE}.FetchService/Consume`,
   isWrite: false,
+  openedBy: "consumers, replays and follows",
   // Short replays follow each other, and should not each pay for a handshake.
   idleMs: 60_000,
   encode: (request) => [consumeRequests.encode(request)],
   decode: (message) => consumeResponses.decode(message),
+};
+
+/** The session of a group member with its coordinator. */
+export const GROUP_SESSION: BulkMethod<Input<GroupSessionRequest>, GroupSessionResponse> = {
+  path: `/${PROTOBUF_PACKAGE}.GroupService/GroupSession`,
+  isWrite: false,
+  openedBy: "group members",
+  idleMs: 60_000,
+  encode: (request) => [groupRequests.encode(request)],
+  decode: (message) => groupResponses.decode(message),
+};
+
+/** Jobs from a broker, and their outcomes to it. */
+export const WORK: BulkMethod<Input<WorkRequest>, WorkResponse> = {
+  path: `/${PROTOBUF_PACKAGE}.QueueService/Work`,
+  isWrite: false,
+  openedBy: "workers and job loops",
+  idleMs: 60_000,
+  encode: (request) => [workRequests.encode(request)],
+  decode: (message) => workResponses.decode(message),
 };

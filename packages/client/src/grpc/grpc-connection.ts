@@ -1,13 +1,12 @@
-import { type Client, type ClientDuplexStream, connectivityState, Metadata } from "@grpc/grpc-js";
-import { type Clock, CodedError, type Logger, type Timers } from "@stratalog/base";
+import { type Client, connectivityState, Metadata } from "@grpc/grpc-js";
+import { type Clock, CodedError, type Logger, present, type Timers } from "@stratalog/base";
 import {
   callUnary,
   createServiceClient,
-  fromCallError,
   type ServiceName,
+  serviceDefinition,
   type UnaryInvoke,
 } from "@stratalog/protocol";
-import { endOfStream } from "../core/end-of-stream.ts";
 import { onAbort } from "../io/abort-watch.ts";
 import { abortedError } from "../io/scope.ts";
 import type { TokenConnection, TokenTransport } from "../ports/token-connection.ts";
@@ -21,7 +20,7 @@ import type {
   UnaryName,
 } from "../ports/transport.ts";
 import { BulkChannel, CONNECT_TIMEOUT_MS } from "./bulk-channel.ts";
-import { CONSUME, PRODUCE_STREAM } from "./bulk-methods.ts";
+import { CONSUME, GROUP_SESSION, PRODUCE_STREAM, WORK } from "./bulk-methods.ts";
 import type { ChannelSecurity, SecurityOf } from "./client-tls.ts";
 
 /** Stands in for a stream that could not be opened. */
@@ -32,12 +31,18 @@ const NO_STREAM: OutgoingStream<unknown> = {
   cancel: () => {},
 };
 
-/** A service client as a table of methods; the port's types define their requests and responses. */
-type Methods = Client & Readonly<Record<string, unknown>>;
+/**
+ * Services whose calls use the socket of another service. Their streams need a socket each, and
+ * brokers limit the connections from one address.
+ */
+const SOCKET_OF: Partial<Record<ServiceName, ServiceName>> = {
+  GroupService: "MetadataService",
+  QueueService: "AdminService",
+};
 
 /**
- * A broker over gRPC. Each service has a socket of its own: heartbeats of a group never queue
- * behind bulk data.
+ * A broker over gRPC. Each kind of stream has sockets of its own, apart from those for calls. So
+ * heartbeats of a group never queue behind bulk data, and no call waits for a stream to end.
  */
 class GrpcConnection implements TokenConnection {
   readonly address: string;
@@ -46,10 +51,10 @@ class GrpcConnection implements TokenConnection {
   readonly #security: Partial<ChannelSecurity>;
   /** By service and method. */
   readonly #bulk: ReadonlyMap<string, BulkChannel<unknown, unknown>>;
-  readonly #clients = new Map<ServiceName, Methods>();
+  readonly #clients = new Map<ServiceName, Client>();
   /** Clients that are connecting, with a time limit. */
   readonly #dialling = new Set<Client>();
-  /** Cancels the open calls and streams. */
+  /** Cancels the open calls. */
   readonly #cancels = new Set<() => void>();
   #isClosed = false;
 
@@ -64,6 +69,8 @@ class GrpcConnection implements TokenConnection {
     this.#bulk = new Map<string, BulkChannel<unknown, unknown>>([
       ["ProduceService.produceStream", new BulkChannel(PRODUCE_STREAM, channel)],
       ["FetchService.consume", new BulkChannel(CONSUME, channel)],
+      ["GroupService.groupSession", new BulkChannel(GROUP_SESSION, channel)],
+      ["QueueService.work", new BulkChannel(WORK, channel)],
     ]);
   }
 
@@ -74,12 +81,23 @@ class GrpcConnection implements TokenConnection {
     options: CallLimits & { readonly token?: string },
   ): Promise<MethodResponse<S, M>> {
     if (this.#isClosed) throw closedError(this.address);
-    const client = this.#client(service);
-    // The table was made from the definition that the port's types are generated from.
-    const start = client[String(method)] as UnaryInvoke<unknown, MethodResponse<S, M>>;
+    const client = this.#client(SOCKET_OF[service] ?? service);
+    // The port's types are generated from this definition, whose names begin with a capital.
+    const name = String(method).replace(/^./, (first) => first.toUpperCase());
+    const { path, requestSerialize, responseDeserialize } = present(
+      serviceDefinition(service)[name],
+      "the definition of a method",
+    );
     let cancel = (): void => {};
-    const invoke: typeof start = (message, _metadata, ...rest) => {
-      const started = start.call(client, message, metadataOf(options.token), ...rest);
+    const invoke: UnaryInvoke<unknown, MethodResponse<S, M>> = (message, _metadata, ...rest) => {
+      const started = client.makeUnaryRequest(
+        path,
+        requestSerialize,
+        responseDeserialize,
+        message,
+        metadataOf(options.token),
+        ...rest,
+      );
       cancel = () => started.cancel();
       this.#cancels.add(cancel);
       return started;
@@ -128,43 +146,8 @@ class GrpcConnection implements TokenConnection {
     token: string | undefined,
   ): OutgoingStream<MethodRequest<S, M>> {
     if (this.#isClosed) throw closedError(this.address);
-    const bulk = this.#bulk.get(`${service}.${String(method)}`);
-    if (bulk !== undefined) return bulk.open(listener, token);
-    const client = this.#client(service);
-    // As in `call`.
-    const open = client[String(method)] as (
-      metadata: Metadata,
-    ) => ClientDuplexStream<MethodRequest<S, M>, MethodResponse<S, M>>;
-    const call = open.call(client, metadataOf(token));
-    let isEnded = false;
-    let isCancelled = false;
-    const cancel = (): void => {
-      isCancelled = true;
-      call.cancel();
-    };
-    this.#cancels.add(cancel);
-    const finish = (error: CodedError): void => {
-      if (isEnded) return;
-      isEnded = true;
-      this.#cancels.delete(cancel);
-      listener.onEnd(error);
-    };
-    call.on("data", (message: MethodResponse<S, M>) => listener.onMessage(message));
-    call.on("error", (error: Error) => {
-      finish(isCancelled ? closedError(this.address) : this.#transportError(fromCallError(error)));
-    });
-    call.on("end", () => {
-      finish(endOfStream(this.address));
-    });
-    return {
-      write: (message) => isEnded || call.write(message),
-      onDrain: (callback) => {
-        if (isEnded) return;
-        call.once("drain", callback);
-      },
-      end: () => call.end(),
-      cancel,
-    };
+    const name = `${service}.${String(method)}`;
+    return present(this.#bulk.get(name), `the channel of ${name}`).open(listener, token);
   }
 
   close(): void {
@@ -190,13 +173,12 @@ class GrpcConnection implements TokenConnection {
     });
   }
 
-  #client(service: ServiceName): Methods {
+  #client(service: ServiceName): Client {
     let client = this.#clients.get(service);
     if (client === undefined) {
       const { address } = this;
       const { tls: _tls, ...security } = this.#security;
-      const created: Client = createServiceClient(service, { address, ...security });
-      client = created as Methods;
+      client = createServiceClient(service, { address, ...security });
       this.#clients.set(service, client);
     }
     this.#limitDial(service, client);
@@ -213,17 +195,18 @@ class GrpcConnection implements TokenConnection {
     const isReady = (): boolean => channel.getConnectivityState(false) === connectivityState.READY;
     if (isReady() || this.#dialling.has(client)) return;
     this.#dialling.add(client);
-    const deadlineMs = this.#clock.wallMs() + CONNECT_TIMEOUT_MS;
-    const watch = (error?: Error): void => {
-      const isGone = this.#clients.get(service) !== client;
-      if (error === undefined && !isGone && !isReady()) {
-        channel.watchConnectivityState(channel.getConnectivityState(false), deadlineMs, watch);
-        return;
-      }
-      this.#dialling.delete(client);
-      if (error === undefined || isGone) return;
+    // A deadline of the library would depend on the date, which tests of applications fake.
+    const timer = this.#timers.after(CONNECT_TIMEOUT_MS, () => {
       this.#clients.delete(service);
       client.close();
+    });
+    const watch = (): void => {
+      if (this.#clients.get(service) === client && !isReady()) {
+        channel.watchConnectivityState(channel.getConnectivityState(false), Infinity, watch);
+        return;
+      }
+      timer.cancel();
+      this.#dialling.delete(client);
     };
     watch();
   }

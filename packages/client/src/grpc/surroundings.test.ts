@@ -83,9 +83,10 @@ it.skipIf(process.platform !== "linux")("a host that says nothing is dialled ane
   await new Promise<void>((resolve) => {
     mute.listen(port, "127.0.0.2", resolve);
   });
-  // A slow clock shortens the time to connect.
-  const clock = { ...machineClock, wallMs: () => Date.now() - CONNECT_TIMEOUT_MS + 200 };
-  const transport = grpcTransport({ clock, timers: machineTimers, logger: silentLogger });
+  const after = (delayMs: number, task: () => void) =>
+    machineTimers.after(delayMs === CONNECT_TIMEOUT_MS ? 200 : delayMs, task);
+  const timers = { ...machineTimers, after };
+  const transport = grpcTransport({ clock: machineClock, timers, logger: silentLogger });
   const connection = transport.connect(`broker.test:${port}`);
   const ask = () =>
     connection.call("MetadataService", "getMetadata", { topics: [] }, { timeoutMs: 20_000 });

@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, SUBCODE } from "@stratalog/base";
 import { isAccessError } from "../../core/access-errors.ts";
 import type { Feed } from "./feed.ts";
 
@@ -9,9 +9,10 @@ export function topicRecreated({ topic, partition }: Feed): CodedError {
   });
 }
 
-/** A stream's error for its partitions: retriable, unless the cluster refuses the user. */
+/** A stream's error for its partitions: retriable, unless the user or the stream is refused. */
 export function interrupted(error: CodedError): CodedError {
-  if (error.retriable || isAccessError(error)) return error;
+  const isAtLimit = error.details["subcode"] === SUBCODE.tooManyStreams;
+  if (error.retriable || isAccessError(error) || isAtLimit) return error;
   return new CodedError("BROKER_NOT_AVAILABLE", error.message, { cause: error });
 }
 

@@ -1,0 +1,34 @@
+import { deferred } from "@stratalog/base";
+import { afterEach, expect, it, vi } from "vitest";
+import { startTestCluster } from "./test-cluster.ts";
+
+afterEach(() => {
+  vi.useRealTimers();
+  vi.restoreAllMocks();
+});
+
+const FAKES = {
+  "Date.now": (nowMs: number) => vi.spyOn(Date, "now").mockReturnValue(nowMs),
+  Date: (now: number) => vi.useFakeTimers({ toFake: ["Date"], now }),
+};
+
+it.each([
+  ["Date.now", 2020],
+  ["Date.now", 2090],
+  ["Date", 2020],
+] as const)(
+  "runs a job while %s is faked to %i",
+  async (what, year) => {
+    await using cluster = await startTestCluster();
+    const nowMs = Date.UTC(year, 0, 15);
+    FAKES[what](nowMs);
+    await using log = cluster.connect();
+    await log.admin().createQueue({ name: "mail", partitions: 1 });
+    const queue = log.queue({ name: "mail" });
+    await queue.add({ value: "hello" });
+    const ran = deferred<number>();
+    await queue.work({ handler: (job) => ran.resolve(job.timestamp) });
+    expect(await ran.promise).toBe(nowMs);
+  },
+  60_000,
+);
