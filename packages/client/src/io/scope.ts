@@ -1,5 +1,6 @@
 import { CodedError, type Timer, type Timers } from "@stratalog/base";
 import { onAbort, raceAbort } from "./abort-watch.ts";
+import { WeakMembers } from "./weak-members.ts";
 
 /**
  * The lifetime of a client, producer or consumer. Every wait in a scope rejects with CLOSED when
@@ -10,15 +11,29 @@ export class Scope {
   readonly #what: string;
   readonly #timers: Timers;
   readonly #controller = new AbortController();
-  readonly #unlink: (() => void) | undefined;
+  readonly #parent: Scope | undefined;
+  #unlink: (() => void) | undefined;
+  #droppable: WeakMembers<Scope> | undefined;
   /** Repeats `signal.aborted`, whose getter is too slow to call for each record. */
   #isClosed = false;
 
   constructor(what: string, timers: Timers, parent?: Scope) {
     this.#what = what;
     this.#timers = timers;
-    this.#unlink = parent?.onClose(() => this.close());
+    this.#parent = parent;
+    this.#linkToParent();
     if (parent?.isClosed === true) this.close();
+  }
+
+  /**
+   * A child that this scope does not keep in memory, for an object that a program may drop without
+   * closing it.
+   */
+  droppableChild(what: string): Scope {
+    const child = new Scope(what, this.#timers, this);
+    child.#unlink?.();
+    child.#unlink = (this.#droppable ??= new WeakMembers()).add(child);
+    return child;
   }
 
   /** Aborts at close. */
@@ -29,6 +44,8 @@ export class Scope {
   /** Resolves at close. */
   get closed(): Promise<void> {
     if (this.isClosed) return Promise.resolve();
+    // The caller may hold nothing but the promise, so the parent has to keep this scope.
+    this.#linkToParent();
     return new Promise((resolve) => {
       this.onClose(resolve);
     });
@@ -48,6 +65,7 @@ export class Scope {
     this.#isClosed = true;
     this.#unlink?.();
     this.#controller.abort(this.closedError());
+    for (const child of this.#droppable ?? []) child.close();
   }
 
   closedError(): CodedError {
@@ -87,6 +105,11 @@ export class Scope {
     const signals = signal === undefined ? [this.signal] : [this.signal, signal];
     const reason = (): CodedError => (this.isClosed ? this.closedError() : abortedError(signal));
     return raceAbort(promise, signals, reason);
+  }
+
+  #linkToParent(): void {
+    this.#unlink?.();
+    this.#unlink = this.#parent?.onClose(() => this.close());
   }
 }
 

@@ -6,6 +6,8 @@ import { takeOptions } from "./take-options.ts";
 
 /** A producer, consumer, queue or stream, as its client closes it. */
 export interface ClientPart {
+  /** A closed part is left alone, because closing it again would repeat its failure. */
+  readonly isClosed?: boolean;
   /**
    * Takes no more records or jobs. Resolves when the running handlers have finished, or have been
    * given up because their time was over.

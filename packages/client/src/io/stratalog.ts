@@ -1,5 +1,7 @@
 import { CodedError, type Logger } from "@stratalog/base";
 import { brokerAddresses } from "../core/broker-addresses.ts";
+import { signalOptions } from "../core/options/call-options.ts";
+import { wholeNumberFrom } from "../core/options/option-kind.ts";
 import type { ClientEnvironment } from "../ports/environment.ts";
 import type { Connection } from "../ports/transport.ts";
 import { AccessAdmin } from "./access/access-admin.ts";
@@ -23,6 +25,7 @@ import type { StreamOptions } from "./stream/stream-types.ts";
 import type { ClientMetrics } from "./telemetry.ts";
 import { takeOptions } from "./take-options.ts";
 import { watchBrokers } from "./watch-brokers.ts";
+import { WeakMembers } from "./weak-members.ts";
 
 /** How a client reaches its cluster. */
 export interface ClientOptions {
@@ -35,6 +38,14 @@ export interface ClientOptions {
 }
 
 const REQUEST_TIMEOUT_MS = 30_000;
+const WITH_SIGNAL = signalOptions("connection");
+const CONNECTION_OPTIONS = {
+  ...WITH_SIGNAL,
+  rules: {
+    ...WITH_SIGNAL.rules,
+    brokerId: { kind: wholeNumberFrom(0), otherWords: ["broker", "nodeId", "id"] },
+  },
+};
 
 /**
  * A client of one cluster: makes producers, consumers, queues, streams, replays and admin. The
@@ -44,7 +55,10 @@ export class Stratalog implements AsyncDisposable {
   readonly #scope: Scope;
   readonly #cluster: Cluster;
   readonly #logger: Logger;
-  readonly #open = new Set<ClientPart>();
+  /** Weak, because a program may make a part for each request and never close it. */
+  readonly #parts = new WeakMembers<ClientPart>();
+  /** Consumers stay in memory until they are closed. */
+  readonly #consumers = new Set<ClientPart>();
   #closing: Promise<void> | undefined;
 
   constructor(environment: ClientEnvironment, options: ClientOptions) {
@@ -63,7 +77,10 @@ export class Stratalog implements AsyncDisposable {
     if (backgroundTimers !== undefined) watchBrokers(new WeakRef(this.#cluster), backgroundTimers);
   }
 
-  /** Makes a producer. Close it, or the client, so that every record is stored. */
+  /**
+   * Makes a producer. Close it, or the client, so that every record is stored. One that the program
+   * drops without closing it is freed once its records are stored.
+   */
   producer<Key = unknown, Value = unknown>(
     options: ProducerOptions<Key, Value> = {},
   ): Producer<Key, Value> {
@@ -78,7 +95,10 @@ export class Stratalog implements AsyncDisposable {
   ): Consumer<Key, Value> {
     this.#scope.check();
     const taken = takeOptions(CONSUMER_OPTIONS, options, this.#logger);
-    return this.#keep(new Consumer(this.#cluster, taken));
+    const consumer = new Consumer(this.#cluster, taken);
+    this.#consumers.add(consumer);
+    void consumer.closed.then(() => this.#consumers.delete(consumer));
+    return consumer;
   }
 
   /** Adds jobs to a queue and works on them. It dials at the first call. */
@@ -144,7 +164,7 @@ export class Stratalog implements AsyncDisposable {
   async connection(
     options: { readonly brokerId?: number | undefined; readonly signal?: AbortSignal } = {},
   ): Promise<Connection> {
-    const { brokerId, signal } = options;
+    const { brokerId, signal } = takeOptions(CONNECTION_OPTIONS, options, this.#logger);
     const cluster = this.#cluster;
     this.#scope.check(signal);
     const known = brokerId === undefined ? undefined : cluster.broker(brokerId);
@@ -173,17 +193,18 @@ export class Stratalog implements AsyncDisposable {
   }
 
   async #close(timeoutMs: number | undefined): Promise<void> {
-    const outcomes = await closeInOrder(this.#cluster, () => [...this.#open], timeoutMs);
-    this.#open.clear();
+    const openParts = (): ClientPart[] =>
+      [...this.#consumers, ...this.#parts].filter(({ isClosed }) => isClosed !== true);
+    const outcomes = await closeInOrder(this.#cluster, openParts, timeoutMs);
+    this.#consumers.clear();
     this.#scope.close();
     this.#cluster.close();
     const failure = outcomes.find((outcome) => outcome.status === "rejected");
     if (failure !== undefined) throw CodedError.from(failure.reason);
   }
 
-  #keep<Part extends ClientPart & { readonly closed: Promise<void> }>(part: Part): Part {
-    this.#open.add(part);
-    void part.closed.then(() => this.#open.delete(part));
+  #keep<Part extends ClientPart>(part: Part): Part {
+    this.#parts.add(part);
     return part;
   }
 }

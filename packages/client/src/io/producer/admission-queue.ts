@@ -19,7 +19,16 @@ interface Waiting {
  */
 export class AdmissionQueue {
   readonly #queues = new Map<string, Waiting[]>();
+  readonly #onEmpty: () => void;
   #waitingCount = 0;
+
+  constructor(onEmpty: () => void = () => {}) {
+    this.#onEmpty = onEmpty;
+  }
+
+  get isEmpty(): boolean {
+    return this.#waitingCount === 0;
+  }
 
   /** Whether earlier records of this topic wait. */
   hasWaiting(topic: string): boolean {
@@ -79,6 +88,7 @@ export class AdmissionQueue {
         // need not wait.
         const isLast = index === taken.length - 1 && queue.length === 0;
         if (isLast) this.#queues.delete(topic);
+        if (this.#waitingCount === 0) this.#onEmpty();
         if (failure === undefined) onDone?.();
         else outcome.reject(failure.error);
       }

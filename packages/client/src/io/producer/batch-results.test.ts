@@ -24,8 +24,8 @@ describe("BatchResults", () => {
         isSettled = true;
       },
     );
-    results.onFailed(new CodedError("STORAGE_FULL", "full"));
-    results.onFailed(new CodedError("THROTTLED", "busy"));
+    results.onFailed(new CodedError("STORAGE_FULL", "full"), 0);
+    results.onFailed(new CodedError("THROTTLED", "busy"), 1);
     await Promise.resolve();
     expect(isSettled).toBe(false);
     results.onStored(0, 1, 2);

@@ -1,6 +1,8 @@
-import { type CodedError, type Deferred, deferred } from "@stratalog/base";
+import { CodedError, type Deferred, deferred } from "@stratalog/base";
 import type { RecordWaiter } from "../../core/batch-waiters.ts";
+import { PartialBatchError, type SendOutcome } from "../../core/partial-batch-error.ts";
 import { duplicateAt, type SendResult, StoredPlace } from "../../core/send-result.ts";
+import type { AbortableWait } from "./abortable-wait.ts";
 
 /**
  * The waiter of all records that were sent together, with one promise for them. It holds no object
@@ -10,19 +12,24 @@ export class BatchResults implements RecordWaiter {
   /** Index of the record that is added next. */
   tag = 0;
   readonly #topic: string;
-  /** Partition and offset of each record. */
+  readonly #count: number;
+  readonly #isAllOrNone: boolean;
+  /** Partition and offset of each record; NaN until it is stored. */
   readonly #places: Float64Array;
   readonly #done: Deferred<readonly SendResult[]> = deferred();
   /** The indexes of the records whose message ids were known. */
   readonly #duplicates: number[] = [];
   #restCount: number;
   #failure: CodedError | undefined;
-  /** Whether a record is or may be stored. */
-  #hasEffect = false;
+  /** The error of each record that has failed, by its index. */
+  #failures: Map<number, CodedError> | undefined;
 
-  constructor(topic: string, recordCount: number) {
+  /** `isAllOrNone`: the records are one batch or in a transaction, so no error lists stored ones. */
+  constructor(topic: string, recordCount: number, isAllOrNone = false) {
     this.#topic = topic;
-    this.#places = new Float64Array(2 * recordCount);
+    this.#count = recordCount;
+    this.#isAllOrNone = isAllOrNone;
+    this.#places = new Float64Array(2 * recordCount).fill(Number.NaN);
     this.#restCount = recordCount;
   }
 
@@ -31,40 +38,70 @@ export class BatchResults implements RecordWaiter {
     return this.#done.promise;
   }
 
+  /** `settled`, unless the caller's signal ends the wait first. */
+  async until(wait: AbortableWait): Promise<readonly SendResult[]> {
+    try {
+      return await wait.race(this.settled);
+    } catch (error) {
+      throw error instanceof PartialBatchError ? error : this.errorFor(CodedError.from(error));
+    }
+  }
+
   onStored(partition: number, offset: number, tag: number, isDuplicate?: boolean): void {
     if (isDuplicate === true) this.#duplicates.push(tag);
     this.#places[2 * tag] = partition;
     this.#places[2 * tag + 1] = offset;
-    this.#hasEffect = true;
     if (--this.#restCount === 0) this.#settle();
   }
 
-  onFailed(error: CodedError): void {
+  onFailed(error: CodedError, tag: number): void {
     this.#failure ??= error;
-    this.#hasEffect ||= error.outcomeUnknown;
+    (this.#failures ??= new Map()).set(tag, error);
     if (--this.#restCount === 0) this.#settle();
+  }
+
+  /** The records from `tag` on are never sent. `settled` rejects once the others have an outcome. */
+  stop(error: CodedError): void {
+    this.#failure ??= error;
+    this.#restCount -= this.#count - this.tag;
+    if (this.#restCount === 0) this.#settle();
+  }
+
+  /** The error for a call that ends now. Records that are still in flight count as unknown. */
+  errorFor(error: CodedError): CodedError {
+    const { code, message, details, cause } = error;
+    const inDoubt = error.withOutcomeUnknown();
+    const unsent = new CodedError(code, message, { details, cause, outcomeUnknown: false });
+    const duplicates = new Set(this.#duplicates);
+    const outcomes = Array.from({ length: this.#count }, (_, at): SendOutcome => {
+      if (!Number.isNaN(this.#places[2 * at])) {
+        return { status: "stored", result: this.#resultAt(at, duplicates.has(at)) };
+      }
+      const own = this.#failures?.get(at) ?? (at < this.tag ? inDoubt : unsent);
+      return { status: own.outcomeUnknown ? "unknown" : "failed", error: own };
+    });
+    if (outcomes.every(({ status }) => status === "failed")) return error;
+    return this.#isAllOrNone ? inDoubt : new PartialBatchError(error, outcomes);
   }
 
   #settle(): void {
     if (this.#failure !== undefined) {
-      this.#done.reject(this.#hasEffect ? this.#failure.withOutcomeUnknown() : this.#failure);
+      this.#done.reject(this.errorFor(this.#failure));
       return;
     }
-    const places = this.#places;
     // An array that grows would leave its smaller copies to the garbage collector.
     // oxlint-disable-next-line unicorn/no-new-array
-    const results = new Array<SendResult>(places.length / 2);
-    for (let at = 0; at < results.length; at++) {
-      const partition = (places[2 * at] as number) | 0;
-      results[at] = new StoredPlace(this.#topic, partition, places[2 * at + 1] as number);
-    }
-    for (const at of this.#duplicates) {
-      results[at] = duplicateAt(
-        this.#topic,
-        places[2 * at] as number,
-        places[2 * at + 1] as number,
-      );
-    }
+    const results = new Array<SendResult>(this.#count);
+    for (let at = 0; at < results.length; at++) results[at] = this.#resultAt(at, false);
+    for (const at of this.#duplicates) results[at] = this.#resultAt(at, true);
     this.#done.resolve(results);
+  }
+
+  #resultAt(at: number, isDuplicate: boolean): SendResult {
+    const partition = (this.#places[2 * at] as number) | 0;
+    const offset = this.#places[2 * at + 1] as number;
+    return isDuplicate
+      ? duplicateAt(this.#topic, partition, offset)
+      : new StoredPlace(this.#topic, partition, offset);
   }
 }

@@ -22,26 +22,25 @@ export class LeaderSearch {
   readonly #alarms: QueueAlarms;
   /** Waiting partitions, with the number of attempts in a row without a known leader. */
   readonly #waiting = new Map<PartitionQueue, number>();
-  readonly #stopListening: () => void;
+  /** Set only while partitions wait, because the listener keeps the producer in memory. */
+  #stopListening: (() => void) | undefined;
 
   constructor(cluster: Cluster, alarms: QueueAlarms) {
     this.#cluster = cluster;
     this.#alarms = alarms;
-    this.#stopListening = cluster.cache.onNewLeader((topic, partition) => {
-      for (const queue of this.#waiting.keys()) {
-        if (queue.topic === topic && queue.partition === partition) this.#retryNow(queue);
-      }
-    });
   }
 
   stop(): void {
-    this.#stopListening();
+    this.#stopListening?.();
+    this.#stopListening = undefined;
     this.#waiting.clear();
   }
 
   /** Ends the search for a partition's leader, once a batch was stored. */
   end(queue: PartitionQueue): void {
-    if (this.#waiting.size > 0) this.#waiting.delete(queue);
+    if (this.#waiting.size === 0) return;
+    this.#waiting.delete(queue);
+    if (this.#waiting.size === 0) this.stop();
   }
 
   /** Schedules the retry of a failed send and refreshes the topic's leaders. */
@@ -93,6 +92,11 @@ export class LeaderSearch {
     const { lane } = queue;
     const nowMs = this.#cluster.environment.clock.monotonicMs();
     this.#waiting.set(queue, attempt);
+    this.#stopListening ??= this.#cluster.cache.onNewLeader((topic, partition) => {
+      for (const each of this.#waiting.keys()) {
+        if (each.topic === topic && each.partition === partition) this.#retryNow(each);
+      }
+    });
     lane.retryAtMs = Math.max(lane.retryAtMs, nowMs + waitMs);
     this.#alarms.wakeAfter(queue, lane.retryAtMs - nowMs);
   }

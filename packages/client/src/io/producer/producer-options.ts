@@ -72,8 +72,9 @@ const IN_FLIGHT_MAX = 5;
 export const PRODUCER_OPTIONS: OptionSetOf<ProducerOptions> = {
   owner: "producer",
   code: "INVALID_CONFIG",
+  refusesDryRun: true,
   rules: {
-    // `producerSettings` checks the codec, because its error has another code.
+    // `sendSettings` checks the codec, because its error has another code.
     compression: {
       kind: checkedLater('"none" or "gzip" or "lz4" or "zstd"'),
       otherWords: ["compressionType"],
@@ -110,8 +111,8 @@ export type SendGate = (
   sender: { markDirty(queue: PartitionQueue): void },
 ) => boolean;
 
-/** The options with defaults filled in, and internal settings. */
-export interface ProducerSettings {
+/** The options that decide how records are sent, with defaults filled in. */
+export interface SendSettings {
   readonly compression: Compression;
   readonly isIdempotent: boolean;
   readonly acks: Acks;
@@ -123,6 +124,10 @@ export interface ProducerSettings {
   readonly deliveryTimeoutMs: number;
   readonly maxBlockMs: number;
   readonly maxInFlight: number;
+}
+
+/** The settings of one pipeline, with its hooks and its buffers. */
+export interface ProducerSettings extends SendSettings {
   /** Milliseconds until an append without an answer counts as failed. */
   readonly sendTimeoutMs: number;
   readonly onBatchClosed: (queue: PartitionQueue) => void;
@@ -132,10 +137,7 @@ export interface ProducerSettings {
 }
 
 /** Fills in the defaults of checked options. Throws INVALID_CONFIG for options that contradict. */
-export function producerSettings(
-  options: Omit<ProducerOptions, "key" | "value">,
-  hooks: Pick<ProducerSettings, "onBatchClosed" | "sendTimeoutMs" | "gate">,
-): ProducerSettings {
+export function sendSettings(options: Omit<ProducerOptions, "key" | "value">): SendSettings {
   const acks = options.acks ?? "all";
   const isIdempotent = options.idempotent ?? acks === "all";
   if (isIdempotent && acks !== "all") {
@@ -148,7 +150,7 @@ export function producerSettings(
   if (!WRITTEN_COMPRESSIONS.includes(compression)) {
     throw new CodedError("UNSUPPORTED_COMPRESSION", `${compression}: use none, gzip, lz4 or zstd`);
   }
-  const settings = {
+  return {
     compression,
     isIdempotent,
     acks,
@@ -159,11 +161,17 @@ export function producerSettings(
     deliveryTimeoutMs: options.deliveryTimeoutMs ?? 120_000,
     maxBlockMs: options.maxBlockMs ?? 60_000,
     maxInFlight: options.maxInFlight ?? IN_FLIGHT_MAX,
-    ...hooks,
   };
+}
+
+/** Completes the settings for one pipeline. */
+export function producerSettings(
+  settings: SendSettings,
+  hooks: Pick<ProducerSettings, "onBatchClosed" | "sendTimeoutMs" | "gate">,
+): ProducerSettings {
   const buffers = new BatchBuffers({
     bufferBytes: settings.grownBatchBytes,
     keptBytesMax: settings.maxBufferBytes,
   });
-  return { ...settings, buffers };
+  return { ...settings, ...hooks, buffers };
 }

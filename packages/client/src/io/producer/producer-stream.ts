@@ -6,14 +6,14 @@ import {
   encodeProduceParts,
   fromWireError,
   type Input,
-  type ProduceStreamRequest,
   transferMs,
 } from "@stratalog/protocol";
 import type { KnownIds } from "../../core/known-ids.ts";
 import { PartialWindow } from "../../core/partial-window.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
 import type { ProduceBatch } from "../../core/produce-batch.ts";
-import type { Connection, OutgoingStream } from "../../ports/transport.ts";
+import type { Connection } from "../../ports/transport.ts";
+import { SharedStreams, type StreamShare, type StreamUser } from "./shared-streams.ts";
 
 /** A batch that was sent to a broker. */
 export interface SentBatch {
@@ -48,20 +48,20 @@ export const MESSAGE_BYTES = 192 * 1024;
 const APPENDS_PER_MESSAGE = 1_024;
 
 /**
- * A produce stream to one broker. Combines the batches of a turn of the event loop into few
+ * A producer's stream to one broker. Combines the batches of a turn of the event loop into few
  * messages. The first message opens it: only a failed batch causes a backoff, so a stream without
  * one would be opened to a dead broker again and again.
  */
 export class ProducerStream {
   readonly window = new PartialWindow<PartitionQueue>();
-  readonly #open: () => OutgoingStream<Input<ProduceStreamRequest>>;
-  #stream: OutgoingStream<Input<ProduceStreamRequest>> | undefined;
+  readonly #streams: SharedStreams;
+  readonly #user: StreamUser;
+  #share: StreamShare | undefined;
   readonly #listener: ProducerStreamListener;
   readonly #messageBytes: number;
   /** By correlation: the number that the broker repeats in its answer to a batch. */
   readonly #unanswered = new Map<number, Unanswered>();
   #unansweredBytes = 0;
-  #correlation = 0;
   #gathered: Input<BatchAppend>[] = [];
   #gatheredBytes = 0;
   #isCongested = false;
@@ -77,14 +77,16 @@ export class ProducerStream {
   ) {
     this.#listener = options.listener;
     this.#messageBytes = options.messageBytes;
-    this.#open = () =>
-      connection.open("ProduceService", "produceStream", {
-        onMessage: ({ results, throttleMs }) => {
-          this.#setThrottle(throttleMs, options.clock.monotonicMs());
-          for (const result of results) this.#answer(result);
-        },
-        onEnd: (error) => this.#end(error),
-      });
+    this.#streams = SharedStreams.of(connection);
+    this.#user = {
+      onThrottle: (throttleMs) => this.#setThrottle(throttleMs, options.clock.monotonicMs()),
+      onResult: (result) => this.#answer(result),
+      onDrain: () => {
+        this.#isCongested = false;
+        this.#listener.onDrain();
+      },
+      onEnd: (error) => this.#end(error),
+    };
   }
 
   /** Whether the connection is congested; `onDrain` follows. */
@@ -106,7 +108,7 @@ export class ProducerStream {
   push(sent: SentBatch, place: Omit<Input<BatchAppend>, "correlation" | "batch">): void {
     const { bytes } = sent.batch;
     if (bytes.length >= this.#messageBytes) this.flush();
-    const correlation = ++this.#correlation;
+    const correlation = this.#streams.nextCorrelation();
     const append = { correlation, batch: bytes, ...place };
     this.#unanswered.set(correlation, { sent, append });
     this.#unansweredBytes += bytes.length;
@@ -123,13 +125,8 @@ export class ProducerStream {
     const appends = this.#gathered;
     this.#gathered = [];
     this.#gatheredBytes = 0;
-    this.#stream ??= this.#open();
-    if (this.#stream.write({ appends }) || this.#isCongested) return;
-    this.#isCongested = true;
-    this.#stream.onDrain(() => {
-      this.#isCongested = false;
-      this.#listener.onDrain();
-    });
+    this.#share ??= this.#streams.join(this.#user);
+    if (!this.#share.write({ appends })) this.#isCongested = true;
   }
 
   /** Stops waiting for the answers of late batches. */
@@ -143,7 +140,7 @@ export class ProducerStream {
 
   cancel(): void {
     this.#unanswered.clear();
-    this.#stream?.cancel();
+    this.#share?.leave();
   }
 
   /** Each answer has the rest of the pause, so 0 ends a pause early. */

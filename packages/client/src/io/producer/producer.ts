@@ -1,25 +1,24 @@
-import { CodedError, type Logger, present } from "@stratalog/base";
-import type { KnownRecord } from "../../core/known-ids.ts";
-import type { PartitionQueue } from "../../core/partition-queue.ts";
-import type { ProduceBatch } from "../../core/produce-batch.ts";
+import { CodedError, type ErrorCode, type Logger, present } from "@stratalog/base";
+import { signalOptions } from "../../core/options/call-options.ts";
 import { fromPublicOffset } from "../../core/public-offset.ts";
 import type { SendResult } from "../../core/send-result.ts";
 import type { Cluster } from "../cluster.ts";
-import { Scope } from "../scope.ts";
+import type { Scope } from "../scope.ts";
 import { closeChecked } from "../shutdown.ts";
+import { takeOptions } from "../take-options.ts";
 import { Transaction } from "../transaction/transaction.ts";
 import { TransactionRunner } from "../transaction/transaction-runner.ts";
 import { abortableWait } from "./abortable-wait.ts";
 import { Admission } from "./admission.ts";
 import { BatchResults } from "./batch-results.ts";
-import { BufferMemory } from "./buffer-memory.ts";
+import { PipelinePool } from "./pipeline-pool.ts";
 import {
   type ProducerOptions,
-  type ProducerSettings,
-  producerSettings,
   type SendGate,
+  type SendSettings,
+  sendSettings,
 } from "./producer-options.ts";
-import { checkRecords, type ProducerRecord } from "./producer-record.ts";
+import { checkRecords, type ProducerRecord, RECORDS_CHECKED } from "./producer-record.ts";
 import type {
   AppendRequest,
   AtomicAppend,
@@ -27,61 +26,48 @@ import type {
   SendBatch,
   WaitOptions,
 } from "./producer-requests.ts";
-import { RecordAccumulator } from "./record-accumulator.ts";
-import { Sender } from "./sender.ts";
+import type { RecordAccumulator } from "./record-accumulator.ts";
+import { type PipelineOwner, SendPipeline } from "./send-pipeline.ts";
 
 /** Default timeout of `close`. */
 const CLOSE_TIMEOUT_MS = 10_000;
+/** Errors that end a caller's wait, so `sendBatch` does not wait for the records in flight. */
+const INTERRUPTIONS: readonly ErrorCode[] = ["ABORTED", "BUFFER_FULL", "CLOSED"];
+const FLUSH_OPTIONS = signalOptions("flush");
 
 /**
  * Sends records. By default it is idempotent and waits for a majority of the replicas: each record
  * is stored once, in the order of sending within its partition. Made by `Stratalog.producer`.
  */
 export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable {
+  /** @internal The queue that adds its jobs with this producer, and stays in memory with it. */
+  holder: object | undefined;
+  readonly #cluster: Cluster;
   readonly #scope: Scope;
   readonly #logger: Logger;
-  readonly #settings: ProducerSettings;
-  readonly #memory: BufferMemory;
-  readonly #accumulator: RecordAccumulator<Key, Value>;
-  readonly #sender: Sender;
+  readonly #settings: SendSettings;
+  readonly #gate: SendGate | undefined;
+  readonly #owner: PipelineOwner;
   readonly #newTransactions: () => TransactionRunner;
+  /** Another producer may have taken it over while it was idle; see `#ownPipeline`. */
+  #pipeline: SendPipeline | undefined;
   #transactions: TransactionRunner | undefined;
   #firstFailure: CodedError | undefined;
   #closing: Promise<void> | undefined;
 
   /** @internal Use `Stratalog.producer`. */
   constructor(cluster: Cluster, options: ProducerOptions<Key, Value>, gate?: SendGate) {
-    this.#scope = new Scope("producer", cluster.environment.timers, cluster.scope);
+    this.#settings = sendSettings(options);
+    this.#cluster = cluster;
+    this.#scope = cluster.scope.droppableChild("producer");
     this.#logger = cluster.environment.logger;
-    this.#settings = producerSettings(options, {
-      sendTimeoutMs: cluster.options.requestTimeoutMs,
-      onBatchClosed: (queue) => this.#accumulator.onBatchClosed(queue),
-      gate,
-    });
-    const { maxBufferBytes: limitBytes, maxBlockMs } = this.#settings;
-    const { environment } = cluster;
-    this.#memory = new BufferMemory({ limitBytes, maxBlockMs, environment, scope: this.#scope });
-    this.#sender = new Sender(cluster, {
-      settings: this.#settings,
-      scope: this.#scope,
-      listener: {
-        onStored: (queue, batch, baseOffset) => this.#onStored(queue, batch, baseOffset),
-        onGivenUp: (_queue, batch, error) => this.#onGivenUp(batch, error),
-        onSplit: (batch, parts) => this.#onSplit(batch, parts),
-        onDuplicates: (queue, batch, records) => this.#onDuplicates(queue, batch, records),
-        onTurn: () => this.#accumulator.onTurn(),
-      },
-    });
-    this.#accumulator = new RecordAccumulator({
-      cluster,
-      scope: this.#scope,
-      settings: this.#settings,
-      serdes: options,
-      memory: this.#memory,
-      sender: this.#sender,
-    });
-    const stop = (): void => this.#sender.stop(this.#scope.closedError());
-    this.#scope.onClose(stop);
+    this.#gate = gate;
+    // The calls of this class have the types of the serdes.
+    const { key, value } = options as ProducerOptions;
+    this.#owner = {
+      encoding: { key, value, checksLeft: RECORDS_CHECKED },
+      onFailure: (error) => this.#noteFailure(error),
+    };
     this.#newTransactions = () =>
       new TransactionRunner(cluster, {
         // `transaction` has the types of the serdes.
@@ -96,9 +82,14 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     return this.#scope.closed;
   }
 
+  /** @internal */
+  get isClosed(): boolean {
+    return this.#scope.isClosed;
+  }
+
   /** Bytes of records that are not stored yet. */
   get bufferedBytes(): number {
-    return this.#memory.usedBytes;
+    return this.#ownPipeline?.bufferedBytes ?? 0;
   }
 
   /** Sends a record and waits until it is stored. */
@@ -106,7 +97,7 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     const wait = abortableWait(options.signal);
     try {
       this.#checkOpen(options.signal);
-      const result = this.#accumulator.send(record, wait);
+      const result = this.#accumulator().send(record, wait);
       return wait === undefined ? result : wait.race(result);
     } catch (error) {
       return Promise.reject(error);
@@ -121,12 +112,15 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   enqueue(record: ProducerRecord<Key, Value>, options: EnqueueOptions = {}): void | Promise<void> {
     const wait = abortableWait(options.signal);
     this.#checkOpen(options.signal);
-    const admitted = this.#accumulator.add(record, options.waiter, wait);
+    const admitted = this.#accumulator().add(record, options.waiter, wait);
     if (admitted === undefined) return;
-    return new Admission(admitted, (error) => (this.#firstFailure ??= error));
+    return new Admission(admitted, (error) => this.#noteFailure(error));
   }
 
-  /** Sends records to a topic and waits until all are stored; results in the order given. */
+  /**
+   * Sends records to a topic and waits until all are stored; results in the order given. The records
+   * are not atomic: if it rejects after some were sent, a `PartialBatchError` says which are stored.
+   */
   async sendBatch(
     batch: SendBatch<Key, Value>,
     options: WaitOptions = {},
@@ -134,20 +128,23 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     const { topic, records } = batch;
     checkRecords(records);
     if (records.length === 0) return [];
-    const results = new BatchResults(topic, records.length);
+    const isInTransaction = this.#gate !== undefined;
+    const results = new BatchResults(topic, records.length, isInTransaction);
     // Prevents an unhandled rejection when the block below throws before this promise is awaited.
     results.settled.catch(() => {});
     const wait = abortableWait(options.signal);
     try {
       this.#checkOpen(options.signal);
-      const admitted = this.#accumulator.addAll({ topic, records }, results, wait);
+      const admitted = this.#accumulator().addAll({ topic, records }, results, wait);
       if (admitted !== undefined) await admitted;
     } catch (error) {
-      // The records before the failed one may be stored.
-      throw results.tag > 0 && error instanceof CodedError ? error.withOutcomeUnknown() : error;
+      if (results.tag === 0 || !(error instanceof CodedError)) throw error;
+      if (isInTransaction || INTERRUPTIONS.includes(error.code)) throw results.errorFor(error);
+      // The records before the refused one are in flight, and the error tells their outcomes.
+      results.stop(error);
     }
     // An `await` would keep the caller's records in memory until they are stored.
-    return wait === undefined ? results.settled : wait.race(results.settled);
+    return wait === undefined ? results.settled : results.until(wait);
   }
 
   /**
@@ -171,9 +168,11 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     options: WaitOptions,
   ): Promise<readonly SendResult[]> {
     this.#checkOpen(options.signal);
-    const results = new BatchResults(append.topic, append.records.length);
+    const results = new BatchResults(append.topic, append.records.length, true);
     const wait = abortableWait(options.signal);
-    const stored = this.#accumulator.addAtomic(append, results, wait).then(() => results.settled);
+    const stored = this.#accumulator()
+      .addAtomic(append, results, wait)
+      .then(() => results.settled);
     return await (wait === undefined ? stored : wait.race(stored));
   }
 
@@ -201,8 +200,9 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
    * the last `flush`.
    */
   async flush(options: WaitOptions = {}): Promise<void> {
-    this.#scope.check(options.signal);
-    await this.#scope.race(this.#drain(), options.signal);
+    const { signal } = takeOptions(FLUSH_OPTIONS, options, this.#logger);
+    this.#scope.check(signal);
+    await this.#scope.race(this.#drain(), signal);
     this.#throwFirstFailure();
   }
 
@@ -232,50 +232,52 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     await this.#scope.waitFor(this.#drain(), timeoutMs);
     if (ending !== undefined) await ending;
     // Gives up the remaining records.
+    const released = this.#ownPipeline?.release();
     this.#scope.close();
-    await this.#accumulator.idle();
+    await released;
     this.#throwFirstFailure();
   }
 
   async #drain(): Promise<void> {
-    await this.#accumulator.idle();
-    await this.#sender.drain();
+    await this.#ownPipeline?.drain();
+  }
+
+  /** Undefined only while this producer has no record without an outcome. */
+  get #ownPipeline(): SendPipeline | undefined {
+    return this.#pipeline?.owner === this.#owner ? this.#pipeline : undefined;
+  }
+
+  /** Use it at once: an idle pipeline may belong to another producer after any `await`. */
+  #accumulator(): RecordAccumulator {
+    return (this.#ownPipeline ?? this.#takePipeline()).accumulator;
+  }
+
+  #takePipeline(): SendPipeline {
+    const [cluster, settings, gate] = [this.#cluster, this.#settings, this.#gate];
+    // The sequence numbers of a transaction's writer belong to its session, so it shares nothing.
+    this.#pipeline =
+      gate === undefined
+        ? PipelinePool.of(cluster).take(settings)
+        : new SendPipeline(cluster, { settings, parent: this.#scope, gate });
+    this.#pipeline.assign(this.#owner);
+    return this.#pipeline;
+  }
+
+  #noteFailure(error: CodedError): void {
+    this.#firstFailure ??= error;
+    PipelinePool.of(this.#cluster).noteFailure(this.#owner);
   }
 
   #throwFirstFailure(): void {
     const failure = this.#firstFailure;
+    if (failure === undefined) return;
     this.#firstFailure = undefined;
-    if (failure !== undefined) throw failure;
+    PipelinePool.of(this.#cluster).noteReported(this.#owner);
+    throw failure;
   }
 
   #checkOpen(signal?: AbortSignal): void {
     this.#scope.check(signal);
     if (this.#closing !== undefined) throw this.#scope.closedError();
-  }
-
-  #onStored(queue: PartitionQueue, batch: ProduceBatch, baseOffset: number): void {
-    this.#memory.giveBack(batch.bufferedBytes);
-    // The buffer of a retried batch is not reused: an earlier send may still be reading it.
-    if (batch.attempts === 1) this.#settings.buffers.giveBack(batch.bytes);
-    batch.waiters.reportStored(queue.partition, baseOffset);
-    for (const listener of batch.settledListeners) listener();
-  }
-
-  #onSplit(batch: ProduceBatch, parts: readonly ProduceBatch[]): void {
-    for (const { bufferedBytes } of parts) this.#memory.take(bufferedBytes);
-    this.#memory.giveBack(batch.bufferedBytes);
-  }
-
-  #onDuplicates(queue: PartitionQueue, batch: ProduceBatch, records: readonly KnownRecord[]): void {
-    for (const { waiter, offset, tag } of records)
-      waiter?.onStored(queue.partition, offset, tag, true);
-    for (const listener of batch.settledListeners) listener();
-  }
-
-  #onGivenUp(batch: ProduceBatch, error: CodedError): void {
-    this.#memory.giveBack(batch.bufferedBytes);
-    if (!batch.waiters.isComplete) this.#firstFailure ??= error;
-    batch.waiters.reportFailed(error);
-    for (const listener of batch.settledListeners) listener();
   }
 }

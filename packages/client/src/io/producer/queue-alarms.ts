@@ -36,5 +36,6 @@ export class QueueAlarms {
   stop(): void {
     for (const timer of this.#timers) timer.cancel();
     this.#timers.clear();
+    this.#dueMs.clear();
   }
 }

@@ -12,7 +12,6 @@ import { BatchFiller, type FillerOptions } from "./batch-filler.ts";
 import type { BatchResults } from "./batch-results.ts";
 import type { BufferMemory } from "./buffer-memory.ts";
 import { handled } from "./field-encoding.ts";
-import type { ProducerOptions } from "./producer-options.ts";
 import {
   checkFitsOneBatch,
   copyRecord,
@@ -20,7 +19,6 @@ import {
   type EncodedRecord,
   encodeRecord,
   type ProducerRecord,
-  RECORDS_CHECKED,
   type RecordContent,
   type RecordEncoding,
   type ReusedInput,
@@ -30,10 +28,17 @@ import { TextScratch } from "./text-scratch.ts";
 import { type FoundTopic, type Destination, TopicFinder } from "./topic-finder.ts";
 import { TurnClock } from "./turn-clock.ts";
 
-export interface AccumulatorOptions<Key, Value> extends FillerOptions {
+export interface AccumulatorOptions extends FillerOptions {
   readonly scope: Scope;
-  readonly serdes: Pick<ProducerOptions<Key, Value>, "key" | "value">;
+  /** Called when the last waiting record was accepted or refused. */
+  readonly onNoneWaiting: () => void;
 }
+
+/** The part of the encoding that belongs to a producer, and moves with it between pipelines. */
+export type ProducerEncoding = Pick<
+  RecordEncoding<unknown, unknown>,
+  "key" | "value" | "checksLeft"
+>;
 
 /** A record that waits, in memory of its own; a promise while its serde has not answered. */
 type Kept = EncodedRecord | Promise<EncodedRecord>;
@@ -42,38 +47,53 @@ type Kept = EncodedRecord | Promise<EncodedRecord>;
  * Encodes records into the open batches of their partitions, in the order of the calls. Records
  * wait while their topic is unknown, the buffer is full or their serde has not answered.
  */
-export class RecordAccumulator<Key, Value> {
+export class RecordAccumulator {
   readonly #cluster: Cluster;
   readonly #scope: Scope;
   readonly #memory: BufferMemory;
-  readonly #sender: AccumulatorOptions<Key, Value>["sender"];
-  readonly #encoding: RecordEncoding<Key, Value>;
+  readonly #sender: AccumulatorOptions["sender"];
+  #encoding: RecordEncoding<unknown, unknown>;
+  #producerEncoding: ProducerEncoding = { key: undefined, value: undefined, checksLeft: 0 };
+  /** Serdes that are running. One may use another producer, which must not take this pipeline. */
+  #encodingCount = 0;
   readonly #scratch = new TextScratch();
   #input = emptyInput();
-  readonly #admission = new AdmissionQueue();
+  readonly #admission: AdmissionQueue;
   readonly #finder: TopicFinder;
   readonly #time: TurnClock;
   readonly #filler: BatchFiller;
   /** Waits for memory last at least until this time, so that none runs out behind a long list. */
   #listsDueMs = 0;
 
-  constructor(options: AccumulatorOptions<Key, Value>) {
+  constructor(options: AccumulatorOptions) {
     this.#cluster = options.cluster;
     this.#scope = options.scope;
     this.#memory = options.memory;
     this.#sender = options.sender;
     this.#finder = new TopicFinder(options.cluster, options.scope);
-    const { key, value } = options.serdes;
+    this.#admission = new AdmissionQueue(options.onNoneWaiting);
     this.#time = new TurnClock(options.cluster.environment.clock);
     this.#filler = new BatchFiller(options, this.#time);
     const text = (each: string): Uint8Array => this.#scratch.encode(each);
     const warn = (each: string): void => warnOnce(options.cluster.environment.logger, {}, each);
-    this.#encoding = { checksLeft: RECORDS_CHECKED, key, value, text, warn, time: this.#time };
+    this.#encoding = { ...this.#producerEncoding, text, warn, time: this.#time };
+  }
+
+  /** Whether no record is being encoded or waits for its batch. */
+  get isIdle(): boolean {
+    return this.#encodingCount === 0 && this.#admission.isEmpty;
+  }
+
+  /** Sets the serdes for the records that follow. */
+  encodeWith(encoding: ProducerEncoding): void {
+    this.#producerEncoding.checksLeft = this.#encoding.checksLeft;
+    this.#producerEncoding = encoding;
+    this.#encoding = { ...this.#encoding, ...encoding };
   }
 
   /** Adds a record to its batch. Returns a promise if the record has to wait for that. */
   add(
-    record: ProducerRecord<Key, Value>,
+    record: ProducerRecord,
     waiter: RecordWaiter | undefined,
     wait: AbortableWait | undefined,
   ): void | Promise<void> {
@@ -93,7 +113,7 @@ export class RecordAccumulator<Key, Value> {
   }
 
   /** Adds a record to its batch, and promises its outcome. */
-  send(record: ProducerRecord<Key, Value>, wait: AbortableWait | undefined): Promise<SendResult> {
+  send(record: ProducerRecord, wait: AbortableWait | undefined): Promise<SendResult> {
     const { topic, partition } = record;
     const input = this.#encode(record, topic);
     const known = this.#readyTopic(record);
@@ -111,7 +131,7 @@ export class RecordAccumulator<Key, Value> {
    * wait as one, so no later record of their topic passes any of them.
    */
   addAll(
-    { topic, records: given }: SendBatch<Key, Value>,
+    { topic, records: given }: SendBatch<unknown, unknown>,
     results: BatchResults,
     wait: AbortableWait | undefined,
   ): void | Promise<void> {
@@ -128,8 +148,7 @@ export class RecordAccumulator<Key, Value> {
     };
     /** The record at `results.tag`, if its encoding has begun. */
     let next: Kept | undefined =
-      promised ??
-      this.#keep(this.#encode(records[results.tag] as RecordContent<Key, Value>, topic));
+      promised ?? this.#keep(this.#encode(records[results.tag] as RecordContent, topic));
     const { finding: firstFinding, dueMs } = this.#beginWait(nextPlace());
     const admitted = this.#admission.admit(topic, async () => {
       let finding: FoundTopic | undefined = firstFinding;
@@ -152,7 +171,7 @@ export class RecordAccumulator<Key, Value> {
 
   /** Adds records as one batch, which `results` counts. */
   addAtomic(
-    { topic, partition, records, condition }: AtomicAppend<Key, Value>,
+    { topic, partition, records, condition }: AtomicAppend<unknown, unknown>,
     results: BatchResults,
     wait: AbortableWait | undefined,
   ): Promise<void> {
@@ -196,7 +215,7 @@ export class RecordAccumulator<Key, Value> {
   }
 
   /** The record's topic, if neither metadata, memory nor earlier records make it wait. */
-  #readyTopic(record: ProducerRecord<Key, Value>): KnownTopic | undefined {
+  #readyTopic(record: ProducerRecord): KnownTopic | undefined {
     const { topic } = record;
     const known = this.#cluster.cache.topic(topic);
     const mayEnter = this.#memory.hasRoom && !this.#admission.hasWaiting(topic);
@@ -218,7 +237,7 @@ export class RecordAccumulator<Key, Value> {
    */
   #appendWhilePossible(
     known: KnownTopic,
-    records: SendBatch<Key, Value>["records"],
+    records: SendBatch<unknown, unknown>["records"],
     results: BatchResults,
     wait: AbortableWait | undefined,
   ): Promise<EncodedRecord> | undefined {
@@ -241,10 +260,11 @@ export class RecordAccumulator<Key, Value> {
   }
 
   /** Encodes a record into scratch memory, which the next record overwrites, or promises it. */
-  #encode(record: RecordContent<Key, Value>, topic: string): ReusedInput | Promise<EncodedRecord> {
+  #encode(record: RecordContent, topic: string): ReusedInput | Promise<EncodedRecord> {
     const input = this.#input;
     this.#time.update();
     this.#scratch.reset();
+    this.#encodingCount++;
     try {
       const promised = encodeRecord(record, this.#encoding, input, topic);
       if (promised !== undefined) this.#time.expire();
@@ -253,6 +273,8 @@ export class RecordAccumulator<Key, Value> {
       // Without a buffered record no turn ends with `onTurn`, so the time must expire here.
       this.#time.expire();
       throw error;
+    } finally {
+      this.#encodingCount--;
     }
   }
 

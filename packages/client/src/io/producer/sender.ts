@@ -135,7 +135,7 @@ export class Sender {
     );
   }
 
-  /** Stops at once and gives up every unanswered batch with `error`. */
+  /** Ends streams and timers, and gives up every unanswered batch with `error`. */
   stop(error: CodedError): void {
     this.#sweepTimer?.cancel();
     this.#sweepTimer = undefined;

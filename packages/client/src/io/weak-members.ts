@@ -1,0 +1,40 @@
+/**
+ * A set that can be iterated, and that does not keep its members in memory. It suits objects that
+ * a program may drop without closing them. A member that still has work is reachable through its
+ * timers and sockets, and so stays in the set.
+ */
+export class WeakMembers<Member extends object> implements Iterable<Member> {
+  readonly #references = new Set<WeakRef<Member>>();
+  readonly #registry = new FinalizationRegistry<WeakRef<Member>>((gone) => this.#remove(gone));
+  readonly #onEmpty: (() => void) | undefined;
+
+  /** `onEmpty` is called when the last member is removed or collected. */
+  constructor(onEmpty?: () => void) {
+    this.#onEmpty = onEmpty;
+  }
+
+  /** It may still count members that were collected a moment ago. */
+  get size(): number {
+    return this.#references.size;
+  }
+
+  /** Returns a function that removes the member. */
+  add(member: Member): () => void {
+    const reference = new WeakRef(member);
+    this.#references.add(reference);
+    // An unregister token would make V8 keep a table that never shrinks.
+    this.#registry.register(member, reference);
+    return () => this.#remove(reference);
+  }
+
+  *[Symbol.iterator](): Iterator<Member> {
+    for (const reference of this.#references) {
+      const member = reference.deref();
+      if (member !== undefined) yield member;
+    }
+  }
+
+  #remove(reference: WeakRef<Member>): void {
+    if (this.#references.delete(reference) && this.#references.size === 0) this.#onEmpty?.();
+  }
+}
