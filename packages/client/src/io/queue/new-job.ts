@@ -26,6 +26,7 @@ const TIMING_FIELDS: OptionSetOf<JobTiming> = {
 const JOB_FIELDS: OptionSetOf<NewJob> = {
   owner: "a job",
   code: "INVALID_REQUEST",
+  refusesDryRun: true,
   rules: {
     key: ANY,
     value: { ...ANY, otherWords: ["payload", "data", "body"] },
@@ -53,27 +54,37 @@ export function jobHeaders(
   return timingHeaders(checkOptions(TIMING_FIELDS, timing).options, nowMs);
 }
 
-/** The record of a job, without a topic yet. Throws INVALID_REQUEST. */
+/**
+ * The record of a job, without a topic yet. `defaults` apply where the job has no time or priority
+ * of its own. Throws INVALID_REQUEST.
+ */
 export function recordOf<Key, Value>(
   job: NewJob<Key, Value>,
   nowMs: number,
   logger: Logger,
+  defaults: JobTiming = {},
 ): Omit<ProducerRecord<Key, Value>, "topic"> {
   // The whole check costs more than sending, so it runs only for a job with a strange field.
   if (!hasKnownFields(job)) takeOptions(JOB_FIELDS, job, logger);
   if (job.value === undefined) {
     throw new CodedError("INVALID_REQUEST", "a job has no value: write add({ value })");
   }
-  if (job.headers === undefined && !("delayMs" in job || "at" in job || "priority" in job)) {
-    return job;
-  }
+  if (job.headers === undefined && !hasTiming(job) && !hasTiming(defaults)) return job;
   const { delayMs, at, priority, ...record } = job;
   const own = job.headers ? headerList(job.headers) : [];
   for (const { key, value } of own) checkTimingHeader(key, value);
-  const timing = timingHeaders({ delayMs, at, priority }, nowMs);
+  const time = (delayMs ?? at ?? null) === null ? defaults : { delayMs, at };
+  const timing = timingHeaders(
+    { delayMs: time.delayMs, at: time.at, priority: priority ?? defaults.priority },
+    nowMs,
+  );
   // A job that is added again from a record has that record's headers.
   const kept = own.filter(({ key }) => !Object.hasOwn(timing, key));
   return { ...record, headers: [...kept, ...headerList(timing)] };
+}
+
+function hasTiming(timing: JobTiming): boolean {
+  return "delayMs" in timing || "at" in timing || "priority" in timing;
 }
 
 function hasKnownFields(job: object): boolean {

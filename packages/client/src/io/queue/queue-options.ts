@@ -25,6 +25,7 @@ const OF_THE_QUEUE = "it is a setting of the queue: give it to createQueue or al
 export const QUEUE_OPTIONS: OptionSetOf<QueueOptions> = {
   owner: "queue",
   code: "INVALID_CONFIG",
+  refusesDryRun: true,
   rules: {
     name: { kind: aText, isRequired: true, otherWords: ["queue"] },
     topic: { kind: aText },
@@ -41,5 +42,10 @@ export const QUEUE_OPTIONS: OptionSetOf<QueueOptions> = {
     attempts: OF_THE_QUEUE,
     lockMs: OF_THE_QUEUE,
     concurrency: "give it to work",
+  },
+  hints: {
+    retry: OF_THE_QUEUE,
+    orderBy: OF_THE_QUEUE,
+    defaultJobOptions: "give delayMs, at and priority to add",
   },
 };

@@ -1,20 +1,29 @@
 import { CodedError } from "@stratalog/base";
 import type { ConsumerSerdes } from "../../core/consumed-record.ts";
+import { signalOptions } from "../../core/options/call-options.ts";
 import type { AdminCallOptions } from "../admin/admin-types.ts";
 import type { Cluster } from "../cluster.ts";
 import { PRODUCER_OPTIONS, type ProducerOptions } from "../producer/producer-options.ts";
 import type { ProducerRecord } from "../producer/producer-record.ts";
-import type { WaitOptions } from "../producer/producer-requests.ts";
 import type { SendResult } from "../../core/send-result.ts";
-import { Scope } from "../scope.ts";
+import type { Scope } from "../scope.ts";
 import { closeChecked } from "../shutdown.ts";
 import { takeOptions } from "../take-options.ts";
 import { warnOnce } from "../warn-once.ts";
+import {
+  ADD_BATCH_OPTIONS,
+  ADD_OPTIONS,
+  type AddOptions,
+  takeAddOptions,
+  TRANSACTION_ADD_OPTIONS,
+  waitOf,
+} from "./add-options.ts";
 import { HandlerSlots } from "./handler-slots.ts";
 import type { Job } from "./job.ts";
 import { JobLoop } from "./job-loop.ts";
 import { JobSender } from "./job-sender.ts";
 import type { SupplyOptions } from "./job-supply.ts";
+import type { JobTiming } from "./job-timing.ts";
 import { type NewJob, recordOf } from "./new-job.ts";
 import { QueueAdmin, summaryOf } from "./queue-admin.ts";
 import { findQueue } from "./queue-calls.ts";
@@ -37,6 +46,7 @@ type Written<Read> = [Read] extends [Uint8Array] ? unknown : Read;
 const ACCEPT_MS = 2_000;
 /** A name has at most 128 bytes. */
 const CLIENT_ID_CHARACTERS = 40;
+const SETTINGS_OPTIONS = signalOptions("settings");
 
 /** Adds jobs to a queue, works on them, and looks at them. Made by `Stratalog.queue`. */
 export class Queue<Key = Uint8Array, Value = Uint8Array>
@@ -61,8 +71,13 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
   constructor(cluster: Cluster, options: QueueOptions<Key, Value>) {
     const { name, topic, key, value } = options;
     super(cluster, { name, topic }, { key, value });
-    const { timers, logger } = cluster.environment;
+    const { logger } = cluster.environment;
     const producer = takeOptions(PRODUCER_OPTIONS, options.producer ?? {}, logger);
+    if ((producer as ProducerOptions).transactionalId !== undefined) {
+      const text =
+        "a queue's producer has no transactionalId: it is ignored; use tx.add(queue, job)";
+      warnOnce(logger, { option: "transactionalId" }, text);
+    }
     this.name = name;
     this.#cluster = cluster;
     this.#address = { name, topic };
@@ -70,7 +85,9 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
     // `add` has the types of the serdes.
     const sending = { key, value, ...producer } as ProducerOptions;
     this.#sender = new JobSender(cluster, this.#address, sending);
-    this.#scope = new Scope("queue", timers, cluster.scope);
+    // The client closes only queues that are still in memory, and has to flush their jobs.
+    this.#sender.producer.holder = this;
+    this.#scope = cluster.scope.droppableChild("queue");
   }
 
   /** Resolves when the queue is closed, for whatever reason. */
@@ -79,42 +96,54 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
   }
 
   /** Adds a job and waits until it is stored. The result names it, for `cancel`. */
-  add(job: NewJob<Written<Key>, Written<Value>>, options: WaitOptions = {}): Promise<SendResult> {
+  add(job: NewJob<Written<Key>, Written<Value>>, options: AddOptions = {}): Promise<SendResult> {
     try {
       this.#scope.check();
       const { clock, logger } = this.#cluster.environment;
-      const record = recordOf(job, clock.wallMs(), logger);
+      const taken = takeAddOptions(ADD_OPTIONS, options, job, logger);
+      const record = recordOf(job, clock.wallMs(), logger, taken);
+      const wait = waitOf(taken);
       const sender = this.#sender;
       return sender.withTopic(
-        (topic) => sender.producer.send({ topic, ...record }, options),
-        options.signal,
+        (topic) => sender.producer.send({ topic, ...record }, wait),
+        wait.signal,
       );
     } catch (error) {
       return Promise.reject(CodedError.from(error));
     }
   }
 
-  /** Adds jobs and waits until all are stored. None is sent when the timing of one is refused. */
+  /**
+   * Adds jobs and waits until all are stored. None is sent when the timing of one is refused. If it
+   * rejects after some were sent, a `PartialBatchError` says which are stored. For all or none, add
+   * them in a transaction.
+   */
   async addBatch(
     jobs: readonly NewJob<Written<Key>, Written<Value>>[],
-    options: WaitOptions = {},
+    options: AddOptions = {},
   ): Promise<readonly SendResult[]> {
     this.#scope.check();
     if (!Array.isArray(jobs)) throw new CodedError("INVALID_REQUEST", "give a list of jobs");
     const { clock, logger } = this.#cluster.environment;
     const nowMs = clock.wallMs();
-    const records = jobs.map((job: NewJob) => recordOf(job, nowMs, logger));
+    const taken = takeAddOptions(ADD_BATCH_OPTIONS, options, jobs, logger);
+    const records = jobs.map((job: NewJob) => recordOf(job, nowMs, logger, taken));
+    const wait = waitOf(taken);
     const sender = this.#sender;
     return await sender.withTopic(
-      (topic) => sender.producer.sendBatch({ topic, records }, options),
-      options.signal,
+      (topic) => sender.producer.sendBatch({ topic, records }, wait),
+      wait.signal,
     );
   }
 
   /** @internal The record that a transaction sends for a job. */
-  async recordFor(job: NewJob<Written<Key>, Written<Value>>): Promise<ProducerRecord> {
+  async recordFor(
+    job: NewJob<Written<Key>, Written<Value>>,
+    options: JobTiming = {},
+  ): Promise<ProducerRecord> {
     const { clock, logger } = this.#cluster.environment;
-    return await this.#sender.serialized(recordOf(job, clock.wallMs(), logger));
+    const taken = takeAddOptions(TRANSACTION_ADD_OPTIONS, options, job, logger);
+    return await this.#sender.serialized(recordOf(job, clock.wallMs(), logger, taken));
   }
 
   /**
@@ -170,7 +199,8 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
   }
 
   /** The queue's topic and settings. It asks no leader, and the right to add jobs is enough. */
-  async settings({ signal }: AdminCallOptions = {}): Promise<QueueSummary> {
+  async settings(options: AdminCallOptions = {}): Promise<QueueSummary> {
+    const { signal } = takeOptions(SETTINGS_OPTIONS, options, this.#cluster.environment.logger);
     return summaryOf(await findQueue(this.#cluster, this.#address, signal));
   }
 

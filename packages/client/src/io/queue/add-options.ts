@@ -1,0 +1,95 @@
+import type { Logger } from "@stratalog/base";
+import { changeOptions } from "../../core/options/call-options.ts";
+import { needsNoCheck, type OptionSet, type OptionSetOf } from "../../core/options/option-check.ts";
+import { checkedLater } from "../../core/options/option-kind.ts";
+import type { WaitOptions } from "../producer/producer-requests.ts";
+import { takeOptions } from "../take-options.ts";
+import type { JobTiming } from "./job-timing.ts";
+
+/** The last argument of `add` and `addBatch`. A job's own time and priority win over these. */
+export interface AddOptions extends WaitOptions, JobTiming {}
+
+/** Words that ask for something about a job, by the field of the job that does it. */
+const JOB_WORDS: Readonly<Record<string, readonly string[]>> = {
+  delayMs: ["delay", "delaySeconds"],
+  at: ["runAt", "deliverAt", "startAfter"],
+  id: ["id", "jobId", "deduplicationId", "deduplication", "singletonKey"],
+  key: ["key"],
+  headers: ["headers"],
+  partition: ["partition"],
+  timestamp: ["timestamp"],
+};
+const NO_SIGNAL: WaitOptions = {};
+const OF_THE_QUEUE = "it is a setting of the queue: give it to createQueue or alterQueue";
+
+/** `timingHeaders` checks these values. */
+const TIMING_RULES = {
+  delayMs: { kind: checkedLater("0 or more (a number)"), isNew: true },
+  at: { kind: checkedLater("a Date, milliseconds since 1970, or ISO 8601"), isNew: true },
+  priority: { kind: checkedLater("0 to 9 (a whole number)"), isNew: true },
+};
+
+function addOptions(owner: string): OptionSetOf<AddOptions> {
+  const base = changeOptions(owner);
+  const advice = Object.entries(JOB_WORDS).flatMap(([field, words]) => {
+    const text = field in TIMING_RULES ? `write "${field}"` : `give the job itself "${field}"`;
+    return words.map((word) => [word, text] as const);
+  });
+  return {
+    ...base,
+    rules: { ...base.rules, ...TIMING_RULES },
+    refused: Object.fromEntries(advice),
+    hints: {
+      ...base.hints,
+      ...Object.fromEntries(advice),
+      attempts: OF_THE_QUEUE,
+      backoff: OF_THE_QUEUE,
+      retry: OF_THE_QUEUE,
+      retryLimit: OF_THE_QUEUE,
+    },
+  };
+}
+
+/** The rules of the last argument of `Queue.add`. */
+export const ADD_OPTIONS = addOptions("add");
+/** The rules of the last argument of `Queue.addBatch`. */
+export const ADD_BATCH_OPTIONS = addOptions("addBatch");
+/** The rules of the last argument of `Transaction.add`. */
+export const TRANSACTION_ADD_OPTIONS: OptionSetOf<JobTiming> = {
+  ...addOptions("tx.add"),
+  rules: TIMING_RULES,
+};
+
+/**
+ * Checks the last argument of a call that adds `jobs`, a job or a list of them. A word such as
+ * `jobId` is refused only where ignoring it would change what is stored.
+ */
+export function takeAddOptions(
+  set: OptionSet,
+  given: AddOptions,
+  jobs: unknown,
+  logger: Logger,
+): AddOptions {
+  if (needsNoCheck(set, given)) return given;
+  const refused = { ...set.refused };
+  for (const [field, words] of Object.entries(JOB_WORDS)) {
+    const fields = field in TIMING_RULES ? ["delayMs", "at"] : [field];
+    const isCovered = (holder: unknown): boolean =>
+      fields.some((name) => fieldOf(holder, name) !== undefined);
+    const isSet = [jobs].flat().every(isCovered) || (field in TIMING_RULES && isCovered(given));
+    for (const word of words) {
+      const isNoDelay = field in TIMING_RULES && fieldOf(given, word) === 0;
+      if (isSet || isNoDelay) delete refused[word];
+    }
+  }
+  return takeOptions({ ...set, refused }, given, logger);
+}
+
+/** The part of the options that the producer takes. */
+export function waitOf({ signal }: AddOptions): WaitOptions {
+  return signal === undefined ? NO_SIGNAL : { signal };
+}
+
+function fieldOf(holder: unknown, name: string): unknown {
+  return typeof holder === "object" && holder !== null ? Reflect.get(holder, name) : undefined;
+}
