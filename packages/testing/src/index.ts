@@ -1,1 +1,2 @@
-export { startTestCluster, TestCluster, type TestClusterOptions } from "./test-cluster.ts";
+export type { TestClusterOptions } from "./cluster-options.ts";
+export { startTestCluster, TestCluster } from "./test-cluster.ts";

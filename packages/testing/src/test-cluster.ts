@@ -6,32 +6,10 @@ import { CodedError, machineTime, silentLogger, type Time } from "@stratalog/bas
 import { type Broker, loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { type ConnectOptions, connect, type Stratalog } from "@stratalog/client";
 import { BrokerRun } from "./broker-run.ts";
+import { checkClusterOptions, type TestClusterOptions, warn } from "./cluster-options.ts";
 import { freePorts, LOOPBACK } from "./free-ports.ts";
 import { DirectoryDisk, MemoryDisk, type TestDisk } from "./test-disk.ts";
 import { VirtualTime } from "./virtual-time.ts";
-
-/** Options of a test cluster. */
-export interface TestClusterOptions {
-  /** Number of brokers. Default 1, the quickest; 3 to test your code under fail-over. */
-  readonly brokers?: 1 | 3;
-  /** "memory" (default), or "directory": a temporary one that is removed with the cluster. */
-  readonly storage?: "memory" | "directory";
-  /**
-   * The clock of the brokers' state: timestamps that a broker or a client of
-   * {@link TestCluster.connect} assigns, retention, session and rebalance timeouts of group
-   * members, the expiry of offsets and of producers. "real" (default) is the machine's clock.
-   * "virtual" runs with it and can be advanced by days with {@link TestCluster.advance}.
-   * Elections, sockets, disks and the timers of clients use the machine's clock either way.
-   */
-  readonly clock?: "real" | "virtual";
-  /**
-   * A directory for the archive, which new topics then use. It is created if need be, and stays
-   * when the cluster stops.
-   */
-  readonly archive?: string;
-  /** More broker settings by name, for example `{ "num.partitions": 4 }`. */
-  readonly settings?: Readonly<Record<string, string | number>>;
-}
 
 /**
  * Small files make segments roll soon and a start cheap. Timeouts are long because all brokers
@@ -109,6 +87,8 @@ export class TestCluster implements AsyncDisposable {
    * Creates a client of this cluster, whose records carry the cluster's time. The caller closes it.
    */
   connect(options: Omit<ConnectOptions, "brokers"> = {}): Stratalog {
+    if ("brokers" in Object(options))
+      warn('cluster.connect has no option "brokers": it is ignored');
     return connect({ now: () => this.now(), ...options, brokers: this.addresses });
   }
 
@@ -233,6 +213,7 @@ async function stop({ broker, run }: RunningBroker): Promise<void> {
  * tenths of a second. Rejects with INVALID_CONFIG for invalid settings.
  */
 export async function startTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
+  checkClusterOptions(options);
   for (let attempt = 1; ; attempt++) {
     try {
       return await startOnce(options);

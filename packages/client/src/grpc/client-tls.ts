@@ -3,6 +3,8 @@ import { isIP } from "node:net";
 import { checkServerIdentity, createSecureContext, type SecureContext } from "node:tls";
 import { type ChannelCredentials, type ChannelOptions, credentials } from "@grpc/grpc-js";
 import { CodedError } from "@stratalog/base";
+import type { OptionSetOf } from "../core/options/option-check.ts";
+import { checkedLater } from "../core/options/option-kind.ts";
 
 /** Encryption of a client's connections. Contents in PEM, not paths. */
 export interface ClientTls {
@@ -14,6 +16,18 @@ export interface ClientTls {
   /** Host name in the brokers' certificates. Default: the host of each broker's address. */
   readonly serverName?: string;
 }
+
+/** `channelSecurity` checks the contents. */
+const PEM = { kind: checkedLater("PEM, as a string or bytes"), isSecret: true };
+
+/** The rules of the options inside `tls`. */
+export const TLS_OPTIONS: OptionSetOf<ClientTls> = {
+  owner: "tls",
+  code: "INVALID_CONFIG",
+  isLenient: true,
+  rules: { ca: PEM, cert: PEM, key: PEM, serverName: { kind: checkedLater("a host name") } },
+  hints: { rejectUnauthorized: 'certificates are always verified; trust the broker\'s with "ca"' },
+};
 
 /** Options of a gRPC channel and of the connections for batches. */
 export interface ChannelSecurity {

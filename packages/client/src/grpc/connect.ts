@@ -27,7 +27,7 @@ import { takeOptions } from "../io/take-options.ts";
 import { warnOnce } from "../io/warn-once.ts";
 import type { TokenTransport } from "../ports/token-connection.ts";
 import type { Transport } from "../ports/transport.ts";
-import { channelSecurity, type ClientTls, hostOf } from "./client-tls.ts";
+import { channelSecurity, type ClientTls, hostOf, TLS_OPTIONS } from "./client-tls.ts";
 import { grpcTransport } from "./grpc-connection.ts";
 import { stderrLogger } from "./stderr-logger.ts";
 
@@ -55,6 +55,7 @@ const LOOPBACK = /^(?:localhost|::1|127(?:\.\d{1,3}){3})$/i;
 export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
   owner: "connect",
   code: "INVALID_CONFIG",
+  refusesDryRun: true,
   rules: {
     brokers: {
       kind: listOf(aText, 'a list of "host:port"'),
@@ -72,6 +73,7 @@ export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
       kind: either(flag, objectWith("{ ca, cert, key, serverName }")),
       otherWords: ["ssl"],
       isSecret: true,
+      parts: TLS_OPTIONS,
     },
     auth: {
       kind: objectWith("{ user, password } or { token }"),
