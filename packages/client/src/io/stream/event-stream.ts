@@ -5,7 +5,7 @@ import type { Cluster } from "../cluster.ts";
 import { Producer } from "../producer/producer.ts";
 import { PRODUCER_OPTIONS } from "../producer/producer-options.ts";
 import type { WaitOptions } from "../producer/producer-requests.ts";
-import { Scope } from "../scope.ts";
+import type { Scope } from "../scope.ts";
 import { closeChecked } from "../shutdown.ts";
 import { takeOptions } from "../take-options.ts";
 import { EventAppender } from "./event-appender.ts";
@@ -46,7 +46,7 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
     const sending = takeOptions(PRODUCER_OPTIONS, options.producer ?? {}, environment.logger);
     this.topic = topic;
     this.#cluster = cluster;
-    this.#scope = new Scope("stream", environment.timers, cluster.scope);
+    this.#scope = cluster.scope.droppableChild("stream");
     // The value of a record may be a promise, which `read` and `follow` await for their events.
     this.#serdes = { key: string, value: value as Deserializer<Event> };
     this.#producer = new Producer(cluster, {
