@@ -22,6 +22,9 @@ export class ConsumerEvents {
   };
 
   on(event: "assigned" | "revoked", listener: ConsumerListener): () => void {
+    if (!Object.hasOwn(this.#listeners, event)) {
+      throw new TypeError(`a consumer has the events "assigned" and "revoked", not "${event}"`);
+    }
     const listeners = this.#listeners[event];
     if (listeners.size >= LISTENERS_MAX) {
       throw new RangeError(`${LISTENERS_MAX} listeners for "${event}": is one added per record?`);

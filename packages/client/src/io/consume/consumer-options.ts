@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, type Logger } from "@stratalog/base";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import {
   flag,
@@ -14,6 +14,8 @@ import {
 import type { Deserializer } from "../../core/serde.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import { BUFFER_BYTES, BUFFER_BYTES_DEFAULT } from "../fetch/buffer-bytes.ts";
+import { warnOnce } from "../warn-once.ts";
+import { START_POINT, type StartPoint, whyFromIsIgnored } from "./start-point.ts";
 
 /** Where a consumer begins without a committed offset, or when that is out of range. */
 export type OffsetReset = "earliest" | "latest" | "none";
@@ -94,6 +96,11 @@ export interface GroupConsumerOptions<Key = Uint8Array, Value = Uint8Array>
   readonly topicPrefixes?: readonly string[];
   readonly assign?: never;
   /**
+   * Where to begin in a partition for which the group has no committed offset, in the words of
+   * `replay`. A group that has committed goes on from there. Default "latest".
+   */
+  readonly from?: StartPoint;
+  /**
    * Static name: a restarted member with the same name takes over the partitions of its
    * predecessor, which ends with FENCED_INSTANCE_ID if it still runs. Must be unique in the group.
    */
@@ -148,6 +155,7 @@ export const CONSUMER_OPTIONS: OptionSetOf<GroupConsumerOptions> = {
     key: { kind: objectWith("a serde", "deserialize"), otherWords: ["keyDeserializer"] },
     value: { kind: objectWith("a serde", "deserialize"), otherWords: ["valueDeserializer"] },
     signal: { kind: signal, otherWords: ["abortSignal"] },
+    from: { kind: START_POINT, isNew: true, otherWords: ["start", "fromOffset", "fromTimestamp"] },
     autoOffsetReset: { kind: oneOf("earliest", "latest", "none") },
     fromBeginning: { kind: flag },
     uncommitted: { kind: flag },
@@ -157,6 +165,7 @@ export const CONSUMER_OPTIONS: OptionSetOf<GroupConsumerOptions> = {
     },
     commitIntervalMs: { kind: numberFrom(10, 3_600_000), otherWords: ["autoCommitInterval"] },
   },
+  refusesDryRun: true,
   elsewhere: { eachMessage: 'give "handler" to consumer.run' },
   harmless: { autoCommit: true, enableAutoCommit: true, clientId: "any" },
 };
@@ -167,6 +176,9 @@ export interface ConsumerSettings {
   readonly topics: readonly string[];
   readonly topicPrefixes: readonly string[];
   readonly assign: readonly AssignedPartition[] | undefined;
+  /** Where to begin without a committed offset. */
+  readonly from: StartPoint | "none";
+  /** Where to continue when an offset is out of range. */
   readonly reset: OffsetReset;
   readonly isUncommitted: boolean;
   /** "manual" without a group. */
@@ -183,6 +195,7 @@ export interface ConsumerSettings {
 /** Fills in the defaults of checked options. Throws INVALID_CONFIG for options that contradict. */
 export function consumerSettings<Key, Value>(
   options: ConsumerOptions<Key, Value>,
+  logger: Logger,
 ): ConsumerSettings {
   const member: Partial<GroupConsumerOptions<Key, Value>> =
     options.assign === undefined ? options : {};
@@ -197,12 +210,20 @@ export function consumerSettings<Key, Value>(
   if (isFromBeginning && (options.autoOffsetReset ?? "earliest") !== "earliest") {
     throw new CodedError("INVALID_CONFIG", "fromBeginning and autoOffsetReset contradict");
   }
+  const why = whyFromIsIgnored(options);
+  if (why !== undefined) {
+    warnOnce(logger, { option: "from" }, `consumer: "from" is ignored, because ${why}`);
+  }
+  const from = why === undefined ? member.from : undefined;
+  const isFromEarliest = isFromBeginning || from === "earliest";
+  const reset = options.autoOffsetReset ?? (isFromEarliest ? "earliest" : "latest");
   return {
     group,
     topics,
     topicPrefixes,
     assign: options.assign,
-    reset: options.autoOffsetReset ?? (isFromBeginning ? "earliest" : "latest"),
+    from: from ?? reset,
+    reset,
     isUncommitted: options.uncommitted ?? false,
     commit: group === undefined ? "manual" : (options.commit ?? "after"),
     commitIntervalMs: options.commitIntervalMs ?? 1_000,

@@ -2,6 +2,7 @@ import { CodedError } from "@stratalog/base";
 import { type CloseTimes, closeTimes } from "../../core/close-times.ts";
 import type { ConsumedBatch } from "../../core/consumed-batch.ts";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
+import { changeOptions } from "../../core/options/call-options.ts";
 import { fromPublicOffset, toPublicOffset } from "../../core/public-offset.ts";
 import { publicResult } from "../../core/public-result.ts";
 import { partitionName, type TopicPartition } from "../../core/topic-partition.ts";
@@ -38,6 +39,7 @@ import { RUN_OPTIONS, type RunOptions, runSettings } from "./run-options.ts";
 import { startSpecOf } from "./start-offsets.ts";
 
 const DEFAULT_TIMES: CloseTimes = { drainMs: 3_000, totalMs: 5_000 };
+const COMMIT_OPTIONS = changeOptions("commit");
 
 interface Run<Key, Value> {
   readonly reader: HandlerRun<Key, Value>;
@@ -71,7 +73,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
 
   constructor(cluster: Cluster, options: ConsumerOptions<Key, Value>) {
     this.#cluster = cluster;
-    this.#settings = consumerSettings(options);
+    this.#settings = consumerSettings(options, cluster.environment.logger);
     this.#signal = options.signal;
     const settings = this.#settings;
     const scope = new Scope("consumer", cluster.environment.timers, cluster.scope);
@@ -247,11 +249,12 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
     what?: ConsumedRecord<Key, Value> | readonly OffsetCommit[],
     options: { readonly signal?: AbortSignal } = {},
   ): Promise<void> {
-    this.#scope.check(options.signal);
+    const { signal } = takeOptions(COMMIT_OPTIONS, options, this.#cluster.environment.logger);
+    this.#scope.check(signal);
     if (this.#run?.isTransform === true) {
       throw new CodedError("INVALID_REQUEST", "transform commits by itself, in its transactions");
     }
-    await this.#commits.commit(what, options.signal);
+    await this.#commits.commit(what, signal);
   }
 
   /** @internal The offsets for `Transaction.commitOffsets`. */

@@ -29,6 +29,38 @@ describe("a group with a topic that is deleted", () => {
   });
 });
 
+describe("from", () => {
+  const startsOf = async (options: object) => {
+    await orders.fillEvenly(40);
+    const consumer = orders.member({ fromBeginning: undefined, ...options });
+    let starts: number[] | undefined;
+    consumer.on("assigned", () => {
+      starts = consumer.positions.map(({ offset }) => Number(offset));
+    });
+    void consumer.run({ handler() {} });
+    await until(() => starts !== undefined);
+    return starts;
+  };
+
+  test.each([
+    [{ from: "earliest" }, [0, 0, 0, 0]],
+    [{ from: "start" }, [0, 0, 0, 0]],
+    [{ from: "latest" }, [10, 10, 10, 10]],
+    [{ from: { offset: 3 } }, [3, 3, 3, 3]],
+    [{ from: { offsets: { 1: 7 } } }, [0, 7, 0, 0]],
+    [{ from: { timestamp: new Date(0) } }, [0, 0, 0, 0]],
+    [{ from: "latest", fromBeginning: true }, [0, 0, 0, 0]],
+    [{ from: "earliest", autoOffsetReset: "latest" }, [10, 10, 10, 10]],
+  ])("%o starts a new group at %j", async (options, expected) => {
+    expect(await startsOf(options)).toEqual(expected);
+  });
+
+  test("yields to a committed offset", async () => {
+    orders.group.offsets.set("orders/2", 5);
+    expect(await startsOf({ from: "earliest" })).toEqual([0, 0, 5, 0]);
+  });
+});
+
 describe("a member of a group", () => {
   test("reads everything once, in order within a partition", async () => {
     await orders.fillEvenly(400);

@@ -36,8 +36,8 @@ export async function resetFeed(feed: Feed, error: CodedError, parts: ResetParts
     const message = `${error.message}${reset === "none" ? "" : `; reading goes on at ${place}`}`;
     cluster.environment.logger.warn({ topic, partition, reset }, message);
     const offset = await resetOffset(cluster, feed, {
-      ...settings,
-      reset,
+      isUncommitted: settings.isUncommitted,
+      from: reset,
       signal: scope.signal,
       isWanted,
     });

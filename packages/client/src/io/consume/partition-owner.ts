@@ -188,8 +188,8 @@ export class PartitionOwner {
   }
 
   async #takeOver(partitions: readonly TopicPartition[], isWanted: () => boolean): Promise<void> {
-    const { group, reset, isUncommitted } = this.#settings;
-    const rules = { group, reset, isUncommitted, signal: this.#scope.signal };
+    const { group, from, isUncommitted } = this.#settings;
+    const rules = { group, from, isUncommitted, signal: this.#scope.signal };
     const starts = await findStartOffsets(this.#cluster, partitions, rules);
     if (!isWanted()) return;
     const positions = starts.map((start) => this.#table.add(start));

@@ -144,6 +144,7 @@ export const RUN_OPTIONS: OptionSetOf<RunOptions> = {
     drainTimeoutMs: { kind: numberFrom(0, 1_800_000) },
     signal: { kind: signal, otherWords: ["abortSignal"] },
   },
+  refusesDryRun: true,
   elsewhere: {
     eachBatch: "iterate consumer.batches()",
     autoCommit: 'give "commit" to the consumer',

@@ -1,9 +1,11 @@
 import { CodedError } from "@stratalog/base";
+import { fromPublicOffset } from "../../core/public-offset.ts";
 import { groupByTopic, partitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import type { Cluster } from "../cluster.ts";
 import { callCoordinator } from "../group-calls.ts";
-import { listOffsets, type OffsetSpec } from "../list-offsets.ts";
+import { listOffsets, type OffsetSpec, offsetSpecOf } from "../list-offsets.ts";
 import type { OffsetReset } from "./consumer-options.ts";
+import type { StartPoint } from "./start-point.ts";
 
 /** Where reading of a partition begins. */
 export interface StartOffset extends TopicPartition {
@@ -12,9 +14,9 @@ export interface StartOffset extends TopicPartition {
   readonly committed: number;
 }
 
-/** Where reading begins without a committed offset. */
+/** Where reading begins without a usable offset. */
 export interface ResetRules {
-  readonly reset: OffsetReset;
+  readonly from: StartPoint | "none";
   readonly isUncommitted: boolean;
   readonly signal: AbortSignal;
 }
@@ -33,26 +35,26 @@ export interface StartRules extends ResetRules {
 }
 
 /**
- * The group's committed offsets. A partition without one follows the reset rule
- * (`autoOffsetReset`), unless it was created after the group: then it starts at its first record.
+ * The group's committed offsets. A partition without one begins at `from`, unless it was created
+ * after the group: then it starts at its first record.
  */
 export async function findStartOffsets(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
   rules: StartRules,
 ): Promise<readonly StartOffset[]> {
-  const { group, reset, signal } = rules;
+  const { group, from, signal } = rules;
   const { committed, fromFirst } =
     group === undefined ? NOTHING : await fetchStored(cluster, group, { partitions, signal });
   const missing = partitions.filter((each) => !committed.has(partitionName(each)));
   const isNew = (each: TopicPartition): boolean => fromFirst.has(partitionName(each));
   const found = new Map<string, number>();
   for (const [some, rule] of [
-    [missing.filter((each) => !isNew(each)), reset],
+    [missing.filter((each) => !isNew(each)), from],
     [missing.filter(isNew), "earliest"],
   ] as const) {
     if (some.length === 0) continue;
-    for (const each of await resetOffsets(cluster, some, { ...rules, reset: rule })) {
+    for (const each of await resetOffsets(cluster, some, { ...rules, from: rule })) {
       found.set(partitionName(each), each.offset);
     }
   }
@@ -78,21 +80,30 @@ export function isOfNewTopic({ details }: CodedError): boolean {
   return details["isNewTopic"] === true;
 }
 
-/** The offsets of the reset rule. Throws OFFSET_OUT_OF_RANGE for "none". */
+/** The offsets that `from` stands for. Throws OFFSET_OUT_OF_RANGE for "none". */
 async function resetOffsets(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
   rules: ResetRules,
 ): Promise<readonly (TopicPartition & { readonly offset: number })[]> {
-  const { reset, signal } = rules;
-  if (reset === "none") {
+  const { from, signal } = rules;
+  if (from === "none") {
     const names = partitions.map(partitionName).join(", ");
     throw new CodedError(
       "OFFSET_OUT_OF_RANGE",
       `there is no usable offset for ${names}, and autoOffsetReset is "none"`,
     );
   }
-  const at = startSpecOf(reset, rules);
+  if (typeof from === "object" && "offset" in from) {
+    return partitions.map((each) => ({ ...each, offset: fromPublicOffset(from.offset) }));
+  }
+  if (typeof from === "object" && "offsets" in from) {
+    const earliest = await resetOffsets(cluster, partitions, { ...rules, from: "earliest" });
+    return earliest.map((each) => {
+      return { ...each, offset: fromPublicOffset(from.offsets[each.partition] ?? each.offset) };
+    });
+  }
+  const at = startSpecOf(offsetSpecOf(from), rules);
   const questions = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
   return await listOffsets(cluster, questions, signal);
 }
