@@ -1,13 +1,17 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { DRY_RUN_RULES } from "../src/core/options/dry-run.ts";
 import type { OptionSet } from "../src/core/options/option-check.ts";
 import { CONNECT_OPTIONS } from "../src/grpc/connect.ts";
+import { ACCESS_OPTIONS } from "../src/io/access/access-options.ts";
+import { ADMIN_OPTIONS } from "../src/io/admin/admin-options.ts";
 import { NEW_TOPIC_OPTIONS } from "../src/io/admin/new-topic-options.ts";
 import { CONSUMER_OPTIONS } from "../src/io/consume/consumer-options.ts";
 import { RUN_OPTIONS } from "../src/io/consume/run-options.ts";
 import { MATERIALIZE_OPTIONS } from "../src/io/materialize/materialize-options.ts";
 import { PRODUCER_OPTIONS } from "../src/io/producer/producer-options.ts";
-import { NEW_QUEUE_OPTIONS } from "../src/io/queue/queue-admin.ts";
+import { PEEK_OPTIONS, SELECTION_RULES } from "../src/io/queue/job-filter.ts";
+import { NEW_QUEUE_OPTIONS } from "../src/io/queue/new-queue-options.ts";
 import { QUEUE_OPTIONS } from "../src/io/queue/queue-options.ts";
 import { WORK_OPTIONS } from "../src/io/queue/work-options.ts";
 import { REPLAY_OPTIONS } from "../src/io/replay/replay-options.ts";
@@ -22,13 +26,21 @@ import { TRANSFORM_OPTIONS } from "../src/io/transaction/transform-options.ts";
 
 const STREAM = "io/stream/stream-types.ts";
 const WAIT = "io/producer/producer-requests.ts";
+const ADMIN = "io/admin/admin-types.ts";
+const DRY_RUN = "core/options/dry-run.ts";
+const FILTER = "io/queue/job-filter.ts";
 
 /** Calls, their options, and the files whose types say what each option means. */
 const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly string[]])[] = [
   [
     "connect(options)",
     CONNECT_OPTIONS,
-    ["grpc/connect.ts", "io/stratalog.ts", "io/auth/client-auth.ts"],
+    [
+      "grpc/connect.ts",
+      "io/stratalog.ts",
+      "io/auth/client-auth.ts",
+      "grpc/client-tls.ts#ClientTls",
+    ],
   ],
   ["log.producer(options)", PRODUCER_OPTIONS, ["io/producer/producer-options.ts"]],
   ["log.consumer(options)", CONSUMER_OPTIONS, ["io/consume/consumer-options.ts"]],
@@ -44,10 +56,30 @@ const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly s
     MATERIALIZE_OPTIONS,
     ["io/materialize/materialize-options.ts", "io/replay/replay-options.ts"],
   ],
-  ["log.admin().createTopic(options)", NEW_TOPIC_OPTIONS, ["io/admin/admin-types.ts"]],
-  ["log.admin().createQueue(options)", NEW_QUEUE_OPTIONS, ["io/queue/queue-types.ts"]],
+  [
+    "log.admin().createTopic(options)",
+    NEW_TOPIC_OPTIONS,
+    ["io/admin/topic-change-types.ts", DRY_RUN],
+  ],
+  [
+    "log.admin().deleteRecords(topic, options)",
+    ADMIN_OPTIONS.deleteRecords,
+    [`${ADMIN}#DeleteRecordsOptions`, DRY_RUN],
+  ],
+  [
+    "log.admin().resetOffsets(group, options)",
+    ADMIN_OPTIONS.resetOffsets,
+    [`${ADMIN}#OffsetResetOptions`, DRY_RUN],
+  ],
+  ["log.admin().createQueue(options)", NEW_QUEUE_OPTIONS, ["io/queue/queue-types.ts", DRY_RUN]],
   ["log.queue(options)", QUEUE_OPTIONS, ["io/queue/queue-options.ts"]],
   ["queue.work(options)", WORK_OPTIONS, ["io/queue/work-options.ts"]],
+  ["queue.peek(options)", PEEK_OPTIONS, [`${FILTER}#PeekOptions`, `${FILTER}#JobFilter`]],
+  [
+    "queue.purge(options), queue.revive(options)",
+    { ...PEEK_OPTIONS, rules: SELECTION_RULES },
+    [`${FILTER}#JobSelection`, `${FILTER}#JobFilter`],
+  ],
   ["log.stream(options)", STREAM_OPTIONS, [STREAM]],
   ["stream.read(key, options)", READ_OPTIONS, [`${STREAM}#ReadOptions`, WAIT]],
   ["stream.append(key, events, options)", APPEND_OPTIONS, [`${STREAM}#WriteOptions`, WAIT]],
@@ -64,12 +96,54 @@ export function optionsPage(): string {
   });
   return `# Options of the SDK
 
-Made from the types by \`npm run docs:options\`. A value of another kind, and a misspelt name, end the call with INVALID_CONFIG or
-INVALID_REQUEST. A value with one evident meaning, such as \`"5"\` for a number, is converted with one warning; a name that means
-nothing here is ignored with one. Null counts as left out.
+This page is generated from the SDK's types and checks by \`npm run docs:options\`.
+
+## How options are checked
+
+Every call checks its options at run time, also in JavaScript. A refused call fails with INVALID_CONFIG or INVALID_REQUEST and changes
+nothing. Each warning goes to the client's logger once.
+
+| you pass | what happens |
+| --- | --- |
+| \`null\` or \`undefined\` | The option counts as left out. |
+| a value with one evident meaning, such as \`"5"\` for a number | It is converted, with a warning. |
+| any other value of the wrong kind | It is refused. Small arguments such as \`{ signal }\` and \`{ timeoutMs }\` only warn. |
+| a misspelt name, or another client's name for an option | The message suggests the right name. It is an error for most options of the larger objects below, and otherwise a warning. |
+| a name whose loss would store or delete the wrong thing, such as \`dryRun\` in \`send\` | It is refused. |
+| any other name | It is ignored, with a warning. |
+
+## Dry runs
+
+\`dryRun: true\` checks a change without making it, and \`validateOnly\` is another name for it. The call returns what the real one would
+return, or fails as it would, for example for an unknown name. A call that changes something and has no dry run refuses the option:
+\`send\`, \`append\`, \`add\`, commits, the outcome of a job, and those that the tables at the end mark. \`dryRun: false\` is always accepted.
+
+Dry runs for topics, queues and users run on a broker and check permissions too. Except for \`createTopic\`, \`purge\` and \`revive\`, they need
+brokers of 0.4.0 or later, and fail with UNSUPPORTED_VERSION on older ones. The dry runs of \`deleteRecords\`, \`queue.cancel\`,
+\`abortTransaction\`, \`cancelMove\` and the calls for groups and drains only read, so they do not prove that you have permission for the
+change. That of a drain describes the broker as it is. That of \`createTopic\` lists no partitions or settings.
 
 ${chapters.join("\n\n")}
+
+## All calls of log.admin()
+
+${summaryOf(ADMIN_OPTIONS)}
+
+## All calls of log.access()
+
+${summaryOf(ACCESS_OPTIONS)}
 `;
+}
+
+/** One row for each call of a class, with the options of its last argument. */
+function summaryOf(sets: Readonly<Record<string, OptionSet>>): string {
+  const rows = Object.entries(sets).map(([call, { rules, refusesDryRun }]) => {
+    const names = Object.keys(rules).filter((name) => !Object.hasOwn(DRY_RUN_RULES, name));
+    const otherwise = refusesDryRun === undefined ? "changes nothing" : "refused";
+    const dryRun = Object.hasOwn(rules, "dryRun") ? "yes" : otherwise;
+    return `| \`${call}\` | ${names.map((name) => `\`${name}\``).join(", ")} | ${dryRun} |`;
+  });
+  return ["| call | options | dry run |", "| --- | --- | --- |", ...rows].join("\n");
 }
 
 /**
@@ -97,7 +171,7 @@ function docOf(
   source: string,
   name: string,
 ): { readonly meaning: string; readonly standard: string } {
-  const member = `/\\*\\*((?:(?!\\*/)[^])*)\\*/\\n  readonly ${name}\\??: (?!never)`;
+  const member = `/\\*\\*((?:(?!\\*/)[^])*)\\*/\\n  readonly ${name}\\??:\\s(?!never)`;
   const comment = new RegExp(member).exec(source)?.[1];
   if (comment === undefined) throw new Error(`no comment says what ${name} is`);
   const text = comment.replaceAll(/\s*\n\s*\*?\s?/g, " ").trim();

@@ -12,6 +12,7 @@ export interface ClientTls {
   readonly ca?: string | Uint8Array;
   /** This client's certificate, for brokers that ask for one; with `key`. */
   readonly cert?: string | Uint8Array;
+  /** The private key of `cert`. */
   readonly key?: string | Uint8Array;
   /** Host name in the brokers' certificates. Default: the host of each broker's address. */
   readonly serverName?: string;

@@ -1,5 +1,6 @@
 import { nearestName } from "@stratalog/base";
 import { flag, orForms } from "./option-kind.ts";
+import { plainName } from "./plain-name.ts";
 
 /** Options of a call that can check a change without making it. */
 export interface DryRunOptions {
@@ -29,10 +30,17 @@ export function isDryRun({ dryRun, validateOnly }: DryRunOptions): boolean {
 }
 
 /** Whether a name without separators means a dry run, allowing for `editsMax` typing errors. */
-export function isDryRunName(plainName: string, editsMax: number): boolean {
+export function isDryRunName(plain: string, editsMax: number): boolean {
   // Comparing first letters keeps other words out, such as "rerun".
-  const spellings = SPELLINGS.filter((spelling) => spelling[0] === plainName[0]);
-  return nearestName(plainName, spellings, editsMax) !== undefined;
+  const spellings = SPELLINGS.filter((spelling) => spelling[0] === plain[0]);
+  return nearestName(plain, spellings, editsMax) !== undefined;
+}
+
+/** The fields of an argument that ask for a dry run, in any spelling. */
+export function dryRunPartOf(argument: unknown): DryRunOptions {
+  if (typeof argument !== "object" || argument === null) return {};
+  const fields = Object.entries(argument);
+  return Object.fromEntries(fields.filter(([name]) => isDryRunName(plainName(name), 0)));
 }
 
 /** Whether the value of `dryRun` asks for the real change, which every call can honour. */

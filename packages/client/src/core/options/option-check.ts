@@ -1,9 +1,10 @@
 import { CodedError, type ErrorCode, nearestName } from "@stratalog/base";
 import { isDryRunName, turnsDryRunOff } from "./dry-run.ts";
 import type { OptionKind } from "./option-kind.ts";
+import { plainName } from "./plain-name.ts";
 
 /** One option, for the check and for docs/client-options.md. */
-interface OptionRule {
+export interface OptionRule {
   readonly kind: OptionKind;
   /**
    * Names that other clients use for it. The check refuses them and suggests the right name; for a
@@ -18,6 +19,11 @@ interface OptionRule {
    * refused, also in a lenient set; the kind's `convert` can return null to ignore it instead.
    */
   readonly isNew?: boolean;
+  /**
+   * The option limits what the call changes, so that a misspelt name would change more. Such a name
+   * is refused in a lenient set too.
+   */
+  readonly limitsChange?: boolean;
   readonly isRequired?: boolean;
   /** Messages do not show its value. */
   readonly isSecret?: boolean;
@@ -42,9 +48,9 @@ export interface OptionSet {
   /**
    * The call stores or deletes something and has no dry run. `dryRun` and `validateOnly` are refused
    * in every spelling, unless their value is false. A call that has one spreads `DRY_RUN_RULES`
-   * into its rules instead.
+   * into its rules instead. A string is advice for the refusal.
    */
-  readonly refusesDryRun?: boolean;
+  readonly refusesDryRun?: boolean | string;
   /**
    * Names that are refused because ignoring them would change what is stored or deleted: advice, by
    * name. Case and separators do not matter, but names that only resemble them are not refused. The
@@ -171,19 +177,22 @@ function judgeUnknown(
   const hasDryRun = Object.hasOwn(set.rules, "dryRun");
   // A misspelt dry run must not make the change, but what 0.3.0 warned of stays a warning.
   const editsMax = set.isLenient === true && value === true ? EDITS_MAX.long : 0;
-  if ((hasDryRun || set.refusesDryRun === true) && isDryRunName(plain, editsMax)) {
+  if ((hasDryRun || Boolean(set.refusesDryRun)) && isDryRunName(plain, editsMax)) {
     if (turnsDryRunOff(value)) return undefined;
-    throw refuse(hasDryRun ? 'write "dryRun"' : "this call has no dry run, so nothing was done");
+    if (hasDryRun) throw refuse('write "dryRun"');
+    const advice = typeof set.refusesDryRun === "string" ? `; ${set.refusesDryRun}` : "";
+    throw refuse(`this call has no dry run, so nothing was done${advice}`);
   }
   const ignored = `${set.owner} has no option "${name}": it is ignored`;
   if (isHarmless(set, name, value)) return ignored;
   const refused = Object.entries(set.refused ?? {}).find(([word]) => plainName(word) === plain);
   if (refused !== undefined && value !== null && value !== false) throw refuse(refused[1]);
-  if (set.isLenient !== true) {
-    const released = Object.entries(set.rules).filter(([, { isNew }]) => isNew !== true);
-    const advice = adviceFor(name, options, released, set.elsewhere);
-    if (advice !== undefined) throw refuse(advice);
-  }
+  const isStrict = set.isLenient !== true;
+  const strictRules = Object.entries(set.rules).filter(([, rule]) =>
+    isStrict ? rule.isNew !== true : rule.limitsChange === true,
+  );
+  const correction = adviceFor(name, options, strictRules, isStrict ? set.elsewhere : {});
+  if (correction !== undefined) throw refuse(correction);
   const others = { ...set.refused, ...set.elsewhere, ...set.hints };
   const hint = adviceFor(name, options, Object.entries(set.rules), others);
   // "form" is two edits away from "from", which is too far for a short name.
@@ -247,11 +256,6 @@ function adviceFor(
   const editsMax = plain.length < SHORT_LENGTH ? EDITS_MAX.short : EDITS_MAX.long;
   const nearest = nearestName(plain, [...adviceByName.keys()], editsMax);
   return nearest === undefined ? undefined : adviceByName.get(nearest);
-}
-
-/** A name without case and separators, so that Kafka's "linger.ms" matches `lingerMs`. */
-function plainName(name: string): string {
-  return name.replaceAll(/[._-]/g, "").toLowerCase();
 }
 
 function hasSameLetters(a: string, b: string): boolean {

@@ -1,8 +1,16 @@
 import { CodedError, present } from "@stratalog/base";
 import { isUnknownMethod } from "../../core/access-errors.ts";
+import type { DryRunOptions } from "../../core/options/dry-run.ts";
 import type { OptionSet } from "../../core/options/option-check.ts";
 import type { MethodRequest, MethodResponse, UnaryName } from "../../ports/transport.ts";
-import type { AdminCallOptions } from "../admin/admin-types.ts";
+import {
+  explainDryRunFailure,
+  gatherSettings,
+  takeChange,
+  type TakenChange,
+  takeRead,
+} from "../admin/admin-call.ts";
+import type { AdminCallOptions, AdminChangeOptions } from "../admin/admin-types.ts";
 import type { Cluster } from "../cluster.ts";
 import { takeOptions } from "../take-options.ts";
 import { gatherActivity } from "./access-activity.ts";
@@ -16,6 +24,7 @@ import {
   tokenFromWire,
   userFromWire,
 } from "./access-messages.ts";
+import { ACCESS_OPTIONS } from "./access-options.ts";
 import type {
   AccessActivity,
   AccessDescription,
@@ -28,6 +37,8 @@ import type {
 } from "./access-types.ts";
 
 type AccessMode = AccessDescription["mode"];
+/** The methods that `ValidateAccessChange` can check. */
+type ChangeMethod = Exclude<keyof MethodRequest<"AccessService", "validateAccessChange">, "change">;
 
 /** More pages than the users of a cluster can fill. */
 const PAGES_MAX = 100;
@@ -37,7 +48,7 @@ const READS: readonly PropertyKey[] = ["describeAccess", "describeUser", "listUs
 /**
  * Manages users, rights, tokens, quotas and the mode. Outside mode "open" that takes an
  * administrator, except where a method says otherwise. A change resolves when the brokers in reach
- * have it. Made by `Stratalog.access`.
+ * have it. With `dryRun` it is checked and not made. Made by `Stratalog.access`.
  */
 export class AccessAdmin {
   readonly #cluster: Cluster;
@@ -48,11 +59,8 @@ export class AccessAdmin {
 
   /** The mode, and who this client is. Every user may ask. */
   async describe(options: AdminCallOptions = {}): Promise<AccessDescription> {
-    const { mode, user, credential, defaultQuota } = await this.#call(
-      "describeAccess",
-      {},
-      options,
-    );
+    const { signal } = takeRead(this.#cluster, ACCESS_OPTIONS.describe, options);
+    const { mode, user, credential, defaultQuota } = await this.#call("describeAccess", {}, signal);
     // The wire has the modes as text.
     return {
       mode: mode as AccessMode,
@@ -64,14 +72,16 @@ export class AccessAdmin {
 
   /** Which users the brokers have refused or slowed, or would refuse in mode "enforce". */
   async describeActivity(options: AdminCallOptions = {}): Promise<AccessActivity> {
-    return await gatherActivity(this.#cluster, options.signal);
+    const { signal } = takeRead(this.#cluster, ACCESS_OPTIONS.describeActivity, options);
+    return await gatherActivity(this.#cluster, signal);
   }
 
   /** Creates the first administrator of an open cluster, and goes to mode "report". */
-  async init(admin: Omit<NewUser, "grants">, options: AdminCallOptions = {}): Promise<void> {
+  async init(admin: Omit<NewUser, "grants">, options: AdminChangeOptions = {}): Promise<void> {
     const { name, password } = this.#checked(NEW_USER_OPTIONS, admin);
+    const change = takeChange(this.#cluster, ACCESS_OPTIONS.init, options, admin);
     const verifiers = password === undefined ? [] : await passwordToWire(password);
-    await this.#call("initAccess", { name, verifiers }, options);
+    await this.#change("initAccess", { name, verifiers }, change);
   }
 
   /**
@@ -80,24 +90,28 @@ export class AccessAdmin {
    */
   async setMode(
     mode: AccessMode,
-    options: AdminCallOptions & { readonly trustPeerNetwork?: boolean } = {},
+    options: AdminChangeOptions & { readonly trustPeerNetwork?: boolean } = {},
   ): Promise<void> {
-    const trustPeerNetwork = options.trustPeerNetwork === true;
-    await this.#call("setAccessMode", { mode, trustPeerNetwork }, options);
+    const change = takeChange(this.#cluster, ACCESS_OPTIONS.setMode, options);
+    const trustPeerNetwork = change.options.trustPeerNetwork === true;
+    await this.#change("setAccessMode", { mode, trustPeerNetwork }, change);
   }
 
   /** Creates a user. Rejects with USER_ALREADY_EXISTS. */
-  async createUser(user: NewUser, options: AdminCallOptions = {}): Promise<void> {
-    const { name, password, grants = [] } = this.#checked(NEW_USER_OPTIONS, user);
+  async createUser(user: NewUser, options: AdminChangeOptions = {}): Promise<void> {
+    const [wanted, rest] = gatherSettings(NEW_USER_OPTIONS, user, options);
+    const { name, password, grants = [] } = this.#checked(NEW_USER_OPTIONS, wanted);
+    const change = takeChange(this.#cluster, ACCESS_OPTIONS.createUser, rest, wanted);
     const verifiers = password === undefined ? [] : await passwordToWire(password);
-    await this.#call("changeUser", { name, create: true, verifiers, granted: grants }, options);
+    await this.#change("changeUser", { name, create: true, verifiers, granted: grants }, change);
   }
 
   /** All users, by name. */
   async listUsers(options: AdminCallOptions = {}): Promise<readonly UserDescription[]> {
+    const { signal } = takeRead(this.#cluster, ACCESS_OPTIONS.listUsers, options);
     const users: UserDescription[] = [];
     for (let page = 0; page < PAGES_MAX; page++) {
-      const answer = await this.#call("listUsers", { after: users.at(-1)?.name ?? "" }, options);
+      const answer = await this.#call("listUsers", { after: users.at(-1)?.name ?? "" }, signal);
       users.push(...answer.users.map(userFromWire));
       if (!answer.more) return users;
     }
@@ -106,7 +120,8 @@ export class AccessAdmin {
 
   /** One user, by default the client's own, which every user may see. Rejects with USER_NOT_FOUND. */
   async describeUser(name?: string, options: AdminCallOptions = {}): Promise<UserDescription> {
-    const { user } = await this.#call("describeUser", { name }, options);
+    const { signal } = takeRead(this.#cluster, ACCESS_OPTIONS.describeUser, options);
+    const { user } = await this.#call("describeUser", { name }, signal);
     return userFromWire(present(user ?? undefined, "the answer has a user"));
   }
 
@@ -114,61 +129,97 @@ export class AccessAdmin {
    * Replaces a password, and ends all log-ins by the old one, also this client's. Users who logged
    * in by password may set their own.
    */
-  async setPassword(name: string, password: string, options: AdminCallOptions = {}): Promise<void> {
-    await this.#call("changeUser", { name, verifiers: await passwordToWire(password) }, options);
+  async setPassword(
+    name: string,
+    password: string,
+    options: AdminChangeOptions = {},
+  ): Promise<void> {
+    const change = takeChange(this.#cluster, ACCESS_OPTIONS.setPassword, options);
+    await this.#change("changeUser", { name, verifiers: await passwordToWire(password) }, change);
   }
 
   /** Ends a user's log-ins and refuses new ones. Its rights and credentials stay. */
-  async disableUser(name: string, options: AdminCallOptions = {}): Promise<void> {
-    await this.#call("changeUser", { name, enabled: false }, options);
+  async disableUser(name: string, options: AdminChangeOptions = {}): Promise<void> {
+    const change = takeChange(this.#cluster, ACCESS_OPTIONS.disableUser, options);
+    await this.#change("changeUser", { name, enabled: false }, change);
   }
 
   /** Lets a disabled user log in again. */
-  async enableUser(name: string, options: AdminCallOptions = {}): Promise<void> {
-    await this.#call("changeUser", { name, enabled: true }, options);
+  async enableUser(name: string, options: AdminChangeOptions = {}): Promise<void> {
+    const change = takeChange(this.#cluster, ACCESS_OPTIONS.enableUser, options);
+    await this.#change("changeUser", { name, enabled: true }, change);
   }
 
   /** Deletes a user with its rights, tokens and quota. Rejects with LAST_ADMINISTRATOR. */
-  async deleteUser(name: string, options: AdminCallOptions = {}): Promise<void> {
-    await this.#call("deleteUser", { name }, options);
+  async deleteUser(name: string, options: AdminChangeOptions = {}): Promise<void> {
+    const change = takeChange(this.#cluster, ACCESS_OPTIONS.deleteUser, options);
+    await this.#change("deleteUser", { name }, change);
   }
 
   /** Adds rights. Those of "anonymous" hold for clients without a log-in. */
   async grant(
     name: string,
     grants: readonly UserGrant[],
-    options: AdminCallOptions = {},
+    options: AdminChangeOptions = {},
   ): Promise<void> {
-    await this.#call("changeUser", { name, granted: checkedGrants(grants) }, options);
+    const change = takeChange(this.#cluster, ACCESS_OPTIONS.grant, options);
+    await this.#change("changeUser", { name, granted: checkedGrants(grants) }, change);
   }
 
   /** Takes rights away, exactly as they were granted. One that the user lacks is ignored. */
   async revoke(
     name: string,
     grants: readonly UserGrant[] | "all",
-    options: AdminCallOptions = {},
+    options: AdminChangeOptions = {},
   ): Promise<void> {
-    const change = grants === "all" ? { revokeAll: true } : { revoked: checkedGrants(grants) };
-    await this.#call("changeUser", { name, ...change }, options);
+    const change = takeChange(this.#cluster, ACCESS_OPTIONS.revoke, options);
+    const loss = grants === "all" ? { revokeAll: true } : { revoked: checkedGrants(grants) };
+    await this.#change("changeUser", { name, ...loss }, change);
   }
 
   /** Creates a token with its user's rights. Users who logged in by password may create their own. */
   async createToken(wanted: NewToken = {}, options: AdminCallOptions = {}): Promise<CreatedToken> {
-    const { user, label, lifetimeMs } = this.#checked(NEW_TOKEN_OPTIONS, wanted);
-    const { token, entry } = await this.#call("createToken", { user, label, lifetimeMs }, options);
+    const [settings, rest] = gatherSettings(NEW_TOKEN_OPTIONS, wanted, options);
+    const { user, label, lifetimeMs } = this.#checked(NEW_TOKEN_OPTIONS, settings);
+    const { signal } = takeChange(this.#cluster, ACCESS_OPTIONS.createToken, rest);
+    const { token, entry } = await this.#call("createToken", { user, label, lifetimeMs }, signal);
     return { ...tokenFromWire(present(entry ?? undefined, "the answer has an entry")), token };
   }
 
   /** Revokes a token by its id. Users may revoke their own. Rejects with TOKEN_NOT_FOUND. */
-  async revokeToken(id: string, options: AdminCallOptions = {}): Promise<void> {
-    await this.#call("revokeToken", { id }, options);
+  async revokeToken(id: string, options: AdminChangeOptions = {}): Promise<void> {
+    const change = takeChange(this.#cluster, ACCESS_OPTIONS.revokeToken, options);
+    await this.#change("revokeToken", { id }, change);
   }
 
   /** Changes limits of a user, or with the name "default" those of users without their own. */
-  async setQuota(name: string, limits: UserQuota, options: AdminCallOptions = {}): Promise<void> {
-    const quota = this.#checked(QUOTA_OPTIONS, limits);
-    if (name === "default") await this.#call("changeDefaultQuota", { quota }, options);
-    else await this.#call("changeUser", { name, quota }, options);
+  async setQuota(
+    name: string,
+    limits: UserQuota & DryRunOptions,
+    options: AdminChangeOptions = {},
+  ): Promise<void> {
+    const { produce, fetch, requests, connections } = this.#checked(QUOTA_OPTIONS, limits);
+    const change = takeChange(this.#cluster, ACCESS_OPTIONS.setQuota, options, limits);
+    const quota = { produce, fetch, requests, connections };
+    if (name === "default") await this.#change("changeDefaultQuota", { quota }, change);
+    else await this.#change("changeUser", { name, quota }, change);
+  }
+
+  async #change<M extends ChangeMethod>(
+    method: M,
+    request: MethodRequest<"AccessService", M>,
+    { signal, isDryRun }: TakenChange<unknown>,
+  ): Promise<void> {
+    if (!isDryRun) return void (await this.#call(method, request, signal));
+    const call = {
+      service: "AccessService",
+      method: "validateAccessChange",
+      effect: "read",
+      signal,
+    } as const;
+    await this.#cluster
+      .callAny({ ...call, request: { [method]: request } })
+      .catch(explainDryRunFailure);
   }
 
   #checked<Options extends object>(rules: OptionSet, options: Options): Options {
@@ -178,7 +229,7 @@ export class AccessAdmin {
   async #call<M extends UnaryName<"AccessService">>(
     method: M,
     request: MethodRequest<"AccessService", M>,
-    { signal }: AdminCallOptions,
+    signal: AbortSignal | undefined,
   ): Promise<MethodResponse<"AccessService", M>> {
     const effect = READS.includes(method) ? "read" : "change";
     try {

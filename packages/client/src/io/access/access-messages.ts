@@ -8,6 +8,7 @@ import type {
   UserEntry,
   AccessRefusal as WireRefusal,
 } from "@stratalog/protocol";
+import { DRY_RUN_RULES, type DryRunOptions } from "../../core/options/dry-run.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import { aText, listOf, objectWith, type OptionKind } from "../../core/options/option-kind.ts";
 import type {
@@ -35,12 +36,14 @@ export const NEW_USER_OPTIONS: OptionSetOf<NewUser> = {
     name: { kind: aText, isRequired: true, otherWords: ["user", "username"] },
     password: { kind: aText, isSecret: true },
     grants: { kind: grantList, otherWords: ["rights"] },
+    ...DRY_RUN_RULES,
   },
 };
 
 /** The rules of a new token. */
 export const NEW_TOKEN_OPTIONS: OptionSetOf<NewToken> = {
   owner: "createToken",
+  refusesDryRun: true,
   code: "INVALID_REQUEST",
   rules: {
     user: { kind: aText, otherWords: ["name", "username", "for"] },
@@ -50,7 +53,7 @@ export const NEW_TOKEN_OPTIONS: OptionSetOf<NewToken> = {
 };
 
 /** The rules of a change of quota. */
-export const QUOTA_OPTIONS: OptionSetOf<UserQuota> = {
+export const QUOTA_OPTIONS: OptionSetOf<UserQuota & DryRunOptions> = {
   owner: "quota",
   code: "INVALID_REQUEST",
   rules: {
@@ -58,6 +61,7 @@ export const QUOTA_OPTIONS: OptionSetOf<UserQuota> = {
     fetch: { kind: count, otherWords: ["consume", "consumerByteRate"] },
     requests: { kind: count },
     connections: { kind: count },
+    ...DRY_RUN_RULES,
   },
 };
 

@@ -1,3 +1,5 @@
+import type { DryRunOptions } from "../../core/options/dry-run.ts";
+
 /** One right of a user. Each includes `describe`; `manage` of the cluster includes everything. */
 export interface UserGrant {
   readonly right: "describe" | "read" | "write" | "manage";
@@ -30,7 +32,7 @@ export interface AccessDescription {
 }
 
 /** A user to create. */
-export interface NewUser {
+export interface NewUser extends DryRunOptions {
   readonly name: string;
   /** Absent for a user who logs in by certificate or token. Only its SCRAM verifiers are sent. */
   readonly password?: string | undefined;

@@ -1,23 +1,6 @@
-/** A topic to create. The cluster's defaults apply to fields that are left out. */
-export interface NewTopic {
-  /** 1 to 249 of letters, digits, ".", "_" and "-"; INVALID_TOPIC otherwise. */
-  readonly name: string;
-  /** How many partitions it has. Default: the cluster's `num.partitions`. */
-  readonly partitions?: number;
-  /** Brokers that hold each partition. Default: 3 from three brokers on, else 1. */
-  readonly replicationFactor?: number;
-  /**
-   * Configuration by name, for example `{ "retention.ms": "604800000" }`. Default: the cluster's.
-   */
-  readonly config?: Readonly<Record<string, string>>;
-  /** Only check whether it could be created. Default false. */
-  readonly validateOnly?: boolean;
-  /**
-   * Accept an existing topic of that name, whatever its partitions and configuration. Default
-   * false: TOPIC_ALREADY_EXISTS.
-   */
-  readonly ifNotExists?: boolean;
-}
+import type { DryRunOptions } from "../../core/options/dry-run.ts";
+
+export type * from "./topic-change-types.ts";
 
 /** One partition of a described topic. */
 export interface PartitionDescription {
@@ -168,7 +151,7 @@ export interface OffsetLookup {
 }
 
 /** Which records of a topic to delete. */
-export interface DeleteRecordsOptions extends AdminCallOptions {
+export interface DeleteRecordsOptions extends AdminChangeOptions {
   /**
    * All records so far, those below an offset, or those before the first one at or after a time.
    */
@@ -176,8 +159,10 @@ export interface DeleteRecordsOptions extends AdminCallOptions {
     | "latest"
     | { readonly offset: bigint | number }
     | { readonly timestamp: number | Date };
-  /** Default: all. */
+  /** Partitions in which records are deleted. Default: all. */
   readonly partitions?: readonly number[];
+  /** One partition, in place of `partitions`. */
+  readonly partition?: number;
 }
 
 /** An offset that was looked up. */
@@ -297,13 +282,17 @@ export type ResetPoint =
   | { readonly shift: number };
 
 /** Which offsets of a group to set, and their new place. */
-export interface OffsetResetOptions extends AdminCallOptions {
+export interface OffsetResetOptions extends AdminChangeOptions {
   /** Where the group continues. */
   readonly to: ResetPoint;
-  /** Default: every partition for which the group has an offset. */
+  /** Topics whose offsets are set. Default: every partition for which the group has an offset. */
   readonly topics?: readonly string[];
+  /** One topic, in place of `topics`. */
+  readonly topic?: string;
   /** Partitions of the one topic named. Default: all. */
   readonly partitions?: readonly number[];
+  /** One partition, in place of `partitions`. */
+  readonly partition?: number;
 }
 
 /** @internal {@link OffsetResetOptions} with their group. */
@@ -322,6 +311,9 @@ export interface PartitionReset {
   /** Offsets from the new one to the end, or to an open transaction. */
   readonly lag: bigint;
 }
+
+/** Options of a call that changes something, and can check the change without making it. */
+export interface AdminChangeOptions extends AdminCallOptions, DryRunOptions {}
 
 /** How a call may be aborted. */
 export interface AdminCallOptions {

@@ -3,14 +3,14 @@ import { toPublicOffset } from "../../core/public-offset.ts";
 import { publicResult } from "../../core/public-result.ts";
 import type { MethodRequest, MethodResponse, UnaryName } from "../../ports/transport.ts";
 import type { Cluster } from "../cluster.ts";
-import { innerOffset } from "../consume/committer.ts";
 import type { OffsetCommit } from "../consume/consumer-options.ts";
-import { callCoordinator } from "../group-calls.ts";
 import { listOffsets, offsetSpecOf } from "../list-offsets.ts";
 import type {
   AdminCallOptions,
+  AdminChangeOptions,
   ChangeUpgradeOptions,
   ClusterDescription,
+  ConfigChanges,
   CreatedTopic,
   DeleteRecordsOptions,
   DrainDescription,
@@ -36,7 +36,8 @@ import type {
   PartitionArchive,
   VerifyArchiveOptions,
 } from "./archive-types.ts";
-import { takeOptions } from "../take-options.ts";
+import { takeChange, type TakenChange, takeRead } from "./admin-call.ts";
+import { ADMIN_OPTIONS, OFFSET_LOOKUP } from "./admin-options.ts";
 import {
   describeCompaction,
   type DescribeCompactionOptions,
@@ -46,15 +47,22 @@ import { type BatchImport, importBatches } from "./import-batches.ts";
 import { deleteRecords } from "./delete-records.ts";
 import { describeArchive, describeTopicArchive } from "./describe-archive.ts";
 import { changeDrain, describeDrain } from "./drain.ts";
-import { groupLag, planReset, refuseMembers } from "./group-offsets.ts";
+import { commitOffsets, deleteGroup, describeGroup, resetOffsets } from "./group-changes.ts";
+import { groupLag } from "./group-offsets.ts";
 import { describeKeyIndex, type KeyIndexDescription } from "./key-index.ts";
-import { NEW_TOPIC_OPTIONS } from "./new-topic-options.ts";
 import { replicationOf, type ReplicationDescription } from "./replication.ts";
+import {
+  addPartitions,
+  alterConfig,
+  createTopic,
+  deleteTopic,
+  describeTopic,
+} from "./topic-changes.ts";
 import { listTopicClients } from "./topic-clients.ts";
 import { TransactionAdmin } from "./transaction-admin.ts";
 import { changeUpgrade, describeUpgrade } from "./upgrade.ts";
 import { verifyArchive } from "./verify-archive.ts";
-import { brokerDescription, groupDescription, topicDescription } from "./describe.ts";
+import { brokerDescription } from "./describe.ts";
 
 const BROKER_TIMEOUT_MS = 2_000;
 const PAGE_SIZE = 1_000;
@@ -63,7 +71,8 @@ const PAGES_MAX = 100;
 
 /**
  * Creates, changes and describes topics, groups, queues, transactions and the cluster, through any
- * broker. It need not be closed. Made by `Stratalog.admin`.
+ * broker. It need not be closed. Made by `Stratalog.admin`. With `dryRun`, a call checks its change
+ * and does not make it; the few calls that cannot do so refuse the option.
  */
 export class Admin extends TransactionAdmin {
   readonly #cluster: Cluster;
@@ -77,35 +86,18 @@ export class Admin extends TransactionAdmin {
    * Creates a topic. Rejects with TOPIC_ALREADY_EXISTS, or returns the existing one with
    * `ifNotExists`.
    */
-  async createTopic(topic: NewTopic, options: AdminCallOptions = {}): Promise<CreatedTopic> {
-    const wanted = takeOptions(NEW_TOPIC_OPTIONS, topic, this.#cluster.environment.logger);
-    try {
-      const response = await this.#call("createTopic", "change", options, {
-        name: wanted.name,
-        partitionCount: wanted.partitions,
-        replicationFactor: wanted.replicationFactor,
-        config: entries(wanted.config),
-        validateOnly: wanted.validateOnly,
-      });
-      return { ...topicDescription(response.topic), isNew: true };
-    } catch (error) {
-      const isThere = CodedError.is(error) && error.code === "TOPIC_ALREADY_EXISTS";
-      if (!isThere || wanted.ifNotExists !== true) throw error;
-      // Another client may have created it just now, so this waits until a broker knows the topic.
-      await this.#cluster.topic(wanted.name, options.signal);
-      return { ...(await this.describeTopic(wanted.name, options)), isNew: false };
-    }
+  async createTopic(topic: NewTopic, options: AdminChangeOptions = {}): Promise<CreatedTopic> {
+    return await createTopic(this.#cluster, topic, options);
   }
 
   /** Deletes a topic and its records permanently. */
-  async deleteTopic(name: string, options: AdminCallOptions = {}): Promise<void> {
-    await this.#call("deleteTopic", "change", options, { name });
+  async deleteTopic(name: string, options: AdminChangeOptions = {}): Promise<void> {
+    await deleteTopic(this.#cluster, name, options);
   }
 
   /** Everything about a topic. Rejects with UNKNOWN_TOPIC_OR_PARTITION. */
   async describeTopic(name: string, options: AdminCallOptions = {}): Promise<TopicDescription> {
-    const response = await this.#call("describeTopic", "read", options, { name });
-    return topicDescription(response.topic);
+    return await describeTopic(this.#cluster, name, this.#read("describeTopic", options).signal);
   }
 
   /** All topics by name, or those whose names begin with `prefix`. */
@@ -115,12 +107,12 @@ export class Admin extends TransactionAdmin {
       readonly includeInternal?: boolean;
     } = {},
   ): Promise<readonly TopicSummary[]> {
-    const { prefix, includeInternal } = options;
+    const { prefix, includeInternal, signal } = this.#read("listTopics", options);
     const topics: TopicSummary[] = [];
     let pageToken = "";
     for (let page = 0; page < PAGES_MAX; page++) {
       const request = { prefix, includeInternal, pageSize: PAGE_SIZE, pageToken };
-      const response = await this.#call("listTopics", "read", options, request);
+      const response = await this.#ask("listTopics", request, signal);
       for (const { internal, ...topic } of response.topics) {
         topics.push({ ...topic, isInternal: internal });
       }
@@ -137,11 +129,9 @@ export class Admin extends TransactionAdmin {
   async addPartitions(
     name: string,
     partitions: number,
-    options: AdminCallOptions = {},
+    options: AdminChangeOptions = {},
   ): Promise<{ readonly topic: TopicDescription; readonly warning: string }> {
-    const request = { name, partitionCount: partitions };
-    const response = await this.#call("addPartitions", "change", options, request);
-    return { topic: topicDescription(response.topic), warning: response.warning };
+    return await addPartitions(this.#cluster, { name, partitionCount: partitions }, options);
   }
 
   /**
@@ -149,15 +139,10 @@ export class Admin extends TransactionAdmin {
    */
   async alterConfig(
     name: string,
-    changes: {
-      readonly set?: Readonly<Record<string, string>>;
-      readonly reset?: readonly string[];
-    },
-    options: AdminCallOptions = {},
+    changes: ConfigChanges,
+    options: AdminChangeOptions = {},
   ): Promise<TopicDescription> {
-    const request = { name, set: entries(changes.set), reset: changes.reset };
-    const response = await this.#call("alterTopicConfig", "change", options, request);
-    return topicDescription(response.topic);
+    return await alterConfig(this.#cluster, name, changes, options);
   }
 
   /** The Kafka clients that use a topic now, one for each connection. */
@@ -165,12 +150,13 @@ export class Admin extends TransactionAdmin {
     topic: string,
     options: AdminCallOptions = {},
   ): Promise<readonly TopicClient[]> {
-    return await listTopicClients(this.#cluster, topic, options);
+    return await listTopicClients(this.#cluster, topic, this.#read("listTopicClients", options));
   }
 
   /** The brokers, the controller, and the numbers of topics and partitions. */
   async describeCluster(options: AdminCallOptions = {}): Promise<ClusterDescription> {
-    const response = await this.#call("describeCluster", "read", options, {});
+    const { signal } = this.#read("describeCluster", options);
+    const response = await this.#ask("describeCluster", {}, signal);
     return {
       clusterId: response.clusterId,
       controller: response.controllerId,
@@ -187,14 +173,15 @@ export class Admin extends TransactionAdmin {
    * two seconds is listed in `silentBrokers`.
    */
   async describeReplication(options: AdminCallOptions = {}): Promise<ReplicationDescription> {
-    const described = await this.describeCluster(options);
-    const limits = { ...options, brokerTimeoutMs: BROKER_TIMEOUT_MS };
+    const taken = this.#read("describeReplication", options);
+    const described = await this.describeCluster(signalOnly(taken));
+    const limits = { ...signalOnly(taken), brokerTimeoutMs: BROKER_TIMEOUT_MS };
     return replicationOf(this.#cluster, described, limits);
   }
 
   /** The leaderships of a broker, and whether it is drained. */
   async describeDrain(brokerId: number, options: AdminCallOptions = {}): Promise<DrainDescription> {
-    return await describeDrain(this.#cluster, brokerId, options);
+    return await describeDrain(this.#cluster, brokerId, this.#read("describeDrain", options));
   }
 
   /**
@@ -205,19 +192,21 @@ export class Admin extends TransactionAdmin {
   async startDrain(
     brokerId: number,
     durationMs: number,
-    options: AdminCallOptions = {},
+    options: AdminChangeOptions = {},
   ): Promise<DrainDescription> {
-    return await changeDrain(this.#cluster, { brokerId, durationMs }, options);
+    const change = this.#change("startDrain", options);
+    return await changeDrain(this.#cluster, { brokerId, durationMs }, change);
   }
 
   /** Ends the drain of a broker. Its leaderships return by themselves. */
-  async endDrain(brokerId: number, options: AdminCallOptions = {}): Promise<DrainDescription> {
-    return await changeDrain(this.#cluster, { brokerId, durationMs: 0 }, options);
+  async endDrain(brokerId: number, options: AdminChangeOptions = {}): Promise<DrainDescription> {
+    const change = this.#change("endDrain", options);
+    return await changeDrain(this.#cluster, { brokerId, durationMs: 0 }, change);
   }
 
   /** The feature level of the cluster, and what the next one waits for. */
   async describeUpgrade(options: AdminCallOptions = {}): Promise<UpgradeDescription> {
-    return await describeUpgrade(this.#cluster, options);
+    return await describeUpgrade(this.#cluster, this.#read("describeUpgrade", options));
   }
 
   /**
@@ -228,7 +217,11 @@ export class Admin extends TransactionAdmin {
     action: UpgradeAction,
     options: ChangeUpgradeOptions = {},
   ): Promise<UpgradeDescription> {
-    return await changeUpgrade(this.#cluster, action, options);
+    return await changeUpgrade(
+      this.#cluster,
+      action,
+      this.#change("changeUpgrade", options).options,
+    );
   }
 
   /** Looks up offsets; "latest" is confirmed by each partition's quorum. */
@@ -236,12 +229,13 @@ export class Admin extends TransactionAdmin {
     lookup: OffsetLookup,
     options: AdminCallOptions = {},
   ): Promise<readonly PartitionOffset[]> {
-    const { topic, at } = lookup;
-    const known = await this.#cluster.topic(topic, options.signal);
-    const partitions = lookup.partitions ?? known.leaders.map((_leader, index) => index);
+    const { signal } = this.#read("listOffsets", options);
+    const { topic, at, partitions: wanted } = takeRead(this.#cluster, OFFSET_LOOKUP, lookup);
+    const known = await this.#cluster.topic(topic, signal);
+    const partitions = wanted ?? known.leaders.map((_leader, index) => index);
     const spec = offsetSpecOf(at);
     const questions = partitions.map((partition) => ({ topic, partition, at: spec }));
-    const found = await listOffsets(this.#cluster, questions, options.signal);
+    const found = await listOffsets(this.#cluster, questions, signal);
     return found.map(({ partition, offset }) =>
       publicResult({ topic, partition, offset: toPublicOffset(offset) }),
     );
@@ -250,21 +244,23 @@ export class Admin extends TransactionAdmin {
   /**
    * Deletes the first records of a topic's partitions on all replicas, for good, and returns the
    * first offset that is left in each. After an error some partitions may be done; a repeated call
-   * does the rest. Rejects with OFFSET_OUT_OF_RANGE for an offset above the end.
+   * does the rest. Rejects with OFFSET_OUT_OF_RANGE for an offset above the end. A dry run returns
+   * the offsets that would be left; it does not check permissions, nor whether an open transaction
+   * or the deduplication window still needs the records.
    */
   async deleteRecords(
     topic: string,
     options: DeleteRecordsOptions,
   ): Promise<readonly PartitionOffset[]> {
-    return await deleteRecords(this.#cluster, topic, options);
+    return await deleteRecords(this.#cluster, topic, this.#change("deleteRecords", options));
   }
 
   /**
    * Appends batches of another log at their own offsets, as `strata import` does. After a failure
    * the beginning may be stored: WRONG_EXPECTED_OFFSET tells where the partition ends.
    */
-  importBatches(range: BatchImport, options: AdminCallOptions = {}): Promise<void> {
-    return importBatches(this.#cluster, range, options.signal);
+  async importBatches(range: BatchImport, options: AdminCallOptions = {}): Promise<void> {
+    await importBatches(this.#cluster, range, this.#change("importBatches", options, range).signal);
   }
 
   /** How far each partition is compacted; empty for a topic without the policy "compact". */
@@ -272,12 +268,20 @@ export class Admin extends TransactionAdmin {
     topic: string,
     options: DescribeCompactionOptions = {},
   ): Promise<readonly PartitionCompaction[]> {
-    return await describeCompaction(this.#cluster, topic, options);
+    return await describeCompaction(
+      this.#cluster,
+      topic,
+      this.#read("describeCompaction", options),
+    );
   }
 
   /** The state of a topic's key index, with the progress of its build and its size. */
-  describeKeyIndex(topic: string, options: AdminCallOptions = {}): Promise<KeyIndexDescription> {
-    return describeKeyIndex(this.#cluster, topic, options.signal);
+  async describeKeyIndex(
+    topic: string,
+    options: AdminCallOptions = {},
+  ): Promise<KeyIndexDescription> {
+    const { signal } = this.#read("describeKeyIndex", options);
+    return await describeKeyIndex(this.#cluster, topic, signal);
   }
 
   /** Local and archived bytes of each partition; empty for a topic without an archive. */
@@ -285,7 +289,11 @@ export class Admin extends TransactionAdmin {
     topic: string,
     options: DescribeTopicArchiveOptions = {},
   ): Promise<readonly PartitionArchive[]> {
-    return await describeTopicArchive(this.#cluster, topic, options);
+    return await describeTopicArchive(
+      this.#cluster,
+      topic,
+      this.#read("describeTopicArchive", options),
+    );
   }
 
   /**
@@ -294,7 +302,7 @@ export class Admin extends TransactionAdmin {
    * UNSUPPORTED_VERSION below feature level 3.
    */
   async describeArchive(options: DescribeArchiveOptions = {}): Promise<ArchiveDescription> {
-    return await describeArchive(this.#cluster, options);
+    return await describeArchive(this.#cluster, this.#read("describeArchive", options));
   }
 
   /**
@@ -305,16 +313,17 @@ export class Admin extends TransactionAdmin {
     topic: string,
     options: VerifyArchiveOptions = {},
   ): Promise<ArchiveVerification> {
-    return await verifyArchive(this.#cluster, topic, options);
+    return await verifyArchive(this.#cluster, topic, this.#read("verifyArchive", options));
   }
 
   /** The groups of all brokers that answer, by name. */
   async listGroups(
     options: AdminCallOptions & { readonly prefix?: string } = {},
   ): Promise<readonly GroupSummary[]> {
-    await this.#cluster.refresh([], options.signal);
-    const limits = { timeoutMs: this.#cluster.options.requestTimeoutMs, signal: options.signal };
-    const request = { prefix: options.prefix };
+    const { prefix, signal } = this.#read("listGroups", options);
+    await this.#cluster.refresh([], signal);
+    const limits = { timeoutMs: this.#cluster.options.requestTimeoutMs, signal };
+    const request = { prefix };
     const brokers = this.#cluster.cache.brokerIds().flatMap((id) => {
       const connection = this.#cluster.broker(id);
       return connection === undefined ? [] : [connection];
@@ -333,12 +342,7 @@ export class Admin extends TransactionAdmin {
 
   /** Everything about a group. Rejects with GROUP_NOT_FOUND. */
   async describeGroup(groupId: string, options: AdminCallOptions = {}): Promise<GroupDescription> {
-    const response = await callCoordinator(this.#cluster, groupId, {
-      method: "describeGroup",
-      request: { groupId },
-      signal: options.signal,
-    });
-    return groupDescription(response);
+    return await describeGroup(this.#cluster, groupId, this.#read("describeGroup", options).signal);
   }
 
   /**
@@ -346,8 +350,12 @@ export class Admin extends TransactionAdmin {
    * with GROUP_NOT_FOUND.
    */
   async groupLag(groupId: string, options: AdminCallOptions = {}): Promise<readonly GroupLag[]> {
-    const group = await this.describeGroup(groupId, options);
-    return await groupLag(this.#cluster, group, options.signal);
+    const { signal } = this.#read("groupLag", options);
+    return await groupLag(
+      this.#cluster,
+      await describeGroup(this.#cluster, groupId, signal),
+      signal,
+    );
   }
 
   /**
@@ -359,89 +367,62 @@ export class Admin extends TransactionAdmin {
     groupId: string,
     options: OffsetResetOptions,
   ): Promise<readonly PartitionReset[]> {
-    const group = await this.#groupIfAny(groupId, options);
-    return await planReset(this.#cluster, group, { ...options, groupId });
+    const change = this.#change("planOffsetReset", options);
+    return await resetOffsets(this.#cluster, groupId, { ...change, isDryRun: true });
   }
 
   /**
    * Sets the offsets of a group, in all partitions or none (10,000 at most), and returns the
-   * changes. The group must have no members (GROUP_NOT_EMPTY); it is created if needed. Check with
-   * `planOffsetReset` first.
+   * changes. The group must have no members (GROUP_NOT_EMPTY); it is created if needed. A dry run
+   * is the same as `planOffsetReset`.
    */
   async resetOffsets(
     groupId: string,
     options: OffsetResetOptions,
   ): Promise<readonly PartitionReset[]> {
-    const plan = await this.planOffsetReset(groupId, options);
-    const offsets = plan.map(({ topic, partition, to }) => ({ topic, partition, offset: to }));
-    try {
-      await this.commitOffsets(groupId, offsets, options);
-    } catch (error) {
-      // A member may have joined since the plan was made.
-      refuseMembers(await this.#groupIfAny(groupId, options), groupId);
-      throw error;
-    }
-    return plan;
+    return await resetOffsets(this.#cluster, groupId, this.#change("resetOffsets", options));
   }
 
   /** Deletes a group and its offsets. Rejects with GROUP_NOT_EMPTY while it has members. */
-  async deleteGroup(groupId: string, options: AdminCallOptions = {}): Promise<void> {
-    await callCoordinator(this.#cluster, groupId, {
-      method: "deleteGroup",
-      request: { groupId },
-      signal: options.signal,
-    });
+  async deleteGroup(groupId: string, options: AdminChangeOptions = {}): Promise<void> {
+    await deleteGroup(this.#cluster, groupId, this.#change("deleteGroup", options));
   }
 
   /** Sets offsets of a group without members; creates the group if needed. */
   async commitOffsets(
     groupId: string,
     offsets: readonly OffsetCommit[],
-    options: AdminCallOptions = {},
+    options: AdminChangeOptions = {},
   ): Promise<void> {
-    await callCoordinator(this.#cluster, groupId, {
-      method: "commitOffsets",
-      request: { groupId, offsets: offsets.map(innerOffset) },
-      signal: options.signal,
-    });
+    await commitOffsets(
+      this.#cluster,
+      { groupId, offsets },
+      this.#change("commitOffsets", options),
+    );
   }
 
-  async #groupIfAny(
-    groupId: string,
-    options: AdminCallOptions,
-  ): Promise<GroupDescription | undefined> {
-    try {
-      return await this.describeGroup(groupId, options);
-    } catch (error) {
-      if (CodedError.is(error) && error.code === "GROUP_NOT_FOUND") return undefined;
-      throw error;
-    }
+  #read<Options extends object>(call: keyof typeof ADMIN_OPTIONS, options: Options): Options {
+    return takeRead(this.#cluster, ADMIN_OPTIONS[call], options);
   }
 
-  async #call<M extends UnaryName<"AdminService">>(
+  #change<Options extends AdminCallOptions>(
+    call: keyof typeof ADMIN_OPTIONS,
+    options: Options,
+    subject?: unknown,
+  ): TakenChange<Options> {
+    return takeChange(this.#cluster, ADMIN_OPTIONS[call], options, subject);
+  }
+
+  #ask<M extends UnaryName<"AdminService">>(
     method: M,
-    effect: "read" | "change",
-    options: AdminCallOptions,
     request: MethodRequest<"AdminService", M>,
+    signal: AbortSignal | undefined,
   ): Promise<MethodResponse<"AdminService", M>> {
-    const { signal } = options;
-    return await this.#cluster.callAny({
-      service: "AdminService",
-      method,
-      request,
-      effect,
-      signal,
-    });
+    const call = { service: "AdminService", method, request, effect: "read", signal } as const;
+    return this.#cluster.callAny(call);
   }
 }
 
-/** Settings as text for the wire. JavaScript programs may also pass numbers and booleans. */
-function entries(
-  config: Readonly<Record<string, string>> | undefined,
-): readonly { readonly name: string; readonly value: string }[] {
-  return Object.entries(config ?? {}).map(([name, value]: [string, unknown]) => {
-    if (typeof value === "string") return { name, value };
-    if (typeof value === "number" || typeof value === "boolean") return { name, value: `${value}` };
-    throw new CodedError("INVALID_REQUEST", `config: ${name} has no value; give text`);
-  });
+function signalOnly({ signal }: AdminCallOptions): AdminCallOptions {
+  return signal === undefined ? {} : { signal };
 }

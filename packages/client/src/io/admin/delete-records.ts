@@ -1,11 +1,13 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, present } from "@stratalog/base";
 import { placeOf } from "../../core/options/option-kind.ts";
 import { fromPublicOffset, toPublicOffset } from "../../core/public-offset.ts";
 import { publicResult } from "../../core/public-result.ts";
 import { askLeaders, type LeaderQuestion } from "../ask-leaders.ts";
 import type { Cluster } from "../cluster.ts";
 import { listOffsets, offsetSpecOf } from "../list-offsets.ts";
-import type { DeleteRecordsOptions, PartitionOffset } from "./admin-types.ts";
+import type { TakenChange } from "./admin-call.ts";
+import type { DeleteRecordsOptions, PartitionOffset, TopicDescription } from "./admin-types.ts";
+import { describeTopic } from "./topic-changes.ts";
 
 const END = placeOf(["latest"], ["offset", "timestamp"]);
 
@@ -14,20 +16,40 @@ interface Deletion extends LeaderQuestion {
   readonly before: number | "latest";
 }
 
+/** The first offset that is left in a partition. */
+interface LogStart {
+  readonly partition: number;
+  readonly offset: number;
+}
+
 /** Deletes records at the partitions' leaders. */
 export async function deleteRecords(
   cluster: Cluster,
   topic: string,
-  options: DeleteRecordsOptions,
+  { options, signal, isDryRun }: TakenChange<DeleteRecordsOptions>,
 ): Promise<readonly PartitionOffset[]> {
-  const { before, signal } = options;
+  const { before, partition: only } = options;
   if (!END.accepts(before)) {
     throw new CodedError("INVALID_REQUEST", `records are deleted before ${END.allowed}`);
   }
   const known = await cluster.topic(topic, signal);
-  const partitions = options.partitions ?? known.leaders.map((_leader, index) => index);
+  const partitions =
+    options.partitions ?? (only === undefined ? [...known.leaders.keys()] : [only]);
   const deletions = await deletionsOf(cluster, { topic, partitions }, options);
-  const left = await askLeaders(cluster, deletions, {
+  const left = isDryRun
+    ? await planDeletions(cluster, topic, deletions, signal)
+    : await askToDelete(cluster, deletions, signal);
+  return left.map(({ partition, offset }) =>
+    publicResult({ topic, partition, offset: toPublicOffset(offset) }),
+  );
+}
+
+function askToDelete(
+  cluster: Cluster,
+  deletions: readonly Deletion[],
+  signal: AbortSignal | undefined,
+): Promise<readonly LogStart[]> {
+  return askLeaders(cluster, deletions, {
     signal,
     ask: async (connection, group, limits) => {
       const request = {
@@ -38,8 +60,41 @@ export async function deleteRecords(
       return (await connection.call("AdminService", "deleteRecords", request, limits)).answers;
     },
   });
-  return left.map(({ partition, offset }) =>
-    publicResult({ topic, partition, offset: toPublicOffset(offset) }),
+}
+
+/** Where the partitions would start after the deletions. It only reads. */
+async function planDeletions(
+  cluster: Cluster,
+  topic: string,
+  deletions: readonly Deletion[],
+  signal: AbortSignal | undefined,
+): Promise<readonly LogStart[]> {
+  refuseCompacted(await describeTopic(cluster, topic, signal));
+  const ask = (at: "earliest" | "latest"): Promise<readonly LogStart[]> => {
+    const questions = deletions.map(({ partition }) => ({ topic, partition, at }));
+    return listOffsets(cluster, questions, signal);
+  };
+  const [starts, ends] = [await ask("earliest"), await ask("latest")];
+  return deletions.map(({ partition, before }, index) => {
+    const start = present(starts[index], "the partition's start").offset;
+    const end = present(ends[index], "the partition's end").offset;
+    const offset = before === "latest" ? end : before;
+    if (offset <= end) return { partition, offset: Math.max(start, offset) };
+    const message = `offset ${offset} is beyond the end of ${topic}/${partition}, which is ${end}`;
+    throw new CodedError("OFFSET_OUT_OF_RANGE", message, { details: { topic, partition } });
+  });
+}
+
+/** Brokers delete by offset only where `cleanup.policy` has "delete", or during an import. */
+function refuseCompacted({ name, config }: TopicDescription): void {
+  const valueOf = (setting: string): string | undefined =>
+    config.find((each) => each.name === setting)?.value;
+  if ((valueOf("cleanup.policy") ?? "delete").includes("delete") || valueOf("import.source"))
+    return;
+  throw new CodedError(
+    "INVALID_REQUEST",
+    `topic ${name} keeps the last record of each key; set cleanup.policy=compact,delete to ` +
+      "delete records by offset",
   );
 }
 

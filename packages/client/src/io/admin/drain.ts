@@ -1,33 +1,42 @@
 import { CodedError, SUBCODE } from "@stratalog/base";
 import type { MethodResponse } from "../../ports/transport.ts";
 import type { Cluster } from "../cluster.ts";
+import type { TakenChange } from "./admin-call.ts";
 import type { AdminCallOptions, DrainDescription } from "./admin-types.ts";
+
+const DURATION_MS_MAX = 24 * 60 * 60 * 1_000;
 
 /** Asks a broker whether it is drained, and what it still leads. */
 export async function describeDrain(
   cluster: Cluster,
   brokerId: number,
-  options: AdminCallOptions,
+  { signal }: AdminCallOptions,
 ): Promise<DrainDescription> {
-  return await callBroker(cluster, { brokerId, ...options }, "describeDrain", { brokerId });
+  return await callBroker(cluster, { brokerId, signal }, "describeDrain", { brokerId });
 }
 
 /**
  * Drains a broker: keeps all leaderships away from it for `durationMs`. A duration of 0 ends the
- * drain.
+ * drain. A dry run describes the broker as it is.
  */
 export async function changeDrain(
   cluster: Cluster,
   { brokerId, durationMs }: { readonly brokerId: number; readonly durationMs: number },
-  options: AdminCallOptions,
+  { signal, isDryRun }: TakenChange<unknown>,
 ): Promise<DrainDescription> {
+  const target = { brokerId, signal };
   const request = { brokerId, durationMs };
-  return await callBroker(cluster, { brokerId, ...options }, "changeDrain", request);
+  if (!isDryRun) return await callBroker(cluster, target, "changeDrain", request);
+  if (!(durationMs >= 0 && durationMs <= DURATION_MS_MAX)) {
+    const message = `durationMs: a broker is drained for 0 to ${DURATION_MS_MAX} ms`;
+    throw new CodedError("INVALID_REQUEST", message);
+  }
+  return await callBroker(cluster, target, "describeDrain", { brokerId });
 }
 
 async function callBroker(
   cluster: Cluster,
-  { brokerId, signal }: AdminCallOptions & { readonly brokerId: number },
+  { brokerId, signal }: { readonly brokerId: number; readonly signal: AbortSignal | undefined },
   method: "describeDrain" | "changeDrain",
   request: { readonly brokerId: number },
 ): Promise<DrainDescription> {

@@ -2,9 +2,12 @@ import { CodedError } from "@stratalog/base";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { MethodRequest, MethodResponse, UnaryName } from "../../ports/transport.ts";
 import type { Cluster } from "../cluster.ts";
+import { takeChange, takeRead } from "./admin-call.ts";
+import { ADMIN_OPTIONS } from "./admin-options.ts";
 import type { AdminCallOptions } from "./admin-types.ts";
 import { repairsDescription } from "./describe.ts";
 import type { RepairsDescription, ReplicaChangeOptions } from "./repair-types.ts";
+import { describeTopic } from "./topic-changes.ts";
 
 const UINT32_MAX = 2 ** 32 - 1;
 /** Before it describes repairs, the controller waits some seconds for each broker's answer. */
@@ -24,18 +27,20 @@ export class RepairAdmin {
 
   /** Which replicas move, which wait, and why. */
   async describeRepairs(options: AdminCallOptions = {}): Promise<RepairsDescription> {
-    return repairsDescription(await this.#call("describeRepairs", {}, options));
+    const { signal } = takeRead(this.#cluster, ADMIN_OPTIONS.describeRepairs, options);
+    return repairsDescription(await this.#call("describeRepairs", {}, signal));
   }
 
   /** Replaces the replicas that are away or damaged now, without waiting for `repair.after.ms`. */
   async repairNow(options: AdminCallOptions = {}): Promise<RepairsDescription> {
-    return repairsDescription(await this.#call("repairNow", {}, options));
+    const { signal } = takeChange(this.#cluster, ADMIN_OPTIONS.repairNow, options);
+    return repairsDescription(await this.#call("repairNow", {}, signal));
   }
 
-  /** Evens out replicas and preferred leaders. `validateOnly` lists the changes as waiting. */
+  /** Evens out replicas and preferred leaders. A dry run lists the changes as waiting. */
   async rebalance(options: ReplicaChangeOptions = {}): Promise<RepairsDescription> {
-    const { validateOnly } = options;
-    return repairsDescription(await this.#call("rebalance", { validateOnly }, options));
+    const { signal, isDryRun } = takeChange(this.#cluster, ADMIN_OPTIONS.rebalance, options);
+    return repairsDescription(await this.#call("rebalance", { validateOnly: isDryRun }, signal));
   }
 
   /**
@@ -47,22 +52,32 @@ export class RepairAdmin {
     move: TopicPartition & { readonly brokers: readonly number[] },
     options: ReplicaChangeOptions = {},
   ): Promise<void> {
+    const { signal, isDryRun } = takeChange(
+      this.#cluster,
+      ADMIN_OPTIONS.movePartition,
+      options,
+      move,
+    );
     const request = {
       topic: move.topic,
       partition: wholeNumber("partition", move.partition),
       brokerIds: brokerList(move.brokers),
-      validateOnly: options.validateOnly,
+      validateOnly: isDryRun,
     };
-    await this.#call("movePartition", request, options);
+    await this.#call("movePartition", request, signal);
   }
 
   /** Takes a partition back to the replicas that it had. Resolves with whether it was moving. */
-  async cancelMove(
-    { topic, partition }: TopicPartition,
-    options: AdminCallOptions = {},
-  ): Promise<boolean> {
-    const request = { topic, partition: wholeNumber("partition", partition) };
-    return (await this.#call("cancelMove", request, options)).wasMoving;
+  async cancelMove(place: TopicPartition, options: ReplicaChangeOptions = {}): Promise<boolean> {
+    const { signal, isDryRun } = takeChange(
+      this.#cluster,
+      ADMIN_OPTIONS.cancelMove,
+      options,
+      place,
+    );
+    const request = { topic: place.topic, partition: wholeNumber("partition", place.partition) };
+    if (isDryRun) return await this.#isMoving(request, signal);
+    return (await this.#call("cancelMove", request, signal)).wasMoving;
   }
 
   /**
@@ -73,17 +88,27 @@ export class RepairAdmin {
     brokerIds: readonly number[],
     options: ReplicaChangeOptions = {},
   ): Promise<void> {
-    const request = { brokerIds: brokerList(brokerIds), validateOnly: options.validateOnly };
-    await this.#call("decommissionBrokers", request, options);
+    const { signal, isDryRun } = takeChange(
+      this.#cluster,
+      ADMIN_OPTIONS.decommissionBrokers,
+      options,
+    );
+    const request = { brokerIds: brokerList(brokerIds), validateOnly: isDryRun };
+    await this.#call("decommissionBrokers", request, signal);
   }
 
   /** Lets brokers stay that are being decommissioned. */
   async cancelDecommission(
     brokerIds: readonly number[],
-    options: AdminCallOptions = {},
+    options: ReplicaChangeOptions = {},
   ): Promise<void> {
-    const request = { brokerIds: brokerList(brokerIds), cancel: true };
-    await this.#call("decommissionBrokers", request, options);
+    const { signal, isDryRun } = takeChange(
+      this.#cluster,
+      ADMIN_OPTIONS.cancelDecommission,
+      options,
+    );
+    const request = { brokerIds: brokerList(brokerIds), cancel: true, validateOnly: isDryRun };
+    await this.#call("decommissionBrokers", request, signal);
   }
 
   /**
@@ -94,9 +119,11 @@ export class RepairAdmin {
     brokerId: number,
     options: ReplicaChangeOptions & { readonly acceptLoss?: boolean } = {},
   ): Promise<void> {
-    const { acceptLoss, validateOnly } = options;
+    const change = takeChange(this.#cluster, ADMIN_OPTIONS.replaceBroker, options);
+    const { signal, isDryRun: validateOnly } = change;
+    const { acceptLoss } = change.options;
     const request = { brokerId: wholeNumber("brokerId", brokerId), acceptLoss, validateOnly };
-    await this.#call("replaceBroker", request, options);
+    await this.#call("replaceBroker", request, signal);
   }
 
   /**
@@ -104,8 +131,8 @@ export class RepairAdmin {
    * must never run again. Resolves with their ids; with none if there was nothing to take over.
    */
   async takeOverArchive(options: ReplicaChangeOptions = {}): Promise<readonly string[]> {
-    const { validateOnly } = options;
-    return (await this.#call("takeOverArchive", { validateOnly }, options)).clusterIds;
+    const { signal, isDryRun } = takeChange(this.#cluster, ADMIN_OPTIONS.takeOverArchive, options);
+    return (await this.#call("takeOverArchive", { validateOnly: isDryRun }, signal)).clusterIds;
   }
 
   /** Raises or lowers the replication factor of a topic, also of an internal one. */
@@ -114,18 +141,33 @@ export class RepairAdmin {
     replicationFactor: number,
     options: ReplicaChangeOptions = {},
   ): Promise<void> {
+    const { signal, isDryRun } = takeChange(
+      this.#cluster,
+      ADMIN_OPTIONS.alterReplicationFactor,
+      options,
+    );
     const request = {
       name,
       replicationFactor: wholeNumber("replicationFactor", replicationFactor),
-      validateOnly: options.validateOnly,
+      validateOnly: isDryRun,
     };
-    await this.#call("alterReplicationFactor", request, options);
+    await this.#call("alterReplicationFactor", request, signal);
+  }
+
+  async #isMoving(
+    { topic, partition }: TopicPartition,
+    signal: AbortSignal | undefined,
+  ): Promise<boolean> {
+    const found = (await describeTopic(this.#cluster, topic, signal)).partitions[partition];
+    if (found !== undefined) return found.move !== undefined;
+    const message = `topic ${topic} has no partition ${partition}`;
+    throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", message, { details: { topic, partition } });
   }
 
   async #call<M extends UnaryName<"AdminService">>(
     method: M,
     request: MethodRequest<"AdminService", M>,
-    { signal }: AdminCallOptions,
+    signal: AbortSignal | undefined,
   ): Promise<MethodResponse<"AdminService", M>> {
     const effect = method === "describeRepairs" ? "read" : "change";
     // Learns all brokers first, because the change may remove the only one that this client knows.

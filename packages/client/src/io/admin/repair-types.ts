@@ -1,10 +1,7 @@
-import type { AdminCallOptions } from "./admin-types.ts";
+import type { AdminChangeOptions } from "./admin-types.ts";
 
 /** Options of a call that changes where replicas are. */
-export interface ReplicaChangeOptions extends AdminCallOptions {
-  /** Only check whether it could be done. Default false. */
-  readonly validateOnly?: boolean;
-}
+export interface ReplicaChangeOptions extends AdminChangeOptions {}
 
 /** A change of the replicas of one partition, or of the controller's voters. */
 export interface Repair {

@@ -6,7 +6,9 @@ import type { Connection, MethodResponse } from "../../ports/transport.ts";
 import type { Cluster } from "../cluster.ts";
 import { QueueAdmin } from "../queue/queue-admin.ts";
 import { answerTimeoutMs, retryUntil } from "../retry-until.ts";
-import type { AdminCallOptions } from "./admin-types.ts";
+import { takeChange, takeRead } from "./admin-call.ts";
+import { ADMIN_OPTIONS } from "./admin-options.ts";
+import type { AdminCallOptions, AdminChangeOptions } from "./admin-types.ts";
 import { describeEnds } from "./partition-ends.ts";
 import type {
   DescribeEndsOptions,
@@ -45,9 +47,10 @@ export class TransactionAdmin extends QueueAdmin {
     options: ListTransactionsOptions = {},
   ): Promise<readonly TransactionSummary[]> {
     const cluster = this.#cluster;
-    await cluster.refresh([], options.signal);
+    const taken = takeRead(cluster, ADMIN_OPTIONS.listTransactions, options);
+    await cluster.refresh([], taken.signal);
     const brokers = cluster.cache.brokerIds().flatMap((id) => cluster.broker(id) ?? []);
-    const outcomes = await Promise.allSettled(brokers.map((broker) => listAt(broker, options)));
+    const outcomes = await Promise.allSettled(brokers.map((broker) => listAt(broker, taken)));
     const failures = outcomes.flatMap((each) =>
       each.status === "rejected" ? [CodedError.from(each.reason)] : [],
     );
@@ -65,8 +68,9 @@ export class TransactionAdmin extends QueueAdmin {
   /** Everything about a transactional id. Rejects with TRANSACTION_NOT_FOUND. */
   async describeTransaction(
     transactionalId: string,
-    { signal }: AdminCallOptions = {},
+    options: AdminCallOptions = {},
   ): Promise<TransactionDescription> {
+    const { signal } = takeRead(this.#cluster, ADMIN_OPTIONS.describeTransaction, options);
     const answer = await this.#askCoordinator("describeTransaction", transactionalId, signal);
     const summary = summaryOf(
       present(answer.transaction ?? undefined, "the described transaction"),
@@ -80,8 +84,13 @@ export class TransactionAdmin extends QueueAdmin {
    */
   async abortTransaction(
     transactionalId: string,
-    { signal }: AdminCallOptions = {},
+    options: AdminChangeOptions = {},
   ): Promise<boolean> {
+    const { signal, isDryRun } = takeChange(this.#cluster, ADMIN_OPTIONS.abortTransaction, options);
+    if (isDryRun) {
+      const answer = await this.#askCoordinator("describeTransaction", transactionalId, signal);
+      return answer.transaction?.state === "open";
+    }
     return (await this.#askCoordinator("abortTransaction", transactionalId, signal)).aborted;
   }
 
@@ -90,7 +99,8 @@ export class TransactionAdmin extends QueueAdmin {
     topic: string,
     options: DescribeEndsOptions = {},
   ): Promise<readonly PartitionEnds[]> {
-    return await describeEnds(this.#cluster, topic, options);
+    const taken = takeRead(this.#cluster, ADMIN_OPTIONS.describeEnds, options);
+    return await describeEnds(this.#cluster, topic, taken);
   }
 
   #askCoordinator<M extends "describeTransaction" | "abortTransaction">(

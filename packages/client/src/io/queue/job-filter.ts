@@ -1,5 +1,6 @@
 import { CodedError, type Logger } from "@stratalog/base";
 import type { Input, JobFilter as WireFilter, JobPlace as WirePlace } from "@stratalog/protocol";
+import { DRY_RUN_RULES } from "../../core/options/dry-run.ts";
 import { checkOptions, type OptionSet, type OptionSetOf } from "../../core/options/option-check.ts";
 import {
   aText,
@@ -18,7 +19,9 @@ import type { JobPlace, JobState } from "./queue-types.ts";
 
 /** Selects jobs. Every field that is given must fit. */
 export interface JobFilter {
+  /** Only jobs in this state, or in one of these. */
   readonly state?: JobState | readonly JobState[] | undefined;
+  /** Only jobs of this partition. */
   readonly partition?: number | undefined;
   /** Lowest offset; needs `partition`. */
   readonly fromOffset?: bigint | number | undefined;
@@ -26,9 +29,11 @@ export interface JobFilter {
   readonly endOffset?: bigint | number | undefined;
   /** Code of the last error. */
   readonly code?: string | undefined;
-  /** Bounds of a job's `timeMs`; the second is exclusive. */
+  /** Only jobs whose `timeMs` is this time or later. */
   readonly since?: Date | number | undefined;
+  /** Only jobs whose `timeMs` is before this time. */
   readonly until?: Date | number | undefined;
+  /** Ends the wait with ABORTED. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -48,6 +53,8 @@ export interface JobSelection extends JobFilter {
   readonly max?: number | undefined;
   /** Only counts them. Default false. */
   readonly dryRun?: boolean | undefined;
+  /** Another name for `dryRun`. Default false. */
+  readonly validateOnly?: boolean | undefined;
 }
 
 const STATE = oneOf("waiting", "delayed", "locked", "retrying", "dead");
@@ -84,10 +91,11 @@ export const PEEK_OPTIONS: OptionSetOf<PeekOptions> = {
   },
 };
 
-const SELECTION_RULES: OptionSetOf<JobSelection>["rules"] = {
+/** The rules of the options of `purge` and `revive`. */
+export const SELECTION_RULES: OptionSetOf<JobSelection>["rules"] = {
   ...FILTER_RULES,
   max: MAX,
-  dryRun: { kind: flag, otherWords: ["validateOnly", "isDryRun"] },
+  ...DRY_RUN_RULES,
 };
 
 /** Checks a selection. An unknown field is refused, because without it more jobs would be hit. */

@@ -1,13 +1,32 @@
 import { CodedError } from "@stratalog/base";
 import type { Input, QueueChanges, QueueDescription as WireQueue } from "@stratalog/protocol";
-import type { OptionSetOf } from "../../core/options/option-check.ts";
-import { aText, flag, oneOf, wholeNumberFrom } from "../../core/options/option-kind.ts";
+import type { DryRunOptions } from "../../core/options/dry-run.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
 import { publicResult } from "../../core/public-result.ts";
-import type { AdminCallOptions } from "../admin/admin-types.ts";
+import type { MethodRequest } from "../../ports/transport.ts";
+import {
+  explainDryRunFailure,
+  gatherSettings,
+  takeChange,
+  type TakenChange,
+  takeRead,
+} from "../admin/admin-call.ts";
+import { ADMIN_OPTIONS } from "../admin/admin-options.ts";
+import type {
+  AdminCallOptions,
+  AdminChangeOptions,
+  TopicDescription,
+} from "../admin/admin-types.ts";
 import { RepairAdmin } from "../admin/repair-admin.ts";
+import {
+  type ComparedSetting,
+  warnOfDifferences,
+  warnOfErasedStreams,
+} from "../admin/setting-warnings.ts";
+import { describeTopic } from "../admin/topic-changes.ts";
 import type { Cluster } from "../cluster.ts";
 import { takeOptions } from "../take-options.ts";
+import { NEW_QUEUE_OPTIONS, QUEUE_SETTINGS, withRetrySettings } from "./new-queue-options.ts";
 import {
   requiredPart,
   callQueue,
@@ -25,49 +44,17 @@ import type {
   QueueSettings,
   QueueSummary,
 } from "./queue-types.ts";
-import { LOCK_MS } from "./work-options.ts";
 
-const FIXED = "it cannot be changed; create another queue";
-
-const SETTINGS: OptionSetOf<QueueSettings> = {
-  owner: "alterQueue",
-  code: "INVALID_CONFIG",
-  rules: {
-    lockMs: { kind: LOCK_MS, otherWords: ["lockDuration", "visibilityTimeout", "ackWait"] },
-    attempts: {
-      kind: wholeNumberFrom(1, 10_000),
-      otherWords: ["maxAttempts", "retries", "maxDeliver", "maxReceiveCount"],
-    },
-    backoffMs: { kind: wholeNumberFrom(0), otherWords: ["backoff"] },
-    maxBackoffMs: { kind: wholeNumberFrom(0), otherWords: ["backoffMaxMs"] },
-    holdsRecords: { kind: flag, otherWords: ["hold"] },
-    removeDone: { kind: flag, otherWords: ["removeOnComplete"] },
-  },
-  elsewhere: { orderBy: FIXED, from: FIXED, paused: "call pauseQueue or resumeQueue" },
-};
-
-/** Options of `createQueue`, with the names that other clients use for them. */
-export const NEW_QUEUE_OPTIONS: OptionSetOf<NewQueue> = {
-  owner: "createQueue",
-  code: "INVALID_CONFIG",
-  rules: {
-    name: { kind: aText, isRequired: true, otherWords: ["queue"] },
-    topic: { kind: aText },
-    partitions: {
-      kind: wholeNumberFrom(1, 2_000),
-      otherWords: ["numPartitions", "partitionCount"],
-    },
-    replicationFactor: { kind: wholeNumberFrom(1, 65_535), otherWords: ["replicas"] },
-    from: { kind: oneOf("earliest", "latest") },
-    orderBy: {
-      kind: oneOf("key", "none"),
-      otherWords: ["fifo", "ordered", "order", "orderByKey", "orderedByKey", "fifoByKey"],
-    },
-    ...SETTINGS.rules,
-    ifNotExists: { kind: flag },
-  },
-  elsewhere: { config: "create the topic first, or call alterConfig" },
-};
+/** Settings that have the same name in `NewQueue` and `QueueSummary`. */
+const COMPARED = [
+  "orderBy",
+  "lockMs",
+  "attempts",
+  "backoffMs",
+  "maxBackoffMs",
+  "holdsRecords",
+  "removeDone",
+] as const;
 
 /** The calls of `Admin` about queues. They need feature level 3. */
 export class QueueAdmin extends RepairAdmin {
@@ -80,11 +67,15 @@ export class QueueAdmin extends RepairAdmin {
 
   /**
    * Creates a queue, and its topic when that is missing. Rejects with QUEUE_ALREADY_EXISTS, or
-   * returns the existing one with `ifNotExists`.
+   * returns the existing one with `ifNotExists`. The records that the topic already has become jobs,
+   * also those that a deleted queue has done, unless `from` is "latest".
    */
-  async createQueue(queue: NewQueue, options: AdminCallOptions = {}): Promise<CreatedQueue> {
+  async createQueue(queue: NewQueue, options: AdminChangeOptions = {}): Promise<CreatedQueue> {
     const cluster = this.#cluster;
-    const wanted = takeOptions(NEW_QUEUE_OPTIONS, queue, cluster.environment.logger);
+    const [settings, rest] = gatherSettings(NEW_QUEUE_OPTIONS, queue, options);
+    const taken = takeOptions(NEW_QUEUE_OPTIONS, settings, cluster.environment.logger);
+    const wanted = withRetrySettings(taken);
+    const { signal, isDryRun } = takeChange(cluster, ADMIN_OPTIONS.createQueue, rest, taken);
     const request = {
       ...nameFields(wanted),
       partitionCount: wanted.partitions,
@@ -94,57 +85,74 @@ export class QueueAdmin extends RepairAdmin {
       settings: changesOf(wanted),
     };
     try {
-      const response = await callQueue(cluster, "createQueue", request, options.signal);
-      return { ...summaryOf(response.queue), isNew: true };
+      const response = isDryRun
+        ? await this.#validate({ createQueue: request }, signal)
+        : await callQueue(cluster, "createQueue", request, signal);
+      const created = summaryOf(response.queue);
+      await this.#warnOfErasedStreams(created, signal);
+      return { ...created, isNew: true };
     } catch (error) {
       const isThere = CodedError.is(error) && error.code === "QUEUE_ALREADY_EXISTS";
       if (!isThere || wanted.ifNotExists !== true) throw error;
-      return { ...summaryOf(await findQueue(cluster, wanted, options.signal)), isNew: false };
+      const found = await findQueue(cluster, wanted, signal).catch((failure: unknown) => {
+        // The name is taken on another topic than the one that was asked for.
+        throw CodedError.is(failure) && failure.code === "QUEUE_NOT_FOUND" ? error : failure;
+      });
+      await this.#warnOfDifferences(wanted, summaryOf(found), signal);
+      return { ...summaryOf(found), isNew: false };
     }
   }
 
   /** Changes the given settings. Jobs stay as they are. */
   async alterQueue(
     name: QueueName,
-    changes: QueueSettings,
-    options: AdminCallOptions = {},
+    changes: QueueSettings & DryRunOptions,
+    options: AdminChangeOptions = {},
   ): Promise<QueueSummary> {
-    const wanted = takeOptions(SETTINGS, changes, this.#cluster.environment.logger);
-    return await this.#alter(name, changesOf(wanted), options);
+    const cluster = this.#cluster;
+    const [settings, rest] = gatherSettings(QUEUE_SETTINGS, changes, options);
+    const wanted = takeOptions(QUEUE_SETTINGS, settings, cluster.environment.logger);
+    const change = takeChange(cluster, ADMIN_OPTIONS.alterQueue, rest, name, wanted);
+    const altered = await this.#alter(name, changesOf(withRetrySettings(wanted)), change);
+    if (wanted.removeDone === true || wanted.holdsRecords === true) {
+      await this.#warnOfErasedStreams(altered, change.signal);
+    }
+    return altered;
   }
 
   /** Lets a queue hand out nothing. Jobs can still be added, and those in hand finished. */
-  pauseQueue(name: QueueName, options: AdminCallOptions = {}): Promise<QueueSummary> {
-    return this.#alter(name, { paused: true }, options);
+  async pauseQueue(name: QueueName, options: AdminChangeOptions = {}): Promise<QueueSummary> {
+    const change = takeChange(this.#cluster, ADMIN_OPTIONS.pauseQueue, options, name);
+    return await this.#alter(name, { paused: true }, change);
   }
 
   /** Lets a paused queue hand out jobs again. */
-  resumeQueue(name: QueueName, options: AdminCallOptions = {}): Promise<QueueSummary> {
-    return this.#alter(name, { paused: false }, options);
+  async resumeQueue(name: QueueName, options: AdminChangeOptions = {}): Promise<QueueSummary> {
+    const change = takeChange(this.#cluster, ADMIN_OPTIONS.resumeQueue, options, name);
+    return await this.#alter(name, { paused: false }, change);
   }
 
   /** Deletes a queue and ends its workers. The topic and its records stay. */
-  async deleteQueue(name: QueueName, options: AdminCallOptions = {}): Promise<void> {
-    await callQueue(this.#cluster, "deleteQueue", nameFields(name), options.signal);
+  async deleteQueue(name: QueueName, options: AdminChangeOptions = {}): Promise<void> {
+    const cluster = this.#cluster;
+    const { signal, isDryRun } = takeChange(cluster, ADMIN_OPTIONS.deleteQueue, options, name);
+    if (isDryRun) await this.#validate({ deleteQueue: nameFields(name) }, signal);
+    else await callQueue(cluster, "deleteQueue", nameFields(name), signal);
   }
 
   /** All queues by name, or those of one topic. */
   async listQueues(
     options: AdminCallOptions & { readonly topic?: string | undefined } = {},
   ): Promise<readonly QueueSummary[]> {
-    const { topic, signal } = options;
+    const { topic, signal } = takeRead(this.#cluster, ADMIN_OPTIONS.listQueues, options);
     const { queues } = await callQueue(this.#cluster, "listQueues", { topic }, signal);
     return queues.map(summaryOf);
   }
 
   /** A queue's settings, and its state in each partition. Rejects with QUEUE_NOT_FOUND. */
   async describeQueue(name: QueueName, options: AdminCallOptions = {}): Promise<QueueDescription> {
-    const answer = await callQueue(
-      this.#cluster,
-      "describeQueue",
-      nameFields(name),
-      options.signal,
-    );
+    const { signal } = takeRead(this.#cluster, ADMIN_OPTIONS.describeQueue, options);
+    const answer = await callQueue(this.#cluster, "describeQueue", nameFields(name), signal);
     const partitions = answer.partitions.map((state) =>
       publicResult({
         partition: state.partition,
@@ -172,10 +180,53 @@ export class QueueAdmin extends RepairAdmin {
   async #alter(
     name: QueueName,
     settings: Input<QueueChanges>,
-    { signal }: AdminCallOptions,
+    { signal, isDryRun }: TakenChange<unknown>,
   ): Promise<QueueSummary> {
     const request = { ...nameFields(name), settings };
-    return summaryOf((await callQueue(this.#cluster, "alterQueue", request, signal)).queue);
+    const { queue } = isDryRun
+      ? await this.#validate({ alterQueue: request }, signal)
+      : await callQueue(this.#cluster, "alterQueue", request, signal);
+    return summaryOf(queue);
+  }
+
+  #validate(
+    change: MethodRequest<"QueueService", "validateQueueChange">,
+    signal: AbortSignal | undefined,
+  ): Promise<{ readonly queue: WireQueue | null }> {
+    const answer = callQueue(this.#cluster, "validateQueueChange", change, signal);
+    return answer.catch(explainDryRunFailure);
+  }
+
+  async #warnOfErasedStreams(queue: QueueSummary, signal: AbortSignal | undefined): Promise<void> {
+    const topic = queue.removeDone ? await this.#topicIfKnown(queue, signal) : undefined;
+    if (topic === undefined) return;
+    // After a dry run the topic does not have the setting.
+    const config = [...topic.config, { name: "remove.done", value: "true" }];
+    warnOfErasedStreams(this.#cluster.environment.logger, { name: topic.name, config });
+  }
+
+  async #warnOfDifferences(
+    wanted: NewQueue,
+    found: QueueSummary,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    const needsTopic = wanted.replicationFactor !== undefined;
+    const topic = needsTopic ? await this.#topicIfKnown(found, signal) : undefined;
+    warnOfDifferences(this.#cluster.environment.logger, { kind: "queue", name: found.name }, [
+      ["partitions", wanted.partitions, found.partitionCount],
+      ["replicationFactor", wanted.replicationFactor, topic?.replicationFactor],
+      // A queue that was created with its topic says "earliest", whatever was asked for.
+      ["from", wanted.from === "earliest" ? wanted.from : undefined, found.from],
+      ...COMPARED.map((name): ComparedSetting => [name, wanted[name], found[name]]),
+    ]);
+  }
+
+  /** Only warnings need the topic, so a failure to describe it must not fail the call. */
+  #topicIfKnown(
+    { topic }: QueueSummary,
+    signal: AbortSignal | undefined,
+  ): Promise<TopicDescription | undefined> {
+    return describeTopic(this.#cluster, topic, signal).catch(() => undefined);
   }
 }
 

@@ -1,10 +1,13 @@
 import { CodedError } from "@stratalog/base";
 import type { JobPlace as WirePlace, QueuedJob as WireJob } from "@stratalog/protocol";
 import type { ConsumerSerdes } from "../../core/consumed-record.ts";
+import { isDryRun } from "../../core/options/dry-run.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
 import { publicResult } from "../../core/public-result.ts";
 import { consumedRecordOf } from "../../core/queue/peeked-record.ts";
-import type { AdminCallOptions } from "../admin/admin-types.ts";
+import { takeChange } from "../admin/admin-call.ts";
+import { changeCall, readCall } from "../admin/admin-options.ts";
+import type { AdminCallOptions, AdminChangeOptions } from "../admin/admin-types.ts";
 import type { Cluster } from "../cluster.ts";
 import { takeOptions } from "../take-options.ts";
 import {
@@ -27,6 +30,10 @@ import type { JobPlace, JobState, QueueCounts, QueuedJob, QueueName } from "./qu
 
 const PEEK_JOBS = 100;
 const PAGE_JOBS = 1_000;
+const COUNTS_OPTIONS = readCall("counts");
+const CANCEL_OPTIONS = changeCall("cancel");
+
+type CancelOutcome = "cancelled" | "locked" | "not-found";
 
 /** The calls of `Queue` that look at its jobs and change them from outside. */
 export class QueueJobs<Key, Value> {
@@ -41,8 +48,9 @@ export class QueueJobs<Key, Value> {
   }
 
   /** The jobs that are not done, by state. It includes every job whose `add` has resolved. */
-  async counts({ signal }: AdminCallOptions = {}): Promise<QueueCounts> {
+  async counts(options: AdminCallOptions = {}): Promise<QueueCounts> {
     const cluster = this.#cluster;
+    const { signal } = takeOptions(COUNTS_OPTIONS, options, cluster.environment.logger);
     const { counts } = await readAllPartitions(cluster, signal, () =>
       callQueue(cluster, "describeQueue", nameFields(this.#name), signal),
     );
@@ -58,6 +66,7 @@ export class QueueJobs<Key, Value> {
     const last = after === undefined ? undefined : wirePlace(after);
     let start: WirePlace | undefined = last && { ...last, offset: last.offset + 1 };
     const { name: queue, topic } = await findQueue(cluster, this.#name, signal);
+    if (after !== undefined) refuseForeignJob(after, { name: queue, topic });
     const jobs: QueuedJob<Key, Value>[] = [];
     do {
       const maxJobs = Math.min(PAGE_JOBS, max - jobs.length);
@@ -84,19 +93,48 @@ export class QueueJobs<Key, Value> {
     return this.#change("purge", selection);
   }
 
-  /** Removes one job. "locked": a worker holds it. "not-found": it is done, or there is none. */
-  async cancel(
-    job: JobPlace,
-    { signal }: AdminCallOptions = {},
-  ): Promise<"cancelled" | "locked" | "not-found"> {
-    const request = { ...nameFields(this.#name), job: wirePlace(job) };
-    const { outcome } = await callQueue(this.#cluster, "cancelJob", request, signal);
-    return outcome as "cancelled" | "locked" | "not-found";
+  /**
+   * Removes one job. "locked": a worker holds it. "not-found": it is done, or there is none. Rejects
+   * with INVALID_REQUEST for a job of another queue's topic.
+   */
+  async cancel(job: JobPlace, options: AdminChangeOptions = {}): Promise<CancelOutcome> {
+    const cluster = this.#cluster;
+    const { signal, isDryRun: isPlan } = takeChange(cluster, CANCEL_OPTIONS, options, job);
+    const place = wirePlace(job);
+    const { queue, topic: ownTopic } = nameFields(this.#name);
+    if (ownTopic) refuseForeignJob(job, { name: queue, topic: ownTopic });
+    // The broker looks for the queue on the job's topic, so it cannot remove another job.
+    const name = { queue, topic: topicOf(job) ?? ownTopic };
+    try {
+      if (isPlan) return await this.#planCancel(name, place, signal);
+      const { outcome } = await callQueue(cluster, "cancelJob", { ...name, job: place }, signal);
+      return outcome as CancelOutcome;
+    } catch (error) {
+      if (name.topic !== ownTopic && CodedError.is(error) && error.code === "QUEUE_NOT_FOUND") {
+        refuseForeignJob(job, await findQueue(cluster, this.#name, signal));
+      }
+      throw error;
+    }
+  }
+
+  async #planCancel(
+    name: ReturnType<typeof nameFields>,
+    { partition, offset }: WirePlace,
+    signal: AbortSignal | undefined,
+  ): Promise<CancelOutcome> {
+    const filter = { partition, fromOffset: offset, endOffset: offset + 1 };
+    const request = { ...name, filter, maxJobs: 1, withoutRecords: true };
+    const { jobs } = await readAllPartitions(this.#cluster, signal, () =>
+      callQueue(this.#cluster, "peekJobs", request, signal),
+    );
+    if (jobs[0] === undefined) return "not-found";
+    return jobs[0].state === "locked" ? "locked" : "cancelled";
   }
 
   async #change(call: "revive" | "purge", given: JobSelection): Promise<{ count: number }> {
     const selection = takeSelection(call, given, this.#cluster.environment.logger);
-    const { max, dryRun, signal } = selection;
+    const { max, signal } = selection;
+    const dryRun = isDryRun(selection);
     const request = {
       ...nameFields(this.#name),
       filter: wireFilter(selection),
@@ -111,7 +149,7 @@ export class QueueJobs<Key, Value> {
     throw new CodedError(cause.code, `${message}: ${cause.message}`, {
       cause,
       details: { count },
-      outcomeUnknown: dryRun !== true,
+      outcomeUnknown: !dryRun,
     });
   }
 
@@ -131,4 +169,26 @@ export class QueueJobs<Key, Value> {
       record: record === null ? undefined : consumedRecordOf(origin, record),
     });
   }
+}
+
+/** The topic that a job names: results of `add` have it, and jobs of `peek` have it in their record. */
+function topicOf(
+  job: JobPlace & { readonly record?: { readonly topic?: unknown } },
+): string | undefined {
+  const topic = job.topic ?? job.record?.topic;
+  return typeof topic === "string" && topic !== "" ? topic : undefined;
+}
+
+/** The same partition and offset name another job in another topic. */
+function refuseForeignJob(
+  job: JobPlace,
+  queue: { readonly name: string; readonly topic: string },
+): void {
+  const topic = topicOf(job);
+  if (topic === undefined || topic === queue.topic) return;
+  throw new CodedError(
+    "INVALID_REQUEST",
+    `the job is in topic ${topic}, but queue ${queue.name} has the jobs of topic ${queue.topic}: ` +
+      "use the queue to which the job was added",
+  );
 }

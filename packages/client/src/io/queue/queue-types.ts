@@ -1,5 +1,6 @@
 import type { CodedError } from "@stratalog/base";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
+import type { DryRunOptions } from "../../core/options/dry-run.ts";
 import type { JobError } from "../../core/queue/job-error.ts";
 
 /** A queue. `topic` is needed only for a name that Kafka's share groups use on several topics. */
@@ -15,14 +16,19 @@ export interface QueueSettings {
   readonly backoffMs?: number | undefined;
   /** Longest wait between two attempts. Default 3,600,000. */
   readonly maxBackoffMs?: number | undefined;
+  /** `attempts`, `backoffMs` and `maxBackoffMs` in one object, as `consumer.run` takes them. */
+  readonly retry?: QueueRetryOptions | undefined;
   /** Whether retention waits for the records that the queue still needs. Default true. */
   readonly holdsRecords?: boolean | undefined;
   /** Whether the topic drops the records that all of its queues have done. Default false. */
   readonly removeDone?: boolean | undefined;
 }
 
+/** When a failed job runs again. */
+export type QueueRetryOptions = Pick<QueueSettings, "attempts" | "backoffMs" | "maxBackoffMs">;
+
 /** A queue to create. */
-export interface NewQueue extends QueueSettings {
+export interface NewQueue extends QueueSettings, DryRunOptions {
   /** Unique in the cluster, with the rules of a topic's name. */
   readonly name: string;
   /** The topic whose records are its jobs; created when it is missing. Default: the name. */
@@ -35,7 +41,10 @@ export interface NewQueue extends QueueSettings {
   readonly from?: "earliest" | "latest" | undefined;
   /** With "key", one job of a key is out at a time, in the order of the log. Default "none". */
   readonly orderBy?: "key" | "none" | undefined;
-  /** Returns a queue of that name as it is, and does not reject. Default false. */
+  /**
+   * Accepts an existing queue of that name as it is, with a warning that names each given setting
+   * that differs. Default false.
+   */
   readonly ifNotExists?: boolean | undefined;
 }
 
@@ -107,6 +116,8 @@ export interface QueueDescription extends QueueSummary {
 
 /** Where a job is. The result of `add` is one, and so is a job. */
 export interface JobPlace {
+  /** If given, it must be the topic of the queue. */
+  readonly topic?: string | undefined;
   readonly partition: number;
   readonly offset: bigint | number;
 }

@@ -1,0 +1,95 @@
+import { CodedError } from "@stratalog/base";
+import { DRY_RUN_RULES, type DryRunOptions } from "../../core/options/dry-run.ts";
+import type { OptionSetOf } from "../../core/options/option-check.ts";
+import {
+  aText,
+  flag,
+  objectWith,
+  oneOf,
+  orForms,
+  wholeNumberFrom,
+} from "../../core/options/option-kind.ts";
+import type { NewQueue, QueueRetryOptions, QueueSettings } from "./queue-types.ts";
+import { LOCK_MS } from "./work-options.ts";
+
+const FIXED = "it cannot be changed; create another queue";
+
+const ATTEMPTS = wholeNumberFrom(1, 10_000);
+const WAIT_MS = wholeNumberFrom(0);
+
+const RETRY_OPTIONS: OptionSetOf<QueueRetryOptions> = {
+  owner: "a queue's retry",
+  code: "INVALID_CONFIG",
+  rules: {
+    attempts: { kind: ATTEMPTS, isNew: true, otherWords: ["retries", "maxRetries", "maxAttempts"] },
+    backoffMs: { kind: WAIT_MS, isNew: true, otherWords: ["initialRetryTime", "delay"] },
+    maxBackoffMs: { kind: WAIT_MS, isNew: true, otherWords: ["maxRetryTime"] },
+  },
+  hints: { retriable: "a queue cannot store a function; throw an error with retriable: false" },
+};
+
+/** The rules of the changes of `alterQueue`. */
+export const QUEUE_SETTINGS: OptionSetOf<QueueSettings & DryRunOptions> = {
+  owner: "alterQueue",
+  code: "INVALID_CONFIG",
+  rules: {
+    lockMs: { kind: LOCK_MS, otherWords: ["lockDuration", "visibilityTimeout", "ackWait"] },
+    attempts: {
+      kind: ATTEMPTS,
+      otherWords: ["maxAttempts", "retries", "maxDeliver", "maxReceiveCount"],
+    },
+    backoffMs: { kind: WAIT_MS, otherWords: ["backoff"] },
+    maxBackoffMs: { kind: WAIT_MS, otherWords: ["backoffMaxMs"] },
+    retry: {
+      kind: orForms(objectWith("an object"), [true, null], [false, { attempts: 1 }]),
+      isNew: true,
+      parts: RETRY_OPTIONS,
+    },
+    holdsRecords: { kind: flag, otherWords: ["hold"] },
+    removeDone: { kind: flag, otherWords: ["removeOnComplete"] },
+    ...DRY_RUN_RULES,
+  },
+  elsewhere: { orderBy: FIXED, from: FIXED, paused: "call pauseQueue or resumeQueue" },
+};
+
+/** Options of `createQueue`, with the names that other clients use for them. */
+export const NEW_QUEUE_OPTIONS: OptionSetOf<NewQueue> = {
+  owner: "createQueue",
+  code: "INVALID_CONFIG",
+  rules: {
+    name: { kind: aText, isRequired: true, otherWords: ["queue"] },
+    topic: { kind: aText },
+    partitions: {
+      kind: wholeNumberFrom(1, 2_000),
+      otherWords: ["numPartitions", "partitionCount"],
+    },
+    replicationFactor: { kind: wholeNumberFrom(1, 65_535), otherWords: ["replicas"] },
+    from: { kind: oneOf("earliest", "latest") },
+    orderBy: {
+      kind: oneOf("key", "none"),
+      otherWords: ["fifo", "ordered", "order", "orderByKey", "orderedByKey", "fifoByKey"],
+    },
+    ...QUEUE_SETTINGS.rules,
+    ifNotExists: { kind: flag },
+  },
+  elsewhere: { config: "create the topic first, or call alterConfig" },
+  hints: { signal: "pass it in the second argument" },
+};
+
+/** The settings with those of `retry` at the top level. Throws if the two contradict each other. */
+export function withRetrySettings<Settings extends QueueSettings>(settings: Settings): Settings {
+  const { retry } = settings;
+  if (retry === undefined) return settings;
+  const valueOf = (name: keyof QueueRetryOptions): number | undefined => {
+    const [outer, inner] = [settings[name], retry[name]];
+    if (outer === undefined || inner === undefined || outer === inner) return inner ?? outer;
+    const message = `${name} is ${outer}, but retry.${name} is ${inner}; give only one of the two`;
+    throw new CodedError("INVALID_CONFIG", message);
+  };
+  return {
+    ...settings,
+    attempts: valueOf("attempts"),
+    backoffMs: valueOf("backoffMs"),
+    maxBackoffMs: valueOf("maxBackoffMs"),
+  };
+}
