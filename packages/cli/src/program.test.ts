@@ -64,7 +64,6 @@ describe("the command line", () => {
     [["cluster", "move", "orders/0", "--from", "1,2", "--to", "4"], "the same number"],
     [["cluster", "decommission", "4", "--cancel", "--dry-run"], "cannot be used with"],
     [["cluster", "add", "4", "--host", "log-4:9095"], "without a port"],
-    [["topic", "alter", "orders", "--set", "retention.ms=1", "--dry-run"], "belongs to"],
     [["topic", "list", "--password=s3cret"], "unknown option '--password'"],
     [["access", "grant", "shop"], "name a right"],
     [["quota", "set", "shop"], "name a limit"],

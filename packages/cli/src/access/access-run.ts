@@ -31,7 +31,7 @@ export async function findUser(
   context: CliContext,
 ): Promise<UserDescription> {
   try {
-    return await access.describeUser(name, context);
+    return await access.describeUser(name, { signal: context.signal });
   } catch (error) {
     if (name !== ANONYMOUS_USER || CodedError.from(error).code !== "USER_NOT_FOUND") throw error;
     return { name, isEnabled: true, mechanisms: [], grants: [], tokens: [], quota: {} };

@@ -36,14 +36,14 @@ export async function setMode(
 /** Runs `strata access status`. Refusals of what was granted since are left out. */
 export async function showAccess(options: FormatOptions, context: CliContext): Promise<void> {
   await useAccess(options, async (access) => {
-    const own = await access.describe(context);
+    const own = await access.describe({ signal: context.signal });
     const who = own.credential === "none" ? "not logged in" : `${own.user}, by ${own.credential}`;
     const lines = [MODES[own.mode], `you are ${who}`];
-    const users = await unlessDenied(access.listUsers(context));
+    const users = await unlessDenied(access.listUsers({ signal: context.signal }));
     if (users === undefined) {
       return printResult(context, options, own, [...lines, "only administrators see refusals"]);
     }
-    const activity = await access.describeActivity(context);
+    const activity = await access.describeActivity({ signal: context.signal });
     const byName = new Map(users.map((user) => [user.name, user]));
     const refusals = activity.refusals.filter(
       (each) => !isGrantedSince(each, byName.get(each.user)),

@@ -18,9 +18,9 @@ export async function changeQuota(
 ): Promise<void> {
   const quota = await useAccess(options, async (access) => {
     // Read first, because the new limits may hinder this command.
-    const { defaultQuota } = await access.describe(context);
+    const { defaultQuota } = await access.describe({ signal: context.signal });
     const before = user === DEFAULT ? defaultQuota : (await findUser(access, user, context)).quota;
-    await access.setQuota(user, change, context);
+    await access.setQuota(user, change, { signal: context.signal });
     const own = Object.entries({ ...before, ...change }).filter(([, max]) => max > 0);
     return { ...(user !== DEFAULT && defaultQuota), ...Object.fromEntries(own) };
   });
@@ -37,11 +37,11 @@ export async function listQuotas(
 ): Promise<void> {
   const [{ defaultQuota }, users, activity] = await useAccess(options, (access) =>
     Promise.all([
-      access.describe(context),
+      access.describe({ signal: context.signal }),
       only === undefined || only === DEFAULT
-        ? access.listUsers(context)
+        ? access.listUsers({ signal: context.signal })
         : findUser(access, only, context).then((user) => [user]),
-      access.describeActivity(context),
+      access.describeActivity({ signal: context.signal }),
     ]),
   );
   const own = new Map(users.filter(hasLimits).map(({ name, quota }) => [name, quota]));

@@ -17,7 +17,7 @@ export async function runGrant(
   context: CliContext,
 ): Promise<void> {
   const granted = await useClient(options, async (client) => {
-    await client.access().grant(user, grants, context);
+    await client.access().grant(user, grants, { signal: context.signal });
     return await Promise.all(
       grants.map(async (grant) => ({
         ...grant,
@@ -72,7 +72,7 @@ export async function runRevoke(
   const before = await useAccess(options, async (access) => {
     // Read first: an administrator may be revoking its own right to read this.
     const { grants } = await findUser(access, user, context);
-    await access.revoke(user, wanted, context);
+    await access.revoke(user, wanted, { signal: context.signal });
     return grants;
   });
   const named = wanted === "all" ? before : wanted;
@@ -109,7 +109,7 @@ export async function runCheck(
   const problem = checkGrant(need);
   if (problem !== undefined) throw new CodedError("INVALID_REQUEST", problem);
   const [{ isEnabled, grants }, { mode }] = await useAccess(options, (access) =>
-    Promise.all([findUser(access, user, context), access.describe(context)]),
+    Promise.all([findUser(access, user, context), access.describe({ signal: context.signal })]),
   );
   const allowedBy = isEnabled ? grants.filter((grant) => covers(grant, need)) : [];
   const isAllowed = allowedBy.length > 0;

@@ -15,8 +15,11 @@ export async function createToken(
   // An unset variable in a script must not give the administrator's own token.
   if (name === "") throw new CodedError("INVALID_REQUEST", "the user's name is empty");
   const created = await useAccess(options, async (access) => {
-    const user = name ?? (await access.describe(context)).user;
-    return { user, ...(await access.createToken({ user, label, lifetimeMs }, context)) };
+    const user = name ?? (await access.describe({ signal: context.signal })).user;
+    return {
+      user,
+      ...(await access.createToken({ user, label, lifetimeMs }, { signal: context.signal })),
+    };
   });
   const { id, user, expiresMs, token } = created;
   context.output.note(
@@ -32,8 +35,11 @@ export async function listTokens(
   context: CliContext,
 ): Promise<void> {
   const users = await useAccess(options, async (access) => {
-    const all = name === undefined ? await unlessDenied(access.listUsers(context)) : undefined;
-    return all ?? [await access.describeUser(name, context)];
+    const all =
+      name === undefined
+        ? await unlessDenied(access.listUsers({ signal: context.signal }))
+        : undefined;
+    return all ?? [await access.describeUser(name, { signal: context.signal })];
   });
   const tokens = users.flatMap((user) =>
     user.tokens.map((token) => ({ user: user.name, ...token })),
@@ -57,7 +63,7 @@ export async function revokeToken(
   options: FormatOptions,
   context: CliContext,
 ): Promise<void> {
-  await useAccess(options, (access) => access.revokeToken(id, context));
+  await useAccess(options, (access) => access.revokeToken(id, { signal: context.signal }));
   printResult(context, options, { id, state: "revoked" }, [`revoked token ${id}`]);
 }
 

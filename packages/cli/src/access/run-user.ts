@@ -25,7 +25,7 @@ export async function initAccess(
 ): Promise<void> {
   await storePassword(options, context, {
     name,
-    store: (access, password) => access.init({ name, password }, context),
+    store: (access, password) => access.init({ name, password }, { signal: context.signal }),
     doneText: `${name} is the administrator, and the mode is report`,
   });
 }
@@ -38,7 +38,7 @@ export async function createUser(
 ): Promise<void> {
   await storePassword(options, context, {
     name,
-    store: (access, password) => access.createUser({ name, password }, context),
+    store: (access, password) => access.createUser({ name, password }, { signal: context.signal }),
     doneText: `created ${name}, without rights`,
   });
   const hint = commonNameHint(name);
@@ -53,7 +53,8 @@ export async function setPassword(
 ): Promise<void> {
   await storePassword(options, context, {
     name,
-    store: (access, password = "") => access.setPassword(name, password, context),
+    store: (access, password = "") =>
+      access.setPassword(name, password, { signal: context.signal }),
     doneText: `${name} has a new password, and its tokens stay valid`,
   });
 }
@@ -78,13 +79,13 @@ export async function changeUser(
   options: FormatOptions,
   context: CliContext,
 ): Promise<void> {
-  await useAccess(options, (access) => access[`${verb}User`](name, context));
+  await useAccess(options, (access) => access[`${verb}User`](name, { signal: context.signal }));
   printResult(context, options, { name, state: `${verb}d` }, [`${verb}d ${name}`]);
 }
 
 /** Runs `strata user list`. */
 export async function listUsers(options: FormatOptions, context: CliContext): Promise<void> {
-  const users = await useAccess(options, (access) => access.listUsers(context));
+  const users = await useAccess(options, (access) => access.listUsers({ signal: context.signal }));
   await printFacts(context, options, {
     json: users,
     headings: ["user", "state", "password", "tokens", "rights"],

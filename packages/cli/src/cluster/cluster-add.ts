@@ -11,7 +11,9 @@ const PORT_STEP = 10;
 /** Runs `strata cluster add`. */
 export async function runAdd(id: number, options: AddOptions, context: CliContext): Promise<void> {
   const { output } = context;
-  const cluster = await useClient(options, (client) => client.admin().describeCluster(context));
+  const cluster = await useClient(options, (client) =>
+    client.admin().describeCluster({ signal: context.signal }),
+  );
   const settings = newBrokerSettings(cluster, { ...options, id });
   if (options.output === "json") output.line(JSON.stringify(settings, undefined, 2));
   else output.line(`# Broker ${id} of cluster ${cluster.clusterId}\n${settingsYaml(settings)}`);

@@ -9,14 +9,14 @@ import type { ChangeCall, AcceptedChange } from "./run-change.ts";
 export async function decommission(
   admin: Admin,
   ids: readonly number[],
-  call: ChangeCall & { readonly cancel: boolean | undefined },
+  { cancel, ...call }: ChangeCall & { readonly cancel: boolean | undefined },
 ): Promise<AcceptedChange> {
-  if (call.cancel === true) {
+  if (cancel === true) {
     await admin.cancelDecommission(ids, call);
     return { text: `${brokerNames(ids)} will stay in the cluster`, facts: { staying: ids } };
   }
-  const { brokers } = await admin.describeCluster(call);
-  const health = (await admin.describeRepairs(call)).brokers;
+  const { brokers } = await admin.describeCluster({ signal: call.signal });
+  const health = (await admin.describeRepairs({ signal: call.signal })).brokers;
   await admin.decommissionBrokers(ids, call);
   const leaving = brokers
     .filter(({ brokerId }) => ids.includes(brokerId))
@@ -51,7 +51,7 @@ function removal(admin: Admin, ids: readonly number[], call: ChangeCall): Goal {
     text: `${brokerNames(ids)} left the cluster for good and may be switched off`,
     includes: ({ from, to }) => ids.some((id) => from.includes(id) || to.includes(id)),
     check: async () => {
-      const { brokers } = await admin.describeCluster(call);
+      const { brokers } = await admin.describeCluster({ signal: call.signal });
       const left = brokers.filter(({ brokerId }) => ids.includes(brokerId));
       if (left.length === 0) return "done";
       return left.some(({ isLeaving }) => isLeaving) ? "pending" : "superseded";

@@ -22,8 +22,12 @@ export async function runDrain(
   const { output } = context;
   const drain = await useClient(options, async (client) => {
     const admin = client.admin();
-    if (options.end === true) return admin.endDrain(brokerId, context);
-    return watch(admin, await admin.startDrain(brokerId, options.for, context), context);
+    if (options.end === true) return admin.endDrain(brokerId, { signal: context.signal });
+    return watch(
+      admin,
+      await admin.startDrain(brokerId, options.for, { signal: context.signal }),
+      context,
+    );
   });
   if (options.output === "json") output.line(JSON.stringify(drain, undefined, 2));
   else for (const line of drainText(drain)) output.line(line);

@@ -95,7 +95,7 @@ async function describe(
   { topic, partition }: TopicPartition,
   call: ChangeCall,
 ): Promise<PartitionDescription> {
-  const { partitions } = await admin.describeTopic(topic, call);
+  const { partitions } = await admin.describeTopic(topic, { signal: call.signal });
   const found = partitions[partition];
   if (found !== undefined) return found;
   const message = `topic ${topic} has partitions 0 to ${partitions.length - 1}, not ${partition}`;

@@ -16,7 +16,9 @@ const AT_REST: Goal = {
 /** Runs `strata cluster repairs`. */
 export async function runRepairs(options: RepairsOptions, context: CliContext): Promise<void> {
   const ask = (admin: Admin): Promise<RepairsDescription> =>
-    options.now === true ? admin.repairNow(context) : admin.describeRepairs(context);
+    options.now === true
+      ? admin.repairNow({ signal: context.signal })
+      : admin.describeRepairs({ signal: context.signal });
   if (options.watch === true) {
     return runChange({ ...options, wait: true }, context, async (admin) => {
       const view = await ask(admin);

@@ -8,7 +8,7 @@ export async function replace(
   brokerId: number,
   call: ChangeCall & { readonly acceptLoss: boolean },
 ): Promise<AcceptedChange> {
-  const { brokers } = await admin.describeCluster(call);
+  const { brokers } = await admin.describeCluster({ signal: call.signal });
   await admin.replaceBroker(brokerId, call);
   const replicaCount = brokers.find((broker) => broker.brokerId === brokerId)?.replicaCount ?? 0;
   const lines = [

@@ -11,7 +11,7 @@ export async function resize(
   size: number,
   call: ChangeCall,
 ): Promise<AcceptedChange> {
-  const { brokers } = await admin.describeCluster(call);
+  const { brokers } = await admin.describeCluster({ signal: call.signal });
   const kept = brokers.filter(({ brokerId }) => brokerId <= size);
   const surplus = brokers.filter(({ brokerId }) => brokerId > size).map(({ brokerId }) => brokerId);
   const missing = Array.from({ length: size }, (_, index) => index + 1).filter(

@@ -9,13 +9,15 @@ export async function alterReplicationFactor(
   { topic, after }: { readonly topic: string; readonly after: number },
   call: ChangeCall,
 ): Promise<AcceptedChange> {
-  const { replicationFactor: before, partitions } = await admin.describeTopic(topic, call);
+  const { replicationFactor: before, partitions } = await admin.describeTopic(topic, {
+    signal: call.signal,
+  });
   await admin.alterReplicationFactor(topic, after, call);
   const goal: Goal = {
     text: `each partition of ${topic} has ${formatCounted(after, "replica")}`,
     includes: ({ name }) => name.startsWith(`${topic}/`),
     check: async () => {
-      const now = await admin.describeTopic(topic, call);
+      const now = await admin.describeTopic(topic, { signal: call.signal });
       if (now.replicationFactor !== after) return "superseded";
       // A partition that moves counts as done only if the move keeps its number of replicas.
       const sets = now.partitions.flatMap(({ replicas, move }) =>

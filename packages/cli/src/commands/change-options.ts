@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { type FormatOptions, withFormatOptions } from "./client-command.ts";
+import { dryRunOption, type FormatOptions, withFormatOptions } from "./client-command.ts";
 
 /** Options of every command that moves replicas. */
 export interface ChangeOptions extends FormatOptions {
@@ -14,6 +14,6 @@ Exit code 10 when the change cannot go on without you, 6 when another change has
 /** Adds `--dry-run`, `--no-wait`, the connection flags and `-o`. */
 export function withChangeOptions(command: Command): Command {
   return withFormatOptions(command)
-    .option("--dry-run", "say what would happen, and change nothing")
+    .addOption(dryRunOption())
     .option("--no-wait", "do not wait until the change is complete");
 }

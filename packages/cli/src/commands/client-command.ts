@@ -75,7 +75,20 @@ export async function profileFor(options: ConnectionOptions): Promise<Connection
   return name === undefined ? {} : profileNamed(content, name);
 }
 
-/** A subcommand that deletes an object after `--yes`. */
+/** Options of every command that has `--dry-run`. */
+export interface DryRunFlag {
+  readonly dryRun?: boolean;
+}
+
+/** The last line of a command that ran with `--dry-run`. */
+export const DRY_RUN_NOTE = "dry run: nothing was changed";
+
+/** The flag `--dry-run`. */
+export function dryRunOption(): Option {
+  return new Option("--dry-run", "say what would happen, and change nothing");
+}
+
+/** A subcommand that deletes an object after `--yes`, or checks the deletion with `--dry-run`. */
 export interface Deletion<Options> {
   /** Name of the argument, as in "topic". */
   readonly what: string;
@@ -86,7 +99,7 @@ export interface Deletion<Options> {
   readonly run: (
     client: Stratalog,
     name: string,
-    signal: AbortSignal,
+    call: { readonly signal: AbortSignal; readonly dryRun: boolean },
     options: Options,
   ) => Promise<void>;
 }
@@ -101,14 +114,23 @@ export function addDeletion<Options extends ConnectionOptions>(
   return withClusterOption(parent.command(`delete <${what}>`))
     .description(description)
     .option("--yes", "confirm the deletion")
+    .addOption(dryRunOption())
     .addHelpText("after", `\nExamples:\n  ${example} --yes`)
     .action(
-      async (name: string, options: Options & { readonly yes?: boolean }, command: Command) => {
-        if (options.yes !== true) {
+      async (
+        name: string,
+        options: Options & DryRunFlag & { readonly yes?: boolean },
+        command: Command,
+      ) => {
+        const dryRun = options.dryRun === true;
+        if (options.yes !== true && !dryRun) {
           command.error(`error: this deletes ${name} and ${loss}; confirm with --yes`);
         }
-        await useClient(options, (client) => run(client, name, context.signal, options));
-        context.output.line(`deleted ${name}`);
+        await useClient(options, (client) =>
+          run(client, name, { signal: context.signal, dryRun }, options),
+        );
+        context.output.line(dryRun ? `would delete ${name} and ${loss}` : `deleted ${name}`);
+        if (dryRun) context.output.note(DRY_RUN_NOTE);
       },
     );
 }

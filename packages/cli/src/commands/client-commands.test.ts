@@ -295,3 +295,48 @@ describe("strata topic", () => {
     expect((await run("topic describe stray")).out).toContain(failed);
   });
 });
+
+describe("--dry-run", () => {
+  it("changes nothing, needs no --yes, and fails as the real command would", async () => {
+    await queueOf("dry", ["a", "b", "c"]);
+    await log.admin().commitOffsets("dry-group", [{ topic: "dry", partition: 0, offset: 1 }]);
+    const state = async () => [
+      await log.admin().listTopics(),
+      await log.admin().describeTopic("dry"),
+      await log.admin().listQueues(),
+      await log.admin().listOffsets({ topic: "dry", at: "earliest" }),
+      await log.admin().describeGroup("dry-group"),
+    ];
+    const before = await state();
+    for (const [line, says] of [
+      ["topic create dry-2", "would create dry-2"],
+      ["topic add-partitions dry --total 2", "would have 2 partitions"],
+      ["topic alter dry --set retention.ms=1234567", "retention.ms"],
+      ["topic delete-records dry --before 2", "2"],
+      ["topic delete dry", "would delete dry"],
+      ["queue create dry-2", "would create dry-2"],
+      ["queue alter dry --attempts 77", "77"],
+      ["queue delete dry", "would delete dry"],
+      ["group reset-offsets dry-group --to end", "3"],
+      ["group delete dry-group", "would delete dry-group"],
+    ]) {
+      expect(await run(`${line} --dry-run`), line).toMatchObject({
+        code: 0,
+        out: expect.stringContaining(says),
+        err: expect.stringContaining("nothing was changed"),
+      });
+    }
+    expect(await state()).toEqual(before);
+    expect((await run("topic delete nowhere --dry-run")).code).toBe(3);
+  });
+});
+
+describe("a queue that is created on a topic with records", () => {
+  it("says how many of them are jobs, and how to skip them", async () => {
+    await queueOf("again", ["a", "b", "c"]);
+    await run("queue delete again --yes");
+    expect((await run("queue create again")).err).toMatch(/starts with 3 jobs.*--from end/);
+    await run("queue delete again --yes");
+    expect((await run("queue create again --from end")).err).toBe("");
+  });
+});

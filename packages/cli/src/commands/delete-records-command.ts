@@ -5,12 +5,20 @@ import { timeInWords } from "../records/time-text.ts";
 import { parsePosition, type TopicPosition, warnOfPositions } from "../records/topic-position.ts";
 import { holdLines } from "../transaction/hold-text.ts";
 import type { CliContext } from "./cli-context.ts";
-import { type FormatOptions, printFacts, useClient, withFormatOptions } from "./client-command.ts";
+import {
+  DRY_RUN_NOTE,
+  type DryRunFlag,
+  dryRunOption,
+  type FormatOptions,
+  printFacts,
+  useClient,
+  withFormatOptions,
+} from "./client-command.ts";
 import { addPartition } from "./option-parsers.ts";
 
 type End = Extract<TopicPosition, { kind: "latest" | "offset" | "time" }>;
 
-interface DeletionOptions extends FormatOptions {
+interface DeletionOptions extends FormatOptions, DryRunFlag {
   readonly before: End;
   readonly partition?: readonly number[];
   readonly yes?: boolean;
@@ -27,38 +35,41 @@ export function addDeleteRecords(topic: Command, context: CliContext): void {
     )
     .option("--partition <number>", "only this one; may be given again", addPartition)
     .option("--yes", "confirm the deletion")
+    .addOption(dryRunOption())
     .addHelpText(
       "after",
       `
 Examples:
   strata topic delete-records clicks --before end --yes
+  strata topic delete-records clicks --before @-30d --dry-run
   strata topic delete-records clicks --before @-30d --yes
   strata topic delete-records clicks --before 1200 --partition 3 --yes`,
     )
     .action(async (name: string, options: DeletionOptions, command: Command) => {
-      const { before: end, partition: partitions } = options;
+      const { before: end, partition: partitions, dryRun = false } = options;
       const { output, signal } = context;
       warnOfPositions(output, end);
       const when = end.kind === "time" ? ` from before ${timeInWords(end.timestampMs)}` : "";
-      if (options.yes !== true) {
+      if (options.yes !== true && !dryRun) {
         command.error(`error: this deletes records of ${name}${when}; confirm with --yes`);
       }
-      if (when !== "") output.note(`deleting the records${when}`);
+      if (when !== "") output.note(`${dryRun ? "would delete" : "deleting"} the records${when}`);
       const before = limitOf(end);
-      const deletion = { before, signal, ...(partitions === undefined ? {} : { partitions }) };
+      const selection = { signal, ...(partitions === undefined ? {} : { partitions }) };
       const left = await useClient(options, async (client) => {
-        const held = (await client.admin().describeEnds(name, deletion)).filter(
+        const held = (await client.admin().describeEnds(name, selection)).filter(
           ({ stableOffset }) => end.kind !== "offset" || end.offset > stableOffset,
         );
         for (const line of holdLines(held))
           output.note(`strata: a deletion cannot pass this: ${line}`);
-        return await client.admin().deleteRecords(name, deletion);
+        return await client.admin().deleteRecords(name, { ...selection, before, dryRun });
       });
       await printFacts(context, options, {
         json: left,
         headings: ["partition", "start"],
         rows: left.map(({ partition, offset }) => [partition, String(offset)]),
       });
+      if (dryRun) output.note(DRY_RUN_NOTE);
     });
 }
 

@@ -32,7 +32,7 @@ Examples:
     description: "Deletes a group without members, and its committed offsets.",
     loss: "its committed offsets",
     example: "strata group delete billing",
-    run: (client, name, signal) => client.admin().deleteGroup(name, { signal }),
+    run: (client, name, call) => client.admin().deleteGroup(name, call),
   });
   addResetOffsets(group, context);
 }

@@ -1,9 +1,12 @@
-import type { QueueSettings } from "@stratalog/client";
+import type { CreatedQueue, QueueSettings, Stratalog } from "@stratalog/client";
 import { type Command, Option } from "commander";
 import { formatCounted } from "../output/figures.ts";
 import type { CliContext } from "./cli-context.ts";
 import {
   addDeletion,
+  DRY_RUN_NOTE,
+  type DryRunFlag,
+  dryRunOption,
   type FormatOptions,
   useClient,
   withClusterOption,
@@ -16,6 +19,12 @@ import { addQueueAdd } from "./queue-add-command.ts";
 import { addQueueWork } from "./queue-work-command.ts";
 
 const ATTEMPTS_MAX = 10_000;
+const STARTS = {
+  start: "earliest",
+  earliest: "earliest",
+  end: "latest",
+  latest: "latest",
+} as const;
 
 /** Adds `strata queue`. */
 export function addQueueCommand(program: Command, context: CliContext): void {
@@ -42,11 +51,12 @@ Examples:
   addAlter(queue, context);
   const deletion = addDeletion<QueueNameOptions>(queue, context, {
     what: "queue",
-    description: "Deletes a queue. Its topic stays, with the records.",
+    description:
+      "Deletes a queue. Its topic stays, with the records: a new queue on it runs them all again, " +
+      "unless it is created with --from end.",
     loss: "what it knows of its jobs, dead ones too",
     example: "strata queue delete mail",
-    run: (client, name, signal, { topic }) =>
-      client.admin().deleteQueue({ name, topic }, { signal }),
+    run: (client, name, call, { topic }) => client.admin().deleteQueue({ name, topic }, call),
   });
   withQueueTopic(deletion);
 }
@@ -79,7 +89,7 @@ function settingsOf(options: SettingOptions): QueueSettings {
   return { attempts, backoffMs, maxBackoffMs, lockMs, holdsRecords, removeDone };
 }
 
-interface CreateOptions extends QueueNameOptions, SettingOptions {
+interface CreateOptions extends QueueNameOptions, SettingOptions, DryRunFlag {
   readonly partitions?: number;
   readonly replicationFactor?: number;
   readonly from?: "start" | "end" | "earliest" | "latest";
@@ -99,6 +109,7 @@ function addCreate(queue: Command, context: CliContext): void {
     .addOption(order.choices(["key", "none"]));
   withSettings(create)
     .option("--if-not-exists", "succeed when the queue exists already, and leave it as it is")
+    .addOption(dryRunOption())
     .addHelpText(
       "after",
       `
@@ -111,18 +122,45 @@ Defaults: --from start --order-by none --attempts 5 --backoff 1s --max-backoff 1
 --hold-records. Only the topic, --from and --order-by cannot be altered later.`,
     )
     .action(async (name: string, options: CreateOptions) => {
-      const { topic, partitions, replicationFactor, orderBy, ifNotExists } = options;
-      const from = options.from === "end" || options.from === "latest" ? "latest" : "earliest";
+      const { output, signal } = context;
+      const { topic, partitions, replicationFactor, orderBy, ifNotExists, dryRun } = options;
+      const from = options.from && STARTS[options.from];
       const layout = { topic, partitions, replicationFactor, orderBy, ifNotExists };
-      const wanted = { name, from, ...layout, ...settingsOf(options) } as const;
-      const made = await useClient(options, (client) =>
-        client.admin().createQueue(wanted, { signal: context.signal }),
-      );
-      const size = formatCounted(made.partitionCount, "partition");
-      context.output.line(
-        made.isNew ? `created ${name} on the topic ${made.topic}: ${size}` : `${name} exists`,
-      );
+      const wanted = { name, from, ...layout, ...settingsOf(options) };
+      await useClient(options, async (client) => {
+        const made = await client.admin().createQueue(wanted, { signal, dryRun });
+        const size = formatCounted(made.partitionCount, "partition");
+        const verb = dryRun === true ? "would create" : "created";
+        output.line(
+          made.isNew ? `${verb} ${name} on the topic ${made.topic}: ${size}` : `${name} exists`,
+        );
+        if (dryRun === true) output.note(DRY_RUN_NOTE);
+        else if (made.isNew && made.from === "earliest")
+          await noteOldRecords(client, made, context);
+      });
     });
+}
+
+/** A queue that is created again would otherwise repeat its finished jobs without a word. */
+async function noteOldRecords(
+  client: Stratalog,
+  { name, topic }: CreatedQueue,
+  { output, signal }: CliContext,
+): Promise<void> {
+  // The queue exists, so a failure to count must not fail the command.
+  const described = await client
+    .admin()
+    .describeQueue({ name, topic }, { signal })
+    .catch(() => undefined);
+  if (described === undefined) return;
+  const { waiting, delayed, locked, retrying, dead } = described.counts;
+  const count = waiting + delayed + locked + retrying + dead;
+  if (count === 0) return;
+  output.note(
+    `strata: the queue starts with ${formatCounted(count, "job")}: the records that ${topic} already ` +
+      "has, whether or not an earlier queue has done them. To skip them, delete the queue and " +
+      "create it with --from end",
+  );
 }
 
 function addList(queue: Command, context: CliContext): void {
@@ -179,9 +217,10 @@ function addPause(queue: Command, context: CliContext): void {
 }
 
 function addAlter(queue: Command, context: CliContext): void {
-  type Options = FormatOptions & QueueNameOptions & SettingOptions;
+  type Options = FormatOptions & QueueNameOptions & SettingOptions & DryRunFlag;
   withQueueTopic(withSettings(withFormatOptions(queue.command("alter <queue>"))))
     .description("Changes settings of a queue; the others and its jobs stay as they are.")
+    .addOption(dryRunOption())
     .addHelpText(
       "after",
       `
@@ -194,11 +233,12 @@ Examples:
       if (Object.values(changes).every((value) => value === undefined)) {
         command.error("error: name what to change, such as --attempts 10");
       }
-      const { topic } = options;
+      const { topic, dryRun } = options;
       const changed = await useClient(options, (client) =>
-        client.admin().alterQueue({ name, topic }, changes, { signal: context.signal }),
+        client.admin().alterQueue({ name, topic }, changes, { signal: context.signal, dryRun }),
       );
       const { printSettings } = await import("../queue/run-queue-describe.ts");
       await printSettings(changed, options, context);
+      if (dryRun === true) context.output.note(DRY_RUN_NOTE);
     });
 }

@@ -1,5 +1,5 @@
 import { type Command, Option } from "commander";
-import { withOutputOption } from "./client-command.ts";
+import { dryRunOption, withOutputOption } from "./client-command.ts";
 import type { CliContext } from "./cli-context.ts";
 import { collect } from "./option-parsers.ts";
 import { type StoreOptions, withStoreOptions } from "./store-options.ts";
@@ -40,6 +40,7 @@ export function addRecover(cluster: Command, context: CliContext): void {
     .option("--with <file>", "the survey of another machine; may be given again", collect)
     .option("--new-id", "also when no majority is lost: for an archive that has another history")
     .option("--execute", "do it")
+    .addOption(dryRunOption().conflicts("execute"))
     .addHelpText("after", EXAMPLES)
     .action(async (directories: readonly string[], options: RecoverOptions) => {
       const { runRecover } = await import("../cluster/cluster-recover.ts");

@@ -3,7 +3,13 @@ import type { PartitionReset, OffsetResetOptions, ResetPoint } from "@stratalog/
 import { type Command, InvalidArgumentError } from "commander";
 import { timeInWords } from "../records/time-text.ts";
 import { parsePosition, type TopicPosition, warnOfPositions } from "../records/topic-position.ts";
-import { type FormatOptions, printFacts, useClient, withFormatOptions } from "./client-command.ts";
+import {
+  dryRunOption,
+  type FormatOptions,
+  printFacts,
+  useClient,
+  withFormatOptions,
+} from "./client-command.ts";
 import type { CliContext } from "./cli-context.ts";
 import { addPartition, collect } from "./option-parsers.ts";
 
@@ -42,6 +48,7 @@ export function addResetOffsets(group: Command, context: CliContext): void {
     .option("--topic <topic>", "only this topic; may be given again", collect)
     .option("--partition <number>", "only this one of the topic; may be given again", addPartition)
     .option("--execute", "do it")
+    .addOption(dryRunOption().conflicts("execute"))
     .addHelpText("after", EXAMPLES)
     .action(async (name: string, options: ResetOptions, command: Command) => {
       const to = options.to === undefined ? options.shift : pointOf(options.to);

@@ -1,6 +1,11 @@
 import type { Command } from "commander";
 import type { CliContext } from "./cli-context.ts";
-import { type FormatOptions, withFormatOptions, withOutputOption } from "./client-command.ts";
+import {
+  dryRunOption,
+  type FormatOptions,
+  withFormatOptions,
+  withOutputOption,
+} from "./client-command.ts";
 import { brokerNumber } from "./option-parsers.ts";
 import { type StoreOptions, withStoreOptions } from "./store-options.ts";
 
@@ -47,6 +52,7 @@ export function addRestore(cluster: Command, context: CliContext): void {
     .option("--broker-id <id>", "the directory's broker (default: node.id, or 1)", brokerNumber)
     .option("--take-over", "the former cluster is gone for good: its objects may be deleted")
     .option("--execute", "do it")
+    .addOption(dryRunOption().conflicts("execute"))
     .addHelpText("after", EXAMPLES)
     .action(async (directory: string, options: RestoreOptions) => {
       const { runRestore } = await import("../cluster/cluster-restore.ts");
@@ -54,7 +60,7 @@ export function addRestore(cluster: Command, context: CliContext): void {
     });
   withFormatOptions(cluster.command("take-over"))
     .description("Lets a restored cluster delete the archived objects of the former one.")
-    .option("--dry-run", "say what would happen, and change nothing")
+    .addOption(dryRunOption())
     .addHelpText("after", TAKE_OVER_EXAMPLES)
     .action(async (options: TakeOverOptions) => {
       const { takeOver } = await import("../cluster/cluster-take-over.ts");

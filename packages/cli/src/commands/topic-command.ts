@@ -7,6 +7,9 @@ import { type ChangeOptions, WAITING_HELP, withChangeOptions } from "./change-op
 import {
   addDeletion,
   type ConnectionOptions,
+  DRY_RUN_NOTE,
+  type DryRunFlag,
+  dryRunOption,
   type FormatOptions,
   printFacts,
   useClient,
@@ -44,12 +47,13 @@ Examples:
     description: "Deletes a topic and all its records, for good. Its queues go too.",
     loss: "all its records and queues",
     example: "strata topic delete clicks",
-    run: async (client, name, signal) => {
+    run: async (client, name, { signal, dryRun }) => {
       const queues = await queuesOf(client, name, signal);
       const ofArchive = await deletionNotice(client.admin(), name, signal);
-      await client.admin().deleteTopic(name, { signal });
-      for (const queue of queues) context.output.note(`its queue ${queue} is deleted too`);
-      if (ofArchive !== undefined) context.output.note(ofArchive);
+      await client.admin().deleteTopic(name, { signal, dryRun });
+      const verb = dryRun ? "would be" : "is";
+      for (const queue of queues) context.output.note(`its queue ${queue} ${verb} deleted too`);
+      if (ofArchive !== undefined && !dryRun) context.output.note(ofArchive);
     },
   });
   addDeleteRecords(topic, context);
@@ -67,7 +71,7 @@ function settingsOf({ config, set }: SettingOptions): SettingOptions["set"] {
   return config === undefined && set === undefined ? undefined : { ...config, ...set };
 }
 
-interface CreateOptions extends ConnectionOptions, SettingOptions {
+interface CreateOptions extends ConnectionOptions, SettingOptions, DryRunFlag {
   readonly partitions?: number;
   readonly replicationFactor?: number;
   readonly ifNotExists?: boolean;
@@ -83,6 +87,7 @@ function addCreate(topic: Command, context: CliContext): void {
     .option("--set <name=value>", "the same as --config", collectSetting)
     .option("--archive", "keep its history in the object store: remote.storage.enable=true")
     .option("--if-not-exists", "succeed when the topic exists already")
+    .addOption(dryRunOption())
     .addHelpText(
       "after",
       `
@@ -106,16 +111,21 @@ remote.storage.enable, local.retention.ms, local.retention.bytes, remote.upload.
       const config =
         options.archive === true ? { "remote.storage.enable": "true", ...given } : given;
       await useClient(options, async (client) => {
-        const { partitions, replicationFactor, ifNotExists = false } = options;
+        const { partitions, replicationFactor, ifNotExists = false, dryRun } = options;
         if (turnsIndexOn(config)) context.output.note(indexNotice(name));
         const wanted = {
           name,
           ifNotExists,
+          dryRun,
           ...(partitions === undefined ? {} : { partitions }),
           ...(replicationFactor === undefined ? {} : { replicationFactor }),
           ...(config === undefined ? {} : { config }),
         };
         const topic = await client.admin().createTopic(wanted, { signal: context.signal });
+        if (dryRun === true) {
+          context.output.line(topic.isNew ? `would create ${name}` : `${name} exists`);
+          return context.output.note(DRY_RUN_NOTE);
+        }
         context.output.line(
           topic.isNew
             ? `created ${name}: ${formatCounted(topic.partitions.length, "partition")}, ` +
@@ -166,19 +176,28 @@ function addAddPartitions(topic: Command, context: CliContext): void {
   withClusterOption(topic.command("add-partitions <topic>"))
     .description("Grows a topic. Keys move to other partitions from then on; it cannot shrink.")
     .requiredOption("--total <count>", "total number of partitions", partitionCount)
+    .addOption(dryRunOption())
     .addHelpText(
       "after",
       `
 Examples:
   strata topic add-partitions orders --total 24`,
     )
-    .action(async (name: string, options: ConnectionOptions & { readonly total: number }) => {
-      const { topic: grown, warning } = await useClient(options, (client) =>
-        client.admin().addPartitions(name, options.total, { signal: context.signal }),
-      );
-      context.output.line(`${grown.name} has ${grown.partitions.length} partitions`);
-      context.output.note(warning);
-    });
+    .action(
+      async (
+        name: string,
+        options: ConnectionOptions & DryRunFlag & { readonly total: number },
+      ) => {
+        const { total, dryRun } = options;
+        const { topic: grown, warning } = await useClient(options, (client) =>
+          client.admin().addPartitions(name, total, { signal: context.signal, dryRun }),
+        );
+        const verb = dryRun === true ? "would have" : "has";
+        context.output.line(`${grown.name} ${verb} ${grown.partitions.length} partitions`);
+        context.output.note(warning);
+        if (dryRun === true) context.output.note(DRY_RUN_NOTE);
+      },
+    );
 }
 
 interface AlterOptions extends ChangeOptions, SettingOptions {
@@ -225,10 +244,6 @@ ${WAITING_HELP}`,
       }
       if (!hasSettings)
         command.error("error: name what to change with --set, --reset or --replication-factor");
-      if (options.dryRun === true && !turnsIndexOn(set) && !turnsArchiveOff({ set, reset }))
-        command.error(
-          "error: --dry-run belongs to --replication-factor, index.keys=true and remote.storage.enable=false",
-        );
       await useClient(options, (client) => alterSettings(client, name, options, context));
     });
 }
@@ -242,19 +257,23 @@ async function alterSettings(
   const { output, signal } = context;
   const set = settingsOf(options);
   const change = { ...(set && { set }), reset: options.reset };
-  const alter = () => client.admin().alterConfig(name, change, { signal });
+  const { dryRun } = options;
+  const alter = () => client.admin().alterConfig(name, change, { signal, dryRun });
   if (turnsArchiveOff(change)) {
     const partitions = await client.admin().describeTopicArchive(name, { signal });
     if (partitions.length > 0) output.note(endingNotice(name, partitions));
+    // The notice is the preview, also before `remote.log.delete.on.disable` allows the change.
+    if (dryRun === true && !turnsIndexOn(set)) return output.note("nothing was changed");
   }
   if (!turnsIndexOn(set)) {
-    if (options.dryRun === true) return output.note("nothing was changed");
-    return await printConfig(context, options, await alter());
+    await printConfig(context, options, await alter());
+    if (dryRun === true) output.note(DRY_RUN_NOTE);
+    return;
   }
   const describe = () => client.admin().describeKeyIndex(name, { signal });
   const before = await describe();
   output.note(indexNotice(name));
-  if (options.dryRun === true) return output.note("nothing was changed");
+  if (dryRun === true) return output.note("nothing was changed");
   const changed = await alter();
   if (options.wait) {
     output.note("building the key index; Ctrl-C ends only the waiting");
