@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import {
   type ConnectionOptions,
   type FormatOptions,
@@ -22,6 +22,7 @@ export interface DlqShowOptions extends ConnectionOptions {
 export interface DlqRedriveOptions extends FormatOptions {
   readonly max?: number;
   readonly dryRun?: boolean;
+  readonly indexed?: "skip" | "append";
 }
 
 const COUNT_MAX = 1_000_000_000;
@@ -91,6 +92,12 @@ function addRedrive(dlq: Command, context: CliContext): void {
     .description("Sends dead letters back to their original partitions, unchanged.")
     .option("--dry-run", "only count them by original topic")
     .option("--max <count>", "send no more than this many", wholeNumber(1, COUNT_MAX))
+    .addOption(
+      new Option("--indexed <action>", "for letters of a topic with a key index").choices([
+        "skip",
+        "append",
+      ]),
+    )
     .addHelpText(
       "after",
       `
@@ -103,7 +110,11 @@ Progress is committed for the group <topic>.redrive: an interrupted redrive cont
 stopped, and sends at most 100 records twice after a crash. It ends with the last record that the
 topic had at its start. The cluster deletes that group when no redrive has run for
 offsets.retention.ms, a week by default: the next one starts at the oldest dead letter again. Check
-with --dry-run first.`,
+with --dry-run first.
+
+In a topic with a key index, a letter that is sent back is a second event of its key, so the redrive
+stops before such a letter. "--indexed skip" counts those letters as done without sending them, and
+"--indexed append" sends them all the same.`,
     )
     .action(async (topic: string, options: DlqRedriveOptions) => {
       const { runDlqRedrive } = await import("../dlq/run-dlq.ts");

@@ -16,6 +16,7 @@ import {
   redrivenOffsets,
   waitingCount,
 } from "./dead-letter-topic.ts";
+import { IndexedOrigins, type IndexedPolicy } from "./indexed-origins.ts";
 
 /** The result of a redrive or of a dry run. */
 export interface RedriveResult {
@@ -23,6 +24,8 @@ export interface RedriveResult {
   readonly counts: ReadonlyMap<string, number>;
   /** Records that are no dead letters, which a redrive skips. */
   readonly skippedCount: number;
+  /** Dead letters of topics with a key index that were skipped on request. */
+  readonly indexedCount: number;
 }
 
 /** Options of a redrive. */
@@ -31,6 +34,8 @@ export interface RedriveOptions {
   readonly max: number;
   /** Count without sending. */
   readonly isDryRun: boolean;
+  /** What to do with the letters of topics with a key index. Undefined: stop at the first. */
+  readonly indexed: IndexedPolicy | undefined;
   readonly signal: AbortSignal;
   readonly onStart: (state: DeadLetterTopic) => void;
   readonly onProgress: (sentCount: number, waiting: bigint) => void;
@@ -78,10 +83,12 @@ function stoppedHalfWay(error: unknown, doneCount: number): unknown {
 class Redrive implements RedriveResult {
   readonly counts = new Map<string, number>();
   skippedCount = 0;
+  indexedCount = 0;
   /** Number of records whose progress is committed. */
   doneCount = 0;
   readonly #client: Stratalog;
   readonly #options: RedriveOptions;
+  readonly #origins: IndexedOrigins;
   /** Number of records that were not yet sent back when the redrive began. */
   readonly #waiting: bigint;
   #seenCount = 0;
@@ -89,6 +96,7 @@ class Redrive implements RedriveResult {
   constructor(client: Stratalog, options: RedriveOptions, waiting: bigint) {
     this.#client = client;
     this.#options = options;
+    this.#origins = new IndexedOrigins(client, options.indexed, options.signal);
     this.#waiting = waiting;
   }
 
@@ -100,6 +108,7 @@ class Redrive implements RedriveResult {
     const from = { offsets: Object.fromEntries(starts) };
     const to = { offsets: Object.fromEntries(ends) };
     for await (const record of this.#client.replay({ topic, from, to, signal })) {
+      await this.#origins.check([record]);
       this.#tally(record);
       if (this.#isAtMax) break;
     }
@@ -175,7 +184,9 @@ class Redrive implements RedriveResult {
     const { max, onProgress } = this.#options;
     let done = 0n;
     const sends: Promise<unknown>[] = [];
-    for (const record of chunk.slice(0, max - this.#seenCount)) {
+    const records = chunk.slice(0, max - this.#seenCount);
+    await this.#origins.check(records);
+    for (const record of records) {
       done = record.offset + 1n;
       const letter = this.#tally(record);
       if (letter === undefined) continue;
@@ -189,9 +200,14 @@ class Redrive implements RedriveResult {
     return done;
   }
 
+  /** Counts a record, and returns its origin if it is to be sent back. */
   #tally(record: ConsumedRecord): ReturnType<typeof readDeadLetter> {
     const letter = readDeadLetter(record.headers);
     this.#seenCount++;
+    if (letter !== undefined && this.#origins.skips(letter.topic)) {
+      this.indexedCount++;
+      return undefined;
+    }
     if (letter === undefined) this.skippedCount++;
     else this.counts.set(letter.topic, (this.counts.get(letter.topic) ?? 0) + 1);
     return letter;

@@ -3,6 +3,7 @@ import { printFacts, useClient } from "../commands/client-command.ts";
 import type { CliContext } from "../commands/cli-context.ts";
 import type { DlqListOptions, DlqRedriveOptions, DlqShowOptions } from "../commands/dlq-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
+import { formatCounted } from "../output/figures.ts";
 import { formatTable } from "../output/table.ts";
 import { describeQueues, queuesIfAny } from "../queue/find-queues.ts";
 import { holdLines } from "../transaction/hold-text.ts";
@@ -97,11 +98,12 @@ export async function runDlqRedrive(
 ): Promise<number> {
   const { signal, output } = context;
   const isDryRun = options.dryRun === true;
-  const { counts, skippedCount } = await useClient(options, (client) =>
+  const { counts, skippedCount, indexedCount } = await useClient(options, (client) =>
     redrive(client, {
       topic,
       max: options.max ?? Number.POSITIVE_INFINITY,
       isDryRun,
+      indexed: options.indexed,
       signal,
       onStart: (state) => noteHeldLetters(context, state),
       onProgress: (sent, waiting) => output.progress(`${sent} of ${waiting}`),
@@ -113,13 +115,16 @@ export async function runDlqRedrive(
     json: {
       dryRun: isDryRun,
       total,
-      skipped: skippedCount,
+      skipped: skippedCount + indexedCount,
       topics: rows.map(([name, count]) => ({ topic: name, count })),
     },
     headings: ["to", isDryRun ? "would be sent" : "sent"],
     rows,
   });
   if (skippedCount > 0) output.note(`skipped ${skippedCount} records that are no dead letters`);
+  if (indexedCount > 0) {
+    output.note(`skipped ${formatCounted(indexedCount, "dead letter")} of topics with a key index`);
+  }
   if (isDryRun) output.note("nothing was sent: this was a dry run");
   if (!signal.aborted) return EXIT.ok;
   output.note("ended half-way: the same command goes on with the others");

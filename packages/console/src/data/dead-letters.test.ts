@@ -17,7 +17,10 @@ vi.mock("./api.ts", () => ({
   CALLS_PER_REQUEST: 100,
   callInOrder,
   demandUnlocked,
-  callApi: () => ({ offsets: [{ topic: "a.dlq", partition: 0, offset: 1 }] }),
+  callApi: (method: string) =>
+    method === "describeTopic"
+      ? { topic: { keyIndex: "KEY_INDEX_STATE_READY" } }
+      : { offsets: [{ topic: "a.dlq", partition: 0, offset: 1 }] },
 }));
 
 const record = { partition: 0, offset: 1, timestampMs: 0, key: null, value: null, headers: [] };
@@ -49,4 +52,16 @@ it("counts a record without an origin as skipped", async () => {
 
 it("refuses a letter behind the progress", async () => {
   await expect(sendOneBack("a.dlq", { ...record, offset: 0 })).rejects.toThrow("was sent back");
+});
+
+it("sends no letter back to a topic with a key index", async () => {
+  const facts = { topic: "a", partition: 0, offset: 0, attempts: 1, "failed.at": 0 };
+  const headers = Object.entries(facts).map(([name, value]) => ({
+    key: `dlq.${name}`,
+    value: Buffer.from(String(value)),
+  }));
+  inWorker.mockReturnValue([{ ...record, headers }]);
+  await expect(firstChunk()).rejects.toThrow("a has a key index");
+  await expect(sendOneBack("a.dlq", { ...record, headers })).rejects.toThrow("a has a key index");
+  expect(callInOrder).not.toHaveBeenCalled();
 });

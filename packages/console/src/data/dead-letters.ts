@@ -109,6 +109,7 @@ export async function* sendAllBack(
       if (start >= end) break;
       const span = { partition, start, end: Math.min(end, start + CHUNK_LETTERS) };
       const records = await inWorker("readSome", topic, span);
+      await refuseEvents(records);
       if (stop.aborted) return;
       const calls = records.flatMap((record) => [...returnOf(record), commitAfter(topic, record)]);
       // All letters of the span may be aborted, or removed by compaction.
@@ -128,8 +129,22 @@ export async function sendOneBack(topic: string, record: PlacedRecord): Promise<
   if (record.offset < next) {
     throw new CodedError("INVALID_REQUEST", "this letter was sent back or has expired meanwhile");
   }
+  await refuseEvents([record]);
   const isNext = record.offset === next;
   await callInOrder(topic, [...returnOf(record), ...(isNext ? [commitAfter(topic, record)] : [])]);
+}
+
+/** In a topic with a key index, a letter that is sent back would be a second event of its key. */
+async function refuseEvents(records: readonly PlacedRecord[]): Promise<void> {
+  const origins = new Set(records.flatMap(({ headers }) => readDeadLetter(headers)?.topic ?? []));
+  for (const name of origins) {
+    const keyIndex = (await callApi("describeTopic", { name })).topic?.keyIndex;
+    if (keyIndex !== "KEY_INDEX_STATE_READY" && keyIndex !== "KEY_INDEX_STATE_BUILDING") continue;
+    const message =
+      `${name} has a key index, so a letter that is sent back would be stored as a second event ` +
+      'of its key. "strata dlq redrive --indexed" can skip such letters, or send them all the same';
+    throw new CodedError("INVALID_REQUEST", message);
+  }
 }
 
 /** The call that sends a letter to its origin; none for a record that is no dead letter. */
