@@ -29,6 +29,7 @@ export interface StreamAppendOptions extends FormatOptions {
   readonly id?: string;
   readonly file?: string;
   readonly encoding?: string;
+  readonly raw?: boolean;
   readonly header?: readonly (readonly [string, string])[];
 }
 
@@ -64,9 +65,11 @@ Examples:
   strata stream append orders order-17 --expect 4711 < events.jsonl
   strata stream append orders order-17 '{"type":"Paid"}' --id payment-88
 
-Each argument is one event; without any, each line of the input that is not blank. It prints the new
-revision. Exit code 6 when the key is not at the expected one. --expect needs index.keys=true on the
-topic, and --id needs message.id.window.ms.`;
+Each argument is one event; without any, each line of the input that is not blank, or each JSON object
+if the input is indented. Broken JSON is refused, and so is other text for a key whose events are JSON.
+
+It prints the new revision. Exit code 6 when the key is not at the expected one. --expect needs
+index.keys=true on the topic, and --id needs message.id.window.ms.`;
 
 /** Adds `strata stream`. */
 export function addStreamCommand(program: Command, context: CliContext): void {
@@ -114,6 +117,7 @@ function addAppend(stream: Command, context: CliContext): void {
     .option("--header <name=value>", "a header of each event; may be given again", collectPairs)
     .option("--file <file>", "read this instead of standard input")
     .option("--encoding <name>", "encoding of the input, such as windows-1252", encodingName)
+    .option("--raw", "store each argument or line as it is, also if it is not JSON")
     .addHelpText("after", APPEND_EXAMPLES)
     .action(async (topic: string, key: string, events: string[], options: StreamAppendOptions) => {
       if (events.length > 0 && (options.file ?? options.encoding) !== undefined) {

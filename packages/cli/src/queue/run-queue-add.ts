@@ -29,7 +29,9 @@ export async function runQueueAdd(
   const { run, isPaused } = await useClient(options, async (client) => {
     const queue = client.queue({ name, topic: options.topic });
     const { topic, isPaused } = await queue.settings({ signal });
-    return { run: await sendInput(client, { topic, options, context, headersOf }), isPaused };
+    // Each line of an indented job would be a job of its own, which no handler can read.
+    const request = { topic, options, context, headersOf, refusesIndentedJson: true };
+    return { run: await sendInput(client, request), isPaused };
   });
   if (signal.aborted) {
     output.note(run.describe());

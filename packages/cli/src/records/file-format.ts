@@ -1,6 +1,10 @@
 import { decodeUtf8 } from "@stratalog/base";
 import { namedSeparator, rowsOf, SEPARATORS } from "./csv-separator.ts";
 
+/** What `textFormatOf` says of JSON as an editor saves it. */
+export const INDENTED_JSON =
+  "JSON over several lines; `jq -c .` puts each value on one, `jq -c '.[]'` each item";
+
 const SAVE_AS_CSV = "save it as CSV, which --csv reads";
 const CONVERT = "convert it to lines of JSON first";
 /** The first bytes of formats, in hex. */
@@ -31,9 +35,7 @@ export function binaryFormatOf(start: Uint8Array): string | undefined {
 /** Names the format of a text whose records are not its lines, and what to do about it. */
 export function textFormatOf(start: Uint8Array, file = ""): string | undefined {
   const text = decodeUtf8(start.subarray(0, SAMPLE_BYTES));
-  if (/^\s*[[{][ \t]*\r?\n/.test(text)) {
-    return "JSON over several lines; `jq -c .` puts each value on one, `jq -c '.[]'` each item";
-  }
+  if (/^\s*[[{][ \t]*\r?\n/.test(text)) return INDENTED_JSON;
   if (/^<\?xml[^\n]*\?>\s*\n/.test(text)) return `XML; ${CONVERT}`;
   // The commas and quotes of JSON, also after a key, are no cells.
   if (/^[^\n"]*[[{]/.test(text)) return undefined;

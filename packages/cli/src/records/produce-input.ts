@@ -5,7 +5,7 @@ import type { CliContext } from "../commands/cli-context.ts";
 import { whenAborted } from "../commands/when-aborted.ts";
 import type { CsvFormat } from "./csv-records.ts";
 import { BINARY } from "./encoding-name.ts";
-import { binaryFormatOf, textFormatOf } from "./file-format.ts";
+import { binaryFormatOf, INDENTED_JSON, textFormatOf } from "./file-format.ts";
 import { type InputEntry, type WarnOnce, warningOnce } from "./input-record.ts";
 import { utf8Of } from "./input-text.ts";
 import { splitLines } from "./line-splitter.ts";
@@ -17,6 +17,10 @@ type Chunks = AsyncIterable<Uint8Array>;
 interface InputOptions extends RecordFormat, CsvFormat {
   readonly file?: string | undefined;
   readonly csv?: boolean | undefined;
+  /** The caller judges the whole input itself, so there are no warnings about its format. */
+  readonly isQuiet?: boolean;
+  /** Refuses JSON that spans several lines, whose single lines mean nothing. */
+  readonly refusesIndentedJson?: boolean;
 }
 
 /** The entries of a file or of standard input, those of a chunk together. */
@@ -26,7 +30,9 @@ export async function* readInput(
 ): AsyncIterable<readonly InputEntry[]> {
   const { file, encoding, csv, json, keyField, idField } = options;
   const name = file ?? "the input";
-  const note = (text: string): void => context.output.note(`strata: ${text}`);
+  const note = (text: string): void => {
+    if (options.isQuiet !== true) context.output.note(`strata: ${text}`);
+  };
   const once = warningOnce(note);
   const takesAnyLine = csv !== true && json !== true && (keyField ?? idField) === undefined;
   let isBinary = false;
@@ -46,6 +52,9 @@ export async function* readInput(
   }
   const text = withStart(utf8Of(bytes, encoding), (start) => {
     const format = textFormatOf(start, file);
+    if (format === INDENTED_JSON && options.refusesIndentedJson === true) {
+      throw new CodedError("INVALID_REQUEST", `${name} is ${format}`);
+    }
     if (format !== undefined)
       warn("format", () => `${name} is read line by line, but it looks like ${format}`);
   });

@@ -1,5 +1,5 @@
 import { CodedError, decodeUtf8, encodeUtf8, formatBytes } from "@stratalog/base";
-import { bytes } from "@stratalog/client";
+import { bytes, type EventStream } from "@stratalog/client";
 import { BATCH_RECORDS_MAX, schemaFrameOf } from "@stratalog/record-batch";
 import type { CliContext } from "../commands/cli-context.ts";
 import { useClient } from "../commands/client-command.ts";
@@ -7,7 +7,15 @@ import type { Entity, StreamAppendOptions } from "../commands/stream-command.ts"
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { isBlank } from "../records/blank-line.ts";
+import { BINARY } from "../records/encoding-name.ts";
 import { readInput } from "../records/produce-input.ts";
+import {
+  eventsOfLines,
+  eventsOfParts,
+  type InputEvents,
+  type InputPart,
+  jsonProblem,
+} from "./input-events.ts";
 
 /** No batch is larger, so an endless input is refused before it fills the memory. */
 const INPUT_BYTES_MAX = 16 * 1024 * 1024;
@@ -19,20 +27,33 @@ export async function runStreamAppend(
   context: CliContext,
 ): Promise<number> {
   const { output, signal } = context;
-  const events = given.length > 0 ? given.map(encodeUtf8) : await readEvents(options, context);
+  const parts =
+    given.length > 0
+      ? given.map((text, at) => ({ place: `event ${at + 1}`, bytes: encodeUtf8(text) }))
+      : await readLines(options, context);
   // Ctrl-C cuts the input off, and a part of it must not be stored.
   if (signal.aborted) {
     output.note("nothing was stored");
     return EXIT.interrupted;
   }
-  if (events.length === 0) {
+  if (parts.length === 0) {
     throw new CodedError("INVALID_REQUEST", "there is no event: give arguments, or lines as input");
   }
+  const isRaw = options.raw === true || options.encoding === BINARY;
+  const { events, doubt }: InputEvents = isRaw
+    ? { events: parts.map((part) => part.bytes) }
+    : (given.length > 0 ? eventsOfParts : eventsOfLines)(parts);
   const { expect: expected, id, header = [] } = options;
   const headers = header.map(([name, value]) => ({ key: name, value }));
-  const { revision, duplicate } = await useClient(options, (client) =>
-    client.stream({ topic, value: bytes }).append(key, events, { expected, id, headers, signal }),
-  );
+  const { revision, duplicate } = await useClient(options, async (client) => {
+    const stream = client.stream({ topic, value: bytes });
+    if (doubt !== undefined && ((await hasJsonEvents(stream, key, signal)) ?? doubt.isBrokenJson)) {
+      const advice =
+        "such an event would make the key unreadable as JSON; --raw stores it as it is";
+      throw new CodedError("INVALID_REQUEST", `${doubt.problem}. Nothing was stored: ${advice}`);
+    }
+    return await stream.append(key, events, { expected, id, headers, signal });
+  });
   const json = JSON.stringify({ revision: String(revision), duplicate }, null, 2);
   output.line(options.output === "json" ? json : String(revision));
   if (duplicate) {
@@ -40,35 +61,40 @@ export async function runStreamAppend(
     return EXIT.ok;
   }
   output.note(`${formatCounted(events.length, "event")} appended to ${JSON.stringify(key)}`);
-  const place = events.findIndex((event) => !isJson(event)) + 1;
-  if (place > 0) output.note(`strata: event ${place} is not JSON, which the SDK reads by default`);
+  if (doubt !== undefined)
+    output.note(`strata: the SDK reads JSON by default, and ${doubt.problem}`);
   return EXIT.ok;
 }
 
-async function readEvents({ file, encoding }: StreamAppendOptions, context: CliContext) {
-  const events: Uint8Array[] = [];
+async function readLines({ file, encoding }: StreamAppendOptions, context: CliContext) {
+  const lines: InputPart[] = [];
   let sizeBytes = 0;
-  for await (const entries of readInput({ file, encoding }, context)) {
-    for (const { toRecord } of entries) {
+  for await (const entries of readInput({ file, encoding, isQuiet: true }, context)) {
+    for (const { line, toRecord } of entries) {
       const value = toRecord()?.value;
       if (!value || isBlank(value)) continue;
-      events.push(value);
+      lines.push({ place: `line ${line} of the input`, bytes: value });
       sizeBytes += value.length;
     }
-    if (events.length > BATCH_RECORDS_MAX || sizeBytes > INPUT_BYTES_MAX) {
-      const bounds = `${formatCounted(BATCH_RECORDS_MAX, "event")} or ${formatBytes(INPUT_BYTES_MAX)}`;
+    if (lines.length > BATCH_RECORDS_MAX || sizeBytes > INPUT_BYTES_MAX) {
+      const bounds = `${formatCounted(BATCH_RECORDS_MAX, "line")} or ${formatBytes(INPUT_BYTES_MAX)}`;
       const message = `an append is one batch, and the input has over ${bounds}; \`strata produce\` takes any number`;
       throw new CodedError("INVALID_REQUEST", message);
     }
   }
-  return events;
+  return lines;
 }
 
-function isJson(event: Uint8Array): boolean {
-  try {
-    JSON.parse(decodeUtf8(schemaFrameOf(event)?.payload ?? event));
-    return true;
-  } catch {
-    return false;
-  }
+/** Whether the key's newest event is a JSON object; undefined if it does not tell the format. */
+async function hasJsonEvents(stream: EventStream<Uint8Array>, key: string, signal: AbortSignal) {
+  const { event } = await stream.last(key, { signal }).catch((error: unknown) => {
+    // An append needs neither a key index nor permission to read.
+    const { code } = CodedError.from(error);
+    if (code === "INVALID_REQUEST" || code === "ACCESS_DENIED") return { event: undefined };
+    throw error;
+  });
+  if (event === undefined) return undefined;
+  if (jsonProblem(event) !== undefined) return false;
+  // Plain text can be JSON by chance, as a number is.
+  return /^\s*[[{]/.test(decodeUtf8(schemaFrameOf(event)?.payload ?? event)) ? true : undefined;
 }
