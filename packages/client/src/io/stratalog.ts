@@ -9,7 +9,11 @@ import { Admin } from "./admin/admin.ts";
 import { Cluster } from "./cluster.ts";
 import { Consumer } from "./consume/consumer.ts";
 import { CONSUMER_OPTIONS, type ConsumerOptions } from "./consume/consumer-options.ts";
-import { MATERIALIZE_OPTIONS, type MaterializeOptions } from "./materialize/materialize-options.ts";
+import {
+  MATERIALIZE_OPTIONS,
+  type MaterializeOptions,
+  STORED_VIEW_OPTIONS,
+} from "./materialize/materialize-options.ts";
 import { MaterializedView } from "./materialize/materialized-view.ts";
 import { Producer } from "./producer/producer.ts";
 import { PRODUCER_OPTIONS, type ProducerOptions } from "./producer/producer-options.ts";
@@ -21,7 +25,7 @@ import { Scope } from "./scope.ts";
 import { type ClientPart, closeChecked, closeInOrder } from "./shutdown.ts";
 import { EventStream } from "./stream/event-stream.ts";
 import { STREAM_OPTIONS } from "./stream/stream-options.ts";
-import type { StreamOptions } from "./stream/stream-types.ts";
+import type { EventSerde, StreamOptions } from "./stream/stream-types.ts";
 import type { ClientMetrics } from "./telemetry.ts";
 import { takeOptions } from "./take-options.ts";
 import { watchBrokers } from "./watch-brokers.ts";
@@ -110,7 +114,7 @@ export class Stratalog implements AsyncDisposable {
   }
 
   /** Reads and appends the events of entities, one stream for each key. It dials at the first call. */
-  stream<Event = unknown>(options: StreamOptions<Event>): EventStream<Event> {
+  stream<Event = unknown>(options: StreamOptions<Event, EventSerde<Event>>): EventStream<Event> {
     this.#scope.check();
     const taken = takeOptions(STREAM_OPTIONS, options, this.#logger);
     return this.#keep(new EventStream(this.#cluster, taken));
@@ -132,7 +136,8 @@ export class Stratalog implements AsyncDisposable {
   async materialize<State, Key = Uint8Array, Value = Uint8Array>(
     options: MaterializeOptions<State, Key, Value>,
   ): Promise<MaterializedView<State, Key, Value>> {
-    const taken = takeOptions(MATERIALIZE_OPTIONS, options, this.#logger);
+    const set = options?.store ? STORED_VIEW_OPTIONS : MATERIALIZE_OPTIONS;
+    const taken = takeOptions(set, options, this.#logger);
     this.#scope.check(taken.signal);
     const view = new MaterializedView(this.#cluster, taken);
     await view.load();
