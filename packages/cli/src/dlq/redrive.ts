@@ -193,7 +193,8 @@ class Redrive implements RedriveResult {
       const { keyBytes: key, valueBytes: value, timestamp } = record;
       const headers = originalHeaders(record.headers);
       const { topic, partition } = letter;
-      sends.push(producer.send({ topic, partition, key, value, headers, timestamp }));
+      const copy = { topic, partition, key, value, headers, timestamp, keepIdHeader: true };
+      sends.push(producer.send(copy));
     }
     await Promise.all(sends);
     onProgress(this.#seenCount, this.#waiting);

@@ -208,6 +208,8 @@ class ProduceRun {
       const own = common.length === 0 ? headers : [...common, ...headers];
       const all = headersOf === undefined ? own : headersOf(own, line);
       const record: Writable<ProducerRecord> = { topic, key, value, headers: all };
+      // The input may be a copy of a topic, whose message ids are in its headers.
+      if (all.length > 0) record.keepIdHeader = true;
       if (partition !== undefined) record.partition = partition;
       if (timestamp !== undefined) record.timestamp = timestamp;
       if (id !== undefined) record.id = id;

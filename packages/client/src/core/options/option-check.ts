@@ -54,7 +54,7 @@ export interface OptionSet {
   /**
    * Names that are refused because ignoring them would change what is stored or deleted: advice, by
    * name. Case and separators do not matter, but names that only resemble them are not refused. The
-   * values null and false ask for nothing, and pass.
+   * values null, false and "any" ask for nothing, and pass.
    */
   readonly refused?: Readonly<Record<string, string>>;
   /** Advice, by name, for the warning about an unknown name. It never causes a refusal. */
@@ -79,6 +79,7 @@ export type OptionSetOf<Options> = OptionSet & {
 /** Edit distance that counts as a typing error, in a short name and in a longer one. */
 const EDITS_MAX = { short: 1, long: 2 };
 const SHORT_LENGTH = 5;
+const ASKS_FOR_NOTHING: readonly unknown[] = [null, false, "any"];
 
 /** Options that passed their check. */
 export interface CheckedOptions<Options> {
@@ -186,7 +187,7 @@ function judgeUnknown(
   const ignored = `${set.owner} has no option "${name}": it is ignored`;
   if (isHarmless(set, name, value)) return ignored;
   const refused = Object.entries(set.refused ?? {}).find(([word]) => plainName(word) === plain);
-  if (refused !== undefined && value !== null && value !== false) throw refuse(refused[1]);
+  if (refused !== undefined && !ASKS_FOR_NOTHING.includes(value)) throw refuse(refused[1]);
   const isStrict = set.isLenient !== true;
   const strictRules = Object.entries(set.rules).filter(([, rule]) =>
     isStrict ? rule.isNew !== true : rule.limitsChange === true,

@@ -91,6 +91,7 @@ export class DeadLetterSink implements DeadLetterSender {
         key: record.keyBytes,
         value: record.valueBytes,
         headers,
+        keepIdHeader: true,
         timestamp: record.timestamp,
       };
     } catch (thrown) {

@@ -1,8 +1,11 @@
+import { present } from "@stratalog/base";
+import { MESSAGE_ID_HEADER } from "@stratalog/record-batch";
 import type { RecordWaiter } from "../../core/batch-waiters.ts";
 import type { KnownTopic } from "../../core/metadata-cache.ts";
-import type { Recipient } from "../../core/open-batch.ts";
+import type { OpenBatch, Recipient } from "../../core/open-batch.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
 import type { Cluster } from "../cluster.ts";
+import { warnOnce } from "../warn-once.ts";
 import type { BatchSends } from "./batch-sends.ts";
 import type { BufferMemory } from "./buffer-memory.ts";
 import type { ProducerSettings } from "./producer-options.ts";
@@ -27,6 +30,7 @@ export class BatchFiller {
   readonly #sender: FillerOptions["sender"];
   readonly #time: TurnClock;
   readonly #topics = new Map<string, ProducerTopic>();
+  readonly #withCopies = new WeakSet<OpenBatch>();
 
   constructor(options: FillerOptions, time: TurnClock) {
     this.#cluster = options.cluster;
@@ -66,6 +70,49 @@ export class BatchFiller {
     input: EncodedRecord,
     recipient: Recipient,
   ): void {
+    if (known.hasIdWindow) return this.#appendInWindow(queue, known, input, recipient);
+    this.#append(queue, known, input, recipient);
+  }
+
+  /**
+   * The record without an id that came with forwarded headers. It is another record's id, and would
+   * make this record or a later one look like a duplicate.
+   */
+  withoutForwardedId({ name, hasIdWindow }: KnownTopic, input: EncodedRecord): EncodedRecord {
+    if (!hasIdWindow || input.keepsIdHeader || !hasOnlyIdHeader(input)) return input;
+    const text =
+      `a record for ${name} has the header ${MESSAGE_ID_HEADER} but no id, so the header is left ` +
+      'out: give "id" to store the record once, or keepIdHeader: true if it is a copy';
+    warnOnce(this.#cluster.environment.logger, { topic: name }, text);
+    return {
+      ...input,
+      headers: input.headers?.filter(({ key }) => key !== MESSAGE_ID_HEADER) ?? [],
+    };
+  }
+
+  /** Brokers check all id headers of a batch or none, so copies and records with ids share none. */
+  #appendInWindow(
+    queue: PartitionQueue,
+    known: KnownTopic,
+    given: EncodedRecord,
+    recipient: Recipient,
+  ): void {
+    const input = this.withoutForwardedId(known, given);
+    const isCopy = hasOnlyIdHeader(input);
+    const { open } = queue;
+    if (open && (isCopy ? open.hasIds : input.id !== null && this.#withCopies.has(open))) {
+      this.#sender.prepare(queue, present(queue.closeOpen(), "the open batch"));
+    }
+    this.#append(queue, known, input, recipient);
+    if (isCopy) this.#withCopies.add(present(queue.open, "the open batch"));
+  }
+
+  #append(
+    queue: PartitionQueue,
+    known: KnownTopic,
+    input: EncodedRecord,
+    recipient: Recipient,
+  ): void {
     this.#memory.take(
       queue.tryExtend(input, recipient) ?? this.#openBatch(queue, known, input, recipient),
     );
@@ -96,4 +143,9 @@ export class BatchFiller {
     }
     return topic;
   }
+}
+
+/** Whether a record has the header of a message id, but no id of its own. */
+function hasOnlyIdHeader({ id, headers }: EncodedRecord): boolean {
+  return id === null && headers?.some(({ key }) => key === MESSAGE_ID_HEADER) === true;
 }

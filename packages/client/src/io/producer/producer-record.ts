@@ -8,13 +8,12 @@ import {
   withMessageId,
 } from "@stratalog/record-batch";
 import { hidesContent } from "../../core/json-form.ts";
-import { checkOptions, type OptionSetOf } from "../../core/options/option-check.ts";
-import { checkedLater, aText } from "../../core/options/option-kind.ts";
 import { fromPublicTime } from "../../core/public-time.ts";
 import type { Serializer } from "../../core/serde.ts";
 import { isPerRecord, serdeFor } from "../../core/per-record.ts";
 import { bytesOrNull, type EncodedField, encodeField, handled } from "./field-encoding.ts";
 import { BATCH_BYTES_MAX } from "./producer-options.ts";
+import { checkFields, type FieldCheck } from "./record-fields.ts";
 
 /** Text is sent as UTF-8. */
 type HeaderValue = string | Uint8Array | null;
@@ -39,6 +38,12 @@ export interface RecordContent<Key = unknown, Value = unknown> {
    * same id is not stored again in its partition. Without a key it chooses the partition.
    */
   readonly id?: string | undefined;
+  /**
+   * For a copy of a stored record: keeps the header `message.id`, which a topic with a window of ids
+   * otherwise gets only from `id`. The copy is always stored, and the id counts for later records.
+   * Default false.
+   */
+  readonly keepIdHeader?: boolean | undefined;
 }
 
 /** A record to send. Key and value may be anything that the producer's serdes take. */
@@ -49,25 +54,6 @@ export interface ProducerRecord<Key = unknown, Value = unknown> extends RecordCo
   readonly partition?: number;
 }
 
-/** Fields of a record, with the names that other clients use for them. */
-const RECORD_FIELDS: OptionSetOf<ProducerRecord> = {
-  owner: "a record",
-  code: "INVALID_REQUEST",
-  rules: {
-    topic: { kind: aText },
-    key: { kind: checkedLater("anything") },
-    value: { kind: checkedLater("anything"), otherWords: ["payload", "data"] },
-    headers: { kind: checkedLater("an object or a list") },
-    timestamp: { kind: checkedLater("milliseconds or a Date") },
-    id: { kind: checkedLater("a text") },
-    partition: { kind: checkedLater("a number") },
-  },
-  elsewhere: {
-    messages: "send one record, or many by sendBatch({ topic, records })",
-    records: "send many by sendBatch",
-  },
-};
-
 /**
  * Number of records whose field names are checked. A misspelt name is in the program's source, so
  * the first records have it.
@@ -75,14 +61,10 @@ const RECORD_FIELDS: OptionSetOf<ProducerRecord> = {
 export const RECORDS_CHECKED = 100;
 
 /** How keys and values become bytes. */
-export interface RecordEncoding<Key, Value> {
-  /** Records whose field names are still to be checked; the check costs as much as the encoding. */
-  checksLeft: number;
+export interface RecordEncoding<Key, Value> extends FieldCheck {
   readonly key: Serializer<Key> | undefined;
   readonly value: Serializer<Value> | undefined;
   readonly text: (text: string) => Uint8Array;
-  /** Logs a text once, however often it is called with it. */
-  readonly warn: (text: string) => void;
   /** Gives the timestamp of a record that has none. */
   readonly time: { readonly wallMs: number };
 }
@@ -90,6 +72,7 @@ export interface RecordEncoding<Key, Value> {
 /** A record as bytes. Its message id is among the headers too. */
 export interface EncodedRecord extends RecordInput {
   readonly id: Uint8Array | null;
+  readonly keepsIdHeader: boolean;
 }
 
 /** An encoded record, which the next one overwrites. */
@@ -99,7 +82,14 @@ const NO_HEADERS: readonly RecordHeader[] = [];
 
 /** An input that holds no record. */
 export function emptyInput(): ReusedInput {
-  return { key: null, value: null, timestampMs: -1, headers: NO_HEADERS, id: null };
+  return {
+    key: null,
+    value: null,
+    timestampMs: -1,
+    headers: NO_HEADERS,
+    id: null,
+    keepsIdHeader: false,
+  };
 }
 
 /** Bytes reserved in a batch for everything except keys and values. */
@@ -121,7 +111,7 @@ export function encodeRecord<Key, Value>(
   topic: string,
 ): Promise<EncodedRecord> | undefined {
   const { timestamp } = record;
-  if (encoding.checksLeft > 0 || record.value === undefined) checkFields(record, encoding);
+  checkFields(record, encoding);
   const key = encodeField(
     record.key,
     encoding.key && serializerFor(encoding.key, topic, record),
@@ -136,8 +126,9 @@ export function encodeRecord<Key, Value>(
   const id = record.id === undefined || record.id === null ? null : encodeId(record.id);
   const own = record.headers ? encodeHeaders(record.headers) : NO_HEADERS;
   const headers = id === null ? own : withMessageId(own, id);
+  const keepsIdHeader = Boolean(record.keepIdHeader);
   if (key instanceof Promise || value instanceof Promise) {
-    return handled(whenSerialized([key, value], { timestampMs, headers, id }));
+    return handled(whenSerialized([key, value], { timestampMs, headers, id, keepsIdHeader }));
   }
   checkSize(key, value);
   // The input is written last: a serde or a getter may have sent another record through it.
@@ -146,6 +137,7 @@ export function encodeRecord<Key, Value>(
   input.timestampMs = timestampMs;
   input.headers = headers;
   input.id = id;
+  input.keepsIdHeader = keepsIdHeader;
   return undefined;
 }
 
@@ -188,10 +180,29 @@ export function checkRecords(records: unknown): void {
   throw new CodedError("INVALID_REQUEST", "records is missing: give a list of records");
 }
 
+/** The records, with the partition of their batch where they name none. */
+export function inPartition<Listed extends { readonly partition?: number }>(
+  records: readonly Listed[],
+  partition: number | undefined,
+): readonly Listed[] {
+  if (partition === undefined || partition === null) return records;
+  return records.map((record) =>
+    record.partition === undefined ? { ...record, partition } : record,
+  );
+}
+
 /** A copy of the record that shares no memory with it. */
-export function copyRecord({ key, value, timestampMs, headers, id }: ReusedInput): EncodedRecord {
+export function copyRecord(input: ReusedInput): EncodedRecord {
+  const { key, value, timestampMs, headers, id, keepsIdHeader } = input;
   const own = headers.map((header) => ({ key: header.key, value: copyBytes(header.value) }));
-  return { key: copyBytes(key), value: copyBytes(value), timestampMs, headers: own, id };
+  return {
+    key: copyBytes(key),
+    value: copyBytes(value),
+    timestampMs,
+    headers: own,
+    id,
+    keepsIdHeader,
+  };
 }
 
 /** Throws MESSAGE_TOO_LARGE when the records of a conditional append do not fit into one batch. */
@@ -220,31 +231,6 @@ export function checkFitsOneBatch(records: readonly RecordInput[]): void {
 /** Small copies come from Buffer's pool, which is many times cheaper than memory of their own. */
 function copyBytes(bytes: Uint8Array | null): Uint8Array | null {
   return bytes === null ? null : Buffer.from(bytes);
-}
-
-/**
- * Refuses what would be stored as a deletion by mistake: a value that is undefined, or missing
- * beside a field that may be meant as it.
- */
-function checkFields(
-  record: RecordContent,
-  encoding: Pick<RecordEncoding<unknown, unknown>, "checksLeft" | "warn">,
-): void {
-  encoding.checksLeft -= 1;
-  const [unknown] = checkOptions(RECORD_FIELDS, record).warnings;
-  if (record.key === undefined && "key" in record) {
-    encoding.warn("a record's key is undefined, so it has none: leave it out, or give null");
-  }
-  if (record.id === undefined && "id" in record) {
-    encoding.warn("a record's id is undefined, so it is stored however often it is sent");
-  }
-  if (record.value !== undefined) return;
-  if ("value" in record || unknown !== undefined) {
-    const beside = unknown === undefined ? "" : `, only "${unknown.option}"`;
-    const message = `the record has no value${beside}: null stands for a deletion`;
-    throw new CodedError("INVALID_REQUEST", message);
-  }
-  encoding.warn("a record has no value, so it is a deletion: write value: null");
 }
 
 function encodeId(id: unknown): Uint8Array {

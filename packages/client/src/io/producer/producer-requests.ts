@@ -6,6 +6,8 @@ import type { ProducerRecord, RecordContent } from "./producer-record.ts";
 export interface SendBatch<Key, Value> {
   /** Name of the topic. */
   readonly topic: string;
+  /** The partition of the records that name none. Default: chosen for each record. */
+  readonly partition?: number;
   /** Sent in this order, each to its own partition. */
   readonly records: readonly Omit<ProducerRecord<Key, Value>, "topic">[];
 }

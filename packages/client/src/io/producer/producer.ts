@@ -18,7 +18,12 @@ import {
   type SendSettings,
   sendSettings,
 } from "./producer-options.ts";
-import { checkRecords, type ProducerRecord, RECORDS_CHECKED } from "./producer-record.ts";
+import {
+  checkRecords,
+  inPartition,
+  type ProducerRecord,
+  RECORDS_CHECKED,
+} from "./producer-record.ts";
 import type {
   AppendRequest,
   AtomicAppend,
@@ -27,6 +32,14 @@ import type {
   WaitOptions,
 } from "./producer-requests.ts";
 import type { RecordAccumulator } from "./record-accumulator.ts";
+import {
+  APPEND_FIELDS,
+  BATCH_FIELDS,
+  ENQUEUE_OPTIONS,
+  PRODUCER_APPEND_OPTIONS,
+  SEND_BATCH_OPTIONS,
+  SEND_OPTIONS,
+} from "./send-options.ts";
 import { type PipelineOwner, SendPipeline } from "./send-pipeline.ts";
 
 /** Default timeout of `close`. */
@@ -93,10 +106,12 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   }
 
   /** Sends a record and waits until it is stored. */
-  send(record: ProducerRecord<Key, Value>, options: WaitOptions = {}): Promise<SendResult> {
-    const wait = abortableWait(options.signal);
+  send(record: ProducerRecord<Key, Value>, options?: WaitOptions): Promise<SendResult> {
     try {
-      this.#checkOpen(options.signal);
+      const signal =
+        options === undefined ? undefined : takeOptions(SEND_OPTIONS, options, this.#logger).signal;
+      const wait = abortableWait(signal);
+      this.#checkOpen(signal);
       const result = this.#accumulator().send(record, wait);
       return wait === undefined ? result : wait.race(result);
     } catch (error) {
@@ -109,10 +124,12 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
    * once, else a promise that resolves when it is. `flush` reports a failure to store the record.
    * It also reports a failure to buffer the record, unless the caller awaited the promise.
    */
-  enqueue(record: ProducerRecord<Key, Value>, options: EnqueueOptions = {}): void | Promise<void> {
-    const wait = abortableWait(options.signal);
-    this.#checkOpen(options.signal);
-    const admitted = this.#accumulator().add(record, options.waiter, wait);
+  enqueue(record: ProducerRecord<Key, Value>, options?: EnqueueOptions): void | Promise<void> {
+    const taken =
+      options === undefined ? undefined : takeOptions(ENQUEUE_OPTIONS, options, this.#logger);
+    const wait = abortableWait(taken?.signal);
+    this.#checkOpen(taken?.signal);
+    const admitted = this.#accumulator().add(record, taken?.waiter, wait);
     if (admitted === undefined) return;
     return new Admission(admitted, (error) => this.#noteFailure(error));
   }
@@ -125,16 +142,19 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     batch: SendBatch<Key, Value>,
     options: WaitOptions = {},
   ): Promise<readonly SendResult[]> {
-    const { topic, records } = batch;
-    checkRecords(records);
+    const { signal } = takeOptions(SEND_BATCH_OPTIONS, options, this.#logger);
+    takeOptions(BATCH_FIELDS, batch, this.#logger);
+    checkRecords(batch.records);
+    const { topic, partition } = batch;
+    const records = inPartition(batch.records, partition);
     if (records.length === 0) return [];
     const isInTransaction = this.#gate !== undefined;
     const results = new BatchResults(topic, records.length, isInTransaction);
     // Prevents an unhandled rejection when the block below throws before this promise is awaited.
     results.settled.catch(() => {});
-    const wait = abortableWait(options.signal);
+    const wait = abortableWait(signal);
     try {
-      this.#checkOpen(options.signal);
+      this.#checkOpen(signal);
       const admitted = this.#accumulator().addAll({ topic, records }, results, wait);
       if (admitted !== undefined) await admitted;
     } catch (error) {
@@ -153,12 +173,14 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
    * stored again. Resolves with the place of the first record.
    */
   async append(request: AppendRequest<Key, Value>, options: WaitOptions = {}): Promise<SendResult> {
-    this.#checkOpen(options.signal);
+    const taken = takeOptions(PRODUCER_APPEND_OPTIONS, options, this.#logger);
+    takeOptions(APPEND_FIELDS, request, this.#logger);
+    this.#checkOpen(taken.signal);
     const { topic, partition, records } = request;
     const condition = { offset: fromPublicOffset(request.expectedOffset, "expectedOffset") };
     checkRecords(records);
     if (records.length === 0) throw new RangeError("append needs at least one record");
-    const [first] = await this.appendAtomically({ topic, partition, records, condition }, options);
+    const [first] = await this.appendAtomically({ topic, partition, records, condition }, taken);
     return present(first, "the result of a record");
   }
 

@@ -186,7 +186,8 @@ export class RecordAccumulator {
           ? own.keyQueue(known, present(inputs[0]?.key, "the key of an append"))
           : { queue: own.offsetQueue(known, partition), release: undefined };
       const nowMs = this.#cluster.environment.clock.monotonicMs();
-      for (const input of inputs) {
+      for (const each of inputs) {
+        const input = this.#filler.withoutForwardedId(known, each);
         this.#memory.take(queue.append(input, nowMs, results).grownBytes);
         results.tag++;
       }

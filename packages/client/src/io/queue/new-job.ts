@@ -1,6 +1,7 @@
 import { CodedError, type Logger, machineClock } from "@stratalog/base";
 import { checkOptions, type OptionSetOf } from "../../core/options/option-check.ts";
 import { checkedLater } from "../../core/options/option-kind.ts";
+import { conditionWords, idWords } from "../../core/options/write-words.ts";
 import { checkTimingHeader, type JobTiming, timingHeaders } from "./job-timing.ts";
 import { headerList, type ProducerRecord } from "../producer/producer-record.ts";
 import { takeOptions } from "../take-options.ts";
@@ -27,6 +28,7 @@ const JOB_FIELDS: OptionSetOf<NewJob> = {
   owner: "a job",
   code: "INVALID_REQUEST",
   refusesDryRun: true,
+  refused: conditionWords("a job is added without a condition; give it an id to add it once"),
   rules: {
     key: ANY,
     value: { ...ANY, otherWords: ["payload", "data", "body"] },
@@ -34,6 +36,7 @@ const JOB_FIELDS: OptionSetOf<NewJob> = {
     timestamp: ANY,
     id: { ...ANY, otherWords: ["jobId", "deduplicationId", "singletonKey"] },
     partition: ANY,
+    keepIdHeader: ANY,
     ...TIMING_FIELDS.rules,
   },
   elsewhere: {
@@ -41,6 +44,12 @@ const JOB_FIELDS: OptionSetOf<NewJob> = {
     backoff: "it is a setting of the queue",
     topic: "a job goes to the topic of its queue",
   },
+};
+
+/** Another word for an id is harmless only beside `id` itself. */
+const JOB_FIELDS_WITHOUT_ID: OptionSetOf<NewJob> = {
+  ...JOB_FIELDS,
+  refused: { ...JOB_FIELDS.refused, ...idWords('write "id"') },
 };
 
 /**
@@ -59,13 +68,13 @@ export function jobHeaders(
  * of its own. Throws INVALID_REQUEST.
  */
 export function recordOf<Key, Value>(
-  job: NewJob<Key, Value>,
+  given: NewJob<Key, Value>,
   nowMs: number,
   logger: Logger,
   defaults: JobTiming = {},
 ): Omit<ProducerRecord<Key, Value>, "topic"> {
   // The whole check costs more than sending, so it runs only for a job with a strange field.
-  if (!hasKnownFields(job)) takeOptions(JOB_FIELDS, job, logger);
+  const job = hasKnownFields(given) ? given : withKnownFields(given, logger);
   if (job.value === undefined) {
     throw new CodedError("INVALID_REQUEST", "a job has no value: write add({ value })");
   }
@@ -85,6 +94,14 @@ export function recordOf<Key, Value>(
 
 function hasTiming(timing: JobTiming): boolean {
   return "delayMs" in timing || "at" in timing || "priority" in timing;
+}
+
+/** Leaves out the fields that the check has warned of, or the producer would warn of them again. */
+function withKnownFields<Key, Value>(job: NewJob<Key, Value>, logger: Logger): NewJob<Key, Value> {
+  const hasId = job?.id !== undefined && job.id !== null;
+  takeOptions(hasId ? JOB_FIELDS : JOB_FIELDS_WITHOUT_ID, job, logger);
+  const names = Object.keys(JOB_FIELDS.rules).filter((name) => name in job);
+  return Object.fromEntries(names.map((name) => [name, Reflect.get(job, name)]));
 }
 
 function hasKnownFields(job: object): boolean {

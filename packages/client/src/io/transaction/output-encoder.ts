@@ -73,6 +73,7 @@ function outputOf(record: ProducerRecord, input: RecordInput): EncodedOutput {
   };
   if (record.partition !== undefined) output.partition = record.partition;
   if (record.id !== undefined) output.id = record.id;
+  if (record.keepIdHeader !== undefined) output.keepIdHeader = record.keepIdHeader;
   if (record.timestamp !== undefined && timestampMs !== undefined) output.timestamp = timestampMs;
   if (headers !== undefined && headers.length > 0) {
     output.headers = headers.map((header) => ({ key: header.key, value: copy(header.value) }));

@@ -1,0 +1,96 @@
+import { CodedError } from "@stratalog/base";
+import { checkOptions, type OptionSet } from "../../core/options/option-check.ts";
+import { aText, checkedLater, flag } from "../../core/options/option-kind.ts";
+import { conditionWords, idWords, wordsWith } from "../../core/options/write-words.ts";
+
+/** What the check of a producer's records keeps and uses. */
+export interface FieldCheck {
+  /** Records whose field names are still to be checked; the check costs as much as the encoding. */
+  checksLeft: number;
+  /** Logs a text once, however often it is called with it. */
+  readonly warn: (text: string) => void;
+}
+
+type Fields = Readonly<Partial<Record<"key" | "value" | "id", unknown>>>;
+
+/** Words that no call of a producer may ignore, wherever they stand. */
+export const NOT_FOR_PRODUCERS = {
+  ...conditionWords(
+    "for a key's revision use stream.append(key, events, { expected }), and for a partition's end producer.append({ expectedOffset })",
+  ),
+  ...wordsWith(["delayMs", "priority"], "add the job with queue.add, or send it with jobHeaders"),
+};
+
+/** Fields of a record, with the names that other clients use for them. */
+const FIELDS_WITH_ID: OptionSet = {
+  owner: "a record",
+  code: "INVALID_REQUEST",
+  rules: {
+    topic: { kind: aText },
+    key: { kind: checkedLater("anything") },
+    value: { kind: checkedLater("anything"), otherWords: ["payload", "data"] },
+    headers: { kind: checkedLater("an object or a list") },
+    timestamp: { kind: checkedLater("milliseconds or a Date") },
+    id: { kind: checkedLater("a text") },
+    partition: { kind: checkedLater("a number") },
+    keepIdHeader: { kind: flag, isNew: true },
+  },
+  refusesDryRun: true,
+  refused: NOT_FOR_PRODUCERS,
+  elsewhere: {
+    messages: "send one record, or many by sendBatch({ topic, records })",
+    records: "send many by sendBatch",
+  },
+};
+
+/** Another word for an id is harmless only beside `id` itself. */
+const FIELDS_WITHOUT_ID: OptionSet = {
+  ...FIELDS_WITH_ID,
+  refused: { ...NOT_FOR_PRODUCERS, ...idWords('write "id"') },
+};
+
+const REFUSED_NAMES = new Set([
+  ...Object.keys(FIELDS_WITHOUT_ID.refused ?? {}),
+  "dryRun",
+  "validateOnly",
+]);
+
+/**
+ * Refuses a record that would be stored in another way than it asks for: as a deletion because its
+ * value is missing, or without its condition or id. Only the first records get the whole check.
+ */
+export function checkFields(record: Fields, check: FieldCheck): void {
+  if (check.checksLeft > 0 || record.value === undefined) return checkAll(record, check);
+  for (const name in record) {
+    if (name === "topic" || name === "key" || name === "value" || name === "id") continue;
+    if (!REFUSED_NAMES.has(name)) continue;
+    checkOptions(fieldsOf(record), { [name]: Reflect.get(record, name) as unknown });
+  }
+}
+
+function checkAll(record: Fields, check: FieldCheck): void {
+  check.checksLeft -= 1;
+  const { warnings } = checkOptions(fieldsOf(record), record);
+  if (record.value === undefined) checkDeletion(record, warnings[0]?.option, check);
+  for (const { text } of warnings) check.warn(text);
+  if (record.key === undefined && "key" in record) {
+    check.warn("a record's key is undefined, so it has none: leave it out, or give null");
+  }
+  if (record.id === undefined && "id" in record) {
+    check.warn("a record's id is undefined, so it is stored however often it is sent");
+  }
+}
+
+/** Refuses a value that is undefined, or missing beside a field that may be meant as it. */
+function checkDeletion(record: Fields, unknownField: string | undefined, check: FieldCheck): void {
+  if ("value" in record || unknownField !== undefined) {
+    const beside = unknownField === undefined ? "" : `, only "${unknownField}"`;
+    const message = `the record has no value${beside}: null stands for a deletion`;
+    throw new CodedError("INVALID_REQUEST", message);
+  }
+  check.warn("a record has no value, so it is a deletion: write value: null");
+}
+
+function fieldsOf({ id }: Fields): OptionSet {
+  return id === undefined || id === null ? FIELDS_WITHOUT_ID : FIELDS_WITH_ID;
+}
