@@ -251,6 +251,35 @@ describe("strata stream", () => {
     expect(JSON.parse(again.out)).toEqual({ revision: first.out.trim(), duplicate: true });
     expect((await runOn("\n", "stream append orders c")).code).toBe(1);
   });
+
+  it("takes an indented event, and refuses what would make the key unreadable", async () => {
+    const indented = '{\r\n  "n": 1\r\n}\r\n';
+    expect((await runOn(indented, "stream append orders d")).code).toBe(0);
+    const refused = { code: 1, err: expect.stringContaining("--raw") };
+    expect(await runOn("n,x\n1,2\n", "stream append orders d")).toMatchObject(refused);
+    expect(await run("stream append orders new {n:1}")).toMatchObject(refused);
+    expect((await log.stream({ topic: "orders" }).read("d")).events).toEqual([{ n: 1 }]);
+    expect((await run("stream append orders d text --raw")).code).toBe(0);
+    await queueOf("indented", []);
+    expect((await runOn(indented, "queue add indented")).err).toMatch(/INVALID_REQUEST.*jq -c/);
+  });
+
+  it("gets a dead letter back as a second event only on request", async () => {
+    await run("topic create orders.dlq -p 1");
+    const facts = { topic: "orders", partition: 0, offset: 0, attempts: 1, "failed.at": 0 };
+    const origin = Object.entries(facts).map(([name, value]) => [`dlq.${name}`, `${value}`]);
+    const headers = Object.fromEntries([["message.id", "i"], ...origin]);
+    const records = [1, 2].map((value) => ({ key: "e", value, headers }));
+    await log.producer().sendBatch({ topic: "orders.dlq", records });
+    const refused = { code: 1, err: expect.stringContaining("orders has a key index") };
+    expect(await run("dlq redrive orders.dlq --dry-run")).toMatchObject(refused);
+    expect(await run("dlq redrive orders.dlq")).toMatchObject(refused);
+    const skipped = await run("dlq redrive orders.dlq --max 1 --indexed skip");
+    expect(skipped.err).toContain("skipped 1 dead letter");
+    await run("dlq redrive orders.dlq --indexed append");
+    const { events, records: stored } = await log.stream({ topic: "orders" }).read("e");
+    expect([events, stored[0]?.header("message.id")]).toEqual([[2], "i"]);
+  }, 60_000);
 });
 
 describe("strata produce", () => {
