@@ -26,6 +26,7 @@ import { TRANSFORM_OPTIONS } from "../src/io/transaction/transform-options.ts";
 
 const STREAM = "io/stream/stream-types.ts";
 const WAIT = "io/producer/producer-requests.ts";
+const SIGNAL = "core/options/call-options.ts";
 const ADMIN = "io/admin/admin-types.ts";
 const DRY_RUN = "core/options/dry-run.ts";
 const FILTER = "io/queue/job-filter.ts";
@@ -81,10 +82,10 @@ const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly s
     [`${FILTER}#JobSelection`, `${FILTER}#JobFilter`],
   ],
   ["log.stream(options)", STREAM_OPTIONS, [STREAM]],
-  ["stream.read(key, options)", READ_OPTIONS, [`${STREAM}#ReadOptions`, WAIT]],
+  ["stream.read(key, options)", READ_OPTIONS, [`${STREAM}#ReadOptions`, SIGNAL]],
   ["stream.append(key, events, options)", APPEND_OPTIONS, [`${STREAM}#WriteOptions`, WAIT]],
   ["stream.update(key, options)", UPDATE_OPTIONS, [`${STREAM}#WriteOptions`, WAIT]],
-  ["stream.follow(options)", FOLLOW_OPTIONS, [`${STREAM}#FollowOptions`, WAIT]],
+  ["stream.follow(options)", FOLLOW_OPTIONS, [`${STREAM}#FollowOptions`, SIGNAL]],
 ];
 
 /** The page with every option, whole: rules say what each may be, the types what it means. */

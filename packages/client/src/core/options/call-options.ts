@@ -4,6 +4,7 @@ import type { OptionSetOf } from "./option-check.ts";
 import { numberFrom, type OptionKind, signal } from "./option-kind.ts";
 
 interface SignalOptions {
+  /** Ends the wait with ABORTED. */
   readonly signal?: AbortSignal | undefined;
 }
 
