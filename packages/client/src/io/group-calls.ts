@@ -51,6 +51,7 @@ export async function callCoordinator<M extends UnaryName<"GroupService">>(
 ): Promise<MethodResponse<"GroupService", M>> {
   const { method, request, signal } = call;
   const leftMs = cluster.timeLeft();
+  const startMs = cluster.environment.clock.monotonicMs();
   const isRead = READS.includes(method);
   return await retryUntil(cluster, { backoff: RETRY_BACKOFF, leftMs, signal }, async (attempt) => {
     try {
@@ -63,7 +64,21 @@ export async function callCoordinator<M extends UnaryName<"GroupService">>(
       // A retry would fail with GROUP_NOT_FOUND if the first call had succeeded.
       const isFinal = method === "deleteGroup" && error.outcomeUnknown;
       if (isFinal || !error.retriable) throw error;
+      if (isHeldByTransaction(error))
+        cluster.waits.note(`offsets of ${groupId}`, heldText(groupId), startMs);
       return { ok: false, error };
     }
   });
+}
+
+/** Only the message tells this refusal from that of a coordinator that is not ready. */
+function isHeldByTransaction({ code, message }: CodedError): boolean {
+  return code === "COORDINATOR_NOT_AVAILABLE" && message.includes("an open transaction holds");
+}
+
+function heldText(groupId: string): string {
+  return (
+    `an open transaction holds offsets of group ${groupId} until it ends or times out. If its ` +
+    'producer is gone, find it with "strata transaction list" and end it with "strata transaction abort ID"'
+  );
 }
