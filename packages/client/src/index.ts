@@ -101,6 +101,10 @@ export type {
   StoredEvent,
 } from "./io/telemetry.ts";
 export { Transaction } from "./io/transaction/transaction.ts";
+export type {
+  InitTransactionsOptions,
+  TransactionOptions,
+} from "./io/transaction/transaction-options.ts";
 export type { TransformOptions, TransformResult } from "./io/transaction/transform-options.ts";
 export { type ClientOptions, Stratalog } from "./io/stratalog.ts";
 export type { ClientEnvironment } from "./ports/environment.ts";

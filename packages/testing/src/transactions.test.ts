@@ -152,6 +152,106 @@ describe("a transaction", { timeout: 60_000 }, () => {
     expect(await valuesOf(log, topic)).toEqual([]);
   });
 
+  it("aborts tx.signal with the transaction's error, and not at a commit", async () => {
+    await using producer = log.producer();
+    let signal: AbortSignal | undefined;
+    const hanging = (tx: Transaction) => {
+      signal = tx.signal;
+      return deferred().promise;
+    };
+    const error = await producer.transaction(hanging, { timeoutMs: 2_000 }).catch((each) => each);
+    expect(error).toMatchObject({
+      ...ABORTED,
+      message: expect.stringContaining("timeoutMs, 2000"),
+    });
+    expect(signal?.reason).toBe(error);
+    expect(await producer.transaction((tx) => tx.signal)).toMatchObject({ aborted: false });
+  });
+
+  it("takes a timeoutMs above its producer's, and the next one does not keep it", async () => {
+    const topic = await newTopic();
+    await using producer = log.producer({ transactionalId: topic, transactionTimeoutMs: 20_000 });
+    const timeoutOf = async () => (await log.admin().describeTransaction(topic)).timeoutMs;
+    const slow = async (tx: Transaction) => {
+      await tx.send({ topic, value: "slow" });
+      await cluster.advance(60_000);
+      await tx.send({ topic, value: "still open" });
+    };
+    await producer.transaction((tx) => tx.send({ topic, value: "first" }));
+    await producer.transaction(slow, { timeoutMs: 600_000 });
+    expect(await producer.transaction(timeoutOf)).toBe(20_000);
+    expect(await producer.transaction(timeoutOf, { timeoutMs: 2 ** 30 })).toBe(3_600_000);
+    expect(await producer.transaction(timeoutOf, { timeoutMs: 0 })).toBe(20_000);
+    expect(await valuesOf(log, topic)).toEqual(["first", "slow", "still open"]);
+  });
+
+  it("counts the wait for its turn towards timeoutMs, but not towards the default", async () => {
+    const topic = await newTopic();
+    await using client = await watchedClient(cluster, { requestTimeoutMs: 2_000 });
+    const producer = client.log.producer({ transactionTimeoutMs: 60_000 });
+    const open = await leaveOpen(producer, { topic, value: "first" });
+    const patient = producer.transaction((tx) => tx.send({ topic, value: "patient" }));
+    await expect(
+      producer.transaction(() => expect.unreachable(), { timeoutMs: 2_100 }),
+    ).rejects.toMatchObject({ ...ABORTED, message: expect.stringContaining("still waiting") });
+    await Promise.all([open.commit(), patient]);
+    expect(await valuesOf(log, topic)).toEqual(["first", "patient"]);
+  });
+
+  it("blames an outage on the brokers, and the calls behind it fail together", async () => {
+    const topic = await newTopic();
+    await using client = await watchedClient(cluster, { requestTimeoutMs: 2_000 });
+    const producer = client.log.producer({ transactionTimeoutMs: 1_000 });
+    await producer.initTransactions();
+    client.intercept = () => Promise.reject(new CodedError("BROKER_NOT_AVAILABLE", "down"));
+    const send = () => producer.transaction((tx) => tx.send({ topic, value: "a" }));
+    const ends = Array.from({ length: 100 }, () =>
+      send().catch((error) => ({ error, callCount: client.calls.length })),
+    );
+    const failures = (await Promise.all(ends)) as { error: CodedError; callCount: number }[];
+    expect(failures[0]?.error.message).toMatch(/check that the brokers are running$/);
+    expect(failures[99]).toMatchObject({ error: ABORTED, callCount: failures[10]?.callCount });
+    client.intercept = undefined;
+    await producer.transaction((tx) => tx.send({ topic, value: "a" }), { timeoutMs: 30_000 });
+  });
+
+  it("cannot fence its successor when both have called initTransactions", async () => {
+    const topic = await newTopic();
+    await using old = log.producer({ transactionalId: topic });
+    await using young = log.producer({ transactionalId: topic });
+    await old.initTransactions();
+    await young.initTransactions();
+    await old.initTransactions();
+    await expect(old.transaction((tx) => tx.send({ topic, value: "old" }))).rejects.toMatchObject({
+      code: "PRODUCER_FENCED",
+    });
+    await young.transaction((tx) => tx.send({ topic, value: "young" }));
+    expect(await valuesOf(log, topic)).toEqual(["young"]);
+  });
+
+  it("refuses a dry run in each of its calls, and warns of other unknown options", async () => {
+    const topic = await newTopic();
+    await using client = await watchedClient(cluster);
+    const producer = client.log.producer();
+    const record = { topic, value: "a" };
+    const dry = { dryRun: true } as object;
+    await expect(producer.transaction((tx) => tx.send(record), dry)).rejects.toThrow("no dry run");
+    await expect(producer.initTransactions(dry)).rejects.toThrow("no dry run");
+    const calls = {
+      send: [record],
+      sendBatch: [{ topic, records: [record] }],
+      add: [client.log.queue({ name: "dry" }), { value: 1 }],
+      commitOffsets: [{}, []],
+    };
+    for (const [name, args] of Object.entries(calls)) {
+      const call = (tx: Transaction) => Reflect.apply(Reflect.get(tx, name), tx, [...args, dry]);
+      await expect(producer.transaction(call)).rejects.toThrow("no dry run");
+    }
+    expect(await valuesOf(log, topic)).toEqual([]);
+    await producer.transaction((tx) => tx.send(record), { timeout: 5 } as object);
+    expect(client.logged.join()).toMatch('write "timeoutMs"');
+  });
+
   it("that awaits another of its producer is told so at its timeout", async () => {
     await using producer = log.producer({ transactionTimeoutMs: 200 });
     await expect(producer.transaction(() => producer.transaction(() => {}))).rejects.toMatchObject({

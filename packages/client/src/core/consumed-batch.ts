@@ -10,11 +10,14 @@ export interface ConsumedBatchSource<Key, Value> extends BatchExtent {
   readonly highWatermark: number;
   /** The next record; undefined at the end, or when the partition was taken away. */
   next(): ConsumedRecord<Key, Value> | undefined;
+  /** Starts an iteration, and returns the function that it uses in place of `next`. */
+  beginPass?(): () => ConsumedRecord<Key, Value> | undefined;
 }
 
 /**
  * The records of one partition that came in one batch. Iterate it once, without awaiting: this is
- * the fast way to read.
+ * the fast way to read. A second iteration continues where the first one stopped, except that the
+ * records which a failed transaction has read are read again.
  */
 export class ConsumedBatch<Key = Uint8Array, Value = Uint8Array>
   implements Iterable<ConsumedRecord<Key, Value>>
@@ -63,9 +66,10 @@ export class ConsumedBatch<Key = Uint8Array, Value = Uint8Array>
 
   [Symbol.iterator](): Iterator<ConsumedRecord<Key, Value>> {
     const source = this.#source;
+    const read = source.beginPass?.() ?? (() => source.next());
     return {
       next(): IteratorResult<ConsumedRecord<Key, Value>> {
-        const value = source.next();
+        const value = read();
         return value === undefined ? { done: true, value: undefined } : { done: false, value };
       },
     };

@@ -9,13 +9,18 @@ import { partitionName, type TopicPartition } from "./topic-partition.ts";
 export class PartitionPosition implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
+  /** Where reading began when the consumer got the partition. */
+  readonly start: number;
   #delivered: number;
+  #recordsEnd: number;
   #passed: number;
   #committed: number;
 
   constructor({ topic, partition }: TopicPartition, offset: number, committed: number) {
     this.topic = topic;
     this.partition = partition;
+    this.start = offset;
+    this.#recordsEnd = offset;
     this.#delivered = offset;
     this.#passed = offset;
     this.#committed = committed;
@@ -24,6 +29,17 @@ export class PartitionPosition implements TopicPartition {
   /** Every record before it was delivered to the application. */
   get delivered(): number {
     return this.#delivered;
+  }
+
+  /** Like `delivered`, but it does not pass the holes behind the last record. */
+  get recordsEnd(): number {
+    return this.#recordsEnd;
+  }
+
+  /** Whether there are offsets to commit, and none of them has a record. */
+  get isBehindHole(): boolean {
+    const from = this.#committed < 0 ? this.start : this.#committed;
+    return this.#recordsEnd <= from && from < this.#passed;
   }
 
   /** Every record before it is done, so that it may be committed. */
@@ -40,6 +56,7 @@ export class PartitionPosition implements TopicPartition {
   deliver(offset: number): void {
     assert(offset >= this.#delivered, () => `offset ${offset} was delivered already`);
     this.#delivered = offset + 1;
+    this.#recordsEnd = offset + 1;
   }
 
   /** Notes that the records before `end` are done, and no others. */
@@ -57,11 +74,13 @@ export class PartitionPosition implements TopicPartition {
   /** Counts the records from `offset` on as neither delivered nor done. */
   takeBack(offset: number): void {
     this.#delivered = offset;
+    this.#recordsEnd = Math.min(this.#recordsEnd, offset);
     this.#passed = Math.min(this.#passed, offset);
   }
 
   /** Continues at another offset. */
   moveTo(offset: number): void {
+    if (offset !== this.#delivered) this.#recordsEnd = offset;
     this.#delivered = offset;
     this.#passed = offset;
   }

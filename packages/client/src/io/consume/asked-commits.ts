@@ -6,6 +6,7 @@ import type { OffsetsToCommit } from "../transaction/transaction.ts";
 import { type CommitOffset, type Committer, innerOffset, offsetAfter } from "./committer.ts";
 import type { ConsumerSettings } from "./consumer-options.ts";
 import type { CurrentDelivery } from "./current-delivery.ts";
+import { OffsetClaims } from "./offset-claims.ts";
 import { goneError, type PartitionTable } from "./partition-table.ts";
 
 /** The parts of a consumer that commits use. */
@@ -22,6 +23,7 @@ interface CommitParts {
 /** The commits that the application asks for: at once, or with a transaction. */
 export class AskedCommits {
   readonly #parts: CommitParts;
+  #claims: OffsetClaims | undefined;
 
   constructor(parts: CommitParts) {
     this.#parts = parts;
@@ -56,7 +58,7 @@ export class AskedCommits {
 
   /** The offsets that `commit` would commit now. Their records are done once they are committed. */
   claim(what: OffsetsToCommit | undefined): OffsetClaim {
-    const { table, settings } = this.#parts;
+    const { table, delivery, settings } = this.#parts;
     const committer = this.#committer();
     if (settings.commit !== "manual") {
       throw new CodedError(
@@ -65,19 +67,12 @@ export class AskedCommits {
       );
     }
     const offsets = what === undefined ? this.#readOffsets() : this.#offsetsOf(what);
-    const owned = offsets.flatMap((each) => {
-      const position = table.get(each);
-      return position === undefined ? [] : [{ position, next: each }];
-    });
-    return committer.claim(offsets, {
-      check: () => table.checkOwned(owned.map(({ position }) => position)),
-      onCommitted: () => {
-        for (const { position, next } of owned) {
-          if (table.get(position) === position) this.#pass(next);
-          position.markCommitted(next.offset);
-        }
-      },
-    });
+    const isCurrentRecord =
+      what instanceof ConsumedRecord &&
+      table.get(what) === delivery.position &&
+      what.position + 1 === delivery.readTo;
+    this.#claims ??= new OffsetClaims({ table, delivery, committer });
+    return this.#claims.claim(offsets, what !== undefined && !isCurrentRecord);
   }
 
   /** The offsets after all that was read, where they are not committed. */

@@ -31,9 +31,10 @@ const OFFSETS_PER_COMMIT = 10_000;
 
 /** Commits offsets of a group: through the member's session, or by a separate call. */
 export class Committer implements OffsetOwner {
-  readonly #cluster: Cluster;
+  readonly cluster: Cluster;
   readonly groupId: string;
   #last: Promise<void> = Promise.resolve();
+  #commitCount = 0;
   /** The ends of the transactions that have its offsets. */
   readonly #holds = new Set<Promise<void>>();
   #link: CoordinatorLink | undefined;
@@ -41,7 +42,7 @@ export class Committer implements OffsetOwner {
   session: GroupSession | undefined;
 
   constructor(cluster: Cluster, groupId: string) {
-    this.#cluster = cluster;
+    this.cluster = cluster;
     this.groupId = groupId;
   }
 
@@ -85,7 +86,10 @@ export class Committer implements OffsetOwner {
 
   /** Commits offsets. Runs one commit at a time, so that an older one never replaces a newer one. */
   commit(offsets: readonly CommitOffset[], signal: AbortSignal): Promise<void> {
-    const outcome = this.#last.then(() => this.#commit(offsets, signal));
+    this.#commitCount++;
+    const outcome = this.#last
+      .then(() => this.#commit(offsets, signal))
+      .finally(() => this.#commitCount--);
     this.#last = outcome.catch(() => {
       // The caller of that commit gets its failure.
     });
@@ -97,6 +101,11 @@ export class Committer implements OffsetOwner {
     return this.#holds.size > 0;
   }
 
+  /** Whether a commit or a transaction with offsets has begun and is not over. */
+  get isBusy(): boolean {
+    return this.#commitCount > 0 || this.isHeld;
+  }
+
   /** Resolves when the commits and transactions that have begun are over. */
   async idle(): Promise<void> {
     await Promise.all([this.#last, ...this.#holds]);
@@ -105,16 +114,16 @@ export class Committer implements OffsetOwner {
   /** Offsets for a transaction, in the name of the member as it is now. */
   claim(
     offsets: readonly CommitOffset[],
-    hooks: { readonly check: () => void; readonly onCommitted?: () => void },
+    hooks: Pick<OffsetClaim, "check"> & Partial<Pick<OffsetClaim, "join" | "onEnded">>,
   ): OffsetClaim {
     return {
       owner: this,
       member: memberOf(this.session),
       offsets,
-      check: hooks.check,
-      onCommitted: () => {
-        this.#cluster.telemetry.committed(this.groupId, offsets);
-        hooks.onCommitted?.();
+      ...hooks,
+      onEnded: (outcome) => {
+        if (outcome === "committed") this.cluster.telemetry.committed(this.groupId, offsets);
+        hooks.onEnded?.(outcome);
       },
     };
   }
@@ -127,8 +136,8 @@ export class Committer implements OffsetOwner {
 
   readonly commitPending: OffsetOwner["commitPending"] = async (claim, writer, limits) => {
     const { groupId } = this;
-    this.#link ??= new CoordinatorLink(this.#cluster, ({ signal }) =>
-      findCoordinator(this.#cluster, groupId, signal),
+    this.#link ??= new CoordinatorLink(this.cluster, ({ signal }) =>
+      findCoordinator(this.cluster, groupId, signal),
     );
     // A plain commit that arrived later would remove these offsets.
     await this.#last;
@@ -151,8 +160,8 @@ export class Committer implements OffsetOwner {
     const { session } = this;
     if (session?.isJoined === true) {
       try {
-        await this.#cluster.scope.race(session.commit(offsets), signal);
-        this.#cluster.telemetry.committed(this.groupId, offsets);
+        await this.cluster.scope.race(session.commit(offsets), signal);
+        this.cluster.telemetry.committed(this.groupId, offsets);
         return;
       } catch (thrown) {
         // An unknown topic is usually worth a retry. Here it was deleted, because the coordinator
@@ -161,12 +170,12 @@ export class Committer implements OffsetOwner {
         // The session's stream broke, so the commit falls back to the separate call below.
       }
     }
-    await callCoordinator(this.#cluster, this.groupId, {
+    await callCoordinator(this.cluster, this.groupId, {
       method: "commitOffsets",
       request: { groupId: this.groupId, offsets, ...memberOf(session) },
       signal,
     });
-    this.#cluster.telemetry.committed(this.groupId, offsets);
+    this.cluster.telemetry.committed(this.groupId, offsets);
   }
 }
 

@@ -21,6 +21,10 @@ export class ConsumerEvents {
     revoked: new Set<ConsumerListener>(),
   };
 
+  get hasListeners(): boolean {
+    return this.#listeners.assigned.size + this.#listeners.revoked.size > 0;
+  }
+
   on(event: "assigned" | "revoked", listener: ConsumerListener): () => void {
     if (!Object.hasOwn(this.#listeners, event)) {
       throw new TypeError(`a consumer has the events "assigned" and "revoked", not "${event}"`);

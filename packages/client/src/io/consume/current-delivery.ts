@@ -1,22 +1,10 @@
 import { type Clock, deferred, type Deferred } from "@stratalog/base";
+import { BatchReading, type ReadableBatch } from "../../core/batch-reading.ts";
 import type { PartitionPosition } from "../../core/positions.ts";
 import { partitionName } from "../../core/topic-partition.ts";
 import type { PartitionReader } from "./partition-reader.ts";
 
-/** A batch, as far as `CurrentDelivery` uses it. */
-export interface ReadableBatch<Read> {
-  /** First offset to read. */
-  readonly from: number;
-  readonly reader: { next(): Read | undefined };
-  /** False after a seek, pause or revocation of its partition. */
-  isCurrent(): boolean;
-}
-
-/** The offsets of the current batch that the loop has read; `to` is exclusive. */
-interface Reading {
-  readonly from: number;
-  to: number;
-}
+type Reading = BatchReading<{ readonly position: number }>;
 
 /**
  * The delivery is the record or batch that the application's `for await` loop was given last. It is
@@ -49,6 +37,11 @@ export class CurrentDelivery implements PartitionReader {
     return this.#position;
   }
 
+  /** How far the current batch was read; undefined when the delivery is no batch. */
+  get reading(): Reading | undefined {
+    return this.#reading;
+  }
+
   /** Whether the loop was left, by `break` or an exception, before the delivery was done. */
   get isSuspended(): boolean {
     return this.#isSuspended;
@@ -71,23 +64,15 @@ export class CurrentDelivery implements PartitionReader {
   }
 
   /**
-   * A function that reads the current batch. A seek or a revocation ends the batch early; then only
+   * Starts the reading of the current batch. A seek or a revocation ends the batch early; then only
    * the records that were read count as done.
    */
-  readerOf<Read extends { readonly position: number }>(
-    batch: ReadableBatch<Read>,
-  ): () => Read | undefined {
-    const reading = { from: batch.from, to: batch.from };
-    this.#reading = reading;
-    return () => {
-      if (batch.isCurrent()) {
-        const record = batch.reader.next();
-        if (record !== undefined) reading.to = record.position + 1;
-        return record;
-      }
+  read<Read extends { readonly position: number }>(batch: ReadableBatch<Read>): BatchReading<Read> {
+    const reading: BatchReading<Read> = new BatchReading(batch, () => {
       if (this.#reading === reading) this.#end = Math.min(this.#end, reading.to);
-      return undefined;
-    };
+    });
+    this.#reading = reading;
+    return reading;
   }
 
   /** Marks the whole delivery as done, because the loop requests the next one. */
@@ -146,7 +131,7 @@ export class CurrentDelivery implements PartitionReader {
     const position = this.#position;
     if (position === undefined || this.#reading === undefined) return;
     if (partitionName(position) !== key) return;
-    this.#end = Math.min(this.#end, this.#reading.to);
+    this.#end = Math.min(this.#end, this.#reading.deliveredTo);
     position.takeBack(this.#end);
   }
 

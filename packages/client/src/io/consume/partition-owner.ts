@@ -9,9 +9,10 @@ import { Committer } from "./committer.ts";
 import type { ConsumerEvents, RevokeReason } from "./consumer-events.ts";
 import type { AssignedPartition, ConsumerSettings } from "./consumer-options.ts";
 import { GroupMembership } from "./group-membership.ts";
+import { commitPastHoles } from "./hole-commits.ts";
 import type { PartitionReader } from "./partition-reader.ts";
 import type { PartitionTable } from "./partition-table.ts";
-import { findStartOffsets, startSpecOf } from "./start-offsets.ts";
+import { findStartOffsets, type StartOffset, startSpecOf } from "./start-offsets.ts";
 
 /** The parts that an owner uses. */
 export interface PartitionOwnerOptions {
@@ -190,7 +191,9 @@ export class PartitionOwner {
   async #takeOver(partitions: readonly TopicPartition[], isWanted: () => boolean): Promise<void> {
     const { group, from, isUncommitted } = this.#settings;
     const rules = { group, from, isUncommitted, signal: this.#scope.signal };
-    const starts = await findStartOffsets(this.#cluster, partitions, rules);
+    const found = await findStartOffsets(this.#cluster, partitions, rules);
+    if (!isWanted()) return;
+    const starts = from === "earliest" ? found : await this.#commitStarts(found);
     if (!isWanted()) return;
     const positions = starts.map((start) => this.#table.add(start));
     try {
@@ -201,6 +204,18 @@ export class PartitionOwner {
       for (const each of positions) if (this.#table.get(each) === each) this.#table.remove(each);
       throw error;
     }
+  }
+
+  /**
+   * Commits the start offsets of a new group before the first record, whatever the commit mode.
+   * Otherwise a restart would begin at a later end, and skip the records that were not committed.
+   */
+  async #commitStarts(starts: readonly StartOffset[]): Promise<readonly StartOffset[]> {
+    const fresh = starts.filter(({ committed }) => committed < 0);
+    if (fresh.length === 0) return starts;
+    const offsets = fresh.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
+    const isStored = await this.#logFailure(this.committer?.commit(offsets, this.#scope.signal));
+    return isStored ? starts.map((each) => ({ ...each, committed: each.offset })) : starts;
   }
 
   async #revoke(partitions: readonly TopicPartition[]): Promise<void> {
@@ -233,13 +248,22 @@ export class PartitionOwner {
    */
   async #remove(partitions: readonly TopicPartition[], reason: RevokeReason): Promise<void> {
     const ours = partitions.filter((each) => this.#table.get(each) !== undefined);
+    const { moves } = this.#table;
+    const how = { isLeaving: reason === "moved", isKnown: this.#options.events.hasListeners };
     for (const each of ours) {
       if (reason === "lost") this.reader.lose(partitionName(each));
+      const position = this.#table.get(each);
+      if (position !== undefined && this.#settings.commit === "manual")
+        moves.onRemoved(position, how);
       this.#table.remove(each);
     }
     if (ours.length === 0) return;
     this.#publish("revoked", ours, reason);
-    await this.#options.events.emit("revoked", ours, reason);
+    try {
+      await this.#options.events.emit("revoked", ours, reason);
+    } finally {
+      for (const each of ours) moves.onLeft(each);
+    }
   }
 
   #publish(
@@ -271,23 +295,41 @@ export class PartitionOwner {
   /** Commits the records that are done. A failure is only logged: the next commit covers them. */
   async #tryCommit(positions: readonly PartitionPosition[]): Promise<void> {
     if (positions.length === 0) return;
+    await this.#logFailure(this.committer?.commitPassed(positions, this.#scope.signal));
+  }
+
+  /** Resolves with whether the commit has succeeded. */
+  async #logFailure(committing: Promise<void> | undefined): Promise<boolean> {
     try {
-      await this.committer?.commitPassed(positions, this.#scope.signal);
+      await committing;
+      return true;
     } catch (thrown) {
       const error = CodedError.from(thrown).message;
       this.#cluster.environment.logger.warn({ error }, `offsets were not committed: ${error}`);
+      return false;
     }
+  }
+
+  async #commitPeriodically(): Promise<void> {
+    const { committer } = this;
+    if (this.#settings.commit === "after") await this.#tryCommit(this.#table.uncommitted());
+    if (this.#settings.commit !== "manual" || committer === undefined) return;
+    await commitPastHoles(this.#table, committer, this.#scope.signal).catch((thrown: unknown) => {
+      // The application did not ask for this commit, and only the group's lag depends on it.
+      const error = CodedError.from(thrown).message;
+      this.#cluster.environment.logger.debug({ error }, "holes were not committed");
+    });
   }
 
   /** Commits periodically, and detects a stuck reader. */
   #tick(): void {
     if (this.isClosing) return;
-    const { commitIntervalMs, commit, maxPollIntervalMs } = this.#settings;
+    const { commitIntervalMs, maxPollIntervalMs } = this.#settings;
     this.#tickTimer?.cancel();
     this.#tickTimer = this.#cluster.environment.timers.after(commitIntervalMs, () => this.#tick());
-    if (commit === "after" && this.transform === undefined && !this.#isCommitting) {
+    if (this.transform === undefined && !this.#isCommitting) {
       this.#isCommitting = true;
-      void this.#tryCommit(this.#table.uncommitted()).then(() => {
+      void this.#commitPeriodically().then(() => {
         this.#isCommitting = false;
       });
     }

@@ -1,4 +1,5 @@
 import { CodedError, type ErrorCode } from "@stratalog/base";
+import { MovedPartitions } from "../../core/moved-partitions.ts";
 import { type PartitionPosition, Positions } from "../../core/positions.ts";
 import { partitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import type { Feed } from "../fetch/feed.ts";
@@ -25,6 +26,7 @@ interface Row {
  * `position.passed` are done and may be committed.
  */
 export class PartitionTable {
+  readonly moves = new MovedPartitions();
   readonly #fetcher: Fetcher;
   readonly #positions = new Positions();
   readonly #rows = new Map<string, Row>();
@@ -83,7 +85,9 @@ export class PartitionTable {
   /** Throws FENCED_MEMBER_EPOCH unless the consumer has had these partitions all the time. */
   checkOwned(positions: readonly PartitionPosition[]): void {
     const lost = positions.find((each) => this.get(each) !== each);
-    if (lost !== undefined) throw goneError(lost, "FENCED_MEMBER_EPOCH");
+    if (lost === undefined) return;
+    this.moves.onTold(lost);
+    throw goneError(lost, "FENCED_MEMBER_EPOCH");
   }
 
   partitions(): readonly TopicPartition[] {
@@ -114,6 +118,7 @@ export class PartitionTable {
   seek(partition: TopicPartition, offset: number): void {
     const { feed, position } = this.#row(partition);
     position.moveTo(offset);
+    this.moves.forget(partition);
     this.#fetcher.seek(feed, offset);
   }
 

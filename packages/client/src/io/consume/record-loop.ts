@@ -58,8 +58,9 @@ export class RecordLoop<Key, Value> {
         position.deliver(end - 1);
         this.#delivery.begin(position, end);
         const { topic, partition, highWatermark } = batch.feed;
-        const next = this.#delivery.readerOf(batch);
-        yield new ConsumedBatch({ topic, partition, from, end, count, highWatermark, next });
+        const reading = this.#delivery.read(batch);
+        const reads = { next: () => reading.next(), beginPass: () => reading.beginPass() };
+        yield new ConsumedBatch({ topic, partition, from, end, count, highWatermark, ...reads });
         this.#completePrevious();
       }
     } finally {

@@ -20,6 +20,8 @@ export interface OpenedFeedBatch<Key, Value> extends BatchExtent {
   /** The fetcher's state of the batch's partition. */
   readonly feed: Feed;
   readonly reader: Pick<BatchReader<Key, Value>, "next">;
+  /** A new reader that begins at an offset, for records that are read a second time. */
+  readerFrom(offset: number): Pick<BatchReader<Key, Value>, "next">;
   /** False after a seek, pause or removal of its feed. */
   isCurrent(): boolean;
   /** Frees its share of the fetch buffer, so that the broker may send more. Must be called once. */
@@ -118,7 +120,14 @@ export class BatchQueue<Key, Value> {
     const { feed, bytes, from, holeEnd } = fetched;
     if (holeEnd !== undefined) {
       if (!this.#options.yieldsHoles) return undefined;
-      const hole = { feed, reader: NO_RECORDS, from, end: holeEnd, count: 0 };
+      const hole = {
+        feed,
+        reader: NO_RECORDS,
+        readerFrom: () => NO_RECORDS,
+        from,
+        end: holeEnd,
+        count: 0,
+      };
       return { ...hole, isCurrent: () => isCurrent(fetched), release: () => {} };
     }
     const validation = fetched.isChecked === true ? undefined : checkFetched(bytes);
@@ -142,6 +151,11 @@ export class BatchQueue<Key, Value> {
     return {
       feed,
       reader: new BatchReader(origin, opened.cursor, { from, to }),
+      readerFrom: (offset) => {
+        const again = openBatch(bytes);
+        if (!again.ok) throw damaged(feed, offset, again);
+        return new BatchReader(origin, again.cursor, { from: offset, to });
+      },
       from: extent.from,
       end: extent.end,
       count: extent.count,

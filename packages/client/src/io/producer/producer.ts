@@ -7,6 +7,12 @@ import type { Scope } from "../scope.ts";
 import { closeChecked } from "../shutdown.ts";
 import { takeOptions } from "../take-options.ts";
 import { Transaction } from "../transaction/transaction.ts";
+import {
+  INIT_TRANSACTIONS_OPTIONS,
+  type InitTransactionsOptions,
+  TRANSACTION_OPTIONS,
+  type TransactionOptions,
+} from "../transaction/transaction-options.ts";
 import { TransactionRunner } from "../transaction/transaction-runner.ts";
 import { abortableWait } from "./abortable-wait.ts";
 import { Admission } from "./admission.ts";
@@ -206,15 +212,28 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
    */
   async transaction<Result>(
     work: (tx: Transaction<Key, Value>) => Result | PromiseLike<Result>,
-    options: WaitOptions = {},
+    options?: TransactionOptions,
   ): Promise<Result> {
-    this.#checkOpen(options.signal);
+    const taken = takeOptions(TRANSACTION_OPTIONS, options, this.#logger);
+    this.#checkOpen(taken.signal);
     if (typeof work !== "function") {
       const advice = "write producer.transaction(async (tx) => { await tx.send(record) })";
       throw new CodedError("INVALID_REQUEST", `a transaction needs a function: ${advice}`);
     }
     this.#transactions ??= this.#newTransactions();
-    return await this.#transactions.run((open) => work(new Transaction(open)), options.signal);
+    return await this.#transactions.run((open) => work(new Transaction(open, this.#logger)), taken);
+  }
+
+  /**
+   * Takes the producer's `transactionalId` now, which its first transaction would do otherwise: it
+   * fences the previous holder, and aborts what that one has open. Call it at start-up, so that an
+   * old process whose first transaction comes late cannot fence its successor.
+   */
+  async initTransactions(options?: InitTransactionsOptions): Promise<void> {
+    const taken = takeOptions(INIT_TRANSACTIONS_OPTIONS, options, this.#logger);
+    this.#checkOpen(taken.signal);
+    this.#transactions ??= this.#newTransactions();
+    await this.#transactions.init(taken);
   }
 
   /**

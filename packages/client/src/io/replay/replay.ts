@@ -20,7 +20,8 @@ const TOPIC_CHECK_MS = 500;
 type IndexedSource<Key, Value> = AsyncIterator<IndexedRecords<Key, Value>, undefined>;
 
 /** Records of one partition: fetched, or found by the key index. */
-interface ReplayBatch<Key, Value> extends Omit<OpenedFeedBatch<Key, Value>, "feed" | "isCurrent"> {
+interface ReplayBatch<Key, Value>
+  extends Omit<OpenedFeedBatch<Key, Value>, "feed" | "isCurrent" | "readerFrom"> {
   readonly feed: Pick<Feed, "topic" | "partition" | "highWatermark">;
 }
 

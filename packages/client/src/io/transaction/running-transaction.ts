@@ -1,6 +1,7 @@
 import { CodedError, deferred, type Deferred } from "@stratalog/base";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
 import { partitionName, type TopicPartition } from "../../core/topic-partition.ts";
+import { TransactionAttempt } from "../../core/transaction-attempt.ts";
 import type { Cluster } from "../cluster.ts";
 import { handled } from "../producer/field-encoding.ts";
 import type { SendGate } from "../producer/producer-options.ts";
@@ -22,6 +23,7 @@ export interface RecordWriter {
 
 /** The side of a consumer that a transaction commits offsets for. */
 export interface OffsetOwner {
+  readonly cluster: Cluster;
   readonly groupId: string;
   /** Keeps the consumer's partitions from moving until `ended` resolves. */
   hold(ended: Promise<void>): void;
@@ -40,10 +42,15 @@ export interface OffsetClaim {
   readonly owner: OffsetOwner;
   readonly member: { readonly memberId?: string; readonly memberEpoch?: number };
   readonly offsets: readonly ClaimedOffset[];
-  /** Throws when the consumer has lost one of the partitions since. */
+  /** Called when a transaction takes the claim. Rejects if that transaction is a wrong repeat. */
+  join?(attempt: TransactionAttempt, signal: AbortSignal): Promise<void>;
+  /** Throws when the offsets no longer hold, as when the consumer has lost a partition. */
   check(): void;
-  onCommitted(): void;
+  onEnded(outcome: TransactionOutcome): void;
 }
+
+/** How a transaction has ended, as far as its producer knows. */
+export type TransactionOutcome = "committed" | "aborted" | "unknown";
 
 /**
  * A transaction from its start to its end. It lists a partition at the coordinator before a batch
@@ -51,6 +58,7 @@ export interface OffsetClaim {
  * then on nothing is sent.
  */
 export class RunningTransaction {
+  readonly attempt: TransactionAttempt;
   readonly #cluster: Cluster;
   readonly #session: WriterSession;
   readonly #writer: RecordWriter;
@@ -63,6 +71,8 @@ export class RunningTransaction {
   #wanted: { queues: PartitionQueue[]; groupIds: string[]; wake: (() => void)[] } | undefined;
   #adding: Promise<void> | undefined;
   readonly #claims: OffsetClaim[] = [];
+  /** The checks that the claims must pass before their offsets are sent. */
+  readonly #claimChecks: Promise<unknown>[] = [];
   #pendingCount = 0;
   #drained: Deferred<void> | undefined;
   #isSealed = false;
@@ -74,6 +84,17 @@ export class RunningTransaction {
     this.#cluster = cluster;
     this.#session = session;
     this.#writer = writer;
+    this.attempt = new TransactionAttempt(session);
+  }
+
+  /** Aborts when the transaction can no longer commit. */
+  get signal(): AbortSignal {
+    return this.#controller.signal;
+  }
+
+  /** Whether a write is waiting for its acknowledgement. */
+  get isWriting(): boolean {
+    return this.#pendingCount > 0;
   }
 
   /** Whether anything was written, so that the transaction needs an end. */
@@ -119,10 +140,16 @@ export class RunningTransaction {
   }
 
   /** Adds offsets, within a `write`. They are sent once, at the end, so that none arrives late. */
-  claim(claim: OffsetClaim): void {
+  async claim(claim: OffsetClaim): Promise<void> {
     this.listGroup(claim.owner.groupId);
     claim.owner.hold(this.#ended.promise);
     this.#claims.push(claim);
+    const checking = Promise.all([
+      claim.join?.(this.attempt, this.signal),
+      checkSameCluster(this.#cluster, claim.owner, this.signal),
+    ]);
+    this.#claimChecks.push(checking);
+    await checking;
   }
 
   readonly gate: SendGate = (queue, sender) => {
@@ -146,7 +173,9 @@ export class RunningTransaction {
   fail(cause: unknown): CodedError {
     if (this.#failure !== undefined) return this.#failure;
     this.#failure = abortedBy(CodedError.from(cause));
-    this.#controller.abort();
+    this.attempt.hasFailed = true;
+    // After the request to commit, the cause itself says how the transaction has ended.
+    this.#controller.abort(this.#isPrepared ? cause : this.#failure);
     // The writes have the failure already.
     if (this.#isUsed) void handled(this.#writer.close({ timeoutMs: 0 }));
     return this.#failure;
@@ -172,8 +201,8 @@ export class RunningTransaction {
     await this.#adding;
   }
 
-  end(isCommitted: boolean): void {
-    if (isCommitted) for (const claim of this.#claims) claim.onCommitted();
+  end(outcome: TransactionOutcome): void {
+    for (const claim of this.#claims) claim.onEnded(outcome);
     this.#ended.resolve();
   }
 
@@ -217,7 +246,7 @@ export class RunningTransaction {
   }
 
   async #commitOffsets(): Promise<void> {
-    await this.#adding;
+    await Promise.all([this.#adding, ...this.#claimChecks]);
     if (this.#failure !== undefined) return;
     for (const claim of this.#claims) claim.check();
     const commits = mergeClaims(this.#claims)
@@ -235,6 +264,27 @@ export class RunningTransaction {
   #endOfTurn(): Promise<void> {
     return new Promise((resolve) => this.#cluster.environment.timers.endOfTurn(resolve));
   }
+}
+
+/** Throws CLUSTER_ID_MISMATCH for a consumer whose client is connected to another cluster. */
+async function checkSameCluster(
+  cluster: Cluster,
+  owner: OffsetOwner,
+  signal: AbortSignal,
+): Promise<void> {
+  if (owner.cluster === cluster) return;
+  const [ours, theirs] = await Promise.all(
+    [cluster, owner.cluster].map(async (each) => {
+      if (each.cache.clusterId === undefined) await each.refresh([], signal);
+      return each.cache.clusterId;
+    }),
+  );
+  if (ours === theirs || ours === undefined || theirs === undefined) return;
+  throw new CodedError(
+    "CLUSTER_ID_MISMATCH",
+    `the consumer of group ${owner.groupId} reads cluster ${theirs}, and the transaction belongs to ` +
+      `cluster ${ours}. A transaction cannot span clusters: call consumer.commit after it instead`,
+  );
 }
 
 /** One claim for each consumer: the last offset of each partition, and the first member epoch. */

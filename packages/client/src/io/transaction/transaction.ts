@@ -1,11 +1,15 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, type Logger } from "@stratalog/base";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
+import { changeOptions } from "../../core/options/call-options.ts";
+import type { OptionSet } from "../../core/options/option-check.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { Uninferred } from "../../core/uninferred.ts";
 import type { OffsetCommit } from "../consume/consumer-options.ts";
 import type { ProducerRecord } from "../producer/producer-record.ts";
 import type { SendBatch } from "../producer/producer-requests.ts";
 import type { SendResult } from "../../core/send-result.ts";
+import type { JobTiming } from "../queue/job-timing.ts";
+import { takeOptions } from "../take-options.ts";
 import type { OffsetClaim, RunningTransaction } from "./running-transaction.ts";
 
 /** A record, which stands for itself and all before it, or offsets. */
@@ -22,8 +26,20 @@ interface ClaimingConsumer {
 interface JobQueue<Job> {
   add(job: Job): Promise<SendResult>;
   /** @internal */
-  recordFor(job: Job): Promise<ProducerRecord>;
+  recordFor(job: Job, options?: JobTiming): Promise<ProducerRecord>;
 }
+
+const FOR_THE_TRANSACTION = "pass it to producer.transaction, for the whole transaction";
+
+/** These writes take no options, but programs pass those of the producer's and the consumer's calls. */
+function noOptions(owner: string): OptionSet {
+  const hints = { signal: FOR_THE_TRANSACTION, timeoutMs: FOR_THE_TRANSACTION };
+  return { ...changeOptions(owner), rules: {}, hints };
+}
+
+const SEND_OPTIONS = noOptions("tx.send");
+const SEND_BATCH_OPTIONS = noOptions("tx.sendBatch");
+const COMMIT_OFFSETS_OPTIONS = noOptions("tx.commitOffsets");
 
 /**
  * The writes of one transaction; the argument of the function of `Producer.transaction`. They need
@@ -32,29 +48,48 @@ interface JobQueue<Job> {
  */
 export class Transaction<Key = unknown, Value = unknown> {
   readonly #open: RunningTransaction;
+  readonly #logger: Logger;
   /** Keeps jobs in the order of their calls. */
   #lastJob: Promise<unknown> | undefined;
 
   /** @internal */
-  constructor(open: RunningTransaction) {
+  constructor(open: RunningTransaction, logger: Logger) {
     this.#open = open;
+    this.#logger = logger;
+  }
+
+  /**
+   * Aborts when the transaction can no longer commit: at its timeout, after a failed write, or when
+   * the call's signal aborts or the producer closes. The function itself is not interrupted, so pass
+   * this signal to its other work, and check it before an effect outside of the log.
+   */
+  get signal(): AbortSignal {
+    return this.#open.signal;
   }
 
   /** Sends a record. Resolves when it is stored; readers get it once the transaction commits. */
-  send(record: ProducerRecord<Key, Value>): Promise<SendResult> {
-    return this.#open.write((writer) => writer.send(record));
+  send(record: ProducerRecord<Key, Value>): Promise<SendResult>;
+  send(record: ProducerRecord<Key, Value>, options?: object): Promise<SendResult> {
+    return this.#open.write((writer) => {
+      takeOptions(SEND_OPTIONS, options, this.#logger);
+      return writer.send(record);
+    });
   }
 
   /** Sends records to a topic; results in the order given. */
-  sendBatch(batch: SendBatch<Key, Value>): Promise<readonly SendResult[]> {
-    return this.#open.write((writer) => writer.sendBatch(batch));
+  sendBatch(batch: SendBatch<Key, Value>): Promise<readonly SendResult[]>;
+  sendBatch(batch: SendBatch<Key, Value>, options?: object): Promise<readonly SendResult[]> {
+    return this.#open.write((writer) => {
+      takeOptions(SEND_BATCH_OPTIONS, options, this.#logger);
+      return writer.sendBatch(batch);
+    });
   }
 
   /** Adds a job as `queue.add` does, with the queue's serdes. */
-  add<Job>(queue: JobQueue<Job>, job: Uninferred<Job>): Promise<SendResult> {
+  add<Job>(queue: JobQueue<Job>, job: Uninferred<Job>, options?: JobTiming): Promise<SendResult> {
     return this.#open.write(async (writer) => {
       if (typeof queue?.recordFor !== "function") throw notGiven("add", "log.queue");
-      const turn = Promise.all([queue.recordFor(job), this.#lastJob]);
+      const turn = Promise.all([queue.recordFor(job, options), this.#lastJob]);
       this.#lastJob = turn;
       const [record] = await turn;
       return await writer.send(record);
@@ -63,15 +98,21 @@ export class Transaction<Key = unknown, Value = unknown> {
 
   /**
    * Commits a consumer's offsets with the transaction: what `consumer.commit(what)` would commit
-   * now. The consumer needs a group and `commit: "manual"`. The transaction aborts if another
-   * member has one of the partitions by then.
+   * now. The consumer needs a group in this cluster and `commit: "manual"`. The transaction aborts
+   * if one of the partitions has moved since its records were read.
    */
-  commitOffsets(consumer: ClaimingConsumer, what?: OffsetsToCommit): Promise<void> {
+  commitOffsets(consumer: ClaimingConsumer, what?: OffsetsToCommit): Promise<void>;
+  commitOffsets(
+    consumer: ClaimingConsumer,
+    what?: OffsetsToCommit,
+    options?: object,
+  ): Promise<void> {
     return this.#open.write(async () => {
+      takeOptions(COMMIT_OFFSETS_OPTIONS, options, this.#logger);
       if (typeof consumer?.claimOffsets !== "function") {
         throw notGiven("commitOffsets", "log.consumer");
       }
-      this.#open.claim(consumer.claimOffsets(what));
+      await this.#open.claim(consumer.claimOffsets(what));
     });
   }
 }

@@ -43,6 +43,7 @@ const COMMIT_INTERVAL_MS = 100;
 export const TRANSFORM_OPTIONS: OptionSetOf<TransformOptions> = {
   owner: "transform",
   code: "INVALID_CONFIG",
+  refusesDryRun: true,
   rules: {
     ...RUN_OPTIONS.rules,
     commitIntervalMs: { kind: numberFrom(0, 3_600_000) },

@@ -250,7 +250,8 @@ export class Transform implements ResultSink {
     const offsets = positions.map(({ topic, partition, passed: offset }) => {
       return { topic, partition, offset };
     });
-    open.claim(committer.claim(offsets, { check: () => table.checkOwned(positions) }));
+    const claim = committer.claim(offsets, { check: () => table.checkOwned(positions) });
+    void open.write(() => open.claim(claim));
   }
 
   #onCommitted(): void {

@@ -33,7 +33,7 @@ export class WriterSession {
   readonly #link: CoordinatorLink;
   readonly #transactionalId: string;
   readonly #isNamed: boolean;
-  readonly #timeoutMs: number;
+  #timeoutMs: number;
   #identity: ProducerIdentity | undefined;
   #number = 0;
   #isStale = true;
@@ -60,6 +60,12 @@ export class WriterSession {
   /** Set for good once a newer instance has taken over. */
   get fenced(): CodedError | undefined {
     return this.#fenced;
+  }
+
+  /** Sets the coordinator's timeout of the next transactions. A change takes a new epoch. */
+  setTimeout(timeoutMs: number): void {
+    if (timeoutMs !== this.#timeoutMs) this.#isStale = true;
+    this.#timeoutMs = timeoutMs;
   }
 
   /** Resolves when the last transaction has ended everywhere, and the next may begin. */

@@ -1,0 +1,139 @@
+import { CodedError } from "@stratalog/base";
+import { TransactionAttempt } from "./transaction-attempt.ts";
+
+interface Reader<Read> {
+  next(): Read | undefined;
+}
+
+/** A batch, as far as `BatchReading` uses it. */
+export interface ReadableBatch<Read> {
+  /** First offset to read. */
+  readonly from: number;
+  /** Offset after the last record. */
+  readonly end: number;
+  readonly reader: Reader<Read>;
+  /** A new reader that begins at an offset. */
+  readerFrom(offset: number): Reader<Read>;
+  /** False after a seek, pause or revocation of its partition. */
+  isCurrent(): boolean;
+}
+
+/** One iteration over the batch, such as a `for` loop or a spread. */
+interface Pass {
+  readonly from: number;
+  /** The transaction that is known to have made the pass. */
+  owner: TransactionAttempt | undefined;
+  /** The transactions that may have made it, because their functions were running at its start. */
+  readonly candidates: readonly TransactionAttempt[];
+}
+
+/**
+ * How far the application has read a batch. A pass over the batch continues where the last one
+ * stopped, unless that one was made by a transaction that has failed: then its records are read
+ * again, so that the repeat of the transaction does not commit their offsets without them.
+ */
+export class BatchReading<Read extends { readonly position: number }> {
+  readonly from: number;
+  /** Offset after the records that were read. */
+  to: number;
+  readonly #batch: ReadableBatch<Read>;
+  readonly #onEndedEarly: () => void;
+  readonly #attemptsBefore = TransactionAttempt.startedCount;
+  readonly #passes: Pass[] = [];
+  #reader: Reader<Read>;
+  /** Records before this offset were delivered once, so they stay readable whatever happens. */
+  #repeatTo = 0;
+  /** Whether the batch has ended early and kept records back. */
+  #isCut = false;
+
+  /** `onEndedEarly` is called when a pass ends because the batch is no longer current. */
+  constructor(batch: ReadableBatch<Read>, onEndedEarly: () => void) {
+    this.from = batch.from;
+    this.to = batch.from;
+    this.#batch = batch;
+    this.#reader = batch.reader;
+    this.#onEndedEarly = onEndedEarly;
+  }
+
+  /** Where the batch ends if it is no longer current: `to`, or further during a repeat. */
+  get deliveredTo(): number {
+    return Math.max(this.to, this.#repeatTo);
+  }
+
+  /** Starts a pass, and returns the function that reads its records. */
+  beginPass(): () => Read | undefined {
+    this.#undoFailedPasses();
+    if (this.#passes.at(-1)?.from === this.to) this.#passes.pop();
+    const owner = TransactionAttempt.current;
+    const candidates = owner ? [] : TransactionAttempt.activeAfter(this.#attemptsBefore);
+    this.#passes.push({ from: this.to, owner, candidates });
+    const reader = this.#reader;
+    // The function of a transaction that has timed out may still run, and must not take records
+    // away from its repeat.
+    return () => (reader === this.#reader ? this.next() : undefined);
+  }
+
+  /** The next record; undefined at the end, or after a seek, pause or revocation. */
+  next(): Read | undefined {
+    if (this.#batch.isCurrent() || this.to < this.#repeatTo) {
+      const record = this.#reader.next();
+      if (record !== undefined) this.to = record.position + 1;
+      return record;
+    }
+    this.#isCut = this.to < this.#batch.end;
+    this.#onEndedEarly();
+    return undefined;
+  }
+
+  /**
+   * Notes that a transaction commits the batch's offsets, which shows that the passes during its
+   * function were its own. Throws if a failed transaction may have taken records that it lacks.
+   */
+  claimFor(attempt: TransactionAttempt): void {
+    const passes = this.#passes;
+    const isOwn = ({ owner, candidates }: Pass): boolean =>
+      owner === undefined ? candidates.includes(attempt) : owner === attempt;
+    const isSpoilt = (pass: Pass): boolean =>
+      pass.from < this.to && (pass.owner ? [pass.owner] : pass.candidates).some(hasFailed);
+    const own = passes.filter(isOwn);
+    const spoilt = passes.filter((pass) => isSpoilt(pass) && own.some((each) => each !== pass));
+    for (const pass of own) pass.owner = attempt;
+    if (spoilt.length === 0) return;
+    // A failed transaction of the same producer is taken for an earlier try, so the next one works.
+    for (const pass of spoilt) {
+      pass.owner ??= pass.candidates.find(
+        (each) => each.hasFailed && each.producer === attempt.producer,
+      );
+    }
+    throw new CodedError(
+      "INVALID_TRANSACTION_STATE",
+      "a transaction that failed has already read records of this batch, so this one would commit " +
+        "their offsets without them: read the batch before the transaction, as in " +
+        "const records = [...batch]",
+    );
+  }
+
+  /** Throws if `offset` passes records that the batch has kept back. */
+  checkRead(offset: number): void {
+    if (!this.#isCut || offset <= this.to || offset > this.#batch.end) return;
+    throw new CodedError(
+      "INVALID_TRANSACTION_STATE",
+      `the batch ended early at offset ${this.to}, because its partition was paused or is moving, ` +
+        `so offset ${offset} would skip records: call tx.commitOffsets(consumer) without offsets, ` +
+        "after reading the batch",
+    );
+  }
+
+  #undoFailedPasses(): void {
+    const kept = this.#passes.findLastIndex(({ owner }) => owner?.hasFailed !== true) + 1;
+    const [first] = this.#passes.splice(kept);
+    if (first === undefined) return;
+    this.#repeatTo = this.deliveredTo;
+    this.to = first.from;
+    this.#reader = this.#batch.readerFrom(first.from);
+  }
+}
+
+function hasFailed(attempt: TransactionAttempt): boolean {
+  return attempt.hasFailed;
+}
