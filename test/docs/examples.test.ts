@@ -15,7 +15,7 @@ import type { startTestCluster as start } from "@stratalog/testing";
 export * from "@stratalog/client";
 interface Change {
   apply(record: object): Change;
-  setOffset(partition: number, offset: { readonly from: bigint; readonly to: bigint }): void;
+  setOffset(partition: number, offset: { readonly ifAtMost: bigint; readonly to: bigint }): void;
 }
 declare global {
   interface Order { readonly id: string }
