@@ -30,3 +30,22 @@ it("ends at once when client and cluster are closed", async () => {
   const { stdout } = await run(process.execPath, args, { cwd: import.meta.dirname });
   expect(Number(stdout)).toBeLessThan(1_000);
 });
+
+it("ends after a broker of its cluster was killed", async () => {
+  const program = `
+    import { startTestCluster } from "@stratalog/testing";
+    const cluster = await startTestCluster();
+    await cluster.killBroker(1);
+    await cluster.stop();
+    // This timer fires only if something else keeps the process running.
+    setTimeout(() => {
+      console.log(process.getActiveResourcesInfo());
+      process.exit();
+    }, 30_000).unref();
+  `;
+  const args = ["--input-type=module", "--eval", program];
+  const { stdout } = await promisify(execFile)(process.execPath, args, {
+    cwd: import.meta.dirname,
+  });
+  expect(stdout).toBe("");
+});

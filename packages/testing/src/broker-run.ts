@@ -16,6 +16,8 @@ export class BrokerRun {
   readonly #disk: TestDisk;
   readonly #timers: readonly StoppableTimers[];
   readonly #sockets: Closable[] = [];
+  /** The broker samples the event loop with a timer of the machine, which is not in `#timers`. */
+  #stopMeasuring: (() => void) | undefined;
   #isOver = false;
 
   /**
@@ -60,6 +62,7 @@ export class BrokerRun {
         this.#sockets.push(store);
         return store;
       },
+      measureProcess: (metrics) => (this.#stopMeasuring = real.measureProcess(metrics)),
       onFatal: (reason, error) => {
         if (!this.#isOver) real.onFatal(reason, error);
       },
@@ -69,6 +72,7 @@ export class BrokerRun {
   /** Cancels the timers of a stopped broker, which would keep the test's process alive. */
   stopTimers(): void {
     for (const timers of this.#timers) timers.stop();
+    this.#stopMeasuring?.();
   }
 
   /**
