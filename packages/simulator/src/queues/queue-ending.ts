@@ -38,7 +38,10 @@ export class QueueEnding {
     await this.#until("done records are removed", () => {
       const { removesDone, queues } = topic.newest;
       const removes = removesDone && queues.some(({ holdsRecords }) => holdsRecords);
-      return !removes || jobs.logStartOffset === jobs.stored.length;
+      // A late call may have added jobs since, and a delayed one holds its record.
+      const holders = jobs.queues.filter(({ definition }) => definition.holdsRecords);
+      const heldOffset = Math.min(jobs.stored.length, ...holders.map((q) => q.firstOffset));
+      return !removes || jobs.logStartOffset >= heldOffset;
     });
     // A replica can know the commit index, and have every record, before it has applied the commands.
     const hasApplied = ({ process }: PartitionMember): boolean =>
