@@ -22,6 +22,7 @@ import {
   STREAM_OPTIONS,
   UPDATE_OPTIONS,
 } from "../src/io/stream/stream-options.ts";
+import { TRANSACTION_OPTIONS } from "../src/io/transaction/transaction-options.ts";
 import { TRANSFORM_OPTIONS } from "../src/io/transaction/transform-options.ts";
 
 const STREAM = "io/stream/stream-types.ts";
@@ -44,6 +45,11 @@ const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly s
     ],
   ],
   ["log.producer(options)", PRODUCER_OPTIONS, ["io/producer/producer-options.ts"]],
+  [
+    "producer.transaction(work, options)",
+    TRANSACTION_OPTIONS,
+    ["io/transaction/transaction-options.ts#TransactionOptions"],
+  ],
   ["log.consumer(options)", CONSUMER_OPTIONS, ["io/consume/consumer-options.ts"]],
   ["consumer.run(options)", RUN_OPTIONS, ["io/consume/run-options.ts"]],
   [

@@ -76,7 +76,8 @@ interface CommonOptions<Key, Value> {
   /**
    * When records are committed. Default "after": once they are done, so that no record is lost and
    * a crash repeats some. "before": a batch is committed before its first record is delivered, so
-   * that no record is repeated and a crash loses some. "manual": only by `commit`.
+   * that no record is repeated and a crash loses some. "manual": only by `commit` or by a
+   * transaction.
    */
   readonly commit?: CommitMode;
   /** Whether records of open and aborted transactions are read too. Default false. */
