@@ -63,7 +63,7 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
   row(
     "`look-ahead`: waiting jobs of a partition among which a queue that is ordered by key finds a free key",
     QUEUE_LIMITS.lookAheadMax,
-    "later jobs wait, whatever their key and priority",
+    "later jobs wait, whatever their key and priority, also those that have fallen due or were revived",
     inPart("says when one key fills its look-ahead, and goes on after a purge"),
   ),
   row(
@@ -89,6 +89,15 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
     FAILURES_MAX,
     `older ones keep only their code, of ${CODES_MAX} different ones a queue, with its own three`,
     inCounts("older failures than FAILURES_MAX lose their message"),
+  ),
+  row(
+    "failures that a worker logs one by one in 10 s",
+    "the first 10, then 50 with a new message, 50 with a message that is new apart from its numbers, and 50 from a new place in the code",
+    "one line counts the rest",
+    {
+      file: "packages/client/src/io/queue/worker-faults.test.ts",
+      claim: "counts a flood with %s, and shows a different error in it",
+    },
   ),
   row("queues in the metrics of a broker", 100, "those with the youngest jobs are left out", {
     file: "packages/broker/src/telemetry/queue-metrics.test.ts",
