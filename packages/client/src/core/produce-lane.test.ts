@@ -65,3 +65,17 @@ test.each([
     expect(lane.needsIdentity).toBe(isLost);
   },
 );
+
+test("batches go one by one after known ids, until one is stored", () => {
+  const lane = new ProduceLane({ isIdempotent: true, maxInFlight: 5 });
+  lane.setIdentity({ producerId: 1, producerEpoch: 0 });
+  for (let count = 0; count < 5; count++) lane.add(batchAt(lane.takeSequence(1)));
+  const send = (): ProduceBatch => present(lane.nextToSend(0), "batch");
+  lane.onStored(send());
+  lane.shrink(send(), undefined);
+  lane.settle();
+  const alone = send();
+  expect(lane.nextToSend(0)).toBeUndefined();
+  lane.onStored(alone);
+  expect([send().sequence, send().sequence]).toEqual([2, 3]);
+});

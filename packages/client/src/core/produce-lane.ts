@@ -69,6 +69,11 @@ export class ProduceLane {
    * with this identity.
    */
   #knownUntilMs = Number.NEGATIVE_INFINITY;
+  /**
+   * The last answer was a refusal for known message ids, as all are when an import is repeated. The
+   * broker would search the ids of the batches behind the next one only to refuse them as out of order.
+   */
+  #isRepeating = false;
   #topicId: string | undefined;
   /** A pending renumbering: from `#rewindSequence` (rule 3), or with a new identity (rule 4). */
   #reset: "none" | "rewind" | "new-identity" = "none";
@@ -153,7 +158,8 @@ export class ProduceLane {
     if (nowMs < this.retryAtMs || this.needsIdentity) return undefined;
     const { isIdempotent, maxInFlight } = this.#options;
     const mayBeUnknownToBroker = isIdempotent && nowMs > this.#knownUntilMs;
-    if (this.#inFlight >= (mayBeUnknownToBroker ? 1 : maxInFlight)) return undefined;
+    const flightsMax = mayBeUnknownToBroker || this.#isRepeating ? 1 : maxInFlight;
+    if (this.#inFlight >= flightsMax) return undefined;
     const isResendOnly = this.#reset !== "none" || (isIdempotent && this.#anyMayBeStored());
     for (const batch of this.#batches) {
       if (batch.phase === "sent") continue;
@@ -174,6 +180,7 @@ export class ProduceLane {
   /** Removes a stored batch. */
   onStored(batch: ProduceBatch): void {
     this.#knownUntilMs = batch.sentMs + KNOWN_MS;
+    this.#isRepeating = false;
     // A new leader may answer while earlier batches are in flight to the old one. More batches
     // would make the broker forget those, so none is sent until they have an outcome.
     const overtakenCount = this.#options.isIdempotent ? this.#batches.indexOf(batch) : 0;
@@ -253,6 +260,7 @@ export class ProduceLane {
   shrink(batch: ProduceBatch, rest: ProduceBatch | undefined): void {
     const index = this.#batches.indexOf(batch);
     this.#endFlight(batch);
+    this.#isRepeating = true;
     batch.mayBeStored = false;
     this.giveUp(batch);
     if (rest === undefined) return;
