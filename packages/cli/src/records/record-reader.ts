@@ -1,4 +1,5 @@
 import { isUtf8 } from "node:buffer";
+import { decodeUtf8 } from "@stratalog/base";
 import { isBlank } from "./blank-line.ts";
 import type { InputRecord, WarnOnce } from "./input-record.ts";
 import { parseJsonRecord } from "./json-record.ts";
@@ -13,6 +14,7 @@ export interface RecordFormat extends LineFormat {
 }
 
 const CARRIAGE_RETURN = 0x0d;
+const [OPENING_BRACE, CLOSING_BRACE, SPACE] = [0x7b, 0x7d, 0x20];
 const MARK = Buffer.from("\uFEFF");
 
 /**
@@ -33,7 +35,9 @@ export function recordReader(
     };
   }
   const { keySeparator } = format;
+  const warnOfStray = keySeparator === undefined ? strayLineWarner(format, warn) : undefined;
   return (line, number) => {
+    warnOfStray?.(line, number);
     if (format.encoding === undefined) warnOfForeignText(line, number, warn);
     // With a separator, blank lines are skipped, unless they contain it (it may be a tab).
     const isNone = keySeparator !== undefined && isBlank(line) && !has(line, keySeparator);
@@ -47,6 +51,32 @@ function has(line: Uint8Array, text: string): boolean {
 
 function withoutMark(line: Uint8Array): Uint8Array {
   return MARK.equals(line.subarray(0, MARK.length)) ? line.subarray(MARK.length) : line;
+}
+
+/**
+ * Returns a function that warns of a title, a comment or a cut line among JSON objects. It looks
+ * only at the ends of each line, because parsing would cost more than sending.
+ */
+function strayLineWarner({ nullMarker }: RecordFormat, warn: WarnOnce) {
+  let hasObjects = false;
+  let stray: number | undefined;
+  return (line: Uint8Array, number: number): void => {
+    const isObject =
+      line.find(isVisible) === OPENING_BRACE && line.findLast(isVisible) === CLOSING_BRACE;
+    if (isObject) hasObjects = true;
+    // Empty lines are counted in the summary.
+    else if (stray === undefined && line.length > 0 && decodeUtf8(line) !== nullMarker)
+      stray = number;
+    if (!hasObjects || stray === undefined) return;
+    warn(
+      "stray line",
+      () => `line ${stray} is not a JSON object as other lines are, and is stored as it is`,
+    );
+  };
+}
+
+function isVisible(byte: number): boolean {
+  return byte > SPACE;
 }
 
 /** Detects encodings and line ends of other systems in lines that may hold any bytes. */
