@@ -106,6 +106,7 @@ export type {
   TransactionOptions,
 } from "./io/transaction/transaction-options.ts";
 export type { TransformOptions, TransformResult } from "./io/transaction/transform-options.ts";
+export type { StartPoint } from "./io/consume/start-point.ts";
 export { type ClientOptions, Stratalog } from "./io/stratalog.ts";
 export type { ClientEnvironment } from "./ports/environment.ts";
 export type { Connection, OutgoingStream, StreamListener, Transport } from "./ports/transport.ts";
