@@ -21,6 +21,7 @@ import type {
 } from "../ports/transport.ts";
 import { BulkChannel, CONNECT_TIMEOUT_MS } from "./bulk-channel.ts";
 import { CONSUME, GROUP_SESSION, PRODUCE_STREAM, WORK } from "./bulk-methods.ts";
+import { CallTurns } from "./call-turns.ts";
 import type { ChannelSecurity, SecurityOf } from "./client-tls.ts";
 
 /** Stands in for a stream that could not be opened. */
@@ -52,6 +53,8 @@ class GrpcConnection implements TokenConnection {
   /** By service and method. */
   readonly #bulk: ReadonlyMap<string, BulkChannel<unknown, unknown>>;
   readonly #clients = new Map<ServiceName, Client>();
+  /** By method. */
+  readonly #turns = new Map<PropertyKey, CallTurns>();
   /** Clients that are connecting, with a time limit. */
   readonly #dialling = new Set<Client>();
   /** Cancels the open calls. */
@@ -74,7 +77,23 @@ class GrpcConnection implements TokenConnection {
     ]);
   }
 
-  async call<S extends ServiceName, M extends UnaryName<S>>(
+  call<S extends ServiceName, M extends UnaryName<S>>(
+    service: S,
+    method: M,
+    request: MethodRequest<S, M>,
+    options: CallLimits & { readonly token?: string },
+  ): Promise<MethodResponse<S, M>> {
+    const { totalMs } = options;
+    if (totalMs === undefined) return this.#call(service, method, request, options);
+    const turns =
+      this.#turns.get(method) ?? new CallTurns({ clock: this.#clock, timers: this.#timers });
+    this.#turns.set(method, turns);
+    return turns.run({ ...options, totalMs }, (timeoutMs) =>
+      this.#call(service, method, request, { ...options, timeoutMs }),
+    );
+  }
+
+  async #call<S extends ServiceName, M extends UnaryName<S>>(
     service: S,
     method: M,
     request: MethodRequest<S, M>,

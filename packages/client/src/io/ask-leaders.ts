@@ -72,7 +72,11 @@ export async function askLeaders<Question extends LeaderQuestion>(
       [...groups].map(async ([connection, group]) => {
         for (let from = 0; from < group.length; from += QUESTIONS_PER_REQUEST) {
           const some = group.slice(from, from + QUESTIONS_PER_REQUEST);
-          const limits = { timeoutMs: answerTimeoutMs(attempt, leftMs()), signal };
+          const limits = {
+            timeoutMs: answerTimeoutMs(attempt, leftMs()),
+            totalMs: leftMs(),
+            signal,
+          };
           const answers = ask(
             connection,
             some.map(({ question }) => question),

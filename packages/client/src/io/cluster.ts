@@ -334,7 +334,8 @@ export class Cluster {
       try {
         const { service, method, request, signal } = call;
         const connection = this.#pool.get(address);
-        const limits = { timeoutMs, signal };
+        const totalMs = call.effect === "read" ? remainingMs : undefined;
+        const limits = { timeoutMs, totalMs, signal };
         const value = await connection.call(service, method, request, limits);
         this.#markGood(address);
         this.waits.end("brokers");

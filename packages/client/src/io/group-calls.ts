@@ -57,7 +57,8 @@ export async function callCoordinator<M extends UnaryName<"GroupService">>(
     try {
       const { connection } = await findCoordinator(cluster, groupId, signal);
       const timeoutMs = isRead ? answerTimeoutMs(attempt, leftMs()) : Math.max(1, leftMs());
-      const value = await connection.call("GroupService", method, request, { timeoutMs, signal });
+      const limits = { timeoutMs, totalMs: isRead ? leftMs() : undefined, signal };
+      const value = await connection.call("GroupService", method, request, limits);
       return { ok: true, value };
     } catch (thrown) {
       const error = CodedError.from(thrown);

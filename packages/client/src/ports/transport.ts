@@ -27,6 +27,11 @@ export type MethodResponse<S extends ServiceName, M extends keyof Contract[S]> =
 /** Bounds of one call. */
 export interface CallLimits {
   readonly timeoutMs: number;
+  /**
+   * Set for an attempt that is repeated after its timeout: the time left for all attempts. Behind
+   * many calls of its method it then waits for up to this long, before `timeoutMs` begins.
+   */
+  readonly totalMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 

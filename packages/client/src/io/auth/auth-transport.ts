@@ -51,7 +51,7 @@ class AuthConnection implements Connection {
     service: S,
     method: M,
     request: MethodRequest<S, M>,
-    { timeoutMs, signal }: CallLimits,
+    { timeoutMs, totalMs, signal }: CallLimits,
   ): Promise<MethodResponse<S, M>> {
     const { clock } = this.#options;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
@@ -60,7 +60,7 @@ class AuthConnection implements Connection {
       signal,
     });
     const send = (token: string) =>
-      this.#inner.call(service, method, request, { ...limits(), token });
+      this.#inner.call(service, method, request, { ...limits(), totalMs, token });
     const token = await this.#token(limits());
     try {
       return await send(token);

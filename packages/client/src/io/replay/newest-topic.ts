@@ -1,6 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import { RETRY_BACKOFF } from "../../core/backoff.ts";
 import type { KnownTopic } from "../../core/metadata-cache.ts";
+import type { CallLimits } from "../../ports/transport.ts";
 import type { Cluster } from "../cluster.ts";
 import { answerTimeoutMs, retryUntil } from "../retry-until.ts";
 
@@ -19,7 +20,7 @@ export async function newestTopic(
   return await retryUntil(cluster, { backoff: RETRY_BACKOFF, leftMs, signal }, async (attempt) => {
     await cluster.topic(topic, signal);
     const timeoutMs = answerTimeoutMs(attempt, leftMs());
-    const error = await askAll(cluster, topic, { timeoutMs, signal });
+    const error = await askAll(cluster, topic, { timeoutMs, totalMs: leftMs(), signal });
     if (error === undefined) return { ok: true, value: await cluster.topic(topic, signal) };
     if (!error.retriable) throw error;
     return { ok: false, error };
@@ -30,7 +31,7 @@ export async function newestTopic(
 async function askAll(
   cluster: Cluster,
   topic: string,
-  limits: { readonly timeoutMs: number; readonly signal: AbortSignal | undefined },
+  limits: CallLimits,
 ): Promise<CodedError | undefined> {
   const request = { topics: [topic] };
   const asked = cluster.cache.brokerIds().flatMap((brokerId) => {

@@ -65,7 +65,11 @@ export async function readKey<Key, Value>(
     const timeoutMs = answerTimeoutMs(attempt, limits.leftMs());
     try {
       const whole = { ...request, wholeBatches: true, findDeletion: query.findsDeletion };
-      const value = await leader.call("StreamService", "read", whole, { timeoutMs, signal });
+      const value = await leader.call("StreamService", "read", whole, {
+        timeoutMs,
+        totalMs: limits.leftMs(),
+        signal,
+      });
       return { ok: true, value };
     } catch (thrown) {
       cluster.scope.check(signal);

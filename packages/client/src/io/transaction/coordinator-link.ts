@@ -40,7 +40,8 @@ export class CoordinatorLink {
         asked ??= await this.#find({ timeoutMs: Math.max(1, leftMs()), signal });
         this.#known = asked;
         const timeoutMs = answerTimeoutMs(silenceCount + 1, leftMs());
-        return { ok: true, value: await ask(asked.connection, { timeoutMs, signal }) };
+        const limits = { timeoutMs, totalMs: leftMs(), signal };
+        return { ok: true, value: await ask(asked.connection, limits) };
       } catch (thrown) {
         const error = CodedError.from(thrown);
         const isMissing = error.code === "UNKNOWN_TOPIC_OR_PARTITION" && topicLeftMs() <= 0;
