@@ -5,6 +5,7 @@ import type { ProducerOptions, SendGate } from "../producer/producer-options.ts"
 import { abortedError, Scope } from "../scope.ts";
 import { warnOnce } from "../warn-once.ts";
 import type { LinkLimits } from "./coordinator-link.ts";
+import { closeWhenDropped } from "./dropped-sessions.ts";
 import { abortedBy, isUnanswered, timedOut, TIMEOUT_HINTS } from "./endings.ts";
 import { RunningTransaction, type RecordWriter } from "./running-transaction.ts";
 import { unlessSerialized } from "./serialized-bytes.ts";
@@ -65,6 +66,7 @@ export class TransactionRunner {
     this.#scope = new Scope("producer", cluster.environment.timers, scope);
     this.#timeoutMs = options.transactionTimeoutMs ?? TRANSACTION_TIMEOUT_MS;
     this.#session = new WriterSession(cluster, options.transactionalId, this.#timeoutMs);
+    this.#scope.onClose(closeWhenDropped(cluster, this, this.#session));
     const gate: SendGate = (queue, sender) => this.#open?.gate(queue, sender) === true;
     this.#newWriter = () => newWriter(writerOptions(options), gate);
     this.#scope.onClose(() => void this.#writer?.close({ timeoutMs: 0 }).catch(() => {}));
