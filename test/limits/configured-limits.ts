@@ -19,7 +19,10 @@ const ROWS: readonly Row[] = [
   ],
   ["connection.keepalive.interval.ms", "the client gets a ping"],
   ["connection.keepalive.timeout.ms", "the connection is closed"],
-  ["connection.max.streams", "the call waits at the client"],
+  [
+    "connection.max.streams",
+    "a call waits at the client; the SDK opens [another connection](#one-client) for a stream",
+  ],
   ["connection.max.header.bytes", "the call is refused"],
   [
     "connection.max.bytes",

@@ -1,4 +1,5 @@
 import { configReference } from "@stratalog/broker";
+import { CLIENT_ROWS } from "./client-rows.ts";
 import { CONFIGURED_LIMITS } from "./configured-limits.ts";
 import { FIXED_LIMITS } from "./fixed-limits.ts";
 import { OTHER_LIMITS } from "./other-limits.ts";
@@ -16,6 +17,16 @@ const INTRODUCTION = `# Limits
 What bounds clients and other brokers, and what happens beyond. A broker at a limit goes on serving
 all others. A test holds every row to its edge. Generated from the schema and those tests by
 \`npx vitest run test/limits/page.test.ts -u\`.
+`;
+
+const CLIENT_NOTES = `The number of producers, queues and event streams of a client has no limit. Each worker, reader and
+group member has one HTTP/2 stream to every broker that it uses, and the client opens a further
+connection for every \`connection.max.streams\` of a kind. A thousand workers therefore take 8 of the
+connections that \`max.connections.per.ip\` allows. If a broker closes a connection for that limit,
+the client logs that it waits for the broker and keeps trying; the broker's log names the limit.
+
+Memory is bounded for each part, and not for the client as a whole: \`maxBufferBytes\` for a
+producer, and \`bufferBytes\` for a reader. Lower them if many parts may have a backlog at once.
 `;
 
 const NOTES = `## Many partitions
@@ -79,6 +90,7 @@ export function limitsPage(): string {
     code,
   ]);
   const others = OTHER_LIMITS.map(({ what, bound, beyond }) => [what, bound, beyond]);
+  const clients = CLIENT_ROWS.map(({ what, bound, beyond }) => [what, bound, beyond]);
   const queues = QUEUE_ROWS.map(({ what, bound, beyond }) => [what, bound, beyond]);
   const transactions = TRANSACTION_ROWS.map(({ what, bound, beyond }) => [what, bound, beyond]);
   return `${INTRODUCTION}
@@ -92,6 +104,11 @@ ${table(["setting", "default", "beyond it"], configured)}
 
 ${table(["what", "most", "beyond it"], [...fixed, ...others])}
 
+## One client
+
+${table(["what", "most", "beyond it"], clients)}
+
+${CLIENT_NOTES}
 ## Queues
 
 ${table(["what", "most", "beyond it"], queues)}

@@ -3,6 +3,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { repositoryRoot } from "../skips.ts";
+import { CLIENT_ROWS } from "./client-rows.ts";
 import { CONFIGURED_LIMITS } from "./configured-limits.ts";
 import { OTHER_LIMITS } from "./other-limits.ts";
 import { limitsPage, settings } from "./limits-page.ts";
@@ -25,7 +26,13 @@ describe("the page about limits", () => {
   });
 
   it("tells of nothing that no test holds to its edge", async () => {
-    const rows = [...CONFIGURED_LIMITS, ...OTHER_LIMITS, ...QUEUE_ROWS, ...TRANSACTION_ROWS];
+    const rows = [
+      ...CONFIGURED_LIMITS,
+      ...OTHER_LIMITS,
+      ...CLIENT_ROWS,
+      ...QUEUE_ROWS,
+      ...TRANSACTION_ROWS,
+    ];
     for (const { proof } of rows) {
       const text = await readFile(join(repositoryRoot, proof.file), "utf8");
       expect([proof.file, proof.claim, text.includes(proof.claim)]).toEqual([

@@ -37,7 +37,10 @@ export const limitSettings = {
     ),
   "connection.max.streams": whole(1, 100_000)
     .default(128)
-    .describe("Concurrent calls and streams per connection; further ones wait in the client."),
+    .describe(
+      "Concurrent calls and streams per connection. Further calls wait in the client; for further " +
+        "streams the SDK opens another connection.",
+    ),
   "connection.max.header.bytes": whole(KIB, MIB)
     .default(16 * KIB)
     .describe("Size of one call's headers, as HTTP/2 counts it."),

@@ -1,0 +1,51 @@
+import type { OtherLimit } from "./limit.ts";
+
+const STREAMS = "packages/testing/src/stream-limits.test.ts";
+const PER_BROKER = "4,096, which is 32 times `connection.max.streams`";
+const REFUSED = "INVALID_REQUEST at once, with the subcode `too-many-streams`";
+
+/** Limits of one client of the SDK. */
+export const CLIENT_ROWS: readonly OtherLimit[] = [
+  {
+    what: "workers and job loops that use one broker",
+    bound: PER_BROKER,
+    beyond: REFUSED,
+    proof: { file: STREAMS, claim: "serves workers up to the limit, refuses one more" },
+  },
+  {
+    what: "consumers, replays and follows that read from one broker",
+    bound: PER_BROKER,
+    beyond: REFUSED,
+    proof: { file: STREAMS, claim: "serves readers up to the limit, and refuses one more" },
+  },
+  {
+    what: "group members that one broker coordinates",
+    bound: PER_BROKER,
+    beyond: REFUSED,
+    proof: { file: STREAMS, claim: "serves group members up to the limit, and refuses one more" },
+  },
+  {
+    what: "produce streams to one broker",
+    bound: "100",
+    beyond: "further producers share them",
+    proof: { file: STREAMS, claim: "has no limit for producers" },
+  },
+  {
+    what: "reads of one kind in flight to one broker, such as look-ups of a coordinator",
+    bound: "100",
+    beyond: "they take turns, within `requestTimeoutMs`",
+    proof: {
+      file: "packages/client/src/grpc/call-turns.test.ts",
+      claim: "are all answered, although the last waits for many times its timeout",
+    },
+  },
+  {
+    what: "producer ids that a partition remembers, of all clients",
+    bound: "10,000",
+    beyond: "the least recently used is forgotten, and its retry of a batch could be stored twice",
+    proof: {
+      file: "packages/partition/src/core/producer-table.test.ts",
+      claim: "forgets the least recently used producer above its limit",
+    },
+  },
+];
