@@ -39,26 +39,23 @@ export class TransactionAttempt {
     return [...TransactionAttempt.#active].filter((each) => each.number > number);
   }
 
-  /** Calls the transaction's function. */
-  async run<T>(work: () => T | PromiseLike<T>): Promise<T> {
+  /** Calls the transaction's function. The attempt is active until `onReturned`. */
+  call<T>(work: () => T): T {
     const active = TransactionAttempt.#active;
     const [oldest] = active;
     if (oldest !== undefined && active.size >= ACTIVE_MAX) active.delete(oldest);
     active.add(this);
-    try {
-      return await TransactionAttempt.#call(this, work);
-    } finally {
-      active.delete(this);
-    }
-  }
-
-  static #call<T>(attempt: TransactionAttempt, work: () => T): T {
     const outer = TransactionAttempt.#current;
-    TransactionAttempt.#current = attempt;
+    TransactionAttempt.#current = this;
     try {
       return work();
     } finally {
       TransactionAttempt.#current = outer;
     }
+  }
+
+  /** The function has finished, which may be long after its transaction has timed out. */
+  onReturned(): void {
+    TransactionAttempt.#active.delete(this);
   }
 }

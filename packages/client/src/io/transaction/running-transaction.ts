@@ -46,11 +46,11 @@ export interface OffsetClaim {
   join?(attempt: TransactionAttempt, signal: AbortSignal): Promise<void>;
   /** Throws when the offsets no longer hold, as when the consumer has lost a partition. */
   check(): void;
-  onEnded(outcome: TransactionOutcome): void;
+  onEnded(outcome: KnownOutcome): void;
 }
 
 /** How a transaction has ended, as far as its producer knows. */
-export type TransactionOutcome = "committed" | "aborted" | "unknown";
+export type KnownOutcome = "committed" | "aborted" | "unknown";
 
 /**
  * A transaction from its start to its end. It lists a partition at the coordinator before a batch
@@ -201,7 +201,7 @@ export class RunningTransaction {
     await this.#adding;
   }
 
-  end(outcome: TransactionOutcome): void {
+  end(outcome: KnownOutcome): void {
     for (const claim of this.#claims) claim.onEnded(outcome);
     this.#ended.resolve();
   }

@@ -200,7 +200,7 @@ export class TransactionRunner {
   /** The coordinator must not abort a transaction before the timeout that its call has set. */
   async #readyFor(timeoutMs: number | undefined, limits: LinkLimits): Promise<void> {
     const session = this.#session;
-    session.setTimeout(Math.max(this.#timeoutMs, Math.ceil(timeoutMs ?? 0)));
+    session.useTimeout(Math.max(this.#timeoutMs, Math.ceil(timeoutMs ?? 0)));
     try {
       await session.ready(limits);
     } catch (thrown) {
@@ -209,7 +209,7 @@ export class TransactionRunner {
       if (code !== "INVALID_TRANSACTION_TIMEOUT" || !(this.#timeoutMs <= maxMs)) throw thrown;
       const text = `transaction: timeoutMs is above the brokers' transaction.max.timeout.ms, so ${maxMs} ms apply`;
       warnOnce(this.#cluster.environment.logger, { option: "timeoutMs" }, text);
-      session.setTimeout(maxMs);
+      session.useTimeout(maxMs);
       await session.ready(limits);
     }
   }
@@ -258,7 +258,12 @@ export class TransactionRunner {
     const timer = hasDefaultTimeout ? timers.after(this.#timeoutMs, onTimeout) : undefined;
     const unlink = onAbort(signal, () => interrupt(signal.reason));
     const prepared = async (): Promise<T> => {
-      const value = await open.attempt.run(() => work(open));
+      let value: T;
+      try {
+        value = await open.attempt.call(() => work(open));
+      } finally {
+        open.attempt.onReturned();
+      }
       await open.prepare();
       return value;
     };

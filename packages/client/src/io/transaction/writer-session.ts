@@ -63,7 +63,7 @@ export class WriterSession {
   }
 
   /** Sets the coordinator's timeout of the next transactions. A change takes a new epoch. */
-  setTimeout(timeoutMs: number): void {
+  useTimeout(timeoutMs: number): void {
     if (timeoutMs !== this.#timeoutMs) this.#isStale = true;
     this.#timeoutMs = timeoutMs;
   }
