@@ -65,8 +65,9 @@ Examples:
   strata stream append orders order-17 --expect 4711 < events.jsonl
   strata stream append orders order-17 '{"type":"Paid"}' --id payment-88
 
-Each argument is one event; without any, each line of the input that is not blank, or each JSON object
-if the input is indented. Broken JSON is refused, and so is other text for a key whose events are JSON.
+Each argument is one event; without any, each line of the input that is not blank, or each JSON
+object if the input is indented. Broken JSON is refused, and so is other text for a key whose events
+are JSON.
 
 It prints the new revision. Exit code 6 when the key is not at the expected one. --expect needs
 index.keys=true on the topic, and --id needs message.id.window.ms.`;

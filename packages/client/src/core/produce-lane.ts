@@ -70,8 +70,8 @@ export class ProduceLane {
    */
   #knownUntilMs = Number.NEGATIVE_INFINITY;
   /**
-   * The last answer was a refusal for known message ids, as all are when an import is repeated. The
-   * broker would search the ids of the batches behind the next one only to refuse them as out of order.
+   * The last batch was refused for known message ids, as all are when an import is repeated. Were
+   * several in flight, the broker would search their ids only to refuse them as out of order.
    */
   #isRepeating = false;
   #topicId: string | undefined;

@@ -1,7 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import { isPromiseLike } from "../../core/json-form.ts";
 import { fromPublicOffset, toPublicOffset } from "../../core/public-offset.ts";
-import { StateSnapshot } from "../../core/state-snapshot.ts";
+import { ChangeGuard } from "../change-guard.ts";
 import type { Revision, UpdateOptions } from "./stream-types.ts";
 
 type Folding<Event, State> = Pick<UpdateOptions<Event, State>, "fold" | "from"> & {
@@ -69,7 +69,7 @@ export class EntityState<Event, State> {
    */
   #foldUntilPromise(before: State, events: Iterator<Event>): State {
     const { initial, fold } = this.#folding;
-    const snapshot = new StateSnapshot(initial);
+    const guard = new ChangeGuard(initial);
     let state = before;
     try {
       for (let event = events.next(); event.done !== true; event = events.next()) {
@@ -77,21 +77,21 @@ export class EntityState<Event, State> {
         if (isPromiseLike(state)) break;
       }
     } catch (error) {
-      snapshot.moveChanges(undefined);
+      guard.moveChanges(undefined);
       throw error;
     }
     // A promise hides its state, so nothing can be moved.
-    if (isPromiseLike(state)) return this.#watched(state, snapshot) as State;
-    const moved = snapshot.moveChanges(state);
+    if (isPromiseLike(state)) return this.#watched(state, guard) as State;
+    const moved = guard.moveChanges(state);
     if (moved !== undefined) return moved.result;
     if (state === initial) changedInitials.add(initial as object);
     return state;
   }
 
-  async #watched(promised: PromiseLike<unknown>, snapshot: StateSnapshot): Promise<unknown> {
+  async #watched(promised: PromiseLike<unknown>, guard: ChangeGuard): Promise<unknown> {
     const state = await promised;
     const { initial } = this.#folding;
-    if (state === initial && snapshot.isChanged) changedInitials.add(initial as object);
+    if (state === initial && guard.isChanged) changedInitials.add(initial as object);
     return state;
   }
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { StateSnapshot } from "./state-snapshot.ts";
+import { ChangeGuard } from "./change-guard.ts";
 
-describe("a snapshot of a state", () => {
+describe("a guard against changes in place", () => {
   it("moves changes of objects, lists, maps, sets and dates to copies", () => {
     const make = () => ({
       n: 0,
@@ -20,7 +20,7 @@ describe("a snapshot of a state", () => {
       return state;
     };
     const initial = make();
-    const moved = new StateSnapshot(initial).moveChanges(change(initial));
+    const moved = new ChangeGuard(initial).moveChanges(change(initial));
     expect(initial).toStrictEqual(make());
     expect(moved?.result).toStrictEqual(change(make()));
     expect(moved?.result.map.get("k")).toBe(moved?.result.list);
@@ -29,11 +29,11 @@ describe("a snapshot of a state", () => {
   it("keeps the identity of whatever was not changed", () => {
     const open = { name: "open" };
     const initial = Object.freeze({ status: open, items: [] });
-    const snapshot = new StateSnapshot(initial);
-    expect(snapshot.moveChanges(initial)?.result).toBe(initial);
+    const guard = new ChangeGuard(initial);
+    expect(guard.moveChanges(initial)?.result).toBe(initial);
     initial.items.push(1);
     const next = { before: initial, items: initial.items };
-    expect(snapshot.moveChanges(next)?.result).toBe(next);
+    expect(guard.moveChanges(next)?.result).toBe(next);
     expect(next).toEqual({ before: { status: open, items: [1] }, items: [1] });
     expect(next.before.status).toBe(open);
     expect(initial.items).toEqual([]);
@@ -47,10 +47,10 @@ describe("a snapshot of a state", () => {
       },
     };
     initial.self = initial;
-    const snapshot = new StateSnapshot(initial);
-    expect(snapshot.isChanged).toBe(false);
+    const guard = new ChangeGuard(initial);
+    expect(guard.isChanged).toBe(false);
     initial.items.push(1);
-    const { result } = snapshot.moveChanges(initial);
+    const { result } = guard.moveChanges(initial);
     expect([result.self === result, result.copy, initial.copy]).toEqual([true, [1], []]);
   });
 
@@ -58,9 +58,9 @@ describe("a snapshot of a state", () => {
     const cart = new (class Cart {
       items = [];
     })();
-    const snapshot = new StateSnapshot(cart);
+    const guard = new ChangeGuard(cart);
     cart.items.push(1);
-    expect(snapshot.moveChanges(cart)).toBeUndefined();
+    expect(guard.moveChanges(cart)).toBeUndefined();
     expect(cart.items).toEqual([1]);
   });
 });

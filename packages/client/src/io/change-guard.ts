@@ -71,7 +71,7 @@ const KINDS = new Map<unknown, Kind>([
  * Copying the value beforehand would be simpler, but programs compare states, and constants inside
  * them, with `===`.
  */
-export class StateSnapshot {
+export class ChangeGuard {
   readonly #contents: ReadonlyMap<object, Content>;
 
   constructor(value: unknown) {
