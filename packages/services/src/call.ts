@@ -10,7 +10,7 @@ export interface Call {
 }
 
 /** A call of a method that can also check its change without making it. */
-export interface ChangeCall extends Call {
+export interface DryRunCall extends Call {
   readonly isDryRun?: boolean;
 }
 

@@ -17,7 +17,7 @@ import {
 } from "@stratalog/access";
 import { CodedError, refusalError } from "@stratalog/base";
 import { refuseEarlyAccess } from "@stratalog/metadata";
-import type { Call, ChangeCall } from "../call.ts";
+import type { Call, DryRunCall } from "../call.ts";
 import { dryRun } from "../cluster/dry-run.ts";
 import { checkCurrent, checkFormed, followChange } from "../cluster/metadata-wait.ts";
 import type { Controller } from "../ports/cluster.ts";
@@ -30,7 +30,7 @@ import type { Quotas, QuotaUsage } from "./quotas.ts";
 const OWN_CHANGES_PER_SECOND = 2;
 
 type Caller = Pick<Call, "principal">;
-type TimedCaller = Pick<ChangeCall, "principal" | "timeoutMs" | "isDryRun">;
+type TimedCaller = Pick<DryRunCall, "principal" | "timeoutMs" | "isDryRun">;
 
 /** A user without keys and hashes. */
 export interface UserView extends Pick<User, "name" | "isEnabled" | "grants" | "quota"> {

@@ -10,7 +10,7 @@ import {
   type TopicImage,
 } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
-import type { Call, ChangeCall } from "../call.ts";
+import type { Call, DryRunCall } from "../call.ts";
 import { dryRun } from "../cluster/dry-run.ts";
 import { checkFormed, followChange } from "../cluster/metadata-wait.ts";
 import { checkGroupId } from "../groups/group-service.ts";
@@ -76,7 +76,7 @@ export class QueueService {
   }
 
   /** Creates a queue, and its topic when that is missing. The topic's default name is the queue's. */
-  async create(creation: QueueCreation, call: ChangeCall): Promise<QueueInfo> {
+  async create(creation: QueueCreation, call: DryRunCall): Promise<QueueInfo> {
     const { finder, metadata, topics } = this.#options;
     const { name, from = "earliest", isOrderedByKey = false } = creation;
     const topic = creation.topic === undefined || creation.topic === "" ? name : creation.topic;
@@ -111,7 +111,7 @@ export class QueueService {
     return await this.#create({ ...queue, changes: {} }, call);
   }
 
-  async alter(name: QueueName, wanted: QueueChanges, call: ChangeCall): Promise<QueueInfo> {
+  async alter(name: QueueName, wanted: QueueChanges, call: DryRunCall): Promise<QueueInfo> {
     const { finder, controller } = this.#options;
     const { topic, queue } = finder.named(name, "manageQueue", call.principal);
     const address = { topicId: topic.topicId, number: queue.number };
@@ -128,7 +128,7 @@ export class QueueService {
   }
 
   /** Deletes a queue with what it knows of its jobs. The topic and its records stay. */
-  async delete(name: QueueName, call: ChangeCall): Promise<void> {
+  async delete(name: QueueName, call: DryRunCall): Promise<void> {
     const { finder, controller } = this.#options;
     const { topic, queue } = finder.named(name, "manageQueue", call.principal);
     const address = { topicId: topic.topicId, number: queue.number };
@@ -202,7 +202,7 @@ export class QueueService {
   /** Answers when the leaders have opened the queue, so that "latest" misses no later record. */
   async #create(
     wanted: Omit<CreateQueue, "type" | "queueId">,
-    call: ChangeCall,
+    call: DryRunCall,
   ): Promise<QueueInfo> {
     const { finder, controller, random, clock } = this.#options;
     const deadlineMs = clock.monotonicMs() + call.timeoutMs;

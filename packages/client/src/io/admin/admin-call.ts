@@ -22,8 +22,8 @@ export interface TakenChange<Options> {
 }
 
 /**
- * Checks the options of a call that changes something. A dry run also counts when it is asked for in
- * `subjects`, the arguments that say what to change, as in `deleteQueue({ name, dryRun: true })`.
+ * Checks the options of a call that changes something. A dry run also counts when it is asked for
+ * in `subjects`, the arguments that say what to change, as in `deleteQueue({ name, dryRun: true })`.
  */
 export function takeChange<Options extends { readonly signal?: AbortSignal | undefined }>(
   cluster: Cluster,
@@ -33,7 +33,10 @@ export function takeChange<Options extends { readonly signal?: AbortSignal | und
 ): TakenChange<Options> {
   const { logger } = cluster.environment;
   const options = takeOptions(set, given, logger);
-  const parts = subjects.map((subject) => takeOptions(set, dryRunPartOf(subject), logger));
+  const parts = subjects
+    .map(dryRunPartOf)
+    .filter((part) => Object.keys(part).length > 0)
+    .map((part) => takeOptions(set, { ...options, ...part }, logger));
   return {
     options,
     signal: options.signal,

@@ -47,7 +47,7 @@ import { type BatchImport, importBatches } from "./import-batches.ts";
 import { deleteRecords } from "./delete-records.ts";
 import { describeArchive, describeTopicArchive } from "./describe-archive.ts";
 import { changeDrain, describeDrain } from "./drain.ts";
-import { commitOffsets, deleteGroup, describeGroup, resetOffsets } from "./group-changes.ts";
+import { askForGroup, commitOffsets, deleteEmptyGroup, resetOffsets } from "./group-changes.ts";
 import { groupLag } from "./group-offsets.ts";
 import { describeKeyIndex, type KeyIndexDescription } from "./key-index.ts";
 import { replicationOf, type ReplicationDescription } from "./replication.ts";
@@ -56,7 +56,7 @@ import {
   alterConfig,
   createTopic,
   deleteTopic,
-  describeTopic,
+  askForTopic,
 } from "./topic-changes.ts";
 import { listTopicClients } from "./topic-clients.ts";
 import { TransactionAdmin } from "./transaction-admin.ts";
@@ -97,7 +97,7 @@ export class Admin extends TransactionAdmin {
 
   /** Everything about a topic. Rejects with UNKNOWN_TOPIC_OR_PARTITION. */
   async describeTopic(name: string, options: AdminCallOptions = {}): Promise<TopicDescription> {
-    return await describeTopic(this.#cluster, name, this.#read("describeTopic", options).signal);
+    return await askForTopic(this.#cluster, name, this.#read("describeTopic", options).signal);
   }
 
   /** All topics by name, or those whose names begin with `prefix`. */
@@ -342,7 +342,7 @@ export class Admin extends TransactionAdmin {
 
   /** Everything about a group. Rejects with GROUP_NOT_FOUND. */
   async describeGroup(groupId: string, options: AdminCallOptions = {}): Promise<GroupDescription> {
-    return await describeGroup(this.#cluster, groupId, this.#read("describeGroup", options).signal);
+    return await askForGroup(this.#cluster, groupId, this.#read("describeGroup", options).signal);
   }
 
   /**
@@ -351,11 +351,7 @@ export class Admin extends TransactionAdmin {
    */
   async groupLag(groupId: string, options: AdminCallOptions = {}): Promise<readonly GroupLag[]> {
     const { signal } = this.#read("groupLag", options);
-    return await groupLag(
-      this.#cluster,
-      await describeGroup(this.#cluster, groupId, signal),
-      signal,
-    );
+    return await groupLag(this.#cluster, await askForGroup(this.#cluster, groupId, signal), signal);
   }
 
   /**
@@ -385,7 +381,7 @@ export class Admin extends TransactionAdmin {
 
   /** Deletes a group and its offsets. Rejects with GROUP_NOT_EMPTY while it has members. */
   async deleteGroup(groupId: string, options: AdminChangeOptions = {}): Promise<void> {
-    await deleteGroup(this.#cluster, groupId, this.#change("deleteGroup", options));
+    await deleteEmptyGroup(this.#cluster, groupId, this.#change("deleteGroup", options));
   }
 
   /** Sets offsets of a group without members; creates the group if needed. */

@@ -7,7 +7,7 @@ import type { Cluster } from "../cluster.ts";
 import { listOffsets, offsetSpecOf } from "../list-offsets.ts";
 import type { TakenChange } from "./admin-call.ts";
 import type { DeleteRecordsOptions, PartitionOffset, TopicDescription } from "./admin-types.ts";
-import { describeTopic } from "./topic-changes.ts";
+import { askForTopic } from "./topic-changes.ts";
 
 const END = placeOf(["latest"], ["offset", "timestamp"]);
 
@@ -69,7 +69,7 @@ async function planDeletions(
   deletions: readonly Deletion[],
   signal: AbortSignal | undefined,
 ): Promise<readonly LogStart[]> {
-  refuseCompacted(await describeTopic(cluster, topic, signal));
+  refuseCompacted(await askForTopic(cluster, topic, signal));
   const ask = (at: "earliest" | "latest"): Promise<readonly LogStart[]> => {
     const questions = deletions.map(({ partition }) => ({ topic, partition, at }));
     return listOffsets(cluster, questions, signal);

@@ -14,7 +14,7 @@ type Change = Pick<TakenChange<unknown>, "signal" | "isDryRun">;
 const COMMITTED_OFFSETS_MAX = 10_000;
 
 /** Asks a group's coordinator for its description. */
-export async function describeGroup(
+export async function askForGroup(
   cluster: Cluster,
   groupId: string,
   signal: AbortSignal | undefined,
@@ -52,7 +52,7 @@ export async function resetOffsets(
 }
 
 /** Deletes a group without members. */
-export async function deleteGroup(
+export async function deleteEmptyGroup(
   cluster: Cluster,
   groupId: string,
   { signal, isDryRun }: Change,
@@ -65,7 +65,7 @@ export async function deleteGroup(
     });
     return;
   }
-  const { members } = await describeGroup(cluster, groupId, signal);
+  const { members } = await askForGroup(cluster, groupId, signal);
   if (members.length > 0) throw hasMembers("GROUP_NOT_EMPTY", groupId);
 }
 
@@ -108,7 +108,7 @@ async function groupIfAny(
   signal: AbortSignal | undefined,
 ): Promise<GroupDescription | undefined> {
   try {
-    return await describeGroup(cluster, groupId, signal);
+    return await askForGroup(cluster, groupId, signal);
   } catch (error) {
     if (CodedError.is(error) && error.code === "GROUP_NOT_FOUND") return undefined;
     throw error;

@@ -7,7 +7,7 @@ import { ADMIN_OPTIONS } from "./admin-options.ts";
 import type { AdminCallOptions } from "./admin-types.ts";
 import { repairsDescription } from "./describe.ts";
 import type { RepairsDescription, ReplicaChangeOptions } from "./repair-types.ts";
-import { describeTopic } from "./topic-changes.ts";
+import { askForTopic } from "./topic-changes.ts";
 
 const UINT32_MAX = 2 ** 32 - 1;
 /** Before it describes repairs, the controller waits some seconds for each broker's answer. */
@@ -158,7 +158,7 @@ export class RepairAdmin {
     { topic, partition }: TopicPartition,
     signal: AbortSignal | undefined,
   ): Promise<boolean> {
-    const found = (await describeTopic(this.#cluster, topic, signal)).partitions[partition];
+    const found = (await askForTopic(this.#cluster, topic, signal)).partitions[partition];
     if (found !== undefined) return found.move !== undefined;
     const message = `topic ${topic} has no partition ${partition}`;
     throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", message, { details: { topic, partition } });

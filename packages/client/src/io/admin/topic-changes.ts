@@ -21,7 +21,7 @@ import { compareTopic, newTopicSettings, settingEntries } from "./topic-settings
 type Method = UnaryName<"AdminService">;
 
 /** Asks any broker for a topic's description. */
-export async function describeTopic(
+export async function askForTopic(
   cluster: Cluster,
   name: string,
   signal: AbortSignal | undefined,
@@ -56,7 +56,7 @@ export async function createTopic(
     if (!isThere || wanted.ifNotExists !== true) throw error;
     // Another client may have created it just now, so this waits until a broker knows the topic.
     await cluster.topic(name, signal);
-    const found = await describeTopic(cluster, name, signal);
+    const found = await askForTopic(cluster, name, signal);
     warnOfDifferences(logger, { kind: "topic", name }, compareTopic(wanted, found));
     return { ...found, isNew: false };
   }

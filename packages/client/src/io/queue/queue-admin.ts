@@ -23,7 +23,7 @@ import {
   warnOfDifferences,
   warnOfErasedStreams,
 } from "../admin/setting-warnings.ts";
-import { describeTopic } from "../admin/topic-changes.ts";
+import { askForTopic } from "../admin/topic-changes.ts";
 import type { Cluster } from "../cluster.ts";
 import { takeOptions } from "../take-options.ts";
 import { NEW_QUEUE_OPTIONS, QUEUE_SETTINGS, withRetrySettings } from "./new-queue-options.ts";
@@ -226,7 +226,7 @@ export class QueueAdmin extends RepairAdmin {
     { topic }: QueueSummary,
     signal: AbortSignal | undefined,
   ): Promise<TopicDescription | undefined> {
-    return describeTopic(this.#cluster, topic, signal).catch(() => undefined);
+    return askForTopic(this.#cluster, topic, signal).catch(() => undefined);
   }
 }
 
