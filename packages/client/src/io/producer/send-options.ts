@@ -9,7 +9,7 @@ const ANY = { kind: checkedLater("anything") };
 const IN_THE_RECORD = "it is a field of each record";
 
 /** What belongs to a record is refused beside it, where it would not be stored. */
-const REFUSED = {
+export const REFUSED_BESIDE_RECORDS = {
   ...NOT_FOR_PRODUCERS,
   ...idWords('give each record its own "id"'),
   ...wordsWith(["key", "headers", "timestamp", "partition"], IN_THE_RECORD),
@@ -17,7 +17,7 @@ const REFUSED = {
 const HINTS = wordsWith(["acks", "compression"], "it is an option of log.producer");
 
 function lastArgument(owner: string): OptionSet {
-  const set = changeOptions(owner, REFUSED);
+  const set = changeOptions(owner, REFUSED_BESIDE_RECORDS);
   return { ...set, hints: { ...set.hints, ...HINTS } };
 }
 
@@ -30,7 +30,10 @@ export const SEND_BATCH_OPTIONS = lastArgument("sendBatch");
 /** The same for `append`. */
 export const PRODUCER_APPEND_OPTIONS: OptionSet = {
   ...lastArgument("append"),
-  refused: { ...REFUSED, ...conditionWords('put "expectedOffset" into the first argument') },
+  refused: {
+    ...REFUSED_BESIDE_RECORDS,
+    ...conditionWords('put "expectedOffset" into the first argument'),
+  },
 };
 
 const ENQUEUE = lastArgument("enqueue");
@@ -45,7 +48,7 @@ export const BATCH_FIELDS: OptionSetOf<SendBatch<unknown, unknown>> = {
   isLenient: true,
   rules: { topic: ANY, partition: ANY, records: { ...ANY, otherWords: ["messages"] } },
   refusesDryRun: true,
-  refused: REFUSED,
+  refused: REFUSED_BESIDE_RECORDS,
   hints: { ...HINTS, signal: "it belongs into the second argument" },
 };
 

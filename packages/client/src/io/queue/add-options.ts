@@ -2,6 +2,7 @@ import type { Logger } from "@stratalog/base";
 import { changeOptions } from "../../core/options/call-options.ts";
 import { needsNoCheck, type OptionSet, type OptionSetOf } from "../../core/options/option-check.ts";
 import { checkedLater } from "../../core/options/option-kind.ts";
+import { conditionWords } from "../../core/options/write-words.ts";
 import type { WaitOptions } from "../producer/producer-requests.ts";
 import { takeOptions } from "../take-options.ts";
 import type { JobTiming } from "./job-timing.ts";
@@ -13,12 +14,13 @@ export interface AddOptions extends WaitOptions, JobTiming {}
 const JOB_WORDS: Readonly<Record<string, readonly string[]>> = {
   delayMs: ["delay", "delaySeconds"],
   at: ["runAt", "deliverAt", "startAfter"],
-  id: ["id", "jobId", "deduplicationId", "deduplication", "singletonKey"],
+  id: ["id", "ids", "jobId", "deduplicationId", "deduplication", "singletonKey"],
   key: ["key"],
   headers: ["headers"],
   partition: ["partition"],
   timestamp: ["timestamp"],
 };
+const NO_CONDITION = "a job is added without a condition; give it an id to add it once";
 const NO_SIGNAL: WaitOptions = {};
 const OF_THE_QUEUE = "it is a setting of the queue: give it to createQueue or alterQueue";
 
@@ -38,7 +40,7 @@ function addOptions(owner: string): OptionSetOf<AddOptions> {
   return {
     ...base,
     rules: { ...base.rules, ...TIMING_RULES },
-    refused: Object.fromEntries(advice),
+    refused: { ...conditionWords(NO_CONDITION), ...Object.fromEntries(advice) },
     hints: {
       ...base.hints,
       ...Object.fromEntries(advice),

@@ -1,7 +1,8 @@
 import { CodedError, type Logger, machineClock } from "@stratalog/base";
-import { checkOptions, type OptionSetOf } from "../../core/options/option-check.ts";
+import type { OptionSetOf } from "../../core/options/option-check.ts";
 import { checkedLater } from "../../core/options/option-kind.ts";
 import { conditionWords, idWords } from "../../core/options/write-words.ts";
+import { stderrLogger } from "../../grpc/stderr-logger.ts";
 import { checkTimingHeader, type JobTiming, timingHeaders } from "./job-timing.ts";
 import { headerList, type ProducerRecord } from "../producer/producer-record.ts";
 import { takeOptions } from "../take-options.ts";
@@ -54,13 +55,14 @@ const JOB_FIELDS_WITHOUT_ID: OptionSetOf<NewJob> = {
 
 /**
  * The headers that delay a record of any producer, or give it a priority, in the queues of its
- * topic. `delayMs` counts from `nowMs`. Throws INVALID_REQUEST for what cannot be read.
+ * topic. `delayMs` counts from `nowMs`. Throws INVALID_REQUEST for what cannot be read. It has
+ * no client, so it warns of unknown options on stderr.
  */
 export function jobHeaders(
   timing: JobTiming,
   nowMs: number = machineClock.wallMs(),
 ): Record<string, string> {
-  return timingHeaders(checkOptions(TIMING_FIELDS, timing).options, nowMs);
+  return timingHeaders(takeOptions(TIMING_FIELDS, timing, stderrLogger), nowMs);
 }
 
 /**

@@ -7,6 +7,7 @@ import type { Uninferred } from "../../core/uninferred.ts";
 import type { OffsetCommit } from "../consume/consumer-options.ts";
 import type { ProducerRecord } from "../producer/producer-record.ts";
 import type { SendBatch } from "../producer/producer-requests.ts";
+import { REFUSED_BESIDE_RECORDS } from "../producer/send-options.ts";
 import type { SendResult } from "../../core/send-result.ts";
 import type { JobTiming } from "../queue/job-timing.ts";
 import { takeOptions } from "../take-options.ts";
@@ -32,13 +33,13 @@ interface JobQueue<Job> {
 const FOR_THE_TRANSACTION = "pass it to producer.transaction, for the whole transaction";
 
 /** These writes take no options, but programs pass those of the producer's and the consumer's calls. */
-function noOptions(owner: string): OptionSet {
+function noOptions(owner: string, refused: Readonly<Record<string, string>> = {}): OptionSet {
   const hints = { signal: FOR_THE_TRANSACTION, timeoutMs: FOR_THE_TRANSACTION };
-  return { ...changeOptions(owner), rules: {}, hints };
+  return { ...changeOptions(owner, refused), rules: {}, hints };
 }
 
-const SEND_OPTIONS = noOptions("tx.send");
-const SEND_BATCH_OPTIONS = noOptions("tx.sendBatch");
+const SEND_OPTIONS = noOptions("tx.send", REFUSED_BESIDE_RECORDS);
+const SEND_BATCH_OPTIONS = noOptions("tx.sendBatch", REFUSED_BESIDE_RECORDS);
 const COMMIT_OFFSETS_OPTIONS = noOptions("tx.commitOffsets");
 
 /**
