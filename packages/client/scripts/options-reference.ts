@@ -101,35 +101,8 @@ export function optionsPage(): string {
     const head = ["| option | it may be | default | meaning |", "| --- | --- | --- | --- |"];
     return [`## ${call}`, "", ...head, ...rowsOf(set, source, "")].join("\n");
   });
-  return `# Options of the SDK
-
-This page is generated from the SDK's types and checks by \`npm run docs:options\`.
-
-## How options are checked
-
-Every call checks its options at run time, also in JavaScript. A refused call fails with INVALID_CONFIG or INVALID_REQUEST and changes
-nothing. Each warning goes to the client's logger once.
-
-| you pass | what happens |
-| --- | --- |
-| \`null\` or \`undefined\` | The option counts as left out. |
-| a value with one evident meaning, such as \`"5"\` for a number | It is converted, with a warning. |
-| any other value of the wrong kind | It is refused. Small arguments such as \`{ signal }\` and \`{ timeoutMs }\` only warn. |
-| a misspelt name, or another client's name for an option | The message suggests the right name. It is an error for most options of the larger objects below, and otherwise a warning. |
-| a name whose loss would store or delete the wrong thing, such as \`dryRun\` in \`send\` | It is refused. |
-| any other name | It is ignored, with a warning. |
-
-## Dry runs
-
-\`dryRun: true\` checks a change without making it, and \`validateOnly\` is another name for it. The call returns what the real one would
-return, or fails as it would, for example for an unknown name. A call that changes something and has no dry run refuses the option:
-\`send\`, \`append\`, \`add\`, commits, the outcome of a job, and those that the tables at the end mark. \`dryRun: false\` is always accepted.
-
-Dry runs for topics, queues and users run on a broker and check permissions too. Except for \`createTopic\`, \`purge\` and \`revive\`, they need
-brokers of 0.4.0 or later, and fail with UNSUPPORTED_VERSION on older ones. The dry runs of \`deleteRecords\`, \`queue.cancel\`,
-\`abortTransaction\`, \`cancelMove\` and the calls for groups and drains only read, so they do not prove that you have permission for the
-change. That of a drain describes the broker as it is. That of \`createTopic\` lists no partitions or settings.
-
+  const introduction = readFileSync(join(import.meta.dirname, "options-introduction.md"), "utf8");
+  return `${introduction}
 ${chapters.join("\n\n")}
 
 ## All calls of log.admin()
