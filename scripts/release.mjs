@@ -1,4 +1,4 @@
-// Runs `strata` of a release: `node scripts/release.mjs 0.2.0 broker --config FILE`. With the
+// Runs `strata` of a release: `node scripts/release.mjs 0.3.0 broker --config FILE`. With the
 // version alone it prints where that program is. The first call makes, installs and builds it.
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import {
@@ -12,12 +12,14 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import process from "node:process";
+import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
-const COMMITS = new Map([
-  ["0.1.0", "4487a603c99d5c13880c6bf93f9f460501dc1332"],
-  ["0.2.0", "8f2ed1fea80bdbc68efbd14af0bf39ec6fcfd4cf"],
-]);
+const RELEASES = JSON.parse(readFileSync(new URL("releases.json", import.meta.url), "utf8"));
+const COMMITS = new Map(RELEASES.map((release) => [release.version, release.commit]));
+/** How long to wait for another process that builds the same release. */
+const WAIT_MS_MAX = 10 * 60_000;
+const POLL_MS = 250;
 
 const [version, ...args] = process.argv.slice(2);
 if (!COMMITS.has(version)) fail(`name one of ${[...COMMITS.keys()].join(", ")}`);
@@ -43,7 +45,6 @@ function make() {
   if (spawnSync("git", [...git, "cat-file", "-e", `${commit}^{commit}`]).status !== 0) {
     fail(`the history lacks commit ${commit.slice(0, 12)}; fetch all of it`);
   }
-  mkdirSync(releases, { recursive: true });
   const half = mkdtempSync(join(releases, "new-"));
   process.once("exit", () => rmSync(half, { recursive: true, force: true }));
   const archive = join(half, "release.tar");
@@ -61,6 +62,38 @@ function make() {
   }
 }
 
+/** Whether the process that wrote a lock file still runs. Signal 0 only checks that it exists. */
+function isHeld(lock) {
+  try {
+    const pid = Number(readFileSync(lock, "utf8"));
+    return pid > 0 && process.kill(pid, 0);
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Waits while another process builds the release, so that test files which start together build it
+ * once. The lock only saves work: `make` is also correct when two processes run it.
+ */
+async function takeTurn() {
+  mkdirSync(releases, { recursive: true });
+  const lock = `${folder}.lock`;
+  const deadlineMs = performance.now() + WAIT_MS_MAX;
+  while (!existsSync(folder) && performance.now() < deadlineMs) {
+    try {
+      writeFileSync(lock, String(process.pid), { flag: "wx" });
+      process.once("exit", () => rmSync(lock, { force: true }));
+      return;
+    } catch (error) {
+      if (error.code !== "EEXIST") throw error;
+    }
+    await delay(POLL_MS);
+    if (!isHeld(lock)) rmSync(lock, { force: true });
+  }
+}
+
+if (!existsSync(folder)) await takeTurn();
 if (existsSync(folder)) setUp(folder);
 else make();
 const program = join(folder, "packages", "cli", "bin", "strata.js");
