@@ -1,24 +1,25 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { connect } from "@stratalog/client";
-import { describe, expect, it } from "vitest";
+import { describe, expect, test } from "vitest";
 import { AcknowledgedLoad, doubled, missing, replayAll } from "../integration/acknowledged-load.ts";
 import { Operator } from "../integration/operator.ts";
 import { ProcessCluster } from "../integration/process-cluster.ts";
 import { STRATA } from "../strata-program.ts";
 import { strata } from "../tour/strata-process.ts";
-import { releasedProgram } from "./releases.ts";
+import { LAST_RELEASE, releasedProgram } from "./releases.ts";
 
-// Data directories that the first release wrote are repaired and recovered by this build.
+// Data directories that a release wrote are repaired and recovered by this build.
 
 const TOPIC = "orders";
-const OLD = releasedProgram("0.1.0", "repairs of released data");
+const OLD = ["0.1.0", LAST_RELEASE.version].map((version) => ({
+  version,
+  old: releasedProgram(version, `repairs of the data of ${version}`) ?? "",
+}));
 
-/**
- * Fills a topic on the first release and ends its brokers. Gives a check that all is still there.
- */
-async function writeAndEnd(cluster: ProcessCluster): Promise<() => Promise<void>> {
-  for (const broker of cluster.brokers) broker.program = OLD ?? "";
+/** Fills a topic on a release and ends its brokers. Returns a check that all is still there. */
+async function writeAndEnd(cluster: ProcessCluster, old: string): Promise<() => Promise<void>> {
+  for (const broker of cluster.brokers) broker.program = old;
   await cluster.startAll();
   await using client = connect({ brokers: cluster.addresses });
   await client.admin().createTopic({ name: TOPIC, partitions: 2 });
@@ -43,10 +44,12 @@ function dataOf(cluster: ProcessCluster, id: number): string {
   return join(cluster.broker(id).plan.directory, "data");
 }
 
-describe.skipIf(OLD === undefined)("a cluster of the first release", () => {
+describe.for(OLD)("a cluster of release $version", ({ old }) => {
+  const it = test.skipIf(old === "");
+
   it("that has lost a disk finishes its upgrade without that broker, and replaces it", async () => {
     await using cluster = await ProcessCluster.create({ brokers: 3 });
-    const verify = await writeAndEnd(cluster);
+    const verify = await writeAndEnd(cluster, old);
     await rm(dataOf(cluster, 3), { recursive: true });
     await Promise.all([1, 2].map((id) => cluster.broker(id).start()));
     const wiped = cluster.broker(3);
@@ -74,7 +77,7 @@ describe.skipIf(OLD === undefined)("a cluster of the first release", () => {
 
   it("that has lost two disks of three is recovered, and grows from one broker to three", async () => {
     await using cluster = await ProcessCluster.create({ brokers: 3 });
-    const verify = await writeAndEnd(cluster);
+    const verify = await writeAndEnd(cluster, old);
     for (const id of [1, 3]) await rm(dataOf(cluster, id), { recursive: true });
     const { stdout } = await strata(["cluster", "recover", dataOf(cluster, 2), "--execute"]);
     expect(stdout).toMatch(/orders\/1 +minority +2 +offsets from \d+/);

@@ -1,22 +1,12 @@
-import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { pathToFileURL } from "node:url";
 import { deferred } from "@stratalog/base";
-import type { connect, Stratalog } from "@stratalog/client";
 import { startTestCluster } from "@stratalog/testing";
 import { describe, expect, it } from "vitest";
-import { RELEASES, releasedProgram } from "./releases.ts";
+import { RELEASES, releasedClient, releasedProgram } from "./releases.ts";
 
-// The SDKs of the releases know nothing of transactions, and read a topic that has them.
+// The released SDKs read a topic with transactions. Those before 0.3.0 know nothing of them.
 
 const topic = "orders";
-
-/** A client made by the SDK that lies beside a release's `strata`. */
-async function releasedClient(program: string, brokers: string[]): Promise<Stratalog> {
-  const entry = join(dirname(program), "../../client/dist/index.js");
-  const sdk: { connect: typeof connect } = await import(pathToFileURL(entry).href);
-  return sdk.connect({ brokers });
-}
 
 describe.for(RELEASES)("release $version", ({ version }) => {
   const program = releasedProgram(version, `transactions beside ${version}`);

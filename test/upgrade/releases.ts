@@ -1,23 +1,50 @@
 import { spawnSync } from "node:child_process";
-import { join } from "node:path";
+import { existsSync, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { dirname, join } from "node:path";
+import { pathToFileURL } from "node:url";
+import type { connect, Stratalog } from "@stratalog/client";
 import { canRun, repositoryRoot } from "../skips.ts";
 
-/** The releases that every build upgrades from, each with its highest feature level. */
-export const RELEASES = [
-  { version: "0.1.0", level: 1 },
-  { version: "0.2.0", level: 2 },
-] as const;
+/** A release that every build upgrades from. */
+export interface Release {
+  readonly version: string;
+  /** Its highest feature level. */
+  readonly level: number;
+  readonly commit: string;
+}
+
+/** All releases, the oldest first. */
+export const RELEASES: readonly Release[] = JSON.parse(
+  readFileSync(join(repositoryRoot, "scripts", "releases.json"), "utf8"),
+);
+
+/** The newest release. */
+export const LAST_RELEASE: Release = RELEASES.at(-1)!;
 
 /**
  * `strata` of a release, made and built on the first call. Where it cannot be, the tests called
  * `name` are noted as skipped.
  */
-export function releasedProgram(
-  version: (typeof RELEASES)[number]["version"],
-  name: string,
-): string | undefined {
+export function releasedProgram(version: string, name: string): string | undefined {
   const script = [join(repositoryRoot, "scripts", "release.mjs"), version];
   const { status, stdout, stderr } = spawnSync(process.execPath, script, { encoding: "utf8" });
   const reason = stderr.trim().split("\n")[0] ?? "";
   return canRun({ need: "release", isMet: status === 0, name, reason }) ? stdout.trim() : undefined;
+}
+
+/** The folder `packages` of the release that a `strata` belongs to. */
+export function packagesOf(program: string): string {
+  return join(dirname(program), "../..");
+}
+
+/** A client of the SDK that was released together with a `strata`. */
+export async function releasedClient(program: string, brokers: string[]): Promise<Stratalog> {
+  const folder = join(packagesOf(program), "client");
+  const bundle = join(folder, "lib/index.cjs");
+  // 0.1.0 was shipped without a bundle.
+  const sdk: { connect: typeof connect } = existsSync(bundle)
+    ? createRequire(import.meta.url)(bundle)
+    : await import(pathToFileURL(join(folder, "dist/index.js")).href);
+  return sdk.connect({ brokers });
 }

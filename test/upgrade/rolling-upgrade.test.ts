@@ -1,5 +1,5 @@
 import { connect, type Stratalog } from "@stratalog/client";
-import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
+import { BUILD_FEATURE_LEVELS, LEVEL } from "@stratalog/metadata";
 import { describe, expect, it } from "vitest";
 import {
   type Acknowledged,
@@ -16,7 +16,8 @@ import { storedRecords } from "../integration/stored-records.ts";
 import { canRun, isRequired } from "../skips.ts";
 import { STRATA } from "../strata-program.ts";
 import { RunningProgram } from "../tour/strata-process.ts";
-import { RELEASES, releasedProgram } from "./releases.ts";
+import { LAST_RELEASE, RELEASES, releasedClient, releasedProgram } from "./releases.ts";
+import { TransactionalLoad } from "./transactional-load.ts";
 
 // Brokers of a release and of this build in one cluster, as during an upgrade.
 
@@ -35,7 +36,7 @@ const TEST_MS_MAX = 900_000;
 function rollsBack(version: string): boolean {
   return canRun({
     need: "slow",
-    isMet: version === RELEASES.at(-1)?.version || isRequired("slow"),
+    isMet: version === LAST_RELEASE.version || isRequired("slow"),
     name: `the way of three brokers back to ${version}`,
     reason: "they go back to the last release; STRATALOG_REQUIRE=slow takes all",
   });
@@ -153,7 +154,7 @@ describe.each(OLD)(
   "an upgrade from $version, broker by broker, and the way back",
   ({ old, level, version }) => {
     it.skipIf(old === "")(
-      "lose no acknowledged record, whichever release the controller runs",
+      "lose no acknowledged record, job or transaction, whichever release the controller runs",
       { timeout: TEST_MS_MAX },
       async () => {
         await using cluster = await ProcessCluster.create({ brokers: 3 });
@@ -162,6 +163,11 @@ describe.each(OLD)(
         const client = connect({ brokers: cluster.addresses });
         await client.admin().createTopic({ name: TOPIC, partitions: 3, replicationFactor: 3 });
         const acknowledged: Acknowledged[] = [];
+        const hasTransactions = level >= LEVEL.transactions;
+        await using released = await releasedClient(old, cluster.addresses);
+        await using work = hasTransactions
+          ? await TransactionalLoad.start([client, released])
+          : undefined;
         const controllers = new Set<string>();
         const rollTo = async (program: string, tag: string): Promise<void> => {
           const onMixed = async (controller: string): Promise<void> => {
@@ -170,11 +176,12 @@ describe.each(OLD)(
             await expect(early).rejects.toThrow(
               `runs a release that knows level ${level}: start the new`,
             );
+            await work?.more();
           };
           acknowledged.push(...(await roll(cluster, client, { tag, program, onMixed })));
         };
         await answers(STRATA, cluster.addresses, "forth");
-        await refusesTransactions(client);
+        if (!hasTransactions) await refusesTransactions(client);
         await rollTo(STRATA, "forth");
         expect(controllers).toContain(old);
         await answers(old, cluster.addresses, "back");
@@ -185,9 +192,11 @@ describe.each(OLD)(
         }
         const upgraded = await client.admin().describeUpgrade();
         expect(upgraded).toMatchObject({ featureLevel: level, isHeld: false });
-        await refusesTransactions(client);
+        if (!hasTransactions) await refusesTransactions(client);
         expect(await writesOnce(cluster, client, "before")).toBe(level > 1);
         acknowledged.push(...(await finishUnderLoad(client)));
+        await work?.more();
+        await work?.stopAndVerify();
         expect(await writesOnce(cluster, client, "after")).toBe(true);
         await refuseOld(cluster.broker(2), old);
         await settled(cluster);
