@@ -26,7 +26,7 @@ const measuring = ["test/catalogue/*.test.ts", "test/integration/client-memory.t
 
 /** Tests of half a minute and more. */
 const LONG =
-  /\/(?:other-clients|tools|moving-groups|node-clients|own-project|rolling-upgrade|joining|full-disk|readme|dev|object-store\/contract)\.test\.ts$/;
+  /\/(?:other-clients|tools|moving-groups|node-clients|own-project|rolling-upgrade|released-programs|joining|full-disk|readme|dev|object-store\/contract)\.test\.ts$/;
 
 /** Starts the long tests first, so that none of them runs alone at the end. */
 class LongFirst extends BaseSequencer {

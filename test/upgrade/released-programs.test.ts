@@ -1,0 +1,137 @@
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { repositoryRoot } from "../skips.ts";
+import type { Outcome } from "./guide-runner.ts";
+import {
+  filesOf,
+  givenDeclarationsOf,
+  type GuideProgram,
+  guideProgramsOf,
+  isInHistory,
+} from "./released-guides.ts";
+import { LAST_RELEASE, RELEASES } from "./releases.ts";
+import { UserProject } from "./user-project.ts";
+
+// The examples and the programs in the guides of every release, taken from the history, are
+// compiled against the types that this build ships and run against its packages and brokers.
+
+/** Blocks that are only compiled, each with the reason. */
+const NOT_RUN: readonly (readonly [RegExp, string])[] = [
+  [/dials at the first call/, "a list of calls, not a program"],
+  [/new Kafka\(/, "a program of kafkajs, which test/kafka covers"],
+  [/from "vitest"/, "a copy of a test in examples, which runs from there"],
+  [/connect\(\);\nawait log\.producer.*an old one/, "it lacks its topic, and failed on 0.1.0 too"],
+  [/^beforeAll\(/m, "hooks without a test"],
+];
+
+/** What the test changes in a program, apart from which it runs as it was printed. */
+const EDITS: readonly (readonly [RegExp, string])[] = [
+  // The runner sets `brokers` to the addresses of its test cluster.
+  [/brokers: \["[^\]]*\]/g, "brokers"],
+  // 0.1.0 left the body of some loops to the reader.
+  [/…;/g, "{}"],
+  // This did not compile with 0.1.0 either, where a value could be null too.
+  [/=> bill\(record\.value\)/g, "=> bill(record.value!)"],
+  // The wait for a delayed job, and for a worker, would depend on the clock.
+  [/delayMs: 60_000/g, "delayMs: 1"],
+  [
+    /^setTimeout\(\(\) => log\.close\(\).*/gm,
+    "while ((await queue.peek()).length > 0) await new Promise((go) => setTimeout(go, 50));\n" +
+      "await log.close();",
+  ],
+];
+
+/** Output that a program does not state in a comment. */
+const PRINTED: readonly (readonly [RegExp, string])[] = [
+  [/console\.log\(\{ total \}\)/, "{ total: 12 }"],
+  [/record\.offset, record\.keyText\(\)/, "0n p-1 { amount: 12 }"],
+  [/was deleted by/, "o-1 was deleted by shop"],
+  [/console\.log\(await record\.value\)/, "{ id: 'order-17' }"],
+];
+
+/** One process for all files, and enough time for a busy machine. */
+const VITEST_CONFIG = {
+  test: {
+    dir: "out",
+    maxWorkers: 1,
+    isolate: false,
+    testTimeout: 120_000,
+    hookTimeout: 120_000,
+    expect: { poll: { timeout: 60_000 } },
+    server: { deps: { external: ["/lib/"] } },
+  },
+};
+
+/** The programs of all releases. One that a later release repeats is listed once. */
+function distinctPrograms(): readonly GuideProgram[] {
+  const all = RELEASES.flatMap((release) => guideProgramsOf(release));
+  return all.filter(({ code }, index) => all.findIndex((one) => one.code === code) === index);
+}
+
+function expectedOutput(code: string): readonly string[] {
+  const comments = [...code.matchAll(/console\.log\(.*; +\/\/ (.*)/g)];
+  return [
+    ...comments.flatMap(([, comment = ""]) => comment.split(", ")),
+    ...PRINTED.filter(([pattern]) => pattern.test(code)).map(([, text]) => text),
+  ];
+}
+
+const hasHistory = RELEASES.every((release) => isInHistory(release, "released programs"));
+
+describe.skipIf(!hasHistory)("the examples and guide programs of all releases", () => {
+  let project: UserProject;
+  let programs: readonly GuideProgram[];
+  let compileErrors: readonly string[];
+
+  beforeAll(async () => {
+    project = await UserProject.create();
+    programs = distinctPrograms();
+    for (const { path, code } of programs) {
+      const edited = EDITS.reduce((text, [pattern, by]) => text.replaceAll(pattern, by), code);
+      await project.write(path, `export {};\n${edited}`);
+    }
+    for (const release of RELEASES) {
+      for (const [path, text] of filesOf(release, /^examples\/.*\.ts$/)) {
+        await project.write(join(release.version, path), text);
+      }
+    }
+    const given = `${givenDeclarationsOf(LAST_RELEASE)}\ndeclare global { var brokers: string[] }`;
+    await project.write("given.ts", given);
+    const runner = await readFile(join(import.meta.dirname, "guide-runner.ts"), "utf8");
+    await project.write("runner.ts", runner);
+    compileErrors = await project.compile({ allowJs: true });
+  });
+
+  afterAll(() => project[Symbol.asyncDispose]());
+
+  it("compile against the shipped types", () => {
+    for (const { version } of RELEASES) {
+      expect(programs.filter(({ path }) => path.startsWith(version)).length).toBeGreaterThan(5);
+    }
+    expect(compileErrors).toEqual([]);
+  });
+
+  it("pass the tests that came with the examples", async () => {
+    await project.write("vitest.config.mjs", `export default ${JSON.stringify(VITEST_CONFIG)};`);
+    const vitest = join(repositoryRoot, "node_modules/vitest/vitest.mjs");
+    const { code, stdout, stderr } = await project.run(vitest, "run", "--reporter=verbose");
+    expect(code === 0 ? "" : `${stdout}${stderr}`).toBe("");
+    for (const { version } of RELEASES) expect(stdout).toContain(`${version}/examples/orders`);
+  });
+
+  it("run, and print what the guides say", async () => {
+    const runnable = programs.filter(({ code }) => !NOT_RUN.some(([which]) => which.test(code)));
+    const files = runnable.map(({ path }) => join("out", path.replace(/\.ts$/, ".js")));
+    const { code, stdout, stderr } = await project.run("out/runner.js", ...files);
+    const outcomes = (stdout.match(/^.+$/gm) ?? []).map((line): Outcome => JSON.parse(line));
+    const failures = outcomes.flatMap((outcome, index) => {
+      const expected = expectedOutput(runnable[index]!.code);
+      const missing = expected.filter((text) => !outcome.printed.includes(text));
+      return outcome.error === undefined && missing.length === 0 ? [] : [{ ...outcome, missing }];
+    });
+    expect(failures).toEqual([]);
+    const unfinished = files[outcomes.length];
+    expect({ code, unfinished }, stderr).toEqual({ code: 0, unfinished: undefined });
+  });
+});

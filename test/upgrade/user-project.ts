@@ -1,0 +1,79 @@
+import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { repositoryRoot } from "../skips.ts";
+import { type Finished, RunningProgram } from "../tour/strata-process.ts";
+
+/** The project's dependencies, each with its folder in this repository. */
+const DEPENDENCIES = {
+  "@stratalog/client": "packages/client",
+  "@stratalog/testing": "packages/testing",
+  "@types/node": "node_modules/@types/node",
+  vitest: "node_modules/vitest",
+};
+
+/** Less than the timeout of a test, so that the test can show what the program printed. */
+const RUN_MS_MAX = 240_000;
+
+const COMPILER_OPTIONS = {
+  strict: true,
+  exactOptionalPropertyTypes: true,
+  noUncheckedIndexedAccess: true,
+  skipLibCheck: true,
+  module: "nodenext",
+  // Node 20 cannot run `await using` itself.
+  target: "es2022",
+  lib: ["es2023", "esnext.disposable"],
+  types: ["node"],
+  rewriteRelativeImportExtensions: true,
+};
+
+/** A temporary project that depends on this build's packages as they are shipped, in `lib`. */
+export class UserProject implements AsyncDisposable {
+  readonly folder: string;
+
+  private constructor(folder: string) {
+    this.folder = folder;
+  }
+
+  static async create(): Promise<UserProject> {
+    const project = new UserProject(await mkdtemp(join(tmpdir(), "stratalog-user-")));
+    await project.write("package.json", '{ "type": "module" }');
+    for (const [name, source] of Object.entries(DEPENDENCIES)) {
+      const link = join(project.folder, "node_modules", name);
+      await mkdir(dirname(link), { recursive: true });
+      await symlink(join(repositoryRoot, source), link, "junction");
+    }
+    return project;
+  }
+
+  async write(path: string, text: string): Promise<void> {
+    const file = join(this.folder, path);
+    await mkdir(dirname(file), { recursive: true });
+    await writeFile(file, text);
+  }
+
+  /** Compiles all TypeScript files into `out`. Returns the errors, one string for each. */
+  async compile(options: object = {}): Promise<readonly string[]> {
+    const compilerOptions = { ...COMPILER_OPTIONS, rootDir: ".", outDir: "out", ...options };
+    await this.write("tsconfig.json", JSON.stringify({ compilerOptions }));
+    const tsc = join(repositoryRoot, "node_modules/typescript/bin/tsc");
+    const { code, stdout, stderr } = await this.run(tsc, "--pretty", "false");
+    // The further lines of an error are indented.
+    return code === 0 ? [] : `${stdout}${stderr}`.trim().split(/\n(?=\S)/);
+  }
+
+  /** Runs Node in the project. A program that hangs is killed, and its `code` is null. */
+  async run(...args: readonly string[]): Promise<Finished> {
+    const program = new RunningProgram(process.execPath, args, {
+      cwd: this.folder,
+      env: { NO_COLOR: "1" },
+    });
+    const timer = setTimeout(() => program.child.kill("SIGKILL"), RUN_MS_MAX);
+    return await program.finished.finally(() => clearTimeout(timer));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await rm(this.folder, { recursive: true, force: true });
+  }
+}
