@@ -1,0 +1,200 @@
+// One client with a thousand parts, and with a new part for each request. The brokers are processes
+// of their own, so that this one's memory is the client's.
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { silentLogger } from "@stratalog/base";
+import { connect, json, type Stratalog } from "@stratalog/client";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
+import { ProcessCluster } from "./process-cluster.ts";
+
+const MIB = 1024 * 1024;
+const COUNT = 1_000;
+const PATIENT = { timeout: 120_000, interval: 50 };
+
+let cluster: ProcessCluster;
+let log: Stratalog;
+
+beforeAll(async () => {
+  cluster = await ProcessCluster.start({ brokers: 1 });
+  await using setup = connect({ brokers: cluster.addresses });
+  const admin = setup.admin();
+  await admin.createQueue({ name: "mail", partitions: 1 });
+  await admin.createTopic({ name: "orders", partitions: 1 });
+  await admin.createTopic({ name: "accounts", partitions: 1, config: { "index.keys": "true" } });
+}, 120_000);
+
+beforeEach(() => {
+  // On a busy machine a thousand parts need longer to start than the default allows.
+  log = connect({ brokers: cluster.addresses, requestTimeoutMs: 300_000, logger: silentLogger });
+});
+
+afterEach(() => log.close({ timeoutMs: 60_000 }), 120_000);
+afterAll(() => cluster[Symbol.asyncDispose]());
+
+setFlagsFromString("--expose-gc");
+const gc = runInNewContext("gc") as () => void;
+
+/** Bytes in use once garbage is collected, and what its finalizers let go of too. */
+async function usedBytes(): Promise<number> {
+  for (let round = 0; round < 4; round++) {
+    await nextTurn();
+    gc();
+  }
+  const { heapUsed, arrayBuffers } = process.memoryUsage();
+  return heapUsed + arrayBuffers;
+}
+
+function all<T>(call: (n: number) => Promise<T>): Promise<T[]> {
+  return Promise.all(Array.from({ length: COUNT }, (_, n) => call(n)));
+}
+
+/** Makes `count` calls, `width` at a time. */
+async function serve(
+  count: number,
+  call: (n: number) => Promise<unknown>,
+  width = 8,
+): Promise<void> {
+  let next = 0;
+  const loop = async (): Promise<void> => {
+    while (next < count) await call(next++);
+  };
+  await Promise.all(Array.from({ length: width }, loop));
+}
+
+async function recordCount(topic: string): Promise<number> {
+  await using reader = connect({ brokers: cluster.addresses });
+  let count = 0;
+  for await (const _ of reader.replay({ topic })) count++;
+  return count;
+}
+
+describe("a client with a thousand", { timeout: 300_000 }, () => {
+  it("queues runs a job of each", async () => {
+    await serve(COUNT, (n) => log.admin().createQueue({ name: `tenant-${n}`, partitions: 1 }), 50);
+    const done = new Set<number>();
+    await all(async (n) => {
+      const queue = log.queue({ name: `tenant-${n}` });
+      await queue.work({ handler: () => void done.add(n) });
+      await queue.add({ value: n });
+    });
+    await vi.waitFor(() => expect(done.size).toBe(COUNT), PATIENT);
+  });
+
+  it("producers stores each record once", async () => {
+    await log.admin().createTopic({ name: "many", partitions: 1 });
+    const producers = Array.from({ length: COUNT }, () => log.producer());
+    for (const value of ["a", "b"]) {
+      await Promise.all(producers.map((producer) => producer.send({ topic: "many", value })));
+    }
+    expect(await recordCount("many")).toBe(2 * COUNT);
+  });
+
+  it("streams appends to each, and follows each", async () => {
+    await log
+      .admin()
+      .createTopic({ name: "carts", partitions: 1, config: { "index.keys": "true" } });
+    const events = await all(async (n) => {
+      const stream = log.stream({ topic: "carts" });
+      await stream.append(`cart-${n}`, [n], { expected: "none" });
+      // The follow stays open until the client closes.
+      const items = stream.follow({ keys: [`cart-${n}`] });
+      const first = await items.next();
+      await items.next();
+      void items.next();
+      return first.value?.kind === "event" ? first.value.event : undefined;
+    });
+    expect(events).toEqual([...events.keys()]);
+  });
+
+  it("group members and replays gives each its record", async () => {
+    await log.admin().createTopic({ name: "news", partitions: 1 });
+    await log.producer().send({ topic: "news", value: "hello" });
+    const texts = await all(async (n) => {
+      const consumer = log.consumer({ group: `group-${n}`, topics: ["news"], fromBeginning: true });
+      const readers = [consumer, log.replay({ topic: "news" })];
+      const firsts = await Promise.all(
+        readers.map((reader) => reader[Symbol.asyncIterator]().next()),
+      );
+      return firsts.map(({ value }) => value?.text());
+    });
+    expect(texts.flat()).toEqual(Array(2 * COUNT).fill("hello"));
+  });
+});
+
+describe("a part for each request, which nobody closes", { timeout: 300_000 }, () => {
+  const requests = {
+    producer: (n: number) => log.producer({ value: json() }).send({ topic: "orders", value: n }),
+    queue: (n: number) => log.queue({ name: "mail", value: json() }).add({ value: n }),
+    stream: (n: number) => log.stream({ topic: "accounts" }).append(`account-${n}`, [n]),
+    transaction: (n: number) =>
+      log.producer().transaction((tx) => tx.send({ topic: "orders", value: n })),
+    "unused part": async () => [
+      log.producer(),
+      log.queue({ name: "mail" }),
+      log.stream({ topic: "accounts" }),
+    ],
+  };
+
+  it.each(Object.entries(requests))("leaves no memory behind: %s", async (name, request) => {
+    const count = name === "transaction" ? 300 : 1_500;
+    await serve(count / 2, request);
+    const beforeBytes = await usedBytes();
+    await serve(count, request);
+    // A part that stayed in memory would take at least 2 KiB, and one that has sent 80 KiB.
+    await vi.waitFor(
+      async () => expect((await usedBytes()) - beforeBytes).toBeLessThan(2 * MIB),
+      PATIENT,
+    );
+  });
+
+  it("leaves no transactional id behind", async () => {
+    const idCount = async () => (await log.admin().listTransactions({ includeIdle: true })).length;
+    const before = await idCount();
+    await serve(50, requests.transaction);
+    await vi.waitFor(async () => {
+      await usedBytes();
+      expect(await idCount()).toBeLessThanOrEqual(before);
+    }, PATIENT);
+  });
+
+  it("is flushed when the client closes", async () => {
+    await log.admin().createQueue({ name: "late", partitions: 1 });
+    await log
+      .admin()
+      .createTopic({ name: "late-events", partitions: 1, config: { "index.keys": "true" } });
+    const lingering = { lingerMs: 60_000 };
+    void log.producer(lingering).enqueue({ topic: "late", value: 1 });
+    const sent = [
+      log.queue({ name: "late", producer: lingering }).add({ value: 2 }),
+      log.stream({ topic: "late-events" }).append("one", [3]),
+    ];
+    await usedBytes();
+    await log.close();
+    await Promise.all(sent);
+    expect([await recordCount("late"), await recordCount("late-events")]).toEqual([2, 1]);
+  });
+
+  it("has its failure reported when the client closes", async () => {
+    const client = connect({ brokers: cluster.addresses });
+    void client.producer().enqueue({ topic: "orders", value: new Uint8Array(2 * MIB) });
+    await vi.waitFor(() => expect(client.metrics().recordsGivenUp).toBe(1), PATIENT);
+    await client.producer().send({ topic: "orders", value: "takes over the buffers" });
+    await usedBytes();
+    await expect(client.close()).rejects.toMatchObject({ code: "MESSAGE_TOO_LARGE" });
+  });
+
+  it("does not disturb a part that the program holds", async () => {
+    const held = log.producer();
+    const { closed } = log.queue({ name: "mail" });
+    await held.send({ topic: "orders", value: "before" });
+    await serve(50, requests.producer);
+    await usedBytes();
+    await held.send({ topic: "orders", value: "after" });
+    await log.close();
+    await closed;
+    await expect(held.send({ topic: "orders", value: "late" })).rejects.toMatchObject({
+      code: "CLOSED",
+    });
+  });
+});
