@@ -75,11 +75,11 @@ describe("ifNotExists", () => {
       ifNotExists: true,
     };
     await admin.createTopic(topic);
-    await admin.createTopic(topic);
+    await admin.createTopic({ ...topic, keyIndex: false, deduplication: false });
     expect(warnings).toEqual([]);
     await admin.createTopic({ ...topic, partitions: 2, keyIndex: true });
     expect(warnings).toEqual([
-      expect.stringMatching(/: partitions is 1, not 2; index.keys is false, not true$/),
+      expect.stringMatching(/: partitions is 1, not 2; index.keys is unset, not true$/),
     ]);
   });
 

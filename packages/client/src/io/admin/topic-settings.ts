@@ -3,6 +3,7 @@ import type { NewTopic, TopicDescription } from "./admin-types.ts";
 import type { ComparedSetting } from "./setting-warnings.ts";
 
 const DEDUPLICATION_WINDOW_MS = 24 * 60 * 60 * 1_000;
+const OFF_VALUES = ["false", "0", "-1", "-2", ""];
 
 /** A setting that a typed option of `createTopic` stands for. */
 type TypedSetting = readonly [option: string, name: string, value: boolean | number | undefined];
@@ -46,7 +47,9 @@ export function newTopicSettings(topic: NewTopic): readonly SettingEntry[] {
 export function compareTopic(wanted: NewTopic, found: TopicDescription): ComparedSetting[] {
   const settings = newTopicSettings(wanted).flatMap(({ name, value }): ComparedSetting[] => {
     const actual = found.config.find((each) => each.name === name)?.value;
-    return actual === undefined ? [] : [[name, normalForm(value), normalForm(actual)]];
+    if (actual !== undefined) return [[name, normalForm(value), normalForm(actual)]];
+    // Brokers list the settings of optional features only when they are set. Unset, they are off.
+    return OFF_VALUES.includes(normalForm(value)) ? [] : [[name, value, "unset"]];
   });
   return [
     // 0 asks for the cluster's default.
