@@ -1,0 +1,309 @@
+import { type Consumer, connect, type Job, jobHeaders, type Transaction } from "@stratalog/client";
+import { vi } from "vitest";
+import {
+  type CallRow,
+  changes,
+  hasDryRun,
+  reads,
+  type Scene,
+  SHARED_WORDS,
+  started,
+  type Word,
+} from "./call-row.ts";
+
+const topic = "orders";
+const place = { topic, partition: 0 };
+const record = { topic, value: 1 };
+const batch = { topic, records: [{ value: 1 }] };
+const append = { ...place, records: [{ value: 1 }], expectedOffset: 0 };
+const update = { fold: () => 0, decide: () => [1] };
+const handler = (): undefined => undefined;
+
+const CONDITIONS: Word[] = ["expected", "expectedOffset", "ifNotExists"];
+const CONDITIONS_AND_IDS: Word[] = [...CONDITIONS, "id", "ids"];
+const ALL_OTHERS = Object.keys(SHARED_WORDS) as Word[];
+
+const queue = ({ log }: Scene) => log.queue({ name: "idle" });
+const stream = ({ log }: Scene) => log.stream({ topic: "accounts" });
+const member = ({ log, fresh }: Scene) => log.consumer({ group: fresh(), topics: [topic] });
+const reader = ({ log, fresh }: Scene) => log.consumer({ group: fresh(), assign: [place] });
+
+/** Runs `use` with a job that this client holds. */
+async function withJob({ log }: Scene, use: (job: Job) => unknown): Promise<void> {
+  const mail = log.queue({ name: "mail" });
+  await mail.add({ value: 1 });
+  for await (const job of mail.jobs()) return void (await use(job));
+}
+
+/** Runs `use` in a transaction. */
+async function inTransaction({ log }: Scene, use: (tx: Transaction) => unknown): Promise<void> {
+  await using producer = log.producer({ transactionalId: "books" });
+  await producer.transaction(use);
+}
+
+/** Runs `use` with a consumer, and closes it. */
+async function withConsumer(
+  consumer: Consumer,
+  use: (consumer: Consumer) => unknown,
+): Promise<void> {
+  await using closing = consumer;
+  await use(closing);
+}
+
+/** Runs a function that has no client, and hands what it writes to stderr to the row's logger. */
+function watchingStderr({ logger }: Scene, use: () => unknown): void {
+  const write = vi.spyOn(process.stderr, "write").mockImplementation((text) => {
+    logger.warn({}, String(text));
+    return true;
+  });
+  try {
+    use();
+  } finally {
+    write.mockRestore();
+  }
+}
+
+/** Calls a method with more arguments than its type has, as JavaScript can. */
+function callLoosely(target: object, method: string, ...values: unknown[]): unknown {
+  return Reflect.get(target, method).apply(target, values);
+}
+
+/** The calls of the client and of the objects that it makes. */
+export const CLIENT_ROWS: Readonly<Record<string, CallRow>> = {
+  connect: changes((o, { brokers, logger }) => connect({ brokers, logger, ...o }).close(), []),
+  "Stratalog.producer": changes((o, { log }) => log.producer(o), []),
+  "Stratalog.consumer": changes(
+    (o, { log }) => log.consumer({ group: "g", topics: [topic], ...o }),
+    ["signal", "from"],
+  ),
+  "Stratalog.queue": changes((o, { log }) => log.queue({ name: "idle", ...o }), []),
+  "Stratalog.stream": changes(
+    (o, { log }) => log.stream({ topic: "accounts", ...o }),
+    [],
+    CONDITIONS,
+  ),
+  "Stratalog.replay": reads((o, { log }) => log.replay({ topic, ...o }), ["signal", "from"]),
+  "Stratalog.materialize": reads((o, { log }) =>
+    log.materialize({ topic: "accounts", fold: handler, ...o }),
+  ),
+  "Stratalog.connection": reads((o, { log }) => log.connection(o)),
+  "Stratalog.close": changes(
+    (o, { brokers, logger }) => connect({ brokers, logger }).close(o),
+    ["timeoutMs"],
+  ),
+
+  "Producer.send (record)": changes(
+    (o, { log }) => log.producer().send({ ...record, ...o }),
+    ["id"],
+    [...CONDITIONS, "ids"],
+  ),
+  "Producer.send": changes(
+    (o, { log }) => log.producer().send(record, o),
+    ["signal"],
+    CONDITIONS_AND_IDS,
+  ),
+  "Producer.enqueue": changes(
+    async (o, { log }) => {
+      await using producer = log.producer();
+      await producer.enqueue(record, o);
+    },
+    ["signal"],
+    CONDITIONS_AND_IDS,
+  ),
+  "Producer.sendBatch (batch)": changes(
+    (o, { log }) => log.producer().sendBatch({ ...batch, ...o }),
+    [],
+    CONDITIONS_AND_IDS,
+  ),
+  "Producer.sendBatch": changes(
+    (o, { log }) => log.producer().sendBatch(batch, o),
+    ["signal"],
+    CONDITIONS_AND_IDS,
+  ),
+  "Producer.append (request)": changes(
+    (o, { log }) => log.producer().append({ ...append, ...o }),
+    ["expectedOffset"],
+    CONDITIONS_AND_IDS,
+  ),
+  "Producer.append": changes(
+    (o, { log }) => log.producer().append(append, o),
+    ["signal"],
+    CONDITIONS_AND_IDS,
+  ),
+  "Producer.transaction": changes(
+    async (o, { log }) => {
+      await using producer = log.producer({ transactionalId: "books" });
+      await producer.transaction(handler, o);
+    },
+    ["signal", "timeoutMs"],
+  ),
+  "Producer.initTransactions": changes(
+    async (o, { log }) => {
+      await using producer = log.producer({ transactionalId: "books" });
+      await producer.initTransactions(o);
+    },
+    ["signal", "timeoutMs"],
+  ),
+  "Producer.flush": reads((o, { log }) => log.producer().flush(o)),
+  "Producer.close": changes((o, { log }) => log.producer().close(o), ["timeoutMs"]),
+
+  "Transaction.send": changes(
+    (o, scene) => inTransaction(scene, (tx) => callLoosely(tx, "send", record, o)),
+    [],
+    CONDITIONS_AND_IDS,
+  ),
+  "Transaction.sendBatch": changes(
+    (o, scene) => inTransaction(scene, (tx) => callLoosely(tx, "sendBatch", batch, o)),
+    [],
+    CONDITIONS_AND_IDS,
+  ),
+  "Transaction.add": changes(
+    (o, scene) => inTransaction(scene, (tx) => tx.add(queue(scene), { value: 1 }, o)),
+    [],
+    CONDITIONS_AND_IDS,
+  ),
+  "Transaction.commitOffsets": changes(
+    (o, scene) =>
+      inTransaction(scene, (tx) => callLoosely(tx, "commitOffsets", reader(scene), [], o)),
+    [],
+  ),
+  "Transaction.send (record)": changes(
+    (o, scene) => inTransaction(scene, (tx) => tx.send({ ...record, ...o })),
+    ["id"],
+    [...CONDITIONS, "ids"],
+  ),
+  "Transaction.sendBatch (batch)": changes(
+    (o, scene) => inTransaction(scene, (tx) => tx.sendBatch({ ...batch, ...o })),
+    [],
+    CONDITIONS_AND_IDS,
+  ),
+  "Transaction.add (job)": changes(
+    (o, scene) => inTransaction(scene, (tx) => tx.add(queue(scene), { value: 1, ...o })),
+    ["id"],
+    [...CONDITIONS, "ids"],
+  ),
+
+  "Consumer.run": changes(
+    (o, scene) => withConsumer(member(scene), (c) => started(c.run({ handler, ...o }))),
+    ["signal", "timeoutMs", "retry"],
+  ),
+  "Consumer.transform": changes(
+    (o, scene) => withConsumer(member(scene), (c) => started(c.transform({ handler, ...o }))),
+    ["signal", "timeoutMs", "retry"],
+  ),
+  "Consumer.commit": changes((o, scene) =>
+    withConsumer(reader(scene), (c) => c.commit([{ ...place, offset: 0 }], o)),
+  ),
+  "Consumer.close": changes((o, scene) => member(scene).close(o), ["timeoutMs"]),
+  "MaterializedView.refresh": changes(async (o, { log }) =>
+    (await log.materialize({ topic: "accounts", fold: handler })).refresh(o),
+  ),
+
+  jobHeaders: reads((o, scene) => watchingStderr(scene, () => jobHeaders(o)), []),
+  "Queue.add (job)": changes(
+    (o, scene) => queue(scene).add({ value: 1, ...o }),
+    ["id"],
+    [...CONDITIONS, "ids"],
+  ),
+  "Queue.add": changes(
+    (o, scene) => queue(scene).add({ value: 1 }, o),
+    ["signal"],
+    CONDITIONS_AND_IDS,
+  ),
+  "Queue.addBatch": changes(
+    (o, scene) => queue(scene).addBatch([{ value: 1 }], o),
+    ["signal"],
+    CONDITIONS_AND_IDS,
+  ),
+  "Queue.recordFor": changes(
+    (o, scene) => queue(scene).recordFor({ value: 1 }, o),
+    [],
+    CONDITIONS_AND_IDS,
+  ),
+  "Queue.work": changes(
+    async (o, scene) => (await queue(scene).work({ handler, ...o })).close(),
+    ["signal", "timeoutMs"],
+    ["retry"],
+  ),
+  "Queue.jobs": changes(
+    (o, scene) => started(queue(scene).jobs(o).next()),
+    ["signal", "timeoutMs"],
+  ),
+  "Queue.settings": reads((o, scene) => queue(scene).settings(o)),
+  "Queue.counts": reads((o, scene) => queue(scene).counts(o)),
+  "Queue.peek": reads((o, scene) => queue(scene).peek(o)),
+  "Queue.cancel": hasDryRun((o, scene) => queue(scene).cancel({ partition: 0, offset: 0 }, o)),
+  "Queue.revive": hasDryRun(
+    (o, scene) => queue(scene).revive({ max: 1, ...o }),
+    ["signal"],
+    ALL_OTHERS,
+  ),
+  "Queue.purge": hasDryRun((o, scene) => queue(scene).purge(o), ["signal"], ALL_OTHERS),
+  "Queue.pause": hasDryRun((o, scene) => queue(scene).pause(o)),
+  "Queue.resume": hasDryRun((o, scene) => queue(scene).resume(o)),
+  "Queue.close": changes((o, scene) => queue(scene).close(o), ["timeoutMs"]),
+  "Worker.close": changes(
+    async (o, scene) => (await queue(scene).work({ handler })).close(o),
+    ["timeoutMs"],
+  ),
+  "Job.done": changes((o, scene) => withJob(scene, (job) => callLoosely(job, "done", o)), []),
+  "Job.fail": changes((o, scene) => withJob(scene, (job) => callLoosely(job, "fail", "no", o)), []),
+  "Job.retry": changes((o, scene) => withJob(scene, (job) => job.retry(o)), [], ALL_OTHERS),
+  "Job.release": changes((o, scene) => withJob(scene, (job) => job.release(o)), [], ALL_OTHERS),
+
+  "EventStream.read": reads((o, scene) => stream(scene).read("a", o), ["signal", "from"]),
+  "EventStream.last": reads((o, scene) => stream(scene).last("a", o), ["signal", "from"]),
+  "EventStream.append": changes(
+    (o, scene) => stream(scene).append("a", [1], o),
+    ["signal", "expected", "id", "ids"],
+    CONDITIONS,
+  ),
+  "EventStream.delete": changes(
+    (o, scene) => stream(scene).delete("a", o),
+    ["signal", "expected", "id", "ids"],
+    CONDITIONS,
+  ),
+  "EventStream.update": changes(
+    (o, scene) => stream(scene).update("a", { ...update, ...o }),
+    ["signal", "id"],
+    [...CONDITIONS, "ids", "from"],
+  ),
+  "EventStream.follow": reads(
+    (o, scene) => started(stream(scene).follow(o).next()),
+    ["signal", "from"],
+  ),
+  "EventStream.close": changes((o, scene) => stream(scene).close(o), ["timeoutMs"]),
+};
+
+/** Public calls that take no options, by class; "" has the plain functions. */
+export const WITHOUT_OPTIONS: Readonly<Record<string, readonly string[]>> = {
+  "": [
+    "deadLetterTopicOf",
+    "json",
+    "murmur2",
+    "originalHeaders",
+    "partitionOfKey",
+    "perRecord",
+    "readDeadLetter",
+    "redriveGroupOf",
+    "resetTarget",
+  ],
+  CodedError: ["from", "is", "withOutcomeUnknown"],
+  ConsumedRecord: ["header", "json", "keyText", "text", "toJSON"],
+  Consumer: ["batches", "on", "pause", "resume", "seek", "seekTo", "signalOf"],
+  MaterializedView: ["entries", "get"],
+  MemorySnapshotStore: ["clear", "load", "save"],
+  Replay: ["batches"],
+  Stratalog: ["access", "admin", "metrics"],
+};
+
+/** Methods that are marked `@internal`, or that only the SDK itself calls. */
+export const INTERNAL: Readonly<Record<string, readonly string[]>> = {
+  Consumer: ["claimOffsets", "drain", "pass"],
+  EventStream: ["idle"],
+  MaterializedView: ["load"],
+  Producer: ["appendAtomically", "idle"],
+  Queue: ["drain"],
+  Replay: ["missedTombstonesBelow"],
+  Worker: ["drain"],
+};
