@@ -110,15 +110,14 @@ describe("a client with a thousand", { timeout: 300_000 }, () => {
   it("group members and replays gives each its record", async () => {
     await log.admin().createTopic({ name: "news", partitions: 1 });
     await log.producer().send({ topic: "news", value: "hello" });
-    const texts = await all(async (n) => {
-      const consumer = log.consumer({ group: `group-${n}`, topics: ["news"], fromBeginning: true });
-      const readers = [consumer, log.replay({ topic: "news" })];
-      const firsts = await Promise.all(
-        readers.map((reader) => reader[Symbol.asyncIterator]().next()),
-      );
-      return firsts.map(({ value }) => value?.text());
-    });
-    expect(texts.flat()).toEqual(Array(2 * COUNT).fill("hello"));
+    const loops = Array.from({ length: COUNT }, (_, n) => [
+      log.consumer({ group: `group-${n}`, topics: ["news"], fromBeginning: true }),
+      log.replay({ topic: "news" }),
+    ]).flatMap((readers) => readers.map((reader) => reader[Symbol.asyncIterator]()));
+    const firsts = await Promise.all(loops.map((loop) => loop.next()));
+    expect(firsts.map(({ value }) => value?.text())).toEqual(Array(2 * COUNT).fill("hello"));
+    // Closing the client would wait for the loops to finish their records.
+    await Promise.all(loops.map(async (loop) => await loop.return?.()));
   });
 });
 

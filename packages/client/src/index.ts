@@ -77,7 +77,7 @@ export { PartialBatchError, type SendOutcome } from "./core/partial-batch-error.
 export type { ProducerOptions } from "./io/producer/producer-options.ts";
 export type { HeadersInput, ProducerRecord, RecordContent } from "./io/producer/producer-record.ts";
 export type { JobError } from "./core/queue/job-error.ts";
-export type { AddOptions } from "./io/queue/add-options.ts";
+export type { AddJobOptions } from "./io/queue/add-options.ts";
 export type { JobTiming } from "./io/queue/job-timing.ts";
 export { Job } from "./io/queue/job.ts";
 export type { JobFilter, JobSelection, PeekOptions } from "./io/queue/job-filter.ts";

@@ -30,7 +30,7 @@ export class PipelinePool {
   readonly #entries = new Set<Entry>();
   /**
    * Pipelines that may be idle, by key, the latest last. One that is used again stays listed until
-   * somebody looks at it, so that a producer's sends never touch these lists.
+   * `take` finds it busy, so that a producer's sends never touch these lists.
    */
   readonly #listed = new Map<string, Entry[]>();
   /** Keeps producers in memory whose failure is not reported yet, even if they were dropped. */

@@ -141,8 +141,8 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   }
 
   /**
-   * Sends records to a topic and waits until all are stored; results in the order given. The records
-   * are not atomic: if it rejects after some were sent, a `PartialBatchError` says which are stored.
+   * Sends records to a topic and waits until all are stored; results in the order given. It is not
+   * atomic: if it rejects after some were sent, a `PartialBatchError` says which are stored.
    */
   async sendBatch(
     batch: SendBatch<Key, Value>,

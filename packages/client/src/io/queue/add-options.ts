@@ -8,7 +8,7 @@ import { takeOptions } from "../take-options.ts";
 import type { JobTiming } from "./job-timing.ts";
 
 /** The last argument of `add` and `addBatch`. A job's own time and priority win over these. */
-export interface AddOptions extends WaitOptions, JobTiming {}
+export interface AddJobOptions extends WaitOptions, JobTiming {}
 
 /** Words that ask for something about a job, by the field of the job that does it. */
 const JOB_WORDS: Readonly<Record<string, readonly string[]>> = {
@@ -31,7 +31,7 @@ const TIMING_RULES = {
   priority: { kind: checkedLater("0 to 9 (a whole number)"), isNew: true },
 };
 
-function addOptions(owner: string): OptionSetOf<AddOptions> {
+function addOptions(owner: string): OptionSetOf<AddJobOptions> {
   const base = changeOptions(owner);
   const advice = Object.entries(JOB_WORDS).flatMap(([field, words]) => {
     const text = field in TIMING_RULES ? `write "${field}"` : `give the job itself "${field}"`;
@@ -68,10 +68,10 @@ export const TRANSACTION_ADD_OPTIONS: OptionSetOf<JobTiming> = {
  */
 export function takeAddOptions(
   set: OptionSet,
-  given: AddOptions,
+  given: AddJobOptions,
   jobs: unknown,
   logger: Logger,
-): AddOptions {
+): AddJobOptions {
   if (needsNoCheck(set, given)) return given;
   const refused = { ...set.refused };
   for (const [field, words] of Object.entries(JOB_WORDS)) {
@@ -88,7 +88,7 @@ export function takeAddOptions(
 }
 
 /** The part of the options that the producer takes. */
-export function waitOf({ signal }: AddOptions): WaitOptions {
+export function waitOf({ signal }: AddJobOptions): WaitOptions {
   return signal === undefined ? NO_SIGNAL : { signal };
 }
 

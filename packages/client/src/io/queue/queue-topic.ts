@@ -11,8 +11,8 @@ export const TOPIC_TRUSTED_MS = 5_000;
 const CHECK_TIMEOUT_MS = 2_000;
 
 /**
- * The topic of a queue. An operator may delete the queue, or create it again on another topic, while
- * the old topic still accepts records. So the topic is looked up again while jobs are added.
+ * The topic of a queue. An operator may delete the queue, or create it again on another topic,
+ * while the old topic still accepts records. So the topic is looked up again while jobs are added.
  */
 export class QueueTopic {
   readonly #cluster: Cluster;

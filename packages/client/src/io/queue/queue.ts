@@ -13,7 +13,7 @@ import { warnOnce } from "../warn-once.ts";
 import {
   ADD_BATCH_OPTIONS,
   ADD_OPTIONS,
-  type AddOptions,
+  type AddJobOptions,
   takeAddOptions,
   TRANSACTION_ADD_OPTIONS,
   waitOf,
@@ -96,7 +96,7 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
   }
 
   /** Adds a job and waits until it is stored. The result names it, for `cancel`. */
-  add(job: NewJob<Written<Key>, Written<Value>>, options: AddOptions = {}): Promise<SendResult> {
+  add(job: NewJob<Written<Key>, Written<Value>>, options: AddJobOptions = {}): Promise<SendResult> {
     try {
       this.#scope.check();
       const { clock, logger } = this.#cluster.environment;
@@ -120,7 +120,7 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
    */
   async addBatch(
     jobs: readonly NewJob<Written<Key>, Written<Value>>[],
-    options: AddOptions = {},
+    options: AddJobOptions = {},
   ): Promise<readonly SendResult[]> {
     this.#scope.check();
     if (!Array.isArray(jobs)) throw new CodedError("INVALID_REQUEST", "give a list of jobs");
