@@ -241,7 +241,7 @@ describe("a loop that gathers records", { timeout: 60_000 }, () => {
 });
 
 describe("a consumer with manual commits", { timeout: 60_000 }, () => {
-  it("that begins at the end gets the same record again after a restart", async () => {
+  it("that begins at the end keeps its start when its first transaction fails", async () => {
     const line = await newLine(2);
     const reading = { ...line.reading, fromBeginning: false };
     const before = log.consumer(reading);
@@ -249,6 +249,12 @@ describe("a consumer with manual commits", { timeout: 60_000 }, () => {
     await until(() => expect(before.assignment).toHaveLength(1));
     await line.producer.send({ topic: line.input, value: "new" });
     expect((await first).value.text()).toBe("new");
+    expect(await line.committed()).toBeUndefined();
+    const failing = line.producer.transaction(async (tx) => {
+      await tx.commitOffsets(before);
+      throw new Error("the database is down");
+    });
+    await expect(failing).rejects.toThrow("the database is down");
     await before.close();
     expect(await line.committed()).toBe(2n);
   });
@@ -280,7 +286,8 @@ describe("a consumer with manual commits", { timeout: 60_000 }, () => {
     await expect(
       foreign.producer().transaction((tx) => void tx.commitOffsets(consumer)),
     ).rejects.toMatchObject({ cause: { code: "CLUSTER_ID_MISMATCH" } });
-    expect(await line.committed()).toBeUndefined();
+    // Only the place where the group began is stored.
+    expect(await line.committed()).toBe(0n);
   });
 
   it("says so when an open transaction holds its group's offsets", async () => {

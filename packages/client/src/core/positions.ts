@@ -36,10 +36,10 @@ export class PartitionPosition implements TopicPartition {
     return this.#recordsEnd;
   }
 
-  /** Whether there are offsets to commit, and none of them has a record. */
+  /** Whether only offsets without records lie between a committed offset and `passed`. */
   get isBehindHole(): boolean {
-    const from = this.#committed < 0 ? this.start : this.#committed;
-    return this.#recordsEnd <= from && from < this.#passed;
+    const from = this.#committed;
+    return from >= 0 && this.#recordsEnd <= from && from < this.#passed;
   }
 
   /** Every record before it is done, so that it may be committed. */

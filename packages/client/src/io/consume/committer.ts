@@ -101,9 +101,14 @@ export class Committer implements OffsetOwner {
     return this.#holds.size > 0;
   }
 
+  /** Whether a commit outside of a transaction has begun and is not over. */
+  get isCommitting(): boolean {
+    return this.#commitCount > 0;
+  }
+
   /** Whether a commit or a transaction with offsets has begun and is not over. */
   get isBusy(): boolean {
-    return this.#commitCount > 0 || this.isHeld;
+    return this.isCommitting || this.isHeld;
   }
 
   /** Resolves when the commits and transactions that have begun are over. */

@@ -16,10 +16,7 @@ export async function commitPastHoles(
 ): Promise<void> {
   const { cluster, groupId } = committer;
   const isDue = (position: PartitionPosition): boolean =>
-    position.isBehindHole &&
-    table.get(position) === position &&
-    // Without a membership, reading may have begun anywhere.
-    (position.committed >= 0 || committer.session !== undefined);
+    position.isBehindHole && table.get(position) === position;
   const due = table.positions().filter(isDue);
   if (due.length === 0 || committer.isBusy) return;
   // The stored offsets have the application's metadata, which the commit must keep.
@@ -34,7 +31,7 @@ export async function commitPastHoles(
   const stored = new Map(response.offsets.map((each) => [partitionName(each), each]));
   const moves = due.filter(isDue).flatMap((position) => {
     const { offset = -1, metadata = "" } = stored.get(partitionName(position)) ?? {};
-    if (Math.max(offset, -1) !== position.committed) return [];
+    if (offset !== position.committed) return [];
     const { topic, partition, passed } = position;
     return [{ position, next: { topic, partition, offset: passed, metadata } }];
   });

@@ -30,6 +30,8 @@ export class OffsetClaims {
   readonly #parts: ClaimParts;
   /** The offsets of transactions whose outcome is unknown. */
   readonly #doubts = new WeakMap<PartitionPosition, number>();
+  /** The partitions that the consumer had during an earlier transaction. */
+  readonly #seen = new WeakSet<PartitionPosition>();
 
   constructor(parts: ClaimParts) {
     this.#parts = parts;
@@ -48,6 +50,7 @@ export class OffsetClaims {
     return committer.claim(offsets, {
       join: async (attempt, signal) => {
         reading?.claimFor(attempt);
+        await this.#commitStarts(signal);
         await this.#checkDoubts(owned, signal);
       },
       check: () => {
@@ -87,6 +90,26 @@ export class OffsetClaims {
         "committed. If the loop gathers records over several turns, their results are stored " +
         'twice: name their offsets in tx.commitOffsets, and drop them in consumer.on("revoked")',
     );
+  }
+
+  /**
+   * Commits where a new group began, outside of the transaction. If that aborts and the process
+   * restarts, the group would otherwise begin at a later end and skip the transaction's records.
+   */
+  async #commitStarts(signal: AbortSignal): Promise<void> {
+    const { table, committer } = this.#parts;
+    const unseen = table.positions().filter((position) => !this.#seen.has(position));
+    for (const position of unseen) this.#seen.add(position);
+    const fresh = unseen.filter(({ committed }) => committed < 0);
+    // A start offset must not replace the later one of a commit that is on its way.
+    if (fresh.length === 0 || committer.session === undefined || committer.isCommitting) return;
+    const starts = fresh.map(({ topic, partition, start }) => ({
+      topic,
+      partition,
+      offset: start,
+    }));
+    await committer.commit(starts, signal);
+    for (const position of fresh) position.markCommitted(position.start);
   }
 
   /** Refuses the repeat of a transaction that has committed without saying so. */

@@ -189,11 +189,13 @@ export class PartitionOwner {
   }
 
   async #takeOver(partitions: readonly TopicPartition[], isWanted: () => boolean): Promise<void> {
-    const { group, from, isUncommitted } = this.#settings;
+    const { group, from, isUncommitted, commit } = this.#settings;
     const rules = { group, from, isUncommitted, signal: this.#scope.signal };
     const found = await findStartOffsets(this.#cluster, partitions, rules);
     if (!isWanted()) return;
-    const starts = from === "earliest" ? found : await this.#commitStarts(found);
+    // A program with manual commits may never commit, so as to begin at the end each time.
+    const commitsItself = commit !== "manual" || this.transform !== undefined;
+    const starts = commitsItself && from !== "earliest" ? await this.#commitStarts(found) : found;
     if (!isWanted()) return;
     const positions = starts.map((start) => this.#table.add(start));
     try {
@@ -207,8 +209,8 @@ export class PartitionOwner {
   }
 
   /**
-   * Commits the start offsets of a new group before the first record, whatever the commit mode.
-   * Otherwise a restart would begin at a later end, and skip the records that were not committed.
+   * Commits the start offsets of a new group before the first record. Otherwise a restart would
+   * begin at a later end, and skip the records that were not committed.
    */
   async #commitStarts(starts: readonly StartOffset[]): Promise<readonly StartOffset[]> {
     const fresh = starts.filter(({ committed }) => committed < 0);
