@@ -53,6 +53,17 @@ describe("producers of one client", () => {
     expect(await stored()).toEqual(Array.from({ length: 20 }, (_, n) => String(n)));
   });
 
+  it("flush and close with their records stored, right after a predecessor has closed", async () => {
+    for (let n = 0; n < 4; n++) {
+      const producer = log.producer();
+      void producer.enqueue({ topic, value: String(n) });
+      await producer.flush();
+      expect(producer.bufferedBytes).toBe(0);
+      await producer.close();
+    }
+    expect(await stored()).toEqual(["0", "1", "2", "3"]);
+  });
+
   it("keep their own serdes", async () => {
     const upper = log.producer({ value: { serialize: (text: string) => text.toUpperCase() } });
     const plain = log.producer();

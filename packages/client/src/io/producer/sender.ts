@@ -135,7 +135,10 @@ export class Sender {
     );
   }
 
-  /** Ends streams and timers, and gives up every unanswered batch with `error`. */
+  /**
+   * Ends streams and timers, and gives up every unanswered batch with `error`. While its scope is
+   * open, the sender starts again with the next record.
+   */
   stop(error: CodedError): void {
     this.#sweepTimer?.cancel();
     this.#sweepTimer = undefined;
@@ -150,6 +153,9 @@ export class Sender {
       }
     }
     this.#busy.clear();
+    // `markDirty` skips a dirty queue, so `drain` and the sweep would not see its next records.
+    for (const queue of this.#dirty.splice(0)) queue.isDirty = false;
+    this.#isScheduled = false;
   }
 
   #nowMs(): number {
