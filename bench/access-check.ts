@@ -11,7 +11,7 @@ import {
   SecuredCluster,
 } from "@stratalog/services/testing";
 import { toolOptions } from "../scripts/tool-options.ts";
-import { ProcessCluster } from "../test/integration/process-cluster.ts";
+import { ProcessCluster } from "../test/kit/clusters/process-cluster.ts";
 import { PRODUCTION_SETTINGS } from "./canonical/run.ts";
 import { CpuMeter } from "./process-cpu.ts";
 import { describeMachine, machine } from "./report/machine.ts";

@@ -9,7 +9,7 @@
  */
 import { toolOptions } from "../scripts/tool-options.ts";
 import { connect } from "@stratalog/client";
-import { ProcessCluster } from "../test/integration/process-cluster.ts";
+import { ProcessCluster } from "../test/kit/clusters/process-cluster.ts";
 import { BareCluster } from "./bare-path/bare-cluster.ts";
 import { WARM_SECONDS } from "./canonical/latency-load.ts";
 import { openLoopTimes } from "./canonical/open-loop.ts";

@@ -9,7 +9,7 @@
 import { readFileSync } from "node:fs";
 import { connect } from "@stratalog/client";
 import { toolOptions } from "../scripts/tool-options.ts";
-import { ProcessCluster } from "../test/integration/process-cluster.ts";
+import { ProcessCluster } from "../test/kit/clusters/process-cluster.ts";
 import { PRODUCTION_SETTINGS } from "./canonical/run.ts";
 import { comparison, type Sample } from "./kafka/comparison.ts";
 

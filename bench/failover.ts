@@ -18,12 +18,12 @@ import { monitorEventLoopDelay } from "node:perf_hooks";
 import { setTimeout as delay } from "node:timers/promises";
 import { toolOptions } from "../scripts/tool-options.ts";
 import { connect } from "@stratalog/client";
-import { caughtUp, figureOf } from "../test/failover/caught-up.ts";
-import { type Leaders, LeaderWatch } from "../test/failover/leader-watch.ts";
-import { PartitionLoad } from "../test/failover/partition-load.ts";
-import { spreadOf } from "../test/failover/spread.ts";
-import type { BrokerProcess } from "../test/integration/broker-process.ts";
-import { ProcessCluster } from "../test/integration/process-cluster.ts";
+import { caughtUp, figureOf } from "../test/kit/waits/caught-up.ts";
+import { type Leaders, LeaderWatch } from "../test/kit/observers/leader-watch.ts";
+import { PartitionLoad } from "../test/kit/loads/partition-load.ts";
+import { spreadOf } from "../test/kit/observers/spread.ts";
+import type { BrokerProcess } from "../test/kit/clusters/broker-process.ts";
+import { ProcessCluster } from "../test/kit/clusters/process-cluster.ts";
 
 const MIB = 1024 * 1024;
 const TOPIC = "failover";

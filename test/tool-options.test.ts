@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { readSourceTree } from "./tidy/source-tree.ts";
-import { repositoryRoot } from "./skips.ts";
+import { readSourceTree } from "./kit/repository/source-tree.ts";
+import { repositoryRoot } from "./kit/skips.ts";
 import { aboutOf, parseToolOptions } from "../scripts/tool-options.ts";
 
 const kinds = { minutes: 5, only: String, seed: Number, quick: false };

@@ -4,9 +4,9 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Stratalog } from "@stratalog/client";
-import type { BrokerProcess } from "../../test/integration/broker-process.ts";
-import { eventually } from "../../test/integration/eventually.ts";
-import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import type { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
+import type { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { CpuMeter } from "../process-cpu.ts";
 import { memoryBytesOf } from "../streams/process-usage.ts";
 

@@ -1,5 +1,5 @@
 import { connect } from "@stratalog/client";
-import { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { CpuMeter } from "../process-cpu.ts";
 import { enforceAccess } from "./enforce-access.ts";
 import { runTask } from "./load-process.ts";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import process from "node:process";
-import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
-import { ApacheKafka } from "../../test/kafka/tools/apache-kafka.ts";
+import type { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
+import { ApacheKafka } from "../../test/kit/outside/kafka/apache-kafka.ts";
 import { PRODUCTION_SETTINGS } from "../canonical/run.ts";
 import { CpuMeter } from "../process-cpu.ts";
 import { LoadClient } from "./load-client.ts";

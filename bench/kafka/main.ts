@@ -8,8 +8,8 @@
  */
 import { spawnSync } from "node:child_process";
 import { toolOptions } from "../../scripts/tool-options.ts";
-import { ProcessCluster } from "../../test/integration/process-cluster.ts";
-import { kafkaJars } from "../../test/kafka/tools/kafka-jars.ts";
+import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
+import { kafkaJars } from "../../test/kit/outside/kafka/kafka-jars.ts";
 import { describeMachine, machine } from "../report/machine.ts";
 import { STRATALOG_SETTINGS, startClient, startKafka, targetsOf } from "./clusters.ts";
 import { comparison, type Sample } from "./comparison.ts";

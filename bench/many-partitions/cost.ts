@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import type { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { CpuMeter } from "../process-cpu.ts";
 import type { Figure } from "../report/figure.ts";
 

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "@stratalog/client";
-import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import type { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import type { Figure } from "../report/figure.ts";
 import { costFigure, costOf, idlePercent } from "./cost.ts";
 

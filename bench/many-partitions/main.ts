@@ -10,7 +10,7 @@
  */
 import process from "node:process";
 import { toolOptions } from "../../scripts/tool-options.ts";
-import { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { PRODUCTION_SETTINGS } from "../canonical/run.ts";
 import { type Figure, table } from "../report/figure.ts";
 import { describeMachine, machine } from "../report/machine.ts";

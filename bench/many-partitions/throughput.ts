@@ -1,5 +1,5 @@
 import { connect } from "@stratalog/client";
-import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import type { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { produceLoad } from "../canonical/produce-load.ts";
 import { quietMachine } from "../kafka/target.ts";
 import type { Figure } from "../report/figure.ts";

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { connect } from "@stratalog/client";
-import type { BrokerProcess } from "../../test/integration/broker-process.ts";
-import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import type { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
+import type { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import type { Figure } from "../report/figure.ts";
 import { costFigure, idlePercent, secondsOf } from "./cost.ts";
 

@@ -8,8 +8,8 @@ import { pipeline } from "node:stream/promises";
 import { promisify } from "node:util";
 import pg from "pg";
 import { from as copyFrom } from "pg-copy-streams";
-import { eventually } from "../../test/integration/eventually.ts";
-import { freePorts } from "../../test/integration/free-ports.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
+import { freePorts } from "../../test/kit/clusters/free-ports.ts";
 import type { EventStore, KeyedEvent, OrderEvent } from "./event-store.ts";
 
 const LOOPBACK = "127.0.0.1";

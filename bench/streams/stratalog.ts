@@ -1,6 +1,6 @@
 import { connect, json, type Stratalog } from "@stratalog/client";
-import { eventually } from "../../test/integration/eventually.ts";
-import { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
+import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { PRODUCTION_SETTINGS } from "../canonical/run.ts";
 import { type EventStore, type KeyedEvent, type OrderEvent, PARTITIONS } from "./event-store.ts";
 import { untilIdle } from "./process-usage.ts";

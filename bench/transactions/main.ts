@@ -11,8 +11,8 @@
 import { join } from "node:path";
 import process from "node:process";
 import { toolOptions } from "../../scripts/tool-options.ts";
-import { ProcessCluster } from "../../test/integration/process-cluster.ts";
-import { kafkaJars } from "../../test/kafka/tools/kafka-jars.ts";
+import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
+import { kafkaJars } from "../../test/kit/outside/kafka/kafka-jars.ts";
 import { STRATALOG_SETTINGS, startKafka, targetsOf } from "../kafka/clusters.ts";
 import { LoadClient } from "../kafka/load-client.ts";
 import { PAUSE_SETTINGS, type Side, whilePaused } from "../versus-kafka/sides.ts";

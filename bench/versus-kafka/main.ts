@@ -23,8 +23,8 @@
 import { join } from "node:path";
 import process from "node:process";
 import { chosen, toolOptions } from "../../scripts/tool-options.ts";
-import { ProcessCluster } from "../../test/integration/process-cluster.ts";
-import { kafkaJars } from "../../test/kafka/tools/kafka-jars.ts";
+import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
+import { kafkaJars } from "../../test/kit/outside/kafka/kafka-jars.ts";
 import { STRATALOG_SETTINGS, startClient, startKafka, targetsOf } from "../kafka/clusters.ts";
 import type { Sample } from "../kafka/comparison.ts";
 import { hasConfluent } from "../kafka/confluent.ts";

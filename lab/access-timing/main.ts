@@ -6,10 +6,10 @@
  */
 import { createHash, randomInt } from "node:crypto";
 import { toolOptions } from "../../scripts/tool-options.ts";
-import { forgedToken, startGuardedBroker } from "../../test/access/matrix/guarded-broker.ts";
-import { questionsAbout } from "../../test/access/matrix/questions.ts";
-import type { Subject } from "../../test/access/matrix/row.ts";
-import { Visitor } from "../../test/access/matrix/visitor.ts";
+import { forgedToken, startGuardedBroker } from "../../test/kit/access-matrix/guarded-broker.ts";
+import { questionsAbout } from "../../test/kit/access-matrix/questions.ts";
+import type { Subject } from "../../test/kit/access-matrix/row.ts";
+import { Visitor } from "../../test/kit/access-matrix/visitor.ts";
 
 const { tries, seed = randomInt(2 ** 31) } = toolOptions({ tries: 1_000, seed: Number });
 const WARM_TRIES = 200;

@@ -1,7 +1,7 @@
 import { mkdir, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { needsS3Server, S3Server } from "../../test/object-store/s3-server.ts";
+import { needsS3Server, S3Server } from "../../test/kit/outside/s3-server.ts";
 
 /** An object store that can be taken away and brought back. */
 export interface KillableStore extends AsyncDisposable {

@@ -1,8 +1,8 @@
 import { MemoryKeyValueStore } from "@stratalog/base/testing";
 import { type FlipEnding, type FlipOutcome, MemoryFileSystem } from "@stratalog/log-store/testing";
 import { RecordedKeyValue } from "./level-directory.ts";
-import { PARTITIONS, SimulatedCluster } from "../../test/simulated/simulated-cluster.ts";
-import type { MachineDisk } from "../../test/simulated/simulated-machine.ts";
+import { PARTITIONS, SimulatedCluster } from "../../test/kit/simulation/simulated-cluster.ts";
+import type { MachineDisk } from "../../test/kit/simulation/simulated-machine.ts";
 
 /** What one broker left. */
 export interface LeftDisk {

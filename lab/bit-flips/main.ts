@@ -19,7 +19,7 @@ import { toolOptions } from "../../scripts/tool-options.ts";
 import type { FlipEnding, FlipOutcome } from "@stratalog/log-store/testing";
 import { RunLedger } from "../run-ledger/run-ledger.ts";
 import { sourcesState } from "../run-ledger/sources-state.ts";
-import { repositoryRoot } from "../../test/skips.ts";
+import { repositoryRoot } from "../../test/kit/skips.ts";
 import { type FlipKind, flippableFiles } from "./flip-cases.ts";
 import { flippableRuns } from "./index-flips.ts";
 

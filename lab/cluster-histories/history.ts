@@ -1,9 +1,9 @@
 import { brokerId, CodedError, present } from "@stratalog/base";
 import { stayingBrokers } from "@stratalog/metadata";
 import type { Services } from "@stratalog/services";
-import { CALL, ChangingCluster } from "../../test/simulated/changing-cluster.ts";
-import { leftovers } from "../../test/simulated/leftovers.ts";
-import { SteadyWriter } from "../../test/simulated/steady-writer.ts";
+import { CALL, ChangingCluster } from "../../test/kit/simulation/changing-cluster.ts";
+import { leftovers } from "../../test/kit/simulation/leftovers.ts";
+import { SteadyWriter } from "../../test/kit/simulation/steady-writer.ts";
 
 const MACHINES = 6;
 const EPISODES = 5;

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { present, type Random } from "@stratalog/base";
 import type { Admin } from "@stratalog/client";
-import { eventually } from "../../test/integration/eventually.ts";
-import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
+import type { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 
 /** A partition with three replicas in a cluster of four brokers. */
 export interface FaultTarget {

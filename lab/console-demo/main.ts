@@ -8,9 +8,9 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "@stratalog/client";
 import { toolOptions } from "../../scripts/tool-options.ts";
-import { seedMail } from "../../test/console/sample-mail.ts";
-import { orderRecord, seedShop } from "../../test/console/sample-shop.ts";
-import { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import { seedMail } from "../../test/kit/loads/sample-mail.ts";
+import { orderRecord, seedShop } from "../../test/kit/loads/sample-shop.ts";
+import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 
 const options = toolOptions({ minutes: 60 });
 let endMs = Date.now() + 60_000 * options.minutes;

@@ -15,7 +15,7 @@ import {
   crashCopyEverywhere,
   crashEverywhere,
 } from "@stratalog/log-store/testing";
-import { repositoryRoot } from "../../test/skips.ts";
+import { repositoryRoot } from "../../test/kit/skips.ts";
 import { sourcesState } from "../run-ledger/sources-state.ts";
 import { RunLedger } from "../run-ledger/run-ledger.ts";
 import { crashIndexEverywhere, INDEX_EVENTS, type IndexCrashes } from "./index-crashes.ts";

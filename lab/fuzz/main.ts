@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { toolOptions } from "../../scripts/tool-options.ts";
 import { RunLedger } from "../run-ledger/run-ledger.ts";
 import { sourcesState } from "../run-ledger/sources-state.ts";
-import { repositoryRoot } from "../../test/skips.ts";
+import { repositoryRoot } from "../../test/kit/skips.ts";
 import { decoderTargets } from "./decoders/index.ts";
 import { callTarget, http2Target } from "./live/client-port.ts";
 import { LiveBroker } from "./live/live-broker.ts";

@@ -11,7 +11,7 @@ import { SeededRandom } from "@stratalog/base";
 import { drawHappening, type HistoryOutcome, runHistory } from "@stratalog/groups/testing";
 import { RunLedger } from "../run-ledger/run-ledger.ts";
 import { sourcesState } from "../run-ledger/sources-state.ts";
-import { repositoryRoot } from "../../test/skips.ts";
+import { repositoryRoot } from "../../test/kit/skips.ts";
 
 /** Histories of one line in the ledger. */
 const CHUNK = 500;

@@ -3,7 +3,7 @@ import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import type { Consumer, Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
-import { repositoryRoot } from "../../test/skips.ts";
+import { repositoryRoot } from "../../test/kit/skips.ts";
 import { DeliveryLog, faultsOf, type Pauses, pausesIn } from "./delivery-log.ts";
 
 /** How large the group is and how much it is sent. */

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { replicaIdentity } from "@stratalog/base";
-import type { BrokerProcess } from "../../test/integration/broker-process.ts";
-import { eventually } from "../../test/integration/eventually.ts";
-import { type NumberedLoad, valueAt } from "../../test/integration/numbered-load.ts";
-import { readLog, withStoredLogs } from "../../test/integration/stored-records.ts";
+import type { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
+import { type NumberedLoad, valueAt } from "../../test/kit/loads/numbered-load.ts";
+import { readLog, withStoredLogs } from "../../test/kit/observers/stored-records.ts";
 import type { Trial } from "./trial.ts";
 
 /** The brokers of each group, by its name. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { eventually } from "../../test/integration/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 import { type Scenario, whileCopiesMove } from "./trial.ts";
 
 /** One broker with data becomes three; only a topic whose factor was chosen needs a command. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { CodedError } from "@stratalog/client";
-import { eventually } from "../../test/integration/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 import { type Step, STEPS } from "./step-watch.ts";
 import { RATE_SHARE_MIN, type Scenario, secondsOf, TOPIC, type Trial } from "./trial.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { eventually } from "../../test/integration/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 import { type Scenario, secondsOf } from "./trial.ts";
 
 const RETURN_MS_MAX = 60_000;

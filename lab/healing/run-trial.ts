@@ -1,10 +1,10 @@
 import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { connect } from "@stratalog/client";
-import { NumberedLoad } from "../../test/integration/numbered-load.ts";
-import { Operator } from "../../test/integration/operator.ts";
-import { ProcessCluster } from "../../test/integration/process-cluster.ts";
-import { repositoryRoot } from "../../test/skips.ts";
+import { NumberedLoad } from "../../test/kit/loads/numbered-load.ts";
+import { Operator } from "../../test/kit/strata/operator.ts";
+import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
+import { repositoryRoot } from "../../test/kit/skips.ts";
 import { checkEndState } from "./end-state.ts";
 import { StepWatch } from "./step-watch.ts";
 import { TOPIC, type Scenario, secondsOf } from "./trial.ts";

@@ -1,5 +1,5 @@
 import { closeSync, openSync, readSync, watch } from "node:fs";
-import type { BrokerProcess } from "../../test/integration/broker-process.ts";
+import type { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
 
 /** The steps of a move in their order, as the brokers log them. */
 export const STEPS = [

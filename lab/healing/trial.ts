@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import type { Admin } from "@stratalog/client";
-import type { NumberedLoad } from "../../test/integration/numbered-load.ts";
-import type { Operator } from "../../test/integration/operator.ts";
+import type { NumberedLoad } from "../../test/kit/loads/numbered-load.ts";
+import type { Operator } from "../../test/kit/strata/operator.ts";
 import type {
   ProcessCluster,
   ProcessClusterOptions,
-} from "../../test/integration/process-cluster.ts";
+} from "../../test/kit/clusters/process-cluster.ts";
 import type { StepWatch } from "./step-watch.ts";
 
 export const TOPIC = "orders";

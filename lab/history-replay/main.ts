@@ -6,7 +6,7 @@
 import { readEventFile } from "@stratalog/cli";
 import { startTestCluster } from "@stratalog/testing";
 import { toolOptions } from "../../scripts/tool-options.ts";
-import { historyDifferences } from "./history-differences.ts";
+import { historyDifferences } from "../../test/kit/observers/history-differences.ts";
 
 const { words: files } = toolOptions({}, Number.POSITIVE_INFINITY);
 if (files.length === 0) throw new Error("name a file of events; --help tells more");

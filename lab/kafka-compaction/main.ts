@@ -10,9 +10,9 @@ import { isDeepStrictEqual } from "node:util";
 import { SeededRandom } from "@stratalog/base";
 import { WireClient } from "@stratalog/gateways/testing";
 import { toolOptions } from "../../scripts/tool-options.ts";
-import { ProcessCluster } from "../../test/integration/process-cluster.ts";
-import { ApacheKafka } from "../../test/kafka/tools/apache-kafka.ts";
-import { kafkaJars } from "../../test/kafka/tools/kafka-jars.ts";
+import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
+import { ApacheKafka } from "../../test/kit/outside/kafka/apache-kafka.ts";
+import { kafkaJars } from "../../test/kit/outside/kafka/kafka-jars.ts";
 import { ScriptedTopic } from "./scripted-topic.ts";
 import { laterRecord, type Script, scriptsOf } from "./scripts.ts";
 

@@ -11,7 +11,7 @@ import {
 } from "@stratalog/kafka-protocol";
 import { decodeBatch, endOffsetOf, type RecordView, totalBytesOf } from "@stratalog/record-batch";
 import { setTimeout as delay } from "node:timers/promises";
-import { eventually } from "../../test/integration/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 import type { Script, Step } from "./scripts.ts";
 
 const TOPIC_RESOURCE = 2;

@@ -7,9 +7,9 @@
 import process from "node:process";
 import { setTimeout as delay } from "node:timers/promises";
 import { toolOptions } from "../../scripts/tool-options.ts";
-import { ProcessCluster } from "../../test/integration/process-cluster.ts";
-import { ApacheKafka } from "../../test/kafka/tools/apache-kafka.ts";
-import { kafkaJars } from "../../test/kafka/tools/kafka-jars.ts";
+import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
+import { ApacheKafka } from "../../test/kit/outside/kafka/apache-kafka.ts";
+import { kafkaJars } from "../../test/kit/outside/kafka/kafka-jars.ts";
 import { reasonFor } from "./accepted.ts";
 import { differencesOf } from "./difference.ts";
 import type { Question } from "./question.ts";

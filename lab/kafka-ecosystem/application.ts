@@ -4,7 +4,7 @@ import { closeSync, openSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Stratalog } from "@stratalog/client";
-import { QUICK_START_JVM } from "../../test/kafka/tools/apache-kafka.ts";
+import { QUICK_START_JVM } from "../../test/kit/outside/kafka/apache-kafka.ts";
 
 /** What an application runs against. */
 export interface Surroundings {

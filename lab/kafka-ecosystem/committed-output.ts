@@ -2,7 +2,7 @@ import { deepStrictEqual } from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { CodedError } from "@stratalog/base";
 import { Kafka, logLevel } from "kafkajs";
-import { eventually } from "../../test/integration/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 import type { Surroundings } from "./application.ts";
 import type { NumberedLines } from "./numbered-lines.ts";
 

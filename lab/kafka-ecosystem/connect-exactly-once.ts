@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import { appendFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { freePorts } from "../../test/integration/free-ports.ts";
+import { freePorts } from "../../test/kit/clusters/free-ports.ts";
 import type { Application, Surroundings } from "./application.ts";
 import { CommittedOutput } from "./committed-output.ts";
 import { startWorkers } from "./kafka-connect.ts";

@@ -1,7 +1,7 @@
 import { appendFile, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { eventually } from "../../test/integration/eventually.ts";
-import { freePorts } from "../../test/integration/free-ports.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
+import { freePorts } from "../../test/kit/clusters/free-ports.ts";
 import type { Application, Surroundings } from "./application.ts";
 import { NumberedLines } from "./numbered-lines.ts";
 import { restCall } from "./rest-call.ts";

@@ -1,6 +1,6 @@
 import { ok } from "node:assert/strict";
 import { join } from "node:path";
-import { eventually } from "../../test/integration/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 import type { Application, Surroundings } from "./application.ts";
 import { NumberedLines } from "./numbered-lines.ts";
 

@@ -1,5 +1,5 @@
 import { equal } from "node:assert/strict";
-import { eventually } from "../../test/integration/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 import type { Application, Surroundings } from "./application.ts";
 import { NumberedLines } from "./numbered-lines.ts";
 

@@ -1,4 +1,4 @@
-import { eventually } from "../../test/integration/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 
 const ANSWER_MS_MAX = 20_000;
 /** Long enough for several JVMs to start on a busy machine. */

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { freePorts } from "../../test/integration/free-ports.ts";
+import { freePorts } from "../../test/kit/clusters/free-ports.ts";
 import type { Application, Surroundings } from "./application.ts";
 import { restCall } from "./rest-call.ts";
 

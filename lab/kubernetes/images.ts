@@ -3,8 +3,8 @@ import { createReadStream, existsSync, realpathSync } from "node:fs";
 import { chmod, cp, mkdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
-import type { Programs } from "../../test/kubernetes/programs.ts";
-import { repositoryRoot } from "../../test/skips.ts";
+import type { Programs } from "../../test/kit/outside/kubernetes/programs.ts";
+import { repositoryRoot } from "../../test/kit/skips.ts";
 
 export const IMAGE = { repository: "localhost/stratalog", tag: "lab" } as const;
 /** The image of the container that holds a pod's namespaces. */

@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { ApiServer } from "../../test/kubernetes/api-server.ts";
-import { flags, PREFIX, type Programs } from "../../test/kubernetes/programs.ts";
+import type { ApiServer } from "../../test/kit/outside/kubernetes/api-server.ts";
+import { flags, PREFIX, type Programs } from "../../test/kit/outside/kubernetes/programs.ts";
 import { packImages, PAUSE_IMAGE } from "./images.ts";
 import { BRIDGE, NODE_ADDRESS, POD_NETWORK } from "./sandbox.ts";
 

@@ -4,9 +4,13 @@ import type { IncomingMessage } from "node:http";
 import { get } from "node:https";
 import { connect, type Stratalog } from "@stratalog/client";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
-import { replayAll } from "../../test/integration/acknowledged-load.ts";
-import { type ApiServer, NAMESPACE, RELEASE } from "../../test/kubernetes/api-server.ts";
-import type { Programs } from "../../test/kubernetes/programs.ts";
+import { replayAll } from "../../test/kit/loads/acknowledged-load.ts";
+import {
+  type ApiServer,
+  NAMESPACE,
+  RELEASE,
+} from "../../test/kit/outside/kubernetes/api-server.ts";
+import type { Programs } from "../../test/kit/outside/kubernetes/programs.ts";
 import { type Access, hostOf, type Release, SERVICE } from "./release.ts";
 import { NODE_ADDRESS } from "./sandbox.ts";
 import { say } from "./say.ts";

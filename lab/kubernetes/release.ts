@@ -2,9 +2,17 @@ import { randomUUID, X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { connect } from "node:tls";
 import type { Admin } from "@stratalog/client";
-import { type ApiServer, NAMESPACE, RELEASE } from "../../test/kubernetes/api-server.ts";
-import type { Programs } from "../../test/kubernetes/programs.ts";
-import { DOMAIN, issueCertificate, type TlsSecret } from "../../test/kubernetes/secrets.ts";
+import {
+  type ApiServer,
+  NAMESPACE,
+  RELEASE,
+} from "../../test/kit/outside/kubernetes/api-server.ts";
+import type { Programs } from "../../test/kit/outside/kubernetes/programs.ts";
+import {
+  DOMAIN,
+  issueCertificate,
+  type TlsSecret,
+} from "../../test/kit/outside/kubernetes/secrets.ts";
 import { IMAGE } from "./images.ts";
 import { NODE, ZONE } from "./kubernetes-node.ts";
 import { NODE_ADDRESS } from "./sandbox.ts";

@@ -2,8 +2,8 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, readdir, readFile, rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { SERVICE_NETWORK } from "../../test/kubernetes/api-server.ts";
-import type { Programs } from "../../test/kubernetes/programs.ts";
+import { SERVICE_NETWORK } from "../../test/kit/outside/kubernetes/api-server.ts";
+import type { Programs } from "../../test/kit/outside/kubernetes/programs.ts";
 
 /** The node's address on the bridge of the pods. Nothing leads from there to another network. */
 export const NODE_ADDRESS = "10.244.0.1";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type Admin, connect } from "@stratalog/client";
-import { doubled, missing, replayAll } from "../../test/integration/acknowledged-load.ts";
+import { doubled, missing, replayAll } from "../../test/kit/loads/acknowledged-load.ts";
 import { TimedSends } from "../rolling-restart/timed-sends.ts";
 import { type Release, SERVICE } from "./release.ts";
 import { say } from "./say.ts";

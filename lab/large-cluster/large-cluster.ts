@@ -2,8 +2,8 @@ import { brokerId, CodedError, decodeUtf8, encodeUtf8 } from "@stratalog/base";
 import { allGroups, brokersOf, Machines, type PlacedGroup } from "@stratalog/metadata";
 import { BatchBuilder, decodeBatch } from "@stratalog/record-batch";
 import { ANONYMOUS } from "@stratalog/services";
-import { CALL, ChangingCluster } from "../../test/simulated/changing-cluster.ts";
-import type { Partition } from "../../test/simulated/simulated-cluster.ts";
+import { CALL, ChangingCluster } from "../../test/kit/simulation/changing-cluster.ts";
+import type { Partition } from "../../test/kit/simulation/simulated-cluster.ts";
 
 export const BROKERS_PER_MACHINE = 2;
 const SEED_COUNT = 3;

@@ -1,7 +1,7 @@
 import process from "node:process";
 import { decodeUtf8 } from "@stratalog/base";
 import { decodeRequest, decodeResponse, PEER_MESSAGE } from "@stratalog/raft-host/testing";
-import type { SimulatedCluster } from "../../test/simulated/simulated-cluster.ts";
+import type { SimulatedCluster } from "../../test/kit/simulation/simulated-cluster.ts";
 
 /** Messages and bytes are those sent and received. A task is one wake-up of the event loop. */
 export const MEASURES = ["messages", "bytes", "tasks", "cpuMs"] as const;

@@ -1,6 +1,6 @@
 import { present } from "@stratalog/base";
 import { brokersOf } from "@stratalog/metadata";
-import { CALL } from "../../test/simulated/changing-cluster.ts";
+import { CALL } from "../../test/kit/simulation/changing-cluster.ts";
 import { LargeCluster } from "./large-cluster.ts";
 import { LoadMeter, type Reading } from "./load-meter.ts";
 

@@ -10,7 +10,7 @@ import {
   MOVE_STEPS,
   type MoveCell,
   runMoveCell,
-} from "../../test/simulated/move-faults.ts";
+} from "../../test/kit/simulation/move-faults.ts";
 
 const options = toolOptions({ seeds: 2, from: 1, step: "", fault: "" });
 const faults = Object.keys(MOVE_FAULTS) as MoveCell["fault"][];

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { toolOptions } from "../../scripts/tool-options.ts";
 import { RunLedger } from "../run-ledger/run-ledger.ts";
 import { sourcesState } from "../run-ledger/sources-state.ts";
-import { repositoryRoot } from "../../test/skips.ts";
+import { repositoryRoot } from "../../test/kit/skips.ts";
 import { ClusterLife, type LifeOutcome, removeDeadLives } from "./cluster-life.ts";
 import { controlLife } from "./control.ts";
 import { whyNoCuts } from "./cut-disk.ts";

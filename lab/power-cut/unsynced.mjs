@@ -1,7 +1,7 @@
 // Loaded into a broker before its own code (node --import): after SIGUSR2, syncs of files report success without
 // doing anything. What such a broker acknowledges is lost at a cut; a check that does not see it sees nothing.
 import process from "node:process";
-import { interceptSyncs } from "../../test/durability/intercept-syncs.mjs";
+import { interceptSyncs } from "../../test/kit/faults/intercept-syncs.mjs";
 
 let isLying = false;
 

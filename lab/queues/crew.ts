@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { present } from "@stratalog/base";
-import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import type { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import type { Run } from "./history.ts";
 import { readRuns } from "./journal.ts";
 import type { WorkerPlan } from "./script.ts";

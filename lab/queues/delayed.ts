@@ -3,7 +3,7 @@ import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { present } from "@stratalog/base";
 import { jobHeaders, type Queue } from "@stratalog/client";
-import type { BrokerProcess } from "../../test/integration/broker-process.ts";
+import type { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
 import { crash, inBulks, moveLeader, type Scenario, type Stage, until } from "./scenario.ts";
 
 const TOPIC = "later";

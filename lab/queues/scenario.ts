@@ -1,8 +1,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { present, type Random } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
-import type { BrokerProcess } from "../../test/integration/broker-process.ts";
-import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import type { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
+import type { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 
 /** Four brokers that run, and a client of them. */
 export interface Stage {

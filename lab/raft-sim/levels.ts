@@ -153,11 +153,11 @@ const BROKER_LEVELS = {
   transactions: {
     shown: ["committed", "aborted", "unknown"],
     load: async () =>
-      (await import("../../test/simulated/transactions/transaction-run.ts")).runTransactions,
+      (await import("../../test/kit/simulation/transactions/transaction-run.ts")).runTransactions,
   },
   streams: {
     shown: ["appended", "read", "conflict", "duplicate id"],
-    load: async () => (await import("../../test/simulated/streams/stream-run.ts")).runStreams,
+    load: async () => (await import("../../test/kit/simulation/streams/stream-run.ts")).runStreams,
   },
 };
 

@@ -12,7 +12,7 @@ import process from "node:process";
 import { machineClock } from "@stratalog/base";
 import { SimulationFailure } from "@stratalog/simulator";
 import { toolOptions } from "../../scripts/tool-options.ts";
-import { repositoryRoot } from "../../test/skips.ts";
+import { repositoryRoot } from "../../test/kit/skips.ts";
 import { sourcesState } from "../run-ledger/sources-state.ts";
 import { levelOf, type SimulationLevel } from "./levels.ts";
 import { SeedLedger } from "./seed-ledger.ts";

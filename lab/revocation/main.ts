@@ -9,8 +9,8 @@ import { silentLogger } from "@stratalog/base";
 import { connect } from "@stratalog/client";
 import { grantsOf } from "@stratalog/services/testing";
 import { toolOptions } from "../../scripts/tool-options.ts";
-import { Visitor } from "../../test/access/matrix/visitor.ts";
-import { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import { Visitor } from "../../test/kit/access-matrix/visitor.ts";
+import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { idleConnections, kafkaFetches, kafkaMembers, sdkConsumers, TOPIC } from "./open-work.ts";
 
 const options = toolOptions({ "bar-ms": 1_000 });

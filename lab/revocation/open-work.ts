@@ -7,7 +7,7 @@ import {
   joinGroupApi,
   listGroupsApi,
 } from "@stratalog/kafka-protocol";
-import type { Visitor } from "../../test/access/matrix/visitor.ts";
+import type { Visitor } from "../../test/kit/access-matrix/visitor.ts";
 
 /** An empty topic with three partitions. */
 export const TOPIC = "orders";

@@ -7,8 +7,8 @@
  */
 import { join } from "node:path";
 import { toolOptions } from "../../scripts/tool-options.ts";
-import { runRollback, storyOf } from "../../test/simulated/rollback/rollback-run.ts";
-import { repositoryRoot } from "../../test/skips.ts";
+import { runRollback, storyOf } from "../../test/kit/simulation/rollback/rollback-run.ts";
+import { repositoryRoot } from "../../test/kit/skips.ts";
 import { RunLedger } from "../run-ledger/run-ledger.ts";
 import { sourcesState } from "../run-ledger/sources-state.ts";
 

@@ -12,9 +12,9 @@ import { loadavg } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect, type Producer } from "@stratalog/client";
 import { toolOptions } from "../../scripts/tool-options.ts";
-import type { BrokerProcess } from "../../test/integration/broker-process.ts";
-import { Operator } from "../../test/integration/operator.ts";
-import { ProcessCluster } from "../../test/integration/process-cluster.ts";
+import type { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
+import { Operator } from "../../test/kit/strata/operator.ts";
+import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { TimedSends } from "./timed-sends.ts";
 
 const TOPIC = "orders";

@@ -1,5 +1,5 @@
 import type { Producer } from "@stratalog/client";
-import type { Acknowledged } from "../../test/integration/acknowledged-load.ts";
+import type { Acknowledged } from "../../test/kit/loads/acknowledged-load.ts";
 
 const TICK_MS = 10;
 const VALUE_BYTES = 100;

@@ -1,4 +1,4 @@
-import type { BrokerProcess } from "../../test/integration/broker-process.ts";
+import type { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
 
 /** What one broker says of itself at one time. */
 export interface BrokerFigures {

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { toolOptions } from "../../scripts/tool-options.ts";
 import { RunLedger } from "../run-ledger/run-ledger.ts";
 import { sourcesState } from "../run-ledger/sources-state.ts";
-import { repositoryRoot } from "../../test/skips.ts";
+import { repositoryRoot } from "../../test/kit/skips.ts";
 import { type SoakOptions, type SoakSample, type SoakVerdict, soak } from "./soak.ts";
 
 type Line =

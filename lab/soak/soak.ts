@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { connect, type Stratalog } from "@stratalog/client";
-import { ProcessCluster } from "../../test/integration/process-cluster.ts";
-import { settled } from "../../test/integration/settled.ts";
+import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
+import { settled } from "../../test/kit/waits/settled.ts";
 import { type BrokerFigures, figuresOf } from "./broker-figures.ts";
 import { isFlat, type MemorySample, type MemoryTrend, memoryTrend } from "./memory-slope.ts";
 import { StalledFetchers } from "./stalled-fetchers.ts";

@@ -5,9 +5,9 @@ import { setTimeout as delay } from "node:timers/promises";
 import { SeededRandom, silentLogger } from "@stratalog/base";
 import { connect } from "@stratalog/client";
 import { Dice } from "@stratalog/simulator";
-import { EntityWriter } from "../../test/simulated/streams/entity-writer.ts";
-import { writeIds } from "../../test/simulated/streams/id-writer.ts";
-import type { Actor } from "../../test/simulated/streams/stream-history.ts";
+import { EntityWriter } from "../../test/kit/simulation/streams/entity-writer.ts";
+import { writeIds } from "../../test/kit/simulation/streams/id-writer.ts";
+import type { Actor } from "../../test/kit/simulation/streams/stream-history.ts";
 import { machineMs } from "../queues/journal.ts";
 import type { WritersPlan } from "./writers.ts";
 

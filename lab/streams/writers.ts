@@ -2,8 +2,8 @@ import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
-import type { StreamEvent } from "../../test/simulated/streams/stream-history.ts";
+import type { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
+import type { StreamEvent } from "../../test/kit/simulation/streams/stream-history.ts";
 import { machineMs } from "../queues/journal.ts";
 
 /** The argument of a process of writers. */

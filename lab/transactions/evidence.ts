@@ -1,8 +1,8 @@
 import { cp, rm, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { checkHistory, type HistoryEvent } from "@stratalog/simulator";
-import type { ProcessCluster } from "../../test/integration/process-cluster.ts";
-import { repositoryRoot } from "../../test/skips.ts";
+import type { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
+import { repositoryRoot } from "../../test/kit/skips.ts";
 
 const ANOMALIES_SHOWN = 10;
 

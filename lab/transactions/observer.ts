@@ -3,7 +3,7 @@ import { machineClock, machineTimers, present, silentLogger } from "@stratalog/b
 import { type Connection, connect, type Stratalog } from "@stratalog/client";
 import type { HistoryEvent } from "@stratalog/simulator";
 import { grpcTransport } from "../../packages/client/src/grpc/grpc-connection.ts";
-import { eventually } from "../../test/integration/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 
 const CALL = { timeoutMs: 2_000 };
 /** A bound and no claim: a call may have to outlast a restart of all brokers. */

@@ -1,4 +1,5 @@
-// What test/quick-strata.cjs runs: the bundle of the command line with its libraries, in one file.
+// What test/kit/strata/quick-strata.cjs runs: the bundle of the command line with its libraries,
+// in one file.
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 

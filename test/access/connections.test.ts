@@ -5,8 +5,18 @@ import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
-import { canMakeCertificates, makeCertificates, pemOf, tlsSettings } from "../tls/certificates.ts";
-import { codeOf, type EnforcedCluster, grants, startEnforced } from "./enforced-cluster.ts";
+import {
+  canMakeCertificates,
+  makeCertificates,
+  pemOf,
+  tlsSettings,
+} from "../kit/clusters/certificates.ts";
+import {
+  codeOf,
+  type EnforcedCluster,
+  grants,
+  startEnforced,
+} from "../kit/clusters/enforced-cluster.ts";
 
 const OK = { "grpc-status": "0" };
 const RESOURCE_EXHAUSTED = { "grpc-status": "8", "grpc-retry-pushback-ms": "1000" };

@@ -5,9 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startTestCluster } from "@stratalog/testing";
 import { expect, it, onTestFinished } from "vitest";
-import { blocksOf } from "../docs/told-commands.ts";
-import { repositoryRoot } from "../skips.ts";
-import { STRATA } from "../strata-program.ts";
+import { blocksOf } from "../kit/repository/told-commands.ts";
+import { repositoryRoot } from "../kit/skips.ts";
+import { STRATA } from "../kit/strata/strata-program.ts";
 
 it("the guide leads from open to enforced", async () => {
   await using cluster = await startTestCluster();

@@ -1,6 +1,6 @@
 // Quotas from the SDK to a broker, on real sockets. Rates and timeouts are in test/simulated.
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { type EnforcedCluster, startEnforced } from "./enforced-cluster.ts";
+import { type EnforcedCluster, startEnforced } from "../kit/clusters/enforced-cluster.ts";
 
 let rig: EnforcedCluster;
 beforeAll(async () => {

@@ -9,7 +9,7 @@ import {
   PASSWORD,
   readAll,
   startEnforced,
-} from "./enforced-cluster.ts";
+} from "../kit/clusters/enforced-cluster.ts";
 
 let rig: EnforcedCluster;
 beforeAll(async () => {

@@ -9,11 +9,11 @@ import { saslAuthenticateApi, saslHandshakeApi } from "@stratalog/kafka-protocol
 import { afterAll, beforeAll, expect, it } from "vitest";
 import type { CliContext } from "../../packages/cli/src/commands/cli-context.ts";
 import { createProgram } from "../../packages/cli/src/program.ts";
-import { ProcessCluster } from "../integration/process-cluster.ts";
-import { RunningProgram } from "../tour/strata-process.ts";
-import { grants } from "./enforced-cluster.ts";
-import { runStrata } from "./in-process-strata.ts";
-import { Visitor } from "./matrix/visitor.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { RunningProgram } from "../kit/strata/strata-process.ts";
+import { grants } from "../kit/clusters/enforced-cluster.ts";
+import { runStrata } from "../kit/strata/in-process-strata.ts";
+import { Visitor } from "../kit/access-matrix/visitor.ts";
 
 /** It is also a valid name, so no check of syntax keeps it out of a wrong place. */
 const PASSWORD = "Kn0wn-pa55word-x7q";

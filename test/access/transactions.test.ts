@@ -5,14 +5,14 @@ import type { Stratalog } from "@stratalog/client";
 import { testBatch } from "@stratalog/partition/testing";
 import type { TransactionWriter } from "@stratalog/protocol";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { eventually } from "../integration/eventually.ts";
+import { eventually } from "../kit/waits/eventually.ts";
 import {
   codeOf,
   type EnforcedCluster,
   grants,
   readAll,
   startEnforced,
-} from "./enforced-cluster.ts";
+} from "../kit/clusters/enforced-cluster.ts";
 
 const LIMITS = { timeoutMs: 30_000 };
 const HOUR_MS = 3_600_000;

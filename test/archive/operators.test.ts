@@ -11,7 +11,7 @@ import { describeConfigsApi, listOffsetsApi } from "@stratalog/kafka-protocol";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { WireClient } from "../../packages/gateways/src/testing/wire-client.ts";
-import { runStrata } from "../access/in-process-strata.ts";
+import { runStrata } from "../kit/strata/in-process-strata.ts";
 
 const SOON = { timeout: 30_000, interval: 100 };
 const UNHEALTHY = 10;

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { Kafka, logLevel } from "kafkajs";
 import { connect } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { eventually } from "../integration/eventually.ts";
-import { ProcessCluster } from "../integration/process-cluster.ts";
+import { eventually } from "../kit/waits/eventually.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
 const COUNT = 600;
 const FIRST_MS = Date.UTC(2020, 0, 1);

@@ -8,7 +8,7 @@ import { deferred, silentLogger } from "@stratalog/base";
 import { loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { connect, type Stratalog } from "@stratalog/client";
 import { expect, onTestFinished, test } from "vitest";
-import { localEnvironment, STRATA } from "../strata-program.ts";
+import { localEnvironment, STRATA } from "../kit/strata/strata-program.ts";
 
 const ARCHIVED = { "remote.storage.enable": "true", "remote.upload.interval.ms": "1000" };
 const TOPICS = {

@@ -13,10 +13,10 @@ import { NAMES } from "./entries/names.ts";
 import { NUMBERS } from "./entries/numbers.ts";
 import { ADDRESSES, PEERS } from "./entries/peers.ts";
 import { PROTOBUF } from "./entries/protobuf.ts";
-import { isExpected } from "./entry.ts";
+import { isExpected } from "../kit/bad-requests/entry.ts";
 import { HealthyClient } from "./healthy-client.ts";
 import { extraMiB, heldMiB, peakMiB } from "./memory.ts";
-import { Target } from "./target.ts";
+import { Target } from "../kit/bad-requests/target.ts";
 
 /** Half of it for the log's write buffers, which the good client needs meanwhile. */
 const EXTRA_MIB_MAX = 2;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { loadBrokerConfig } from "@stratalog/broker";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { repositoryRoot } from "../skips.ts";
+import { repositoryRoot } from "../kit/skips.ts";
 import { composeServices } from "./compose-files.ts";
 
 const PLAIN = ["docker-compose.yml", "cluster/compose.metrics.yml"];

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { repositoryRoot } from "../skips.ts";
+import { repositoryRoot } from "../kit/skips.ts";
 
 /** A service as far as tests look at it. */
 export interface ComposeService {

@@ -7,9 +7,13 @@ import { silentLogger } from "@stratalog/base";
 import { loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { startTestCluster } from "@stratalog/testing";
 import { describe, expect, it } from "vitest";
-import { freePorts } from "../integration/free-ports.ts";
-import { repositoryRoot } from "../skips.ts";
-import { canMakeCertificates, makeCertificates, tlsSettings } from "../tls/certificates.ts";
+import { freePorts } from "../kit/clusters/free-ports.ts";
+import { repositoryRoot } from "../kit/skips.ts";
+import {
+  canMakeCertificates,
+  makeCertificates,
+  tlsSettings,
+} from "../kit/clusters/certificates.ts";
 
 /** Runs the check beside a broker with these settings; gives its code and what it said. */
 function check(

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { startTestCluster } from "@stratalog/testing";
 import { describe, expect, it } from "vitest";
-import { canRun, repositoryRoot } from "../skips.ts";
+import { canRun, repositoryRoot } from "../kit/skips.ts";
 
 const run = promisify(execFile);
 const FOLDER = join(repositoryRoot, "test", "conformance");

@@ -1,6 +1,6 @@
 import { expect } from "vitest";
-import { isRequired } from "../skips.ts";
-import type { ConsoleTab } from "./console-tab.ts";
+import { isRequired } from "../kit/skips.ts";
+import type { ConsoleTab } from "../kit/browser/console-tab.ts";
 
 /** Checks what is shown in both colour schemes and widths; all four pairs only on request. */
 export async function expectAccessible(tab: ConsoleTab): Promise<void> {

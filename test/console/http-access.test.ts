@@ -4,7 +4,7 @@ import {
   grants,
   PASSWORD,
   startEnforced,
-} from "../access/enforced-cluster.ts";
+} from "../kit/clusters/enforced-cluster.ts";
 import { ask, CALLS, codesOf, OWN } from "./http-requests.ts";
 import { strataConsole } from "./strata-console.ts";
 

@@ -1,10 +1,10 @@
 import { connect, type Stratalog } from "@stratalog/client";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { ProcessCluster } from "../integration/process-cluster.ts";
-import { canRun, isRequired } from "../skips.ts";
-import { launchChromium } from "./chromium.ts";
-import { ConsoleTab } from "./console-tab.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { canRun, isRequired } from "../kit/skips.ts";
+import { launchChromium } from "../kit/browser/chromium.ts";
+import { ConsoleTab } from "../kit/browser/console-tab.ts";
 
 const MIB = 1024 * 1024;
 const isAsked = canRun({

@@ -8,17 +8,17 @@ import {
   grants,
   PASSWORD,
   startEnforced,
-} from "../access/enforced-cluster.ts";
-import { isRequired } from "../skips.ts";
+} from "../kit/clusters/enforced-cluster.ts";
+import { isRequired } from "../kit/skips.ts";
 import {
   canMakeCertificates,
   makeCertificates,
   makeUserCertificate,
   tlsSettings,
-} from "../tls/certificates.ts";
-import { launchChromium } from "./chromium.ts";
-import { ConsoleTab, canUseBrowser } from "./console-tab.ts";
-import { DECLINED_ORDER, seedShop } from "./sample-shop.ts";
+} from "../kit/clusters/certificates.ts";
+import { launchChromium } from "../kit/browser/chromium.ts";
+import { ConsoleTab, canUseBrowser } from "../kit/browser/console-tab.ts";
+import { DECLINED_ORDER, seedShop } from "../kit/loads/sample-shop.ts";
 import { strataConsole } from "./strata-console.ts";
 
 let rig: EnforcedCluster;

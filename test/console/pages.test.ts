@@ -4,12 +4,12 @@ import { type ProducerRecord, partitionOfKey, type Stratalog } from "@stratalog/
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { eventually } from "../integration/eventually.ts";
-import { isRequired } from "../skips.ts";
+import { eventually } from "../kit/waits/eventually.ts";
+import { isRequired } from "../kit/skips.ts";
 import { expectAccessible } from "./accessibility.ts";
-import { launchChromium } from "./chromium.ts";
-import { ConsoleTab, canUseBrowser } from "./console-tab.ts";
-import { seedMail } from "./sample-mail.ts";
+import { launchChromium } from "../kit/browser/chromium.ts";
+import { ConsoleTab, canUseBrowser } from "../kit/browser/console-tab.ts";
+import { seedMail } from "../kit/loads/sample-mail.ts";
 import {
   letterHeaders,
   MARKUP,
@@ -18,7 +18,7 @@ import {
   START_MS,
   stored,
 } from "./sample-records.ts";
-import { DECLINED_ORDER, seedShop } from "./sample-shop.ts";
+import { DECLINED_ORDER, seedShop } from "../kit/loads/sample-shop.ts";
 
 let cluster: TestCluster;
 let log: Stratalog;

@@ -4,8 +4,8 @@ import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import { startTestCluster } from "@stratalog/testing";
 import { expect, it, onTestFinished } from "vitest";
-import { launchChromium } from "./chromium.ts";
-import { canUseBrowser } from "./console-tab.ts";
+import { launchChromium } from "../kit/browser/chromium.ts";
+import { canUseBrowser } from "../kit/browser/console-tab.ts";
 
 const PREFIX = "/kafka";
 

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { onTestFinished } from "vitest";
-import { STRATA } from "../strata-program.ts";
+import { STRATA } from "../kit/strata/strata-program.ts";
 
 /** Runs `strata console` for the running test. Resolves with its address, or rejects with its error. */
 export async function strataConsole(

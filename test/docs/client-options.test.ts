@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { optionsPage } from "../../packages/client/scripts/options-reference.ts";
-import { repositoryRoot } from "../skips.ts";
+import { repositoryRoot } from "../kit/skips.ts";
 
 it("docs/client-options.md is what `npm run docs:options` writes", () => {
   const page = readFileSync(join(repositoryRoot, "docs/client-options.md"), "utf8");

@@ -6,16 +6,16 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { loadBrokerConfig, readConfigFile } from "@stratalog/broker";
 import { describe, expect, it } from "vitest";
-import { runStrata } from "../access/in-process-strata.ts";
-import { readSourceTree } from "../tidy/source-tree.ts";
-import { repositoryRoot } from "../skips.ts";
+import { runStrata } from "../kit/strata/in-process-strata.ts";
+import { readSourceTree } from "../kit/repository/source-tree.ts";
+import { repositoryRoot } from "../kit/skips.ts";
 import {
   blocksOf,
   isCommand,
   OPERATIONS_PAGES,
   toldCommands,
   type ToldCommand,
-} from "./told-commands.ts";
+} from "../kit/repository/told-commands.ts";
 
 const told = toldCommands();
 const manifest: unknown = JSON.parse(readFileSync(join(repositoryRoot, "package.json"), "utf8"));

@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
-import { repositoryRoot } from "../skips.ts";
-import { blocksOf } from "./told-commands.ts";
+import { repositoryRoot } from "../kit/skips.ts";
+import { blocksOf } from "../kit/repository/told-commands.ts";
 
 /** What the examples take as given: a program's own names. */
 const GIVEN = `

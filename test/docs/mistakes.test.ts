@@ -7,8 +7,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { freePorts } from "../integration/free-ports.ts";
-import { localEnvironment, STRATA } from "../strata-program.ts";
+import { freePorts } from "../kit/clusters/free-ports.ts";
+import { localEnvironment, STRATA } from "../kit/strata/strata-program.ts";
 
 interface Mistake {
   readonly what: string;

@@ -7,9 +7,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { canRun, isRequired, repositoryRoot } from "../skips.ts";
-import { RunningProgram } from "../tour/strata-process.ts";
-import { blocksOf } from "./told-commands.ts";
+import { canRun, isRequired, repositoryRoot } from "../kit/skips.ts";
+import { RunningProgram } from "../kit/strata/strata-process.ts";
+import { blocksOf } from "../kit/repository/told-commands.ts";
 
 const run = promisify(execFile);
 const REGISTRY_MS_MAX = 20_000;

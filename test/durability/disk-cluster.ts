@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { silentLogger } from "@stratalog/base";
 import { type Broker, loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { connect, type Stratalog } from "@stratalog/client";
-import { freePorts } from "../integration/free-ports.ts";
+import { freePorts } from "../kit/clusters/free-ports.ts";
 import { FaultyDisk } from "./faulty-disk.ts";
 
 const WAIT_MS_MAX = 60_000;

@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { EXIT_FATAL } from "@stratalog/broker";
 import { connect } from "@stratalog/client";
 import { describe, expect, test } from "vitest";
-import { SmallDisk, whyNoSmallDisk } from "../full-disk/small-disk.ts";
-import { AcknowledgedLoad, doubled, missing, replayAll } from "../integration/acknowledged-load.ts";
-import { ProcessCluster } from "../integration/process-cluster.ts";
-import { canRun } from "../skips.ts";
+import { SmallDisk, whyNoSmallDisk } from "../kit/faults/small-disk.ts";
+import { AcknowledgedLoad, doubled, missing, replayAll } from "../kit/loads/acknowledged-load.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { canRun } from "../kit/skips.ts";
 
 const TOPIC = "orders";
 const reason = whyNoSmallDisk();

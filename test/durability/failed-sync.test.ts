@@ -4,8 +4,8 @@ import { fileURLToPath } from "node:url";
 import { EXIT_FATAL } from "@stratalog/broker";
 import { connect } from "@stratalog/client";
 import { describe, expect, test } from "vitest";
-import { AcknowledgedLoad, doubled, missing, replayAll } from "../integration/acknowledged-load.ts";
-import { ProcessCluster } from "../integration/process-cluster.ts";
+import { AcknowledgedLoad, doubled, missing, replayAll } from "../kit/loads/acknowledged-load.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 import { DiskCluster, until, valuesOf } from "./disk-cluster.ts";
 
 const TOPIC = "orders";

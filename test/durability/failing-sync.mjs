@@ -1,7 +1,7 @@
 // Loaded into a broker before its own code (node --import): after SIGUSR2 the next sync of a file fails with EIO, and
 // those after it succeed, as on a kernel that reports a lost write once.
 import process from "node:process";
-import { interceptSyncs } from "./intercept-syncs.mjs";
+import { interceptSyncs } from "../kit/faults/intercept-syncs.mjs";
 
 let fails = false;
 

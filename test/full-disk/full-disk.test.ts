@@ -7,11 +7,11 @@ import { setTimeout as delay } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { CodedError, connect, type Stratalog } from "@stratalog/client";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { ProcessCluster } from "../integration/process-cluster.ts";
-import { settled } from "../integration/settled.ts";
-import { storedRecords } from "../integration/stored-records.ts";
-import { canRun } from "../skips.ts";
-import { SmallDisk, whyNoSmallDisk } from "./small-disk.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { settled } from "../kit/waits/settled.ts";
+import { storedRecords } from "../kit/observers/stored-records.ts";
+import { canRun } from "../kit/skips.ts";
+import { SmallDisk, whyNoSmallDisk } from "../kit/faults/small-disk.ts";
 
 const MIB = 1024 * 1024;
 const DISK_MIB = 64;

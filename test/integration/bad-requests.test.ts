@@ -4,8 +4,8 @@ import { CodedError, connect, type Stratalog } from "@stratalog/client";
 import { callUnary, createServiceClient } from "@stratalog/protocol";
 import { BatchBuilder } from "@stratalog/record-batch";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { BrokerProcess } from "./broker-process.ts";
-import { ProcessCluster } from "./process-cluster.ts";
+import type { BrokerProcess } from "../kit/clusters/broker-process.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
 // What clients may get wrong, against one broker process: a clear error each time, nothing lost,
 // no other client disturbed.

@@ -1,8 +1,8 @@
 import { cp, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { BrokerProcess, type BrokerPlan } from "./broker-process.ts";
-import { ProcessCluster } from "./process-cluster.ts";
+import { BrokerProcess, type BrokerPlan } from "../kit/clusters/broker-process.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
 // Brokers that must not start, or must not go on: each ends by itself, says why in one line, and
 // harms no other.

@@ -2,10 +2,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { repositoryRoot } from "../skips.ts";
-import { INSTALLED_STRATA } from "../strata-program.ts";
-import { RunningProgram, strata } from "../tour/strata-process.ts";
-import { ProcessCluster } from "./process-cluster.ts";
+import { repositoryRoot } from "../kit/skips.ts";
+import { INSTALLED_STRATA } from "../kit/strata/strata-program.ts";
+import { RunningProgram, strata } from "../kit/strata/strata-process.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
 const MANIFEST = join(repositoryRoot, "package.json");
 // Its directory lies below a file: such a broker ends before it listens.

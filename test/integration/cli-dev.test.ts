@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type RunningProgram, startStrata, strata } from "../tour/strata-process.ts";
+import { type RunningProgram, startStrata, strata } from "../kit/strata/strata-process.ts";
 
 let folder = "";
 const running: RunningProgram[] = [];

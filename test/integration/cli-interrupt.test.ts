@@ -1,7 +1,7 @@
 // Commands that are interrupted, or whose reader has ended.
 import { startTestCluster } from "@stratalog/testing";
 import { expect, it } from "vitest";
-import { startStrata } from "../tour/strata-process.ts";
+import { startStrata } from "../kit/strata/strata-process.ts";
 
 it("a second Ctrl-C ends a command that still has records to store", async () => {
   await using cluster = await startTestCluster();

@@ -1,7 +1,7 @@
 // What `strata` writes and reads, against a broker.
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { strata } from "../tour/strata-process.ts";
+import { strata } from "../kit/strata/strata-process.ts";
 
 const TOPIC = "clicks";
 

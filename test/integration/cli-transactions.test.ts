@@ -3,7 +3,7 @@ import { deferred, silentLogger } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { runStrata } from "../access/in-process-strata.ts";
+import { runStrata } from "../kit/strata/in-process-strata.ts";
 
 let cluster: TestCluster;
 let log: Stratalog;

@@ -3,7 +3,7 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { CodedError, connect, type Producer, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { ProcessCluster } from "./process-cluster.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
 // What a client holds when the other side is slower than it, or gone. The brokers are processes of
 // their own, so that this one's memory is the client's.

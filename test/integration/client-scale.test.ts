@@ -6,7 +6,7 @@ import { runInNewContext } from "node:vm";
 import { silentLogger } from "@stratalog/base";
 import { connect, json, type Stratalog } from "@stratalog/client";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
-import { ProcessCluster } from "./process-cluster.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
 const MIB = 1024 * 1024;
 const COUNT = 1_000;

@@ -1,11 +1,11 @@
 // A topic with records becomes a compacted one, as the clients of both releases see it.
 import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { STRATA } from "../strata-program.ts";
-import { RunningProgram } from "../tour/strata-process.ts";
-import { releasedProgram } from "../upgrade/releases.ts";
-import { eventually } from "./eventually.ts";
-import { ProcessCluster } from "./process-cluster.ts";
+import { STRATA } from "../kit/strata/strata-program.ts";
+import { RunningProgram } from "../kit/strata/strata-process.ts";
+import { releasedProgram } from "../kit/repository/releases.ts";
+import { eventually } from "../kit/waits/eventually.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
 const OLD = releasedProgram("0.1.0", "old readers of a compacted topic");
 const COMPACT = { "cleanup.policy": "compact", "max.compaction.lag.ms": "1" };

@@ -1,7 +1,7 @@
 import { type ConsumedRecord, readDeadLetter, type Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { strata } from "../tour/strata-process.ts";
+import { strata } from "../kit/strata/strata-process.ts";
 
 // Records that no handler can deal with: copied away, shown, and sent back as they were.
 

@@ -1,7 +1,7 @@
 // Deleted records stay deleted: after the death of the leader, and after a restart of all brokers.
 import { connect, type Stratalog } from "@stratalog/client";
 import { expect, it } from "vitest";
-import { ProcessCluster } from "./process-cluster.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
 const TOPIC = "clicks";
 

@@ -1,8 +1,8 @@
 import { connect } from "@stratalog/client";
 import { expect, it } from "vitest";
-import { strata } from "../tour/strata-process.ts";
-import { AcknowledgedLoad, doubled, missing, replayAll } from "./acknowledged-load.ts";
-import { ProcessCluster } from "./process-cluster.ts";
+import { strata } from "../kit/strata/strata-process.ts";
+import { AcknowledgedLoad, doubled, missing, replayAll } from "../kit/loads/acknowledged-load.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
 const TOPIC = "orders";
 const PARTITIONS = 6;

@@ -2,11 +2,11 @@ import { setTimeout as delay } from "node:timers/promises";
 import { deferred } from "@stratalog/base";
 import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { AcknowledgedLoad, doubled, missing, replayAll } from "./acknowledged-load.ts";
-import type { BrokerProcess } from "./broker-process.ts";
-import { ProcessCluster } from "./process-cluster.ts";
-import { settled } from "./settled.ts";
-import { storedRecords } from "./stored-records.ts";
+import { AcknowledgedLoad, doubled, missing, replayAll } from "../kit/loads/acknowledged-load.ts";
+import type { BrokerProcess } from "../kit/clusters/broker-process.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { settled } from "../kit/waits/settled.ts";
+import { storedRecords } from "../kit/observers/stored-records.ts";
 
 // Processes that are killed, stopped and started under load: what was acknowledged is there, once.
 

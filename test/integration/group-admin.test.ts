@@ -1,7 +1,7 @@
 import type { Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { strata } from "../tour/strata-process.ts";
+import { strata } from "../kit/strata/strata-process.ts";
 
 // What operators do with groups: lag, offsets, deletion, by the SDK and by `strata`.
 

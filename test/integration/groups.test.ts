@@ -1,7 +1,7 @@
 import { connect, type Consumer, type Stratalog } from "@stratalog/client";
 import { describe, expect, it } from "vitest";
-import { AcknowledgedLoad } from "./acknowledged-load.ts";
-import { ProcessCluster } from "./process-cluster.ts";
+import { AcknowledgedLoad } from "../kit/loads/acknowledged-load.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
 // Consumer groups on three broker processes: partitions move, offsets stay.
 

@@ -1,8 +1,8 @@
 import { connect } from "@stratalog/client";
 import { expect, it } from "vitest";
-import { NumberedLoad } from "./numbered-load.ts";
-import { Operator } from "./operator.ts";
-import { ProcessCluster } from "./process-cluster.ts";
+import { NumberedLoad } from "../kit/loads/numbered-load.ts";
+import { Operator } from "../kit/strata/operator.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
 it("one broker with data becomes three under a producer and a group, which then outlive it", async () => {
   await using cluster = await ProcessCluster.start({

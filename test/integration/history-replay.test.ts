@@ -5,8 +5,8 @@ import { readBundledHistory, readEventFile } from "@stratalog/cli";
 import type { Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { historyDifferences } from "../../lab/history-replay/history-differences.ts";
-import { canRun, sharedFolder } from "../skips.ts";
+import { historyDifferences } from "../kit/observers/history-differences.ts";
+import { canRun, sharedFolder } from "../kit/skips.ts";
 
 let cluster: TestCluster;
 let log: Stratalog;

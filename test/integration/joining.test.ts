@@ -4,11 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect, type Stratalog } from "@stratalog/client";
 import { describe, expect, it } from "vitest";
-import { STRATA } from "../strata-program.ts";
-import { AcknowledgedLoad, doubled, missing, replayAll } from "./acknowledged-load.ts";
-import { BrokerProcess, type BrokerPlan } from "./broker-process.ts";
-import { freePorts } from "./free-ports.ts";
-import { ProcessCluster } from "./process-cluster.ts";
+import { STRATA } from "../kit/strata/strata-program.ts";
+import { AcknowledgedLoad, doubled, missing, replayAll } from "../kit/loads/acknowledged-load.ts";
+import { BrokerProcess, type BrokerPlan } from "../kit/clusters/broker-process.ts";
+import { freePorts } from "../kit/clusters/free-ports.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
 // Brokers that are no seeds: they come to a cluster that others formed, and hold data of it.
 

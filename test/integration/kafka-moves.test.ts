@@ -10,7 +10,7 @@ import {
   KAFKA_ERRORS,
 } from "@stratalog/kafka-protocol";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { ProcessCluster } from "./process-cluster.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
 const PATIENTLY = { timeout: 60_000 };
 const [TOPIC, BROKER] = [2, 4];

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { CodedError, connect, type GroupConsumerOptions, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { canRun, isRequired } from "../skips.ts";
-import { ProcessCluster } from "./process-cluster.ts";
+import { canRun, isRequired } from "../kit/skips.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
 // What a handler that blocks the event loop costs, with the coordinator in a process of its own.
 

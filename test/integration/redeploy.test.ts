@@ -5,8 +5,8 @@ import { createInterface } from "node:readline";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "@stratalog/client";
 import { expect, it, onTestFinished } from "vitest";
-import { eventually } from "./eventually.ts";
-import { ProcessCluster } from "./process-cluster.ts";
+import { eventually } from "../kit/waits/eventually.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
 const DEPLOYS = 20;
 const ORDERS_MAX = 30_000;

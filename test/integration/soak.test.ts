@@ -2,10 +2,10 @@ import { setTimeout as delay } from "node:timers/promises";
 import { SeededRandom } from "@stratalog/base";
 import { connect } from "@stratalog/client";
 import { expect, it } from "vitest";
-import { AcknowledgedLoad, doubled, missing, replayAll } from "./acknowledged-load.ts";
-import { ProcessCluster } from "./process-cluster.ts";
-import { settled } from "./settled.ts";
-import { storedRecords } from "./stored-records.ts";
+import { AcknowledgedLoad, doubled, missing, replayAll } from "../kit/loads/acknowledged-load.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { settled } from "../kit/waits/settled.ts";
+import { storedRecords } from "../kit/observers/stored-records.ts";
 
 // Faults drawn at random, one after the other, under load; then everything that was acknowledged is
 // looked for, through the brokers and on each of their disks. `STRATALOG_SOAK_SECONDS` makes it

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { strata } from "../tour/strata-process.ts";
-import { ProcessCluster } from "./process-cluster.ts";
+import { strata } from "../kit/strata/strata-process.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
 // Topics over their life, on one broker process with small segments.
 

@@ -3,11 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { repositoryRoot } from "../skips.ts";
-import { ApiServer, RELEASE } from "./api-server.ts";
-import { canRunKubernetes, CHART, Programs } from "./programs.ts";
+import { repositoryRoot } from "../kit/skips.ts";
+import { ApiServer, RELEASE } from "../kit/outside/kubernetes/api-server.ts";
+import { canRunKubernetes, CHART, Programs } from "../kit/outside/kubernetes/programs.ts";
 import { IMAGE, type Manifest, Rendered, VALUES } from "./rendered.ts";
-import { issueCertificate } from "./secrets.ts";
+import { issueCertificate } from "../kit/outside/kubernetes/secrets.ts";
 
 const CASES = Object.entries(VALUES);
 

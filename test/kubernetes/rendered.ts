@@ -2,9 +2,9 @@ import { mkdir, mkdtemp, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { present } from "@stratalog/base";
 import { parse, parseAllDocuments } from "yaml";
-import { STRATA } from "../strata-program.ts";
-import { NAMESPACE, RELEASE } from "./api-server.ts";
-import { CHART, type Programs } from "./programs.ts";
+import { STRATA } from "../kit/strata/strata-program.ts";
+import { NAMESPACE, RELEASE } from "../kit/outside/kubernetes/api-server.ts";
+import { CHART, type Programs } from "../kit/outside/kubernetes/programs.ts";
 
 /** The least that a release needs. */
 export const IMAGE = { image: { repository: "localhost/stratalog" } };

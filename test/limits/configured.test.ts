@@ -6,9 +6,9 @@ import { setTimeout as delay } from "node:timers/promises";
 import { messageCodec } from "@stratalog/protocol";
 import { connect } from "@stratalog/client";
 import { describe, expect, it } from "vitest";
-import { call } from "../catalogue/attacks.ts";
-import type { TargetPorts } from "../catalogue/target.ts";
-import { grpcFrame, openRawStream, rawCall } from "../../lab/fuzz/live/raw-client.ts";
+import { call } from "../kit/bad-requests/attacks.ts";
+import type { TargetPorts } from "../kit/bad-requests/target.ts";
+import { grpcFrame, openRawStream, rawCall } from "../kit/bad-requests/raw-client.ts";
 import { LimitedBroker, TOPIC } from "./limited-broker.ts";
 
 const METADATA = "/stratalog.v1.MetadataService/GetMetadata";

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { BatchBuilder, compressBatch } from "@stratalog/record-batch";
-import { call, stream, streamFor } from "../catalogue/attacks.ts";
-import type { Attack } from "../catalogue/entry.ts";
+import { call, stream, streamFor } from "../kit/bad-requests/attacks.ts";
+import type { Attack } from "../kit/bad-requests/entry.ts";
 import type { FixedLimit } from "./limit.ts";
 import { TOPIC } from "./limited-broker.ts";
 

@@ -1,4 +1,4 @@
-import type { Attack } from "../catalogue/entry.ts";
+import type { Attack } from "../kit/bad-requests/entry.ts";
 
 /** Where a test holds a limit to its edge: a file of the repository, and the claim in it. */
 export interface Proof {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { silentLogger } from "@stratalog/base";
 import { loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { connect } from "@stratalog/client";
-import { Target } from "../catalogue/target.ts";
+import { Target } from "../kit/bad-requests/target.ts";
 
 /** A topic of two partitions that every limited broker has. */
 export const TOPIC = "catalogue";

@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { repositoryRoot } from "../skips.ts";
+import { repositoryRoot } from "../kit/skips.ts";
 import { CLIENT_ROWS } from "./client-rows.ts";
 import { CONFIGURED_LIMITS } from "./configured-limits.ts";
 import { OTHER_LIMITS } from "./other-limits.ts";

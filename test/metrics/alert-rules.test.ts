@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { repositoryRoot } from "../skips.ts";
+import { repositoryRoot } from "../kit/skips.ts";
 import { alertRules } from "./alert-rules.ts";
 
 /** The table of alarms in the guide to operations: name and condition of each. */

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { repositoryRoot } from "../skips.ts";
+import { repositoryRoot } from "../kit/skips.ts";
 
 /** A rule by which Prometheus raises an alarm. */
 export interface AlertRule {

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { startTestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { alertRules } from "./alert-rules.ts";
-import { freePorts } from "../integration/free-ports.ts";
-import { repositoryRoot } from "../skips.ts";
+import { freePorts } from "../kit/clusters/free-ports.ts";
+import { repositoryRoot } from "../kit/skips.ts";
 import { type MetricFamily, metricFamilies, metricsPage } from "./metrics-page.ts";
 
 interface Panel {

@@ -7,10 +7,10 @@ import { encodeUtf8, machineTimers, SeededRandom } from "@stratalog/base";
 import { listAll, MemoryObjectStore, type ObjectStore } from "@stratalog/object-store";
 import { FlakyObjectStore } from "@stratalog/object-store/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { canRun } from "../skips.ts";
+import { canRun } from "../kit/skips.ts";
 import { configuredStore } from "./configured-store.ts";
-import { startDelayingProxy } from "./delaying-proxy.ts";
-import { needsS3Server, S3Server } from "./s3-server.ts";
+import { startDelayingProxy } from "../kit/faults/delaying-proxy.ts";
+import { needsS3Server, S3Server } from "../kit/outside/s3-server.ts";
 
 const DIGITS = encodeUtf8("0123456789");
 const text = (bytes: Uint8Array | undefined) => bytes && Buffer.from(bytes).toString();

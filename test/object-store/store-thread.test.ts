@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { canMakeCertificates, makeCertificates, pemOf } from "../tls/certificates.ts";
+import { canMakeCertificates, makeCertificates, pemOf } from "../kit/clusters/certificates.ts";
 import { configuredStore } from "./configured-store.ts";
 
 describe.skipIf(!canMakeCertificates("an object store with TLS"))("a store with TLS", () => {

@@ -9,12 +9,12 @@ import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { confluentSerde, kafkajsSerde, sendAndRead } from "../../examples/schema-registry.ts";
 import { MockRegistry } from "../../packages/schemas/src/testing/index.ts";
-import { launchChromium } from "../console/chromium.ts";
-import { ConsoleTab, canUseBrowser } from "../console/console-tab.ts";
-import { freePorts } from "../integration/free-ports.ts";
-import { canRun, isRequired, repositoryRoot } from "../skips.ts";
-import { INSTALLED_STRATA } from "../strata-program.ts";
-import { register, startKarapace } from "./karapace.ts";
+import { launchChromium } from "../kit/browser/chromium.ts";
+import { ConsoleTab, canUseBrowser } from "../kit/browser/console-tab.ts";
+import { freePorts } from "../kit/clusters/free-ports.ts";
+import { canRun, isRequired, repositoryRoot } from "../kit/skips.ts";
+import { INSTALLED_STRATA } from "../kit/strata/strata-program.ts";
+import { register, startKarapace } from "../kit/outside/karapace.ts";
 
 /** Where scripts/install-schema-clients.mjs puts the clients. */
 const INSTALLED = join(repositoryRoot, "test-results/schema-clients");

@@ -6,10 +6,10 @@ import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { confluentSerde, sendAndRead } from "../../examples/schema-registry.ts";
 import { MockRegistry } from "../../packages/schemas/src/testing/index.ts";
-import { runStrata } from "../access/in-process-strata.ts";
-import { launchChromium } from "../console/chromium.ts";
-import { ConsoleTab, canUseBrowser } from "../console/console-tab.ts";
-import { freePorts } from "../integration/free-ports.ts";
+import { runStrata } from "../kit/strata/in-process-strata.ts";
+import { launchChromium } from "../kit/browser/chromium.ts";
+import { ConsoleTab, canUseBrowser } from "../kit/browser/console-tab.ts";
+import { freePorts } from "../kit/clusters/free-ports.ts";
 
 const registry = new MockRegistry();
 registry.add("id", "AVRO", "string");

@@ -5,7 +5,7 @@ import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { decodeRequest, PEER_MESSAGE } from "@stratalog/raft-host/testing";
 import { describe, expect, it, onTestFailed } from "vitest";
 import { ADM, callOf, enforce } from "./administrator.ts";
-import { CALL } from "./changing-cluster.ts";
+import { CALL } from "../kit/simulation/changing-cluster.ts";
 import { OperatedCluster } from "./operated-cluster.ts";
 
 const NO_BALANCE = "auto.replica.rebalance.enable=false";

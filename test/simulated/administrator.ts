@@ -1,6 +1,6 @@
 import { verifiersOf } from "@stratalog/access/scram-client";
 import type { Call } from "@stratalog/services";
-import { CALL, type ChangingCluster } from "./changing-cluster.ts";
+import { CALL, type ChangingCluster } from "../kit/simulation/changing-cluster.ts";
 
 /** The first administrator, as `access.admin.file` holds it. */
 export const ADM = { name: "adm", verifiers: await verifiersOf("a password") };

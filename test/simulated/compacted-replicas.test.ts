@@ -1,7 +1,7 @@
 import { encodeUtf8, present } from "@stratalog/base";
 import { BatchBuilder, decodeBatch } from "@stratalog/record-batch";
 import { expect, test } from "vitest";
-import { CALL, ChangingCluster } from "./changing-cluster.ts";
+import { CALL, ChangingCluster } from "../kit/simulation/changing-cluster.ts";
 
 const UPDATES = [
   ["a", "1"],

@@ -1,8 +1,8 @@
 import { expect, onTestFailed, test } from "vitest";
-import { CALL, ChangingCluster } from "./changing-cluster.ts";
-import { leftovers } from "./leftovers.ts";
-import { runMoveCell } from "./move-faults.ts";
-import { SteadyWriter } from "./steady-writer.ts";
+import { CALL, ChangingCluster } from "../kit/simulation/changing-cluster.ts";
+import { leftovers } from "../kit/simulation/leftovers.ts";
+import { runMoveCell } from "../kit/simulation/move-faults.ts";
+import { SteadyWriter } from "../kit/simulation/steady-writer.ts";
 
 // Whole brokers in simulated time, which are lost, added and removed while records are written.
 

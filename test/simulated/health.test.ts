@@ -2,10 +2,10 @@ import { brokerId } from "@stratalog/base";
 import { topicByName } from "@stratalog/metadata";
 import type { Services } from "@stratalog/services";
 import { expect, test } from "vitest";
-import { CALL } from "./changing-cluster.ts";
+import { CALL } from "../kit/simulation/changing-cluster.ts";
 import { OperatedCluster } from "./operated-cluster.ts";
-import { PARTITIONS } from "./simulated-cluster.ts";
-import { SteadyWriter } from "./steady-writer.ts";
+import { PARTITIONS } from "../kit/simulation/simulated-cluster.ts";
+import { SteadyWriter } from "../kit/simulation/steady-writer.ts";
 
 // What whole brokers say about the cluster's health, in simulated time.
 

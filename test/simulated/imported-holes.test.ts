@@ -2,7 +2,7 @@ import process from "node:process";
 import { CodedError, encodeUtf8 } from "@stratalog/base";
 import { BatchBuilder, decodeBatch, patchBaseOffset } from "@stratalog/record-batch";
 import { expect, test } from "vitest";
-import { CALL, ChangingCluster } from "./changing-cluster.ts";
+import { CALL, ChangingCluster } from "../kit/simulation/changing-cluster.ts";
 
 const SEEDS = Array.from({ length: Number(process.env["IMPORT_SEEDS"] ?? 2) }, (_, at) => at + 1);
 const PAUSE_MS = 300;

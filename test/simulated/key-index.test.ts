@@ -3,7 +3,7 @@ import { FileSystemError } from "@stratalog/log-store";
 import { decodeBatch } from "@stratalog/record-batch";
 import { ANONYMOUS } from "@stratalog/services";
 import { describe, expect, it } from "vitest";
-import { CALL, ChangingCluster } from "./changing-cluster.ts";
+import { CALL, ChangingCluster } from "../kit/simulation/changing-cluster.ts";
 import { OperatedCluster } from "./operated-cluster.ts";
 import { recover } from "./stopped-directories.ts";
 

@@ -2,7 +2,7 @@ import { MemoryKeyValueStore } from "@stratalog/base/testing";
 import { SeededRandom } from "@stratalog/base";
 import { MemoryFileSystem } from "@stratalog/log-store/testing";
 import { afterEach, expect, test } from "vitest";
-import { PARTITIONS, SimulatedCluster } from "./simulated-cluster.ts";
+import { PARTITIONS, SimulatedCluster } from "../kit/simulation/simulated-cluster.ts";
 
 // Whole brokers in simulated time, which are restarted while records are written.
 

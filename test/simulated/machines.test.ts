@@ -1,6 +1,6 @@
 import { LEVEL } from "@stratalog/metadata";
 import { expect, it } from "vitest";
-import { CALL, ChangingCluster } from "./changing-cluster.ts";
+import { CALL, ChangingCluster } from "../kit/simulation/changing-cluster.ts";
 
 /** A seed for each letter, which is its machine. */
 function clusterOn(machines: string): ChangingCluster {

@@ -1,6 +1,6 @@
 import { onTestFailed } from "vitest";
-import { CALL, ChangingCluster } from "./changing-cluster.ts";
-import { leftovers } from "./leftovers.ts";
+import { CALL, ChangingCluster } from "../kit/simulation/changing-cluster.ts";
+import { leftovers } from "../kit/simulation/leftovers.ts";
 
 /** A changing cluster in a test, with the commands of an operator. SEED chooses the run. */
 export class OperatedCluster extends ChangingCluster {

@@ -4,7 +4,7 @@ import type { Settlement } from "@stratalog/queues";
 import { decodeBatch } from "@stratalog/record-batch";
 import { ANONYMOUS, type PartitionJobs, type QueueCreation } from "@stratalog/services";
 import { describe, expect, it } from "vitest";
-import { CALL } from "./changing-cluster.ts";
+import { CALL } from "../kit/simulation/changing-cluster.ts";
 import { OperatedCluster } from "./operated-cluster.ts";
 import { recover } from "./stopped-directories.ts";
 

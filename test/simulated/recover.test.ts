@@ -3,7 +3,7 @@ import { recoverCluster, surveyDirectories } from "@stratalog/broker";
 import { topicByName } from "@stratalog/metadata";
 import { describe, expect, it } from "vitest";
 import { enforce } from "./administrator.ts";
-import { CALL } from "./changing-cluster.ts";
+import { CALL } from "../kit/simulation/changing-cluster.ts";
 import { OperatedCluster } from "./operated-cluster.ts";
 import { directoryOf, recover } from "./stopped-directories.ts";
 

@@ -1,7 +1,7 @@
 import { encodeUtf8 } from "@stratalog/base";
 import { BatchBuilder } from "@stratalog/record-batch";
 import { expect, test } from "vitest";
-import { CALL, ChangingCluster } from "./changing-cluster.ts";
+import { CALL, ChangingCluster } from "../kit/simulation/changing-cluster.ts";
 
 const VALUES = Array.from({ length: 30 }, (_, at) => String(at).padEnd(1_000));
 

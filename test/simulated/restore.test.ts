@@ -3,7 +3,7 @@ import { recoverCluster, restoreCluster } from "@stratalog/broker";
 import { MemoryObjectStore } from "@stratalog/object-store";
 import { BatchBuilder } from "@stratalog/record-batch";
 import { describe, expect, it, onTestFailed } from "vitest";
-import { CALL } from "./changing-cluster.ts";
+import { CALL } from "../kit/simulation/changing-cluster.ts";
 import { OperatedCluster } from "./operated-cluster.ts";
 import { directoryOf } from "./stopped-directories.ts";
 

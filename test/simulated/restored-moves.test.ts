@@ -1,6 +1,6 @@
 import { recoverCluster } from "@stratalog/broker";
 import { describe, expect, it } from "vitest";
-import { CALL } from "./changing-cluster.ts";
+import { CALL } from "../kit/simulation/changing-cluster.ts";
 import { OperatedCluster } from "./operated-cluster.ts";
 import { directoryOf, recover } from "./stopped-directories.ts";
 

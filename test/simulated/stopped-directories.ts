@@ -3,7 +3,7 @@ import { ManualTime } from "@stratalog/base/testing";
 import { recoverCluster } from "@stratalog/broker";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import type { OperatedCluster } from "./operated-cluster.ts";
-import { DATA_DIRECTORY } from "./simulated-machine.ts";
+import { DATA_DIRECTORY } from "../kit/simulation/simulated-machine.ts";
 
 /** The directory of a stopped broker. `beforeSync` is called before each sync of files or keys. */
 export function directoryOf(

@@ -3,7 +3,7 @@ import { CodedError, encodeUtf8 } from "@stratalog/base";
 import { BatchBuilder } from "@stratalog/record-batch";
 import type { Services, WriterRequest } from "@stratalog/services";
 import { describe, expect, it } from "vitest";
-import { CALL } from "./changing-cluster.ts";
+import { CALL } from "../kit/simulation/changing-cluster.ts";
 import { OperatedCluster } from "./operated-cluster.ts";
 import { recover } from "./stopped-directories.ts";
 

@@ -1,6 +1,6 @@
 import { brokerId } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
-import { CALL } from "./changing-cluster.ts";
+import { CALL } from "../kit/simulation/changing-cluster.ts";
 import { OperatedCluster } from "./operated-cluster.ts";
 
 // The controller's voters, seeds and data directories change under whole brokers in simulated time.

@@ -19,7 +19,12 @@ import { checkReach } from "./rules/reach-rule.ts";
 import { checkRelease } from "./rules/release-rule.ts";
 import { checkShape } from "./rules/shape-rule.ts";
 import { checkWords } from "./rules/words-rule.ts";
-import { blankComments, importsOf, type SourceTree, type Violation } from "./source-tree.ts";
+import {
+  blankComments,
+  importsOf,
+  type SourceTree,
+  type Violation,
+} from "../kit/repository/source-tree.ts";
 
 const layers = { base: [], log: ["base"] };
 

@@ -13,7 +13,7 @@ import { checkReach } from "./rules/reach-rule.ts";
 import { checkRelease } from "./rules/release-rule.ts";
 import { checkShape } from "./rules/shape-rule.ts";
 import { checkWords } from "./rules/words-rule.ts";
-import { readSourceTree, type Violation } from "./source-tree.ts";
+import { readSourceTree, type Violation } from "../kit/repository/source-tree.ts";
 
 const root = new URL("../..", import.meta.url).pathname;
 const tree = readSourceTree(root);

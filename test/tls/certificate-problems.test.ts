@@ -10,7 +10,7 @@ import {
   makeCertificates,
   replaceBrokerCertificate,
   tlsSettings,
-} from "./certificates.ts";
+} from "../kit/clusters/certificates.ts";
 
 /** The problems that a broker warns of, by the port that it warns for. */
 async function problemsAtStart(directory: string): Promise<readonly unknown[]> {

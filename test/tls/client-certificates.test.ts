@@ -15,7 +15,7 @@ import {
   makeUserCertificate,
   pemOf,
   tlsSettings,
-} from "./certificates.ts";
+} from "../kit/clusters/certificates.ts";
 
 let directory = "";
 let broker: Broker;

@@ -7,9 +7,14 @@ import { promisify } from "node:util";
 import { type ClientTls, connect, type Stratalog } from "@stratalog/client";
 import kafkajs from "kafkajs";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { ProcessCluster } from "../integration/process-cluster.ts";
-import { STRATA } from "../strata-program.ts";
-import { canMakeCertificates, makeCertificates, pemOf, tlsSettings } from "./certificates.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { STRATA } from "../kit/strata/strata-program.ts";
+import {
+  canMakeCertificates,
+  makeCertificates,
+  pemOf,
+  tlsSettings,
+} from "../kit/clusters/certificates.ts";
 
 const run = promisify(execFile);
 

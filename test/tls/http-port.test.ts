@@ -6,8 +6,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startTestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { freePorts } from "../integration/free-ports.ts";
-import { canMakeCertificates, makeCertificates, pemOf, tlsSettings } from "./certificates.ts";
+import { freePorts } from "../kit/clusters/free-ports.ts";
+import {
+  canMakeCertificates,
+  makeCertificates,
+  pemOf,
+  tlsSettings,
+} from "../kit/clusters/certificates.ts";
 
 interface Certificates {
   readonly ca?: string;

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { present, silentLogger } from "@stratalog/base";
 import { loadBrokerConfig, nodeEnvironment } from "@stratalog/broker";
 import { expect, it, onTestFinished } from "vitest";
-import { canMakeCertificates, makeCertificates, pemOf } from "./certificates.ts";
+import { canMakeCertificates, makeCertificates, pemOf } from "../kit/clusters/certificates.ts";
 
 it.skipIf(!canMakeCertificates("an issuer with a private authority"))(
   "loads an issuer's keys under the configured authority, and under no other",

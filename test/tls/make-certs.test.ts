@@ -3,8 +3,8 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { repositoryRoot } from "../skips.ts";
-import { canMakeCertificates } from "./certificates.ts";
+import { repositoryRoot } from "../kit/skips.ts";
+import { canMakeCertificates } from "../kit/clusters/certificates.ts";
 
 it.skipIf(!canMakeCertificates("make-certs beside other settings of openssl"))(
   "make-certs takes no extensions from the settings of the machine's openssl",

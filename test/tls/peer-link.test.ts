@@ -23,7 +23,7 @@ import {
   makeCertificates,
   pemOf,
   replaceBrokerCertificate,
-} from "./certificates.ts";
+} from "../kit/clusters/certificates.ts";
 
 const [FIRST, SECOND] = RIG_BROKERS;
 

@@ -8,8 +8,13 @@ import { type ConnectionOptions, connect } from "node:tls";
 import { type LogFields, type Logger, silentLogger } from "@stratalog/base";
 import { type Broker, loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { freePorts } from "../integration/free-ports.ts";
-import { canMakeCertificates, makeCertificates, pemOf, tlsSettings } from "./certificates.ts";
+import { freePorts } from "../kit/clusters/free-ports.ts";
+import {
+  canMakeCertificates,
+  makeCertificates,
+  pemOf,
+  tlsSettings,
+} from "../kit/clusters/certificates.ts";
 
 const LISTENERS = ["client", "kafka", "kafka.external", "http", "external"] as const;
 type Listener = (typeof LISTENERS)[number];

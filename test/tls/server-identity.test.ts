@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ClientTls, connect } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { canMakeCertificates, makeCertificates, pemOf } from "./certificates.ts";
+import { canMakeCertificates, makeCertificates, pemOf } from "../kit/clusters/certificates.ts";
 
 let directory = "";
 

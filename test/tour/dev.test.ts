@@ -3,8 +3,8 @@ import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { canRun, isRequired, sharedFolder } from "../skips.ts";
-import { type RunningProgram, startStrata, strata } from "./strata-process.ts";
+import { canRun, isRequired, sharedFolder } from "../kit/skips.ts";
+import { type RunningProgram, startStrata, strata } from "../kit/strata/strata-process.ts";
 
 let folder = "";
 let running: RunningProgram | undefined;

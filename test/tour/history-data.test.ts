@@ -12,7 +12,7 @@ import {
   treeDifferences,
 } from "@stratalog/cli";
 import { describe, expect, it } from "vitest";
-import { canRun, repositoryRoot, sharedFolder } from "../skips.ts";
+import { canRun, repositoryRoot, sharedFolder } from "../kit/skips.ts";
 
 /** Differences of every mark's tree from the fold up to it. */
 function differences(history: History): string[] {

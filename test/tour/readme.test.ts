@@ -4,10 +4,10 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promis
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { OPERATIONS_PAGES } from "../docs/told-commands.ts";
-import { repositoryRoot } from "../skips.ts";
-import { STRATA } from "../strata-program.ts";
-import { RunningProgram, startStrata } from "./strata-process.ts";
+import { OPERATIONS_PAGES } from "../kit/repository/told-commands.ts";
+import { repositoryRoot } from "../kit/skips.ts";
+import { STRATA } from "../kit/strata/strata-program.ts";
+import { RunningProgram, startStrata } from "../kit/strata/strata-process.ts";
 
 interface CodeBlock {
   readonly language: string;

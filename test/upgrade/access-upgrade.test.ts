@@ -6,12 +6,12 @@ import { connect, type Stratalog } from "@stratalog/client";
 import kafkajs from "kafkajs";
 import { build } from "rolldown";
 import { expect, it, onTestFinished } from "vitest";
-import { codeOf, grants } from "../access/enforced-cluster.ts";
-import { AcknowledgedLoad, doubled, missing, replayAll } from "../integration/acknowledged-load.ts";
-import { freePorts } from "../integration/free-ports.ts";
-import { ProcessCluster } from "../integration/process-cluster.ts";
-import { canRun, isRequired } from "../skips.ts";
-import { releasedProgram } from "./releases.ts";
+import { codeOf, grants } from "../kit/clusters/enforced-cluster.ts";
+import { AcknowledgedLoad, doubled, missing, replayAll } from "../kit/loads/acknowledged-load.ts";
+import { freePorts } from "../kit/clusters/free-ports.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { canRun, isRequired } from "../kit/skips.ts";
+import { releasedProgram } from "../kit/repository/releases.ts";
 
 const name = "the upgrade to mode enforce";
 const reason = "takes three minutes: STRATALOG_REQUIRE=slow";

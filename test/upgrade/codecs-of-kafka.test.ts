@@ -2,10 +2,10 @@ import { callUnary, createServiceClient } from "@stratalog/protocol";
 import { patchProducer } from "@stratalog/record-batch";
 import { FOREIGN_BATCHES } from "@stratalog/record-batch/testing";
 import { describe, expect, it } from "vitest";
-import { ProcessCluster } from "../integration/process-cluster.ts";
-import { STRATA } from "../strata-program.ts";
-import { RunningProgram } from "../tour/strata-process.ts";
-import { releasedProgram } from "./releases.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { STRATA } from "../kit/strata/strata-program.ts";
+import { RunningProgram } from "../kit/strata/strata-process.ts";
+import { releasedProgram } from "../kit/repository/releases.ts";
 
 // Batches in snappy and lz4 and the clients of both releases. The last one does not know the codecs.
 

@@ -3,7 +3,7 @@ import { MemoryKeyValueStore } from "@stratalog/base/testing";
 import { MemoryFileSystem } from "@stratalog/log-store/testing";
 import { ANONYMOUS } from "@stratalog/services";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { SimulatedCluster } from "../simulated/simulated-cluster.ts";
+import { SimulatedCluster } from "../kit/simulation/simulated-cluster.ts";
 
 // Whole brokers in simulated time: the release of today, and one that knows a level more.
 

@@ -1,10 +1,10 @@
 import { type CodedError, connect, type Stratalog } from "@stratalog/client";
 import { LEVEL } from "@stratalog/metadata";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { replayAll } from "../integration/acknowledged-load.ts";
-import { ProcessCluster } from "../integration/process-cluster.ts";
-import { STRATA } from "../strata-program.ts";
-import { RELEASES, releasedClient, releasedProgram } from "./releases.ts";
+import { replayAll } from "../kit/loads/acknowledged-load.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { STRATA } from "../kit/strata/strata-program.ts";
+import { RELEASES, releasedClient, releasedProgram } from "../kit/repository/releases.ts";
 import { TransactionalLoad } from "./transactional-load.ts";
 
 // The same calls in both directions: a released SDK against a broker of this build, and this

@@ -2,12 +2,12 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { connect } from "@stratalog/client";
 import { describe, expect, test } from "vitest";
-import { AcknowledgedLoad, doubled, missing, replayAll } from "../integration/acknowledged-load.ts";
-import { Operator } from "../integration/operator.ts";
-import { ProcessCluster } from "../integration/process-cluster.ts";
-import { STRATA } from "../strata-program.ts";
-import { strata } from "../tour/strata-process.ts";
-import { LAST_RELEASE, releasedProgram } from "./releases.ts";
+import { AcknowledgedLoad, doubled, missing, replayAll } from "../kit/loads/acknowledged-load.ts";
+import { Operator } from "../kit/strata/operator.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { STRATA } from "../kit/strata/strata-program.ts";
+import { strata } from "../kit/strata/strata-process.ts";
+import { LAST_RELEASE, releasedProgram } from "../kit/repository/releases.ts";
 
 // Data directories that a release wrote are repaired and recovered by this build.
 

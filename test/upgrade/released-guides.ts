@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { blocksOf } from "../docs/told-commands.ts";
-import { canRun, repositoryRoot } from "../skips.ts";
-import type { Release } from "./releases.ts";
+import { blocksOf } from "../kit/repository/told-commands.ts";
+import { canRun, repositoryRoot } from "../kit/skips.ts";
+import type { Release } from "../kit/repository/releases.ts";
 
 /** A program on a page of a release. */
 export interface GuideProgram {

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { repositoryRoot } from "../skips.ts";
+import { repositoryRoot } from "../kit/skips.ts";
 import type { Outcome } from "./guide-runner.ts";
 import {
   filesOf,
@@ -10,7 +10,7 @@ import {
   guideProgramsOf,
   isInHistory,
 } from "./released-guides.ts";
-import { LAST_RELEASE, RELEASES } from "./releases.ts";
+import { LAST_RELEASE, RELEASES } from "../kit/repository/releases.ts";
 import { UserProject } from "./user-project.ts";
 
 // The examples and the programs in the guides of every release, taken from the history, are

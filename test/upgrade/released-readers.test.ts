@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { deferred } from "@stratalog/base";
 import { startTestCluster } from "@stratalog/testing";
 import { describe, expect, it } from "vitest";
-import { RELEASES, releasedClient, releasedProgram } from "./releases.ts";
+import { RELEASES, releasedClient, releasedProgram } from "../kit/repository/releases.ts";
 
 // The released SDKs read a topic with transactions. Those before 0.3.0 know nothing of them.
 

@@ -6,11 +6,11 @@ import { deferred } from "@stratalog/base";
 import { connect, type Stratalog } from "@stratalog/client";
 import { BUILD_FEATURE_LEVELS, LEVEL } from "@stratalog/metadata";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { replayAll } from "../integration/acknowledged-load.ts";
-import { ProcessCluster } from "../integration/process-cluster.ts";
-import { STRATA } from "../strata-program.ts";
-import { RunningProgram, strata } from "../tour/strata-process.ts";
-import { RELEASES, releasedClient, releasedProgram } from "./releases.ts";
+import { replayAll } from "../kit/loads/acknowledged-load.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { STRATA } from "../kit/strata/strata-program.ts";
+import { RunningProgram, strata } from "../kit/strata/strata-process.ts";
+import { RELEASES, releasedClient, releasedProgram } from "../kit/repository/releases.ts";
 
 // A release's SDK and broker write queues, transactions, a key index, message ids and an archive.
 // This build opens them, at the release's feature level and at its own.

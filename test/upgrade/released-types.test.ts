@@ -1,10 +1,10 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { blocksOf } from "../docs/told-commands.ts";
-import { repositoryRoot } from "../skips.ts";
+import { blocksOf } from "../kit/repository/told-commands.ts";
+import { repositoryRoot } from "../kit/skips.ts";
 import { type Declarations, readDeclarations, UNBUNDLED_IMPORTS } from "./released-declarations.ts";
-import { packagesOf, RELEASES, releasedProgram } from "./releases.ts";
+import { packagesOf, RELEASES, releasedProgram } from "../kit/repository/releases.ts";
 import { UserProject } from "./user-project.ts";
 
 // The compiler compares the types that each release shipped with those that this build ships:

@@ -7,16 +7,21 @@ import {
   doubled,
   missing,
   replayAll,
-} from "../integration/acknowledged-load.ts";
-import type { BrokerProcess } from "../integration/broker-process.ts";
-import { figureOf } from "../failover/caught-up.ts";
-import { ProcessCluster } from "../integration/process-cluster.ts";
-import { settled } from "../integration/settled.ts";
-import { storedRecords } from "../integration/stored-records.ts";
-import { canRun, isRequired } from "../skips.ts";
-import { STRATA } from "../strata-program.ts";
-import { RunningProgram } from "../tour/strata-process.ts";
-import { LAST_RELEASE, RELEASES, releasedClient, releasedProgram } from "./releases.ts";
+} from "../kit/loads/acknowledged-load.ts";
+import type { BrokerProcess } from "../kit/clusters/broker-process.ts";
+import { figureOf } from "../kit/waits/caught-up.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { settled } from "../kit/waits/settled.ts";
+import { storedRecords } from "../kit/observers/stored-records.ts";
+import { canRun, isRequired } from "../kit/skips.ts";
+import { STRATA } from "../kit/strata/strata-program.ts";
+import { RunningProgram } from "../kit/strata/strata-process.ts";
+import {
+  LAST_RELEASE,
+  RELEASES,
+  releasedClient,
+  releasedProgram,
+} from "../kit/repository/releases.ts";
 import { TransactionalLoad } from "./transactional-load.ts";
 
 // Brokers of a release and of this build in one cluster, as during an upgrade.

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Consumer, Stratalog, Worker } from "@stratalog/client";
 import { expect } from "vitest";
-import { replayAll } from "../integration/acknowledged-load.ts";
+import { replayAll } from "../kit/loads/acknowledged-load.ts";
 
 const [INPUTS, RESULTS, JOBS] = ["inputs", "results", "jobs"];
 /** Keeps the load small enough to run beside other tests. */

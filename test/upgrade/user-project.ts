@@ -1,8 +1,8 @@
 import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { repositoryRoot } from "../skips.ts";
-import { type Finished, RunningProgram } from "../tour/strata-process.ts";
+import { repositoryRoot } from "../kit/skips.ts";
+import { type Finished, RunningProgram } from "../kit/strata/strata-process.ts";
 
 /** The project's dependencies, each with its folder in this repository. */
 const DEPENDENCIES = {

@@ -5,7 +5,12 @@ import { sampledMethods, type SampledMethod } from "../request-samples.ts";
 import { type FuzzTarget, must } from "../target.ts";
 import { protobufNoise } from "../wire-noise.ts";
 import type { LiveBroker } from "./live-broker.ts";
-import { grpcFrame, openSession, rawCall, rawSocket } from "./raw-client.ts";
+import {
+  grpcFrame,
+  openSession,
+  rawCall,
+  rawSocket,
+} from "../../../test/kit/bad-requests/raw-client.ts";
 
 const CALL_MS_MAX = 8_000;
 /**

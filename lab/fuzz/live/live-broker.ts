@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect, type Producer, type Stratalog } from "@stratalog/client";
-import type { BrokerProcess } from "../../../test/integration/broker-process.ts";
-import { ProcessCluster } from "../../../test/integration/process-cluster.ts";
+import type { BrokerProcess } from "../../../test/kit/clusters/broker-process.ts";
+import { ProcessCluster } from "../../../test/kit/clusters/process-cluster.ts";
 import { sumOf } from "../../soak/broker-figures.ts";
 import { must } from "../target.ts";
 

@@ -13,7 +13,7 @@ import { sampleMessages } from "../decoders/raft-batches.ts";
 import { joined, mutated, oneOf } from "../mutation.ts";
 import { type FuzzTarget, must } from "../target.ts";
 import type { LiveBroker } from "./live-broker.ts";
-import { rawSocket } from "./raw-client.ts";
+import { rawSocket } from "../../../test/kit/bad-requests/raw-client.ts";
 
 const CONNECTION_MS_MAX = 8_000;
 const METHODS = [

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { present, type Random } from "@stratalog/base";
-import type { BrokerProcess } from "../../../test/integration/broker-process.ts";
-import type { ProcessCluster } from "../../../test/integration/process-cluster.ts";
+import type { BrokerProcess } from "../../../test/kit/clusters/broker-process.ts";
+import type { ProcessCluster } from "../../../test/kit/clusters/process-cluster.ts";
 import type { Network } from "../network/network.ts";
 import { crash } from "../../queues/scenario.ts";
 

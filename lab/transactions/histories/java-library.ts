@@ -2,7 +2,7 @@ import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
-import { QUICK_START_JVM } from "../../../test/kafka/tools/apache-kafka.ts";
+import { QUICK_START_JVM } from "../../../test/kit/outside/kafka/apache-kafka.ts";
 import {
   type ClientLibrary,
   type Instance,

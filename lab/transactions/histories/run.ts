@@ -1,8 +1,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { SeededRandom } from "@stratalog/base";
-import { eventually } from "../../../test/integration/eventually.ts";
-import { ProcessCluster } from "../../../test/integration/process-cluster.ts";
-import { QUICK_STRATA } from "../../../test/strata-program.ts";
+import { eventually } from "../../../test/kit/waits/eventually.ts";
+import { ProcessCluster } from "../../../test/kit/clusters/process-cluster.ts";
+import { QUICK_STRATA } from "../../../test/kit/strata/strata-program.ts";
 import { judge, keepEvidence } from "../evidence.ts";
 import { Network } from "../network/network.ts";
 import { Observer } from "../observer.ts";

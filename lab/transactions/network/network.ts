@@ -1,7 +1,7 @@
 import { present } from "@stratalog/base";
-import { BrokerProcess } from "../../../test/integration/broker-process.ts";
-import { freePorts } from "../../../test/integration/free-ports.ts";
-import type { ProcessCluster } from "../../../test/integration/process-cluster.ts";
+import { BrokerProcess } from "../../../test/kit/clusters/broker-process.ts";
+import { freePorts } from "../../../test/kit/clusters/free-ports.ts";
+import type { ProcessCluster } from "../../../test/kit/clusters/process-cluster.ts";
 import { grpcCarrier } from "./grpc-carrier.ts";
 import { HeldRequests } from "./held-requests.ts";
 import { kafkaCarrier } from "./kafka-carrier.ts";

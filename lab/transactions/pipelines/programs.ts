@@ -5,8 +5,8 @@ import {
   builtGoClients,
   builtJavaClients,
   pythonWithClients,
-} from "../../../test/kafka/scenarios/installed-clients.ts";
-import { QUICK_START_JVM } from "../../../test/kafka/tools/apache-kafka.ts";
+} from "../../../test/kit/outside/kafka/installed-clients.ts";
+import { QUICK_START_JVM } from "../../../test/kit/outside/kafka/apache-kafka.ts";
 
 /** A pipeline's program, as test/kafka/clients/README.md describes it. */
 export interface PipelineProgram {

@@ -2,8 +2,8 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { appendFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
-import { repositoryRoot } from "../../../test/skips.ts";
-import { localEnvironment } from "../../../test/strata-program.ts";
+import { repositoryRoot } from "../../../test/kit/skips.ts";
+import { localEnvironment } from "../../../test/kit/strata/strata-program.ts";
 
 const RESTART_MS = 500;
 /** Lines that are not part of a stack trace. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { canRun, isRequired } from "../../../test/skips.ts";
+import { canRun, isRequired } from "../../../test/kit/skips.ts";
 import { PIPELINES } from "./programs.ts";
 import { runPipeline } from "./run.ts";
 

@@ -1,9 +1,9 @@
 // A caller cannot tell a forbidden topic, group or user from one that does not exist.
 import { expect, it } from "vitest";
-import { forgedToken, startGuardedBroker } from "./guarded-broker.ts";
-import { questionsAbout } from "./questions.ts";
-import type { Question } from "./row.ts";
-import { type Answer, Visitor } from "./visitor.ts";
+import { forgedToken, startGuardedBroker } from "../../kit/access-matrix/guarded-broker.ts";
+import { questionsAbout } from "../../kit/access-matrix/questions.ts";
+import type { Question } from "../../kit/access-matrix/row.ts";
+import { type Answer, Visitor } from "../../kit/access-matrix/visitor.ts";
 
 const NAME = "payroll";
 /** The count of all changes in the cluster, as JSON and as the last field of protobuf. */

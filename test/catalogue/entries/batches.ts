@@ -1,5 +1,5 @@
-import { produce } from "../attacks.ts";
-import { section, type Row } from "../entry.ts";
+import { produce } from "../../kit/bad-requests/attacks.ts";
+import { section, type Row } from "../../kit/bad-requests/entry.ts";
 import { goodBatch, sealed } from "./sample-batch.ts";
 
 /** Where the fields of a batch are. */

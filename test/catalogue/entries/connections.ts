@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { connection, rawBytes } from "../attacks.ts";
-import { section, type Attack, type Outcome, type Row } from "../entry.ts";
+import { connection, rawBytes } from "../../kit/bad-requests/attacks.ts";
+import { section, type Attack, type Outcome, type Row } from "../../kit/bad-requests/entry.ts";
 
 const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "latin1");
 const SETTINGS = frame(4, 0, 0);

@@ -1,5 +1,5 @@
-import { call, stream } from "../attacks.ts";
-import { section, type Row } from "../entry.ts";
+import { call, stream } from "../../kit/bad-requests/attacks.ts";
+import { section, type Row } from "../../kit/bad-requests/entry.ts";
 
 const create = (name: string): ReturnType<typeof call> =>
   call("AdminService/CreateTopic", { name, partitionCount: 1 });

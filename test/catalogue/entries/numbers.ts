@@ -1,5 +1,5 @@
-import { call, produce, quietStream, stream } from "../attacks.ts";
-import { section, type Row } from "../entry.ts";
+import { call, produce, quietStream, stream } from "../../kit/bad-requests/attacks.ts";
+import { section, type Row } from "../../kit/bad-requests/entry.ts";
 import { goodBatch } from "./sample-batch.ts";
 
 const create = (fields: object): ReturnType<typeof call> =>

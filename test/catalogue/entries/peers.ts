@@ -15,8 +15,8 @@ import {
   MessageBatch,
   type WireMessage,
 } from "@stratalog/raft-host/testing";
-import { connection } from "../attacks.ts";
-import { section, type Attack, type Row } from "../entry.ts";
+import { connection } from "../../kit/bad-requests/attacks.ts";
+import { section, type Attack, type Row } from "../../kit/bad-requests/entry.ts";
 
 const ID = "5a8e4a4e-0000-4000-8000-00000000000f";
 

@@ -1,7 +1,7 @@
 import { gzipSync } from "node:zlib";
-import { grpcFrame } from "../../../lab/fuzz/live/raw-client.ts";
-import { rawBytes, rawMessage, stream } from "../attacks.ts";
-import { section, type Row } from "../entry.ts";
+import { grpcFrame } from "../../kit/bad-requests/raw-client.ts";
+import { rawBytes, rawMessage, stream } from "../../kit/bad-requests/attacks.ts";
+import { section, type Row } from "../../kit/bad-requests/entry.ts";
 
 const DESCRIBE = "AdminService/DescribeTopic";
 const METADATA = "MetadataService/GetMetadata";

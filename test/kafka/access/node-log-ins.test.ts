@@ -3,7 +3,7 @@ import { inspect } from "node:util";
 import { Producer } from "@platformatic/kafka";
 import kafkajs, { type SASLOptions } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { canMakeCertificates, pemOf } from "../../tls/certificates.ts";
+import { canMakeCertificates, pemOf } from "../../kit/clusters/certificates.ts";
 import { PASSWORD, type SecuredServer, startSecuredServer } from "./secured-server.ts";
 
 const MECHANISMS = ["SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"] as const;

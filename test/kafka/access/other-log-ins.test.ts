@@ -2,9 +2,9 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { canRun, isRequired } from "../../skips.ts";
+import { canRun, isRequired } from "../../kit/skips.ts";
 import { ClientProcess } from "../scenarios/client-process.ts";
-import { kafkaJars } from "../tools/kafka-jars.ts";
+import { kafkaJars } from "../../kit/outside/kafka/kafka-jars.ts";
 import { ToolRunner } from "../tools/tool-runner.ts";
 import { wordsOf } from "../tools/tool-steps.ts";
 import { PASSWORD, type SecuredServer, startSecuredServer } from "./secured-server.ts";

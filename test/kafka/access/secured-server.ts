@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "@stratalog/client";
 import { grantsOf } from "@stratalog/services/testing";
-import { ProcessCluster } from "../../integration/process-cluster.ts";
-import { makeCertificates, tlsSettings } from "../../tls/certificates.ts";
+import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
+import { makeCertificates, tlsSettings } from "../../kit/clusters/certificates.ts";
 
 /** The password of every user. */
 export const PASSWORD = "correct-horse";

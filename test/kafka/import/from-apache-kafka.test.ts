@@ -7,12 +7,12 @@ import { silentLogger } from "@stratalog/base";
 import { connect } from "@stratalog/client";
 import kafkajs from "kafkajs";
 import { expect, it, onTestFinished } from "vitest";
-import { eventually } from "../../integration/eventually.ts";
-import { ProcessCluster } from "../../integration/process-cluster.ts";
-import { canRun, isRequired } from "../../skips.ts";
-import { localEnvironment, STRATA } from "../../strata-program.ts";
-import { ApacheKafka } from "../tools/apache-kafka.ts";
-import { kafkaJars } from "../tools/kafka-jars.ts";
+import { eventually } from "../../kit/waits/eventually.ts";
+import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
+import { canRun, isRequired } from "../../kit/skips.ts";
+import { localEnvironment, STRATA } from "../../kit/strata/strata-program.ts";
+import { ApacheKafka } from "../../kit/outside/kafka/apache-kafka.ts";
+import { kafkaJars } from "../../kit/outside/kafka/kafka-jars.ts";
 import { MOVER_PASSWORD, startOldCluster } from "./old-cluster.ts";
 
 const isPossible = canRun({

@@ -7,8 +7,8 @@ import { BatchBuilder, patchBaseOffset } from "@stratalog/record-batch";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { createProgram } from "../../../packages/cli/src/program.ts";
-import { runStrata } from "../../access/in-process-strata.ts";
-import { eventually } from "../../integration/eventually.ts";
+import { runStrata } from "../../kit/strata/in-process-strata.ts";
+import { eventually } from "../../kit/waits/eventually.ts";
 
 const settings = { "groups.topic.num.partitions": 1, "group.initial.rebalance.delay.ms": 0 };
 let source: TestCluster;

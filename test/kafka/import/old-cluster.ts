@@ -3,10 +3,10 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { freePorts } from "../../integration/free-ports.ts";
-import { makeCertificates, makeUserCertificate, pemOf } from "../../tls/certificates.ts";
-import { ApacheKafka, QUICK_START_JVM } from "../tools/apache-kafka.ts";
-import { kafkaJars } from "../tools/kafka-jars.ts";
+import { freePorts } from "../../kit/clusters/free-ports.ts";
+import { makeCertificates, makeUserCertificate, pemOf } from "../../kit/clusters/certificates.ts";
+import { ApacheKafka, QUICK_START_JVM } from "../../kit/outside/kafka/apache-kafka.ts";
+import { kafkaJars } from "../../kit/outside/kafka/kafka-jars.ts";
 
 /** The password of the user "mover", who may only read. */
 export const MOVER_PASSWORD = "correct-horse";

@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { isRequired } from "../../skips.ts";
+import { isRequired } from "../../kit/skips.ts";
 import { ClientProcess } from "./client-process.ts";
 import { javaClients, type KafkaClient, NODE_CLIENTS } from "./clients.ts";
 import { GroupWork, numbersOf } from "./group-work.ts";
-import { builtJavaClients } from "./installed-clients.ts";
+import { builtJavaClients } from "../../kit/outside/kafka/installed-clients.ts";
 import { StratalogServer } from "./stratalog-server.ts";
 
 const SESSION_TIMEOUT_MS = 6_000;

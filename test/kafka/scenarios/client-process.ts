@@ -2,8 +2,8 @@ import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 import { setTimeout as delay } from "node:timers/promises";
-import { repositoryRoot } from "../../skips.ts";
-import { localEnvironment } from "../../strata-program.ts";
+import { repositoryRoot } from "../../kit/skips.ts";
+import { localEnvironment } from "../../kit/strata/strata-program.ts";
 import type { StoredRecord } from "./records.ts";
 
 /** Exit code of a Java program that ended by SIGTERM. */

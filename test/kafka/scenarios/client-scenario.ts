@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { eventually } from "../../integration/eventually.ts";
-import { isRequired } from "../../skips.ts";
+import { eventually } from "../../kit/waits/eventually.ts";
+import { isRequired } from "../../kit/skips.ts";
 import { ClientProcess } from "./client-process.ts";
 import { type KafkaClient, KAFKAJS } from "./clients.ts";
 import { GroupWork, numbersOf } from "./group-work.ts";

@@ -3,7 +3,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { canRun, isRequired } from "../../skips.ts";
+import { canRun, isRequired } from "../../kit/skips.ts";
 import { ClientProcess } from "./client-process.ts";
 import { GroupWork, numbersOf } from "./group-work.ts";
 import { faultsOf } from "./producer-load.ts";

@@ -2,12 +2,12 @@
 // their members restart and their coordinators move. GROUP_ROUNDS sets how often.
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { eventually } from "../../integration/eventually.ts";
-import { canRun, isRequired } from "../../skips.ts";
+import { eventually } from "../../kit/waits/eventually.ts";
+import { canRun, isRequired } from "../../kit/skips.ts";
 import { ClientProcess } from "./client-process.ts";
 import { javaClients, pythonClients } from "./clients.ts";
 import { GroupWork, numbersOf } from "./group-work.ts";
-import { builtJavaClients, pythonWithClients } from "./installed-clients.ts";
+import { builtJavaClients, pythonWithClients } from "../../kit/outside/kafka/installed-clients.ts";
 import { StratalogServer } from "./stratalog-server.ts";
 import { WatchedGroup } from "./watched-group.ts";
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe } from "vitest";
-import { canRun, isRequired } from "../../skips.ts";
+import { canRun, isRequired } from "../../kit/skips.ts";
 import { describeClient } from "./client-scenario.ts";
 import { goClients, javaClients, pythonClients, rustClient } from "./clients.ts";
 import {
@@ -7,7 +7,7 @@ import {
   builtJavaClients,
   builtRustClient,
   pythonWithClients,
-} from "./installed-clients.ts";
+} from "../../kit/outside/kafka/installed-clients.ts";
 import type { KafkaServer } from "./kafka-server.ts";
 import { StratalogServer } from "./stratalog-server.ts";
 

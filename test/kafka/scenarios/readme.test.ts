@@ -6,10 +6,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { blocksOf } from "../../docs/told-commands.ts";
-import { canRun, isRequired, repositoryRoot } from "../../skips.ts";
-import { kafkaJars } from "../tools/kafka-jars.ts";
-import { pythonWithClients } from "./installed-clients.ts";
+import { blocksOf } from "../../kit/repository/told-commands.ts";
+import { canRun, isRequired, repositoryRoot } from "../../kit/skips.ts";
+import { kafkaJars } from "../../kit/outside/kafka/kafka-jars.ts";
+import { pythonWithClients } from "../../kit/outside/kafka/installed-clients.ts";
 import { StratalogServer } from "./stratalog-server.ts";
 
 const isPossible = canRun({

@@ -1,6 +1,6 @@
 import { connect, type Stratalog } from "@stratalog/client";
-import { eventually } from "../../integration/eventually.ts";
-import { ProcessCluster, type ProcessClusterOptions } from "../../integration/process-cluster.ts";
+import { eventually } from "../../kit/waits/eventually.ts";
+import { ProcessCluster, type ProcessClusterOptions } from "../../kit/clusters/process-cluster.ts";
 import type { GroupState, KafkaServer } from "./kafka-server.ts";
 import type { SentRecord, StoredRecord } from "./records.ts";
 

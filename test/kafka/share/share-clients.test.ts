@@ -4,10 +4,10 @@ import { setTimeout as delay } from "node:timers/promises";
 import { WireClient } from "@stratalog/gateways/testing";
 import { findCoordinatorApi, shareGroupDescribeApi } from "@stratalog/kafka-protocol";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { eventually } from "../../integration/eventually.ts";
-import { canRun, isRequired } from "../../skips.ts";
+import { eventually } from "../../kit/waits/eventually.ts";
+import { canRun, isRequired } from "../../kit/skips.ts";
 import { ClientProcess } from "../scenarios/client-process.ts";
-import { builtGoClients } from "../scenarios/installed-clients.ts";
+import { builtGoClients } from "../../kit/outside/kafka/installed-clients.ts";
 import { StratalogServer } from "../scenarios/stratalog-server.ts";
 import { type Delivery, deliveriesOf, type ShareClient, shareClients } from "./share-clients.ts";
 

@@ -4,7 +4,7 @@ import {
   builtGoClients,
   builtJavaClients,
   pythonWithClients,
-} from "../scenarios/installed-clients.ts";
+} from "../../kit/outside/kafka/installed-clients.ts";
 
 const JAVA_VERSIONS = ["4.4.0", "4.2.0"];
 

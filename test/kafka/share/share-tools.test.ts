@@ -2,10 +2,10 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { canRun, isRequired } from "../../skips.ts";
+import { canRun, isRequired } from "../../kit/skips.ts";
 import { ClientProcess } from "../scenarios/client-process.ts";
 import { StratalogServer } from "../scenarios/stratalog-server.ts";
-import { kafkaJars } from "../tools/kafka-jars.ts";
+import { kafkaJars } from "../../kit/outside/kafka/kafka-jars.ts";
 
 const isPossible = canRun({
   need: "kafka-clients",

@@ -1,11 +1,11 @@
 // Kafka's console and verifiable producers and consumers, against three brokers.
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { canRun, isRequired } from "../../skips.ts";
+import { canRun, isRequired } from "../../kit/skips.ts";
 import { ClientProcess } from "../scenarios/client-process.ts";
 import { GroupWork } from "../scenarios/group-work.ts";
 import { StratalogServer } from "../scenarios/stratalog-server.ts";
-import { kafkaJars } from "./kafka-jars.ts";
+import { kafkaJars } from "../../kit/outside/kafka/kafka-jars.ts";
 
 const isPossible = canRun({
   need: "kafka-clients",

@@ -4,9 +4,9 @@ import { setTimeout as delay } from "node:timers/promises";
 import { connect, type Stratalog } from "@stratalog/client";
 import { type Api, endTxnApi, produceApi, txnOffsetCommitApi } from "@stratalog/kafka-protocol";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { eventually } from "../../integration/eventually.ts";
-import { ProcessCluster } from "../../integration/process-cluster.ts";
-import { canRun, isRequired } from "../../skips.ts";
+import { eventually } from "../../kit/waits/eventually.ts";
+import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
+import { canRun, isRequired } from "../../kit/skips.ts";
 import {
   goClients,
   javaClients,
@@ -19,7 +19,7 @@ import {
   builtGoClients,
   builtJavaClients,
   pythonWithClients,
-} from "../scenarios/installed-clients.ts";
+} from "../../kit/outside/kafka/installed-clients.ts";
 import { TransactingClient } from "../scenarios/transacting-client.ts";
 import { type Delivery, HoldingProxy } from "./holding-proxy.ts";
 

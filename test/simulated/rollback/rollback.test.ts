@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { runRollback, STORIES, storyOf } from "./rollback-run.ts";
+import { runRollback, STORIES, storyOf } from "../../kit/simulation/rollback/rollback-run.ts";
 
 // `npm run lab -- rolled-back-disks` runs many more seeds.
 // In seed 52 the older disk has a value of which it does not know that it is committed.

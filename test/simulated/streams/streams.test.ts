@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { runStreams } from "./stream-run.ts";
+import { runStreams } from "../../kit/simulation/streams/stream-run.ts";
 
 const SEEDS = [1, 2, 3];
 

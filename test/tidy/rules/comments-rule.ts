@@ -1,4 +1,9 @@
-import { type SourceTree, type TextFile, typescriptFiles, type Violation } from "../source-tree.ts";
+import {
+  type SourceTree,
+  type TextFile,
+  typescriptFiles,
+  type Violation,
+} from "../../kit/repository/source-tree.ts";
 
 /** Words that hide who does what. A comment names the component, and what it does. */
 const VAGUE_WORDS = /\b(?:whoever|whomever|nobody|somebody|anew|told|hearers?|news|beats?)\b/i;

@@ -4,7 +4,7 @@ import {
   productionFiles,
   type SourceTree,
   type Violation,
-} from "../source-tree.ts";
+} from "../../kit/repository/source-tree.ts";
 
 /** What a pure core may not mention, and what to use instead. */
 const BANNED_IN_CORE: readonly (readonly [RegExp, string])[] = [

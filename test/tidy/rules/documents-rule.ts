@@ -1,4 +1,4 @@
-import type { SourceTree, Violation } from "../source-tree.ts";
+import type { SourceTree, Violation } from "../../kit/repository/source-tree.ts";
 
 /**
  * Every package has a README, every page one title, every third-party dependency a reason, every

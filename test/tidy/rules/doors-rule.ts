@@ -4,7 +4,7 @@ import {
   productionFiles,
   type SourceTree,
   type Violation,
-} from "../source-tree.ts";
+} from "../../kit/repository/source-tree.ts";
 
 /** An effect and the only places that may cause it. */
 interface Door {

@@ -5,7 +5,7 @@ import {
   type SourceTree,
   typescriptFiles,
   type Violation,
-} from "../source-tree.ts";
+} from "../../kit/repository/source-tree.ts";
 
 /** Entries beside a package's own and its `/testing`. */
 const OTHER_ENTRIES = [

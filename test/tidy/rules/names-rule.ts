@@ -4,7 +4,7 @@ import {
   productionFiles,
   type SourceTree,
   type Violation,
-} from "../source-tree.ts";
+} from "../../kit/repository/source-tree.ts";
 
 const PUBLIC_FORM = "the SDK has its own form for users, and imports nothing of the broker";
 const FITS_BY_STRUCTURE = "log-store implements raft-host's ports without importing them";

@@ -4,7 +4,7 @@ import {
   type TextFile,
   typescriptFiles,
   type Violation,
-} from "../source-tree.ts";
+} from "../../kit/repository/source-tree.ts";
 
 /** Files that are run or loaded by name rather than imported. */
 const ENTRIES = [

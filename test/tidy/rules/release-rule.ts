@@ -1,4 +1,4 @@
-import type { SourceTree, Violation } from "../source-tree.ts";
+import type { SourceTree, Violation } from "../../kit/repository/source-tree.ts";
 
 interface Manifest {
   readonly private?: boolean;

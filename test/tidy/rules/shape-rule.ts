@@ -1,4 +1,9 @@
-import { packageOf, type SourceTree, typescriptFiles, type Violation } from "../source-tree.ts";
+import {
+  packageOf,
+  type SourceTree,
+  typescriptFiles,
+  type Violation,
+} from "../../kit/repository/source-tree.ts";
 
 const LINES_MAX = 400;
 const TEST_LINES_MAX = 600;

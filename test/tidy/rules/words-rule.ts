@@ -1,4 +1,4 @@
-import type { SourceTree, Violation } from "../source-tree.ts";
+import type { SourceTree, Violation } from "../../kit/repository/source-tree.ts";
 
 /**
  * Words that must not be committed, and why. The patterns are split so that this file does not

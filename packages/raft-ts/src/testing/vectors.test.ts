@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { canRun, sharedFolder } from "../../../../test/skips.ts";
+import { canRun, sharedFolder } from "../../../../test/kit/skips.ts";
 import { runScript } from "./script/run-script.ts";
 
 const folder = process.env["STRATALOG_RAFT_VECTORS"] ?? sharedFolder("raft-vectors");

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { canRun, sharedFolder } from "../../../../../test/skips.ts";
+import { canRun, sharedFolder } from "../../../../../test/kit/skips.ts";
 import type { Api } from "../../api.ts";
 import { metadataApi } from "../../apis/metadata.ts";
 import { writeRequestHeader } from "../../headers.ts";

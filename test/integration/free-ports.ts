@@ -1,1 +1,0 @@
-export { freePorts } from "../../packages/testing/src/free-ports.ts";

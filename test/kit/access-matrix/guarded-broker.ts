@@ -1,0 +1,72 @@
+import { silentLogger } from "@stratalog/base";
+import { grantsOf } from "@stratalog/services/testing";
+import { startTestCluster } from "@stratalog/testing";
+import { eventually } from "../waits/eventually.ts";
+import { freePorts } from "../clusters/free-ports.ts";
+import type { Subject } from "./row.ts";
+import { Visitor } from "./visitor.ts";
+
+export type GuardedBroker = Awaited<ReturnType<typeof startGuardedBroker>>;
+
+/** One broker in this process, in mode enforce, with all three listeners for clients. */
+export async function startGuardedBroker() {
+  const [client = 0, kafka = 0, http = 0] = await freePorts(3);
+  const ports = { client, kafka, http };
+  const listeners = Object.entries(ports).map(([name, port]) => [`listeners.${name}.port`, port]);
+  const cluster = await startTestCluster({
+    settings: { ...Object.fromEntries(listeners), "group.initial.rebalance.delay.ms": 0 },
+  });
+  const password = "correct horse";
+  await using first = cluster.connect();
+  await first.access().init({ name: "adm", password });
+  const root = cluster.connect({ auth: { user: "adm", password }, logger: silentLogger });
+  const access = root.access();
+  await access.setMode("enforce");
+  const owner = new Visitor(ports, (await access.createToken()).token);
+  return {
+    ports,
+    root,
+    /** The administrator. */
+    owner,
+    /** Creates a user with grants such as "read topic pay*", and returns its token. */
+    async tokenOf(user: string, grants: readonly string[]): Promise<string> {
+      await access.createUser({ name: user, grants: grantsOf(...grants) });
+      return (await access.createToken({ user })).token;
+    },
+    /** Creates what is missing of a topic with a record, a queue, a group, an id and a user. */
+    async provide(name: string): Promise<Subject> {
+      const id = { transactionalId: name };
+      await owner.grpc("AccessService", "changeUser", { name, create: true });
+      await root.admin().createTopic({ name, partitions: 1, ifNotExists: true });
+      await root.admin().createQueue({ name, ifNotExists: true });
+      await untilServed(owner, "ProduceService", "produce", { topic: name, records: [{}] });
+      await untilServed(owner, "GroupService", "findCoordinator", { groupId: name });
+      await untilServed(owner, "GroupService", "commitOffsets", {
+        groupId: name,
+        offsets: [{ topic: name }],
+      });
+      await untilServed(owner, "TransactionService", "findTransactionCoordinator", id);
+      await untilServed(owner, "TransactionService", "initTransactions", id);
+      const { wire } = await owner.grpc("AdminService", "describeTopic", { name });
+      return { name, topicId: /[\da-f]{8}-[\da-f-]{27}/.exec(wire)![0] };
+    },
+    async [Symbol.asyncDispose](): Promise<void> {
+      owner[Symbol.dispose]();
+      await root.close();
+      await cluster.stop();
+    },
+  };
+}
+
+/** A new partition refuses calls until it has a leader. */
+async function untilServed(visitor: Visitor, ...call: Parameters<Visitor["grpc"]>): Promise<void> {
+  await eventually(
+    `${call[1]} is served`,
+    async () => (await visitor.grpc(...call)).errors.length === 0,
+  );
+}
+
+/** A well-formed token of a user that no broker has made. */
+export function forgedToken(prefix: "slt_" | "sls_", user: string): string {
+  return prefix + Buffer.from(`${user} 1234567890123456 ${"x".repeat(43)}`).toString("base64url");
+}

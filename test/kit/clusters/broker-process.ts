@@ -1,0 +1,163 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, openSync } from "node:fs";
+import { readFile, writeFile } from "node:fs/promises";
+import { get, type IncomingMessage } from "node:http";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { setTimeout as delay } from "node:timers/promises";
+import { localEnvironment, STRATA } from "../strata/strata-program.ts";
+
+const READY_MS_MAX = 60_000;
+const END_MS_MAX = 60_000;
+const ANSWER_MS_MAX = 15_000;
+const POLL_MS = 50;
+
+/** Where one broker listens and keeps its data. */
+export interface BrokerPlan {
+  readonly id: number;
+  readonly directory: string;
+  readonly clientPort: number;
+  readonly peerPort: number;
+  readonly httpPort: number;
+  readonly seeds: readonly string[];
+  /** More settings under their outside names. */
+  readonly settings: Readonly<Record<string, string | number>>;
+}
+
+/** One broker in a process of its own, started as users start it: `strata broker --config FILE`. */
+export class BrokerProcess {
+  readonly plan: BrokerPlan;
+  /** The `strata` that it is started with from now on. */
+  program: string = STRATA;
+  #child: ChildProcess | undefined;
+  #ended: Promise<number | NodeJS.Signals | null> = Promise.resolve(null);
+
+  constructor(plan: BrokerPlan) {
+    this.plan = plan;
+  }
+
+  get address(): string {
+    return `127.0.0.1:${this.plan.clientPort}`;
+  }
+
+  /** Undefined while it does not run. */
+  get pid(): number | undefined {
+    return this.#child?.pid;
+  }
+
+  get isRunning(): boolean {
+    return this.#child !== undefined;
+  }
+
+  /** Starts the process, without waiting for anything. */
+  async spawn(): Promise<void> {
+    const { id, directory, clientPort, peerPort, httpPort, seeds, settings } = this.plan;
+    const values = {
+      "node.id": id,
+      "data.dir": join(directory, "data"),
+      seeds,
+      "listeners.client.port": clientPort,
+      "listeners.peer.port": peerPort,
+      "listeners.http.port": httpPort,
+      ...settings,
+    };
+    const config = join(directory, "broker.yaml");
+    // JSON is YAML.
+    const lines = Object.entries(values).map(
+      ([key, value]) => `${key}: ${JSON.stringify(value)}\n`,
+    );
+    await writeFile(config, lines.join(""));
+    const log = openSync(this.logPath, "a");
+    // A test's broker, a released one too, ends before optimized code repays its compilation.
+    const flags = process.env["VITEST"] === undefined ? [] : ["--no-opt"];
+    const child = spawn(process.execPath, [...flags, this.program, "broker", "--config", config], {
+      stdio: ["ignore", log, log],
+      env: { UV_THREADPOOL_SIZE: "8", ...localEnvironment() },
+    });
+    closeSync(log);
+    this.#child = child;
+    this.#ended = new Promise((resolve) => {
+      child.once("exit", (code, signal) => {
+        if (this.#child === child) this.#child = undefined;
+        resolve(code ?? signal);
+      });
+    });
+  }
+
+  /**
+   * Resolves once the broker says that it is ready; rejects with its log when it ends or takes
+   * too long.
+   */
+  async ready(): Promise<void> {
+    const deadlineMs = performance.now() + READY_MS_MAX;
+    while (this.isRunning && performance.now() < deadlineMs) {
+      if ((await this.get("/readyz"))?.status === 200) return;
+      await delay(POLL_MS);
+    }
+    const what = this.isRunning
+      ? `is not ready after ${READY_MS_MAX} ms`
+      : "ended while it started";
+    throw new Error(`broker ${this.plan.id} ${what}:\n${await this.logTail()}`);
+  }
+
+  async start(): Promise<void> {
+    await this.spawn();
+    await this.ready();
+  }
+
+  /** An HTTP answer, or undefined when there is none in time. */
+  async get(
+    path: string,
+    timeoutMs = ANSWER_MS_MAX,
+  ): Promise<{ status: number; body: string } | undefined> {
+    try {
+      // Not `fetch`, which costs several times as much for each of many polls.
+      const url = `http://127.0.0.1:${this.plan.httpPort}${path}`;
+      const request = get(url, { agent: false, signal: AbortSignal.timeout(timeoutMs) });
+      const [answer] = (await once(request, "response")) as [IncomingMessage];
+      // A failure from now on also ends the reading of the body.
+      request.on("error", () => undefined);
+      return { status: answer.statusCode ?? 0, body: await text(answer) };
+    } catch {
+      // No broker listens or answers: the result is undefined.
+      return undefined;
+    }
+  }
+
+  signal(signal: NodeJS.Signals): void {
+    this.#child?.kill(signal);
+  }
+
+  /** `kill -9`; resolves when the process is gone. */
+  async kill(): Promise<void> {
+    this.signal("SIGKILL");
+    await this.#ended;
+  }
+
+  /** Asks it to stop; gives its exit code. Rejects when it takes too long. */
+  async stop(): Promise<number | NodeJS.Signals | null> {
+    this.signal("SIGTERM");
+    return this.ended();
+  }
+
+  /** How the process ended; waits for it within a bound. */
+  async ended(): Promise<number | NodeJS.Signals | null> {
+    const timeout = new AbortController();
+    const late = delay(END_MS_MAX, "late" as const, { signal: timeout.signal });
+    const end = await Promise.race([this.#ended, late]);
+    timeout.abort();
+    late.catch(() => "aborted");
+    if (end !== "late") return end;
+    throw new Error(`broker ${this.plan.id} does not end:\n${await this.logTail()}`);
+  }
+
+  get logPath(): string {
+    return join(this.plan.directory, "broker.log");
+  }
+
+  async logTail(lineCount = 15): Promise<string> {
+    const log = await readFile(this.logPath, "utf8");
+    return log.trimEnd().split("\n").slice(-lineCount).join("\n");
+  }
+}

@@ -1,0 +1,1 @@
+export { freePorts } from "../../../packages/testing/src/free-ports.ts";
