@@ -135,10 +135,7 @@ export class Sender {
     );
   }
 
-  /**
-   * Ends streams and timers, and gives up every unanswered batch with `error`. While its scope is
-   * open, the sender starts again with the next record.
-   */
+  /** Ends streams and timers until the next record, and gives up every batch with `error`. */
   stop(error: CodedError): void {
     this.#sweepTimer?.cancel();
     this.#sweepTimer = undefined;
