@@ -1,28 +1,32 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { defaultExclude, defineConfig } from "vitest/config";
+import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
-import { COMPILED_MODULES, COMPILED_PATH, SOURCE_MODULES } from "./scripts/test-modules.ts";
-
-/** The unit tests whose text matches. */
-function unitTestsWith(pattern: RegExp): string[] {
-  return readdirSync("packages")
-    .flatMap((name) =>
-      readdirSync(`packages/${name}/src`, { recursive: true, encoding: "utf8" }).map(
-        (path) => `packages/${name}/src/${path}`,
-      ),
-    )
-    .filter((path) => path.endsWith(".test.ts") && pattern.test(readFileSync(path, "utf8")));
-}
-
-/** Tests that replace functions or timers, which other files in the same process could see. */
-const replacing = unitTestsWith(/\bvi\s*\.(?:spyOn|stub|useFake)/);
-
-/** Tests that replace modules, which takes a process of their own and the source. */
-const mocking = unitTestsWith(/\bvi\s*\.mock\(/);
+import { COMPILED_MODULES, COMPILED_PATH, SOURCE_MODULES } from "./scripts/tests/modules.ts";
+import { testFiles, tierOf } from "./scripts/tests/tiers.mjs";
 
 /** Tests that measure the memory of their own process. */
-const measuring = ["test/catalogue/*.test.ts", "test/integration/client-memory.test.ts"];
+const MEASURING = /^test\/(?:catalogue\/|integration\/client-memory\.)/;
+
+/** The test commands name their tier. Without one, vitest can run any file. */
+const tier = process.env["TEST_TIER"] ?? "";
+const files = testFiles().filter((path) => tier === "" || tierOf(path) === tier);
+const isUnit = (path: string): boolean => /^(?:packages|bench)\//.test(path);
+
+/**
+ * How a file is run. Most share a process with others. One that replaces functions or timers, or
+ * measures its memory, needs its own process. One that replaces modules also needs the source.
+ */
+function projectOf(path: string): "packages" | "system" | "isolated" | "mocked" {
+  if (!isUnit(path)) return MEASURING.test(path) ? "isolated" : "system";
+  const text = readFileSync(path, "utf8");
+  if (/\bvi\s*\.mock\(/.test(text)) return "mocked";
+  return /\bvi\s*\.(?:spyOn|stub|useFake)/.test(text) ? "isolated" : "packages";
+}
+
+const projectByFile = new Map(files.map((path) => [path, projectOf(path)]));
+const filesOf = (name: string): string[] =>
+  files.filter((path) => projectByFile.get(path) === name);
 
 /** Tests of half a minute and more. */
 const LONG =
@@ -46,7 +50,7 @@ const withProcesses = {
   expect: { poll: { timeout: 60_000 } },
 };
 
-/** `npm test` has just built, and passes `--mode compiled`. */
+/** The test commands have just built, and pass `--mode compiled`. */
 function projects(mode: string) {
   const modules = mode === "compiled" ? COMPILED_MODULES : SOURCE_MODULES;
   return [
@@ -54,8 +58,7 @@ function projects(mode: string) {
       ...modules,
       test: {
         name: "packages",
-        include: ["packages/*/src/**/*.test.ts", "bench/report/*.test.ts"],
-        exclude: [...replacing, ...mocking],
+        include: filesOf("packages"),
         sequence: { groupOrder: 0 },
         // Vitest would leave one core free, and the client's tests wait for real timers.
         maxWorkers: availableParallelism() + 1,
@@ -66,8 +69,7 @@ function projects(mode: string) {
       test: {
         ...withProcesses,
         name: "system",
-        include: ["test/**/*.test.ts", "lab/**/*.test.ts", "examples/**/*.test.ts"],
-        exclude: [...measuring, ...defaultExclude],
+        include: filesOf("system"),
       },
     },
     {
@@ -75,14 +77,13 @@ function projects(mode: string) {
       test: {
         ...withProcesses,
         name: "isolated",
-        include: [...replacing, ...measuring],
-        exclude: mocking,
+        include: filesOf("isolated"),
         isolate: true,
       },
     },
     {
       ...SOURCE_MODULES,
-      test: { ...withProcesses, name: "mocked", include: mocking, isolate: true },
+      test: { ...withProcesses, name: "mocked", include: filesOf("mocked"), isolate: true },
     },
   ].map((project) => ({ ...project, extends: true as const }));
 }

@@ -10,7 +10,10 @@ export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 export const inModules = (...parts) => join(root, "node_modules", ...parts);
 
 /** The steps before the tests: a name and the arguments for Node. */
-export const SETUP = { name: "set-up and build", args: [join(root, "scripts", "setup.mjs")] };
+export const SETUP = {
+  name: "set-up, build and types",
+  args: [join(root, "scripts", "setup.mjs")],
+};
 export const LINT = {
   name: "lint",
   args: [inModules("oxlint", "bin", "oxlint"), "--type-aware"],

@@ -1,96 +1,90 @@
-// `npm test` with every opt-in test: other languages' clients, the browser, slow tests, containers.
-// Installs the missing programs where it can, and says what it had to leave out. Arguments go to vitest.
-import { spawnSync } from "node:child_process";
-import { join } from "node:path";
+// `npm run test:all`: both tiers, then the tests of outside systems, one stage at a time.
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join, relative } from "node:path";
 import process from "node:process";
 import { startEngine } from "./container-engine.mjs";
 import { root, runProgram } from "./run-program.mjs";
+import { installFor } from "./tests/outside-programs.mjs";
+import { durationText, indented } from "./tests/report.mjs";
+import { allStages, PassedStages } from "./tests/stages.mjs";
 
-const INSTALL_MS_MAX = 15 * 60_000;
-const TESTS_MS_MAX = 150 * 60_000;
+const STAGE_MS_MAX = 65 * 60_000;
+const LOGS = join(root, "test-results", "test-all");
+/** JVMs, compilers and containers are slow enough without many of them side by side. */
+const OUTSIDE_WORKERS = "2";
 
-/** By need of test/skips.ts: shell commands that show a program, each with Debian's package of it. */
-const PROGRAMS = {
-  slow: {},
-  openssl: { "openssl version": "openssl" },
-  python: {
-    "python3 -c 'import grpc, google.protobuf' || /usr/bin/python3 -c 'import grpc, google.protobuf'":
-      "python3-grpcio python3-protobuf",
-  },
-  browser: {
-    'command -v "${STRATALOG_CHROMIUM:-chromium}" || command -v chromium-browser || command -v google-chrome':
-      "chromium",
-  },
-  "kafka-clients": {
-    "kcat -V": "kcat",
-    "javac -version": "default-jdk-headless",
-    "mvn -version": "maven",
-    "python3 -c 'import venv, ensurepip'": "python3-venv",
-    "go version": "golang",
-    "cargo --version": "cargo",
-    "cmake --version && c++ --version": "cmake g++ make",
-  },
-  docker: {
-    "docker version || command -v dockerd": "docker.io",
-    "docker compose version || docker-compose --version": "docker-compose",
-    "command -v debootstrap || docker version": "debootstrap",
-  },
-};
-
-/** By need: the script that installs its programs from conda-forge, npm or PyPI. */
-const INSTALLERS = {
-  s3: { script: "install-seaweedfs.mjs", advice: "install micromamba, or SeaweedFS as `weed`" },
-  kubernetes: { script: "install-kubernetes.mjs", advice: "install micromamba" },
-  karapace: { script: "install-schema-clients.mjs", advice: "install python3-venv" },
-};
-
+const stages = allStages();
+const width = Math.max(...stages.map(({ name }) => name.length));
 const say = (line) => process.stdout.write(`${line}\n`);
-const succeeds = (command) =>
-  spawnSync("sh", ["-c", command], { stdio: "ignore", timeout: INSTALL_MS_MAX }).status === 0;
-const missingOf = (programs) =>
-  Object.entries(programs).flatMap(([probe, packages]) => (succeeds(probe) ? [] : [packages]));
 
-function install(packages) {
-  const asRoot = process.getuid?.() === 0 ? "" : "sudo -n ";
-  const apt = `${asRoot}env DEBIAN_FRONTEND=noninteractive apt-get -qq`;
-  say(`installing ${packages}`);
-  if (!succeeds(`${apt} update && ${apt} install -y --no-install-recommends ${packages}`)) {
-    say("that failed: it needs apt-get, and root or sudo without a password");
+const HELP = `npm run test:all [-- STAGE...] [--again]
+
+Installs the programs that are missing, then runs one stage at a time. A stage that has passed on
+the present sources is not run again, unless you pass --again. The stages:
+
+${stages.map(({ name, about }) => `  ${name.padEnd(width)}  ${about}`).join("\n")}
+`;
+
+/** Runs a stage. Resolves with "ok", "FAILED" or "skipped", and the words for its line. */
+async function runStage({ name, needs, extras = [], args }, unmet) {
+  const engine = needs.includes("docker") ? await startEngine() : undefined;
+  if (engine?.problem !== undefined) return { verdict: "skipped", text: engine.problem };
+  const startMs = performance.now();
+  const met = extras.filter((need) => !unmet.has(need));
+  const required = [...needs, ...met, process.env.STRATALOG_REQUIRE].filter(Boolean);
+  const { code, output } = await runProgram([join(root, "scripts", "test.mjs"), ...args], {
+    capture: true,
+    timeoutMs: STAGE_MS_MAX,
+    env: {
+      ...engine?.env,
+      ...(needs.length > 0 && { VITEST_MAX_WORKERS: OUTSIDE_WORKERS }),
+      STRATALOG_REQUIRE: required.join(","),
+    },
+  });
+  await engine?.stop?.();
+  mkdirSync(LOGS, { recursive: true });
+  writeFileSync(join(LOGS, `${name}.log`), output);
+  const text = `${output.trimEnd().split("\n").at(-1)} (${durationText(performance.now() - startMs)})`;
+  if (code === 0) return { verdict: "ok", text };
+  return { verdict: "FAILED", text: `${text}\n${indented(indented(output))}` };
+}
+
+async function main(chosen, runsAgain) {
+  const passed = new PassedStages();
+  const due = chosen.filter(({ name }) => runsAgain || !passed.has(name));
+  const wanted = due.flatMap(({ needs, extras = [] }) => [...needs, ...extras]);
+  const unmet = await installFor([...new Set(wanted)], say);
+  const counts = { ok: 0, FAILED: 0, skipped: 0 };
+  for (const stage of chosen) {
+    const lack = stage.needs.map((need) => unmet.get(need)).find((why) => why !== undefined);
+    let outcome = { verdict: "ok", text: "passed earlier on these sources" };
+    if (due.includes(stage)) {
+      if (process.stdout.isTTY) process.stdout.write(`...     ${stage.name}: ${stage.about}`);
+      outcome =
+        lack === undefined ? await runStage(stage, unmet) : { verdict: "skipped", text: lack };
+      if (process.stdout.isTTY) process.stdout.write("\r\x1b[K");
+      passed.set(stage.name, outcome.verdict === "ok");
+    }
+    counts[outcome.verdict]++;
+    say(`${outcome.verdict.padEnd(7)} ${stage.name.padEnd(width)}  ${outcome.text}`);
   }
+  say(
+    `\nFinished in ${durationText(performance.now())}. Each stage's output is in ${relative(root, LOGS)}.`,
+  );
+  if (counts.FAILED > 0) say("Run the same command again to repeat only what has not passed.");
+  say(`stages: ${counts.ok} passed, ${counts.FAILED} failed, ${counts.skipped} skipped`);
+  return counts.FAILED === 0 ? 0 : 1;
 }
 
-const wanted = Object.values(PROGRAMS).flatMap(missingOf);
-if (wanted.length > 0) install(wanted.join(" "));
-
-/** Why the tests of a need are left out. */
-const reasons = new Map();
-for (const [need, programs] of Object.entries(PROGRAMS)) {
-  const missing = missingOf(programs);
-  if (missing.length > 0) reasons.set(need, `install ${missing.join(" ")}`);
+const words = process.argv.slice(2);
+const names = words.filter((word) => word !== "--again");
+const unknown = names.find((word) => !stages.some(({ name }) => name === word));
+if (unknown === "--help" || unknown === "-h") {
+  process.stdout.write(HELP);
+} else if (unknown === undefined) {
+  const chosen = stages.filter(({ name }) => names.length === 0 || names.includes(name));
+  process.exitCode = await main(chosen, words.includes("--again"));
+} else {
+  process.stderr.write(`test:all: there is no stage or option "${unknown}"\n\n${HELP}`);
+  process.exitCode = 2;
 }
-// Karapace is in no package registry.
-if (!process.env.KARAPACE_PYTHON) {
-  reasons.set("karapace", "set KARAPACE_PYTHON to a Python that has Karapace 6");
-}
-for (const [need, { script, advice }] of Object.entries(INSTALLERS)) {
-  if (reasons.has(need)) continue;
-  const options = { capture: false, timeoutMs: INSTALL_MS_MAX };
-  const installed = await runProgram([join(root, "scripts", script)], options);
-  if (installed.code !== 0) reasons.set(need, advice);
-}
-const engine = reasons.has("docker") ? undefined : await startEngine();
-if (engine?.problem !== undefined) reasons.set("docker", engine.problem);
-
-const required = Object.keys({ ...PROGRAMS, ...INSTALLERS }).filter((need) => !reasons.has(need));
-const { code } = await runProgram([join(root, "scripts", "test.mjs"), ...process.argv.slice(2)], {
-  capture: false,
-  timeoutMs: TESTS_MS_MAX,
-  env: {
-    ...engine?.env,
-    STRATALOG_REQUIRE: [...required, process.env.STRATALOG_REQUIRE ?? ""].join(","),
-    TEST_MS_MAX: String(TESTS_MS_MAX),
-  },
-});
-await engine?.stop?.();
-for (const [need, reason] of reasons) say(`left out: the tests that need "${need}"; ${reason}`);
-process.exitCode = code === 0 ? 0 : 1;

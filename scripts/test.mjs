@@ -1,92 +1,78 @@
-// Everything that must hold: the build, which checks the types of the source, lint, format and tests.
-// Then what was skipped and why. Arguments go to vitest.
-// STRATALOG_REQUIRE=vectors,data turns skips for want of those into failures.
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+// `npm test` and `npm run test:system`: one tier of the tests, with a short report.
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { FORMAT, LINT, root, runProgram, SETUP, VITEST } from "./run-program.mjs";
-import { readProgress } from "./test-progress.mjs";
+import { FORMAT, LINT, root, runProgram, SETUP } from "./run-program.mjs";
+import { durationText, failureText, skipsText, timesText } from "./tests/report.mjs";
+import { runVitest } from "./tests/run-vitest.mjs";
 
-const scratch = mkdtempSync(join(tmpdir(), "stratalog-test-"));
-const skipsPath = join(scratch, "skips.jsonl");
-const resultsPath = join(scratch, "vitest.json");
-const progressPath = join(scratch, "progress.jsonl");
-const CHECK_MS_MAX = 3 * 60_000;
-/** Against tests that never end; a slow machine needs more than the usual quarter of an hour. */
-const TESTS_MS_MAX = Number(process.env.TEST_MS_MAX ?? 40 * 60_000);
-const env = { STRATALOG_SKIPS: skipsPath, TEST_PROGRESS_PATH: progressPath };
+const HELP = `npm test [-- OPTIONS]              build, types, lint, format, fast unit tests, simulations, a smoke test
+npm run test:system [-- OPTIONS]   real processes, upgrades, installations, guides, browser, S3, slow unit tests
 
-function readSkips() {
-  const text = existsSync(skipsPath) ? readFileSync(skipsPath, "utf8") : "";
-  const lines = new Set(text.split("\n").filter((line) => line !== ""));
-  return [...lines].map((line) => JSON.parse(line));
+  PATH...    only the tests in these files or folders, of either tier, and no lint
+  -t TEXT    only the tests whose name matches; vitest's other options work too
+  --times    also print the time by folder, and the slowest files
+
+TEST_SEED=N changes the seed of property tests and simulations.
+STRATALOG_REQUIRE=s3,browser runs the tests that need these, and fails if it cannot.
+`;
+const CHECK_MS_MAX = 10 * 60_000;
+/** Ends a run that hangs. A slow machine needs several times the usual time. */
+const TESTS_MS_MAX = Number(process.env.TEST_MS_MAX ?? 60 * 60_000);
+/** Without a terminal, progress is a line after each of this many parts of the files. */
+const PROGRESS_LINES = 10;
+const CLEAR_LINE = "\r\x1b[K";
+
+const words = process.argv.slice(2);
+const args = words.filter((word) => word !== "--system" && word !== "--times");
+const hasPaths = args.some((word) => word.includes("/") || existsSync(join(root, word)));
+const tier = hasPaths ? "" : words.includes("--system") ? "system" : "quick";
+const { isTTY } = process.stdout;
+const say = (text) => process.stdout.write(`${isTTY ? CLEAR_LINE : ""}${text}\n`);
+
+/** Runs one step before the tests, and shows its output only if it fails. */
+async function check({ name, args: program }) {
+  const startMs = performance.now();
+  const { code, output } = await runProgram(program, { capture: true, timeoutMs: CHECK_MS_MAX });
+  say(`${code === 0 ? "ok    " : "FAILED"} ${name} (${durationText(performance.now() - startMs)})`);
+  if (code !== 0) say(output.trimEnd());
+  return code === 0;
 }
 
-function printSkips(skips, skippedCount) {
-  if (skips.length === 0 && skippedCount === 0) {
-    process.stdout.write("\nNothing was skipped.\n");
-    return;
-  }
-  const width = Math.max(4, ...skips.map((skip) => skip.name.length));
-  process.stdout.write(`\n${"skipped".padEnd(width)}  why\n`);
-  for (const skip of skips) process.stdout.write(`${skip.name.padEnd(width)}  ${skip.reason}\n`);
-  if (skips.length === 0) process.stdout.write(`${skippedCount} tests, without a reason given\n`);
+function showProgress({ files, fileCount, passed, failed }) {
+  const line = `       ${files.length} of ${fileCount} files: ${passed} tests passed, ${failed} failed`;
+  const partOf = (count) => Math.floor((count * PROGRESS_LINES) / fileCount);
+  if (isTTY) process.stdout.write(`${CLEAR_LINE}${line}`);
+  else if (files.length < fileCount && partOf(files.length) > partOf(files.length - 1)) say(line);
 }
 
-const startMs = performance.now();
-const elapsed = () => `${((performance.now() - startMs) / 1000).toFixed(1)} s`;
-let passed = 0;
-let failed = 0;
-writeFileSync(skipsPath, "");
-
-for (const check of [SETUP, LINT, FORMAT]) {
-  const { code, output } = await runProgram(check.args, { capture: true, timeoutMs: CHECK_MS_MAX });
-  process.stdout.write(`${code === 0 ? "ok    " : "FAILED"} ${check.name} (at ${elapsed()})\n`);
-  if (code === 0) passed += 1;
-  else {
-    failed += 1;
-    process.stdout.write(`${output.trimEnd()}\n`);
-  }
+async function runTests() {
+  const startMs = performance.now();
+  const run = await runVitest(args, {
+    env: { TEST_TIER: tier },
+    timeoutMs: TESTS_MS_MAX,
+    onFailure: (failure) => say(failureText(failure, process.env)),
+    onProgress: showProgress,
+  });
+  const name = `${tier} tests in ${run.files.length} files`.trim();
+  const took = durationText(performance.now() - startMs);
+  say(`${run.failed === 0 ? "ok    " : "FAILED"} ${name} (${took})\n`);
+  if (words.includes("--times")) say(`${timesText(run.files)}\n`);
+  say(skipsText(run.skips, run.skipped));
+  return run;
 }
 
-const tests = await runProgram(
-  [
-    VITEST,
-    "run",
-    "--mode=compiled",
-    "--reporter=default",
-    "--reporter=json",
-    `--reporter=${join(root, "scripts", "test-progress.mjs")}`,
-    `--outputFile.json=${resultsPath}`,
-    ...process.argv.slice(2),
-  ],
-  { capture: false, timeoutMs: TESTS_MS_MAX, env },
-);
-let skipped = 0;
-if (existsSync(resultsPath)) {
-  const results = JSON.parse(readFileSync(resultsPath, "utf8"));
-  passed += results.numPassedTests;
-  skipped += results.numPendingTests + results.numTodoTests;
-  // A file that fails before its tests are known has no failed test, and still counts.
-  const brokenFiles = results.testResults.filter(
-    (file) =>
-      file.status === "failed" && !file.assertionResults.some((test) => test.status === "failed"),
-  );
-  failed += results.numFailedTests + brokenFiles.length;
+async function main() {
+  // Nothing else can be right without a build.
+  if (!(await check(SETUP))) return 1;
+  const checks = tier === "quick" ? await Promise.all([check(LINT), check(FORMAT)]) : [];
+  const run = await runTests();
+  const failed = run.failed + checks.filter((isFine) => !isFine).length;
+  if (tier === "quick") say("`npm run test:system` runs the slower tests.");
+  say(`\nFinished in ${durationText(performance.now())}.`);
+  say(`${run.passed} passed, ${failed} failed, ${run.skipped} skipped`);
+  return failed === 0 ? 0 : 1;
 }
-if (!existsSync(resultsPath)) {
-  const { passedCount, failures, running } = readProgress(progressPath);
-  passed += passedCount;
-  failed += failures.length;
-  for (const test of failures) process.stdout.write(`FAILED ${test.failed}\n${test.reason}\n`);
-  for (const file of running) process.stdout.write(`not done: ${file}\n`);
-}
-// Also when all that ended had passed.
-if (tests.isOverdue || (tests.code !== 0 && failed === 0)) failed += 1;
 
-printSkips(readSkips(), skipped);
-rmSync(scratch, { recursive: true, force: true });
-process.stdout.write(`\nin ${elapsed()}\n`);
-process.stdout.write(`${passed} passed, ${failed} failed, ${skipped} skipped\n`);
-process.exitCode = failed === 0 ? 0 : 1;
+if (words.includes("--help") || words.includes("-h")) process.stdout.write(HELP);
+else process.exitCode = await main();

@@ -43,7 +43,9 @@ export function checkShape(
       });
     }
     if (
-      !/^[a-z0-9]+(?:-[a-z0-9]+)*(?:\.(?:test|property\.test|bench))?\.tsx?$/.test(name) &&
+      !/^[a-z0-9]+(?:-[a-z0-9]+)*(?:\.(?:(?:property\.)?(?:slow\.)?test|bench))?\.tsx?$/.test(
+        name,
+      ) &&
       !name.includes(".config.")
     ) {
       violations.push({ path, problem: "file names are kebab-case" });

@@ -1,0 +1,101 @@
+// Vitest's reporter for the test commands. It writes events to the file that TEST_EVENTS_PATH names,
+// one JSON object a line, so a run that is killed still tells what it had done.
+import { appendFileSync } from "node:fs";
+import { relative } from "node:path";
+import type { UserConsoleLog } from "vitest";
+import type { Reporter, TestCase, TestModule, TestSpecification } from "vitest/node";
+
+/** An error as vitest has serialized it. */
+interface TestError {
+  readonly name?: string | undefined;
+  readonly message?: string | undefined;
+  readonly diff?: unknown;
+  readonly stack?: string | undefined;
+  readonly cause?: unknown;
+}
+
+const FRAMES_MAX = 6;
+const CAUSES_MAX = 4;
+/** Of what a test has written to the console, only this much of the end is kept. */
+const OUTPUT_CHARACTERS_MAX = 20_000;
+
+export default class EventReporter implements Reporter {
+  /** Console output by the id of its test, suite or file. */
+  readonly #output = new Map<string, string>();
+
+  onTestRunStart(files: readonly TestSpecification[]): void {
+    write({ kind: "begin", fileCount: files.length });
+  }
+
+  onTestModuleQueued(file: TestModule): void {
+    write({ kind: "start", path: pathOf(file) });
+  }
+
+  onUserConsoleLog({ taskId = "", content }: UserConsoleLog): void {
+    const output = `${this.#output.get(taskId) ?? ""}${content}`;
+    this.#output.set(taskId, output.slice(-OUTPUT_CHARACTERS_MAX));
+  }
+
+  onTestModuleEnd(file: TestModule): void {
+    const path = pathOf(file);
+    const tests = [...file.children.allTests()];
+    const groups = [file, ...file.children.allSuites()];
+    const outputOf = (ids: readonly string[]): string =>
+      ids.map((id) => this.#output.get(id) ?? "").join("");
+    const failures = [
+      ...tests.map((test) => ({ test: test.fullName, errors: errorsOf(test), id: test.id })),
+      // A file or suite has errors of its own when it cannot be loaded, or when a hook fails.
+      ...groups.map((group) => ({ test: undefined, errors: group.errors(), id: undefined })),
+    ].filter(({ errors }) => errors.length > 0);
+    for (const [index, { test, errors, id }] of failures.entries()) {
+      // The output of hooks belongs to all tests of the file, and is shown with its last failure.
+      const shared = index === failures.length - 1 ? groups.map((group) => group.id) : [];
+      const output = outputOf(id === undefined ? shared : [id, ...shared]);
+      write({ kind: "failure", path, test, error: describeAll(errors), output });
+    }
+    for (const { id } of [...tests, ...groups]) this.#output.delete(id);
+    const count = (state: string): number =>
+      tests.filter((test) => test.result().state === state).length;
+    const { collectDuration, duration } = file.diagnostic();
+    const durationMs = collectDuration + duration;
+    write({ kind: "end", path, passed: count("passed"), skipped: count("skipped"), durationMs });
+  }
+
+  onTestRunEnd(_files: readonly TestModule[], unhandled: readonly TestError[]): void {
+    for (const error of unhandled) {
+      const file: unknown = Reflect.get(error, "VITEST_TEST_PATH");
+      const path = typeof file === "string" ? relative(process.cwd(), file) : undefined;
+      write({ kind: "failure", path, error: `Unhandled ${describeAll([error])}`, output: "" });
+    }
+  }
+}
+
+function write(event: object): void {
+  appendFileSync(String(process.env["TEST_EVENTS_PATH"]), `${JSON.stringify(event)}\n`);
+}
+
+function pathOf(file: TestModule): string {
+  return relative(process.cwd(), file.moduleId).replaceAll("\\", "/");
+}
+
+function errorsOf(test: TestCase): readonly TestError[] {
+  const result = test.result();
+  return result.state === "failed" ? result.errors : [];
+}
+
+function describeAll(errors: readonly TestError[]): string {
+  return errors.map((error) => describe(error, 0)).join("\n");
+}
+
+function describe(error: TestError, depth: number): string {
+  const { name = "Error", message = "", diff, stack = "", cause } = error;
+  const frames = stack
+    .split("\n")
+    .filter((line) => /^\s+at /.test(line) && !/node_modules|node:internal/.test(line))
+    .slice(0, FRAMES_MAX);
+  const lines = [`${name}: ${message}`, ...(typeof diff === "string" ? [diff] : []), ...frames];
+  if (typeof cause === "object" && cause !== null && depth < CAUSES_MAX) {
+    lines.push(`Caused by ${describe(cause, depth + 1)}`);
+  }
+  return lines.join("\n");
+}

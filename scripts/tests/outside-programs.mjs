@@ -1,0 +1,88 @@
+// Installs the programs that the tests of outside systems need.
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+import process from "node:process";
+import { root, runProgram } from "../run-program.mjs";
+
+const INSTALL_MS_MAX = 15 * 60_000;
+
+/** By need: shell commands that show a program, each with Debian's package of it. */
+const PROGRAMS = {
+  openssl: { "openssl version": "openssl" },
+  python: {
+    "python3 -c 'import grpc, google.protobuf' || /usr/bin/python3 -c 'import grpc, google.protobuf'":
+      "python3-grpcio python3-protobuf",
+  },
+  browser: {
+    'command -v "${STRATALOG_CHROMIUM:-chromium}" || command -v chromium-browser || command -v google-chrome':
+      "chromium",
+  },
+  "kafka-clients": {
+    "kcat -V": "kcat",
+    "javac -version": "default-jdk-headless",
+    "mvn -version": "maven",
+    "python3 -c 'import venv, ensurepip'": "python3-venv",
+    "go version": "golang",
+    "cargo --version": "cargo",
+    "cmake --version && c++ --version": "cmake g++ make",
+  },
+  docker: {
+    "docker version || command -v dockerd": "docker.io",
+    "docker compose version || docker-compose --version": "docker-compose",
+    "command -v debootstrap || docker version": "debootstrap",
+  },
+};
+
+/** By need: the script that installs its programs from conda-forge, npm or PyPI. */
+const INSTALLERS = {
+  s3: { script: "install-seaweedfs.mjs", advice: "install micromamba, or SeaweedFS as `weed`" },
+  kubernetes: { script: "install-kubernetes.mjs", advice: "install micromamba" },
+  karapace: { script: "install-schema-clients.mjs", advice: "install python3-venv" },
+};
+
+const succeeds = (command) =>
+  spawnSync("sh", ["-c", command], { stdio: "ignore", timeout: INSTALL_MS_MAX }).status === 0;
+
+/** The Debian packages that a need lacks. */
+const missingFor = (need) =>
+  Object.entries(PROGRAMS[need] ?? {}).flatMap(([probe, names]) =>
+    succeeds(probe) ? [] : [names],
+  );
+
+/**
+ * Installs what these needs lack. Resolves with the reason for each need that stays unmet.
+ * @param {string[]} needs
+ * @param {(line: string) => void} say
+ * @returns {Promise<Map<string, string>>}
+ */
+export async function installFor(needs, say) {
+  const packages = needs.flatMap(missingFor).join(" ");
+  if (packages !== "") {
+    const asRoot = process.getuid?.() === 0 ? "" : "sudo -n ";
+    const apt = `${asRoot}env DEBIAN_FRONTEND=noninteractive apt-get -qq`;
+    say(`Installing ${packages} ...`);
+    if (!succeeds(`${apt} update && ${apt} install -y --no-install-recommends ${packages}`)) {
+      say("That failed. It needs apt-get, and root or sudo without a password.");
+    }
+  }
+  const reasons = new Map();
+  for (const need of needs) {
+    const reason = await whyUnmet(need);
+    if (reason !== undefined) reasons.set(need, reason);
+  }
+  return reasons;
+}
+
+async function whyUnmet(need) {
+  const missing = missingFor(need);
+  if (missing.length > 0) return `install ${missing.join(" ")}`;
+  // Karapace is in no package registry.
+  if (need === "karapace" && !process.env.KARAPACE_PYTHON) {
+    return "set KARAPACE_PYTHON to a Python that has Karapace 6";
+  }
+  const { script, advice } = INSTALLERS[need] ?? {};
+  if (script === undefined) return undefined;
+  const options = { capture: true, timeoutMs: INSTALL_MS_MAX };
+  const { code, output } = await runProgram([join(root, "scripts", script)], options);
+  return code === 0 ? undefined : `${advice} (${output.trim().split("\n")[0]})`;
+}

@@ -1,0 +1,83 @@
+// The stages of `npm run test:all`, and the record of those that have passed.
+import { spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { root } from "../run-program.mjs";
+import { filesThatNeed } from "./tiers.mjs";
+
+/**
+ * @typedef {object} Stage
+ * @property {string} name
+ * @property {string} about
+ * @property {string[]} needs what must be installed; its tests fail rather than skip without these
+ * @property {string[]} [extras] like `needs` where they can be installed; the stage runs without them too
+ * @property {string[]} args for scripts/test.mjs
+ */
+
+/** @returns {Stage[]} */
+export function allStages() {
+  const kafka = filesThatNeed("kafka-clients");
+  const tools = kafka.filter((path) => /^test\/kafka\/(?:tools|share)\//.test(path));
+  const imports = kafka.filter((path) => path.startsWith("test/kafka/import/"));
+  const clients = kafka.filter((path) => !tools.includes(path) && !imports.includes(path));
+  const optIn = (name, need, about, args = filesThatNeed(need)) => {
+    return { name, about, needs: [need], args };
+  };
+  return [
+    { name: "quick", about: "npm test", needs: [], args: [] },
+    {
+      name: "system",
+      about: "npm run test:system",
+      needs: [],
+      extras: ["s3", "openssl", "python"],
+      args: ["--system"],
+    },
+    optIn("browser", "browser", "every page of the console, with accessibility checks"),
+    optIn("long", "slow", "long upgrades, installations and waits"),
+    optIn("kafka-clients", "kafka-clients", "Kafka's clients in other languages", clients),
+    optIn("kafka-tools", "kafka-clients", "Apache Kafka's tools and share consumers", tools),
+    optIn("kafka-import", "kafka-clients", "an import from Apache Kafka", imports),
+    optIn("containers", "docker", "docker-compose.yml on a container engine"),
+    optIn("helm", "kubernetes", "the Helm chart against a Kubernetes API server"),
+    optIn("schemas", "karapace", "a schema registry and its clients"),
+  ];
+}
+
+/** Remembers which stages have passed, for as long as the sources stay the same. */
+export class PassedStages {
+  #path;
+  #sources;
+  #names;
+
+  constructor(path = join(root, "test-results", "test-all.json"), sources = sourcesDigest()) {
+    const stored = existsSync(path) ? JSON.parse(readFileSync(path, "utf8")) : {};
+    this.#path = path;
+    this.#sources = sources;
+    this.#names = new Set(sources !== undefined && stored.sources === sources ? stored.passed : []);
+  }
+
+  has(name) {
+    return this.#names.has(name);
+  }
+
+  set(name, hasPassed) {
+    if (hasPassed) this.#names.add(name);
+    else this.#names.delete(name);
+    mkdirSync(dirname(this.#path), { recursive: true });
+    writeFileSync(this.#path, JSON.stringify({ sources: this.#sources, passed: [...this.#names] }));
+  }
+}
+
+/** A digest of the files in the working tree, committed or not; undefined outside of git. */
+function sourcesDigest() {
+  const args = ["ls-files", "-z", "--cached", "--others", "--exclude-standard"];
+  const { status, stdout } = spawnSync("git", args, { cwd: root, encoding: "utf8" });
+  if (status !== 0) return undefined;
+  const hash = createHash("sha256");
+  for (const path of stdout.split("\0").toSorted()) {
+    if (path === "" || !existsSync(join(root, path))) continue;
+    hash.update(`${path}\0`).update(readFileSync(join(root, path)));
+  }
+  return hash.digest("hex");
+}

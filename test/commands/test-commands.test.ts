@@ -1,0 +1,124 @@
+// The scripts behind `npm test`, `npm run test:system` and `npm run test:all`.
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { root } from "../../scripts/run-program.mjs";
+import { failureText, skipsText, timesText } from "../../scripts/tests/report.mjs";
+import { runVitest } from "../../scripts/tests/run-vitest.mjs";
+import { allStages, PassedStages } from "../../scripts/tests/stages.mjs";
+import { testFiles, tierOf } from "../../scripts/tests/tiers.mjs";
+
+function scratchFolder() {
+  const folder = mkdtempSync(join(tmpdir(), "stratalog-test-commands-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+/** Runs vitest on a project that has only this test file. */
+async function runFile(source: string, ...args: string[]) {
+  const folder = scratchFolder();
+  writeFileSync(join(folder, "vitest.config.mjs"), "export default { test: { globals: true } };");
+  writeFileSync(join(folder, "sample.test.js"), source);
+  const failures = [];
+  const run = await runVitest(["--root", folder, ...args], {
+    env: {},
+    timeoutMs: 200_000,
+    onFailure: (failure) => failures.push(failureText(failure, { TEST_SEED: "7" })),
+    onProgress() {},
+  });
+  return { ...run, shown: failures.join("") };
+}
+
+describe("the tiers", () => {
+  it("leave out no test file of the repository", () => {
+    const args = ["ls-files", "--cached", "*.test.ts", "*.test.tsx", "*.test.mjs"];
+    const tracked = execFileSync("git", args, { cwd: root, encoding: "utf8" }).trim().split("\n");
+    expect(testFiles()).toEqual(expect.arrayContaining(tracked));
+  });
+
+  it.each([
+    ["packages/base/src/clock.test.ts", "quick"],
+    ["packages/base/src/clock.slow.test.ts", "system"],
+    ["test/smoke/cluster.test.ts", "quick"],
+    ["test/upgrade/released-data.test.ts", "system"],
+  ])("put %s into the %s tier", (path, tier) => {
+    expect(tierOf(path)).toBe(tier);
+  });
+});
+
+describe("a run", () => {
+  const SAMPLE = `
+    it("passes", () => console.log("noise of a passing test"));
+    it.skip("is skipped", () => {});
+    describe("a sum (of 2)", () => it("fails", () => {
+      console.error("log of its broker");
+      expect({ sum: 1 + 1 }).toEqual({ sum: 3 });
+    }));`;
+
+  it("shows a failure with its own output, and a command that repeats only that test", async () => {
+    const run = await runFile(SAMPLE);
+    expect(run).toMatchObject({ passed: 1, failed: 1, skipped: 1 });
+    expect(run.shown).toMatch(/"sum": 3[^]*sample\.test\.js:\d+[^]*log of its broker/);
+    expect(run.shown).not.toContain("noise");
+    const [, pattern] = /TEST_SEED=7 npm test -- \S+sample\.test\.js -t '(.*)'/.exec(run.shown);
+    expect(await runFile(SAMPLE, "-t", pattern)).toMatchObject({ passed: 0, failed: 1 });
+  });
+
+  it.each([
+    ["a file that cannot be loaded", 'throw new Error("broken import");', "broken import"],
+    [
+      "a failing hook",
+      'afterAll(() => { throw new Error("no stop"); }); it("a", () => {});',
+      "no stop",
+    ],
+    [
+      "an unhandled rejection",
+      'it("a", () => { Promise.reject(new Error("stray")); return new Promise((go) => setTimeout(go)); });',
+      "stray",
+    ],
+    [
+      "a process that dies",
+      'it("a", () => process.kill(process.pid, "SIGKILL"));',
+      "did not finish",
+    ],
+  ])("fails for %s", async (_name, source, text) => {
+    const run = await runFile(source);
+    expect(run.failed).toBeGreaterThan(0);
+    expect(run.shown).toContain(text);
+  });
+
+  it("fails when it finds no test", async () => {
+    expect((await runFile(SAMPLE, "no-such-file")).shown).toContain("No test was run");
+  });
+});
+
+it("the summary names each reason for skips once, and orders times from the longest", () => {
+  const skips = ["a", "b", "a"].map((name) => ({ name, reason: "no browser" }));
+  expect(skipsText(skips, 3)).toBe("Skipped:\n  a; b\n    why: no browser");
+  const files = Object.entries({
+    "test/a/1.test.ts": 3,
+    "test/b/2.test.ts": 2,
+    "test/b/3.test.ts": 2,
+  });
+  const text = timesText(files.map(([path, seconds]) => ({ path, durationMs: seconds * 1000 })));
+  expect(text).toMatch(/4\.0 s {2}test\/b\n.*3\.0 s {2}test\/a\n.*slowest.*\n.*test\/a\/1/);
+});
+
+describe("test:all", () => {
+  it("has test files for each stage of an outside system", () => {
+    const empty = allStages().filter(({ needs, args }) => needs.length > 0 && args.length === 0);
+    expect(empty).toEqual([]);
+  });
+
+  it("remembers the stages that passed until the sources change", () => {
+    const path = join(scratchFolder(), "passed.json");
+    const first = new PassedStages(path, "before");
+    first.set("quick", true);
+    first.set("helm", false);
+    const second = new PassedStages(path, "before");
+    expect([second.has("quick"), second.has("helm")]).toEqual([true, false]);
+    expect(new PassedStages(path, "after").has("quick")).toBe(false);
+  });
+});
