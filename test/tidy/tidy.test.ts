@@ -6,6 +6,7 @@ import { checkComments } from "./rules/comments-rule.ts";
 import { checkCores } from "./rules/core-rule.ts";
 import { checkDocuments } from "./rules/documents-rule.ts";
 import { checkDoors } from "./rules/doors-rule.ts";
+import { checkKit } from "./rules/kit-rule.ts";
 import { checkLayers } from "./rules/layers-rule.ts";
 import { checkLinks } from "./rules/links-rule.ts";
 import { checkNames, SHARED_NAMES } from "./rules/names-rule.ts";
@@ -32,6 +33,10 @@ describe("the repository", () => {
 
   it("keeps its arrows: manifests, references and imports equal the layer table", () => {
     expect(report(checkLayers(tree, LAYERS))).toBe("");
+  });
+
+  it("shares code between tests, lab and benchmarks only through the kit", () => {
+    expect(report(checkKit(tree))).toBe("");
   });
 
   it("keeps its cores pure", () => {
