@@ -117,7 +117,9 @@ export const ERROR_CODES = {
   ADDRESS_IN_USE: no("The port is taken by another process."),
   DIRECTORY_IN_USE: no("Another process has the data directory open."),
   DIRECTORY_UNUSABLE: no("The data directory cannot be created, read or written."),
-  SERDE_FAILED: no("A key or value could not be serialized or deserialized."),
+  SERDE_FAILED: no(
+    "A key or value could not be serialized or deserialized, or a stream could not read back an event that it was to append.",
+  ),
 } satisfies Record<string, ErrorTraits>;
 
 /** One of the codes above. */

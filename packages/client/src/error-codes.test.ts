@@ -22,6 +22,10 @@ Every failure of the SDK and of the wire is a \`CodedError\`: a stable \`code\` 
 \`outcomeUnknown\`, and the \`cause\`. A code never changes its meaning. Where one code has causes with
 different remedies, \`details.subcode\` names the cause, such as \`untrusted-certificate\` or \`no-log-in\`.
 
+When \`sendBatch\` or \`addBatch\` fails after a part of its list was sent, the error is a
+\`PartialBatchError\`. It has the code of the first failure, and its \`outcomes\`
+[say what is stored](../../docs/queues.md#adding-many-jobs).
+
 * **again**: the same call may succeed later or at another broker. The SDK does that by itself for
   as long as its time-outs allow, so that an error of this kind that you see was tried for long.
 * **outcome**: \`unknown\` when the call may have taken effect all the same; \`none\` when it has
