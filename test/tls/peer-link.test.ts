@@ -27,6 +27,12 @@ import {
 
 const [FIRST, SECOND] = RIG_BROKERS;
 
+/**
+ * Both ends of every connection shake hands in this one process. If it is short of CPU time, a
+ * timeout ends all handshakes together, and the redials then compete in the same way for ever.
+ */
+const NO_TIMEOUT_MS = 3_600_000;
+
 let directory = "";
 let strange = "";
 
@@ -52,6 +58,7 @@ function createLink(
   folder: string,
   host: string = RIG_HOST,
   logger: Logger = silentLogger,
+  handshakeTimeoutMs = NO_TIMEOUT_MS,
 ): TcpPeerLink {
   return new TcpPeerLink({
     listen: { host, port },
@@ -59,7 +66,7 @@ function createLink(
     random: machineRandom,
     logger,
     tls: tlsOf(folder),
-    limits: { redialMaxMs: 100, handshakeTimeoutMs: 500 },
+    limits: { redialMaxMs: 100, handshakeTimeoutMs },
   });
 }
 
@@ -214,7 +221,7 @@ describe.skipIf(!canMakeCertificates("peer links over TLS"))("TcpPeerLink over T
   });
 
   it("closes a connection that does not shake hands, and stops with one open", async () => {
-    const link = createLink(0, directory);
+    const link = createLink(0, directory, RIG_HOST, silentLogger, 500);
     link.setHello(testHello(FIRST));
     const { port } = await link.start(new RecordingPeerHandler());
     const silent = connect({ host: RIG_HOST, port });

@@ -3,20 +3,25 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { createSecureServer } from "node:http2";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { silentLogger } from "@stratalog/base";
 import { type ClientTls, connect } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { canMakeCertificates, makeCertificates, pemOf } from "../kit/clusters/certificates.ts";
 
 let directory = "";
 
-/** Whether a client makes a request of a server with this certificate at 127.0.0.1. */
+/**
+ * Whether a client makes a request of a server with this certificate at 127.0.0.1. The call ends
+ * with the server's answer or with the refusal of its certificate, so it needs no short timeout.
+ */
 async function asks(tls: Partial<ClientTls>): Promise<boolean> {
   const cert = pemOf(directory, "broker.crt");
   const server = createSecureServer({ cert, key: pemOf(directory, "broker.key") });
   let wasAsked = false;
   server.on("stream", (stream) => {
     wasAsked = true;
-    stream.close();
+    const unimplemented = { "content-type": "application/grpc", "grpc-status": "12" };
+    stream.respond({ ":status": 200, ...unimplemented }, { endStream: true });
   });
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
@@ -24,10 +29,15 @@ async function asks(tls: Partial<ClientTls>): Promise<boolean> {
   const port = typeof address === "object" && address !== null ? address.port : 0;
   const brokers = [`127.0.0.1:${port}`];
   const ca = pemOf(directory, "ca.crt");
-  const client = connect({ brokers, tls: { ca, ...tls }, requestTimeoutMs: 500 });
-  await expect(client.admin().describeCluster()).rejects.toThrow();
+  const client = connect({ brokers, tls: { ca, ...tls }, logger: silentLogger });
+  const error = await client
+    .admin()
+    .describeCluster()
+    .catch((thrown) => thrown);
   await client.close();
   server.close();
+  expect(error).toBeInstanceOf(Error);
+  if (!wasAsked) expect(error.details.subcode, error.message).toBe("untrusted-certificate");
   return wasAsked;
 }
 
