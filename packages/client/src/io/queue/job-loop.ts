@@ -23,6 +23,8 @@ export class JobLoop implements JobTaker {
   #given: HeldJob[] = [];
   #turn: Deferred<HeldJob | undefined> | undefined;
   #isOver = false;
+  /** `next` has told the loop that no job follows, so no `break` or throw has ended it. */
+  #isExhausted = false;
   #failure: CodedError | undefined;
 
   constructor(options: SupplyOptions, timeoutMs: number | undefined) {
@@ -65,17 +67,19 @@ export class JobLoop implements JobTaker {
       job = await this.#cluster.scope.race(promise, signal);
     }
     if (this.#failure !== undefined) throw this.#failure;
-    if (job !== undefined) this.#keep(job);
+    if (job === undefined) this.#isExhausted = true;
+    else this.#keep(job);
     return job?.record;
   }
 
   /**
    * The loop has ended. Its jobs can be settled until their locks run out, because a `break` may
-   * come before `done`. They are not renewed, because a throw may have come instead.
+   * come before `done`. They are not renewed, because a throw may have come instead. A loop that a
+   * close has ended keeps its locks for the time that the close allows.
    */
   async leave(): Promise<void> {
     this.#stop();
-    this.supply.stopRenewing();
+    if (!this.#isExhausted) this.supply.stopRenewing();
     await this.#allSettled();
     // A release would let a job that makes the loop throw come again without end.
     for (const job of this.#given)

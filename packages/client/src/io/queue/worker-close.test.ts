@@ -1,0 +1,26 @@
+// What workers and loops over a queue may still do while their client closes.
+import { sleep } from "@stratalog/base";
+import { expect, it } from "vitest";
+import { ScriptedQueue } from "../../testing/scripted-queue.ts";
+import type { Job } from "./job.ts";
+
+/** A loop that has just been given one job. */
+async function looping(body: (job: Job, script: ScriptedQueue) => unknown) {
+  const script = new ScriptedQueue();
+  void (async () => {
+    for await (const job of script.log.queue({ name: "mail" })) await body(job, script);
+  })();
+  await script.time.advanceAsync(200);
+  script.add(1);
+  await script.time.advanceAsync(10);
+  return script;
+}
+
+it("a loop that its client has ended keeps the locks of the jobs that it settles later", async () => {
+  const script = await looping((job, { time }) => void sleep(time, 15_000).then(() => job.done()));
+  const closed = script.log.close({ timeoutMs: 25_000 });
+  await script.time.advanceAsync(16_000);
+  await closed;
+  expect(script.settled()).toEqual(["0 done"]);
+  expect(script.warnings).toEqual([]);
+});
