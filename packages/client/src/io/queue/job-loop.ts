@@ -19,6 +19,8 @@ export class JobLoop implements JobTaker {
   readonly #cluster: Cluster;
   readonly #queue: string;
   readonly #timeoutMs: number | undefined;
+  /** Resolves when the application has left its loop. */
+  readonly #left = deferred<void>();
   /** Jobs that the loop has got; settled ones are removed now and then. */
   #given: HeldJob[] = [];
   #turn: Deferred<HeldJob | undefined> | undefined;
@@ -78,6 +80,7 @@ export class JobLoop implements JobTaker {
    * close has ended keeps its locks for the time that the close allows.
    */
   async leave(): Promise<void> {
+    this.#left.resolve();
     this.#stop();
     if (!this.#isExhausted) this.supply.stopRenewing();
     await this.#allSettled();
@@ -88,14 +91,16 @@ export class JobLoop implements JobTaker {
   }
 
   /**
-   * Ends the loop. With a `timeoutMs`, a loop that was running gets the time to settle its jobs.
-   * Without one nothing waits for it, because the close may have been called inside of the loop.
+   * Ends the loop. With a `timeoutMs`, a loop that was running gets the time to finish its pass and
+   * to settle its jobs. Without one nothing waits for it, because the close may have been called
+   * inside of the loop.
    */
   async drain(timeoutMs: number | undefined): Promise<void> {
     const wasRunning = !this.#isOver;
     this.#stop();
     if (timeoutMs === undefined || !wasRunning) return;
-    await this.#cluster.scope.waitFor(this.#allSettled(), drainShareOf(timeoutMs));
+    const finished = this.#left.promise.then(() => this.#allSettled());
+    await this.#cluster.scope.waitFor(finished, drainShareOf(timeoutMs));
   }
 
   /** Ends the loop, and gives back the jobs that have not been settled. */

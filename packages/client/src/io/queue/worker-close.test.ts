@@ -24,3 +24,16 @@ it("a loop that its client has ended keeps the locks of the jobs that it settles
   expect(script.settled()).toEqual(["0 done"]);
   expect(script.warnings).toEqual([]);
 });
+
+it("a loop finishes its pass with an open client, also after it has settled its job", async () => {
+  let wasOpen = false;
+  const script = await looping(async (job, { log, time }) => {
+    await job.done();
+    await sleep(time, 3_000);
+    wasOpen = !log.producer().isClosed;
+  });
+  const closed = script.log.close({ timeoutMs: 25_000 });
+  await script.time.advanceAsync(4_000);
+  await closed;
+  expect(wasOpen).toBe(true);
+});
