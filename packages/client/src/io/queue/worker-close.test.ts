@@ -37,3 +37,19 @@ it("a loop finishes its pass with an open client, also after it has settled its 
   await closed;
   expect(wasOpen).toBe(true);
 });
+
+it("a client keeps its timeout when a worker is already closing with a longer one", async () => {
+  const script = new ScriptedQueue();
+  const starting = script.log
+    .queue({ name: "mail" })
+    .work({ handler: () => new Promise(() => {}) });
+  await script.time.advanceAsync(200);
+  script.add(1);
+  await script.time.advanceAsync(10);
+  const closes = [(await starting).close({ timeoutMs: 60_000 })];
+  closes.push(script.log.close({ timeoutMs: 2_000 }));
+  let isClosed = false;
+  void Promise.all(closes).then(() => (isClosed = true));
+  await script.time.advanceAsync(2_000);
+  expect([isClosed, script.settled(), script.warnings.length]).toEqual([true, ["0 release"], 1]);
+});

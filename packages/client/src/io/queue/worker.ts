@@ -64,8 +64,9 @@ export class Worker implements AsyncDisposable {
     return this.close();
   }
 
+  /** A further close with a `timeoutMs` runs beside the first, and the earlier deadline counts. */
   #close(timeoutMs: number | undefined, aborted?: CodedError): Closing {
-    if (this.#closing !== undefined) return this.#closing;
+    if (this.#closing !== undefined && timeoutMs === undefined) return this.#closing;
     const { drainTimeoutMs } = this.#options;
     const { drainMs, totalMs } = closeTimes({ timeoutMs, drainTimeoutMs }, DEFAULT_TIMES);
     const leftMs = this.#cluster.timeLeft(totalMs);
