@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
+import { testSeed } from "./packages/base/src/testing/test-seed.ts";
 import { COMPILED_MODULES, COMPILED_PATH, SOURCE_MODULES } from "./scripts/tests/modules.ts";
 import { testFiles, tierOf } from "./scripts/tests/tiers.mjs";
 
@@ -91,6 +92,9 @@ function projects(mode: string) {
 export default defineConfig(({ mode }) => ({
   test: {
     pool: "forks",
+    setupFiles: ["test/kit/setup/seed.ts"],
+    // Reading the seed here reports a bad value once, instead of once for each test file.
+    env: { TEST_SEED: String(testSeed()) },
     // Inlining costs V8 more than a test gains by it. Runs from source may use threads, which
     // refuse the flag.
     execArgv: mode === "compiled" ? ["--no-turbo-inlining"] : [],

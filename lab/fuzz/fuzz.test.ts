@@ -1,3 +1,4 @@
+import { testSeed } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
 import { decoderTargets } from "./decoders/index.ts";
 import { callTarget } from "./live/client-port.ts";
@@ -5,11 +6,11 @@ import { LiveBroker } from "./live/live-broker.ts";
 import { httpTarget, peerTarget } from "./live/peer-port.ts";
 import { runRound } from "./round.ts";
 
-// A small part of `npm run lab -- fuzz`, with new seeds at each run, printed on failure.
+// A small part of `npm run lab -- fuzz`.
 
 const CASES = 2_000;
 const LIVE_CASES = 100;
-const SEED = Math.floor(Math.random() * 2 ** 31);
+const SEED = testSeed();
 
 describe("a broker in a process of its own", () => {
   it(`serves its good client whatever others send (seed ${SEED})`, async () => {

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { SeededRandom } from "@stratalog/base";
+import { testSeed } from "@stratalog/base/testing";
 import { connect } from "@stratalog/client";
 import { expect, it } from "vitest";
 import { AcknowledgedLoad, doubled, missing, replayAll } from "../kit/loads/acknowledged-load.ts";
@@ -9,11 +10,11 @@ import { storedRecords } from "../kit/observers/stored-records.ts";
 
 // Faults drawn at random, one after the other, under load; then everything that was acknowledged is
 // looked for, through the brokers and on each of their disks. `STRATALOG_SOAK_SECONDS` makes it
-// longer, `STRATALOG_SOAK_SEED` draws the same faults again (not their timing: these are processes).
+// longer. `TEST_SEED` decides the faults, but not their timing, because these are real processes.
 
 const TOPIC = "orders";
 const SECONDS = Number(process.env["STRATALOG_SOAK_SECONDS"] ?? 8);
-const SEED = Number(process.env["STRATALOG_SOAK_SEED"] ?? Math.floor(Math.random() * 2 ** 31));
+const SEED = testSeed();
 
 const FAULTS = ["kill", "pause", "restart", "kill two", "kill all"] as const;
 

@@ -1,6 +1,7 @@
 // What clients may do while brokers start, crash and lose their controller.
 import { ADMINISTRATION, isAdministrator, type UserChange } from "@stratalog/access";
 import { CodedError, decodeUtf8, FIRST_FEATURE_LEVELS } from "@stratalog/base";
+import { testSeed } from "@stratalog/base/testing";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { decodeRequest, PEER_MESSAGE } from "@stratalog/raft-host/testing";
 import { describe, expect, it, onTestFailed } from "vitest";
@@ -11,7 +12,7 @@ import { OperatedCluster } from "./operated-cluster.ts";
 const NO_BALANCE = "auto.replica.rebalance.enable=false";
 
 function unstarted(founders: number): OperatedCluster {
-  const seed = Number(process.env["SEED"] ?? 1);
+  const seed = testSeed();
   onTestFailed(() => console.log(`seed ${seed}`));
   return new OperatedCluster({ seed, founders, joiners: 0 });
 }

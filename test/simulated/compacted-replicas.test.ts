@@ -1,4 +1,5 @@
 import { encodeUtf8, present } from "@stratalog/base";
+import { testSeed } from "@stratalog/base/testing";
 import { BatchBuilder, decodeBatch } from "@stratalog/record-batch";
 import { expect, test } from "vitest";
 import { CALL, ChangingCluster } from "../kit/simulation/changing-cluster.ts";
@@ -16,9 +17,9 @@ const CONFIG = {
   "delete.retention.ms": "0",
 };
 
-test("a tombstone waits for an absent replica, and later leaders know removed batches (seed 1)", async () => {
+test("a tombstone waits for an absent replica, and later leaders know removed batches", async () => {
   const settings = ["log.cleaner.backoff.ms=200", "auto.replica.rebalance.enable=false"];
-  using cluster = new ChangingCluster({ seed: 1, founders: 3, joiners: 1, settings });
+  using cluster = new ChangingCluster({ seed: testSeed(), founders: 3, joiners: 1, settings });
   await cluster.start(1, 2, 3);
   await cluster.createTopic(CONFIG);
   const produce = (baseSequence: 0 | 1 | 2 | 3 | 4) =>
@@ -50,9 +51,9 @@ test("a tombstone waits for an absent replica, and later leaders know removed ba
   expect(cluster.lines.filter((line) => line.includes("copied a replica's"))).toHaveLength(1);
 });
 
-test("the end of a transaction waits for an absent replica, and a copy needs none (seed 1)", async () => {
+test("the end of a transaction waits for an absent replica, and a copy needs none", async () => {
   const settings = ["log.cleaner.backoff.ms=200", "auto.replica.rebalance.enable=false"];
-  using cluster = new ChangingCluster({ seed: 1, founders: 3, joiners: 1, settings });
+  using cluster = new ChangingCluster({ seed: testSeed(), founders: 3, joiners: 1, settings });
   await cluster.start(1, 2, 3);
   await cluster.createTopic(CONFIG);
   const transactionalId = "changelog";

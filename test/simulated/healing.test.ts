@@ -1,3 +1,4 @@
+import { testSeed } from "@stratalog/base/testing";
 import { expect, onTestFailed, test } from "vitest";
 import { CALL, ChangingCluster } from "../kit/simulation/changing-cluster.ts";
 import { leftovers } from "../kit/simulation/leftovers.ts";
@@ -11,7 +12,7 @@ const OFFSET = { topic: "orders", partition: 0, offset: 7, metadata: "" };
 
 /** A cluster with a topic that is being written, and a group with a committed offset. */
 async function startCluster(founders: number, joiners: number, settings: readonly string[] = []) {
-  const cluster = new ChangingCluster({ seed: 1, founders, joiners, settings });
+  const cluster = new ChangingCluster({ seed: testSeed(), founders, joiners, settings });
   onTestFailed(() => console.log(cluster.lines.slice(-80).join("\n")));
   await cluster.start(...cluster.machines.slice(0, founders).map(({ id }) => id));
   await cluster.createTopic();

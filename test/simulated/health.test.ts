@@ -1,4 +1,5 @@
 import { brokerId } from "@stratalog/base";
+import { testSeed } from "@stratalog/base/testing";
 import { topicByName } from "@stratalog/metadata";
 import type { Services } from "@stratalog/services";
 import { expect, test } from "vitest";
@@ -87,7 +88,12 @@ test.each([
   { level: 3, isFenced: false },
   { level: 2, isFenced: true },
 ])("a leader that is cut off from the controller serves at level $level", async (expected) => {
-  using cluster = new OperatedCluster({ seed: 1, founders: 3, joiners: 0, settings: NO_REPAIRS });
+  using cluster = new OperatedCluster({
+    seed: testSeed(),
+    founders: 3,
+    joiners: 0,
+    settings: NO_REPAIRS,
+  });
   for (const machine of cluster.machines) machine.featureLevels = { min: 1, max: expected.level };
   await cluster.start(1, 2, 3);
   await cluster.createTopic();

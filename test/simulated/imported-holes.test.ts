@@ -1,10 +1,11 @@
 import process from "node:process";
 import { CodedError, encodeUtf8 } from "@stratalog/base";
+import { testSeeds } from "@stratalog/base/testing";
 import { BatchBuilder, decodeBatch, patchBaseOffset } from "@stratalog/record-batch";
 import { expect, test } from "vitest";
 import { CALL, ChangingCluster } from "../kit/simulation/changing-cluster.ts";
 
-const SEEDS = Array.from({ length: Number(process.env["IMPORT_SEEDS"] ?? 2) }, (_, at) => at + 1);
+const SEEDS = testSeeds(2);
 const PAUSE_MS = 300;
 
 /** Offsets of records, with short holes and some that take several gaps. */

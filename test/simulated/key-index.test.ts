@@ -1,4 +1,5 @@
 import { CodedError, encodeUtf8, present } from "@stratalog/base";
+import { testSeed } from "@stratalog/base/testing";
 import { FileSystemError } from "@stratalog/log-store";
 import { decodeBatch } from "@stratalog/record-batch";
 import { ANONYMOUS } from "@stratalog/services";
@@ -82,13 +83,13 @@ class Entities {
 
 async function started(joiners = 0, settings: readonly string[] = []) {
   const all = ["auto.replica.rebalance.enable=false", ...settings];
-  const cluster = new OperatedCluster({ seed: 1, founders: 3, joiners, settings: all });
+  const cluster = new OperatedCluster({ seed: testSeed(), founders: 3, joiners, settings: all });
   const entities = new Entities(cluster);
   await cluster.start(1, 2, 3);
   return { cluster, entities };
 }
 
-describe("a key index (seed 1)", () => {
+describe("a key index", () => {
   it("is built from a copied log before its replica joins, which then answers as leader", async () => {
     const { cluster, entities } = await started(1);
     using _ = cluster;
@@ -155,7 +156,7 @@ describe("a key index (seed 1)", () => {
   });
 
   it("is refused below feature level 3, as are message ids", async () => {
-    using cluster = new ChangingCluster({ seed: 1, founders: 1, joiners: 0 });
+    using cluster = new ChangingCluster({ seed: testSeed(), founders: 1, joiners: 0 });
     const entities = new Entities(cluster);
     cluster.machine(1).featureLevels = { min: 1, max: 2 };
     await cluster.start(1);

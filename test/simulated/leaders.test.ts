@@ -1,4 +1,4 @@
-import { MemoryKeyValueStore } from "@stratalog/base/testing";
+import { MemoryKeyValueStore, testSeeds } from "@stratalog/base/testing";
 import { SeededRandom } from "@stratalog/base";
 import { MemoryFileSystem } from "@stratalog/log-store/testing";
 import { afterEach, expect, test } from "vitest";
@@ -6,7 +6,7 @@ import { PARTITIONS, SimulatedCluster } from "../kit/simulation/simulated-cluste
 
 // Whole brokers in simulated time, which are restarted while records are written.
 
-const SEEDS = [1, 2, 3];
+const SEEDS = testSeeds(3);
 const MINUTE_MS = 60_000;
 
 let cluster: SimulatedCluster | undefined;

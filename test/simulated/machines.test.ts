@@ -1,10 +1,11 @@
+import { testSeed } from "@stratalog/base/testing";
 import { LEVEL } from "@stratalog/metadata";
 import { expect, it } from "vitest";
 import { CALL, ChangingCluster } from "../kit/simulation/changing-cluster.ts";
 
 /** A seed for each letter, which is its machine. */
 function clusterOn(machines: string): ChangingCluster {
-  const cluster = new ChangingCluster({ seed: 1, founders: machines.length, joiners: 0 });
+  const cluster = new ChangingCluster({ seed: testSeed(), founders: machines.length, joiners: 0 });
   for (const [at, broker] of cluster.machines.entries()) {
     broker.settings = [...broker.settings, `machine=${machines[at]}`];
   }

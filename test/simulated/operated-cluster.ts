@@ -1,8 +1,9 @@
+import { testSeed } from "@stratalog/base/testing";
 import { onTestFailed } from "vitest";
 import { CALL, ChangingCluster } from "../kit/simulation/changing-cluster.ts";
 import { leftovers } from "../kit/simulation/leftovers.ts";
 
-/** A changing cluster in a test, with the commands of an operator. SEED chooses the run. */
+/** A changing cluster in a test, with the commands of an operator. TEST_SEED chooses the run. */
 export class OperatedCluster extends ChangingCluster {
   /**
    * Starts the founders and creates the topic. A failed test prints the seed and the last lines.
@@ -12,7 +13,7 @@ export class OperatedCluster extends ChangingCluster {
     joiners: number,
     settings: readonly string[] = [],
   ): Promise<OperatedCluster> {
-    const seed = Number(process.env["SEED"] ?? 1);
+    const seed = testSeed();
     const cluster = new OperatedCluster({ seed, founders, joiners, settings });
     onTestFailed(() => console.log([`seed ${seed}`, ...cluster.lines.slice(-40)].join("\n")));
     await cluster.start(...cluster.machines.slice(0, founders).map(({ id }) => id));

@@ -1,13 +1,14 @@
 import { encodeUtf8 } from "@stratalog/base";
+import { testSeed } from "@stratalog/base/testing";
 import { BatchBuilder } from "@stratalog/record-batch";
 import { expect, test } from "vitest";
 import { CALL, ChangingCluster } from "../kit/simulation/changing-cluster.ts";
 
 const VALUES = Array.from({ length: 30 }, (_, at) => String(at).padEnd(1_000));
 
-test("a copy outlasts a power cut, and as leader it finds the retry of a deleted record (seed 1)", async () => {
+test("a copy outlasts a power cut, and as leader it finds the retry of a deleted record", async () => {
   const settings = ["repair.bytes.per.second=8192", "auto.replica.rebalance.enable=false"];
-  using cluster = new ChangingCluster({ seed: 1, founders: 3, joiners: 1, settings });
+  using cluster = new ChangingCluster({ seed: testSeed(), founders: 3, joiners: 1, settings });
   await cluster.start(1, 2, 3);
   await cluster.createTopic();
   const produceOnce = () =>

@@ -1,4 +1,5 @@
 import { encodeUtf8 } from "@stratalog/base";
+import { testSeed } from "@stratalog/base/testing";
 import { recoverCluster, restoreCluster } from "@stratalog/broker";
 import { MemoryObjectStore } from "@stratalog/object-store";
 import { BatchBuilder } from "@stratalog/record-batch";
@@ -16,7 +17,7 @@ const MINUTE_MS = 60_000;
 
 /** A cluster with the archived topic `orders`. */
 async function found(founders: number, joiners = 0, config = {}, settings: string[] = []) {
-  const seed = Number(process.env["SEED"] ?? 1);
+  const seed = testSeed();
   const store = new MemoryObjectStore();
   const all = ["remote.storage.url=file:///archive", ...settings];
   const cluster = new OperatedCluster({ seed, founders, joiners, settings: all });

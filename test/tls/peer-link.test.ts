@@ -4,7 +4,8 @@ import { once } from "node:events";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect as connectTls, createServer } from "node:tls";
-import { type Logger, machineRandom, machineTimers, silentLogger } from "@stratalog/base";
+import { type Logger, machineTimers, silentLogger } from "@stratalog/base";
+import { testRandom } from "@stratalog/base/testing";
 import { TcpPeerLink } from "@stratalog/raft-host";
 import { type TcpPeerLinkOptions } from "@stratalog/raft-host/testing";
 import {
@@ -63,7 +64,7 @@ function createLink(
   return new TcpPeerLink({
     listen: { host, port },
     timers: machineTimers,
-    random: machineRandom,
+    random: testRandom,
     logger,
     tls: tlsOf(folder),
     limits: { redialMaxMs: 100, handshakeTimeoutMs },
@@ -181,7 +182,7 @@ describe.skipIf(!canMakeCertificates("peer links over TLS"))("TcpPeerLink over T
     ["stratalog", "refusal"],
   ])("with the broker name %s answers a broker's certificate by a %s", async (name, type) => {
     const tls = { ...tlsOf(directory), brokerNames: ["other", name] };
-    const parts = { timers: machineTimers, random: machineRandom, logger: silentLogger };
+    const parts = { timers: machineTimers, random: testRandom, logger: silentLogger };
     const link = new TcpPeerLink({ ...parts, listen: { host: RIG_HOST, port: 0 }, tls });
     link.setHello(testHello(FIRST));
     const { port } = await link.start(new RecordingPeerHandler());

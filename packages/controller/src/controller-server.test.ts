@@ -1,5 +1,5 @@
-import { brokerId, encodeJson, machineRandom, randomUuid, silentLogger } from "@stratalog/base";
-import { ManualTime, settle } from "@stratalog/base/testing";
+import { brokerId, encodeJson, randomUuid, silentLogger } from "@stratalog/base";
+import { ManualTime, settle, testRandom } from "@stratalog/base/testing";
 import { PeerHub } from "@stratalog/raft-host";
 import { MemoryPeerNetwork } from "@stratalog/raft-host/testing";
 import { expect, it } from "vitest";
@@ -9,7 +9,7 @@ import type { ControllerReplica } from "./metadata-machine.ts";
 const [VOTER, MEMBER, GUEST] = [1, 2, 3];
 
 function registration(id: number): object {
-  const uuid = randomUuid(machineRandom);
+  const uuid = randomUuid(testRandom);
   const ids = { brokerId: id, clusterId: uuid, directoryId: uuid, incarnation: uuid };
   return {
     type: "register-broker",

@@ -1,7 +1,8 @@
+import { testSeeds } from "@stratalog/base/testing";
 import { expect, test } from "vitest";
 import { runStreams } from "../../kit/simulation/streams/stream-run.ts";
 
-const SEEDS = [1, 2, 3];
+const SEEDS = testSeeds(3);
 
 test(`entities and message ids keep their promises through faults (seeds ${SEEDS.join(", ")})`, async () => {
   const seen = new Set<string>();

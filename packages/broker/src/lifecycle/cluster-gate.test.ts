@@ -1,5 +1,5 @@
-import { brokerId, machineRandom } from "@stratalog/base";
-import { ManualTime } from "@stratalog/base/testing";
+import { brokerId } from "@stratalog/base";
+import { ManualTime, testRandom } from "@stratalog/base/testing";
 import { batchTasks } from "@stratalog/record-batch";
 import { ANONYMOUS, createServices } from "@stratalog/services";
 import { noServiceMetrics } from "@stratalog/services/testing";
@@ -36,7 +36,7 @@ it("denies no topic before this broker has caught up with the others", async () 
     brokerId: brokerId(1),
     clock: time,
     timers: time,
-    random: machineRandom,
+    random: testRandom,
     metrics: noServiceMetrics,
     replicas: late.replicas,
     metadata: late.metadata,

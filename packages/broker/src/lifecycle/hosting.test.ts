@@ -2,14 +2,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import {
-  type BrokerId,
-  brokerId,
-  machineRandom,
-  machineTimers,
-  silentLogger,
-  sleep,
-} from "@stratalog/base";
+import { type BrokerId, brokerId, machineTimers, silentLogger, sleep } from "@stratalog/base";
+import { testRandom } from "@stratalog/base/testing";
 import { LevelKeyValueStore } from "@stratalog/level-store";
 import { emptyImage, LEVEL } from "@stratalog/metadata";
 import { type PeerAddress, TcpPeerLink } from "@stratalog/raft-host";
@@ -140,7 +134,7 @@ describe("replicas of three brokers", () => {
       const link = new TcpPeerLink({
         listen: self,
         timers: machineTimers,
-        random: machineRandom,
+        random: testRandom,
         logger: silentLogger,
       });
       const others = [...addresses].filter(([peer]) => peer !== id);

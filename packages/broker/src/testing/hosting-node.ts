@@ -6,7 +6,6 @@ import {
   type DirectoryId,
   groupNumber,
   machineClock,
-  machineRandom,
   machineTimers,
   type PartitionNumber,
   type ReplicaEpoch,
@@ -14,6 +13,7 @@ import {
   sleep,
   type TopicId,
 } from "@stratalog/base";
+import { testRandom } from "@stratalog/base/testing";
 import { makeRun } from "@stratalog/key-index";
 import { LevelKeyValueStore } from "@stratalog/level-store";
 import { frameCodec, LogStore, NodeFileSystem } from "@stratalog/log-store";
@@ -118,7 +118,7 @@ export async function startHostingNode(options: HostingNodeOptions): Promise<Hos
     brokerId: id,
     clock,
     timers,
-    random: machineRandom,
+    random: testRandom,
     storage: logs,
     codec: frameCodec,
     peers: hub.link,
@@ -132,7 +132,7 @@ export async function startHostingNode(options: HostingNodeOptions): Promise<Hos
   const deadlines = new Deadlines(clock, timers);
   const { topicDefaults } = loadBrokerConfig({ flags: ["node.id=1", `data.dir=${directory}`] });
   const inflate = (batch: Uint8Array) => batchTasks.recode(batch, Infinity);
-  const shared = { timers, random: machineRandom, inflate };
+  const shared = { timers, random: testRandom, inflate };
   const opener = partitionOpener({
     archives: { clusterId: "", bucket: undefined, isDiskShort: () => false },
     clock,

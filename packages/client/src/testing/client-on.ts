@@ -1,4 +1,5 @@
-import { type Logger, machineRandom, machineTime, type Time } from "@stratalog/base";
+import { type Logger, machineTime, type Time } from "@stratalog/base";
+import { testRandom } from "@stratalog/base/testing";
 import { grpcTransport } from "../grpc/grpc-connection.ts";
 import { Stratalog } from "../io/stratalog.ts";
 
@@ -6,5 +7,5 @@ import { Stratalog } from "../io/stratalog.ts";
 export function clientOn(time: Time, brokers: readonly string[], logger: Logger): Stratalog {
   const { clock, timers } = time;
   const transport = grpcTransport({ ...machineTime, logger });
-  return new Stratalog({ clock, timers, random: machineRandom, transport, logger }, { brokers });
+  return new Stratalog({ clock, timers, random: testRandom, transport, logger }, { brokers });
 }

@@ -1,10 +1,5 @@
-import {
-  machineClock,
-  machineRandom,
-  machineTimers,
-  silentLogger,
-  type Timers,
-} from "@stratalog/base";
+import { machineClock, machineTimers, silentLogger, type Timers } from "@stratalog/base";
+import { testRandom } from "@stratalog/base/testing";
 import { grpcTransport } from "../grpc/grpc-connection.ts";
 import { Stratalog } from "../io/stratalog.ts";
 import type { Connection, Transport } from "../ports/transport.ts";
@@ -32,7 +27,7 @@ export class KillableClient {
     const environment = {
       clock: machineClock,
       timers,
-      random: machineRandom,
+      random: testRandom,
       logger: silentLogger,
       transport: {
         connect: (address: string): Connection => {

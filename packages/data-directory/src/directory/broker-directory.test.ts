@@ -1,8 +1,8 @@
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CodedError, encodeJson, machineRandom } from "@stratalog/base";
-import { MemoryKeyValueStore } from "@stratalog/base/testing";
+import { CodedError, encodeJson } from "@stratalog/base";
+import { MemoryKeyValueStore, testRandom } from "@stratalog/base/testing";
 import { startNumberOf } from "@stratalog/controller";
 import { LevelKeyValueStore } from "@stratalog/level-store";
 import { NodeFileSystem } from "@stratalog/log-store";
@@ -26,7 +26,7 @@ function open(brokerId = 1, featureLevelMax = 1): Promise<BrokerDirectory> {
     path,
     brokerId,
     fileSystem: new NodeFileSystem(),
-    random: machineRandom,
+    random: testRandom,
     featureLevelMax,
     openKeyValueStore: (directory) => LevelKeyValueStore.open(directory),
   });
@@ -105,7 +105,7 @@ describe("BrokerDirectory", () => {
       await writeFile(file, flipped);
       const fileSystem = new NodeFileSystem();
       const openKeyValueStore = () => Promise.resolve(new MemoryKeyValueStore());
-      const machine = { fileSystem, random: machineRandom, openKeyValueStore };
+      const machine = { fileSystem, random: testRandom, openKeyValueStore };
       const parts = { path, brokerId: 1, featureLevelMax: 1, ...machine };
       try {
         const again = await BrokerDirectory.open(parts);

@@ -1,11 +1,5 @@
-import {
-  type LogFields,
-  type Logger,
-  machineRandom,
-  machineTime,
-  silentLogger,
-  type Time,
-} from "@stratalog/base";
+import { type LogFields, type Logger, machineTime, silentLogger, type Time } from "@stratalog/base";
+import { testRandom } from "@stratalog/base/testing";
 import { LEVEL } from "@stratalog/metadata";
 import type { Services, TokenIssuer, TransactionCoordinator } from "@stratalog/services";
 import {
@@ -66,7 +60,7 @@ export async function startKafkaPort(
     host: "127.0.0.1",
     port: 0,
     steadyTime: time,
-    random: machineRandom,
+    random: testRandom,
     services,
     logger,
     metrics: { kafkaAnswered: () => {}, watchConnections: () => {} },

@@ -1,11 +1,5 @@
-import {
-  brokerId,
-  machineClock,
-  machineRandom,
-  machineTime,
-  machineTimers,
-  silentLogger,
-} from "@stratalog/base";
+import { brokerId, machineClock, machineTime, machineTimers, silentLogger } from "@stratalog/base";
+import { testRandom } from "@stratalog/base/testing";
 import { createServiceClient, type ServiceName, type Contract } from "@stratalog/protocol";
 import { type ServiceClient } from "@stratalog/protocol/testing";
 import { batchTasks } from "@stratalog/record-batch";
@@ -80,7 +74,7 @@ export async function fakeServices(
     brokerId: brokerId(1),
     clock: machineClock,
     timers: machineTimers,
-    random: machineRandom,
+    random: testRandom,
     metrics,
     replicas: cluster,
     metadata: cluster,
@@ -116,7 +110,7 @@ export async function startPort(
     clock: machineClock,
     timers: machineTimers,
     steadyTime: machineTime,
-    random: machineRandom,
+    random: testRandom,
     logger: silentLogger,
     callMemory: new CallMemory({
       connectionBytes: 32 * 1024 * 1024,

@@ -1,10 +1,11 @@
 import { SeededRandom } from "@stratalog/base";
+import { testSeed } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
 import { MalformedMessage, MessageReader } from "../schema/message-reader.ts";
 import { allApis } from "../testing/all-apis.ts";
 import { drawnRequest } from "../testing/drawn-request.ts";
 
-const SEED = Math.floor(Math.random() * 2 ** 31);
+const SEED = testSeed();
 
 describe(`any request (seed ${SEED})`, () => {
   it.each(allApis.map((api) => [api.name, api] as const))(

@@ -1,4 +1,5 @@
 import { SeededRandom, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
+import { testSeed } from "@stratalog/base/testing";
 import { FileSystemError } from "@stratalog/log-store";
 import { compressBatch } from "@stratalog/record-batch";
 import { describe, expect, it } from "vitest";
@@ -15,7 +16,7 @@ const reopen = ({ partition: { log, time }, fileSystem }: IndexHarness, options 
 
 describe("reading a key", () => {
   it("gives what a list of all records has, through merges, deletions and restarts", async () => {
-    const seed = Date.now() % 1e6;
+    const seed = testSeed();
     const random = new SeededRandom(seed);
     const model: { key: string; isTombstone: boolean }[] = [];
     let index = await IndexHarness.open();

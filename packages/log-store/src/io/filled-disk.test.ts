@@ -2,7 +2,7 @@
 // replaced. Whatever a flush wrote before it failed, the log contains exactly what was written to
 // it.
 import { SeededRandom } from "@stratalog/base";
-import { ManualTime, MemoryKeyValueStore } from "@stratalog/base/testing";
+import { ManualTime, MemoryKeyValueStore, testSeed } from "@stratalog/base/testing";
 import { expect, test } from "vitest";
 import { CRASH_DIRECTORY, openTightStore } from "../testing/crash-examiner.ts";
 import { CrashWorkload } from "../testing/crash-workload.ts";
@@ -13,7 +13,7 @@ const SEED_COUNT = 10;
 const ROUND_COUNT = 12;
 
 test("a disk that is full from time to time changes no log", async () => {
-  const first = Math.floor(Math.random() * 2 ** 31);
+  const first = testSeed();
   for (let seed = first; seed < first + SEED_COUNT; seed++) {
     const fileSystem = new MemoryFileSystem();
     await fileSystem.makeDirectory(CRASH_DIRECTORY);

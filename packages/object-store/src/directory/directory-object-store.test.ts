@@ -3,7 +3,8 @@ import { existsSync } from "node:fs";
 import { mkdtemp, readdir, rm, stat, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineRandom, machineTime, randomUuid } from "@stratalog/base";
+import { machineTime, randomUuid } from "@stratalog/base";
+import { testRandom } from "@stratalog/base/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { DirectoryObjectStore } from "./directory-object-store.ts";
 import { temporaryName } from "./object-files.ts";
@@ -12,13 +13,13 @@ async function setUp() {
   const root = await mkdtemp(join(tmpdir(), "stratalog-objects-"));
   onTestFinished(() => rm(root, { recursive: true, force: true }));
   const address = { kind: "directory", url: "file:///store", path: root } as const;
-  const open = () => new DirectoryObjectStore(address, { ...machineTime, random: machineRandom });
+  const open = () => new DirectoryObjectStore(address, { ...machineTime, random: testRandom });
   return { root, store: open(), open };
 }
 
 it("lists no temporary file, and removes only old ones", async () => {
   const { root, store } = await setUp();
-  const [old = "", fresh = ""] = [1, 2].map(() => temporaryName(randomUuid(machineRandom)));
+  const [old = "", fresh = ""] = [1, 2].map(() => temporaryName(randomUuid(testRandom)));
   for (const name of [old, fresh, "id"]) await writeFile(join(root, name), "");
   for (const name of [old, "id"]) await utimes(join(root, name), 1, 1);
   expect(await store.list("")).toEqual([{ name: "id", sizeBytes: 0 }]);

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
-import { machineRandom, machineTimers, silentLogger } from "@stratalog/base";
+import { machineTimers, silentLogger } from "@stratalog/base";
+import { testRandom } from "@stratalog/base/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { decodeHandshake, encodeHandshake } from "../core/handshake.ts";
 import { type Lane, PEER_MESSAGE } from "../ports/peer-link.ts";
@@ -29,7 +30,7 @@ test("the copy lane is dialled by its first message, and closes when idle while 
   const link = new TcpPeerLink({
     listen: { host: RIG_HOST, port: 0 },
     timers: machineTimers,
-    random: machineRandom,
+    random: testRandom,
     logger: silentLogger,
     limits: { pingMs: 2, idlePingCount: 50, silentPingCount: Number.POSITIVE_INFINITY },
   });

@@ -3,10 +3,10 @@ import {
   brokerId,
   groupNumber,
   machineClock,
-  machineRandom,
   machineTimers,
   silentLogger,
 } from "@stratalog/base";
+import { testRandom } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
 import { PeerHub } from "../io/peer-hub.ts";
 import { RaftHost } from "../io/raft-host.ts";
@@ -30,7 +30,7 @@ interface Member {
 }
 
 async function startMember(self: BrokerId): Promise<Member & { readonly port: number }> {
-  const shared = { timers: machineTimers, random: machineRandom, logger: silentLogger };
+  const shared = { timers: machineTimers, random: testRandom, logger: silentLogger };
   const link = new TcpPeerLink({ ...shared, listen: { host: HOST, port: 0 } });
   link.setHello(testHello(self));
   const hub = new PeerHub({ ...shared, self, link });

@@ -4,10 +4,10 @@ import {
   brokerId,
   type LogFields,
   type Logger,
-  machineRandom,
   machineTimers,
   silentLogger,
 } from "@stratalog/base";
+import { testRandom } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
 import { MalformedMessageError } from "../core/bytes.ts";
 import { decodeHandshake, encodeHandshake } from "../core/handshake.ts";
@@ -38,7 +38,7 @@ function createLink(
   return new TcpPeerLink({
     listen: { host: RIG_HOST, port },
     timers: machineTimers,
-    random: machineRandom,
+    random: testRandom,
     logger,
     limits: { redialMaxMs: 100, ...limits },
   });

@@ -2,13 +2,8 @@
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
-import {
-  type BrokerId,
-  brokerId,
-  machineRandom,
-  machineTimers,
-  silentLogger,
-} from "@stratalog/base";
+import { type BrokerId, brokerId, machineTimers, silentLogger } from "@stratalog/base";
+import { testRandom } from "@stratalog/base/testing";
 import { afterEach, describe, expect, it } from "vitest";
 import { encodeHandshake } from "../core/handshake.ts";
 import { PEER_MESSAGE, type PeerHello } from "../ports/peer-link.ts";
@@ -50,7 +45,7 @@ async function startMember(
   const link = new TcpPeerLink({
     listen: { host: RIG_HOST, port: 0 },
     timers: machineTimers,
-    random: machineRandom,
+    random: testRandom,
     logger: silentLogger,
     limits: { redialMinMs: REDIAL_MS, redialMaxMs: REDIAL_MS, ...options.limits },
   });

@@ -1,4 +1,5 @@
 import { type BrokerId, brokerId, type GroupNumber, SeededRandom } from "@stratalog/base";
+import { testSeeds } from "@stratalog/base/testing";
 import { expect, test } from "vitest";
 import { type AwayGroup, LeaderReturns } from "./leader-returns.ts";
 import { type BrokerReadiness, StableBrokers } from "./stable-brokers.ts";
@@ -113,7 +114,7 @@ class Model {
 }
 
 test("after any trouble every group is led by its preferred leader, after one transfer each", () => {
-  for (let seed = 1; seed <= 30; seed++) {
+  for (const seed of testSeeds(30)) {
     const model = new Model(seed);
     for (let second = 0; second < TROUBLE_SECONDS; second++) model.step(true);
     // Groups without any replica up elect the preferred one when it is back.

@@ -1,5 +1,5 @@
-import { brokerId, machineRandom } from "@stratalog/base";
-import { ManualTime } from "@stratalog/base/testing";
+import { brokerId } from "@stratalog/base";
+import { ManualTime, testRandom } from "@stratalog/base/testing";
 import { batchTasks } from "@stratalog/record-batch";
 import { describe, expect, it } from "vitest";
 import { noServiceMetrics } from "../testing/no-service-metrics.ts";
@@ -31,7 +31,7 @@ async function enforcing(...rights: string[]) {
     brokerId: brokerId(1),
     clock: time,
     timers: time,
-    random: machineRandom,
+    random: testRandom,
     metrics: noServiceMetrics,
     replicas: cluster,
     metadata: cluster,

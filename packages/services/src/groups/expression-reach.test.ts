@@ -1,8 +1,9 @@
 import { SeededRandom } from "@stratalog/base";
+import { testSeed } from "@stratalog/base/testing";
 import { expect, it } from "vitest";
 import { reachOfExpression } from "./expression-reach.ts";
 
-const SEED = Math.floor(Math.random() * 2 ** 31);
+const SEED = testSeed();
 
 it.each([
   ["pay\\..+|audit", ["pay.*", "audit"]],

@@ -1,4 +1,5 @@
-import { machineRandom, machineTime, silentLogger } from "@stratalog/base";
+import { machineTime, silentLogger } from "@stratalog/base";
+import { testRandom } from "@stratalog/base/testing";
 import { type AccessControl, createAccessControl } from "../access/access-control.ts";
 import type { AccessHost } from "../ports/access-host.ts";
 import type { FakeCluster } from "./fake-cluster.ts";
@@ -20,7 +21,7 @@ export function fakeAccessControl(
   return createAccessControl({
     metadata: cluster,
     controller: cluster,
-    random: machineRandom,
+    random: testRandom,
     accessHost,
   });
 }

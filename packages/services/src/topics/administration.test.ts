@@ -2,11 +2,10 @@ import {
   brokerId,
   type LogFields,
   machineClock,
-  machineRandom,
   machineTimers,
   silentLogger,
 } from "@stratalog/base";
-import { ManualTime } from "@stratalog/base/testing";
+import { ManualTime, testRandom } from "@stratalog/base/testing";
 import { topicByName } from "@stratalog/metadata";
 import { testBatch } from "@stratalog/partition/testing";
 import { batchTasks } from "@stratalog/record-batch";
@@ -39,7 +38,7 @@ async function ordersCluster(
     brokerId: brokerId(1),
     clock: machineClock,
     timers: machineTimers,
-    random: machineRandom,
+    random: testRandom,
     metrics: noServiceMetrics,
     replicas: cluster,
     metadata: cluster,

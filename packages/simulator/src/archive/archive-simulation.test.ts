@@ -1,8 +1,8 @@
+import { testSeed } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
-import { commitSeed } from "../testing/commit-seed.ts";
 import { runArchiveSimulation } from "./archive-simulation.ts";
 
-const { seed: ownSeed, origin } = commitSeed();
+const chosenSeed = testSeed("archive");
 
 describe("An archived partition under faults", () => {
   it.each([
@@ -13,8 +13,7 @@ describe("An archived partition under faults", () => {
     expect((await runArchiveSimulation(seed)).covered.get(reached)).toBeGreaterThan(0);
   });
 
-  it(`does so in a history of its own at each commit, twice the same (seed ${ownSeed}, ${origin})`, async () => {
-    console.log(`archive simulation: seed ${ownSeed} (${origin})`);
-    expect(await runArchiveSimulation(ownSeed)).toEqual(await runArchiveSimulation(ownSeed));
+  it(`does so in the history that TEST_SEED chooses, twice the same (seed ${chosenSeed})`, async () => {
+    expect(await runArchiveSimulation(chosenSeed)).toEqual(await runArchiveSimulation(chosenSeed));
   });
 });

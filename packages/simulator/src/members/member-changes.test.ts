@@ -1,9 +1,9 @@
+import { testSeed } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
 import { runPartitionSimulation } from "../partition/partition-simulation.ts";
 import { runRaftSimulation } from "../raft/raft-simulation.ts";
-import { commitSeed } from "../testing/commit-seed.ts";
 
-const { seed: ownSeed, origin } = commitSeed();
+const chosenSeed = testSeed("members");
 const changesMembers = true;
 
 describe.each([
@@ -14,8 +14,8 @@ describe.each([
     expect((await run({ seed, changesMembers })).settledCount).toBeGreaterThan(0);
   });
 
-  it(`do so twice alike in a history of this commit (seed ${ownSeed}, ${origin})`, async () => {
-    const options = { seed: ownSeed, changesMembers };
+  it(`do so twice alike in the history that TEST_SEED chooses (seed ${chosenSeed})`, async () => {
+    const options = { seed: chosenSeed, changesMembers };
     expect(await run(options)).toEqual(await run(options));
   });
 });

@@ -1,10 +1,10 @@
+import { testSeed } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
 import { SimulationFailure } from "../raft/simulation-failure.ts";
-import { commitSeed } from "../testing/commit-seed.ts";
 import type { PlantedFault } from "./planted-fault.ts";
 import { runPartitionSimulation } from "./partition-simulation.ts";
 
-const { seed: ownSeed, origin } = commitSeed();
+const chosenSeed = testSeed("partition");
 
 /** Not every history reaches a fault, and any change of the storage's timing changes them all. */
 const FAULT_SEEDS = 30;
@@ -27,9 +27,8 @@ describe("A partition under faults", () => {
     expect(report.readCount).toBeGreaterThan(10);
   });
 
-  it(`does so in a history of its own at each commit (seed ${ownSeed}, ${origin})`, async () => {
-    console.log(`partition simulation: seed ${ownSeed} (${origin})`);
-    const report = await runPartitionSimulation({ seed: ownSeed });
+  it(`does so in the history that TEST_SEED chooses (seed ${chosenSeed})`, async () => {
+    const report = await runPartitionSimulation({ seed: chosenSeed });
     expect(report.acknowledgedCount).toBeGreaterThan(0);
   });
 

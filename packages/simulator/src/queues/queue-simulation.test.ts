@@ -1,8 +1,8 @@
+import { testSeed } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
-import { commitSeed } from "../testing/commit-seed.ts";
 import { runQueueSimulation } from "./queue-simulation.ts";
 
-const { seed: ownSeed, origin } = commitSeed();
+const chosenSeed = testSeed("queues");
 
 describe("The queues of a partition under faults", () => {
   it("give each job to one worker at a time until it is done, the same way twice", async () => {
@@ -11,9 +11,8 @@ describe("The queues of a partition under faults", () => {
     expect(await runQueueSimulation(1)).toEqual(report);
   });
 
-  it(`do so in a history of its own at each commit (seed ${ownSeed}, ${origin})`, async () => {
-    console.log(`queue simulation: seed ${ownSeed} (${origin})`);
-    const report = await runQueueSimulation(ownSeed);
+  it(`do so in the history that TEST_SEED chooses (seed ${chosenSeed})`, async () => {
+    const report = await runQueueSimulation(chosenSeed);
     expect(report.covered.get("queue opened")).toBeGreaterThan(0);
   });
 });

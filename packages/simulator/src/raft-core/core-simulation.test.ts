@@ -1,13 +1,13 @@
+import { testSeed } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
 import { SimulationFailure } from "../raft/simulation-failure.ts";
-import { commitSeed } from "../testing/commit-seed.ts";
 import { runCoreSimulation } from "./core-simulation.ts";
 
 const FIXED_COUNT = 100;
-const COMMIT_COUNT = 40;
+const CHOSEN_COUNT = 40;
 /** The tests compute for two seconds; a busy machine needs much longer. */
 const TIMEOUT_MS = 120_000;
-const { seed: first, origin } = commitSeed();
+const first = testSeed("core");
 
 /** Runs consecutive seeds and adds up their results. A failure names its seed. */
 function runMany(
@@ -46,11 +46,10 @@ describe("Raft cores under faults", () => {
   );
 
   it(
-    `do so in histories of their own at each commit (from seed ${first}, ${origin})`,
+    `do so in the histories that TEST_SEED chooses (from seed ${first})`,
     () => {
-      console.log(`core simulation: ${COMMIT_COUNT} seeds from ${first} (${origin})`);
-      const { committed } = runMany(first, COMMIT_COUNT);
-      expect(committed).toBeGreaterThan(COMMIT_COUNT);
+      const { committed } = runMany(first, CHOSEN_COUNT);
+      expect(committed).toBeGreaterThan(CHOSEN_COUNT);
     },
     TIMEOUT_MS,
   );

@@ -1,11 +1,11 @@
+import { testSeed } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
 import { runRaftSimulation } from "./raft-simulation.ts";
-import { commitSeed } from "../testing/commit-seed.ts";
 import { SimulationFailure } from "./simulation-failure.ts";
 
 /** A few seeds for every test run; the command line runs any number. */
 const SEEDS = Array.from({ length: 2 }, (_, i) => 1000 + i);
-const { seed: ownSeed, origin } = commitSeed();
+const chosenSeed = testSeed("host");
 
 describe("Raft hosts under faults", () => {
   it.each(SEEDS)("keep every rule and make progress afterwards (seed %i)", async (seed) => {
@@ -13,9 +13,8 @@ describe("Raft hosts under faults", () => {
     expect(report.committedCount).toBeGreaterThan(10);
   });
 
-  it(`do so in a history of its own at each commit (seed ${ownSeed}, ${origin})`, async () => {
-    console.log(`host simulation: seed ${ownSeed} (${origin})`);
-    const report = await runRaftSimulation({ seed: ownSeed });
+  it(`do so in the history that TEST_SEED chooses (seed ${chosenSeed})`, async () => {
+    const report = await runRaftSimulation({ seed: chosenSeed });
     expect(report.committedCount).toBeGreaterThan(10);
   });
 

@@ -2,6 +2,7 @@
 // at a random moment, with pauses and commits in between. No record may be skipped, and none that
 // is done may be delivered again.
 import { SeededRandom } from "@stratalog/base";
+import { testSeeds } from "@stratalog/base/testing";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import { delay, FakeOrders } from "../../testing/index.ts";
@@ -118,7 +119,7 @@ class Reader {
   }
 }
 
-test.each([1, 2, 3, 4, 5, 6, 7, 8])("seed %i: everything comes, in order", async (seed) => {
+test.each(testSeeds(8))("seed %i: everything comes, in order", async (seed) => {
   const random = new SeededRandom(seed);
   const producer = orders.log.producer({ maxBatchBytes: 300 + random.below(700) });
   for (let n = 0; n < 4 * PER_PARTITION; n++) {

@@ -2,6 +2,7 @@
 // handlers that fail or are slow. No record may be lost, no member may handle a key out of order,
 // and no record may be committed that is not done.
 import { SeededRandom } from "@stratalog/base";
+import { testSeeds } from "@stratalog/base/testing";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { connect } from "../../grpc/connect.ts";
 import { delay, FakeCluster, FakeGroup, KillableClient } from "../../testing/index.ts";
@@ -103,7 +104,7 @@ class Member {
   }
 }
 
-test.each([1, 2])(
+test.each(testSeeds(2))(
   "seed %i: all is done in the end, in order, and committed",
   async (seed) => {
     const random = new SeededRandom(seed);

@@ -1,5 +1,5 @@
-import { machineRandom, silentLogger } from "@stratalog/base";
-import { ManualTime, settle } from "@stratalog/base/testing";
+import { silentLogger } from "@stratalog/base";
+import { ManualTime, settle, testRandom } from "@stratalog/base/testing";
 import { beforeEach, describe, expect, test } from "vitest";
 import { Scope } from "../scope.ts";
 import { AdmissionQueue } from "./admission-queue.ts";
@@ -20,7 +20,7 @@ beforeEach(() => {
   const environment = {
     clock: time,
     timers: time,
-    random: machineRandom,
+    random: testRandom,
     logger: silentLogger,
     transport,
   };

@@ -1,6 +1,6 @@
 // Producers that take over each other's buffers and producer ids.
-import { machineClock, machineRandom, machineTimers, silentLogger } from "@stratalog/base";
-import { ManualTime } from "@stratalog/base/testing";
+import { machineClock, machineTimers, silentLogger } from "@stratalog/base";
+import { ManualTime, testRandom } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { grpcTransport } from "../../grpc/grpc-connection.ts";
 import { FakeCluster } from "../../testing/index.ts";
@@ -19,7 +19,7 @@ beforeEach(async () => {
   backgroundTimers = new ManualTime();
   const machine = { clock: machineClock, timers: machineTimers, logger: silentLogger };
   const transport = grpcTransport(machine);
-  const environment = { ...machine, backgroundTimers, random: machineRandom, transport };
+  const environment = { ...machine, backgroundTimers, random: testRandom, transport };
   log = new Stratalog(environment, { brokers: cluster.addresses });
 });
 
