@@ -63,6 +63,9 @@ describe.each(["dryRun", "validateOnly"])("%s", (word) => {
     ["createTopic", (o) => admin.createTopic({ name: "new" }, o), { isNew: true }],
     ["createTopic, in the topic", (o) => admin.createTopic({ name: "new", ...o })],
     ["deleteTopic", (o) => admin.deleteTopic("orders", o)],
+    ["deleteRecords, after", (o) => admin.deleteRecords("orders", { before: "latest" }, o)],
+    ["resetOffsets, after", (o) => admin.resetOffsets("billing", { to: "latest" }, o)],
+    ["purge, after", (o) => mail().purge({ state: "waiting" }, o), { count: 3 }],
     [
       "addPartitions",
       (o) => admin.addPartitions("orders", 2, o),

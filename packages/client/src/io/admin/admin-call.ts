@@ -1,6 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import { isUnknownMethod } from "../../core/access-errors.ts";
-import { dryRunPartOf, isDryRun } from "../../core/options/dry-run.ts";
+import { dryRunPartOf, isDryRun, turnsDryRunOff } from "../../core/options/dry-run.ts";
 import type { OptionSet } from "../../core/options/option-check.ts";
 import type { Cluster } from "../cluster.ts";
 import { takeOptions } from "../take-options.ts";
@@ -64,6 +64,19 @@ export function gatherSettings<Settings extends object, Options extends object>(
   if (misplaced.length === 0) return [settings, options];
   const rest = Object.fromEntries(given.filter((entry) => !isMisplaced(entry))) as Options;
   return [{ ...settings, ...Object.fromEntries(misplaced) }, rest];
+}
+
+/**
+ * Adds a dry run that is asked for after a call's last argument, as in
+ * `purge(filter, { dryRun: true })`. Most calls take it in an argument of its own, so programs
+ * without types put it there.
+ */
+export function withTrailingDryRun<Options>(options: Options, further: unknown): Options {
+  if (!isObject(options) || !isObject(further)) return options;
+  const asked = Object.entries(dryRunPartOf(further)).filter(
+    ([, value]) => value !== undefined && !turnsDryRunOff(value),
+  );
+  return asked.length === 0 ? options : { ...options, ...Object.fromEntries(asked) };
 }
 
 /** Rethrows the failure of a dry run. A broker before 0.4.0 only says that it lacks the method. */

@@ -36,7 +36,7 @@ import type {
   PartitionArchive,
   VerifyArchiveOptions,
 } from "./archive-types.ts";
-import { takeChange, type TakenChange, takeRead } from "./admin-call.ts";
+import { takeChange, type TakenChange, takeRead, withTrailingDryRun } from "./admin-call.ts";
 import { ADMIN_OPTIONS, OFFSET_LOOKUP } from "./admin-options.ts";
 import {
   describeCompaction,
@@ -248,11 +248,10 @@ export class Admin extends TransactionAdmin {
    * the offsets that would be left; it does not check permissions, nor whether an open transaction
    * or the deduplication window still needs the records.
    */
-  async deleteRecords(
-    topic: string,
-    options: DeleteRecordsOptions,
-  ): Promise<readonly PartitionOffset[]> {
-    return await deleteRecords(this.#cluster, topic, this.#change("deleteRecords", options));
+  deleteRecords(topic: string, options: DeleteRecordsOptions): Promise<readonly PartitionOffset[]>;
+  async deleteRecords(topic: string, options: DeleteRecordsOptions, further?: unknown) {
+    const change = this.#change("deleteRecords", withTrailingDryRun(options, further));
+    return await deleteRecords(this.#cluster, topic, change);
   }
 
   /**
@@ -372,11 +371,10 @@ export class Admin extends TransactionAdmin {
    * changes. The group must have no members (GROUP_NOT_EMPTY); it is created if needed. A dry run
    * is the same as `planOffsetReset`.
    */
-  async resetOffsets(
-    groupId: string,
-    options: OffsetResetOptions,
-  ): Promise<readonly PartitionReset[]> {
-    return await resetOffsets(this.#cluster, groupId, this.#change("resetOffsets", options));
+  resetOffsets(groupId: string, options: OffsetResetOptions): Promise<readonly PartitionReset[]>;
+  async resetOffsets(groupId: string, options: OffsetResetOptions, further?: unknown) {
+    const change = this.#change("resetOffsets", withTrailingDryRun(options, further));
+    return await resetOffsets(this.#cluster, groupId, change);
   }
 
   /** Deletes a group and its offsets. Rejects with GROUP_NOT_EMPTY while it has members. */

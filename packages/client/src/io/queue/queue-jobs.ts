@@ -5,7 +5,7 @@ import { isDryRun } from "../../core/options/dry-run.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
 import { publicResult } from "../../core/public-result.ts";
 import { consumedRecordOf } from "../../core/queue/peeked-record.ts";
-import { takeChange } from "../admin/admin-call.ts";
+import { takeChange, withTrailingDryRun } from "../admin/admin-call.ts";
 import { changeCall, readCall } from "../admin/admin-options.ts";
 import type { AdminCallOptions, AdminChangeOptions } from "../admin/admin-types.ts";
 import type { Cluster } from "../cluster.ts";
@@ -84,13 +84,15 @@ export class QueueJobs<Key, Value> {
    * Makes dead jobs wait again, with all their attempts. It needs `max` or a filter, so that no
    * mistake revives a million.
    */
-  revive(selection: JobSelection): Promise<{ readonly count: number }> {
-    return this.#change("revive", selection ?? {});
+  revive(selection: JobSelection): Promise<{ readonly count: number }>;
+  revive(selection: JobSelection, further?: unknown): Promise<{ readonly count: number }> {
+    return this.#change("revive", withTrailingDryRun(selection ?? {}, further));
   }
 
   /** Removes the jobs that fit, by default all. Jobs that workers hold stay. */
-  purge(selection: JobSelection = {}): Promise<{ readonly count: number }> {
-    return this.#change("purge", selection);
+  purge(selection?: JobSelection): Promise<{ readonly count: number }>;
+  purge(selection: JobSelection = {}, further?: unknown): Promise<{ readonly count: number }> {
+    return this.#change("purge", withTrailingDryRun(selection, further));
   }
 
   /**
