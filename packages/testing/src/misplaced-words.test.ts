@@ -63,7 +63,7 @@ describe("a word that a producer would ignore", { timeout: 60_000 }, () => {
     await producer.sendBatch({ topic, records: Array(200).fill({ value: 0 }) });
     const calls = [
       ...words.flatMap(inRecord),
-      ...[...words, { id: "x" }, { headers: {} }].flatMap(besideRecord),
+      ...[...words, { id: "x" }, { headers: { a: "b" } }].flatMap(besideRecord),
     ];
     for (const call of calls) await expect(async () => await call()).rejects.toThrow("no option");
     expect(await storedIds(topic)).toHaveLength(200);
@@ -81,6 +81,55 @@ describe("a word that a producer would ignore", { timeout: 60_000 }, () => {
       expect.stringContaining('"idempotencyKey"'),
       expect.stringMatching(/"acks".*log.producer/),
     ]);
+  });
+
+  it("is accepted where the record says the same, or where it belongs to a context", async () => {
+    const topic = await newTopic("repeated");
+    await log.admin().createQueue({ name: "contexts", partitions: 2 });
+    const producer = log.producer();
+    const record = { topic, key: "k", value: 1 };
+    class Request {
+      id = "request-1";
+      headers = { authorization: "secret" };
+      partition = 7;
+      get signal() {
+        return AbortSignal.abort();
+      }
+    }
+    const request = Object.defineProperty(new Request(), "signal", { value: undefined });
+    for (const options of [record, { key: "k" }, { headers: {}, delayMs: 0 }, request, request]) {
+      await producer.send(record, options);
+    }
+    await producer.send({ ...record, priority: "high" });
+    await producer.sendBatch({ topic, records: [record], key: "k" });
+    await log.queue({ name: "contexts" }).add({ value: 1 }, request);
+    await expect(producer.send(record, new Request())).rejects.toMatchObject({ code: "ABORTED" });
+    expect(await storedIds(topic)).toEqual(Array(7).fill(undefined));
+    expect(warnings).toContainEqual(expect.stringContaining("send got a record or a context"));
+  });
+
+  it("is not refused in later records if it was accepted in the first", async () => {
+    const topic = await newTopic("later");
+    const records = Array.from({ length: 150 }, (_, n) => ({ value: n, id: `${n}`, ids: [n] }));
+    expect(await log.producer().sendBatch({ topic, records })).toHaveLength(150);
+  });
+
+  it("is honoured where a last argument names a partition", async () => {
+    const topic = await newTopic("beside", 16);
+    await log.admin().createQueue({ name: topic });
+    const [producer, queue] = [log.producer(), log.queue({ name: topic })];
+    const record = { topic, key: "a", value: 1 };
+    const batch = { topic, records: [record] };
+    const place = { partition: 3 };
+    const results = [
+      await producer.send(record, place),
+      await producer.sendBatch(batch, place),
+      await producer.transaction((tx) => tx.send(record, place)),
+      await producer.transaction((tx) => tx.sendBatch(batch, place)),
+      await queue.add({ key: "a", value: 1 }, place),
+      await producer.send({ ...record, partition: 5 }, place),
+    ];
+    expect(results.flat().map(({ partition }) => partition)).toEqual([3, 3, 3, 3, 3, 5]);
   });
 
   it("is honoured where a batch names a partition", async () => {

@@ -186,9 +186,16 @@ export function inPartition<Listed extends { readonly partition?: number }>(
   partition: number | undefined,
 ): readonly Listed[] {
   if (partition === undefined || partition === null) return records;
-  return records.map((record) =>
-    record.partition === undefined ? { ...record, partition } : record,
-  );
+  return records.map((record) => placed(record, partition));
+}
+
+/** The record, with the partition of its call if it names none. */
+export function placed<Listed extends { readonly partition?: number }>(
+  record: Listed,
+  partition: number | undefined,
+): Listed {
+  if (partition === undefined || record.partition !== undefined) return record;
+  return { ...record, partition };
 }
 
 /** A copy of the record that shares no memory with it. */

@@ -27,6 +27,7 @@ import {
 import {
   checkRecords,
   inPartition,
+  placed,
   type ProducerRecord,
   RECORDS_CHECKED,
 } from "./producer-record.ts";
@@ -45,6 +46,8 @@ import {
   PRODUCER_APPEND_OPTIONS,
   SEND_BATCH_OPTIONS,
   SEND_OPTIONS,
+  takeBesideRecords,
+  takeSendOptions,
 } from "./send-options.ts";
 import { type PipelineOwner, SendPipeline } from "./send-pipeline.ts";
 
@@ -114,11 +117,13 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   /** Sends a record and waits until it is stored. */
   send(record: ProducerRecord<Key, Value>, options?: WaitOptions): Promise<SendResult> {
     try {
-      const signal =
-        options === undefined ? undefined : takeOptions(SEND_OPTIONS, options, this.#logger).signal;
-      const wait = abortableWait(signal);
-      this.#checkOpen(signal);
-      const result = this.#accumulator().send(record, wait);
+      const taken =
+        options === undefined
+          ? undefined
+          : takeSendOptions(SEND_OPTIONS, options, record, this.#logger);
+      const wait = abortableWait(taken?.signal);
+      this.#checkOpen(taken?.signal);
+      const result = this.#accumulator().send(placed(record, taken?.partition), wait);
       return wait === undefined ? result : wait.race(result);
     } catch (error) {
       return Promise.reject(error);
@@ -132,10 +137,12 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
    */
   enqueue(record: ProducerRecord<Key, Value>, options?: EnqueueOptions): void | Promise<void> {
     const taken =
-      options === undefined ? undefined : takeOptions(ENQUEUE_OPTIONS, options, this.#logger);
+      options === undefined
+        ? undefined
+        : takeSendOptions(ENQUEUE_OPTIONS, options, record, this.#logger);
     const wait = abortableWait(taken?.signal);
     this.#checkOpen(taken?.signal);
-    const admitted = this.#accumulator().add(record, taken?.waiter, wait);
+    const admitted = this.#accumulator().add(placed(record, taken?.partition), taken?.waiter, wait);
     if (admitted === undefined) return;
     return new Admission(admitted, (error) => this.#noteFailure(error));
   }
@@ -148,11 +155,12 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     batch: SendBatch<Key, Value>,
     options: WaitOptions = {},
   ): Promise<readonly SendResult[]> {
-    const { signal } = takeOptions(SEND_BATCH_OPTIONS, options, this.#logger);
-    takeOptions(BATCH_FIELDS, batch, this.#logger);
+    const taken = takeSendOptions(SEND_BATCH_OPTIONS, options, batch.records, this.#logger);
+    takeBesideRecords(BATCH_FIELDS, batch, batch.records, this.#logger);
     checkRecords(batch.records);
-    const { topic, partition } = batch;
-    const records = inPartition(batch.records, partition);
+    const { topic } = batch;
+    const { signal } = taken;
+    const records = inPartition(batch.records, batch.partition ?? taken.partition);
     if (records.length === 0) return [];
     const isInTransaction = this.#gate !== undefined;
     const results = new BatchResults(topic, records.length, isInTransaction);
@@ -179,8 +187,8 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
    * stored again. Resolves with the place of the first record.
    */
   async append(request: AppendRequest<Key, Value>, options: WaitOptions = {}): Promise<SendResult> {
-    const taken = takeOptions(PRODUCER_APPEND_OPTIONS, options, this.#logger);
-    takeOptions(APPEND_FIELDS, request, this.#logger);
+    const taken = takeSendOptions(PRODUCER_APPEND_OPTIONS, options, request.records, this.#logger);
+    takeBesideRecords(APPEND_FIELDS, request, request.records, this.#logger);
     this.#checkOpen(taken.signal);
     const { topic, partition, records } = request;
     const condition = { offset: fromPublicOffset(request.expectedOffset, "expectedOffset") };

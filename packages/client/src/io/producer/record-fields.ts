@@ -1,7 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import { checkOptions, type OptionSet } from "../../core/options/option-check.ts";
 import { aText, checkedLater, flag } from "../../core/options/option-kind.ts";
-import { conditionWords, idWords, wordsWith } from "../../core/options/write-words.ts";
+import { conditionWords, idWords } from "../../core/options/write-words.ts";
 
 /** What the check of a producer's records keeps and uses. */
 export interface FieldCheck {
@@ -13,12 +13,15 @@ export interface FieldCheck {
 
 type Fields = Readonly<Partial<Record<"key" | "value" | "id", unknown>>>;
 
+/** Advice for the words that only a job has. */
+export const FOR_JOBS = "add the job with queue.add, or send it with jobHeaders";
+
 /** Words that no call of a producer may ignore, wherever they stand. */
 export const NOT_FOR_PRODUCERS = {
   ...conditionWords(
     "for a key's revision use stream.append(key, events, { expected }), and for a partition's end producer.append({ expectedOffset })",
   ),
-  ...wordsWith(["delayMs", "priority"], "add the job with queue.add, or send it with jobHeaders"),
+  delayMs: FOR_JOBS,
 };
 
 /** Fields of a record, with the names that other clients use for them. */
@@ -37,6 +40,9 @@ const FIELDS_WITH_ID: OptionSet = {
   },
   refusesDryRun: true,
   refused: NOT_FOR_PRODUCERS,
+  harmless: { delayMs: 0 },
+  // Records are often spread from objects that have a priority of their own.
+  hints: { priority: FOR_JOBS },
   elsewhere: {
     messages: "send one record, or many by sendBatch({ topic, records })",
     records: "send many by sendBatch",
@@ -64,7 +70,7 @@ export function checkFields(record: Fields, check: FieldCheck): void {
   for (const name in record) {
     if (name === "topic" || name === "key" || name === "value" || name === "id") continue;
     if (!REFUSED_NAMES.has(name)) continue;
-    checkOptions(fieldsOf(record), { [name]: Reflect.get(record, name) as unknown });
+    checkOptions(fieldsOf(record), { id: record.id, [name]: Reflect.get(record, name) as unknown });
   }
 }
 

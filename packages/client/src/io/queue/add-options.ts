@@ -3,7 +3,9 @@ import { changeOptions } from "../../core/options/call-options.ts";
 import { needsNoCheck, type OptionSet, type OptionSetOf } from "../../core/options/option-check.ts";
 import { checkedLater } from "../../core/options/option-kind.ts";
 import { conditionWords } from "../../core/options/write-words.ts";
+import { withoutContextFields } from "../producer/context-fields.ts";
 import type { WaitOptions } from "../producer/producer-requests.ts";
+import { fieldOf, type Placement } from "../producer/send-options.ts";
 import { takeOptions } from "../take-options.ts";
 import type { JobTiming } from "./job-timing.ts";
 
@@ -17,7 +19,6 @@ const JOB_WORDS: Readonly<Record<string, readonly string[]>> = {
   id: ["id", "ids", "jobId", "deduplicationId", "deduplication", "singletonKey"],
   key: ["key"],
   headers: ["headers"],
-  partition: ["partition"],
   timestamp: ["timestamp"],
 };
 const NO_CONDITION = "a job is added without a condition; give it an id to add it once";
@@ -31,6 +32,8 @@ const TIMING_RULES = {
   priority: { kind: checkedLater("0 to 9 (a whole number)"), isNew: true },
 };
 
+const JOB_DEFAULTS = { ...TIMING_RULES, partition: { kind: checkedLater("a number") } };
+
 function addOptions(owner: string): OptionSetOf<AddJobOptions> {
   const base = changeOptions(owner);
   const advice = Object.entries(JOB_WORDS).flatMap(([field, words]) => {
@@ -39,7 +42,7 @@ function addOptions(owner: string): OptionSetOf<AddJobOptions> {
   });
   return {
     ...base,
-    rules: { ...base.rules, ...TIMING_RULES },
+    rules: { ...base.rules, ...JOB_DEFAULTS },
     refused: { ...conditionWords(NO_CONDITION), ...Object.fromEntries(advice) },
     hints: {
       ...base.hints,
@@ -59,7 +62,7 @@ export const ADD_BATCH_OPTIONS = addOptions("addBatch");
 /** The rules of the last argument of `Transaction.add`. */
 export const TRANSACTION_ADD_OPTIONS: OptionSetOf<JobTiming> = {
   ...addOptions("tx.add"),
-  rules: TIMING_RULES,
+  rules: JOB_DEFAULTS,
 };
 
 /**
@@ -71,7 +74,7 @@ export function takeAddOptions(
   given: AddJobOptions,
   jobs: unknown,
   logger: Logger,
-): AddJobOptions {
+): AddJobOptions & Placement {
   if (needsNoCheck(set, given)) return given;
   const refused = { ...set.refused };
   for (const [field, words] of Object.entries(JOB_WORDS)) {
@@ -84,14 +87,10 @@ export function takeAddOptions(
       if (isSet || isNoDelay) delete refused[word];
     }
   }
-  return takeOptions({ ...set, refused }, given, logger);
+  return takeOptions({ ...set, refused }, withoutContextFields(set.owner, given, logger), logger);
 }
 
 /** The part of the options that the producer takes. */
 export function waitOf({ signal }: AddJobOptions): WaitOptions {
   return signal === undefined ? NO_SIGNAL : { signal };
-}
-
-function fieldOf(holder: unknown, name: string): unknown {
-  return typeof holder === "object" && holder !== null ? Reflect.get(holder, name) : undefined;
 }

@@ -4,7 +4,8 @@ import { checkedLater } from "../../core/options/option-kind.ts";
 import { conditionWords, idWords } from "../../core/options/write-words.ts";
 import { stderrLogger } from "../../grpc/stderr-logger.ts";
 import { checkTimingHeader, type JobTiming, timingHeaders } from "./job-timing.ts";
-import { headerList, type ProducerRecord } from "../producer/producer-record.ts";
+import { headerList, placed, type ProducerRecord } from "../producer/producer-record.ts";
+import type { Placement } from "../producer/send-options.ts";
 import { takeOptions } from "../take-options.ts";
 
 /** A job to add: a record, and when it runs. */
@@ -66,17 +67,18 @@ export function jobHeaders(
 }
 
 /**
- * The record of a job, without a topic yet. `defaults` apply where the job has no time or priority
- * of its own. Throws INVALID_REQUEST.
+ * The record of a job, without a topic yet. `defaults` apply where the job has no time,
+ * priority or partition of its own. Throws INVALID_REQUEST.
  */
 export function recordOf<Key, Value>(
   given: NewJob<Key, Value>,
   nowMs: number,
   logger: Logger,
-  defaults: JobTiming = {},
+  defaults: JobTiming & Placement = {},
 ): Omit<ProducerRecord<Key, Value>, "topic"> {
   // The whole check costs more than sending, so it runs only for a job with a strange field.
-  const job = hasKnownFields(given) ? given : withKnownFields(given, logger);
+  const known = hasKnownFields(given) ? given : withKnownFields(given, logger);
+  const job = placed(known, defaults.partition);
   if (job.value === undefined) {
     throw new CodedError("INVALID_REQUEST", "a job has no value: write add({ value })");
   }

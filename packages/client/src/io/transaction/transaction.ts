@@ -5,9 +5,9 @@ import type { OptionSet } from "../../core/options/option-check.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { Uninferred } from "../../core/uninferred.ts";
 import type { OffsetCommit } from "../consume/consumer-options.ts";
-import type { ProducerRecord } from "../producer/producer-record.ts";
+import { placed, type ProducerRecord } from "../producer/producer-record.ts";
 import type { SendBatch } from "../producer/producer-requests.ts";
-import { REFUSED_BESIDE_RECORDS } from "../producer/send-options.ts";
+import { lastArgument, takeSendOptions } from "../producer/send-options.ts";
 import type { SendResult } from "../../core/send-result.ts";
 import type { JobTiming } from "../queue/job-timing.ts";
 import { takeOptions } from "../take-options.ts";
@@ -32,15 +32,16 @@ interface JobQueue<Job> {
 
 const FOR_THE_TRANSACTION = "pass it to producer.transaction, for the whole transaction";
 
-/** These writes take no options, but programs pass those of the producer's and the consumer's calls. */
-function noOptions(owner: string, refused: Readonly<Record<string, string>> = {}): OptionSet {
+/** Programs pass the options of the producer's and the consumer's calls, but these have no signal. */
+function withoutSignal(set: OptionSet): OptionSet {
+  const rules = Object.entries(set.rules).filter(([name]) => name !== "signal");
   const hints = { signal: FOR_THE_TRANSACTION, timeoutMs: FOR_THE_TRANSACTION };
-  return { ...changeOptions(owner, refused), rules: {}, hints };
+  return { ...set, rules: Object.fromEntries(rules), hints };
 }
 
-const SEND_OPTIONS = noOptions("tx.send", REFUSED_BESIDE_RECORDS);
-const SEND_BATCH_OPTIONS = noOptions("tx.sendBatch", REFUSED_BESIDE_RECORDS);
-const COMMIT_OFFSETS_OPTIONS = noOptions("tx.commitOffsets");
+const SEND_OPTIONS = withoutSignal(lastArgument("tx.send"));
+const SEND_BATCH_OPTIONS = withoutSignal(lastArgument("tx.sendBatch"));
+const COMMIT_OFFSETS_OPTIONS = withoutSignal(changeOptions("tx.commitOffsets"));
 
 /**
  * The writes of one transaction; the argument of the function of `Producer.transaction`. They need
@@ -72,8 +73,8 @@ export class Transaction<Key = unknown, Value = unknown> {
   send(record: ProducerRecord<Key, Value>): Promise<SendResult>;
   send(record: ProducerRecord<Key, Value>, options?: object): Promise<SendResult> {
     return this.#open.write((writer) => {
-      takeOptions(SEND_OPTIONS, options, this.#logger);
-      return writer.send(record);
+      const { partition } = takeSendOptions(SEND_OPTIONS, options, record, this.#logger);
+      return writer.send(placed(record, partition));
     });
   }
 
@@ -81,8 +82,8 @@ export class Transaction<Key = unknown, Value = unknown> {
   sendBatch(batch: SendBatch<Key, Value>): Promise<readonly SendResult[]>;
   sendBatch(batch: SendBatch<Key, Value>, options?: object): Promise<readonly SendResult[]> {
     return this.#open.write((writer) => {
-      takeOptions(SEND_BATCH_OPTIONS, options, this.#logger);
-      return writer.sendBatch(batch);
+      const taken = takeSendOptions(SEND_BATCH_OPTIONS, options, batch.records, this.#logger);
+      return writer.sendBatch(placed(batch, taken.partition));
     });
   }
 
