@@ -1,6 +1,7 @@
 import type { ConfigEntry, TopicDescription } from "@stratalog/protocol";
 import { useState } from "preact/hooks";
 import { linkTo, navigate } from "../../browser/route.ts";
+import { erasesEvents } from "../../core/setting-risks.ts";
 import { callApi } from "../../data/api.ts";
 import { TextField } from "../../parts/controls.tsx";
 import { DeleteDialog, FormDialog } from "../../parts/dialog.tsx";
@@ -69,15 +70,21 @@ export function GrowTopicDialog({ topic: { name, partitions } }: { topic: TopicD
   );
 }
 
-export function TopicSettingDialog({ topic, entry }: { topic: string; entry: ConfigEntry }) {
+export function TopicSettingDialog({
+  topic,
+  entry,
+}: {
+  topic: TopicDescription;
+  entry: ConfigEntry;
+}) {
   const { name } = entry;
   const [value, setValue] = useState(entry.value);
   const change = value === "" ? { reset: [name] } : { set: [{ name, value }] };
   return (
     <FormDialog
-      title={`Change a setting of ${topic}`}
+      title={`Change a setting of ${topic.name}`}
       verb="Save"
-      submit={() => callApi("alterTopicConfig", { name: topic, ...change })}
+      submit={() => callApi("alterTopicConfig", { name: topic.name, ...change })}
     >
       <TextField
         label={name}
@@ -87,6 +94,12 @@ export function TopicSettingDialog({ topic, entry }: { topic: string; entry: Con
       />
       {name.startsWith("retention.") && (
         <Callout tone="warn">Records beyond a lower limit are deleted for good.</Callout>
+      )}
+      {erasesEvents(topic.config, { name, value }) && (
+        <Callout tone="warn">
+          With a key index and remove.done, an event is deleted from its stream for good once the
+          topic's queues have done it.
+        </Callout>
       )}
       {name === "remote.storage.enable" && (
         <Callout tone="warn">

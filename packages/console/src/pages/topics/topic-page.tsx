@@ -211,9 +211,7 @@ function SettingsTab({ topic }: { topic: TopicDescription }) {
                   look="quiet"
                   label="Change"
                   needs={[["alterTopic", topic.name]]}
-                  onClick={() =>
-                    openDialog(<TopicSettingDialog topic={topic.name} entry={entry} />)
-                  }
+                  onClick={() => openDialog(<TopicSettingDialog topic={topic} entry={entry} />)}
                 />
               </div>
             ),
