@@ -69,6 +69,20 @@ export function orForms(
   };
 }
 
+/**
+ * A kind whose unusable values count as left out, with a warning. It is for a new option whose name
+ * earlier releases ignored, so that programs may pass it with any value.
+ */
+export function orLeftOut(kind: OptionKind): OptionKind {
+  return {
+    ...kind,
+    convert(value) {
+      const converted = kind.convert?.(value);
+      return kind.accepts(converted) ? converted : null;
+    },
+  };
+}
+
 /** One of the given words. */
 export function oneOf(...words: readonly string[]): OptionKind {
   return {

@@ -8,6 +8,7 @@ import {
   objectWith,
   oneOf,
   orForms,
+  orLeftOut,
   signal,
   aText,
 } from "../../core/options/option-kind.ts";
@@ -131,7 +132,11 @@ export const RUN_OPTIONS: OptionSetOf<RunOptions> = {
     },
     orderBy: { kind: oneOf("partition", "key", "none") },
     readAhead: { kind: numberFrom(1, 100_000) },
-    timeoutMs: { kind: numberFrom(1, 2 ** 31 - 1), isNew: true, otherWords: ["timeout"] },
+    timeoutMs: {
+      kind: orLeftOut(numberFrom(1, 2 ** 31 - 1)),
+      isNew: true,
+      otherWords: ["timeout"],
+    },
     retry: {
       kind: orForms(objectWith("an object"), [true, null], [false, { attempts: 1 }]),
       parts: RETRY_OPTIONS,

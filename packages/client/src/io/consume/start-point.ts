@@ -1,17 +1,23 @@
-import { type OptionKind, orForms, placeOf } from "../../core/options/option-kind.ts";
+import { type OptionKind, orForms, orLeftOut, placeOf } from "../../core/options/option-kind.ts";
 import type { ReplayPoint } from "../replay/replay-options.ts";
 
 /** Where a consumer begins in a partition for which its group has no committed offset. */
 export type StartPoint = "earliest" | "latest" | ReplayPoint;
 
-/** The values of a consumer's `from`, with the words that the command line takes for them. */
-export const START_POINT: OptionKind = orForms(
+/** With the words that the command line takes. */
+const PLACE = orForms(
   placeOf(["earliest", "latest"], ["offset", "offsets", "timestamp"]),
   ["start", "earliest"],
   ["beginning", "earliest"],
   ["end", "latest"],
   ["now", "latest"],
 );
+
+/** The values of a consumer's `from`. */
+export const START_POINT: OptionKind = orLeftOut({
+  ...PLACE,
+  convert: (value) => (value instanceof Date ? { timestamp: value } : PLACE.convert?.(value)),
+});
 
 interface StartOptions {
   readonly from?: StartPoint;

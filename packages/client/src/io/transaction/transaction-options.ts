@@ -1,6 +1,6 @@
 import { changeOptions } from "../../core/options/call-options.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
-import { numberFrom } from "../../core/options/option-kind.ts";
+import { numberFrom, orLeftOut } from "../../core/options/option-kind.ts";
 
 /** Options of `Producer.transaction`. */
 export interface TransactionOptions {
@@ -22,19 +22,17 @@ export interface InitTransactionsOptions {
   readonly timeoutMs?: number;
 }
 
-const TIMEOUT = numberFrom(1, 2 ** 31 - 1);
+const TIMEOUT = orLeftOut(numberFrom(1, 2 ** 31 - 1));
 
 function withTimeout(owner: string): OptionSetOf<TransactionOptions> {
   const set = changeOptions(owner);
-  // Release 0.3.0 ignored the option, so a value without a meaning, such as 0, counts as left out.
-  const convert = (value: unknown): unknown => {
-    const converted = TIMEOUT.convert?.(value);
-    return TIMEOUT.accepts(converted) ? converted : null;
-  };
-  const kind = { ...TIMEOUT, convert };
   const otherWords = ["timeout", "transactionTimeout", "transactionTimeoutMs"];
   const hints = { transactionalId: "pass it to log.producer" };
-  return { ...set, rules: { ...set.rules, timeoutMs: { kind, isNew: true, otherWords } }, hints };
+  return {
+    ...set,
+    rules: { ...set.rules, timeoutMs: { kind: TIMEOUT, isNew: true, otherWords } },
+    hints,
+  };
 }
 
 /** The rules of the options of `transaction`. */
