@@ -5,7 +5,7 @@ import { warnOnce } from "../warn-once.ts";
 const OWN_FIELDS = ["id", "key", "headers", "timestamp", "partition", "priority"];
 
 /**
- * Programs pass a request, a job or a record as the options of a write, because it has their signal.
+ * Programs pass a request, a job or a record as the options of a write, because it has a signal.
  * Returns such an object without its own id, key and the like, which must neither be stored nor get
  * the write refused. Other options are returned as they are.
  */

@@ -15,7 +15,7 @@ const RECORD_FIELDS = ["key", "headers", "timestamp"];
 const ID_WORDS = idWords('give each record its own "id"');
 
 /** A partition in a call's last argument holds for the records that name none. */
-export interface Placement {
+export interface CallPartition {
   readonly partition?: number;
 }
 
@@ -86,7 +86,7 @@ export function takeSendOptions<Options extends object>(
   given: Options | undefined,
   records: unknown,
   logger: Logger,
-): Options & Placement {
+): Options & CallPartition {
   if (given === undefined || needsNoCheck(set, given)) return takeOptions(set, given, logger);
   return takeBesideRecords(set, withoutContextFields(set.owner, given, logger), records, logger);
 }

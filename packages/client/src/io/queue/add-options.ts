@@ -5,7 +5,7 @@ import { checkedLater } from "../../core/options/option-kind.ts";
 import { conditionWords } from "../../core/options/write-words.ts";
 import { withoutContextFields } from "../producer/context-fields.ts";
 import type { WaitOptions } from "../producer/producer-requests.ts";
-import { fieldOf, type Placement } from "../producer/send-options.ts";
+import { fieldOf, type CallPartition } from "../producer/send-options.ts";
 import { takeOptions } from "../take-options.ts";
 import type { JobTiming } from "./job-timing.ts";
 
@@ -74,7 +74,7 @@ export function takeAddOptions(
   given: AddJobOptions,
   jobs: unknown,
   logger: Logger,
-): AddJobOptions & Placement {
+): AddJobOptions & CallPartition {
   if (needsNoCheck(set, given)) return given;
   const refused = { ...set.refused };
   for (const [field, words] of Object.entries(JOB_WORDS)) {

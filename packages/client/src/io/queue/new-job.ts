@@ -5,7 +5,7 @@ import { conditionWords, idWords } from "../../core/options/write-words.ts";
 import { stderrLogger } from "../../grpc/stderr-logger.ts";
 import { checkTimingHeader, type JobTiming, timingHeaders } from "./job-timing.ts";
 import { headerList, placed, type ProducerRecord } from "../producer/producer-record.ts";
-import type { Placement } from "../producer/send-options.ts";
+import type { CallPartition } from "../producer/send-options.ts";
 import { takeOptions } from "../take-options.ts";
 
 /** A job to add: a record, and when it runs. */
@@ -74,7 +74,7 @@ export function recordOf<Key, Value>(
   given: NewJob<Key, Value>,
   nowMs: number,
   logger: Logger,
-  defaults: JobTiming & Placement = {},
+  defaults: JobTiming & CallPartition = {},
 ): Omit<ProducerRecord<Key, Value>, "topic"> {
   // The whole check costs more than sending, so it runs only for a job with a strange field.
   const known = hasKnownFields(given) ? given : withKnownFields(given, logger);
