@@ -236,6 +236,10 @@ describe("the options of streams and views", { timeout: 60_000 }, () => {
         expect(outcome).toMatchObject({ reason: { code: "INVALID_REQUEST" } });
       }
     }
+    for (const word of [{ dryRun: true }, { expected: "none" }, { id: "x" }]) {
+      const updated = stream.update("a", { ...sum, decide: () => [1] }, word);
+      await expect(updated).rejects.toThrow("the third argument of update");
+    }
     await expect(stream.append("a", [1], { expected: null })).rejects.toThrow("expected is null");
     expect((await stream.append("a", [1], { dryRun: false })).revision).toBe(0n);
   });

@@ -14,6 +14,7 @@ import { EventReader } from "./event-reader.ts";
 import { follow } from "./follow.ts";
 import { readKey, streamKey } from "./read-key.ts";
 import {
+  AFTER_UPDATE_OPTIONS,
   APPEND_OPTIONS,
   DELETE_OPTIONS,
   FOLLOW_OPTIONS,
@@ -145,7 +146,9 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
   async update<State>(
     key: Stream.StreamKey,
     options: Stream.UpdateOptions<Event, State>,
+    further?: object,
   ): Promise<Stream.UpdateResult<Event, State>> {
+    takeOptions(AFTER_UPDATE_OPTIONS, further, this.#cluster.environment.logger);
     const taken = takeOptions(UPDATE_OPTIONS, options, this.#cluster.environment.logger);
     this.#scope.check(taken.signal);
     // The check leaves null out, which is a state like any other.

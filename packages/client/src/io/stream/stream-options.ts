@@ -1,4 +1,4 @@
-import type { OptionSetOf } from "../../core/options/option-check.ts";
+import type { OptionSet, OptionSetOf } from "../../core/options/option-check.ts";
 import {
   aFunction,
   aText,
@@ -127,6 +127,19 @@ export const UPDATE_OPTIONS: OptionSetOf<UpdateOptions<unknown, unknown>> = {
   refused: { ...conditionWords(CHECKS_ITSELF), ...REFUSED_IN_WRITES },
   elsewhere: { expected: CHECKS_ITSELF },
   hints: { ...USE_A_SIGNAL, retry: 'write "attempts"' },
+};
+
+const IN_THE_COMMAND = 'put it into the second argument, beside "decide"';
+
+/** The rules of a third argument of `update`, which has none: `append` takes its options there. */
+export const AFTER_UPDATE_OPTIONS: OptionSet = {
+  owner: "the third argument of update",
+  code: "INVALID_REQUEST",
+  isLenient: true,
+  rules: {},
+  refusesDryRun: true,
+  refused: { ...conditionWords(CHECKS_ITSELF), ...idWords(IN_THE_COMMAND) },
+  hints: { signal: IN_THE_COMMAND, headers: IN_THE_COMMAND },
 };
 
 /** The rules of `follow`. */
