@@ -5,13 +5,13 @@
  * a committed offset is lost, the cluster does not become whole, or something is left over.
  */
 import { toolOptions } from "../../scripts/tool-options.ts";
-import { runHistory } from "./history.ts";
+import { runClusterHistory } from "../../test/kit/simulation/cluster-history.ts";
 
 const { seeds, from } = toolOptions({ seeds: 100, from: 1 });
 let failedCount = 0;
 for (let seed = from; seed < from + seeds; seed++) {
   try {
-    await runHistory(seed);
+    await runClusterHistory(seed);
   } catch (error) {
     failedCount++;
     console.error(String(error));

@@ -1,9 +1,9 @@
 import { brokerId, CodedError, present } from "@stratalog/base";
 import { stayingBrokers } from "@stratalog/metadata";
 import type { Services } from "@stratalog/services";
-import { CALL, ChangingCluster } from "../../test/kit/simulation/changing-cluster.ts";
-import { leftovers } from "../../test/kit/simulation/leftovers.ts";
-import { SteadyWriter } from "../../test/kit/simulation/steady-writer.ts";
+import { CALL, ChangingCluster } from "./changing-cluster.ts";
+import { leftovers } from "./leftovers.ts";
+import { SteadyWriter } from "./steady-writer.ts";
 
 const MACHINES = 6;
 const EPISODES = 5;
@@ -149,7 +149,7 @@ class History {
 }
 
 /** Lives through the history of one seed. Throws what went wrong, with the brokers' last lines. */
-export async function runHistory(seed: number): Promise<void> {
+export async function runClusterHistory(seed: number): Promise<void> {
   const founders = seed % 3 === 0 ? 1 : 3;
   using cluster = new ChangingCluster({ seed, founders, joiners: MACHINES - founders });
   await cluster.explained(`seed ${seed}`, new History(cluster).run(founders, seed % 2 === 0));
