@@ -1,4 +1,3 @@
-import process from "node:process";
 import { CodedError, encodeUtf8 } from "@stratalog/base";
 import { testSeeds } from "@stratalog/base/testing";
 import { BatchBuilder, decodeBatch, patchBaseOffset } from "@stratalog/record-batch";

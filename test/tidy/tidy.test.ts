@@ -12,6 +12,7 @@ import { checkLinks } from "./rules/links-rule.ts";
 import { checkNames, SHARED_NAMES } from "./rules/names-rule.ts";
 import { checkReach } from "./rules/reach-rule.ts";
 import { checkRelease } from "./rules/release-rule.ts";
+import { checkSeeds } from "./rules/seeds-rule.ts";
 import { checkShape } from "./rules/shape-rule.ts";
 import { checkWords } from "./rules/words-rule.ts";
 import { readSourceTree, type Violation } from "../kit/repository/source-tree.ts";
@@ -45,6 +46,10 @@ describe("the repository", () => {
 
   it("causes effects only through the doors made for them", () => {
     expect(report(checkDoors(tree))).toBe("");
+  });
+
+  it("has no test whose random choices escape TEST_SEED", () => {
+    expect(report(checkSeeds(tree))).toBe("");
   });
 
   it("keeps files short, narrow and well named", () => {
