@@ -35,9 +35,36 @@ function aboutOf(path) {
     .split(/[.:](?:\s|$)/)[0];
 }
 
+/** How long a programme runs by default, if it has an option for that. */
+function timeOf(path) {
+  const options = /\{[^}]*\bminutes: (\d+)\b/.exec(readFileSync(path, "utf8"));
+  return options === null ? "" : `${options[1]} min`;
+}
+
+/** The lab's programmes under their subjects, each with its time where that is known. */
+function labLines(known, width) {
+  const subjects = JSON.parse(readFileSync(join(root, "lab", "subjects.json"), "utf8"));
+  const listed = Object.values(subjects).flat();
+  const others = [...known.keys()].filter((name) => !listed.includes(name));
+  const sections = Object.entries({ ...subjects, Other: others }).flatMap(([subject, names]) => {
+    const lines = names
+      .filter((name) => known.has(name))
+      .map((name) => {
+        const path = known.get(name);
+        return `  ${name.padEnd(width)}  ${timeOf(path).padStart(6)}  ${aboutOf(path)}`;
+      });
+    return lines.length === 0 ? [] : ["", subject, ...lines];
+  });
+  const note = "A time is the default of --minutes. The others run until their work is done.";
+  return [...sections, "", note];
+}
+
 function list(known) {
   const width = Math.max(...[...known.keys()].map((name) => name.length));
-  const lines = [...known].map(([name, path]) => `  ${name.padEnd(width)}  ${aboutOf(path)}`);
+  const lines =
+    folder === "lab"
+      ? labLines(known, width)
+      : [...known].map(([name, path]) => `  ${name.padEnd(width)}  ${aboutOf(path)}`);
   return `npm run ${folder} -- NAME [options]; --help after a name tells more\n${lines.join("\n")}\n`;
 }
 
@@ -58,7 +85,9 @@ const conditions = folder === "lab" ? ["-C", "@stratalog/source"] : [];
 const child = spawn(
   process.execPath,
   [
-    join(root, "node_modules/tsx/dist/cli.mjs"),
+    // The `tsx` command would kill a programme that is too busy to confirm Ctrl-C within some
+    // milliseconds, and the processes that the programme has started would stay.
+    `--import=${import.meta.resolve("tsx")}`,
     ...conditions,
     path,
     ...words.slice(hasName ? 1 : 0),
