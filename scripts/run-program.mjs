@@ -29,9 +29,10 @@ const END_MS_MAX = 20_000;
 
 /**
  * Runs a Node program; resolves to its exit code, whether its time was over and, when captured, what
- * it wrote.
+ * it wrote. `stop` is an AbortSignal that kills the program. A caller that passes one handles Ctrl-C
+ * itself; otherwise Ctrl-C ends both the program and this process.
  */
-export function runProgram(args, { capture, timeoutMs, env = {} }) {
+export function runProgram(args, { capture, timeoutMs, env = {}, stop }) {
   return new Promise((resolve) => {
     const child = spawn(process.execPath, args, {
       cwd: root,
@@ -54,7 +55,10 @@ export function runProgram(args, { capture, timeoutMs, env = {} }) {
       // After the other programs have the signal too.
       setImmediate(() => process.exit(1));
     };
-    for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, passOn);
+    const kill = () => signalAll("SIGKILL");
+    if (stop === undefined) for (const name of ["SIGINT", "SIGTERM"]) process.once(name, passOn);
+    else if (stop.aborted) kill();
+    else stop.addEventListener("abort", kill);
     let output = "";
     child.stdout?.on("data", (chunk) => (output += chunk));
     child.stderr?.on("data", (chunk) => (output += chunk));
@@ -68,7 +72,8 @@ export function runProgram(args, { capture, timeoutMs, env = {} }) {
     child.on("close", (code, signal) => {
       clearTimeout(timer);
       for (const name of ["SIGINT", "SIGTERM"]) process.off(name, passOn);
-      if (isOverdue) signalAll("SIGKILL");
+      stop?.removeEventListener("abort", kill);
+      if (isOverdue) kill();
       const why = isOverdue ? `ended at its limit of ${timeoutMs / 1000} s` : `ended by ${signal}`;
       if (isOverdue || signal !== null) output += `${why}\n`;
       if (!capture) process.stdout.write(output);

@@ -53,7 +53,8 @@ export function chosen<Name extends string>(
   return all.filter((name) => words.length === 0 || words.includes(name));
 }
 
-function refuse(message: string): never {
+/** Ends the process with code 2 and a message about its command line. */
+export function refuse(message: string): never {
   const name = process.env["npm_lifecycle_event"] ?? basename(process.argv[1] ?? "");
   process.stderr.write(`${name}: ${message}\n`);
   process.exit(2);

@@ -12,6 +12,7 @@ const OUTPUT_LINES_MAX = 40;
  * @typedef {object} Run
  * @property {number} fileCount
  * @property {{ path: string, durationMs: number }[]} files those that have ended
+ * @property {string[]} interrupted the files that were running when `stop` ended the run
  * @property {number} passed
  * @property {number} failed
  * @property {number} skipped
@@ -19,14 +20,16 @@ const OUTPUT_LINES_MAX = 40;
  */
 
 /**
- * Calls `onFailure` with each failure as its file ends, and `onProgress` after each file.
+ * Calls `onFailure` with each failure as its file ends, and `onProgress` after each file. A run that
+ * `stop` ends has not failed for that reason.
  * @param {string[]} args for vitest
- * @param {{ env: object, timeoutMs: number, onFailure: Function, onProgress: Function }} options
+ * @param {{ env: object, timeoutMs: number, onFailure: Function, onProgress: Function, stop?: AbortSignal }} options
  * @returns {Promise<Run>}
  */
-export async function runVitest(args, { env, timeoutMs, onFailure, onProgress }) {
+export async function runVitest(args, { env, timeoutMs, onFailure, onProgress, stop }) {
   const scratch = mkdtempSync(join(tmpdir(), "stratalog-test-"));
-  process.once("exit", () => rmSync(scratch, { recursive: true, force: true }));
+  const removeScratch = () => rmSync(scratch, { recursive: true, force: true });
+  process.once("exit", removeScratch);
   const events = new JsonLines(join(scratch, "events.jsonl"));
   const skips = new JsonLines(join(scratch, "skips.jsonl"));
   const run = { fileCount: 0, files: [], passed: 0, failed: 0, skipped: 0, skips: [] };
@@ -55,18 +58,23 @@ export async function runVitest(args, { env, timeoutMs, onFailure, onProgress })
     {
       capture: true,
       timeoutMs,
+      stop,
       // Brokers refuse unknown variables that begin with STRATALOG_.
       env: { ...env, TEST_EVENTS_PATH: events.path, STRATALOG_SKIPS: skips.path },
     },
   );
   clearInterval(timer);
   follow();
+  run.skips = skips.readNew();
+  process.off("exit", removeScratch);
+  removeScratch();
+  if (stop?.aborted) return { ...run, interrupted: [...unfinished] };
   for (const path of unfinished) fail({ path, error: "The file did not finish.", output: "" });
   if (isOverdue || (code !== 0 && run.failed === 0)) {
     const error = run.fileCount === 0 ? "No test was run." : `Vitest exited with code ${code}.`;
     fail({ error, output: output.split("\n").slice(-OUTPUT_LINES_MAX).join("\n") });
   }
-  return { ...run, skips: skips.readNew() };
+  return { ...run, interrupted: [] };
 }
 
 /** A file to which other processes append JSON objects, one a line. */
