@@ -1,5 +1,6 @@
 export type { Acks } from "./acks.ts";
 export { assert, present, unreachable } from "./assert.ts";
+export { type Backoff, backoffDelayMs } from "./backoff.ts";
 export { BoundedQueue } from "./bounded-queue.ts";
 export { looksBinary } from "./binary.ts";
 export type { Brand } from "./brand.ts";
@@ -21,6 +22,7 @@ export { SUBCODE } from "./error-subcodes.ts";
 export { FIRST_FEATURE_LEVELS, type FeatureLevels } from "./feature-levels.ts";
 export * from "./ids.ts";
 export { formatBytes } from "./format-bytes.ts";
+export { groupBy } from "./group-by.ts";
 export {
   decodeJson,
   encodeJson,
@@ -31,6 +33,7 @@ export {
   ShapeError,
   shape,
 } from "./json-shape.ts";
+export { mapConcurrently } from "./map-concurrently.ts";
 export { machineClock } from "./node/machine-clock.ts";
 export { machineRandom } from "./node/machine-random.ts";
 export { machineTime } from "./node/machine-time.ts";
@@ -46,6 +49,7 @@ export type { Time } from "./ports/time.ts";
 export { afterPeriod, type SleepSignal, sleep, type Timer, type Timers } from "./ports/timers.ts";
 export { type StateFormat, stateFormat } from "./state-format.ts";
 export { RefusalLog } from "./refusal-log.ts";
+export { retry } from "./retry.ts";
 export { SeededRandom } from "./seeded-random.ts";
 export { laterRelease, unreadable } from "./stored-format.ts";
 export { type Startable } from "./startable.ts";

@@ -37,7 +37,11 @@ export function afterPeriod(timers: Timers, periodMs: number, task: () => void):
 }
 
 /** Resolves after `delayMs`, or rejects with the signal's reason as soon as it aborts. */
-export function sleep(timers: Timers, delayMs: number, signal?: SleepSignal): Promise<void> {
+export function sleep(
+  timers: Pick<Timers, "after">,
+  delayMs: number,
+  signal?: SleepSignal,
+): Promise<void> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted === true) {
       reject(signal.reason);
