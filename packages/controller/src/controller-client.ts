@@ -1,11 +1,12 @@
 import {
+  type Backoff,
   brokerId,
   type BrokerId,
   type Clock,
   CodedError,
   type ErrorCode,
   present,
-  sleep,
+  retry,
   type Timers,
   withTimeout,
 } from "@stratalog/base";
@@ -24,7 +25,7 @@ import type { ControllerReplica } from "./metadata-machine.ts";
  * over.
  */
 const ATTEMPT_MS = 3_000;
-const BACKOFF_MS = { first: 20, max: 500 };
+const BACKOFF: Backoff = { firstMs: 20, maxMs: 500 };
 
 /** Nothing was done, and the same command may succeed later or elsewhere. */
 const RETRIED: ReadonlySet<ErrorCode> = new Set([
@@ -84,25 +85,28 @@ export class RetryingControllerClient implements Controller {
   ): Promise<ControllerResponseOf<C>> {
     const { clock, timers } = this.#options;
     const deadlineMs = clock.monotonicMs() + options.timeoutMs;
-    let backoffMs = BACKOFF_MS.first;
-    for (;;) {
+    const attempt = async (): Promise<ControllerResponse> => {
       const leftMs = deadlineMs - clock.monotonicMs();
       try {
-        const response = await this.#attempt(command, Math.max(1, Math.min(leftMs, ATTEMPT_MS)));
-        // The answer was checked against the shape for this type of command.
-        return response as ControllerResponseOf<C>;
+        return await this.#attempt(command, Math.max(1, Math.min(leftMs, ATTEMPT_MS)));
       } catch (error) {
         const failure = CodedError.from(error);
         this.#chooseNextTarget(failure);
-        const canRepeat = RETRIED.has(failure.code) || this.#isRepeatable(command, failure);
-        if (!canRepeat) throw failure;
-        if (clock.monotonicMs() + backoffMs >= deadlineMs) {
-          throw unavailable(failure, options.timeoutMs);
-        }
+        throw failure;
       }
-      await sleep(timers, backoffMs);
-      backoffMs = Math.min(2 * backoffMs, BACKOFF_MS.max);
-    }
+    };
+    const response = await retry(attempt, {
+      timers,
+      backoff: BACKOFF,
+      deadline: { clock, atMs: deadlineMs },
+      shouldRetry: (error) => {
+        const failure = CodedError.from(error);
+        return RETRIED.has(failure.code) || this.#isRepeatable(command, failure);
+      },
+      errorAtLimit: (error) => unavailable(CodedError.from(error), options.timeoutMs),
+    });
+    // The answer was checked against the shape for this type of command.
+    return response as ControllerResponseOf<C>;
   }
 
   async #attempt(command: ControllerCommand, timeoutMs: number): Promise<ControllerResponse> {

@@ -1,4 +1,4 @@
-import { CodedError, sleep } from "@stratalog/base";
+import { CodedError, retry } from "@stratalog/base";
 import type { BatchRange, BatchRead } from "@stratalog/log-store";
 import type { ArchiveState } from "../core/archive-state.ts";
 import type { ArchivePlace } from "../core/object-name.ts";
@@ -7,8 +7,8 @@ import { Catalog } from "./catalog.ts";
 import { StoredPartition } from "./stored-partition.ts";
 
 const DELETED: BatchRead = { kind: "below-log-start" };
-/** Pauses before further attempts. A reader hears of a failure only after the last. */
-const RETRY_PAUSES_MS = [100, 400];
+/** A reader hears of a failure only after the last attempt. */
+const RETRIES = { maxAttempts: 3, backoff: { firstMs: 100, factor: 4 } };
 /** A failure waits so long for the session that asked. */
 const FAILURE_KEPT_MS = 10_000;
 /** A failed read counts as trouble for so long, unless that offset is read or deleted. */
@@ -86,18 +86,14 @@ export class ArchiveReader {
 
   /** Runs requests about an offset, and again after a failure. Rejects with STORAGE_DAMAGED. */
   async retrying<T>(offset: number, work: () => Promise<T>): Promise<T> {
-    for (let attempt = 0; ; attempt++) {
-      try {
-        const result = await work();
-        if (this.#lastFailure?.offset === offset) this.#lastFailure = undefined;
-        return result;
-      } catch (error) {
-        this.#catalog.forget();
-        const pauseMs = RETRY_PAUSES_MS[attempt];
-        if (pauseMs === undefined) throw this.#fail(offset, error);
-        await sleep(this.#bucket.options.timers, pauseMs);
-      }
-    }
+    const result = await retry(work, {
+      ...RETRIES,
+      timers: this.#bucket.options.timers,
+      onFailure: () => this.#catalog.forget(),
+      errorAtLimit: (error) => this.#fail(offset, error),
+    });
+    if (this.#lastFailure?.offset === offset) this.#lastFailure = undefined;
+    return result;
   }
 
   /** For every second. */

@@ -1,7 +1,6 @@
-import type { Clock, Random } from "@stratalog/base";
+import { type Backoff, backoffDelayMs, type Clock, type Random } from "@stratalog/base";
 
-const FIRST_PAUSE_MS = 500;
-const PAUSE_MS_MAX = 60_000;
+const BACKOFF: Backoff = { firstMs: 500, maxMs: 60_000 };
 
 /** Work against the store that is tried again after a failure, ever more slowly. */
 export class Chore {
@@ -40,7 +39,7 @@ export class Chore {
       this.#failureCount = 0;
     } catch (error) {
       this.trouble = error instanceof Error ? error.message : String(error);
-      const boundMs = Math.min(PAUSE_MS_MAX, FIRST_PAUSE_MS * 2 ** this.#failureCount++);
+      const boundMs = backoffDelayMs(BACKOFF, ++this.#failureCount);
       this.pause(boundMs * (0.5 + this.#random.fraction() / 2));
     } finally {
       this.#runningCount--;

@@ -1,4 +1,4 @@
-import { CodedError, sleep } from "@stratalog/base";
+import { CodedError, retry } from "@stratalog/base";
 import {
   baseOffsetOf,
   endOffsetOf,
@@ -15,7 +15,7 @@ export const BLOCK_BYTES_MAX = 1024 * 1024;
 /** Batches beyond this much decompressed data are left to the next read. */
 const PLAIN_BYTES_MAX = 8 * 1024 * 1024;
 /** Enough to outlast the election after a broker's death. */
-const RETRY_PAUSES_MS = [100, 400, 1_000];
+const RETRIES = { maxAttempts: 4, backoff: { firstMs: 100, factor: 4, maxMs: 1_000 } };
 
 /** The offsets [start, end) of a partition. */
 export interface OffsetSpan {
@@ -80,19 +80,12 @@ export function recordsWithin(
   return records.filter(({ offset }) => offset >= start && offset < end);
 }
 
-async function fetchPatiently(read: Parameters<typeof fetchStoredBatches>[0]) {
-  for (let attempt = 0; ; attempt++) {
-    try {
-      const fetched = await fetchStoredBatches(read);
-      if (fetched.batches.length > 0 || fetched.nextOffset > read.offset) return fetched;
-      throw new CodedError(
-        "OFFSET_NOT_AVAILABLE",
-        `there is no record at offset ${read.offset} yet`,
-      );
-    } catch (error) {
-      const pauseMs = RETRY_PAUSES_MS[attempt];
-      if (pauseMs === undefined || !CodedError.from(error).retriable) throw error;
-      await sleep(browserTimers, pauseMs);
-    }
-  }
+function fetchPatiently(read: Parameters<typeof fetchStoredBatches>[0]) {
+  const attempt = async () => {
+    const fetched = await fetchStoredBatches(read);
+    if (fetched.batches.length > 0 || fetched.nextOffset > read.offset) return fetched;
+    throw new CodedError("OFFSET_NOT_AVAILABLE", `there is no record at offset ${read.offset} yet`);
+  };
+  const shouldRetry = (error: unknown): boolean => CodedError.from(error).retriable;
+  return retry(attempt, { ...RETRIES, timers: browserTimers, shouldRetry });
 }

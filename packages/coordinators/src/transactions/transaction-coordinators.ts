@@ -1,4 +1,11 @@
-import { type BrokerId, CodedError, type GroupId, present, refusalError } from "@stratalog/base";
+import {
+  type BrokerId,
+  CodedError,
+  groupBy,
+  type GroupId,
+  present,
+  refusalError,
+} from "@stratalog/base";
 import { coordinatorPartition } from "@stratalog/groups";
 import { type MetadataImage, topicByName } from "@stratalog/metadata";
 import type {
@@ -129,16 +136,10 @@ function detailsOf(producer: TransactionalProducer, image: MetadataImage): Trans
 
 /** Participants by topic, sorted. Those of deleted topics are left out. */
 function namesOf(groups: Iterable<number>, image: MetadataImage): readonly NamedPartitions[] {
-  const byTopic = new Map<string, number[]>();
-  for (const group of groups) {
-    const name = partitionOfGroup(image, group);
-    if (name === undefined) continue;
-    const numbers = byTopic.get(name.topic) ?? [];
-    byTopic.set(name.topic, numbers);
-    numbers.push(name.partition);
-  }
-  return Array.from(byTopic, ([topic, numbers]) => ({
+  const names = [...groups].flatMap((group) => partitionOfGroup(image, group) ?? []);
+  const byTopic = groupBy(names, ({ topic }) => topic);
+  return Array.from(byTopic, ([topic, own]) => ({
     topic,
-    partitions: numbers.toSorted((a, b) => a - b),
+    partitions: own.map(({ partition }) => partition).toSorted((a, b) => a - b),
   })).toSorted((a, b) => (a.topic < b.topic ? -1 : 1));
 }

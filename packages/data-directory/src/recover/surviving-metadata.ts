@@ -1,5 +1,6 @@
 import {
   CONTROLLER_GROUP,
+  groupBy,
   groupNumber,
   type PartitionNumber,
   present,
@@ -50,15 +51,12 @@ export function withNewerPartitions(
   image: MetadataImage,
   newer: readonly LogSurvey[],
 ): MetadataImage {
-  const byTopic = new Map<string | undefined, LogSurvey[]>();
-  for (const log of newer.toSorted((a, b) => a.group - b.group)) {
-    // Coordinator logs are skipped. Consumer groups are mapped to them by their topic's partition
-    // count, which the surviving logs do not reveal.
-    if (log.kind !== "partition") continue;
-    const logs = byTopic.get(log.topicId) ?? [];
-    logs.push(log);
-    byTopic.set(log.topicId, logs);
-  }
+  // Coordinator logs are skipped. Consumer groups are mapped to them by their topic's partition
+  // count, which the surviving logs do not reveal.
+  const logs = newer
+    .filter(({ kind }) => kind === "partition")
+    .toSorted((a, b) => a.group - b.group);
+  const byTopic = groupBy(logs, ({ topicId }) => topicId);
   return [...byTopic.values()].reduce(withTopicOf, image);
 }
 

@@ -1,7 +1,7 @@
-import { CodedError, sleep, type Timers } from "@stratalog/base";
+import { CodedError, retry, type Timers } from "@stratalog/base";
 import { type ObjectStore, StoreFailure, type StoreTrouble } from "@stratalog/object-store";
 
-const PAUSES_MS = [250, 1_000, 4_000];
+const RETRIES = { maxAttempts: 4, backoff: { firstMs: 250, factor: 4 } };
 const PASSING: ReadonlySet<StoreTrouble> = new Set(["unreachable", "slow", "overloaded"]);
 
 /**
@@ -13,23 +13,21 @@ export function patientStore(
   timers: Timers,
   signal?: AbortSignal,
 ): ObjectStore {
+  const shouldRetry = (error: unknown): boolean =>
+    signal?.aborted !== true && error instanceof StoreFailure && PASSING.has(error.trouble);
   const patiently = async <T>(call: () => Promise<T>): Promise<T> => {
-    for (let attempt = 0; ; attempt++) {
-      try {
-        signal?.throwIfAborted();
-        return await call();
-      } catch (error) {
-        if (signal?.aborted === true)
-          throw new CodedError("ABORTED", "interrupted: repeat the command to go on");
-        if (!(error instanceof StoreFailure)) throw error;
-        const isPassing = PASSING.has(error.trouble);
-        const pauseMs = isPassing ? PAUSES_MS[attempt] : undefined;
-        if (pauseMs === undefined) {
-          const code = isPassing ? "REQUEST_TIMED_OUT" : "INVALID_CONFIG";
-          throw new CodedError(code, error.message, { cause: error });
-        }
-        await sleep(timers, pauseMs);
-      }
+    const attempt = (): Promise<T> => {
+      signal?.throwIfAborted();
+      return call();
+    };
+    try {
+      return await retry(attempt, { ...RETRIES, timers, shouldRetry });
+    } catch (error) {
+      if (signal?.aborted === true)
+        throw new CodedError("ABORTED", "interrupted: repeat the command to go on");
+      if (!(error instanceof StoreFailure)) throw error;
+      const code = PASSING.has(error.trouble) ? "REQUEST_TIMED_OUT" : "INVALID_CONFIG";
+      throw new CodedError(code, error.message, { cause: error });
     }
   };
   const refuse = () => Promise.reject(new Error("a restore or recovery changes no object"));

@@ -1,4 +1,4 @@
-import { assert, type Brand, type PartitionNumber, type TopicId } from "@stratalog/base";
+import { assert, type Brand, groupBy, type PartitionNumber, type TopicId } from "@stratalog/base";
 
 /** One partition as text, `<topic id>:<partition>`, so that it can be an element of a set. */
 export type PartitionKey = Brand<string, "PartitionKey">;
@@ -36,14 +36,12 @@ export function comparePartitionKeys(a: PartitionKey, b: PartitionKey): number {
 
 /** Groups keys by topic, sorted. */
 export function partitionsByTopic(keys: Iterable<PartitionKey>): readonly TopicPartitionList[] {
-  const byTopic = new Map<TopicId, number[]>();
-  for (const key of [...keys].toSorted(comparePartitionKeys)) {
-    const { topicId, partition } = parsePartitionKey(key);
-    const partitions = byTopic.get(topicId);
-    if (partitions === undefined) byTopic.set(topicId, [partition]);
-    else partitions.push(partition);
-  }
-  return [...byTopic].map(([topicId, partitions]) => ({ topicId, partitions }));
+  const sorted = [...keys].toSorted(comparePartitionKeys).map(parsePartitionKey);
+  const byTopic = groupBy(sorted, ({ topicId }) => topicId);
+  return Array.from(byTopic, ([topicId, named]) => ({
+    topicId,
+    partitions: named.map(({ partition }) => partition),
+  }));
 }
 
 /** The inverse of {@link partitionsByTopic}. */

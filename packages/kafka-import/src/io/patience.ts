@@ -1,4 +1,4 @@
-import { CodedError, sleep, type Time } from "@stratalog/base";
+import { type Backoff, CodedError, retry, type Time } from "@stratalog/base";
 
 /** Whom an import waits for, and how long. */
 export interface PatienceOptions {
@@ -9,7 +9,7 @@ export interface PatienceOptions {
   readonly note: (text: string) => void;
 }
 
-const PAUSE_MS = { first: 50, max: 1_000 };
+const BACKOFF: Backoff = { firstMs: 50, maxMs: 1_000 };
 /** Elections are shorter, and need no word. */
 const QUIET_MS = 3_000;
 const NOTE_INTERVAL_MS = 10_000;
@@ -24,23 +24,28 @@ export class Patience {
   }
 
   /** Repeats an action until it succeeds, fails for good, or has failed for too long. */
-  async insist<T>(action: () => Promise<T>): Promise<T> {
+  insist<T>(action: () => Promise<T>): Promise<T> {
     const { time, signal, patienceMs, note } = this.#options;
+    // The limit counts from the first failure, because one attempt may rightly take long.
     let sinceMs: number | undefined;
-    for (let pauseMs = PAUSE_MS.first; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS.max)) {
+    const shouldRetry = (thrown: unknown): boolean => {
+      const error = CodedError.from(thrown);
+      const nowMs = time.clock.monotonicMs();
+      sinceMs ??= nowMs;
+      if (!error.retriable || nowMs - sinceMs >= patienceMs) return false;
+      if (nowMs - sinceMs >= QUIET_MS && nowMs - this.#notedAtMs >= NOTE_INTERVAL_MS) {
+        this.#notedAtMs = nowMs;
+        note(`waiting: ${error.message}`);
+      }
+      return true;
+    };
+    const attempt = async (): Promise<T> => {
       try {
         return await action();
-      } catch (thrown) {
-        const error = CodedError.from(thrown);
-        const nowMs = time.clock.monotonicMs();
-        sinceMs ??= nowMs;
-        if (!error.retriable || nowMs - sinceMs >= patienceMs) throw error;
-        if (nowMs - sinceMs >= QUIET_MS && nowMs - this.#notedAtMs >= NOTE_INTERVAL_MS) {
-          this.#notedAtMs = nowMs;
-          note(`waiting: ${error.message}`);
-        }
+      } catch (error) {
+        throw CodedError.from(error);
       }
-      await sleep(time.timers, pauseMs, signal);
-    }
+    };
+    return retry(attempt, { timers: time.timers, backoff: BACKOFF, signal, shouldRetry });
   }
 }

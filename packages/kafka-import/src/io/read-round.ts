@@ -1,8 +1,7 @@
-import { CodedError, present, sleep } from "@stratalog/base";
+import { CodedError, groupBy, present, sleep } from "@stratalog/base";
 import { fetchApi, KAFKA_ERRORS, NO_UUID, type ResponseOf } from "@stratalog/kafka-protocol";
 import { committedBatches } from "../core/committed-batches.ts";
 import { importError } from "../core/import-error.ts";
-import { listsBy } from "../core/lists-by.ts";
 import { labelOf, type SourcePartition } from "../core/source-facts.ts";
 import { checkAnswer } from "../kafka/kafka-failure.ts";
 import { leaderless, READ_COMMITTED, sourceRanges } from "../kafka/source-topics.ts";
@@ -71,7 +70,7 @@ class Round {
         return [];
       }
     });
-    const byLeader = [...listsBy(readings, ({ place }) => place.leaderId)];
+    const byLeader = [...groupBy(readings, ({ place }) => place.leaderId)];
     const maxBytes = Math.max(MIB, Math.floor(ANSWERS_BYTES / byLeader.length));
     await Promise.all(byLeader.map(([id, led]) => this.#readLeader(id, new Set(led), maxBytes)));
     if (this.#fatal === undefined && this.#passing !== undefined) throw this.#passing;
@@ -224,7 +223,7 @@ function isEmpty({ records }: Fetched): boolean {
 }
 
 function requestFor(line: ReadonlySet<Reading>, maxBytes: number) {
-  const topics = [...listsBy(line, ({ place }) => place.topic)].map(([topic, readings]) => ({
+  const topics = [...groupBy(line, ({ place }) => place.topic)].map(([topic, readings]) => ({
     topic,
     topicId: readings[0]?.place.topicId ?? NO_UUID,
     partitions: readings.map(({ read, place }) => ({

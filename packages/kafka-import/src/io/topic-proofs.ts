@@ -1,10 +1,10 @@
+import { groupBy } from "@stratalog/base";
 import { loadCodec } from "@stratalog/record-batch";
 import { RecordComparison } from "../core/record-comparison.ts";
 import { labelOf, type SourceTopic } from "../core/source-facts.ts";
 import { settingIn } from "../core/topic-state.ts";
 import type { ImportSession } from "./import-session.ts";
 import { inParallel } from "./in-parallel.ts";
-import { listsBy } from "../core/lists-by.ts";
 import type { PartitionCopy } from "./partition-copy.ts";
 import { PartitionProof } from "./partition-proof.ts";
 import { isUnfinished, readRound } from "./read-round.ts";
@@ -38,7 +38,7 @@ export class TopicProofs {
   async prove(copies: readonly PartitionCopy[]): Promise<void> {
     await loadCodec("zstd");
     const fresh = copies.filter((copy) => !this.#proofs.has(labelOf(copy)));
-    await inParallel([...listsBy(fresh, (copy) => copy.topic).values()], (some) => this.#add(some));
+    await inParallel([...groupBy(fresh, (copy) => copy.topic).values()], (some) => this.#add(some));
     for (const copy of copies) {
       const proof = this.#proofs.get(labelOf(copy));
       if (proof === undefined) continue;
@@ -53,7 +53,7 @@ export class TopicProofs {
 
   /** The verdict, once the source stands still and all is proven. Throws at a difference. */
   conclude(): readonly ProvenTopic[] {
-    const byTopic = [...listsBy(this.#proofs.values(), ({ topic }) => topic)];
+    const byTopic = [...groupBy(this.#proofs.values(), ({ topic }) => topic)];
     return byTopic
       .toSorted(([a], [b]) => (a < b ? -1 : 1))
       .map(([name, proofs]) => {

@@ -1,5 +1,5 @@
 // What the source tells about its topics. Nothing here is repeated after a failure.
-import { CodedError, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
+import { CodedError, groupBy, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
 import {
   describeConfigsApi,
   describeLogDirsApi,
@@ -7,7 +7,6 @@ import {
   listOffsetsApi,
 } from "@stratalog/kafka-protocol";
 import { importError } from "../core/import-error.ts";
-import { listsBy } from "../core/lists-by.ts";
 import {
   labelOf,
   type SourcePartition,
@@ -147,8 +146,8 @@ async function atLeaders(
 ): Promise<void> {
   const orphan = partitions.find(({ leaderId }) => leaderId < 0);
   if (orphan !== undefined) throw leaderless(orphan);
-  const byLeader = [...listsBy(partitions, ({ leaderId }) => leaderId)];
-  await Promise.all(byLeader.map(([id, led]) => ask(id, [...listsBy(led, ({ topic }) => topic)])));
+  const byLeader = [...groupBy(partitions, ({ leaderId }) => leaderId)];
+  await Promise.all(byLeader.map(([id, led]) => ask(id, [...groupBy(led, ({ topic }) => topic)])));
 }
 
 function numbersOf(partitions: readonly SourcePartition[]): readonly number[] {

@@ -1,4 +1,4 @@
-import { PersistentMap } from "@stratalog/base";
+import { groupBy, PersistentMap } from "@stratalog/base";
 import type { MetadataImage, TopicImage } from "./image.ts";
 import type { QueueImage } from "./queue-image.ts";
 
@@ -9,13 +9,10 @@ export interface PlacedQueue {
 }
 
 const queuesByName = PersistentMap.summarizer((topics: Iterable<TopicImage>) => {
-  const named = new Map<string, PlacedQueue[]>();
-  for (const topic of topics) {
-    for (const queue of topic.queues ?? []) {
-      named.set(queue.name, [...(named.get(queue.name) ?? []), { topic, queue }]);
-    }
-  }
-  return named;
+  const placed = [...topics].flatMap((topic) =>
+    (topic.queues ?? []).map((queue): PlacedQueue => ({ topic, queue })),
+  );
+  return groupBy(placed, ({ queue }) => queue.name);
 });
 
 /** The queues of a name. Only joins can give a name a second topic. */

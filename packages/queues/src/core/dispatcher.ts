@@ -1,4 +1,4 @@
-import type { Random } from "@stratalog/base";
+import { groupBy, type Random } from "@stratalog/base";
 import { DUE_MS_MAX } from "@stratalog/record-batch";
 import { isBlamed, isSuspect } from "./crash-blame.ts";
 import { cutFailure, cutText, LOCK_EXPIRED } from "./failures.ts";
@@ -299,11 +299,5 @@ export class Dispatcher {
 }
 
 function byFailedCount(runs: readonly JobRun[]): Iterable<readonly JobRun[]> {
-  const groups = new Map<number, JobRun[]>();
-  for (const run of runs) {
-    const group = groups.get(run.failedCount) ?? [];
-    groups.set(run.failedCount, group);
-    group.push(run);
-  }
-  return groups.values();
+  return groupBy(runs, ({ failedCount }) => failedCount).values();
 }

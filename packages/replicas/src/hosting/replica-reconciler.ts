@@ -1,4 +1,10 @@
-import type { BrokerId, GroupNumber, Logger, Timers } from "@stratalog/base";
+import {
+  type BrokerId,
+  type GroupNumber,
+  type Logger,
+  mapConcurrently,
+  type Timers,
+} from "@stratalog/base";
 import { type GroupDescriptor, isContradiction } from "@stratalog/log-store";
 import type { MetadataImage, TopicImage } from "@stratalog/metadata";
 import type { RunningReplica } from "./hosting.ts";
@@ -196,18 +202,14 @@ export class ReplicaReconciler {
   async #runAll(tasks: readonly Task[], parallelMax = REMOVALS_MAX): Promise<number> {
     const { logger } = this.#options;
     let failures = 0;
-    const pending = tasks[Symbol.iterator]();
-    const work = async (): Promise<void> => {
-      for (const task of pending) {
-        try {
-          await task();
-        } catch (error) {
-          failures++;
-          logger.error({ error }, "a replica could not be opened or removed; retrying");
-        }
+    await mapConcurrently(tasks, { concurrency: parallelMax }, async (task) => {
+      try {
+        await task();
+      } catch (error) {
+        failures++;
+        logger.error({ error }, "a replica could not be opened or removed; retrying");
       }
-    };
-    await Promise.all(Array.from({ length: Math.min(parallelMax, tasks.length) }, work));
+    });
     return failures;
   }
 

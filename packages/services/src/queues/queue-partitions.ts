@@ -1,4 +1,13 @@
-import { type Clock, CodedError, type ErrorCode, sleep, type Timers } from "@stratalog/base";
+import {
+  type Backoff,
+  type Clock,
+  CodedError,
+  type ErrorCode,
+  groupBy,
+  mapConcurrently,
+  retry,
+  type Timers,
+} from "@stratalog/base";
 import type { PartitionImage } from "@stratalog/metadata";
 import { ANSWER_SHARE, type Call } from "../call.ts";
 import type { GroupLeader, Leaders } from "../ports/cluster.ts";
@@ -8,7 +17,7 @@ import type { OperatedQueues, QueueLeaders } from "../ports/queue-leaders.ts";
 const PARALLEL_MAX = 32;
 /** How long a request waits for partitions without a leader: an election, and its gossip. */
 const LEADER_WAIT_MS = 3_000;
-const BACKOFF_MS = { first: 10, max: 200 };
+const BACKOFF: Backoff = { firstMs: 10, maxMs: 200 };
 
 /** Nothing was done, so a count is right after another attempt. */
 const RETRIED: ReadonlySet<ErrorCode> = new Set([
@@ -62,17 +71,14 @@ export class QueuePartitions {
   }
 
   /** One partition's answer. Rejects with a CodedError. */
-  async ask<Answer>(image: PartitionImage, question: Question<Answer>): Promise<Answer> {
+  ask<Answer>(image: PartitionImage, question: Question<Answer>): Promise<Answer> {
     const { clock, timers } = this.#options;
-    for (let waitMs = BACKOFF_MS.first; ; waitMs = Math.min(2 * waitMs, BACKOFF_MS.max)) {
-      try {
-        return await this.#attempt(image, question);
-      } catch (error) {
-        const isInTime = clock.monotonicMs() + waitMs < this.#retryUntilMs;
-        if (!isInTime || !RETRIED.has(CodedError.from(error).code)) throw error;
-      }
-      await sleep(timers, waitMs);
-    }
+    return retry(() => this.#attempt(image, question), {
+      timers,
+      backoff: BACKOFF,
+      deadline: { clock, atMs: this.#retryUntilMs },
+      shouldRetry: (error) => RETRIED.has(CodedError.from(error).code),
+    });
   }
 
   /** One partition's answer, or undefined and an entry in `failures`. */
@@ -94,22 +100,13 @@ export class QueuePartitions {
     images: readonly PartitionImage[],
     question: Question<Answer>,
   ): Promise<readonly Answer[]> {
-    const byLeader = new Map<number | undefined, PartitionImage[]>();
-    for (const image of images) {
-      const leader = this.#options.leaders.leaderOf(image.group)?.leader;
-      const led = byLeader.get(leader) ?? [];
-      led.push(image);
-      byLeader.set(leader, led);
-    }
+    const byLeader = groupBy(images, ({ group }) => this.#options.leaders.leaderOf(group)?.leader);
     const answers = new Map<PartitionImage, Answer | undefined>();
-    const lanes = [...byLeader.values()].flatMap((led) =>
-      Array.from({ length: Math.min(led.length, PARALLEL_MAX) }, async () => {
-        for (let image = led.pop(); image !== undefined; image = led.pop()) {
-          answers.set(image, await this.try(image, question));
-        }
-      }),
-    );
-    await Promise.all(lanes);
+    const askLeader = (led: readonly PartitionImage[]): Promise<unknown> =>
+      mapConcurrently(led.toReversed(), { concurrency: PARALLEL_MAX }, async (image) => {
+        answers.set(image, await this.try(image, question));
+      });
+    await Promise.all(Array.from(byLeader.values(), askLeader));
     return images.map((image) => answers.get(image)).filter((answer) => answer !== undefined);
   }
 

@@ -1,4 +1,12 @@
-import { CodedError, deferred, type Logger, type Timer, type Timers } from "@stratalog/base";
+import {
+  type Backoff,
+  CodedError,
+  deferred,
+  type Logger,
+  retry,
+  type Timer,
+  type Timers,
+} from "@stratalog/base";
 import type { TransactionStatus } from "../core/transaction-status.ts";
 import { statusFor, type TransactionalProducer } from "../core/transactions-state.ts";
 import type { CoordinatorMachine } from "../ports/coordinator-machine.ts";
@@ -20,9 +28,8 @@ export interface SettlementOptions {
   readonly logger: Logger;
 }
 
-const RETRY_MS_MIN = 10;
-/** Short, since the producer's next transaction and the partition's readers wait. */
-const RETRY_MS_MAX = 250;
+/** The delays are short, since the producer's next transaction and the partition's readers wait. */
+const BACKOFF: Backoff = { firstMs: 10, maxMs: 250 };
 /** Failures in a row, ten seconds or more, after which the log says who does not answer. */
 const FAILURES_LOGGED = 45;
 
@@ -80,26 +87,28 @@ export class TransactionSettlement {
 
   /** Resolves once an attempt has succeeded; after `stop`, perhaps never. */
   async #repeat(attempt: () => Promise<unknown>, about: { group?: number }): Promise<void> {
-    for (let failures = 1; !this.#isStopped; failures++) {
-      try {
-        await attempt();
-        return;
-      } catch (error) {
-        if (failures === FAILURES_LOGGED) this.#logStuck(about, CodedError.from(error));
-        await this.#pause(Math.min(RETRY_MS_MAX, RETRY_MS_MIN * 2 ** (failures - 1)));
-      }
+    try {
+      await retry(() => (this.#isStopped ? Promise.resolve() : attempt()), {
+        timers: { after: (delayMs, task) => this.#scheduleRetry(delayMs, task) },
+        backoff: BACKOFF,
+        onFailure: (error, failureCount) => {
+          if (failureCount === FAILURES_LOGGED) this.#logStuck(about, CodedError.from(error));
+        },
+        shouldRetry: () => !this.#isStopped,
+      });
+    } catch (error) {
+      if (!this.#isStopped) throw error;
     }
   }
 
-  #pause(delayMs: number): Promise<void> {
-    if (this.#isStopped) return Promise.resolve();
-    return new Promise((resolve) => {
-      const timer = this.#options.timers.after(delayMs, () => {
-        this.#retries.delete(timer);
-        resolve();
-      });
-      this.#retries.add(timer);
+  /** Sets a timer that `stop` cancels. An abort signal would add its cost to every commit. */
+  #scheduleRetry(delayMs: number, task: () => void): Timer {
+    const timer = this.#options.timers.after(delayMs, () => {
+      this.#retries.delete(timer);
+      task();
     });
+    this.#retries.add(timer);
+    return timer;
   }
 
   #logStuck(about: { group?: number }, { message: reason }: CodedError): void {

@@ -1,5 +1,5 @@
 import type { Grant } from "@stratalog/access";
-import { CodedError } from "@stratalog/base";
+import { CodedError, groupBy } from "@stratalog/base";
 import { createAclsApi, deleteAclsApi, describeAclsApi } from "@stratalog/kafka-protocol";
 import { LEVEL } from "@stratalog/metadata";
 import { DONE, failure, outcomeOf, type PartOutcome } from "../admin/resource-calls.ts";
@@ -13,7 +13,6 @@ import {
   selectsAcl,
   userOfPrincipal,
 } from "./acl-mapping.ts";
-import { groupedBy } from "./grouped.ts";
 
 /** Bounds the work of one DeleteAcls, which compares each filter with each grant. */
 const COMPARISONS_MAX = 1_000_000;
@@ -28,7 +27,7 @@ interface HeldGrant {
 const describeHandler = kafkaHandler(describeAclsApi, "manageAccess", (filter, call) => {
   try {
     const selected = heldAcls(call).filter((acl) => selectsAcl(filter, acl));
-    const resources = [...groupedBy(selected, resourceKey).values()].map((acls) => {
+    const resources = [...groupBy(selected, resourceKey).values()].map((acls) => {
       const [{ resourceType, resourceName, patternType }] = acls;
       return { resourceType, resourceName, patternType, acls };
     });
@@ -43,7 +42,7 @@ const createHandler = kafkaHandler(createAclsApi, "manageAccess", async ({ creat
   try {
     const known = new Set([...heldAcls(call), ...wanted].map(aclKey));
     const outcomes = new Map<string, PartOutcome>();
-    for (const [principal, acls] of groupedBy(wanted, (acl) => acl.principal)) {
+    for (const [principal, acls] of groupBy(wanted, (acl) => acl.principal)) {
       outcomes.set(principal, await outcomeOf(grantAll(acls, known, call), call));
     }
     return { results: wanted.flatMap(({ principal }) => outcomes.get(principal) ?? []) };
@@ -60,14 +59,14 @@ const deleteHandler = kafkaHandler(deleteAclsApi, "manageAccess", async ({ filte
       users.flatMap(({ name, grants }) => removalsOf(name, grants)),
     );
     const outcomes = new Map<string, PartOutcome>();
-    for (const [name, held] of groupedBy(selections.flat(), ({ user }) => user)) {
+    for (const [name, held] of groupBy(selections.flat(), ({ user }) => user)) {
       // An empty `givenAs` spares the same right where another ACL has given it.
       const revoked = held.map(({ grant }) => inClusterForm({ givenAs: "", ...grant }, call));
       const change = { type: "change-user", name, expected: "existing", revoked } as const;
       outcomes.set(name, await outcomeOf(call.services.users.change(change, call), call));
     }
     const toWire = (held: readonly HeldGrant[]) =>
-      [...groupedBy(held, ({ user }) => user)].flatMap(([user, own]) => {
+      [...groupBy(held, ({ user }) => user)].flatMap(([user, own]) => {
         const acls = aclsOf(
           user,
           own.map(({ grant }) => grant),

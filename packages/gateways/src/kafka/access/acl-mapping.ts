@@ -9,10 +9,9 @@ import {
   type Right,
   RIGHTS_ON,
 } from "@stratalog/access";
-import { CodedError } from "@stratalog/base";
+import { CodedError, groupBy } from "@stratalog/base";
 import type { describeAclsApi, RequestOf } from "@stratalog/kafka-protocol";
 import { ACL_ALLOW, ACL_ANY, ACL_OPERATION, ACL_PATTERN, ACL_RESOURCE } from "./acl-codes.ts";
-import { groupedBy } from "./grouped.ts";
 import { userNameFromWire, userNameToWire } from "./user-names.ts";
 
 /** One ACL, in the numbers of `acl-codes.ts`. */
@@ -67,7 +66,7 @@ const ADVICE: Readonly<Record<Resource, string>> = {
  * others are listed as All where they are every right on their pattern, else as their operations.
  */
 export function aclsOf(user: string, grants: readonly Grant[]): readonly Acl[] {
-  return [...groupedBy(grants, patternKey).values()].flatMap((onPattern) => {
+  return [...groupBy(grants, patternKey).values()].flatMap((onPattern) => {
     const operations = onPattern.flatMap((grant) => {
       const given = operationGiven(grant);
       if (given !== undefined && given !== All) return [given];
@@ -85,7 +84,7 @@ export function removalsOf(
   user: string,
   grants: readonly Grant[],
 ): readonly { readonly user: string; readonly grant: Grant; readonly acls: readonly Acl[] }[] {
-  return [...groupedBy(grants, patternKey).values()].flatMap((onPattern) =>
+  return [...groupBy(grants, patternKey).values()].flatMap((onPattern) =>
     onPattern.map((grant) => {
       const acls = removingOperations(grant, onPattern).map((one) => aclOn(user, grant, one));
       return { user, grant, acls };

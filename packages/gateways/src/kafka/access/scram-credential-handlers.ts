@@ -6,6 +6,7 @@ import {
   type Verifier,
   verifierOfSalted,
 } from "@stratalog/access";
+import { groupBy } from "@stratalog/base";
 import {
   alterUserScramCredentialsApi,
   describeUserScramCredentialsApi,
@@ -16,7 +17,6 @@ import {
 import { DONE, failure, type PartOutcome } from "../admin/resource-calls.ts";
 import { distinct } from "../distinct.ts";
 import { type KafkaCall, kafkaHandler, type KafkaHandler } from "../handler.ts";
-import { groupedBy } from "./grouped.ts";
 
 type Request = RequestOf<typeof alterUserScramCredentialsApi>;
 type Edit = Request["deletions"][number] | Request["upsertions"][number];
@@ -57,7 +57,7 @@ const alterHandler = kafkaHandler(
   "ownAccess",
   async ({ deletions, upsertions }, call) => {
     const results = [];
-    for (const [user, edits] of groupedBy<Edit>(
+    for (const [user, edits] of groupBy<Edit, string>(
       [...deletions, ...upsertions],
       ({ name }) => name,
     )) {

@@ -1,4 +1,4 @@
-import { CodedError, type ErrorCode } from "@stratalog/base";
+import { CodedError, type ErrorCode, groupBy, mapConcurrently } from "@stratalog/base";
 import { KAFKA_ERRORS } from "@stratalog/kafka-protocol";
 import { administrationErrorOf } from "../error-codes.ts";
 import type { KafkaCall } from "../handler.ts";
@@ -57,25 +57,12 @@ export async function answerEach<Part, Answer>(
     readonly refuse: (part: Part, error: CodedError) => Answer;
   },
 ): Promise<readonly Answer[]> {
-  const byKey = new Map<string, Part>();
-  const repeated = new Set<string>();
-  for (const part of parts) {
-    const key = options.key(part);
-    if (byKey.has(key)) repeated.add(key);
-    else byKey.set(key, part);
-  }
-  const answers: Answer[] = [];
-  // All workers share this iterator, so each part is taken once.
-  const pending = [...byKey].entries();
-  const work = async (): Promise<void> => {
-    for (const [at, [key, part]] of pending) {
-      answers[at] = repeated.has(key)
-        ? options.refuse(part, new CodedError("INVALID_REQUEST", `${key} is named twice`))
-        : await options.answer(part);
-    }
-  };
-  await Promise.all(Array.from({ length: PARALLEL_MAX }, work));
-  return answers;
+  const limits = { concurrency: PARALLEL_MAX, afterFailure: "continue" } as const;
+  return await mapConcurrently([...groupBy(parts, options.key)], limits, async ([key, named]) =>
+    named.length > 1
+      ? options.refuse(named[0], new CodedError("INVALID_REQUEST", `${key} is named twice`))
+      : await options.answer(named[0]),
+  );
 }
 
 /** The call with the time limit of its request, when that is shorter. */

@@ -1,4 +1,4 @@
-import type { MemberId } from "@stratalog/base";
+import { groupBy, type MemberId } from "@stratalog/base";
 import {
   KAFKA_ERRORS,
   offsetFetchApi,
@@ -99,19 +99,17 @@ function partitionsOf(topics: NonNullable<Topics>) {
 }
 
 function topicsToWire(offsets: readonly GroupOffset[]): FetchedTopics {
-  const topics = new Map<string, FetchedTopics[number]["partitions"][number][]>();
-  for (const { topic, partition, offset, leaderEpoch = -1, metadata, isPending } of offsets) {
-    const partitions = topics.get(topic) ?? [];
-    topics.set(topic, partitions);
-    partitions.push({
+  const byTopic = groupBy(offsets, ({ topic }) => topic);
+  return Array.from(byTopic, ([name, own]) => ({
+    name,
+    partitions: own.map(({ partition, offset, leaderEpoch = -1, metadata, isPending }) => ({
       partitionIndex: partition,
       committedOffset: offset,
       committedLeaderEpoch: leaderEpoch,
       metadata,
       errorCode: isPending === true ? KAFKA_ERRORS.UNSTABLE_OFFSET_COMMIT : KAFKA_ERRORS.NONE,
-    });
-  }
-  return [...topics].map(([name, partitions]) => ({ name, partitions }));
+    })),
+  }));
 }
 
 function failedTopics(topics: Topics, errorCode: number): FetchedTopics {

@@ -1,8 +1,7 @@
-import { CodedError, sleep } from "@stratalog/base";
+import { CodedError, groupBy, sleep } from "@stratalog/base";
 import { KAFKA_ERRORS, type RequestOf, type shareFetchApi } from "@stratalog/kafka-protocol";
 import { type RefusedRange, WORKER_BYTES_MAX } from "@stratalog/queues";
 import { checkShareMemberId, type JobSource, type QueueInfo } from "@stratalog/services";
-import { groupedBy } from "../access/grouped.ts";
 import { type KafkaCall, noteTopic } from "../handler.ts";
 import { visibleTopicName } from "../visible-topic.ts";
 import { type AcknowledgedTopic, settlementsOf } from "./acknowledgements.ts";
@@ -42,7 +41,7 @@ export class ShareWorker implements SessionOwner {
     const named = topics.flatMap(({ topicId, partitions }) => {
       return partitions.map((partition) => ({ topicId, ...partition }));
     });
-    const byPlace = groupedBy(named, (each) => `${each.topicId}/${each.partitionIndex}`);
+    const byPlace = groupBy(named, (each) => `${each.topicId}/${each.partitionIndex}`);
     const settled = [...byPlace.values()].map(async (parts) => {
       const [{ topicId, partitionIndex: partition }] = parts;
       const batches = parts.flatMap(({ acknowledgementBatches }) => acknowledgementBatches);
