@@ -50,7 +50,7 @@ export const PLANTED_IN_STREAMS: readonly Mutant[] = [
   {
     id: "a round of compaction goes beyond the index",
     path: "packages/partition/src/io/cleaner.ts",
-    find: "Math.min(replica.stableOffset, cleaned.compactableOffset?.() ?? Infinity)",
+    find: "Math.min(replica.stableOffset, replica.compactableOffset)",
     replace: "replica.stableOffset",
   },
   {

@@ -7,7 +7,13 @@ export { type Deadline, Deadlines } from "./io/deadlines.ts";
 export { type Chunks, encodePartitionSnapshot } from "./core/partition-snapshot.ts";
 export { type RetentionPolicy, type RetentionSegment, retentionStart } from "./core/retention.ts";
 export { checkLeader, offsetOutOfRange } from "./io/partition-errors.ts";
-export type { KeyedPart, PartContext } from "./io/parts/part.ts";
+export type {
+  CloseReason,
+  KeyedPart,
+  PartContext,
+  PartDefinition,
+  PartOwner,
+} from "./io/parts/part.ts";
 export type { PartitionReplicaOptions } from "./io/replica-options.ts";
 export { PartitionReplica } from "./io/partition-replica.ts";
 export { PartStore } from "./io/parts/part-store.ts";

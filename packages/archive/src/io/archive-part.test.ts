@@ -277,8 +277,8 @@ test.each(["copy", "snapshot"])("a replica drops what the giver of its %s had", 
   if (way === "copy")
     await snapshots.store.write([{ type: "put", key: snapshots.key, value: data }], { sync: true });
   const options = { clusterId: "cluster", topicId: "topic", bucket: undefined };
-  const parts = [(context) => new ArchivePart(context, options)];
-  const { replica, log, raft } = await openReplica({ snapshots, parts });
+  const archive = { create: (context) => new ArchivePart(context, options) };
+  const { replica, log, raft } = await openReplica({ snapshots }, { archive });
   if (way === "snapshot") await replica.onSnapshot({ index: 0, nextOffset: 0, data });
   log.frames.push(...giver.log.frames);
   raft.commit(giver.log.frames.find(({ baseOffset }) => baseOffset === 3).index);
@@ -351,8 +351,7 @@ describe("as a part", () => {
       uploaded(1, 3),
     ],
     observe: ({ part }) => part.state,
-    propose: ({ part, replica }) => {
-      part.attach(replica);
+    propose: ({ part }) => {
       part.update({ ...NO_ARCHIVE, isOn: true });
       part.maintain();
     },

@@ -6,7 +6,7 @@ import {
   type Chunks,
   type KeyedPart,
   type PartContext,
-  type PartitionReplica,
+  type PartOwner,
   type VerifiedStep,
   type VerifyRequest,
 } from "@stratalog/partition";
@@ -27,7 +27,7 @@ export const ARCHIVE_PART = "archive";
 const CHUNK = "state";
 
 type Replica = Pick<
-  PartitionReplica,
+  PartOwner,
   "proposedStartOffset" | "proposeLogStart" | "forgetBelow" | "announceRecords"
 >;
 
@@ -88,7 +88,6 @@ export class ArchivePart implements KeyedPart, ArchiveChecks {
     this.#settings = settings;
   }
 
-  /** Call it every second. */
   maintain(): void {
     if (this.#settings.isOn) this.#begin();
     this.#running?.maintain();

@@ -69,17 +69,18 @@ export class ArchiveHarness {
   static async open(options: ArchiveHarnessOptions = {}): Promise<ArchiveHarness> {
     const harness = new ArchiveHarness(options);
     const { bucket, time, objects } = harness;
-    const newPart = (context: PartContext): ArchivePart =>
-      (harness.part = new ArchivePart(context, {
+    const create = (context: PartContext): ArchivePart =>
+      new ArchivePart(context, {
         clusterId: bucket.clusterId,
         topicId: PLACE.topicId,
         bucket,
         isDiskShort: () => harness.isDiskShort,
         queues: () => [],
-      }));
-    harness.partition = await openReplica({ ...options, time, parts: [newPart] });
-    const { raft, replica, log } = harness.partition;
-    harness.part.attach(replica);
+      });
+    const partition = await openReplica({ ...options, time }, { archive: { create } });
+    const { raft, replica, log, parts } = partition;
+    harness.partition = partition;
+    harness.part = parts.archive;
     harness.update({});
     raft.replay(replica.appliedIndex);
     raft.term = log.frames.at(-1)?.term ?? 0;
@@ -121,7 +122,6 @@ export class ArchiveHarness {
     const { raft, replica, log } = this.partition;
     for (let left = seconds; left > 0; left--) {
       this.bucket.maintain();
-      this.part.maintain();
       replica.maintain();
       await this.settle();
       await this.time.advanceAsync(1_000);

@@ -26,5 +26,9 @@ export interface IndexOptions extends RunPlace {
   readonly inflate: (batch: Uint8Array) => Promise<Uint8Array>;
   /** Whether the tables of all indexes of the broker have more rows than they should. */
   readonly isShortOfMemory?: () => boolean;
+  /** Called after each maintenance, so that the broker can read the index's status. */
+  readonly onMaintained?: () => void;
+  /** Called when the index begins to close. */
+  readonly onClosing?: () => void;
   readonly limits?: Partial<IndexLimits> | undefined;
 }

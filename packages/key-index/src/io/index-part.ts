@@ -1,5 +1,11 @@
 import { CodedError, present } from "@stratalog/base";
-import type { KeyedPart, PartContext, PartitionService, ProduceResult } from "@stratalog/partition";
+import type {
+  CloseReason,
+  KeyedPart,
+  PartContext,
+  PartOwner,
+  ProduceResult,
+} from "@stratalog/partition";
 import {
   hasSameContent,
   type IndexSettings,
@@ -19,7 +25,7 @@ import { KeyReader } from "./key-reader.ts";
 import { KeyedAppends } from "./keyed-appends.ts";
 import { ReplicaIndex } from "./replica-index.ts";
 
-type Replica = Pick<PartitionService, "produce" | "onAvailable" | "listOffset">;
+type Replica = Pick<PartOwner, "produce" | "onAvailable" | "listOffset">;
 
 const ROW_BYTES = 32;
 
@@ -88,7 +94,7 @@ export class IndexPart implements KeyedPart, PartitionKeys {
     this.#replica = replica;
   }
 
-  /** Takes the topic's settings. Call it after the replica has its Raft group. */
+  /** Takes the topic's settings. */
   update(settings: IndexSettings): void {
     const before = this.#settings;
     this.#settings = settings;
@@ -96,11 +102,12 @@ export class IndexPart implements KeyedPart, PartitionKeys {
     else if (this.#index !== undefined) this.#index.rules = { ...this.#index.rules, settings };
   }
 
-  /** Call it every second. */
   maintain(): void {
-    if (!isIndexed(this.#settings) || this.#reopening !== undefined) return;
-    if (this.#index === undefined || this.#index.store.broken !== undefined) this.#reopen();
-    else this.#index.maintain();
+    if (isIndexed(this.#settings) && this.#reopening === undefined) {
+      if (this.#index === undefined || this.#index.store.broken !== undefined) this.#reopen();
+      else this.#index.maintain();
+    }
+    this.#options.onMaintained?.();
   }
 
   produce(request: KeyedRequest): Promise<ProduceResult> {
@@ -137,7 +144,8 @@ export class IndexPart implements KeyedPart, PartitionKeys {
   }
 
   /** "deleted" also removes the files. */
-  async close(reason: "stop" | "deleted"): Promise<void> {
+  async close(reason: CloseReason): Promise<void> {
+    this.#options.onClosing?.();
     const wasIndexed = isIndexed(this.#settings);
     if (reason === "deleted") this.#settings = NO_INDEX;
     if (reason === "deleted" && wasIndexed) this.#reopen();

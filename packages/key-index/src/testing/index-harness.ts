@@ -1,4 +1,4 @@
-import { decodeUtf8, encodeUtf8, present, SeededRandom } from "@stratalog/base";
+import { decodeUtf8, encodeUtf8, SeededRandom } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { MemoryFileSystem } from "@stratalog/log-store/testing";
 import type { PartContext } from "@stratalog/partition";
@@ -58,7 +58,6 @@ export class IndexHarness {
 
   static async open(options: IndexHarnessOptions = {}): Promise<IndexHarness> {
     const { time = new ManualTime(), fileSystem = new MemoryFileSystem(), tableRows = 8 } = options;
-    let part: IndexPart | undefined;
     const indexOptions = {
       fileSystem,
       directory: INDEX_DIRECTORY,
@@ -68,15 +67,14 @@ export class IndexHarness {
       inflate: (batch: Uint8Array) => batchTasks.recode(batch, Infinity),
       limits: { tableRows },
     };
-    const parts = [(context: PartContext) => (part = new IndexPart(context, indexOptions))];
-    const partition = await openReplica({ ...options, time, parts });
+    const create = (context: PartContext): IndexPart => new IndexPart(context, indexOptions);
+    const partition = await openReplica({ ...options, time }, { keys: { create } });
     const { raft, replica, log } = partition;
-    const harness = new IndexHarness(partition, present(part, "the part"), fileSystem);
+    const harness = new IndexHarness(partition, partition.parts.keys, fileSystem);
     raft.replay(replica.appliedIndex);
     raft.term = log.frames.at(-1)?.term ?? 0;
     raft.becomeLeader();
     raft.commit();
-    harness.keys.attach(replica);
     harness.keys.update({ ...NO_INDEX, keys: "on", ...options.settings });
     await harness.settle();
     return harness;

@@ -7,6 +7,7 @@ import { Cleaner } from "./cleaner.ts";
 
 const replica = {
   stableOffset: 4,
+  compactableOffset: Infinity,
   producerOffsets: () => [],
   isAborted: () => false,
   abortedRanges: () => [],

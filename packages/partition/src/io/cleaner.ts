@@ -20,11 +20,14 @@ export interface CleanedReplica {
   placed(): readonly number[];
   readonly policy: CompactionPolicy;
   readonly log: LogCleaner;
-  /** Records from this offset on are left alone, as those above the stable offset are. */
-  readonly compactableOffset?: () => number;
   readonly replica: Pick<
     PartitionReplica,
-    "stableOffset" | "producerOffsets" | "isAborted" | "abortedRanges" | "saveSnapshot"
+    | "stableOffset"
+    | "compactableOffset"
+    | "producerOffsets"
+    | "isAborted"
+    | "abortedRanges"
+    | "saveSnapshot"
   >;
 }
 
@@ -169,7 +172,7 @@ export class Cleaner {
           if (!this.#has(group, cleaned)) throw new Error("the round is outdated");
         },
       },
-      stableOffset: Math.min(replica.stableOffset, cleaned.compactableOffset?.() ?? Infinity),
+      stableOffset: Math.min(replica.stableOffset, replica.compactableOffset),
       transactions: {
         endTag: TRANSACTION_END_TAG,
         isAborted: (batch) => replica.isAborted(batch),

@@ -63,7 +63,7 @@ it("applies its log again to the end when the records are deleted meanwhile", as
     logger: silentLogger,
     limits: { committedBytesMax: 1_540 },
   });
-  const replica = await PartitionReplica.open({
+  const { replica } = await PartitionReplica.open({
     topic: "orders",
     partition: 0,
     log,

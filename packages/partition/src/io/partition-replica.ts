@@ -38,12 +38,19 @@ import type {
 } from "../ports/partition-service.ts";
 import { Appender } from "./appender.ts";
 import { type ImportContext, importRecords } from "./import-records.ts";
+import type { CloseReason, PartDefinitions, PartOwner, PartsOf } from "./parts/part.ts";
 import { PartSet } from "./parts/part-set.ts";
 import { PartStore } from "./parts/part-store.ts";
 import { checkLeader } from "./partition-errors.ts";
 import { Reader } from "./reader.ts";
 import type { PartitionReplicaOptions } from "./replica-options.ts";
 import { ReplicaProgress } from "./replica-progress.ts";
+
+/** A replica that was just opened, and the parts that were added to it. */
+export interface OpenedReplica<Definitions extends PartDefinitions> {
+  readonly replica: PartitionReplica;
+  readonly parts: PartsOf<Definitions>;
+}
 
 /**
  * One replica of one partition. It turns the committed entries of its Raft group into offsets,
@@ -52,7 +59,7 @@ import { ReplicaProgress } from "./replica-progress.ts";
  * Order of calls: `open`, pass it to the Raft group as listener with `appliedIndex`, `attach` the
  * group, `close`.
  */
-export class PartitionReplica implements PartitionService, GroupListener {
+export class PartitionReplica implements PartitionService, GroupListener, PartOwner {
   readonly #state: ReplicaProgress;
   readonly #parts: PartSet;
   readonly #appender: Appender;
@@ -66,10 +73,11 @@ export class PartitionReplica implements PartitionService, GroupListener {
 
   private constructor(
     options: PartitionReplicaOptions,
+    definitions: PartDefinitions,
     store: PartStore | undefined,
     snapshot: PartitionSnapshot | undefined,
   ) {
-    const { log, clock, deadlines, logger, askCoordinator, parts: keyed = [] } = options;
+    const { log, clock, deadlines, logger, askCoordinator } = options;
     this.#compaction = options.compaction;
     this.#state = new ReplicaProgress({
       topic: options.topic,
@@ -80,7 +88,7 @@ export class PartitionReplica implements PartitionService, GroupListener {
     });
     const limits = { ...PARTITION_LIMITS, ...options.limits };
     const shared = { clock, deadlines, limits, logger, state: this.#state };
-    this.#parts = new PartSet(shared, { keyed, askCoordinator, store, snapshot });
+    this.#parts = new PartSet(shared, { definitions, askCoordinator, store, snapshot });
     const { config, pressure, compressions, recordsMax } = options;
     const producers = this.#parts.producers.table;
     const { transactions } = this.#parts;
@@ -95,23 +103,22 @@ export class PartitionReplica implements PartitionService, GroupListener {
     });
     this.#reader = new Reader({ transactions, ...shared });
     this.#importing = { ...shared, pressure, onAvailable: (call) => this.onAvailable(call) };
+    this.#parts.attach(this);
   }
 
-  /** Loads the newest snapshot. The Raft group then replays the entries after it. */
-  static async open(options: PartitionReplicaOptions): Promise<PartitionReplica> {
-    const { log, snapshots } = options;
-    const store = snapshots && new PartStore(snapshots);
-    const snapshot = await store?.load();
-    if (snapshot === undefined || reachesLog(snapshot, log)) {
-      return new PartitionReplica(options, store, snapshot);
-    }
-    // The log was replaced after the snapshot was written. Only producers may be forgotten then.
-    if (snapshot.parts === undefined) return new PartitionReplica(options, store, undefined);
-    throw new CodedError(
-      "STORAGE_DAMAGED",
-      `the snapshot of ${options.topic}/${options.partition} ends at index ${snapshot.index}, ` +
-        `and its log begins at ${log.firstIndex}`,
-    );
+  /**
+   * Loads the newest snapshot. The Raft group then replays the entries after it. `definitions` are
+   * the parts besides the built-in ones; every replica of a partition needs the same.
+   */
+  static async open<Definitions extends PartDefinitions>(
+    options: PartitionReplicaOptions,
+    definitions?: Definitions,
+  ): Promise<OpenedReplica<Definitions>> {
+    const store = options.snapshots && new PartStore(options.snapshots);
+    const snapshot = usableSnapshot(await store?.load(), options);
+    const replica = new PartitionReplica(options, definitions ?? {}, store, snapshot);
+    // The cast is safe: each part was created by the definition of its name.
+    return { replica, parts: replica.#parts.added as PartsOf<Definitions> };
   }
 
   /**
@@ -125,6 +132,7 @@ export class PartitionReplica implements PartitionService, GroupListener {
 
   attach(replication: Replication): void {
     this.#state.attach(replication);
+    this.#parts.update();
   }
 
   get isLeader(): boolean {
@@ -156,6 +164,11 @@ export class PartitionReplica implements PartitionService, GroupListener {
   droppableOffset(): number {
     const archived = this.#state.archive?.droppableOffset ?? 0;
     return Math.max(this.logStartOffset, Math.min(archived, this.#parts.firstNeededOffset()));
+  }
+
+  /** Compaction leaves the records from this offset on, because a part still needs them. */
+  get compactableOffset(): number {
+    return this.#parts.compactableOffset;
   }
 
   get logEndOffset(): number {
@@ -224,9 +237,10 @@ export class PartitionReplica implements PartitionService, GroupListener {
     this.#notifyAvailable();
   }
 
-  /** Applies changed topic settings. */
+  /** Applies changed topic settings, and gives the parts their current settings. */
   updateConfig(config: PartitionConfig): void {
     this.#appender.config = config;
+    this.#parts.update();
   }
 
   /**
@@ -249,9 +263,9 @@ export class PartitionReplica implements PartitionService, GroupListener {
     if (!this.#state.isClosed) this.#parts.logStart.forgetBelow(offset);
   }
 
-  /** Looks after transactions and, on the leader, expired records. Call it every second. */
+  /** Maintains the parts and, on the leader, deletes expired records. Call it every second. */
   maintain(): void {
-    this.#parts.transactions.maintain();
+    this.#parts.maintain();
     // A new leader learns whose transaction holds its readers only after they have begun to wait.
     const { oldestOpen } = this.#parts.transactions;
     if (oldestOpen !== this.#announcedOpen && this.isLeader) this.#notifyAvailable();
@@ -375,14 +389,18 @@ export class PartitionReplica implements PartitionService, GroupListener {
    * Closes the replica, which rejects every later call. "stop" saves a snapshot for the next start;
    * "deleted" removes it.
    */
-  async close(reason: "stop" | "deleted" = "stop"): Promise<void> {
+  async close(reason: CloseReason = "stop"): Promise<void> {
     if (this.#state.isClosed) return;
+    // The replica does not wait for its parts before it refuses calls.
+    const partsClosed = this.#parts.close(reason);
     this.#state.isClosed = true;
     this.#leadingTerm = 0;
     this.#loseLeadership();
     this.#availableCallbacks.clear();
-    if (reason === "deleted") await this.#parts.remove();
-    else await this.#parts.save();
+    await Promise.all([
+      partsClosed,
+      reason === "deleted" ? this.#parts.remove() : this.#parts.save(),
+    ]);
   }
 
   #append(request: ProduceRequest, first?: CodedError): Promise<ProduceResult> {
@@ -400,4 +418,19 @@ export class PartitionReplica implements PartitionService, GroupListener {
   #notifyAvailable(): void {
     for (const callback of this.#availableCallbacks) callback();
   }
+}
+
+/** The stored snapshot, unless the log was replaced after it was written. */
+function usableSnapshot(
+  snapshot: PartitionSnapshot | undefined,
+  { topic, partition, log }: PartitionReplicaOptions,
+): PartitionSnapshot | undefined {
+  if (snapshot === undefined || reachesLog(snapshot, log)) return snapshot;
+  // Only producers may be forgotten.
+  if (snapshot.parts === undefined) return undefined;
+  throw new CodedError(
+    "STORAGE_DAMAGED",
+    `the snapshot of ${topic}/${partition} ends at index ${snapshot.index}, ` +
+      `and its log begins at ${log.firstIndex}`,
+  );
 }

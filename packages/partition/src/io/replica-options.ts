@@ -6,7 +6,6 @@ import type { PartitionConfig, PartitionLimits } from "../partition-config.ts";
 import type { ReplicaLog } from "../ports/replica-log.ts";
 import type { StoragePressure } from "./appender.ts";
 import type { Deadlines } from "./deadlines.ts";
-import type { PartFactory } from "./parts/part.ts";
 import type { SnapshotPlace } from "./parts/part-store.ts";
 
 export interface PartitionReplicaOptions {
@@ -19,8 +18,6 @@ export interface PartitionReplicaOptions {
   readonly logger: Logger;
   readonly config: PartitionConfig;
   readonly limits?: Partial<PartitionLimits>;
-  /** The parts besides the built-in ones. Every replica of a partition needs the same. */
-  readonly parts?: readonly PartFactory[];
   /** Asks about a producer in the name of this partition. Without it transactions are refused. */
   readonly askCoordinator?: AskCoordinator | undefined;
   /** Stores snapshots of the parts. Without it a restart replays the whole log. */

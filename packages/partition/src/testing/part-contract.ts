@@ -4,7 +4,7 @@ import { MemoryKeyValueStore } from "@stratalog/base/testing";
 import type { Frame } from "@stratalog/raft-host";
 import { encodePartitionCommand } from "../core/partition-command.ts";
 import type { SnapshotEnd } from "../core/partition-snapshot.ts";
-import type { KeyedPart, PartContext } from "../io/parts/part.ts";
+import type { KeyedPart, PartContext, PartDefinition } from "../io/parts/part.ts";
 import { MemoryLog } from "./memory-log.ts";
 import { openReplica, type ReplicaHarness, testBatch } from "./replica-harness.ts";
 
@@ -117,6 +117,15 @@ export const PART_CONTRACT = {
     }
   },
 
+  "keeps its state through maintenance on a follower": async (subject) => {
+    const { history } = subject;
+    for (const index of indexesOf(history)) {
+      const follower = await replayed(subject, history.slice(0, index));
+      follower.replica.maintain();
+      await expectWhole(subject, follower, history, `maintenance at ${index}`);
+    }
+  },
+
   "leaves the snapshot of a partition that does not use it as it was": async (subject) => {
     const history = [batchEntry(), batchEntry(), logStartEntry(1)];
     const stored = async (each: PartSubject): Promise<unknown> => {
@@ -143,20 +152,18 @@ export async function open<P extends KeyedPart>(
   disk: Partial<Pick<Subjected<P>, "log" | "store">> = {},
 ): Promise<Subjected<P>> {
   const { log = new MemoryLog(), store = new MemoryKeyValueStore() } = disk;
-  let part: P | undefined;
   const create = subject.create?.bind(subject);
-  const harness = await openReplica({
-    log,
-    snapshots: { store, key: KEY },
-    limits: { snapshotFrames: 3 },
-    parts: create === undefined ? [] : [(context) => (part = create(context))],
-  });
+  const definitions: Record<string, PartDefinition<P>> = create === undefined
+    ? {}
+    : { part: { create } };
+  const options = { log, snapshots: { store, key: KEY }, limits: { snapshotFrames: 3 } };
+  const harness = await openReplica(options, definitions);
   harness.raft.replay(harness.replica.appliedIndex);
   return {
     ...harness,
     store,
     get part() {
-      return present(part, "a keyed part");
+      return present(harness.parts["part"], "a keyed part");
     },
   };
 }

@@ -5,9 +5,8 @@ import type { AskCoordinator } from "@stratalog/transactions";
 import type { StoragePressure } from "../io/appender.ts";
 import { Deadlines } from "../io/deadlines.ts";
 import { PartitionReplica } from "../io/partition-replica.ts";
-import type { PartFactory } from "../io/parts/part.ts";
+import type { PartDefinitions, PartsOf } from "../io/parts/part.ts";
 import type { SnapshotPlace } from "../io/parts/part-store.ts";
-import type { PartitionReplicaOptions } from "../io/replica-options.ts";
 import {
   PARTITION_CONFIG_DEFAULTS,
   type PartitionConfig,
@@ -24,26 +23,29 @@ export interface ReplicaHarness {
   readonly replica: PartitionReplica;
 }
 
+type HarnessWith<Definitions extends PartDefinitions> = ReplicaHarness & {
+  readonly parts: PartsOf<Definitions>;
+};
+
 export interface HarnessOptions {
   readonly log?: MemoryLog;
   readonly snapshots?: SnapshotPlace;
-  readonly parts?: readonly PartFactory[];
   readonly askCoordinator?: AskCoordinator;
   readonly limits?: Partial<PartitionLimits>;
   readonly config?: Partial<PartitionConfig>;
   readonly pressure?: () => StoragePressure;
   readonly compressions?: () => readonly Compression[];
   readonly time?: ManualTime;
-  /** In place of `PartitionReplica.open`. */
-  readonly open?: (options: PartitionReplicaOptions) => Promise<PartitionReplica>;
 }
 
 /** A replica that was just opened and has no leader. */
-export async function openReplica(options: HarnessOptions = {}): Promise<ReplicaHarness> {
+export async function openReplica<Definitions extends PartDefinitions>(
+  options: HarnessOptions = {},
+  definitions?: Definitions,
+): Promise<HarnessWith<Definitions>> {
   const time = options.time ?? new ManualTime();
   const log = options.log ?? new MemoryLog();
-  const { open = (replicaOptions) => PartitionReplica.open(replicaOptions) } = options;
-  const replica = await open({
+  const replicaOptions = {
     topic: "orders",
     partition: 0,
     log,
@@ -51,21 +53,24 @@ export async function openReplica(options: HarnessOptions = {}): Promise<Replica
     deadlines: new Deadlines(time, time),
     logger: silentLogger,
     config: { ...PARTITION_CONFIG_DEFAULTS, ...options.config },
-    parts: options.parts ?? [],
     askCoordinator: options.askCoordinator,
     ...(options.limits === undefined ? {} : { limits: options.limits }),
     ...(options.pressure === undefined ? {} : { pressure: options.pressure }),
     ...(options.compressions === undefined ? {} : { compressions: options.compressions }),
     ...(options.snapshots === undefined ? {} : { snapshots: options.snapshots }),
-  });
+  };
+  const { replica, parts } = await PartitionReplica.open(replicaOptions, definitions);
   const raft = new FakeReplication(log, replica);
   replica.attach(raft);
-  return { time, log, raft, replica };
+  return { time, log, raft, replica, parts };
 }
 
 /** A leader that is ready for producers. */
-export async function openLeader(options: HarnessOptions = {}): Promise<ReplicaHarness> {
-  const harness = await openReplica(options);
+export async function openLeader<Definitions extends PartDefinitions>(
+  options: HarnessOptions = {},
+  definitions?: Definitions,
+): Promise<HarnessWith<Definitions>> {
+  const harness = await openReplica(options, definitions);
   harness.raft.becomeLeader();
   harness.raft.commit();
   return harness;

@@ -31,7 +31,7 @@ const subject: PartSubject<QueuePart> = {
   // The queue is deleted, which takes one command.
   propose: ({ part }) => {
     const topic = { queues: [], nextNumber: 2, removesDone: false, holdMaxBytes: -1 };
-    part.update(topic, { retentionMs: -1, retentionBytes: -1 });
+    part.update({ topic, retention: { retentionMs: -1, retentionBytes: -1 } });
   },
 };
 

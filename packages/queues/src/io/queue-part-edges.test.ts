@@ -13,7 +13,7 @@ describe("while a command has not committed", () => {
     await queue.add(plain(3));
     await queue.settle(await queue.take(), DONE);
     const topic = { queues: [MAIL], nextNumber: 2, removesDone: true, holdMaxBytes: -1 };
-    queue.queues.update(topic, { retentionMs: -1, retentionBytes: -1 });
+    queue.queues.update({ topic, retention: { retentionMs: -1, retentionBytes: -1 } });
     const resetting = queue.queues.reset(1, 0);
     queue.queues.maintain();
     await queue.run(resetting);

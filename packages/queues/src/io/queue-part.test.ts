@@ -305,10 +305,10 @@ describe("a leader whose metadata is behind", () => {
     await queue.add(plain(2));
     await queue.settle(await queue.take(1), DONE);
     queue.partition.raft.becomeFollower({ leader: 2, truncate: true });
-    queue.queues.update(
-      { queues: [], nextNumber: 1, removesDone: false, holdMaxBytes: -1 },
-      { retentionMs: 0, retentionBytes: 0 },
-    );
+    queue.queues.update({
+      topic: { queues: [], nextNumber: 1, removesDone: false, holdMaxBytes: -1 },
+      retention: { retentionMs: 0, retentionBytes: 0 },
+    });
     await queue.failOver();
     await expect(queue.take()).rejects.toMatchObject({ code: "LEADER_NOT_AVAILABLE" });
     expect(queue.queues.firstHeldOffset).toBe(1);

@@ -5,7 +5,7 @@ import {
   type KeyedPart,
   offsetOutOfRange,
   type PartContext,
-  type PartitionReplica,
+  type PartOwner,
   type RetentionPolicy,
 } from "@stratalog/partition";
 import type { Frame } from "@stratalog/raft-host";
@@ -30,7 +30,13 @@ import { Operations } from "./operations.ts";
 import { QueueLeader, type QueueOptions } from "./queue-leader.ts";
 import { queueFull } from "./queue-full.ts";
 
-type Replica = Pick<PartitionReplica, "onAvailable" | "proposeLogStart">;
+type Replica = Pick<PartOwner, "onAvailable" | "proposeLogStart">;
+
+/** What the queues of a replica need to know of their topic. */
+export interface QueuePartSettings {
+  readonly topic: TopicQueues;
+  readonly retention: RetentionPolicy;
+}
 
 const NO_QUEUES: TopicQueues = { queues: [], nextNumber: 1, removesDone: false, holdMaxBytes: -1 };
 const KEEPS_ALL: RetentionPolicy = { retentionMs: -1, retentionBytes: -1 };
@@ -77,7 +83,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
   }
 
   /** Takes the topic's queues and settings. Pass no queue below feature level 3. */
-  update(topic: TopicQueues, retention: RetentionPolicy): void {
+  update({ topic, retention }: QueuePartSettings): void {
     this.#topic = topic;
     this.#retention = retention;
     if (this.#leader?.isCurrent === true) this.#leader.update(topic);
@@ -85,7 +91,6 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     this.#notify();
   }
 
-  /** Call it every second. */
   maintain(): void {
     const leader = this.#lead();
     if (leader === undefined) return;

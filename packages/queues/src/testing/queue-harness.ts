@@ -89,8 +89,7 @@ export class QueueHarness {
     { mayMark = true } = {},
   ) {
     const time = new ManualTime();
-    let part: QueuePart | undefined;
-    const parts = [(context: PartContext) => (part = testPart(context, time, limits, mayMark))];
+    const create = (context: PartContext): QueuePart => testPart(context, time, limits, mayMark);
     const phases = new Map<number, Phase>();
     const status = {
       transactionalId: "orders",
@@ -101,9 +100,8 @@ export class QueueHarness {
     };
     const askCoordinator = (producerId: number) =>
       Promise.resolve({ ...status, phase: phases.get(producerId) ?? "open" });
-    const partition = await openLeader({ time, parts, askCoordinator });
-    const harness = new QueueHarness(partition, present(part, "the part"), phases);
-    harness.queues.attach(harness.partition.replica);
+    const partition = await openLeader({ time, askCoordinator }, { queues: { create } });
+    const harness = new QueueHarness(partition, partition.parts.queues, phases);
     await harness.define({ queues: [{ ...MAIL, ...queue }] });
     return harness;
   }
@@ -114,7 +112,10 @@ export class QueueHarness {
 
   async define(topic: Partial<TopicQueues>, retention: Partial<RetentionPolicy> = {}) {
     const whole = { queues: [MAIL], nextNumber: 2, removesDone: false, holdMaxBytes: -1, ...topic };
-    this.queues.update(whole, { retentionMs: -1, retentionBytes: -1, ...retention });
+    this.queues.update({
+      topic: whole,
+      retention: { retentionMs: -1, retentionBytes: -1, ...retention },
+    });
     await this.pass(0);
   }
 

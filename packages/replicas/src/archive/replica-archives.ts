@@ -7,7 +7,7 @@ import {
   staysWhole,
   type TopicImage,
 } from "@stratalog/metadata";
-import type { PartContext } from "@stratalog/partition";
+import type { PartDefinition } from "@stratalog/partition";
 import type { QueuePart } from "@stratalog/queues";
 
 /** What the archives of one broker's replicas share. */
@@ -18,19 +18,22 @@ export interface ReplicaArchives {
   readonly isDiskShort: () => boolean;
 }
 
-/** The part of a replica that is being opened. */
-export function newArchivePart(
+/** The archive of a replica. `topic` returns the topic's current metadata. */
+export function defineArchivePart(
   { clusterId, bucket, isDiskShort }: ReplicaArchives,
-  { topicId }: TopicImage,
-  context: PartContext,
+  topic: () => TopicImage,
   queuePart: () => QueuePart,
-): ArchivePart {
+): PartDefinition<ArchivePart> {
   const queues = () => queuePart().doneOffsets;
-  return new ArchivePart(context, { clusterId, topicId, bucket, isDiskShort, queues });
+  const options = { clusterId, topicId: topic().topicId, bucket, isDiskShort, queues };
+  return {
+    create: (context) => new ArchivePart(context, options),
+    settings: () => archiveSettingsOf(topic()),
+  };
 }
 
 /** What a topic asks of the archives of its partitions. */
-export function archiveSettingsOf({ config, archiveTurn = 0 }: TopicImage): ArchiveSettings {
+function archiveSettingsOf({ config, archiveTurn = 0 }: TopicImage): ArchiveSettings {
   const { uploadIntervalMs, ...local } = archiveNumbers(config);
   return {
     isOn: isArchived(config),

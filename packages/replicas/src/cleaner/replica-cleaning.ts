@@ -1,19 +1,11 @@
-import type { ArchivePart } from "@stratalog/archive";
 import { type BrokerId, type GroupNumber, type ReplicaEpoch, replicaNumber } from "@stratalog/base";
-import type { IndexPart } from "@stratalog/key-index";
 import type { LogStore } from "@stratalog/log-store";
 import { type PartitionImage, placedReplicas, type TopicConfig } from "@stratalog/metadata";
 import type { Cleaner, CompactionStatus, PartitionReplica } from "@stratalog/partition";
 
-interface CleanedParts {
-  readonly replica: PartitionReplica;
-  readonly keys: Pick<IndexPart, "compactableOffset">;
-  readonly archive: Pick<ArchivePart, "compactableOffset">;
-}
-
 /** The compaction of one replica, which follows its topic's settings. */
 export interface ReplicaCleaning {
-  update(parts: CleanedParts, config: TopicConfig, partition: PartitionImage): void;
+  update(replica: PartitionReplica, config: TopicConfig, partition: PartitionImage): void;
   /** Undefined while the topic is not compacted. */
   status(): CompactionStatus | undefined;
   close(): void;
@@ -30,14 +22,12 @@ export function replicaCleaning(
   const replicaEpoch = logs.view(group).descriptor.replicaEpoch as ReplicaEpoch;
   const self = replicaNumber({ brokerId, replicaEpoch });
   return {
-    update: ({ replica, keys, archive }, { compaction, retentionMs, segmentMs }, partition) => {
+    update: (replica, { compaction, retentionMs, segmentMs }, partition) => {
       if (compaction === undefined) return cleaner.delete(group);
       const mergeSpanMs = retentionMs < 0 ? Infinity : Math.min(segmentMs, retentionMs);
       const policy = { ...compaction, mergeSpanMs };
       const placed = (): readonly number[] => placedReplicas(partition).map(replicaNumber);
-      const compactableOffset = (): number =>
-        Math.min(keys.compactableOffset, archive.compactableOffset);
-      cleaner.set(group, { self, placed, policy, log, replica, compactableOffset });
+      cleaner.set(group, { self, placed, policy, log, replica });
     },
     status: () => (cleaner.replicas.has(group) ? log.status() : undefined),
     close: () => cleaner.delete(group),

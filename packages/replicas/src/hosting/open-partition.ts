@@ -1,13 +1,4 @@
-import type { ArchivePart } from "@stratalog/archive";
-import {
-  type Clock,
-  type GroupNumber,
-  type KeyValueStore,
-  type Logger,
-  present,
-  type ReplicaIdentity,
-} from "@stratalog/base";
-import type { IndexPart } from "@stratalog/key-index";
+import type { Clock, GroupNumber, KeyValueStore, Logger, ReplicaIdentity } from "@stratalog/base";
 import {
   defaultSegmentBytes,
   LEVEL,
@@ -17,12 +8,12 @@ import {
 } from "@stratalog/metadata";
 import {
   type Deadlines,
-  type PartContext,
+  PartitionReplica,
   type PartitionReplicaOptions,
   PartStore,
   type StoragePressure,
 } from "@stratalog/partition";
-import { openWithQueues, type QueueOptions } from "@stratalog/queues";
+import type { QueueOptions, QueuePart } from "@stratalog/queues";
 import {
   BATCH_RECORDS_MAX,
   COMPRESSIONS,
@@ -30,14 +21,10 @@ import {
   STORED_RECORDS_MAX,
 } from "@stratalog/record-batch";
 import type { AskCoordinator } from "@stratalog/transactions";
-import {
-  archiveSettingsOf,
-  newArchivePart,
-  type ReplicaArchives,
-} from "../archive/replica-archives.ts";
+import { defineArchivePart, type ReplicaArchives } from "../archive/replica-archives.ts";
 import type { ReplicaCleaning } from "../cleaner/replica-cleaning.ts";
-import { indexSettingsOf, type ReplicaIndexes } from "../indexes/replica-indexes.ts";
-import { topicQueuesOf } from "../queues/topic-queues.ts";
+import type { ReplicaIndexes } from "../indexes/replica-indexes.ts";
+import { defineQueuePart } from "../queues/topic-queues.ts";
 import type { HostedLog, ReplicaOpener } from "./hosting.ts";
 
 /** A very short `max.compaction.lag.ms` must not make a file of each write. */
@@ -75,34 +62,34 @@ export interface PartitionOpenerOptions {
 
 /** Opens replicas of topics with client records. */
 export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener {
-  const { defaults, indexes } = options;
+  const { defaults, indexes, archives, featureLevel } = options;
+  const queueOptions = { ...options.queues, mayMark: () => featureLevel() >= LEVEL.jobMarks };
   return async (place) => {
     const { group, partition: number } = place.partition;
     let { topic, partition } = place;
     let config = effectiveConfig(topic, defaults);
     const cleaning = options.cleaning?.(group);
     configureLog(place.log, config);
-    const { replica, queues, keys, archive } = await openParts(options, place, {
+    const replicaOptions = {
+      ...fixedOptions(options, place),
       config,
       pressure: () => options.pressure(partition.replicas),
       compaction: () => cleaning?.status(),
-    });
-    const updateParts = (): void => {
-      queues.update(topicQueuesOf(topic, number), config);
-      keys.update(indexSettingsOf(topic));
-      archive.update(archiveSettingsOf(topic));
-      cleaning?.update({ replica, keys, archive }, config, partition);
     };
+    const currentTopic = (): TopicImage => topic;
+    const { replica, parts } = await PartitionReplica.open(replicaOptions, {
+      queues: defineQueuePart(queueOptions, number, currentTopic, () => config),
+      keys: indexes.definePart(group, currentTopic),
+      archive: defineArchivePart(archives, currentTopic, (): QueuePart => parts.queues),
+    });
     return {
+      ...parts,
       listener: replica,
       appliedIndex: replica.appliedIndex,
       service: replica,
-      queues,
-      keys,
-      archive,
       attach: (raftGroup) => {
         replica.attach(raftGroup);
-        updateParts();
+        cleaning?.update(replica, config, partition);
       },
       updateTopic: (changed) => {
         topic = changed;
@@ -110,37 +97,28 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
         config = effectiveConfig(changed, defaults);
         configureLog(place.log, config);
         replica.updateConfig(config);
-        updateParts();
+        cleaning?.update(replica, config, partition);
       },
-      maintain: () => {
-        queues.maintain();
-        indexes.maintain(keys, topic, number);
-        archive.maintain();
-        replica.maintain();
-      },
+      maintain: () => replica.maintain(),
       settle: (producerId, decided) => replica.settle(producerId, decided),
       droppableOffset: () => replica.droppableOffset(),
       forgetBelow: (offset) => replica.forgetBelow(offset),
       snapshotAt: (end) => replica.snapshotAt(end),
-      close: async (reason) => {
+      close: (reason) => {
         cleaning?.close();
-        // Both begin in this turn, so that the replica refuses calls at once.
-        await Promise.all([indexes.close(keys, reason), replica.close(reason)]);
+        return replica.close(reason);
       },
     };
   };
 }
 
-async function openParts(
+/** The options of a replica that do not change with its topic. */
+function fixedOptions(
   options: PartitionOpenerOptions,
   { topic, partition: { group, partition }, log }: Parameters<ReplicaOpener>[0],
-  changing: Pick<PartitionReplicaOptions, "config" | "pressure" | "compaction">,
-) {
+): Omit<PartitionReplicaOptions, "config"> {
   const { clock, deadlines, keyValue, logger, featureLevel } = options;
-  let part: IndexPart | undefined;
-  let archivePart: ArchivePart | undefined;
-  const replicaOptions = {
-    ...changing,
+  return {
     topic: topic.name,
     partition,
     log,
@@ -152,21 +130,7 @@ async function openParts(
       featureLevel() >= LEVEL.largeBatches ? STORED_RECORDS_MAX : BATCH_RECORDS_MAX,
     askCoordinator: options.askCoordinator?.(group),
     snapshots: { store: keyValue, key: snapshotKey(group) },
-    parts: [
-      (context: PartContext) => (part = options.indexes.newPart(group, context)),
-      (context: PartContext): ArchivePart =>
-        (archivePart = newArchivePart(options.archives, topic, context, () => queues)),
-    ],
   };
-  const { replica, queues } = await openWithQueues(replicaOptions, {
-    ...options.queues,
-    mayMark: () => featureLevel() >= LEVEL.jobMarks,
-  });
-  const keys = present(part, "the index of an opened replica");
-  keys.attach(replica);
-  const archive = present(archivePart, "the archive of an opened replica");
-  archive.attach(replica);
-  return { replica, queues, keys, archive };
 }
 
 /** Key of a partition's snapshot in the key-value store. */

@@ -14,7 +14,7 @@ import {
   type MisplacedKeyImage,
   type TopicImage,
 } from "@stratalog/metadata";
-import type { PartContext } from "@stratalog/partition";
+import type { PartContext, PartDefinition } from "@stratalog/partition";
 import type { Controller } from "@stratalog/services";
 
 const SUBMIT_TIMEOUT_MS = 5_000;
@@ -56,27 +56,29 @@ export class ReplicaIndexes {
     return this.#rowCounts.keys();
   }
 
-  /** The part of a replica that is being opened. */
-  newPart(group: GroupNumber, context: PartContext): IndexPart {
+  /** The key index of a replica. `topic` returns the topic's current metadata. */
+  definePart(group: GroupNumber, topic: () => TopicImage): PartDefinition<IndexPart> {
     const { fileSystem, makeRun, limits, timers, random, inflate, dataDirectory } = this.#options;
     const directory = indexDirectory(dataDirectory, group);
-    const isShortOfMemory = (): boolean => this.#rowCount > TABLE_ROWS_MAX;
     const options = { fileSystem, makeRun, limits, timers, random, inflate, directory };
-    return new IndexPart(context, { ...options, isShortOfMemory });
+    const isShortOfMemory = (): boolean => this.#rowCount > TABLE_ROWS_MAX;
+    const create = (context: PartContext): IndexPart => {
+      const part: IndexPart = new IndexPart(context, {
+        ...options,
+        isShortOfMemory,
+        onMaintained: () => this.#onMaintained(part, topic(), context.state.partition),
+        onClosing: () => this.#count(part, undefined),
+      });
+      return part;
+    };
+    return { create, settings: () => indexSettingsOf(topic()) };
   }
 
-  /** For every second. A report that was lost is made again, until the metadata shows it. */
-  maintain(part: IndexPart, topic: TopicImage, partition: number): void {
-    part.maintain();
+  /** A report that was lost is made again every second, until the metadata shows it. */
+  #onMaintained(part: IndexPart, topic: TopicImage, partition: number): void {
     this.#count(part, part.status?.rowCount);
     const outcome = part.buildOutcome;
     if (outcome !== undefined) this.#report(topic, partition, outcome);
-  }
-
-  /** Closes the index of a replica. "deleted" also removes its files. */
-  close(part: IndexPart, reason: "stop" | "deleted"): Promise<void> {
-    this.#count(part, undefined);
-    return part.close(reason);
   }
 
   #count(part: IndexPart, rowCount: number | undefined): void {
@@ -117,7 +119,7 @@ export class ReplicaIndexes {
 }
 
 /** What a topic asks of the indexes of its partitions. */
-export function indexSettingsOf(topic: TopicImage): IndexSettings {
+function indexSettingsOf(topic: TopicImage): IndexSettings {
   const keys = ({ off: "off", failed: "off", building: "building", ready: "on" } as const)[
     keyIndexState(topic)
   ];

@@ -1,8 +1,22 @@
 import { queueRetention, type TopicImage } from "@stratalog/metadata";
-import type { TopicQueues } from "@stratalog/queues";
+import type { PartDefinition, RetentionPolicy } from "@stratalog/partition";
+import { type QueueOptions, QueuePart, type TopicQueues } from "@stratalog/queues";
+
+/** The queues of a replica. `topic` and `retention` return the topic's current settings. */
+export function defineQueuePart(
+  options: QueueOptions,
+  partition: number,
+  topic: () => TopicImage,
+  retention: () => RetentionPolicy,
+): PartDefinition<QueuePart> {
+  return {
+    create: (context) => new QueuePart(context, options),
+    settings: () => ({ topic: topicQueuesOf(topic(), partition), retention: retention() }),
+  };
+}
 
 /** What one partition must know of its topic's queues. */
-export function topicQueuesOf(topic: TopicImage, partition: number): TopicQueues {
+function topicQueuesOf(topic: TopicImage, partition: number): TopicQueues {
   const { queues = [], nextQueueNumber: nextNumber = 1, config } = topic;
   return {
     queues: queues.map((queue) =>

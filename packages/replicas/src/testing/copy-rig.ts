@@ -65,7 +65,7 @@ class CopyNode {
 
   async openReplica(): Promise<PartitionReplica> {
     const { time, keyValue } = this.disk;
-    this.replica = await PartitionReplica.open({
+    const { replica } = await PartitionReplica.open({
       topic: "orders",
       partition: 0,
       log: this.log,
@@ -75,7 +75,8 @@ class CopyNode {
       config: resolveTopicConfig({}),
       snapshots: { store: keyValue, key: snapshotKey(group) },
     });
-    return this.replica;
+    this.replica = replica;
+    return replica;
   }
 }
 

@@ -21,13 +21,9 @@ import {
   type ControllerResponseOf,
   topicByName,
 } from "@stratalog/metadata";
-import type {
-  PartitionReplica,
-  PartitionReplicaOptions,
-  PartitionService,
-} from "@stratalog/partition";
+import type { PartContext, PartitionService } from "@stratalog/partition";
 import { FakeReplication, openLeader, type ReplicaHarness } from "@stratalog/partition/testing";
-import { openWithQueues } from "@stratalog/queues";
+import { QueuePart } from "@stratalog/queues";
 import { batchTasks } from "@stratalog/record-batch";
 import type { TransactionStatus } from "@stratalog/transactions";
 import type { PreferredElections } from "../ports/elections.ts";
@@ -43,7 +39,7 @@ interface OpenQueues {
   readonly topicId: TopicId;
   readonly group: GroupNumber;
   readonly replica: PartitionService;
-  readonly part: Awaited<ReturnType<typeof openWithQueues>>["queues"];
+  readonly part: QueuePart;
 }
 
 /**
@@ -107,10 +103,12 @@ export class FakeCluster
     await this.submit({ type: "create-topic", topicId, name, partitionCount });
     for (const partition of present(topicByName(this.image, name), name).partitions) {
       this.lead(partition.group, 1);
-      const harness = await openLeader({
-        askCoordinator: async (producerId) => this.transactions.get(producerId),
-        open: (options) => this.#open({ topicId, group: partition.group }, options),
-      });
+      const harness = await openLeader(
+        { askCoordinator: async (producerId) => this.transactions.get(producerId) },
+        { queues: { create: (context) => this.#newQueuePart(context) } },
+      );
+      const { replica, parts } = harness;
+      this.#queues.set(replica, { topicId, group: partition.group, replica, part: parts.queues });
       this.harnesses.set(`${name}/${partition.partition}`, harness);
       this.#commitByItself(harness.raft);
     }
@@ -253,17 +251,12 @@ export class FakeCluster
     };
   }
 
-  async #open(
-    place: Pick<OpenQueues, "topicId" | "group">,
-    options: PartitionReplicaOptions,
-  ): Promise<PartitionReplica> {
-    const { replica, queues } = await openWithQueues(options, {
+  #newQueuePart(context: PartContext): QueuePart {
+    return new QueuePart(context, {
       timers: machineTimers,
       random: this.#random,
       inflate: (batch) => batchTasks.recode(batch, Infinity),
     });
-    this.#queues.set(replica, { ...place, replica, part: queues });
-    return replica;
   }
 
   #updateQueues(): void {
@@ -272,7 +265,7 @@ export class FakeCluster
       if (topic === undefined) continue;
       const { queues = [], nextQueueNumber: nextNumber = 1, config } = topic;
       const retention = { retentionMs: -1, retentionBytes: -1 };
-      part.update({ queues, nextNumber, ...queueRetention(config) }, retention);
+      part.update({ topic: { queues, nextNumber, ...queueRetention(config) }, retention });
     }
   }
 

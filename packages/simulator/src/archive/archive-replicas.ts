@@ -43,31 +43,27 @@ export class ArchiveReplicas implements ReplicaExtension {
     const { shape, topic, history, coverage } = this.#world;
     const { log, snapshots } = options;
     const { bucket, store } = this.#openBucket(member);
-    let made: ArchivePart | undefined;
     const archive = { clusterId: bucket.clusterId, topicId: TOPIC_ID, bucket, queues: () => [] };
     const isDiskShort = (): boolean => {
       const isShort = log.sizeBytes > (shape.shortDiskBytes[member.id - 1] ?? Infinity);
       if (isShort) coverage.add("disk short");
       return isShort || member.process?.store.takesRecords() === false;
     };
-    const replica = await PartitionReplica.open({
+    const replicaOptions: PartitionReplicaOptions = {
       ...options,
       config: { ...options.config, ...shape.retention },
       askCoordinator: (producerId) => this.#ask(member.node, producerId),
-      parts: [(context) => (made = new ArchivePart(context, { ...archive, isDiskShort }))],
+    };
+    const { replica, parts } = await PartitionReplica.open(replicaOptions, {
+      archive: { create: (context) => new ArchivePart(context, { ...archive, isDiskShort }) },
     });
-    const part = present(made, "the archive");
-    part.attach(replica);
+    const part = parts.archive;
     part.update(topic.viewOf(member.id).settings);
     this.#served.set(replica, { member, replica, log, part, bucket, store });
     const isNew = !this.#seenKeys.has(snapshots?.key);
     if (isNew && log.logStartOffset > history.startOffset) coverage.add("short copy");
     this.#seenKeys.add(snapshots?.key);
     return replica;
-  }
-
-  compactableOffset(replica: PartitionReplica): number {
-    return present(this.#served.get(replica), "the replica").part.compactableOffset;
   }
 
   onCommitted(frame: Frame): void {

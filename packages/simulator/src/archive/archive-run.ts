@@ -159,10 +159,9 @@ export class ArchiveRun implements ArchiveWorld {
   }
 
   #maintain(served: Served): void {
-    const { member, replica, part, bucket, log } = served;
+    const { member, replica, bucket, log } = served;
     const before = log.logStartOffset;
     bucket.maintain();
-    part.maintain();
     replica.maintain();
     const isFull = member.process?.store.takesRecords() === false;
     if (isFull) this.coverage.add("disk full");

@@ -32,8 +32,6 @@ export interface ReplicaExtension {
   /** A replica is about to apply a committed entry. */
   onCommitted(frame: Frame): void;
   onApplied(replica: PartitionReplica): void;
-  /** Where compaction stops, besides the stable offset. */
-  compactableOffset?(replica: PartitionReplica): number;
 }
 
 /** Rare events in the life of replicas. */
@@ -160,7 +158,7 @@ export class PartitionProcess {
       pressure: () => (store.isOverloaded || member.isBusy ? "busy" : "none"),
     };
     const replica = await (world.extension?.open(member, options) ??
-      PartitionReplica.open(options));
+      PartitionReplica.open(options).then((opened) => opened.replica));
     world.onRecovered(member, self);
     this.replica = replica;
     this.raft = this.#addGroup(replica, self);
@@ -171,7 +169,6 @@ export class PartitionProcess {
       policy: present(world.compaction, "compaction").policy,
       log: store.openCleaner(PARTITION_GROUP),
       replica,
-      compactableOffset: () => world.extension?.compactableOffset?.(replica) ?? Infinity,
     });
   }
 

@@ -1,5 +1,5 @@
-import type { PartitionReplica, PartitionReplicaOptions } from "@stratalog/partition";
-import { openWithQueues } from "@stratalog/queues";
+import { PartitionReplica, type PartitionReplicaOptions } from "@stratalog/partition";
+import { type QueueOptions, QueuePart } from "@stratalog/queues";
 import type { Frame } from "@stratalog/raft-host";
 import { batchTasks } from "@stratalog/record-batch";
 import type { PartitionMember, ReplicaExtension } from "../partition/partition-process.ts";
@@ -9,7 +9,10 @@ import type { QueueShape } from "./queue-shape.ts";
 import { ReplicaStates } from "./replica-states.ts";
 import type { TopicHistory } from "./topic-history.ts";
 
-type Opened = Awaited<ReturnType<typeof openWithQueues>>;
+interface Opened {
+  readonly replica: PartitionReplica;
+  readonly queues: QueuePart;
+}
 
 /** A comparison costs as much as many events, so only some states get one. */
 const COMPARE_EVERY = 40;
@@ -40,29 +43,27 @@ export class QueueReplicas implements ReplicaExtension {
     const { node } = member;
     const { limits, retention } = this.#shape;
     const random = node.random.fork("queues");
-    const opened = await openWithQueues(
-      {
-        ...options,
-        clock: this.#jobs.clocks.clockOf(member),
-        config: { ...options.config, ...retention },
+    const queueOptions: QueueOptions = {
+      timers: node.timers,
+      random,
+      limits,
+      mayMark: () => this.#jobs.mayMark(),
+      inflate: async (batch) => {
+        await new Promise<void>((resolve) => {
+          node.schedule(random.below(INFLATE_MS_MAX), resolve);
+        });
+        return await batchTasks.recode(batch, Infinity);
       },
-      {
-        timers: node.timers,
-        random,
-        limits,
-        mayMark: () => this.#jobs.mayMark(),
-        inflate: async (batch) => {
-          await new Promise<void>((resolve) => {
-            node.schedule(random.below(INFLATE_MS_MAX), resolve);
-          });
-          return await batchTasks.recode(batch, Infinity);
-        },
-      },
+    };
+    const clock = this.#jobs.clocks.clockOf(member);
+    const { replica, parts } = await PartitionReplica.open(
+      { ...options, clock, config: { ...options.config, ...retention } },
+      { queues: { create: (context) => new QueuePart(context, queueOptions) } },
     );
-    opened.queues.update(this.#topic.viewOf(member.id), retention);
-    this.#opened.set(opened.replica, { ...opened, appliedCount: 0 });
-    if (opened.replica.appliedIndex > 0) this.#jobs.coverage.add("restart from a snapshot");
-    return opened.replica;
+    parts.queues.update({ topic: this.#topic.viewOf(member.id), retention });
+    this.#opened.set(replica, { replica, ...parts, appliedCount: 0 });
+    if (replica.appliedIndex > 0) this.#jobs.coverage.add("restart from a snapshot");
+    return replica;
   }
 
   onCommitted(frame: Frame): void {

@@ -153,7 +153,7 @@ export class QueueRun implements QueueWorld, DeskWorld {
       return;
     }
     topic.inform(member.id);
-    served.queues.update(topic.newest, this.#shape.retention);
+    served.queues.update({ topic: topic.newest, retention: this.#shape.retention });
   }
 
   #maintain(member: PartitionMember): void {
@@ -161,7 +161,6 @@ export class QueueRun implements QueueWorld, DeskWorld {
     if (served === undefined) return;
     const { replica, queues } = served;
     replica.maintain();
-    queues.maintain();
     if (member.process?.store.takesRecords() === false) this.coverage.add("disk full");
     for (const { number } of this.topic.newest.queues) {
       for (const bound of queues.status(number)?.bounds ?? []) this.coverage.add(`bound ${bound}`);

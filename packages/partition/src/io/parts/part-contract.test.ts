@@ -100,6 +100,16 @@ describe("the contract fails for a part", () => {
     await expect(check).rejects.toThrow("[3,6,8,10] in place of [2,3,6,8,10]");
   });
 
+  it("that changes its committed state without a frame", async () => {
+    class TidiesByItself extends CountingPart {
+      maintain(): void {
+        this.counted.shift();
+      }
+    }
+    const check = PART_CONTRACT["keeps its state through maintenance on a follower"];
+    await expect(check(counting(TidiesByItself))).rejects.toThrow("[3,6,8,10] in place of");
+  });
+
   it("that keeps what it proposed", async () => {
     class KeepsProposed extends CountingPart {
       override dropProposed(): void {}

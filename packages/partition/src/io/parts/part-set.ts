@@ -10,7 +10,15 @@ import {
 } from "../../core/partition-snapshot.ts";
 import type { ReplicaProgress } from "../replica-progress.ts";
 import { LogStart } from "./log-start.ts";
-import type { KeyedPart, Part, PartContext, PartFactory } from "./part.ts";
+import type {
+  CloseReason,
+  KeyedPart,
+  Part,
+  PartContext,
+  PartDefinition,
+  PartDefinitions,
+  PartOwner,
+} from "./part.ts";
 import { Producers } from "./producers.ts";
 import { SnapshotKeeper } from "./snapshot-keeper.ts";
 import type { PartStore } from "./part-store.ts";
@@ -23,9 +31,17 @@ interface Slot<P extends Part<unknown> = Part<unknown>> {
   index: number;
 }
 
+/** A part besides the built-in ones, with the name under which it was defined. */
+interface AddedPart {
+  readonly key: string;
+  readonly definition: PartDefinition;
+  readonly part: KeyedPart;
+}
+
 /**
  * The parts of one replica. It gives each part its frames once, and saves, restores and hands over
- * all of them together.
+ * all of them together. It attaches, updates, maintains and closes the added parts in the order of
+ * their definitions, and then the built-in ones.
  *
  * Invariants: a keyed part's index is at least that of the snapshot that holds it, and higher when
  * another replica handed over its present state. Once a keyed part has state, the log keeps every
@@ -38,6 +54,8 @@ export class PartSet {
   readonly transactions: Transactions;
   readonly #state: ReplicaProgress;
   readonly #snapshots: SnapshotKeeper;
+  readonly #added: readonly AddedPart[];
+  readonly #all: readonly Part<unknown>[];
   readonly #keyed: readonly Slot<KeyedPart>[];
   readonly #logStartSlot: Slot;
   readonly #slots: readonly Slot[];
@@ -48,7 +66,7 @@ export class PartSet {
   constructor(
     context: PartContext,
     options: {
-      readonly keyed: readonly PartFactory[];
+      readonly definitions: PartDefinitions;
       readonly askCoordinator: AskCoordinator | undefined;
       readonly store: PartStore | undefined;
       /** The stored snapshot, if it is valid for this log. */
@@ -66,7 +84,13 @@ export class PartSet {
       onMoved: (offset) => this.#saveBeforeRemoval(offset),
     });
     this.transactions = new Transactions(context, options.askCoordinator);
-    const keyed = [this.transactions, ...options.keyed.map((make) => make(context))];
+    this.#added = Object.entries(options.definitions).map(([key, definition]) => {
+      return { key, definition, part: definition.create(context) };
+    });
+    const added = this.#added.map(({ part }) => part);
+    this.#all = [...added, this.producers, this.transactions, this.logStart];
+    // Sorted, so that the bytes of a snapshot do not depend on the order of the definitions.
+    const keyed = [this.transactions, ...added.toSorted((a, b) => (a.name < b.name ? -1 : 1))];
     this.#keyed = keyed.map((part) => ({ part, isKeyed: true, index: 0 }));
     const names = new Set(this.#keyed.map(({ part }) => part.name));
     assert(names.size === this.#keyed.length, "two parts have one name");
@@ -88,6 +112,35 @@ export class PartSet {
     this.logStart.restore(snapshot?.logStartOffset);
     // The log start belongs to the log, which after a crash may be behind the snapshot.
     this.#logStartSlot.index = state.log.appliedIndex;
+  }
+
+  /** The added parts, under the names of their definitions. */
+  get added(): Readonly<Record<string, KeyedPart>> {
+    return Object.fromEntries(this.#added.map(({ key, part }) => [key, part]));
+  }
+
+  attach(owner: PartOwner): void {
+    for (const part of this.#all) part.attach?.(owner);
+  }
+
+  update(): void {
+    for (const { definition, part } of this.#added) {
+      if (definition.settings !== undefined) part.update?.(definition.settings());
+    }
+  }
+
+  maintain(): void {
+    for (const part of this.#all) part.maintain?.();
+  }
+
+  /** All parts begin to close in this call. */
+  async close(reason: CloseReason): Promise<void> {
+    await Promise.all(this.#all.flatMap((part) => part.close?.(reason) ?? []));
+  }
+
+  /** Infinity when no part limits compaction. */
+  get compactableOffset(): number {
+    return Math.min(...this.#all.map((part) => part.compactableOffset ?? Infinity));
   }
 
   /** Why a part takes no new batch. */

@@ -2,15 +2,27 @@ import type { Clock, CodedError, Logger } from "@stratalog/base";
 import type { Frame } from "@stratalog/raft-host";
 import type { Chunks, SnapshotEnd } from "../../core/partition-snapshot.ts";
 import type { PartitionLimits } from "../../partition-config.ts";
+import type { PartitionService } from "../../ports/partition-service.ts";
 import type { Deadlines } from "../deadlines.ts";
 import type { ReplicaProgress } from "../replica-progress.ts";
 
 /**
  * State that every replica derives from its log. `PartSet` knows the index that each part has
- * reached, and gives it every later frame once, in order. All calls are synchronous.
- * `PART_CONTRACT` in `testing/` checks a part.
+ * reached, and gives it every later frame once, in order. It also calls the methods of a part's
+ * lifetime. All calls but `close` are synchronous. `PART_CONTRACT` in `testing/` checks a part.
  */
 export interface Part<State> {
+  /** Called once, after the stored state is restored and before the replica has its Raft group. */
+  attach?(owner: PartOwner): void;
+  /**
+   * Takes the `settings` of the part's definition: when the replica gets its Raft group, and after
+   * every change of the topic.
+   */
+  update?(settings: unknown): void;
+  /** Does periodic work. Called about once a second, on followers too. */
+  maintain?(): void;
+  /** Releases what the part holds outside the snapshot. "deleted" also removes its files. */
+  close?(reason: CloseReason): Promise<void>;
   /** Applies a committed batch. A part without this method adds nothing to the cost of a batch. */
   applyBatch?(frame: Frame): void;
   /** Which batches it gets; by default all. Other batches do not count as frames of the part. */
@@ -37,6 +49,8 @@ export interface Part<State> {
   readonly firstNeededOffset?: number | undefined;
   /** Retention leaves the records from this offset on. A user may still delete them. */
   readonly firstHeldOffset?: number | undefined;
+  /** Compaction leaves the records from this offset on. */
+  readonly compactableOffset?: number;
   /** While it is set, new batches are refused with it. */
   readonly refusal?: CodedError | undefined;
 }
@@ -63,4 +77,31 @@ export interface PartContext {
   readonly logger: Logger;
 }
 
-export type PartFactory = (context: PartContext) => KeyedPart;
+/** What a part may ask of its replica once that is open. */
+export interface PartOwner
+  extends Pick<PartitionService, "produce" | "onAvailable" | "listOffset"> {
+  readonly proposedStartOffset: number;
+  proposeLogStart(offset: number): boolean;
+  forgetBelow(offset: number): void;
+  announceRecords(): void;
+}
+
+/** A replica closes because its broker stops hosting it, or because its data is to be removed. */
+export type CloseReason = "stop" | "deleted";
+
+/** How a replica creates one of its parts, and where the part's settings come from. */
+export interface PartDefinition<P extends KeyedPart = KeyedPart, Settings = SettingsOf<P>> {
+  create(context: PartContext): P;
+  /** The current settings. Without this method the replica does not call the part's `update`. */
+  settings?(): Settings;
+}
+
+type SettingsOf<P extends KeyedPart> = Parameters<NonNullable<P["update"]>>[0];
+
+/** The parts to add to a replica, under names that the caller chooses. */
+export type PartDefinitions = Readonly<Record<string, PartDefinition>>;
+
+/** The parts that were created from some definitions, under the same names. */
+export type PartsOf<Definitions extends PartDefinitions> = {
+  readonly [Name in keyof Definitions]: ReturnType<Definitions[Name]["create"]>;
+};
