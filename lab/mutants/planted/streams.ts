@@ -7,8 +7,8 @@ export const PLANTED_IN_STREAMS: readonly Mutant[] = [
   {
     id: "the head is not checked again after the disk read",
     path: `${SOURCES}/posting-store.ts`,
-    find: "        return [...inTables(within), ...older]",
-    replace: "        return [...(runs.length > 0 ? [] : inTables(within)), ...older]",
+    find: "const found = inTables(hash, within);",
+    replace: "const found = visits.length > 0 ? [] : inTables(hash, within);",
   },
   {
     id: "a revision is refused without a quorum",
@@ -74,7 +74,7 @@ export const PLANTED_IN_STREAMS: readonly Mutant[] = [
   {
     id: "ids are looked for in memory only",
     path: `${SOURCES}/batch-verdict.ts`,
-    find: "[this.#head, ...this.#ids.values()].flatMap(",
+    find: "[this.#head, this.#ids].flatMap(",
     replace: "[this.#head].flatMap(",
   },
 ];
