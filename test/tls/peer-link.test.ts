@@ -58,8 +58,7 @@ function createLink(
   port: number,
   folder: string,
   host: string = RIG_HOST,
-  logger: Logger = silentLogger,
-  handshakeTimeoutMs = NO_TIMEOUT_MS,
+  { logger = silentLogger, handshakeTimeoutMs = NO_TIMEOUT_MS } = {},
 ): TcpPeerLink {
   return new TcpPeerLink({
     listen: { host, port },
@@ -138,8 +137,8 @@ describe.skipIf(!canMakeCertificates("peer links over TLS"))("TcpPeerLink over T
       ...silentLogger,
       warn: (fields) => void said[side].push(JSON.stringify(fields)),
     });
-    const first = createLink(0, directory, RIG_HOST, loggerOf("accepting"));
-    const second = createLink(0, folder, RIG_HOST, loggerOf("dialling"));
+    const first = createLink(0, directory, RIG_HOST, { logger: loggerOf("accepting") });
+    const second = createLink(0, folder, RIG_HOST, { logger: loggerOf("dialling") });
     first.setHello(testHello(FIRST));
     second.setHello(testHello(SECOND));
     const { port } = await first.start(new RecordingPeerHandler());
@@ -222,7 +221,7 @@ describe.skipIf(!canMakeCertificates("peer links over TLS"))("TcpPeerLink over T
   });
 
   it("closes a connection that does not shake hands, and stops with one open", async () => {
-    const link = createLink(0, directory, RIG_HOST, silentLogger, 500);
+    const link = createLink(0, directory, RIG_HOST, { handshakeTimeoutMs: 500 });
     link.setHello(testHello(FIRST));
     const { port } = await link.start(new RecordingPeerHandler());
     const silent = connect({ host: RIG_HOST, port });
