@@ -122,7 +122,7 @@ describe("a queue", () => {
     await mail.add({ value: "soon", delayMs: 100 });
     await mail.add({ value: "bounces once" });
 
-    const runs = [];
+    const runs: string[] = [];
     await mail.work({
       handler: (job) => {
         runs.push(`${job.text()}, attempt ${job.attempt}`);
@@ -214,7 +214,8 @@ describe("other ways in", () => {
 describe("when a leader is killed under load", () => {
   it("nothing acknowledged is lost or doubled, and the broker catches up later", async () => {
     for (const name of ["orders", "invoices"]) await admin.createTopic({ name, partitions: 3 });
-    await admin.createQueue({ name: "shipping", topic: "orders" });
+    // A job that the leader hands out in its last moment comes again when its lock has run out.
+    await admin.createQueue({ name: "shipping", topic: "orders", lockMs: 2_000, backoffMs: 10 });
 
     // Each order is turned into an invoice, and is also a job for a worker.
     await using billing = log.consumer({ group: "billing", topics: ["orders"], from: "earliest" });
