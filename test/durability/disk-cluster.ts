@@ -2,9 +2,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { silentLogger } from "@stratalog/base";
 import { type Broker, loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { connect, type Stratalog } from "@stratalog/client";
+import { MemoryLog } from "../kit/clusters/broker-logs.ts";
 import { freePorts } from "../kit/clusters/free-ports.ts";
 import { FaultyDisk } from "./faulty-disk.ts";
 
@@ -15,6 +15,7 @@ const POLL_MS = 10;
 export class DiskBroker {
   readonly id: number;
   readonly #flags: readonly string[];
+  readonly #log: MemoryLog;
   disk: FaultyDisk | undefined;
   /** Why it had to end, in a process of its own. */
   fatal: string | undefined;
@@ -25,6 +26,7 @@ export class DiskBroker {
   constructor(id: number, flags: readonly string[]) {
     this.id = id;
     this.#flags = flags;
+    this.#log = new MemoryLog(`broker ${id}`, () => this.#broker !== undefined);
   }
 
   get address(): string {
@@ -44,7 +46,7 @@ export class DiskBroker {
     const config = loadBrokerConfig({ flags: [...this.#flags, port] });
     this.fatal = undefined;
     const environment = nodeEnvironment(config, {
-      logger: silentLogger,
+      logger: this.#log.open(),
       onFatal: (reason) => {
         this.fatal ??= reason;
         // A process would end here; this one gives its ports back.

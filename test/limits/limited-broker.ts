@@ -1,10 +1,11 @@
+import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { silentLogger } from "@stratalog/base";
 import { loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { connect } from "@stratalog/client";
 import { Target } from "../kit/bad-requests/target.ts";
+import { MemoryLog } from "../kit/clusters/broker-logs.ts";
 
 /** A topic of two partitions that every limited broker has. */
 export const TOPIC = "catalogue";
@@ -29,7 +30,8 @@ export class LimitedBroker implements AsyncDisposable {
     const onFatal = (reason: string): never => {
       throw new Error(reason);
     };
-    const environment = nodeEnvironment(config, { logger: silentLogger, onFatal });
+    const logger = new MemoryLog("the limited broker", () => existsSync(directory)).open();
+    const environment = nodeEnvironment(config, { logger, onFatal });
     const broker = await startBroker(environment, config);
     await broker.ready;
     const target = new Target(broker.ports, await prepared(`127.0.0.1:${broker.ports.client}`));

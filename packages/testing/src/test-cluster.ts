@@ -1,8 +1,9 @@
+import { channel } from "node:diagnostics_channel";
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { CodedError, machineTime, silentLogger, type Time } from "@stratalog/base";
+import { CodedError, type Logger, machineTime, silentLogger, type Time } from "@stratalog/base";
 import { type Broker, loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { type ConnectOptions, connect, type Stratalog } from "@stratalog/client";
 import { BrokerRun } from "./broker-run.ts";
@@ -27,6 +28,16 @@ const TEST_SETTINGS: Readonly<Record<string, string | number>> = {
 const LISTENERS = ["client", "kafka", "http"] as const;
 /** Another program may take a port between the search and the start. */
 const START_ATTEMPTS = 3;
+
+/** Announces each broker before it starts, so that a test runner can collect its log. */
+const brokerStarts = channel("stratalog:test-cluster:broker-start");
+
+/** @internal The message for a broker's start. A subscriber may replace the silent `logger`. */
+export interface BrokerStart {
+  readonly cluster: TestCluster;
+  readonly id: number;
+  logger: Logger;
+}
 
 interface RunningBroker {
   readonly broker: Broker;
@@ -182,8 +193,10 @@ export class TestCluster implements AsyncDisposable {
       usual?.[name] === undefined ? [] : [`listeners.${name}.port=${usual[name]}`],
     );
     const config = loadBrokerConfig({ flags: [...flags, ...ports] });
+    const start: BrokerStart = { cluster: this, id, logger: silentLogger };
+    brokerStarts.publish(start);
     const real = nodeEnvironment(config, {
-      logger: silentLogger,
+      logger: start.logger,
       onFatal: (reason, error) => {
         throw new Error(`broker ${id}: ${reason}`, { cause: error });
       },

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import { localEnvironment, STRATA } from "../strata/strata-program.ts";
+import { FileLog, offerBrokerLog } from "./broker-logs.ts";
 
 const READY_MS_MAX = 60_000;
 const END_MS_MAX = 60_000;
@@ -30,11 +31,13 @@ export class BrokerProcess {
   readonly plan: BrokerPlan;
   /** The `strata` that it is started with from now on. */
   program: string = STRATA;
+  readonly #log: FileLog;
   #child: ChildProcess | undefined;
   #ended: Promise<number | NodeJS.Signals | null> = Promise.resolve(null);
 
   constructor(plan: BrokerPlan) {
     this.plan = plan;
+    this.#log = new FileLog(`broker ${plan.id} at ${this.address}`, this.logPath);
   }
 
   get address(): string {
@@ -76,10 +79,12 @@ export class BrokerProcess {
       env: { UV_THREADPOOL_SIZE: "8", ...localEnvironment() },
     });
     closeSync(log);
+    offerBrokerLog(this.#log);
     this.#child = child;
     this.#ended = new Promise((resolve) => {
       child.once("exit", (code, signal) => {
         if (this.#child === child) this.#child = undefined;
+        this.#log.save();
         resolve(code ?? signal);
       });
     });
