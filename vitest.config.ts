@@ -7,7 +7,7 @@ import { COMPILED_MODULES, COMPILED_PATH, SOURCE_MODULES } from "./scripts/tests
 import { testFiles, tierOf } from "./scripts/tests/tiers.mjs";
 
 /** Tests that measure the memory of their own process. */
-const MEASURING = /^test\/(?:catalogue\/|integration\/client-memory\.)/;
+const MEASURING = /^test\/(?:catalogue\/|integration\/client-(?:memory|scale)\.)/;
 
 /** The test commands name their tier. Without one, vitest can run any file. */
 const tier = process.env["TEST_TIER"] ?? "";
@@ -22,7 +22,8 @@ function projectOf(path: string): "packages" | "system" | "isolated" | "mocked" 
   if (!isUnit(path)) return MEASURING.test(path) ? "isolated" : "system";
   const text = readFileSync(path, "utf8");
   if (/\bvi\s*\.mock\(/.test(text)) return "mocked";
-  return /\bvi\s*\.(?:spyOn|stub|useFake)/.test(text) ? "isolated" : "packages";
+  if (/\bvi\s*\.(?:spyOn|stub|useFake)/.test(text)) return "isolated";
+  return tierOf(path) === "quick" ? "packages" : "system";
 }
 
 const projectByFile = new Map(files.map((path) => [path, projectOf(path)]));

@@ -243,7 +243,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: "packages/client/src/io/transaction/transform.ts",
     find: "this.#rewind(handlers);\n    this.#releaseFlushes();",
     replace: "this.#releaseFlushes();",
-    test: "packages/testing/src/transform.test.ts",
+    test: "packages/testing/src/transform.slow.test.ts",
   },
   {
     id: "the rule about late requests of Kafka's clients is off",
