@@ -36,7 +36,12 @@ it("runs every file before it repeats one, with a new seed in each round", async
 });
 
 it("goes on after a failure, and reports how to repeat it and how to keep it", async () => {
-  const failure = { path: "a.test.ts", test: 'is "safe"', error: "lost a record", output: "" };
+  const failure = {
+    path: "a.test.ts",
+    test: 'is "safe"',
+    error: "lost a \u001b[31mrecord",
+    output: "",
+  };
   const { code, rounds, text } = await exploreFor(2, (seed) => ({
     findings: [{ ...failure, seed }],
   }));

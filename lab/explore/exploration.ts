@@ -1,3 +1,4 @@
+import { stripVTControlCharacters } from "node:util";
 import type { Random } from "@stratalog/base";
 import { TEST_SEED_MAX } from "@stratalog/base/testing";
 import type { Finding, SeededOutcome } from "./seeded-run.ts";
@@ -63,7 +64,7 @@ function describeRound(outcome: SeededOutcome, plannedCount: number): string {
 
 function describeFinding({ seed, path, test, error, output }: Finding): string {
   const details = [
-    ...error.split("\n").slice(0, ERROR_LINES_MAX),
+    ...stripVTControlCharacters(error).split("\n").slice(0, ERROR_LINES_MAX),
     ...output.trimEnd().split("\n").slice(-OUTPUT_LINES_MAX),
   ];
   const name = test === undefined ? "" : `, test: ${JSON.stringify(test)}`;

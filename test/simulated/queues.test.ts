@@ -189,7 +189,7 @@ describe("a recovery", () => {
   });
 
   it("from old files that lack their beginning hands out all of their records again", async () => {
-    using cluster = await OperatedCluster.found(3, 2, [NO_BALANCE]);
+    using cluster = await OperatedCluster.found(3, 2, [NO_BALANCE, "repair.keep.files.ms=10000"]);
     await cluster.start(4, 5);
     const factor = { name: "orders", replicationFactor: 1, isDryRun: false };
     await cluster.settled(cluster.services.repairs.alterReplicationFactor(factor, CALL));

@@ -292,10 +292,13 @@ describe("a recovery with an archive", () => {
     await cluster.start(2);
     for (const value of ["a", "b", "c"]) await rig.archive(value);
     await cluster.pass(10_000);
+    // The newest segment stays on disk, and the seed decides whether it has the last record.
+    const firstOnDisk = (await cluster.leader(0)).describe().archive?.localStartOffset;
+    expect(firstOnDisk).toBeOneOf([2, 3]);
     await moveTo(2);
     for (const id of [1, 2]) cluster.crash(id);
     const blind = await rig.recover([1], { archive: undefined, isDryRun: true });
-    expect(blind.logs[1]).toMatchObject({ isSetAside: true, leftInArchiveBelow: 3 });
+    expect(blind.logs[1]).toMatchObject({ isSetAside: true, leftInArchiveBelow: firstOnDisk });
     expect((await rig.recover([1])).logs[1]).not.toHaveProperty("leftInArchiveBelow");
     await cluster.start(1);
     await rig.archive("d");
