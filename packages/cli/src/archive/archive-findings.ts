@@ -1,4 +1,4 @@
-import { formatBytes } from "@stratalog/base";
+import { formatBytes, groupBy } from "@stratalog/base";
 import type { ArchiveDescription, BrokerStore, PartitionArchive } from "@stratalog/client";
 import type { Findings } from "../cluster/findings.ts";
 import { namesOf } from "../cluster/findings.ts";
@@ -23,7 +23,7 @@ export function archiveFindings(
   const isNeeded = topics.length > 0;
   // The setting reaches the brokers one restart at a time, with a check of health between.
   const isUneven = !isNeeded && without.length < brokers.length;
-  const failing = [...groupBy(brokers, ({ trouble }) => trouble)];
+  const failing = byTrouble(brokers);
   const slow = brokers.filter(({ trouble, answerMs }) => !trouble && answerMs >= SLOW_MS);
   const paused = topics.filter((topic) => topic.partitions.some(({ isPaused }) => isPaused));
   // The partitions of a broker that cannot use the store only repeat that.
@@ -53,7 +53,7 @@ function slowLine(slow: readonly BrokerStore[]): string {
 }
 
 function troubleLines(partitions: readonly NamedArchive[]): readonly string[] {
-  const groups = [...groupBy(partitions, ({ trouble }) => trouble)];
+  const groups = byTrouble(partitions);
   const lines = groups.slice(0, TROUBLES_MAX).map(([why, some]) => {
     const isOfObject = /the archive has no object|the archive's object/.test(why);
     const advice = isOfObject
@@ -100,12 +100,10 @@ function brokersText(brokers: readonly BrokerStore[]): string {
   return `broker${brokers.length === 1 ? "" : "s"} ${ids}`;
 }
 
-/** Leaves out the items without a key. */
-function groupBy<T>(items: readonly T[], keyOf: (item: T) => string | undefined) {
-  const groups = new Map<string, T[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    if (key !== undefined) groups.set(key, [...(groups.get(key) ?? []), item]);
-  }
-  return groups;
+/** Groups the items that have a trouble by its text. */
+function byTrouble<T extends { readonly trouble?: string | undefined }>(items: readonly T[]) {
+  const groups = [...groupBy(items, ({ trouble }) => trouble)];
+  return groups.flatMap(([trouble, own]) =>
+    trouble === undefined ? [] : [[trouble, own] as const],
+  );
 }

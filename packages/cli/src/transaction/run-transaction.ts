@@ -1,3 +1,4 @@
+import { groupBy } from "@stratalog/base";
 import type { TransactionDescription, TransactionSummary } from "@stratalog/client";
 import { printResult } from "../access/access-run.ts";
 import type { CliContext } from "../commands/cli-context.ts";
@@ -75,13 +76,13 @@ function descriptionLines(described: TransactionDescription): readonly string[] 
     `producer ${producerId}, epoch ${epoch}, timeout ${timeoutText(described)}, ` +
       `coordinated by broker ${described.coordinator}`,
   ];
-  const byTopic = new Map<string, number[]>();
-  for (const { topic, partition } of described.partitions) {
-    byTopic.set(topic, [...(byTopic.get(topic) ?? []), partition]);
-  }
-  const rows = [...byTopic].map(([topic, numbers]) => [
+  const byTopic = groupBy(described.partitions, ({ topic }) => topic);
+  const rows = [...byTopic].map(([topic, own]) => [
     topic === GROUPS_TOPIC ? `${topic} (offsets of groups)` : topic,
-    numbers.toSorted((a, b) => a - b).join(" "),
+    own
+      .map(({ partition }) => partition)
+      .toSorted((a, b) => a - b)
+      .join(" "),
   ]);
   return rows.length === 0
     ? lines

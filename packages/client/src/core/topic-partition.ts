@@ -1,3 +1,5 @@
+import { groupBy } from "@stratalog/base";
+
 /** A partition by name. */
 export interface TopicPartition {
   readonly topic: string;
@@ -22,13 +24,11 @@ export function ungroup(
 export function groupByTopic(
   partitions: readonly TopicPartition[],
 ): readonly { readonly topic: string; readonly partitions: readonly number[] }[] {
-  const groups = new Map<string, number[]>();
-  for (const { topic, partition } of partitions) {
-    const group = groups.get(topic);
-    if (group === undefined) groups.set(topic, [partition]);
-    else group.push(partition);
-  }
-  return [...groups].map(([topic, numbers]) => ({ topic, partitions: numbers }));
+  const byTopic = groupBy(partitions, ({ topic }) => topic);
+  return Array.from(byTopic, ([topic, own]) => ({
+    topic,
+    partitions: own.map(({ partition }) => partition),
+  }));
 }
 
 /** The partitions of `from` that are not in `other`. */

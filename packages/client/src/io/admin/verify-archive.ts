@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, mapConcurrently } from "@stratalog/base";
 import type { VerifyArchiveRequest, VerifyArchiveResponse } from "@stratalog/protocol";
 import { LEADER_BACKOFF } from "../../core/backoff.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
@@ -20,7 +20,6 @@ export async function verifyArchive(
   const call = { service: "AdminService", method: "describeTopic", effect: "read" } as const;
   const described = await cluster.callAny({ ...call, request: { name: topic }, signal });
   const shares = described.topic?.partitions.map(() => 0) ?? [];
-  const waiting = [...shares.keys()];
   const amount = { objectCount: 0, sizeBytes: 0 };
   const faults: ArchiveFault[] = [];
   const unchecked: { partition: number; reason: string }[] = [];
@@ -40,16 +39,8 @@ export async function verifyArchive(
       onProgress?.({ ...amount, fraction });
     }
   };
-  const work = async (): Promise<void> => {
-    try {
-      for (let next = waiting.shift(); next !== undefined; next = waiting.shift())
-        await check(next);
-    } finally {
-      // After an error the others begin no further partition.
-      waiting.length = 0;
-    }
-  };
-  await Promise.all(Array.from({ length: PARTITIONS_AT_ONCE }, work));
+  const limits = { concurrency: PARTITIONS_AT_ONCE, afterFailure: "stop" } as const;
+  await mapConcurrently([...shares.keys()], limits, check);
   for (const list of [faults, unchecked]) list.sort((a, b) => a.partition - b.partition);
   const isIntact = faults.length === 0 && unchecked.length === 0;
   return { topic, isIntact, ...amount, faults, unchecked };
