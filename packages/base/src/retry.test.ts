@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { retry, type RetryOptions } from "./retry.ts";
+import { retry, type RetryRules } from "./retry.ts";
 import { ManualTime } from "./testing/manual-time.ts";
 
 /** Retries an action that fails so often, and records when each attempt begins. */
-function start(failureCount: number, options: Partial<RetryOptions> = {}, time = new ManualTime()) {
+function start(failureCount: number, options: Partial<RetryRules> = {}, time = new ManualTime()) {
   const attemptsAtMs: number[] = [];
   const action = async () => {
     const attempt = attemptsAtMs.push(time.monotonicMs());

@@ -3,7 +3,7 @@ import type { Clock } from "./ports/clock.ts";
 import { sleep, type SleepSignal, type Timers } from "./ports/timers.ts";
 
 /** Which failures {@link retry} retries, how long it waits, and when it gives up. */
-export interface RetryOptions {
+export interface RetryRules {
   readonly timers: Pick<Timers, "after">;
   readonly backoff: Backoff;
   /** The limit on attempts, including the first. By default there is none. */
@@ -24,7 +24,7 @@ export interface RetryOptions {
 }
 
 /** Runs an action until it succeeds, with growing delays. The first attempt begins at once. */
-export async function retry<T>(action: () => Promise<T>, options: RetryOptions): Promise<T> {
+export async function retry<T>(action: () => Promise<T>, options: RetryRules): Promise<T> {
   const { timers, backoff, maxAttempts = Infinity, deadline, signal, errorAtLimit } = options;
   for (let attempt = 1; ; attempt++) {
     try {

@@ -2,6 +2,6 @@ export * from "./core/job.ts";
 export type { QueueDefinition, TopicQueues } from "./core/queue-definition.ts";
 export * from "./core/queue-limits.ts";
 export type * from "./ports/partition-queues.ts";
-export { QueuePart, type QueuePartSettings } from "./io/queue-part.ts";
+export { QueuePart } from "./io/queue-part.ts";
 export type { QueueOptions } from "./io/queue-leader.ts";
 export { begunQueues, QUEUES_PART } from "./core/begun-queues.ts";
