@@ -7,16 +7,19 @@ import { connect } from "@stratalog/client";
 import { expect, it, onTestFinished } from "vitest";
 import { eventually } from "../kit/waits/eventually.ts";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { localEnvironment } from "../kit/strata/strata-program.ts";
 
 const DEPLOYS = 20;
 const ORDERS_MAX = 30_000;
 /** Longer than the time that handlers get when `close` has no timeout. */
 const SLOW_MS = 3_200;
 
-/** Starts one instance, and adds the jobs that it begins to `jobRuns`. */
-function startService(brokers: string[], lingerMs: number, jobRuns: number[]) {
+/** Loads one instance, which connects at `start`. The jobs that it begins are added to `jobRuns`. */
+function loadService(brokers: string[], lingerMs: number, jobRuns: number[]) {
   const program = join(import.meta.dirname, "redeployed-service.mjs");
-  const child = spawn(process.execPath, [program, brokers.join(","), String(lingerMs)]);
+  // An instance ends before optimized code repays its compilation.
+  const args = ["--no-opt", program, brokers.join(","), String(lingerMs)];
+  const child = spawn(process.execPath, args, { env: localEnvironment() });
   onTestFinished(() => void child.kill("SIGKILL"));
   const ended = once(child, "close");
   const busyKinds = new Set<string>();
@@ -28,7 +31,9 @@ function startService(brokers: string[], lingerMs: number, jobRuns: number[]) {
     if (kind === "job") jobRuns.push(Number(value));
   });
   return {
-    async busy() {
+    /** Resolves when the instance is at work. */
+    async start() {
+      child.stdin.end();
       await eventually("the worker, the consumer and the transform have work", () => {
         expect(child.exitCode, errors).toBeNull();
         return busyKinds.size === 3;
@@ -42,7 +47,8 @@ function startService(brokers: string[], lingerMs: number, jobRuns: number[]) {
 }
 
 it("runs no job twice, and neither loses nor doubles a result, through twenty deploys", async () => {
-  await using cluster = await ProcessCluster.start({ brokers: 3 });
+  const settings = { "groups.topic.num.partitions": 3 };
+  await using cluster = await ProcessCluster.start({ brokers: 3, settings });
   await using log = connect({ brokers: cluster.addresses });
   const admin = log.admin();
   for (const name of ["orders", "audit", "invoices"]) {
@@ -63,16 +69,19 @@ it("runs no job twice, and neither loses nor doubles a result, through twenty de
   })();
 
   const jobRuns: number[] = [];
-  let service = startService(cluster.addresses, SLOW_MS, jobRuns);
-  await service.busy();
+  const instanceOf = (deploy: number) =>
+    loadService(cluster.addresses, deploy % 7 === 0 ? SLOW_MS : 50, jobRuns);
+  // Each instance loads its modules during the deploy before its own.
+  let [service, next] = [instanceOf(0), instanceOf(1)];
+  await service.start();
   for (let deploy = 1; deploy <= DEPLOYS; deploy++) {
+    const following = deploy < DEPLOYS ? instanceOf(deploy + 1) : next;
     // Platforms either stop the old instance first, or when the new one is ready.
     const stopsFirst = deploy % 3 === 0;
     if (stopsFirst) await service.stop();
-    const next = startService(cluster.addresses, deploy % 7 === 0 ? SLOW_MS : 50, jobRuns);
-    await next.busy();
+    await next.start();
     if (!stopsFirst) await service.stop();
-    service = next;
+    [service, next] = [next, following];
   }
   loading.abort();
   await load;

@@ -1,9 +1,12 @@
 // A service with a worker, a consumer and a transform, which shuts down as the manual shows.
 // Arguments: the brokers' addresses, and how long its handlers go on after SIGTERM.
+// It begins when its standard input ends.
 import { writeSync } from "node:fs";
+import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "@stratalog/client";
 
+await text(process.stdin);
 const [brokers, lingerMs] = process.argv.slice(2);
 const log = connect({ brokers: brokers.split(",") });
 const producer = log.producer();
