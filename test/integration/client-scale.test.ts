@@ -16,7 +16,9 @@ let cluster: ProcessCluster;
 let log: Stratalog;
 
 beforeAll(async () => {
-  cluster = await ProcessCluster.start({ brokers: 1 });
+  cluster = await ProcessCluster.create({ brokers: 1 });
+  cluster.broker(1).optimize();
+  await cluster.startAll();
   await using setup = connect({ brokers: cluster.addresses });
   const admin = setup.admin();
   await admin.createQueue({ name: "mail", partitions: 1 });
@@ -68,58 +70,6 @@ async function recordCount(topic: string): Promise<number> {
   for await (const _ of reader.replay({ topic })) count++;
   return count;
 }
-
-describe("a client with a thousand", { timeout: 300_000 }, () => {
-  it("queues runs a job of each", async () => {
-    await serve(COUNT, (n) => log.admin().createQueue({ name: `tenant-${n}`, partitions: 1 }), 50);
-    const done = new Set<number>();
-    await all(async (n) => {
-      const queue = log.queue({ name: `tenant-${n}` });
-      await queue.work({ handler: () => void done.add(n) });
-      await queue.add({ value: n });
-    });
-    await vi.waitFor(() => expect(done.size).toBe(COUNT), PATIENT);
-  });
-
-  it("producers stores each record once", async () => {
-    await log.admin().createTopic({ name: "many", partitions: 1 });
-    const producers = Array.from({ length: COUNT }, () => log.producer());
-    for (const value of ["a", "b"]) {
-      await Promise.all(producers.map((producer) => producer.send({ topic: "many", value })));
-    }
-    expect(await recordCount("many")).toBe(2 * COUNT);
-  });
-
-  it("streams appends to each, and follows each", async () => {
-    await log
-      .admin()
-      .createTopic({ name: "carts", partitions: 1, config: { "index.keys": "true" } });
-    const events = await all(async (n) => {
-      const stream = log.stream({ topic: "carts" });
-      await stream.append(`cart-${n}`, [n], { expected: "none" });
-      // The follow stays open until the client closes.
-      const items = stream.follow({ keys: [`cart-${n}`] });
-      const first = await items.next();
-      await items.next();
-      void items.next();
-      return first.value?.kind === "event" ? first.value.event : undefined;
-    });
-    expect(events).toEqual([...events.keys()]);
-  });
-
-  it("group members and replays gives each its record", async () => {
-    await log.admin().createTopic({ name: "news", partitions: 1 });
-    await log.producer().send({ topic: "news", value: "hello" });
-    const loops = Array.from({ length: COUNT }, (_, n) => [
-      log.consumer({ group: `group-${n}`, topics: ["news"], fromBeginning: true }),
-      log.replay({ topic: "news" }),
-    ]).flatMap((readers) => readers.map((reader) => reader[Symbol.asyncIterator]()));
-    const firsts = await Promise.all(loops.map((loop) => loop.next()));
-    expect(firsts.map(({ value }) => value?.text())).toEqual(Array(2 * COUNT).fill("hello"));
-    // Closing the client would wait for the loops to finish their records.
-    await Promise.all(loops.map(async (loop) => await loop.return?.()));
-  });
-});
 
 describe("a part for each request, which nobody closes", { timeout: 300_000 }, () => {
   const requests = {
@@ -195,5 +145,58 @@ describe("a part for each request, which nobody closes", { timeout: 300_000 }, (
     await expect(held.send({ topic: "orders", value: "late" })).rejects.toMatchObject({
       code: "CLOSED",
     });
+  });
+});
+
+describe("a client with a thousand", { timeout: 300_000 }, () => {
+  it("producers stores each record once", async () => {
+    await log.admin().createTopic({ name: "many", partitions: 1 });
+    const producers = Array.from({ length: COUNT }, () => log.producer());
+    for (const value of ["a", "b"]) {
+      await Promise.all(producers.map((producer) => producer.send({ topic: "many", value })));
+    }
+    expect(await recordCount("many")).toBe(2 * COUNT);
+  });
+
+  it("streams appends to each, and follows each", async () => {
+    await log
+      .admin()
+      .createTopic({ name: "carts", partitions: 1, config: { "index.keys": "true" } });
+    const events = await all(async (n) => {
+      const stream = log.stream({ topic: "carts" });
+      await stream.append(`cart-${n}`, [n], { expected: "none" });
+      // The follow stays open until the client closes.
+      const items = stream.follow({ keys: [`cart-${n}`] });
+      const first = await items.next();
+      await items.next();
+      void items.next();
+      return first.value?.kind === "event" ? first.value.event : undefined;
+    });
+    expect(events).toEqual([...events.keys()]);
+  });
+
+  it("group members and replays gives each its record", async () => {
+    await log.admin().createTopic({ name: "news", partitions: 1 });
+    await log.producer().send({ topic: "news", value: "hello" });
+    const loops = Array.from({ length: COUNT }, (_, n) => [
+      log.consumer({ group: `group-${n}`, topics: ["news"], fromBeginning: true }),
+      log.replay({ topic: "news" }),
+    ]).flatMap((readers) => readers.map((reader) => reader[Symbol.asyncIterator]()));
+    const firsts = await Promise.all(loops.map((loop) => loop.next()));
+    expect(firsts.map(({ value }) => value?.text())).toEqual(Array(2 * COUNT).fill("hello"));
+    // Closing the client would wait for the loops to finish their records.
+    await Promise.all(loops.map(async (loop) => await loop.return?.()));
+  });
+
+  // This test comes last, because its topics would cost the broker CPU time in all later ones.
+  it("queues runs a job of each", async () => {
+    await serve(COUNT, (n) => log.admin().createQueue({ name: `tenant-${n}`, partitions: 1 }), 50);
+    const done = new Set<number>();
+    await all(async (n) => {
+      const queue = log.queue({ name: `tenant-${n}` });
+      await queue.work({ handler: () => void done.add(n) });
+      await queue.add({ value: n });
+    });
+    await vi.waitFor(() => expect(done.size).toBe(COUNT), PATIENT);
   });
 });

@@ -6,8 +6,8 @@ import { get, type IncomingMessage } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
-import { localEnvironment, STRATA } from "../strata/strata-program.ts";
 import { FileLog, offerBrokerLog } from "./broker-logs.ts";
+import { INSTALLED_STRATA, localEnvironment, STRATA } from "../strata/strata-program.ts";
 
 const READY_MS_MAX = 60_000;
 const END_MS_MAX = 60_000;
@@ -32,6 +32,7 @@ export class BrokerProcess {
   /** The `strata` that it is started with from now on. */
   program: string = STRATA;
   readonly #log: FileLog;
+  #isOptimized = process.env["VITEST"] === undefined;
   #child: ChildProcess | undefined;
   #ended: Promise<number | NodeJS.Signals | null> = Promise.resolve(null);
 
@@ -51,6 +52,12 @@ export class BrokerProcess {
 
   get isRunning(): boolean {
     return this.#child !== undefined;
+  }
+
+  /** Lets V8 optimize the broker from its next start on, for a test that keeps it busy for long. */
+  optimize(): void {
+    this.program = INSTALLED_STRATA;
+    this.#isOptimized = true;
   }
 
   /** Starts the process, without waiting for anything. */
@@ -73,7 +80,7 @@ export class BrokerProcess {
     await writeFile(config, lines.join(""));
     const log = openSync(this.logPath, "a");
     // A test's broker, a released one too, ends before optimized code repays its compilation.
-    const flags = process.env["VITEST"] === undefined ? [] : ["--no-opt"];
+    const flags = this.#isOptimized ? [] : ["--no-opt"];
     const child = spawn(process.execPath, [...flags, this.program, "broker", "--config", config], {
       stdio: ["ignore", log, log],
       env: { UV_THREADPOOL_SIZE: "8", ...localEnvironment() },
