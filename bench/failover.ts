@@ -24,6 +24,7 @@ import { PartitionLoad } from "../test/kit/loads/partition-load.ts";
 import { spreadOf } from "../test/kit/observers/spread.ts";
 import type { BrokerProcess } from "../test/kit/clusters/broker-process.ts";
 import { ProcessCluster } from "../test/kit/clusters/process-cluster.ts";
+import { eventually } from "../test/kit/waits/eventually.ts";
 
 const MIB = 1024 * 1024;
 const TOPIC = "failover";
@@ -99,11 +100,8 @@ async function newLeadersAt(
 }
 
 async function resumed(load: PartitionLoad, sinceMs: number): Promise<void> {
-  const endMs = performance.now() + RESUME_MS_MAX;
-  while (!load.goesOnSince(sinceMs)) {
-    if (performance.now() > endMs) throw new Error(`no writes after ${RESUME_MS_MAX} ms`);
-    await delay(5);
-  }
+  const limits = { waitMs: RESUME_MS_MAX, pollMs: 5 };
+  await eventually("writes resume", () => load.goesOnSince(sinceMs), limits);
 }
 
 async function syncsOf(brokers: readonly BrokerProcess[]): Promise<Syncs> {

@@ -28,7 +28,8 @@ import { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { repositoryRoot } from "../../test/kit/skips.ts";
 import { localEnvironment, STRATA } from "../../test/kit/strata/strata-program.ts";
-import { crash, start, until } from "../queues/scenario.ts";
+import { patiently } from "../../test/kit/waits/eventually.ts";
+import { crash, start } from "../queues/scenario.ts";
 import { type KillableStore, startStore } from "./killable-store.ts";
 import { NumberedTopic, PARTITION_COUNT, TOPIC } from "./numbered-topic.ts";
 
@@ -85,7 +86,7 @@ async function underLoad(log: Stratalog, work: () => Promise<void>): Promise<voi
 }
 
 async function untilWritten(bytes: number): Promise<void> {
-  await until(`${bytes} bytes are acknowledged`, () => topic.acknowledgedBytes >= bytes);
+  await patiently(`${bytes} bytes are acknowledged`, () => topic.acknowledgedBytes >= bytes);
 }
 
 async function writeThroughKills(cluster: ProcessCluster, store: KillableStore): Promise<void> {
@@ -188,7 +189,7 @@ async function secondLife(cluster: ProcessCluster, store: KillableStore, committ
   const { first: resumed } = await consume(log, 1);
   must(resumed === committed, `the group goes on at ${resumed}, not at ${committed}`);
   say(`the group goes on at ${resumed}`);
-  await until("each partition has three replicas again", async () => {
+  await patiently("each partition has three replicas again", async () => {
     const described = await log.admin().describeTopic(TOPIC);
     return described.partitions.every(({ replicas, move }) => replicas.length === 3 && !move);
   });

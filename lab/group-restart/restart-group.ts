@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import type { Consumer, Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { repositoryRoot } from "../../test/kit/skips.ts";
+import { eventuallyWithin } from "../../test/kit/waits/eventually.ts";
 import { DeliveryLog, faultsOf, type Pauses, pausesIn } from "./delivery-log.ts";
 
 /** How large the group is and how much it is sent. */
@@ -238,13 +239,7 @@ export async function restartGroup(options: RestartOptions): Promise<RestartRepo
   return { sent, faults, repeated, quietMs: quiet.keptMs, restarts, crash: crash?.pauses };
 }
 
-async function until(what: string, holds: () => boolean): Promise<void> {
-  const deadlineMs = performance.now() + WAIT_MS_MAX;
-  while (!holds()) {
-    if (performance.now() > deadlineMs) throw new Error(`not within ${WAIT_MS_MAX} ms: ${what}`);
-    await delay(TICK_MS);
-  }
-}
+const until = eventuallyWithin(WAIT_MS_MAX, TICK_MS);
 
 function delay(ms: number): Promise<void> {
   return new Promise((resolve) => {

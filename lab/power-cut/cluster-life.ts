@@ -74,8 +74,8 @@ const REPLICATED = "replicated";
 /** A partition on each broker and nowhere else: no other replica makes good what its disk lost. */
 const SINGLE = "single";
 const READ_MS_MAX = 180_000;
+/** On a busy machine, a start may take minutes. */
 const READY_MS_MAX = 180_000;
-const POLL_MS = 100;
 const SETTLE_MS_MAX = 120_000;
 const END_FIGURES = [
   /^stratalog_log_end_offset_sum (\d+)$/m,
@@ -147,7 +147,7 @@ export class ClusterLife {
     const life = new ClusterLife({ random, variant, images, cluster, disks });
     try {
       await Promise.all(cluster.brokers.map((broker) => broker.spawn()));
-      await Promise.all(cluster.brokers.map(readyAtLast));
+      await Promise.all(cluster.brokers.map((broker) => broker.ready(READY_MS_MAX)));
       await life.#createTopics();
     } catch (error) {
       await life.end();
@@ -208,7 +208,7 @@ export class ClusterLife {
       for (const lane of this.#lanes) lane.resume();
       await delay(cut.loadMs);
       await this.#cutPower(cut, disks, brokers);
-      await Promise.all(brokers.map(readyAtLast));
+      await Promise.all(brokers.map((broker) => broker.ready(READY_MS_MAX)));
       this.#problems = await this.#compare();
     } catch (error) {
       this.#problems = [error instanceof Error ? error.message : String(error)];
@@ -326,17 +326,6 @@ export class ClusterLife {
     problems.push(...differences("the brokers together", SINGLE, single, contents));
     return problems;
   }
-}
-
-/** On a machine that does much else a start may take minutes; only a process that ended is wrong. */
-async function readyAtLast(broker: BrokerProcess): Promise<void> {
-  const deadlineMs = performance.now() + READY_MS_MAX;
-  while (broker.isRunning && performance.now() < deadlineMs) {
-    if ((await broker.get("/readyz"))?.status === 200) return;
-    await delay(POLL_MS);
-  }
-  const what = broker.isRunning ? "is not ready" : "ended while it started";
-  throw new Error(`broker ${broker.plan.id} ${what}:\n${await broker.logTail()}`);
 }
 
 function countOf(contents: Contents, topic: string): number {

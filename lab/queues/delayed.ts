@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { present } from "@stratalog/base";
 import { jobHeaders, type Queue } from "@stratalog/client";
 import type { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
-import { crash, inBulks, moveLeader, type Scenario, type Stage, until } from "./scenario.ts";
+import { patiently } from "../../test/kit/waits/eventually.ts";
+import { crash, inBulks, moveLeader, type Scenario, type Stage } from "./scenario.ts";
 
 const TOPIC = "later";
 const MB_MAX = 50;
@@ -19,7 +20,7 @@ async function heldMB(broker: BrokerProcess): Promise<number> {
   await rm(path, { force: true });
   broker.signal("SIGUSR2");
   let text = "";
-  await until("the broker has weighed itself", async () => {
+  await patiently("the broker has weighed itself", async () => {
     text = await readFile(path, "utf8").catch(() => "");
     return text !== "";
   });
@@ -28,7 +29,7 @@ async function heldMB(broker: BrokerProcess): Promise<number> {
 
 /** Weighs the replicas' brokers, the leader first, once all are in sync. */
 async function weigh({ cluster, client }: Stage): Promise<Map<number, number>> {
-  await until("all replicas are in sync", async () => {
+  await patiently("all replicas are in sync", async () => {
     const { underReplicatedCount, leaderlessCount } = await client.admin().describeReplication();
     return underReplicatedCount + leaderlessCount === 0;
   });
@@ -85,7 +86,7 @@ export const delayed: Scenario = {
 
     await admin.createQueue({ name: TOPIC });
     const queue = client.queue({ name: TOPIC });
-    await until("all are delayed", async () => (await queue.counts()).delayed === jobCount);
+    await patiently("all are delayed", async () => (await queue.counts()).delayed === jobCount);
     compare(stage, `${jobCount} delayed jobs`, await weigh(stage), before);
 
     await crash(...stage.cluster.brokers);

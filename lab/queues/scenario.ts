@@ -1,8 +1,8 @@
-import { setTimeout as delay } from "node:timers/promises";
 import { present, type Random } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import type { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
 import type { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
+import { patiently } from "../../test/kit/waits/eventually.ts";
 
 /** Four brokers that run, and a client of them. */
 export interface Stage {
@@ -20,24 +20,12 @@ export interface Scenario {
 }
 
 const BULK_JOBS = 5_000;
-/** A bound and no claim: a start can take a minute on a busy machine. */
-const WAIT_MS_MAX = 600_000;
-const POLL_MS = 200;
-
-/** Waits until a condition holds, for much longer than a test would. */
-export async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  const deadlineMs = performance.now() + WAIT_MS_MAX;
-  while (!(await holds())) {
-    if (performance.now() > deadlineMs) throw new Error(`not within ${WAIT_MS_MAX} ms: ${what}`);
-    await delay(POLL_MS);
-  }
-}
 
 /** Resolves when they are ready. */
 export async function start(...brokers: readonly BrokerProcess[]): Promise<void> {
   await Promise.all(brokers.map((broker) => broker.spawn()));
   for (const broker of brokers) {
-    await until(`broker ${broker.plan.id} is ready`, async () => {
+    await patiently(`broker ${broker.plan.id} is ready`, async () => {
       if (!broker.isRunning) throw new Error(`a broker has ended:\n${await broker.logTail()}`);
       return (await broker.get("/readyz"))?.status === 200;
     });
@@ -53,7 +41,7 @@ export async function crash(...brokers: readonly BrokerProcess[]): Promise<void>
 /** Waits until a running broker leads the partition. */
 export async function leaderOf(stage: Stage, topic: string, partition = 0): Promise<BrokerProcess> {
   let leader: BrokerProcess | undefined;
-  await until(`${topic} has a leader`, async () => {
+  await patiently(`${topic} has a leader`, async () => {
     const id = (await stage.client.admin().describeTopic(topic)).partitions[partition]?.leader;
     leader = id === undefined ? undefined : stage.cluster.broker(id);
     return leader?.isRunning === true;
@@ -74,7 +62,7 @@ export async function moveLeader(
   const free = cluster.brokers.map(({ plan }) => plan.id).filter((id) => !replicas.includes(id));
   await admin.movePartition({ topic, partition, brokers: [...free, ...replicas.slice(1)] });
   await meanwhile?.();
-  await until("the new replica leads", async () => {
+  await patiently("the new replica leads", async () => {
     const { move, leader } = await described();
     return move === undefined && leader === free[0];
   });

@@ -27,7 +27,8 @@ import { checkStreams } from "../../test/kit/simulation/streams/check-streams.ts
 import { ENTITIES, HOOKS, replayed } from "../../test/kit/simulation/streams/stream-history.ts";
 import { repositoryRoot, sharedFolder } from "../../test/kit/skips.ts";
 import { importHistory } from "../../test/kit/observers/history-differences.ts";
-import { crash, start, until } from "../queues/scenario.ts";
+import { patiently } from "../../test/kit/waits/eventually.ts";
+import { crash, start } from "../queues/scenario.ts";
 import { compareKeys } from "./read-keys.ts";
 import { Writers } from "./writers.ts";
 
@@ -73,7 +74,7 @@ async function faults(cluster: ProcessCluster, log: Stratalog): Promise<void> {
   } while (performance.now() < untilMs);
   await delay(CALM_MS);
   const events = await writers.finish();
-  await until("the transactions of killed writers have ended", async () => {
+  await patiently("the transactions of killed writers have ended", async () => {
     const ends = await admin.describeEnds(HOOKS);
     return ends.every(({ stableOffset, endOffset }) => stableOffset === endOffset);
   });

@@ -1,4 +1,4 @@
-import { setTimeout as delay } from "node:timers/promises";
+import { eventually } from "../kit/waits/eventually.ts";
 import { type Engine, execute } from "./engine.ts";
 
 const HEALTHY_MS_MAX = 120_000;
@@ -45,16 +45,14 @@ export class ComposeCluster {
 
   /** Resolves when the engine says of every service that it is healthy. */
   async healthy(services: readonly string[]): Promise<void> {
-    const deadlineMs = performance.now() + HEALTHY_MS_MAX;
-    for (;;) {
-      const states = await Promise.all(services.map((service) => this.#health(service)));
-      if (states.every((state) => state === "healthy")) return;
-      if (performance.now() > deadlineMs) {
-        const logs = await this.compose("logs", "--tail=20");
-        throw new Error(`${services.join()} are ${states.join()} after a while:\n${logs}`);
-      }
-      await delay(POLL_MS);
-    }
+    let states: string[] = [];
+    const what = async (): Promise<string> =>
+      `${services.join()} are healthy, not ${states.join()}:\n${await this.compose("logs", "--tail=20")}`;
+    const areHealthy = async (): Promise<boolean> => {
+      states = await Promise.all(services.map((service) => this.#health(service)));
+      return states.every((state) => state === "healthy");
+    };
+    await eventually(what, areHealthy, { waitMs: HEALTHY_MS_MAX, pollMs: POLL_MS });
   }
 
   /** Runs `strata` in a container of its own, in the brokers' network, with what it reads. */

@@ -1,15 +1,12 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { type Broker, loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { connect, type Stratalog } from "@stratalog/client";
 import { MemoryLog } from "../kit/clusters/broker-logs.ts";
 import { freePorts } from "../kit/clusters/free-ports.ts";
+import { eventuallyWithin } from "../kit/waits/eventually.ts";
 import { FaultyDisk } from "./faulty-disk.ts";
-
-const WAIT_MS_MAX = 60_000;
-const POLL_MS = 10;
 
 /** A broker in this process on a disk that fails on command. */
 export class DiskBroker {
@@ -116,7 +113,7 @@ export class DiskCluster implements AsyncDisposable {
 
   async leaderOf(topic: string): Promise<DiskBroker> {
     let leader: DiskBroker | undefined;
-    await until(async () => {
+    await until(`${topic} has a leader`, async () => {
       const { partitions } = await this.client.admin().describeTopic(topic);
       leader = this.brokers.find(({ id }) => id === partitions[0]?.leader);
       return leader !== undefined;
@@ -133,14 +130,8 @@ export class DiskCluster implements AsyncDisposable {
   }
 }
 
-/** Waits until something holds, within a bound. */
-export async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
-  const deadlineMs = performance.now() + WAIT_MS_MAX;
-  while (!(await holds())) {
-    if (performance.now() > deadlineMs) throw new Error("what was waited for did not come");
-    await delay(POLL_MS);
-  }
-}
+/** Polls often, because these tests act while an fsync is in progress. */
+export const until = eventuallyWithin(60_000, 10);
 
 /** Values of a topic's one partition, in order. */
 export async function valuesOf(client: Stratalog, topic: string): Promise<readonly string[]> {

@@ -23,9 +23,9 @@ test("a broker alone whose sync fails acknowledges none of what waited for it", 
     acknowledged++;
   });
   const ends = Promise.allSettled(sends);
-  await until(() => disk.syncsUnderWay > 0);
+  await until("an fsync begins", () => disk.syncsUnderWay > 0);
   disk.fail();
-  await until(() => broker.fatal !== undefined);
+  await until("the broker ends", () => broker.fatal !== undefined);
   expect(broker.fatal).toBe("the log store cannot write");
   await broker.stop();
   expect(disk.failureCount).toBe(1);
@@ -49,7 +49,7 @@ describe("three brokers under load", () => {
       const load = new AcknowledgedLoad(cluster.client, TOPIC);
       await load.more(200);
       victim.running.disk.fail();
-      await until(() => victim.fatal !== undefined);
+      await until("the broker ends", () => victim.fatal !== undefined);
       await load.more(500);
       await victim.stop();
       await victim.start();

@@ -51,10 +51,13 @@ describe("a topic with three replicas", () => {
       // Twenty came while one and the same sync was not answered.
       expect(disk.syncsUnderWay).toBeGreaterThan(0);
       // A leader whose disk is stuck gives its place away.
-      await until(async () => whose === "follower" || (await cluster.leaderOf(TOPIC)) !== leader);
+      await until(
+        "the leader has a working disk",
+        async () => whose === "follower" || (await cluster.leaderOf(TOPIC)) !== leader,
+      );
       expect(disk.syncsUnderWay).toBeGreaterThan(0);
       disk.heal();
-      await until(() => disk.syncsUnderWay === 0);
+      await until("every fsync ends", () => disk.syncsUnderWay === 0);
       expect(await valuesOf(cluster.client, TOPIC)).toHaveLength(21);
     },
   );
@@ -71,7 +74,7 @@ test("a broker alone acknowledges nothing that its disk has not synced", async (
     await producer.send({ topic: TOPIC, value: `held-${index}` });
     acknowledged++;
   });
-  await until(() => disk.syncsUnderWay > 0);
+  await until("an fsync begins", () => disk.syncsUnderWay > 0);
   // A reader that sees everything there is sees none of them: they are not committed.
   expect(await valuesOf(cluster.client, TOPIC)).toEqual(["first"]);
   expect(acknowledged).toBe(0);

@@ -8,6 +8,7 @@ import { pathToFileURL } from "node:url";
 import { CodedError, connect, type Stratalog } from "@stratalog/client";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { eventuallyWithin } from "../kit/waits/eventually.ts";
 import { settled } from "../kit/waits/settled.ts";
 import { storedRecords } from "../kit/observers/stored-records.ts";
 import { canRun } from "../kit/skips.ts";
@@ -138,13 +139,7 @@ class SmallCluster implements AsyncDisposable {
   }
 }
 
-async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  const deadlineMs = performance.now() + WAIT_MS_MAX;
-  while (!(await holds())) {
-    if (performance.now() > deadlineMs) throw new Error(`${what} did not come`);
-    await delay(50);
-  }
-}
+const until = eventuallyWithin(WAIT_MS_MAX, 50);
 
 /** A kill while the ballast is being made leaves less of it. */
 function isBallastWhole({ path }: SmallDisk): boolean {

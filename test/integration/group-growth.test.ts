@@ -1,16 +1,11 @@
 import { startTestCluster } from "@stratalog/testing";
 import { expect, it } from "vitest";
+import { eventuallyWithin } from "../kit/waits/eventually.ts";
 
 // Topics and partitions that come after the group: nothing of them is skipped, whatever the group's
 // rule for beginners says.
 
-async function until(what: string, isSo: () => boolean): Promise<void> {
-  const deadlineMs = performance.now() + 15_000;
-  while (!isSo()) {
-    if (performance.now() > deadlineMs) throw new Error(`not within 15 s: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
-}
+const until = eventuallyWithin(15_000, 10);
 
 it("a group that begins at the latest record reads later partitions and topics from their first", async () => {
   await using cluster = await startTestCluster();

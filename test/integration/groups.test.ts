@@ -2,6 +2,7 @@ import { connect, type Consumer, type Stratalog } from "@stratalog/client";
 import { describe, expect, it } from "vitest";
 import { AcknowledgedLoad } from "../kit/loads/acknowledged-load.ts";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { eventuallyWithin } from "../kit/waits/eventually.ts";
 
 // Consumer groups on three broker processes: partitions move, offsets stay.
 
@@ -17,13 +18,7 @@ function read(consumer: Consumer, into: string[]): Promise<void> {
   })();
 }
 
-async function until(what: string, isSo: () => boolean, withinMs = 60_000): Promise<void> {
-  const deadlineMs = performance.now() + withinMs;
-  while (!isSo()) {
-    if (performance.now() > deadlineMs) throw new Error(`not within ${withinMs} ms: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
-}
+const until = eventuallyWithin(60_000, 10);
 
 function member(client: Stratalog): Consumer {
   return client.consumer({ group: GROUP, topics: [TOPIC], fromBeginning: true });

@@ -1,10 +1,10 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { strata } from "../kit/strata/strata-process.ts";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { eventuallyWithin } from "../kit/waits/eventually.ts";
 
 // Topics over their life, on one broker process with small segments.
 
@@ -35,14 +35,7 @@ async function countOf(topic: string): Promise<number> {
   return count;
 }
 
-/** Asks again until it is so, within a bound. */
-async function eventually(isSo: () => Promise<boolean>): Promise<void> {
-  for (let attempt = 0; attempt < 500; attempt++) {
-    if (await isSo()) return;
-    await delay(20);
-  }
-  throw new Error("not within ten seconds");
-}
+const until = eventuallyWithin(10_000, 20);
 
 const groupDirectories = (): Promise<string[]> =>
   readdir(join(cluster.broker(1).plan.directory, "data", "groups"));
@@ -64,7 +57,10 @@ describe("a topic", () => {
     await fill("short-lived", 30);
     expect((await groupDirectories()).length).toBe(before.length + 3);
     await client.admin().deleteTopic("short-lived");
-    await eventually(async () => (await groupDirectories()).length === before.length);
+    await until(
+      "the directories are removed",
+      async () => (await groupDirectories()).length === before.length,
+    );
     await client.admin().createTopic({ name: "short-lived", partitions: 1 });
     await using fresh = connect({ brokers: cluster.addresses });
     const { offset } = await fresh.producer().send({ topic: "short-lived", value: "first" });
@@ -86,7 +82,7 @@ describe("a topic", () => {
       });
     expect(await consumeOne()).toMatchObject({ code: 0 });
     await client.admin().alterConfig("bounded", { set: { "retention.bytes": "150000" } });
-    await eventually(async () => (await earliest()) > 0n);
+    await until("retention removes records", async () => (await earliest()) > 0n);
     const first = Number(await earliest());
     const left = await countOf("bounded");
     expect(first + left).toBe(400);

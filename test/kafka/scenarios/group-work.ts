@@ -1,4 +1,4 @@
-import { setTimeout as delay } from "node:timers/promises";
+import { eventually } from "../../kit/waits/eventually.ts";
 import type { ClientProcess } from "./client-process.ts";
 import type { KafkaServer } from "./kafka-server.ts";
 
@@ -44,19 +44,15 @@ export class GroupWork {
 
   /** Waits until the group has so many members and has committed everything that is stored. */
   async settled(memberCount: number): Promise<void> {
-    const deadlineMs = performance.now() + SETTLE_MS_MAX;
-    for (;;) {
-      const { settledCount, committedCount } = await this.#server.describeGroup(
-        this.#group,
-        this.#topic,
-      );
-      if (settledCount === memberCount && committedCount === this.#count) return;
-      if (performance.now() > deadlineMs) {
-        const found = `${settledCount} members, ${committedCount} records committed`;
-        throw new Error(`${this.#group}: ${found}, not ${memberCount} and ${this.#count}`);
-      }
-      await delay(50);
-    }
+    let found = "";
+    const what = (): string =>
+      `${this.#group} has ${memberCount} members and ${this.#count} records committed, not ${found}`;
+    const isSettled = async (): Promise<boolean> => {
+      const group = await this.#server.describeGroup(this.#group, this.#topic);
+      found = `${group.settledCount} and ${group.committedCount}`;
+      return group.settledCount === memberCount && group.committedCount === this.#count;
+    };
+    await eventually(what, isSettled, { waitMs: SETTLE_MS_MAX, pollMs: 50 });
   }
 }
 

@@ -101,15 +101,13 @@ export class BrokerProcess {
    * Resolves once the broker says that it is ready; rejects with its log when it ends or takes
    * too long.
    */
-  async ready(): Promise<void> {
-    const deadlineMs = performance.now() + READY_MS_MAX;
+  async ready(waitMs = READY_MS_MAX): Promise<void> {
+    const deadlineMs = performance.now() + waitMs;
     while (this.isRunning && performance.now() < deadlineMs) {
       if ((await this.get("/readyz"))?.status === 200) return;
       await delay(POLL_MS);
     }
-    const what = this.isRunning
-      ? `is not ready after ${READY_MS_MAX} ms`
-      : "ended while it started";
+    const what = this.isRunning ? `is not ready after ${waitMs} ms` : "ended while it started";
     throw new Error(`broker ${this.plan.id} ${what}:\n${await this.logTail()}`);
   }
 

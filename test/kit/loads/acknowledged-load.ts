@@ -1,5 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { CodedError, type Producer, type Stratalog } from "@stratalog/client";
+import { eventually } from "../waits/eventually.ts";
 
 /** Records that were acknowledged: what must never be lost. */
 export interface Acknowledged {
@@ -44,17 +45,13 @@ export class AcknowledgedLoad {
   /** Waits until so many more records are acknowledged. */
   async more(count: number, withinMs = 60_000): Promise<void> {
     const target = this.acknowledged.length + count;
-    const deadlineMs = performance.now() + withinMs;
-    while (this.acknowledged.length < target) {
-      if (performance.now() > deadlineMs) {
-        const failures = JSON.stringify(Object.fromEntries(this.failures));
-        const missing = target - this.acknowledged.length;
-        throw new Error(
-          `${missing} of ${count} records are missing after ${withinMs} ms ${failures}`,
-        );
-      }
-      await delay(5);
-    }
+    const what = (): string =>
+      `${count} more records; ${target - this.acknowledged.length} are missing, ` +
+      `with the failures ${JSON.stringify(Object.fromEntries(this.failures))}`;
+    await eventually(what, () => this.acknowledged.length >= target, {
+      waitMs: withinMs,
+      pollMs: 5,
+    });
   }
 
   /** Sends nothing more and waits for what is on its way. */

@@ -1,5 +1,5 @@
-import { setTimeout as delay } from "node:timers/promises";
 import type { BrokerProcess } from "../clusters/broker-process.ts";
+import { eventually } from "./eventually.ts";
 
 const WAIT_MS_MAX = 60_000;
 const POLL_MS = 50;
@@ -18,10 +18,9 @@ export async function caughtUp(
 ): Promise<void> {
   const marks = await Promise.all(others.map((other) => figureOf(other, "high_watermark_sum")));
   const target = Math.max(...marks.map((mark) => mark ?? 0));
-  const endMs = performance.now() + WAIT_MS_MAX;
-  while (performance.now() < endMs) {
-    if (((await figureOf(broker, "high_watermark_sum")) ?? 0) >= target) return;
-    await delay(POLL_MS);
-  }
-  throw new Error(`broker ${broker.plan.id} is still behind after ${WAIT_MS_MAX} ms`);
+  await eventually(
+    `broker ${broker.plan.id} catches up`,
+    async () => ((await figureOf(broker, "high_watermark_sum")) ?? 0) >= target,
+    { waitMs: WAIT_MS_MAX, pollMs: POLL_MS },
+  );
 }

@@ -3,15 +3,32 @@ import { setTimeout as delay } from "node:timers/promises";
 const WAIT_MS_MAX = 90_000;
 const POLL_MS = 100;
 
+/** What is waited for. A function is called at the timeout, so it can describe the last state. */
+type Description = string | (() => string | Promise<string>);
+type Condition = () => boolean | Promise<boolean>;
+
 /** Waits until a condition holds; rejects with its description when that takes too long. */
 export async function eventually(
-  what: string,
-  holds: () => boolean | Promise<boolean>,
+  what: Description,
+  holds: Condition,
   { waitMs = WAIT_MS_MAX, pollMs = POLL_MS } = {},
 ): Promise<void> {
   const deadlineMs = performance.now() + waitMs;
   while (!(await holds())) {
-    if (performance.now() > deadlineMs) throw new Error(`not within ${waitMs} ms: ${what}`);
+    if (performance.now() > deadlineMs) {
+      throw new Error(`not within ${waitMs} ms: ${typeof what === "string" ? what : await what()}`);
+    }
     await delay(pollMs);
   }
 }
+
+/** Returns an {@link eventually} with other limits, for a file that waits many times. */
+export function eventuallyWithin(
+  waitMs: number,
+  pollMs: number,
+): (what: Description, holds: Condition) => Promise<void> {
+  return (what, holds) => eventually(what, holds, { waitMs, pollMs });
+}
+
+/** The wait of lab programmes, in which a broker's start can take minutes on a busy machine. */
+export const patiently = eventuallyWithin(600_000, 200);

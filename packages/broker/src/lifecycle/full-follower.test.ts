@@ -1,7 +1,8 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { brokerId, machineTimers, sleep } from "@stratalog/base";
+import { brokerId, machineTimers } from "@stratalog/base";
+import { untilWithin } from "@stratalog/base/testing";
 import { PartitionReplica } from "@stratalog/partition";
 import { MemoryPeerNetwork } from "@stratalog/raft-host/testing";
 import { expect, it } from "vitest";
@@ -15,12 +16,7 @@ import {
 // Replicas over the real log store and Raft host; only the metadata, the links and how much room
 // there is are made up.
 
-const WAIT_MS_MAX = 10_000;
-
-async function until(holds: () => boolean): Promise<void> {
-  const deadlineMs = performance.now() + WAIT_MS_MAX;
-  while (!holds() && performance.now() < deadlineMs) await sleep(machineTimers, 10);
-}
+const until = untilWithin(10_000, 10);
 
 /** Three nodes with files of a few records; those in `full` have no room for records. */
 async function threeNodes(directory: string, full: ReadonlySet<number>): Promise<HostingNode[]> {

@@ -1,5 +1,6 @@
 import type { ClientDuplexStream } from "@grpc/grpc-js";
 import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
+import { untilWithin } from "@stratalog/base/testing";
 import { testBatch } from "@stratalog/partition/testing";
 import {
   type ConsumePush,
@@ -63,15 +64,7 @@ class Consumer {
   }
 }
 
-async function until(isThere: () => boolean): Promise<void> {
-  const endMs = Date.now() + 5_000;
-  while (!isThere()) {
-    if (Date.now() > endMs) throw new Error("it did not come");
-    await new Promise((resolve) => {
-      setTimeout(resolve, 2);
-    });
-  }
-}
+const until = untilWithin(5_000);
 
 async function append(api: RunningPort, partition: number, ...values: string[]): Promise<void> {
   const { replica } = api.cluster.harness("orders", partition);

@@ -1,4 +1,5 @@
 import { CodedError } from "@stratalog/base";
+import { untilWithin } from "@stratalog/base/testing";
 import { testBatch } from "@stratalog/partition/testing";
 import type {
   ConsumeResponse,
@@ -53,15 +54,7 @@ class Heard<Message> implements LocalStreamListener {
   }
 }
 
-async function until(isThere: () => boolean): Promise<void> {
-  const endMs = Date.now() + 5_000;
-  while (!isThere()) {
-    if (Date.now() > endMs) throw new Error("it did not come");
-    await new Promise((resolve) => {
-      setTimeout(resolve, 2);
-    });
-  }
-}
+const until = untilWithin(5_000);
 
 const limits = { timeoutMs: 5_000 };
 const join = {

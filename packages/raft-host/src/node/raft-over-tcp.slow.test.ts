@@ -6,7 +6,7 @@ import {
   machineTimers,
   silentLogger,
 } from "@stratalog/base";
-import { testRandom } from "@stratalog/base/testing";
+import { testRandom, untilWithin } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
 import { PeerHub } from "../io/peer-hub.ts";
 import { RaftHost } from "../io/raft-host.ts";
@@ -59,15 +59,7 @@ async function startMember(self: BrokerId): Promise<Member & { readonly port: nu
   return { hub, host, group, listener, port };
 }
 
-async function until(condition: () => boolean): Promise<void> {
-  const deadlineMs = performance.now() + 15_000;
-  while (!condition()) {
-    if (performance.now() > deadlineMs) throw new Error(`timed out: ${condition.toString()}`);
-    await new Promise((resolve) => {
-      setTimeout(resolve, 2);
-    });
-  }
-}
+const until = untilWithin(15_000);
 
 describe("RaftHost over TcpPeerLink", () => {
   it("commits, and fails over without waiting for an election timeout", async () => {

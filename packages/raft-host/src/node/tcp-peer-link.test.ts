@@ -7,7 +7,7 @@ import {
   machineTimers,
   silentLogger,
 } from "@stratalog/base";
-import { testRandom } from "@stratalog/base/testing";
+import { testRandom, untilWithin } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
 import { MalformedMessageError } from "../core/bytes.ts";
 import { decodeHandshake, encodeHandshake } from "../core/handshake.ts";
@@ -20,15 +20,7 @@ import { TcpPeerLink } from "./tcp-peer-link.ts";
 
 const [FIRST, SECOND] = RIG_BROKERS;
 
-async function until(condition: () => boolean): Promise<void> {
-  const deadlineMs = performance.now() + 8000;
-  while (!condition()) {
-    if (performance.now() > deadlineMs) throw new Error(`timed out: ${condition.toString()}`);
-    await new Promise((resolve) => {
-      setTimeout(resolve, 2);
-    });
-  }
-}
+const until = untilWithin(8_000);
 
 function createLink(
   port: number,
