@@ -23,13 +23,13 @@ import { present, silentLogger } from "@stratalog/base";
 import { connect, type Stratalog } from "@stratalog/client";
 import { must } from "@stratalog/simulator";
 import { toolOptions } from "../../scripts/tool-options.ts";
+import { crash, start } from "../../test/kit/faults/broker-faults.ts";
 import { SmallDisk, whyNoSmallDisk } from "../../test/kit/faults/small-disk.ts";
 import { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { repositoryRoot } from "../../test/kit/skips.ts";
 import { localEnvironment, STRATA } from "../../test/kit/strata/strata-program.ts";
 import { patiently } from "../../test/kit/waits/eventually.ts";
-import { crash, start } from "../queues/scenario.ts";
 import { type KillableStore, startStore } from "./killable-store.ts";
 import { NumberedTopic, PARTITION_COUNT, TOPIC } from "./numbered-topic.ts";
 

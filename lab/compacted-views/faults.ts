@@ -1,6 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { present, type Random } from "@stratalog/base";
 import type { Admin } from "@stratalog/client";
+import { crashFor } from "../../test/kit/faults/broker-faults.ts";
 import { eventually } from "../../test/kit/waits/eventually.ts";
 import type { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 
@@ -20,11 +21,8 @@ async function described({ admin, topic, partition }: FaultTarget) {
   return present((await admin.describeTopic(topic)).partitions[partition], "the partition exists");
 }
 
-async function crash({ cluster, random }: FaultTarget, ids: readonly number[]): Promise<void> {
-  const brokers = ids.map((id) => cluster.broker(id));
-  await Promise.all(brokers.map((broker) => broker.kill()));
-  await delay(random.below(DOWN_MS_MAX));
-  await Promise.all(brokers.map((broker) => broker.start()));
+function crash({ cluster, random }: FaultTarget, ids: readonly number[]): Promise<void> {
+  return crashFor(random.below(DOWN_MS_MAX), ...ids.map((id) => cluster.broker(id)));
 }
 
 /** Makes the broker without a replica the preferred leader, so that readers see its copy. */

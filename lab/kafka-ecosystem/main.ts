@@ -11,6 +11,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect, type Stratalog } from "@stratalog/client";
 import { toolOptions } from "../../scripts/tool-options.ts";
+import { crash } from "../../test/kit/faults/broker-faults.ts";
 import { eventually } from "../../test/kit/waits/eventually.ts";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { kafkaJars } from "../../test/kit/outside/kafka/kafka-jars.ts";
@@ -77,10 +78,7 @@ async function run(name: string, prepare: Prepare, jars: string): Promise<void> 
       await broker.start();
     }
     if (application.isExactlyOnce === true) {
-      await workThrough("all brokers", KILL_AFTER_MS, async () => {
-        await Promise.all(cluster.brokers.map((broker) => broker.kill()));
-        await Promise.all(cluster.brokers.map((broker) => broker.start()));
-      });
+      await workThrough("all brokers", KILL_AFTER_MS, () => crash(...cluster.brokers));
       await workThrough("the program", KILL_PROGRAM_AFTER_MS, async () => {
         await processes.stop("SIGKILL");
         await application.start();

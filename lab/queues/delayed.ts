@@ -4,8 +4,9 @@ import { join } from "node:path";
 import { present } from "@stratalog/base";
 import { jobHeaders, type Queue } from "@stratalog/client";
 import type { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
+import { crash } from "../../test/kit/faults/broker-faults.ts";
 import { patiently } from "../../test/kit/waits/eventually.ts";
-import { crash, inBulks, moveLeader, type Scenario, type Stage } from "./scenario.ts";
+import { inBulks, moveLeader, type Scenario, type Stage } from "./scenario.ts";
 
 const TOPIC = "later";
 const MB_MAX = 50;

@@ -1,8 +1,9 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Random } from "@stratalog/base";
+import { crash, pause } from "../../test/kit/faults/broker-faults.ts";
 import { Crew } from "./crew.ts";
 import type { History } from "./history.ts";
-import { crash, leaderOf, moveLeader, type Scenario, type Stage } from "./scenario.ts";
+import { leaderOf, moveLeader, type Scenario, type Stage } from "./scenario.ts";
 import type { Step } from "./script.ts";
 import { type PlannedJob, ScriptedQueue } from "./scripted-queue.ts";
 
@@ -50,14 +51,11 @@ function faultsOf(stage: Stage, crew: Crew): [name: string, fault: () => Promise
     await crew.kill(1);
     await crew.start(1);
   };
-  const pause = async (signal: (name: NodeJS.Signals) => void): Promise<void> => {
-    signal("SIGSTOP");
-    await delay(1.2 * SETTINGS.lockMs);
-    signal("SIGCONT");
-  };
+  const pauseMs = 1.2 * SETTINGS.lockMs;
+  const oldestWorker = { signal: (name: NodeJS.Signals) => crew.signalOldest(name) };
   const pauseLeader = async (): Promise<void> => {
     const leader = await leaderOf(stage, "ordered", somePartition());
-    await pause((name) => leader.signal(name));
+    await pause(leader, pauseMs);
   };
   const move = (topic: string, isLeaderKilled: boolean): Promise<void> => {
     const partition = somePartition();
@@ -75,7 +73,7 @@ function faultsOf(stage: Stage, crew: Crew): [name: string, fault: () => Promise
   return [
     ["kill -9 of a worker", killWorker],
     ofBroker(1),
-    ["a worker sleeps past its locks", () => pause((name) => crew.signalOldest(name))],
+    ["a worker sleeps past its locks", () => pause(oldestWorker, pauseMs)],
     ofBroker(2),
     ["a new replica takes the lead", () => move("ordered", false)],
     ["kill -9 of a worker", killWorker],

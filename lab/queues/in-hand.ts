@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
+import { start } from "../../test/kit/faults/broker-faults.ts";
 import { patiently } from "../../test/kit/waits/eventually.ts";
 import { Crew } from "./crew.ts";
-import { leaderOf, type Scenario, start } from "./scenario.ts";
+import { leaderOf, type Scenario } from "./scenario.ts";
 import type { Step } from "./script.ts";
 import { ScriptedQueue } from "./scripted-queue.ts";
 

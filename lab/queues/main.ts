@@ -20,11 +20,12 @@ import { SeededRandom, silentLogger } from "@stratalog/base";
 import { connect } from "@stratalog/client";
 import { chosen, toolOptions } from "../../scripts/tool-options.ts";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
+import { start } from "../../test/kit/faults/broker-faults.ts";
 import { repositoryRoot } from "../../test/kit/skips.ts";
 import { delayed } from "./delayed.ts";
 import { faults } from "./faults.ts";
 import { inHand } from "./in-hand.ts";
-import { type Scenario, start } from "./scenario.ts";
+import type { Scenario } from "./scenario.ts";
 import { urgent } from "./urgent.ts";
 
 const PARTS = { faults, "in-hand": inHand, urgent, delayed };

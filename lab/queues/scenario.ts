@@ -21,23 +21,6 @@ export interface Scenario {
 
 const BULK_JOBS = 5_000;
 
-/** Resolves when they are ready. */
-export async function start(...brokers: readonly BrokerProcess[]): Promise<void> {
-  await Promise.all(brokers.map((broker) => broker.spawn()));
-  for (const broker of brokers) {
-    await patiently(`broker ${broker.plan.id} is ready`, async () => {
-      if (!broker.isRunning) throw new Error(`a broker has ended:\n${await broker.logTail()}`);
-      return (await broker.get("/readyz"))?.status === 200;
-    });
-  }
-}
-
-/** `kill -9`, and a start. */
-export async function crash(...brokers: readonly BrokerProcess[]): Promise<void> {
-  await Promise.all(brokers.map((broker) => broker.kill()));
-  await start(...brokers);
-}
-
 /** Waits until a running broker leads the partition. */
 export async function leaderOf(stage: Stage, topic: string, partition = 0): Promise<BrokerProcess> {
   let leader: BrokerProcess | undefined;

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { Queue } from "@stratalog/client";
-import { crash, inBulks, leaderOf, type Scenario, start } from "./scenario.ts";
+import { crash, start } from "../../test/kit/faults/broker-faults.ts";
+import { inBulks, leaderOf, type Scenario } from "./scenario.ts";
 
 const TOPIC = "backlog";
 const PLACE_MAX = 2;

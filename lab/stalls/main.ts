@@ -12,6 +12,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { toolOptions } from "../../scripts/tool-options.ts";
 import { connect } from "@stratalog/client";
+import { pause } from "../../test/kit/faults/broker-faults.ts";
 import { figureOf } from "../../test/kit/waits/caught-up.ts";
 import { type Leaders, LeaderWatch } from "../../test/kit/observers/leader-watch.ts";
 import { PartitionLoad } from "../../test/kit/loads/partition-load.ts";
@@ -78,9 +79,7 @@ async function stallInTurn(
     await delay(everyMs);
     const broker = brokers[count % brokers.length];
     if (performance.now() >= endMs || broker === undefined) return count;
-    broker.signal("SIGSTOP");
-    await delay(stallMs);
-    broker.signal("SIGCONT");
+    await pause(broker, stallMs);
   }
 }
 

@@ -23,12 +23,12 @@ import { connect, type Stratalog } from "@stratalog/client";
 import { must } from "@stratalog/simulator";
 import { chosen, toolOptions } from "../../scripts/tool-options.ts";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
+import { crash, start } from "../../test/kit/faults/broker-faults.ts";
 import { checkStreams } from "../../test/kit/simulation/streams/check-streams.ts";
 import { ENTITIES, HOOKS, replayed } from "../../test/kit/simulation/streams/stream-history.ts";
 import { repositoryRoot, sharedFolder } from "../../test/kit/skips.ts";
 import { importHistory } from "../../test/kit/observers/history-differences.ts";
 import { patiently } from "../../test/kit/waits/eventually.ts";
-import { crash, start } from "../queues/scenario.ts";
 import { compareKeys } from "./read-keys.ts";
 import { Writers } from "./writers.ts";
 

@@ -2,8 +2,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { present, type Random } from "@stratalog/base";
 import type { BrokerProcess } from "../../../test/kit/clusters/broker-process.ts";
 import type { ProcessCluster } from "../../../test/kit/clusters/process-cluster.ts";
+import { crash, pause } from "../../../test/kit/faults/broker-faults.ts";
 import type { Network } from "../network/network.ts";
-import { crash } from "../../queues/scenario.ts";
 
 /** `raft.election.ms` of the brokers. */
 export const ELECTION_MS = 600;
@@ -13,17 +13,16 @@ interface Scene {
   readonly network: Network;
   readonly victim: BrokerProcess;
   readonly others: readonly number[];
-  /** Lets the fault last: mostly beyond an election, and often beyond the clients' patience. */
+  /** How long a fault lasts: mostly beyond an election, and often beyond the clients' timeouts. */
+  readonly lastsMs: number;
+  /** Mends a fault after `lastsMs`. */
   readonly lasting: (mend: () => void) => Promise<void>;
 }
 
 const FAULTS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   "kill of one": ({ victim }) => crash(victim),
   "kill of all": ({ cluster }) => crash(...cluster.brokers),
-  pause: ({ victim, lasting }) => {
-    victim.signal("SIGSTOP");
-    return lasting(() => victim.signal("SIGCONT"));
-  },
+  pause: ({ victim, lastsMs }) => pause(victim, lastsMs),
   isolation: ({ network, victim, others, lasting }) =>
     lasting(network.peers.cut(victim.plan.id, others)),
   "cut link": ({ network, victim, others, lasting }) =>
@@ -59,7 +58,7 @@ export class Faults {
       const lasting = (mend: () => void): Promise<void> => delay(lastsMs).then(mend);
       const strike = async (): Promise<void> => {
         this.#calmSinceMs = Number.POSITIVE_INFINITY;
-        await fault({ cluster, network, victim, others, lasting });
+        await fault({ cluster, network, victim, others, lastsMs, lasting });
         this.#calmSinceMs = performance.now();
       };
       return { name, brokerId: victim.plan.id, strike };

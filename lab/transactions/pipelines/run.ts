@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { HistoryEvent } from "@stratalog/simulator";
+import { crash } from "../../../test/kit/faults/broker-faults.ts";
 import { eventually } from "../../../test/kit/waits/eventually.ts";
 import { ProcessCluster } from "../../../test/kit/clusters/process-cluster.ts";
 import { QUICK_STRATA } from "../../../test/kit/strata/strata-program.ts";
-import { crash } from "../../queues/scenario.ts";
 import { judge, keepEvidence } from "../evidence.ts";
 import { Observer } from "../observer.ts";
 import type { PipelineProgram } from "./programs.ts";
