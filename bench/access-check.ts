@@ -12,6 +12,7 @@ import {
 } from "@stratalog/services/testing";
 import { toolOptions } from "../scripts/tool-options.ts";
 import { ProcessCluster } from "../test/kit/clusters/process-cluster.ts";
+import { median } from "../test/kit/observers/statistics.ts";
 import { PRODUCTION_SETTINGS } from "./canonical/run.ts";
 import { CpuMeter } from "./process-cpu.ts";
 import { describeMachine, machine } from "./report/machine.ts";
@@ -58,7 +59,7 @@ async function checkNs(prefixCount: number): Promise<number> {
     for (const name of names) access.demand(principal, "produce", name);
     return ((performance.now() - startMs) * 1e6) / CHECKS;
   };
-  return Array.from({ length: 5 }, pass).toSorted((a, b) => a - b)[2]!;
+  return median(Array.from({ length: 5 }, pass));
 }
 
 const wholeNs = await appendNs();

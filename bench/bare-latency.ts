@@ -10,13 +10,13 @@
 import { toolOptions } from "../scripts/tool-options.ts";
 import { connect } from "@stratalog/client";
 import { ProcessCluster } from "../test/kit/clusters/process-cluster.ts";
+import { median } from "../test/kit/observers/statistics.ts";
 import { BareCluster } from "./bare-path/bare-cluster.ts";
 import { WARM_SECONDS } from "./canonical/latency-load.ts";
 import { openLoopTimes } from "./canonical/open-loop.ts";
 import { PRODUCTION_SETTINGS } from "./canonical/run.ts";
 import { percentilesOf } from "./canonical/task.ts";
 import { CpuMeter } from "./process-cpu.ts";
-import { median } from "./report/figure.ts";
 
 const RECORD_BYTES = 1_024;
 const RECORDS_PER_SECOND = 1_000;

@@ -7,13 +7,13 @@
  * only. No gRPC, no Raft, no records, no offsets, nothing to read them with.
  */
 import { toolOptions } from "../scripts/tool-options.ts";
+import { median } from "../test/kit/observers/statistics.ts";
 import { BareCluster, type BareStorage } from "./bare-path/bare-cluster.ts";
 import { WARM_SECONDS } from "./canonical/latency-load.ts";
 import { openLoopTimes } from "./canonical/open-loop.ts";
 import { type PhaseRecord, runOnce, type Volumes } from "./canonical/run.ts";
 import { type Percentiles, percentilesOf } from "./canonical/task.ts";
 import { CpuMeter } from "./process-cpu.ts";
-import { median } from "./report/figure.ts";
 import { whole } from "./storage/figures.ts";
 
 const MB = 1_000_000;

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { toolOptions } from "../scripts/tool-options.ts";
 import { type LogStore, NodeFileSystem } from "@stratalog/log-store";
 import { encodeFrame, type FileHandle, type GroupWrite } from "@stratalog/log-store/testing";
-import { median } from "./report/figure.ts";
+import { median } from "../test/kit/observers/statistics.ts";
 import { Latencies, whole } from "./storage/figures.ts";
 import {
   batchOf,

@@ -6,7 +6,7 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import process from "node:process";
 import { toolOptions } from "../scripts/tool-options.ts";
-import { median } from "./report/figure.ts";
+import { median } from "../test/kit/observers/statistics.ts";
 
 const STRATA = join(import.meta.dirname, "../packages/cli/bin/strata.js");
 

@@ -11,6 +11,7 @@ import { resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect, type Stratalog } from "@stratalog/client";
 import { toolOptions } from "../scripts/tool-options.ts";
+import { median } from "../test/kit/observers/statistics.ts";
 import { figureOf } from "../test/kit/waits/caught-up.ts";
 import type { BrokerProcess } from "../test/kit/clusters/broker-process.ts";
 import { ProcessCluster } from "../test/kit/clusters/process-cluster.ts";
@@ -19,7 +20,6 @@ import { openLoopTimes } from "./canonical/open-loop.ts";
 import { CpuMeter } from "./process-cpu.ts";
 import { diskRate, fileCopyRate, lineRate } from "./replica-copy/bare-rates.ts";
 import { machine } from "./report/machine.ts";
-import { median } from "./report/figure.ts";
 import { Latencies, whole } from "./storage/figures.ts";
 
 const MIB = 1024 * 1024;

@@ -8,6 +8,7 @@
 import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { toolOptions } from "../scripts/tool-options.ts";
+import { median } from "../test/kit/observers/statistics.ts";
 
 /** What one run took, milliseconds from the call on; `cpuMs` is the process's own. */
 interface Sample {
@@ -73,11 +74,6 @@ function runInProcess(): Promise<Sample> {
   });
 }
 
-function median(numbers: readonly number[]): number {
-  const sorted = numbers.toSorted((a, b) => a - b);
-  return Math.round(sorted[Math.floor(sorted.length / 2)] ?? Number.NaN);
-}
-
 async function main(): Promise<void> {
   if (options.once) {
     console.log(JSON.stringify(await runOnce()));
@@ -85,7 +81,8 @@ async function main(): Promise<void> {
   }
   const samples: Sample[] = [];
   for (let run = 0; run < options.runs; run++) samples.push(await runInProcess());
-  const of = (part: keyof Sample): number => median(samples.map((sample) => sample[part]));
+  const of = (part: keyof Sample): number =>
+    Math.round(median(samples.map((sample) => sample[part])));
   const worst = Math.round(Math.max(...samples.map(({ consumedMs }) => consumedMs)));
   console.log(
     `${options.brokers} broker(s), ${options.storage}: first consumed record after ` +

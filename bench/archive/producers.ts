@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Stratalog } from "@stratalog/client";
+import { median } from "../../test/kit/observers/statistics.ts";
 import { openLoopTimes } from "../canonical/open-loop.ts";
 import { percentilesOf } from "../canonical/task.ts";
-import { median } from "../report/figure.ts";
 
 /** 8 MB a second into one partition: an object is uploaded every other second. */
 const LOAD = { count: 5_000, perSecond: 1_000 };

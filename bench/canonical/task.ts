@@ -1,3 +1,5 @@
+import { percentile } from "../../test/kit/observers/statistics.ts";
+
 /** What one load process does and where. Crosses to the process as JSON. */
 export type Task =
   | {
@@ -48,11 +50,8 @@ export interface Percentiles {
 
 /** The percentiles of at least one value. */
 export function percentilesOf(values: readonly number[]): Percentiles {
+  if (values.length === 0) throw new Error("percentiles of no values");
   const ascending = values.toSorted((a, b) => a - b);
-  const at = (share: number): number => {
-    const value = ascending[Math.min(ascending.length - 1, Math.floor(ascending.length * share))];
-    if (value === undefined) throw new Error("percentiles of no values");
-    return Math.round(value * 1000) / 1000;
-  };
+  const at = (share: number): number => Math.round(percentile(ascending, share) * 1000) / 1000;
   return { count: values.length, p50: at(0.5), p99: at(0.99), p999: at(0.999), max: at(1) };
 }

@@ -1,4 +1,5 @@
-import { median, shown } from "../report/figure.ts";
+import { median } from "../../test/kit/observers/statistics.ts";
+import { shown } from "../report/figure.ts";
 import type { Measured } from "./workload.ts";
 
 /** What one client got from one target in one step. */

@@ -1,17 +1,10 @@
+import { median } from "../../test/kit/observers/statistics.ts";
+
 /** One figure of several runs. */
 export interface Figure {
   readonly name: string;
   readonly unit: string;
   readonly values: readonly number[];
-}
-
-/** The middle one; of an even number the mean of the two in the middle. NaN of none. */
-export function median(values: readonly number[]): number {
-  const ascending = values.toSorted((a, b) => a - b);
-  const middle = (ascending.length - 1) / 2;
-  const lower = ascending[Math.floor(middle)] ?? Number.NaN;
-  const upper = ascending[Math.ceil(middle)] ?? Number.NaN;
-  return (lower + upper) / 2;
 }
 
 /** A value as people read it. */

@@ -1,3 +1,5 @@
+import { percentile } from "../../test/kit/observers/statistics.ts";
+
 /** Times in ms, and what part of them was below a value. */
 export class Latencies {
   #times: number[] = [];
@@ -16,8 +18,7 @@ export class Latencies {
   at(share: number): number {
     if (!this.#isSorted) this.#times = this.#times.toSorted((a, b) => a - b);
     this.#isSorted = true;
-    const index = Math.min(this.#times.length - 1, Math.floor(this.#times.length * share));
-    return this.#times[index] ?? Number.NaN;
+    return percentile(this.#times, share);
   }
 }
 

@@ -1,5 +1,6 @@
+import { median } from "../../test/kit/observers/statistics.ts";
 import { comparison, markdownTable, type Sample } from "../kafka/comparison.ts";
-import { median, shown } from "../report/figure.ts";
+import { shown } from "../report/figure.ts";
 import { COLUMNS, type Column } from "./columns.ts";
 import { titleOf, WORKS } from "./rows.ts";
 

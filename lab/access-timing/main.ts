@@ -10,6 +10,7 @@ import { forgedToken, startGuardedBroker } from "../../test/kit/access-matrix/gu
 import { questionsAbout } from "../../test/kit/access-matrix/questions.ts";
 import type { Subject } from "../../test/kit/access-matrix/row.ts";
 import { Visitor } from "../../test/kit/access-matrix/visitor.ts";
+import { median } from "../../test/kit/observers/statistics.ts";
 
 const { tries, seed = randomInt(2 ** 31) } = toolOptions({ tries: 1_000, seed: Number });
 const WARM_TRIES = 200;
@@ -35,10 +36,6 @@ const absent = { name: "payroll-b", topicId: "0c1f5f0c-53f0-4b59-8d6b-7b0f3a9e00
 using outsider = new Visitor(broker.ports, await broker.tokenOf("outsider", ["read topic other*"]));
 
 type Ask = () => Promise<unknown>;
-
-function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[values.length >> 1]!;
-}
 
 /** Prints a row, and returns whether the times tell the two subjects apart. */
 async function differs(title: string, askFor: (subject: Subject) => Ask): Promise<boolean> {

@@ -6,6 +6,7 @@
  * twice though it was committed.
  */
 import { toolOptions } from "../../scripts/tool-options.ts";
+import { median } from "../../test/kit/observers/statistics.ts";
 import { restartGroup } from "./restart-group.ts";
 
 const values = toolOptions({ members: 8, partitions: 48, rate: 2000, restarts: 8 });
@@ -26,8 +27,6 @@ for (const [index, { movedCount, keptMs, movedMs }] of restarts.entries()) {
       `in those that stayed ${ms(keptMs)}`,
   );
 }
-const median = (numbers: readonly number[]): number =>
-  numbers.toSorted((a, b) => a - b)[Math.floor(numbers.length / 2)] ?? Number.NaN;
 console.log(
   `medians: moved ${ms(median(restarts.map(({ movedMs }) => movedMs)))}, ` +
     `stayed ${ms(median(restarts.map(({ keptMs }) => keptMs)))}`,

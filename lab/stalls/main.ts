@@ -16,7 +16,7 @@ import { pause } from "../../test/kit/faults/broker-faults.ts";
 import { figureOf } from "../../test/kit/waits/caught-up.ts";
 import { type Leaders, LeaderWatch } from "../../test/kit/observers/leader-watch.ts";
 import { PartitionLoad } from "../../test/kit/loads/partition-load.ts";
-import { spreadOf } from "../../test/kit/observers/spread.ts";
+import { spreadOf } from "../../test/kit/observers/statistics.ts";
 import type { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { RunLedger } from "../run-ledger/run-ledger.ts";
