@@ -1,9 +1,10 @@
-// The program of a load process: does the task of its first argument and sends the result.
+// The program of a load process: does the task of its first argument.
 import process from "node:process";
 import { connect, type Stratalog } from "@stratalog/client";
+import { serveCalls } from "../load-process.ts";
 import { latencyLoad } from "./latency-load.ts";
 import { produceLoad } from "./produce-load.ts";
-import type { Task, TaskResult } from "./task.ts";
+import type { Task, TaskResult, TaskRole } from "./task.ts";
 
 async function replay(client: Stratalog, topic: string): Promise<[count: number, bytes: number]> {
   let [count, bytes] = [0, 0];
@@ -15,7 +16,9 @@ async function replay(client: Stratalog, topic: string): Promise<[count: number,
 }
 
 /** A small round first: it opens connections and compiles code. */
-async function warm(client: Stratalog, task: Task & { kind: "produce" | "replay" }): Promise<void> {
+async function warm(client: Stratalog, task: Task): Promise<void> {
+  // A latency task leaves its first seconds out instead.
+  if (task.kind === "latency") return;
   const topic = `warm-${task.valueBytes}`;
   if (task.kind === "replay") await replay(client, topic);
   else await produceLoad(client, { ...task, topic, totalBytes: task.warmBytes });
@@ -23,8 +26,6 @@ async function warm(client: Stratalog, task: Task & { kind: "produce" | "replay"
 
 async function run(client: Stratalog, task: Task): Promise<TaskResult> {
   if (task.kind === "latency") return { kind: "latency", ...(await latencyLoad(client, task)) };
-  await warm(client, task);
-  await permission();
   const before = process.cpuUsage();
   const startMs = performance.now();
   let counted: [count: number, bytes: number];
@@ -41,22 +42,12 @@ async function run(client: Stratalog, task: Task): Promise<TaskResult> {
   return { kind: "rate", recordCount, payloadBytes, elapsedMs, clientCpuSeconds };
 }
 
-/** Says that the work can begin, and waits until the clocks of others run. */
-function permission(): Promise<void> {
-  process.send?.({ kind: "ready" });
-  return new Promise((resolve) => process.once("message", () => resolve()));
-}
-
-const [argument] = process.argv.slice(2);
-if (argument === undefined || process.send === undefined) {
-  throw new Error("this program is started by canonical.ts");
-}
+const [argument = ""] = process.argv.slice(2);
 // Written by canonical.ts in the same commit.
 const task = JSON.parse(argument) as Task;
 const { STRATALOG_USER: user, STRATALOG_PASSWORD: password = "" } = process.env;
-await using client = connect({
+const client = connect({
   brokers: [...task.brokers],
   ...(user !== undefined && { auth: { user, password } }),
 });
-const result = await run(client, task);
-process.send(result, () => process.disconnect());
+serveCalls({ warm: () => warm(client, task), run: () => run(client, task) } satisfies TaskRole);

@@ -2,7 +2,7 @@ import { connect } from "@stratalog/client";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { CpuMeter } from "../process-cpu.ts";
 import { enforceAccess } from "./enforce-access.ts";
-import { runTask } from "./load-process.ts";
+import { runTask } from "./run-task.ts";
 import type { Task, TaskResult } from "./task.ts";
 
 const MIB = 1024 * 1024;

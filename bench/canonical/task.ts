@@ -39,6 +39,12 @@ export type TaskResult =
       readonly endToEndMs: Percentiles;
     };
 
+/** What the load process of a task can be asked, in this order. */
+export interface TaskRole {
+  warm(): Promise<void>;
+  run(): Promise<TaskResult>;
+}
+
 /** Milliseconds. */
 export interface Percentiles {
   readonly count: number;

@@ -20,12 +20,15 @@
  *   --partitions 3  of Stratalog's queue
  *   --scale 1       multiplies jobs and times; 0.02 shows whether the program works
  */
+import { join } from "node:path";
 import process from "node:process";
 import { chosen, toolOptions } from "../../scripts/tool-options.ts";
 import { comparison, type Sample } from "../kafka/comparison.ts";
+import { LoadProcess } from "../load-process.ts";
 import { describeMachine, machine } from "../report/machine.ts";
-import { LoadProcess } from "./load-process.ts";
 import { measureLatency, measureRate } from "./phases.ts";
+import type { Target } from "./queue-client.ts";
+import type { Roles } from "./roles.ts";
 import { type Servers, startNats, startRedis, startStratalog } from "./servers.ts";
 
 const options = toolOptions({ sides: String, phase: String, seconds: 25, partitions: 3, scale: 1 });
@@ -44,10 +47,15 @@ const sides = chosen(namesOf(SIDES), options.sides?.split(","));
 const phases = chosen(namesOf(PHASES), options.phase?.split(","));
 const samples: Sample[] = [];
 
+function startLoad<Name extends keyof Roles>(target: Target, role: Name) {
+  const program = join(import.meta.dirname, "load-main.ts");
+  return LoadProcess.start<Roles[Name]>([program, role, JSON.stringify(target)]);
+}
+
 async function measure(servers: Servers): Promise<void> {
   const { title, target, processes } = servers;
-  await using adder = await LoadProcess.start(target, "adder");
-  await using worker = await LoadProcess.start(target, "worker");
+  await using adder = await startLoad(target, "adder");
+  await using worker = await startLoad(target, "worker");
   const pids = { servers: processes.map(({ pid }) => pid), adder: adder.pid, worker: worker.pid };
   console.error(JSON.stringify({ side: title, pids }));
   for (const phase of phases) {

@@ -1,12 +1,13 @@
 import type { Measured } from "../kafka/workload.ts";
+import type { LoadProcess } from "../load-process.ts";
 import { CpuMeter } from "../process-cpu.ts";
-import type { LoadProcess } from "./load-process.ts";
+import type { Roles } from "./roles.ts";
 
 /** The processes of one side. */
 export interface Rig {
   readonly servers: readonly { readonly pid?: number | undefined }[];
-  readonly adder: LoadProcess<"adder">;
-  readonly worker: LoadProcess<"worker">;
+  readonly adder: LoadProcess<Roles["adder"]>;
+  readonly worker: LoadProcess<Roles["worker"]>;
 }
 
 interface Volume {
