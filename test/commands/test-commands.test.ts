@@ -51,7 +51,7 @@ describe("the tiers", () => {
 describe("a run", () => {
   const SAMPLE = `
     it("passes", () => console.log("noise of a passing test"));
-    it.skip("is skipped", () => {});
+    it("is skipped", (context) => context.skip());
     describe("a sum (of 2)", () => it("fails", () => {
       console.error("log of its broker");
       expect({ sum: 1 + 1 }).toEqual({ sum: 3 });

@@ -25,7 +25,7 @@ export class JobLoop implements JobTaker {
   #given: HeldJob[] = [];
   #turn: Deferred<HeldJob | undefined> | undefined;
   #isOver = false;
-  /** `next` has told the loop that no job follows, so no `break` or throw has ended it. */
+  /** `next` has returned the end of the jobs, so the loop was not left by a `break` or a throw. */
   #isExhausted = false;
   #failure: CodedError | undefined;
 
