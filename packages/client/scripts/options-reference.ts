@@ -51,11 +51,19 @@ const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly s
     ["io/transaction/transaction-options.ts#TransactionOptions"],
   ],
   ["log.consumer(options)", CONSUMER_OPTIONS, ["io/consume/consumer-options.ts"]],
-  ["consumer.run(options)", RUN_OPTIONS, ["io/consume/run-options.ts"]],
+  [
+    "consumer.run(options)",
+    RUN_OPTIONS,
+    ["io/consume/run-options.ts#RunOptions", "io/consume/run-options.ts"],
+  ],
   [
     "consumer.transform(options)",
     TRANSFORM_OPTIONS,
-    ["io/transaction/transform-options.ts", "io/consume/run-options.ts"],
+    [
+      "io/transaction/transform-options.ts",
+      "io/consume/run-options.ts#RunOptions",
+      "io/consume/run-options.ts",
+    ],
   ],
   ["log.replay(options)", REPLAY_OPTIONS, ["io/replay/replay-options.ts"]],
   [
@@ -142,7 +150,10 @@ function rowsOf(set: OptionSet, source: string, prefix: string): readonly string
     const byDefault = isRequired === true ? "required" : standard;
     const cells = [`\`${prefix}${name}\``, kind.allowed, byDefault, meaning];
     const row = `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
-    return [row, ...(parts === undefined ? [] : rowsOf(parts, source, `${name}.`))];
+    if (parts === undefined) return [row];
+    // The call itself may have an option of the same name as one inside this object.
+    const ownType = source.search(new RegExp(`interface ${name}Options\\b`, "i"));
+    return [row, ...rowsOf(parts, source.slice(Math.max(0, ownType)) + source, `${name}.`)];
   });
 }
 
