@@ -1,4 +1,4 @@
-# The alarms of docs/running.md, which says what each means and what to do. A summary is the alarm's
+# The alarms of docs/operations/running.md, which says what each means and what to do. A summary is the alarm's
 # name there.
 groups:
   - name: stratalog

@@ -1,4 +1,4 @@
-# Prometheus with the alarms of docs/running.md, and Grafana with the dashboard, beside the brokers:
+# Prometheus with the alarms of docs/operations/running.md, and Grafana with the dashboard, beside the brokers:
 #   docker compose -f docker-compose.yml -f cluster/compose.metrics.yml up -d
 # Both are published on 127.0.0.1 only, since whoever reaches them needs no password to look.
 services:

@@ -1,7 +1,7 @@
 /**
  * The same jobs on Stratalog, BullMQ and NATS JetStream, in turn: `npm run bench -- queues`. It takes
  * about four minutes and needs Linux. A side whose server is not on the PATH is skipped. Progress
- * goes to standard error, and the table for docs/performance.md to standard output.
+ * goes to standard error, and the table for docs/reference/performance.md to standard output.
  *
  *   stratalog        three brokers; an add, a lock and a done are each synced on a majority
  *   bullmq-always    one Redis, which syncs before it answers; no replica

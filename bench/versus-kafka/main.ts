@@ -1,7 +1,7 @@
 /**
  * Stratalog with its SDK beside Apache Kafka with its clients for Java and Node:
  * `npm run bench -- versus-kafka`. It needs Java 17, Maven and Linux, and takes about thirteen
- * minutes. Progress goes to standard error, and the tables for docs/performance.md to standard
+ * minutes. Progress goes to standard error, and the tables for docs/reference/performance.md to standard
  * output. The exit code is 1 when a row has failed.
  *
  *   --rows LIST   with commas between; by default all

@@ -1,4 +1,4 @@
-# docs/kubernetes.md explains these. NAME is the release's name, with "-stratalog" after it unless it has that word.
+# docs/operations/kubernetes.md explains these. NAME is the release's name, with "-stratalog" after it unless it has that word.
 
 # Brokers, numbered from 1. Lowering it decommissions the highest ones before their pods go.
 replicas: 3

@@ -109,7 +109,7 @@ const STEPS = {
   "the budget refuses a second eviction": evictTwo,
 };
 
-/** Follows docs/kubernetes.md, and rejects where the release does not do what it says. */
+/** Follows docs/operations/kubernetes.md, and rejects where the release does not do what it says. */
 export async function operate(programs: Programs, api: ApiServer, release: Release): Promise<void> {
   const access = await release.install(VALUES);
   await release.strata(`topic create ${TOPIC} --partitions ${PARTITIONS.length}`);

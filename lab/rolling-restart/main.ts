@@ -1,5 +1,5 @@
 /**
- * A rolling restart as docs/changing.md describes it:
+ * A rolling restart as docs/operations/changing.md describes it:
  * `npm run lab -- rolling-restart [--missed-mb N] [--rate N] [--limit-ms N] [--hasty]`.
  * Three broker processes, six partitions of three replicas, and a producer of 1,000 records a
  * second. Each broker in turn is stopped, misses 1,000 MB, and is started again. The next one is

@@ -1,4 +1,4 @@
-// The commands of docs/access.md, run by a shell as they stand.
+// The commands of docs/operations/access-control.md, run by a shell as they stand.
 import { execFile } from "node:child_process";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -33,7 +33,7 @@ it("the guide leads from open to enforced", async () => {
     (await readFile(join(cwd, name), "utf8")).trim();
 
   await run(`strata profile add test --brokers ${address}`);
-  const guide = await readFile(join(repositoryRoot, "docs/access.md"), "utf8");
+  const guide = await readFile(join(repositoryRoot, "docs/operations/access-control.md"), "utf8");
   let terminal = "";
   for (const line of blocksOf(guide).flatMap(({ code }) => code.trim().split("\n")))
     terminal += await run(line);

@@ -131,7 +131,7 @@ describe("the guide to operations", () => {
   });
 
   it("names settings that there are", async () => {
-    const path = join(repositoryRoot, "docs/configuration.md");
+    const path = join(repositoryRoot, "docs/reference/settings.md");
     const rows = (await readFile(path, "utf8")).matchAll(/^\| `([a-z.]+)`/gm);
     const known = new Set([...rows].map(([, name]) => name));
     const named = [...guide.matchAll(/`([a-z]+(?:\.[a-z]+)+)`/g)]

@@ -43,9 +43,9 @@ declare global {
 it("the guide's examples compile", async () => {
   const folder = await mkdtemp(join(tmpdir(), "stratalog-examples-"));
   const guide = await readFile(join(repositoryRoot, "packages/client/README.md"), "utf8");
-  const compaction = await readFile(join(repositoryRoot, "docs/compaction.md"), "utf8");
-  const queues = await readFile(join(repositoryRoot, "docs/queues.md"), "utf8");
-  const transactions = await readFile(join(repositoryRoot, "docs/transactions.md"), "utf8");
+  const compaction = await readFile(join(repositoryRoot, "docs/guides/compaction.md"), "utf8");
+  const queues = await readFile(join(repositoryRoot, "docs/guides/queues.md"), "utf8");
+  const transactions = await readFile(join(repositoryRoot, "docs/guides/transactions.md"), "utf8");
   const examples = blocksOf(guide + compaction + queues + transactions).filter(
     ({ language }) => language === "ts",
   );

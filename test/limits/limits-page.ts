@@ -38,7 +38,7 @@ spread such writes over some seconds, or raise \`raft.election.ms\`.
 
 ## Without a bound of its own
 
-* A topic's [archive](archive.md): a broker's memory does not grow with it. What waits for the store is bounded by the disk.
+* A topic's [archive](../operations/tiered-storage.md): a broker's memory does not grow with it. What waits for the store is bounded by the disk.
 * Keys and headers in a batch: \`max.message.bytes\` bounds them together. A broker stores a batch
   without reading its records, unless its topic is compacted or bounds timestamps, or its header
   lacks the largest timestamp. A queue reads them after they are stored.
@@ -74,7 +74,7 @@ function quantity(bound: number, unit: string | undefined): string {
   return unit === undefined ? grouped : `${grouped} ${unit}`;
 }
 
-/** docs/limits.md, whole. */
+/** docs/reference/limits.md, whole. */
 export function limitsPage(): string {
   const known = settings();
   const configured = CONFIGURED_LIMITS.map(({ setting, beyond }) => {
@@ -96,7 +96,7 @@ export function limitsPage(): string {
   return `${INTRODUCTION}
 ## With a setting
 
-The [configuration reference](configuration.md) has the meaning and range of each.
+The [configuration reference](settings.md) has the meaning and range of each.
 
 ${table(["setting", "default", "beyond it"], configured)}
 

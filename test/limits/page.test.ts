@@ -1,4 +1,4 @@
-// docs/limits.md says what the schema and the code say, forgets no limit, and each has its test.
+// docs/reference/limits.md says what the schema and the code say, forgets no limit, and each has its test.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -15,7 +15,7 @@ const BOUNDS = /(?:^|\.)(?:max|inflight|handshake|idle|keepalive|stalled|reserve
 
 describe("the page about limits", () => {
   it("is what the schema and the tests say", async () => {
-    await expect(limitsPage()).toMatchFileSnapshot(join(repositoryRoot, "docs/limits.md"));
+    await expect(limitsPage()).toMatchFileSnapshot(join(repositoryRoot, "docs/reference/limits.md"));
   });
 
   it("has every setting that bounds something, and none that does not exist", () => {

@@ -6,7 +6,7 @@ import { alertRules } from "./alert-rules.ts";
 
 /** The table of alarms in the guide to operations: name and condition of each. */
 async function toldAlarms(): Promise<readonly { name: string; when: string }[]> {
-  const guide = await readFile(join(repositoryRoot, "docs/running.md"), "utf8");
+  const guide = await readFile(join(repositoryRoot, "docs/operations/running.md"), "utf8");
   const [, table = ""] = /^\| alarm \|.*\n\| ---.*\n((?:\|.*\n)+)/m.exec(guide) ?? [];
   return table
     .trim()

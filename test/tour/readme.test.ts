@@ -29,10 +29,10 @@ function commandsOf(blocks: readonly CodeBlock[]): readonly string[] {
 }
 
 const blocks = await codeBlocks("README.md");
-const firstSteps = await codeBlocks("docs/getting-started.md");
-const queues = await codeBlocks("docs/queues.md");
-const transactions = await codeBlocks("docs/transactions.md");
-const eventSourcing = await codeBlocks("docs/event-sourcing.md");
+const firstSteps = await codeBlocks("docs/getting-started/installation.md");
+const queues = await codeBlocks("docs/guides/queues.md");
+const transactions = await codeBlocks("docs/guides/transactions.md");
+const eventSourcing = await codeBlocks("docs/guides/event-sourcing.md");
 
 let folder = "";
 let cluster: RunningProgram;

@@ -24,7 +24,7 @@ different remedies, \`details.subcode\` names the cause, such as \`untrusted-cer
 
 When \`sendBatch\` or \`addBatch\` fails after a part of its list was sent, the error is a
 \`PartialBatchError\`. It has the code of the first failure, and its \`outcomes\`
-[say what is stored](../../docs/queues.md#adding-many-jobs).
+[say what is stored](../../docs/guides/queues.md#adding-many-jobs).
 
 * **again**: the same call may succeed later or at another broker. The SDK does that by itself for
   as long as its time-outs allow, so that an error of this kind that you see was tried for long.

@@ -11,7 +11,7 @@ export interface ToldCommand {
 
 /** The guide to operations, in the order in which its commands build on each other. */
 export const OPERATIONS_PAGES = ["running", "securing", "changing", "recovering"].map(
-  (name) => `docs/${name}.md`,
+  (name) => `docs/operations/${name}.md`,
 );
 
 const SHELLS = new Set(["sh", "console", "bash", "shell", "powershell"]);

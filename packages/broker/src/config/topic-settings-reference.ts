@@ -14,7 +14,7 @@ export function topicSettingsReference(): string {
 
 \`strata topic create --config\`, \`strata topic alter --set\` and Kafka's tools set them. What Kafka 3 or 4.1 takes is taken, but for a
 \`min.insync.replicas\` above both 2 and the majority, which would promise something false.
-A value that release 0.2.0 refused needs [feature level](changing.md#feature-levels) 3.
+A value that release 0.2.0 refused needs [feature level](../operations/changing.md#feature-levels) 3.
 
 ${table(names)}
 

@@ -12,7 +12,7 @@ export function wholeNumber(min: number, max: number): (text: string) => number 
   };
 }
 
-/** Parses the number of a topic's partitions, up to the bound in docs/limits.md. */
+/** Parses the number of a topic's partitions, up to the bound in docs/reference/limits.md. */
 export const partitionCount = wholeNumber(1, 2_000);
 
 /** Parses a replication factor. */

@@ -91,7 +91,7 @@ class World {
     return decision.ok ? decision.response : undefined;
   }
 
-  /** Kafka has no error for a forgotten outcome, so its clients are fenced then (docs/limits.md). */
+  /** Kafka has no error for a forgotten outcome, so its clients are fenced then (docs/reference/limits.md). */
   #claimsAbort(code: string, commit: InstanceRequest): boolean {
     const forgotten = [...this.#decidingEpochs].slice(0, -ENDINGS_MAX);
     const isForgotten = commit.number === undefined && forgotten.includes(keyOf(commit));

@@ -10,7 +10,7 @@ export const DOMAIN = `${RELEASE}-brokers.${NAMESPACE}.svc.cluster.local`;
 /** The keys of the Secret for TLS. */
 export type TlsSecret = Readonly<Record<"tls.crt" | "tls.key" | "ca.crt", string>>;
 
-/** Makes a new certificate for the brokers, as docs/kubernetes.md does. The authority stays. */
+/** Makes a new certificate for the brokers, as docs/operations/kubernetes.md does. The authority stays. */
 export async function issueCertificate(
   programs: Programs,
   moreHosts: readonly string[] = [],

@@ -3,7 +3,7 @@ import { isDryRunName, turnsDryRunOff } from "./dry-run.ts";
 import type { OptionKind } from "./option-kind.ts";
 import { plainName } from "./plain-name.ts";
 
-/** One option, for the check and for docs/client-options.md. */
+/** One option, for the check and for docs/reference/client-options.md. */
 export interface OptionRule {
   readonly kind: OptionKind;
   /**

@@ -1,6 +1,6 @@
 /** Which values an option accepts. */
 export interface OptionKind {
-  /** Description for messages, after "it may be", and for docs/client-options.md. */
+  /** Description for messages, after "it may be", and for docs/reference/client-options.md. */
   readonly allowed: string;
   readonly accepts: (value: unknown) => boolean;
   /**

@@ -84,7 +84,7 @@ export interface QueueCounts extends Readonly<Record<JobState, number>> {
   readonly oldestMs: number;
 }
 
-/** A bound that a queue has reached; docs/limits.md has their sizes. */
+/** A bound that a queue has reached; docs/reference/limits.md has their sizes. */
 export type QueueBound = "entries" | "look-ahead" | "locks" | "hold";
 
 /** A queue in one partition. */
