@@ -1,75 +1,107 @@
-// Every example of the SDK's guide is a program that the compiler takes.
+// Every TypeScript example of the manual compiles, or is a copy from examples/.
+//
+// A `ts` block is compiled as a module of its own. It may use the names that given/every-page.ts
+// exports, and those of its page's file: given/guides/queues.ts for docs/guides/queues.md, and
+// given/packages/client.ts for packages/client/README.md. A page's name hides a common one, and a
+// block may declare any of them anew. A `typescript` block is a file of examples/, or a part of one.
 import { execFile } from "node:child_process";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync } from "node:fs";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
+import { readSourceTree } from "../kit/repository/source-tree.ts";
+import { pages } from "../kit/repository/told-commands.ts";
 import { repositoryRoot } from "../kit/skips.ts";
-import { blocksOf } from "../kit/repository/told-commands.ts";
 
-/** What the examples take as given: a program's own names. */
-const GIVEN = `
-import type { Consumer, Producer, RecordContent, Stratalog } from "@stratalog/client";
-import type { startTestCluster as start } from "@stratalog/testing";
-export * from "@stratalog/client";
-interface Change {
-  apply(record: object): Change;
-  setOffset(partition: number, offset: { readonly ifAtMost: bigint; readonly to: bigint }): void;
-}
-declare global {
-  interface Order { readonly id: string }
-  interface OrderState { readonly count: number }
-  var log: Stratalog, producer: Producer, consumer: Consumer, startTestCluster: typeof start;
-  var connect: typeof import("@stratalog/client").connect;
-  var json: typeof import("@stratalog/client").json;
-  var topic: string, key: string, value: object, partition: number;
-  var traceparent: string, count: number;
-  var records: readonly RecordContent[], expectedOffset: bigint, timestamp: Date, yesterday: Date;
-  var order: Order, state: OrderState | undefined;
-  function apply(state: OrderState | undefined, record: object): OrderState;
-  function bill(order: Order, options?: { readonly signal: AbortSignal }): Promise<void>;
-  function invoiceOf(order: Order): Promise<object>;
-  var user: { readonly id: string }, mail: object;
-  function send(mail: unknown, options: { readonly signal: AbortSignal }): Promise<void>;
-  function handle(value: unknown, offset: bigint): Promise<void>;
-  var db: {
-    offsetOf(partition: object): Promise<bigint>;
-    transaction(change: (transaction: Change) => void): Promise<void>;
-  };
-}
-`;
+const MANUAL =
+  /^(?:docs\/(?:getting-started|guides|operations|recipes)\/|packages\/(?:client|testing)\/README)/;
+/** test/upgrade/released-types.test.ts compiles this example, with a user's compiler options. */
+const UPGRADE_ADVICE = "& { value?: Serde<V> }";
+const GIVEN = join(repositoryRoot, "test/docs/given");
+const IMPORTS = /^(?:\s*(?:\/\/.*\n|import\s[^;]*;))*/;
 
-it("the guide's examples compile", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "stratalog-examples-"));
-  const guide = await readFile(join(repositoryRoot, "packages/client/README.md"), "utf8");
-  const compaction = await readFile(join(repositoryRoot, "docs/guides/compaction.md"), "utf8");
-  const queues = await readFile(join(repositoryRoot, "docs/guides/queues.md"), "utf8");
-  const transactions = await readFile(join(repositoryRoot, "docs/guides/transactions.md"), "utf8");
-  const examples = blocksOf(guide + compaction + queues + transactions).filter(
-    ({ language }) => language === "ts",
+interface Example {
+  readonly page: string;
+  /** The line of the block's opening fence. */
+  readonly line: number;
+  readonly language: string;
+  readonly code: string;
+}
+
+const examples: readonly Example[] = pages()
+  .filter(({ path }) => MANUAL.test(path))
+  .flatMap(({ path: page, text }) =>
+    [...text.matchAll(/^```(ts|typescript)\n([^]*?)^```$/gm)].map((match) => ({
+      page,
+      line: text.slice(0, match.index).split("\n").length,
+      language: match[1]!,
+      code: match[2]!,
+    })),
   );
-  expect(examples.length).toBeGreaterThan(6);
-  await writeFile(join(folder, "given.mts"), GIVEN);
-  for (const [number, { code }] of examples.entries()) {
-    await writeFile(join(folder, `example-${number + 1}.mts`), `export {};\n${code}`);
+const files = readSourceTree(join(repositoryRoot, "examples")).files.map(({ text }) => text);
+
+/** A statement for each name that a file of given names exports, which brings it into scope. */
+function declarationsOf(path: string): readonly (readonly [string, string])[] {
+  if (!existsSync(path)) return [];
+  const module = JSON.stringify(path);
+  const exported = /^export (?:declare )?(const|let|function|class|interface|type) (\w+)/gm;
+  return [...readFileSync(path, "utf8").matchAll(exported)].map(([, kind, name = ""]) => {
+    if (kind === "let") return [name, `declare let ${name}: typeof import(${module}).${name};`];
+    const isType = kind === "interface" || kind === "type";
+    return [name, `import ${isType ? "type " : ""}{ ${name} } from ${module};`];
+  });
+}
+
+/** The example as a module, in which its lines have the numbers that they have on the page. */
+function moduleOf({ page, line, code }: Example): string {
+  const padding = "\n".repeat(line);
+  // A block that exports something is complete, and cannot be put into braces.
+  if (/^export /m.test(code)) return padding + code;
+  const imports = IMPORTS.exec(code)![0];
+  const imported = new Set(imports.replaceAll(/"[^"]*"|\/\/.*/g, "").match(/\w+/g));
+  const own = `${page.replaceAll(/^docs\/|(?:\/README)?\.md$/g, "")}.ts`;
+  const given = new Map(
+    ["every-page.ts", own].flatMap((name) => declarationsOf(join(GIVEN, name))),
+  );
+  const head = [...given].filter(([name]) => !imported.has(name)).map(([, statement]) => statement);
+  return `${head.join("")}${padding}${imports}{${code.slice(imports.length)}}\n`;
+}
+
+it("a `typescript` block of the manual is a copy from examples/", () => {
+  const copies = examples.filter(({ language }) => language === "typescript");
+  const differing = copies.filter(({ code }) => !files.some((text) => text.includes(code)));
+  expect(differing.map(({ page, line }) => `${page}:${line}`)).toEqual([]);
+});
+
+it("the `ts` blocks of the manual compile", async () => {
+  const compiled = examples.filter(
+    ({ language, code }) =>
+      language === "ts" && !files.includes(code) && !code.includes(UPGRADE_ADVICE),
+  );
+  expect(compiled.length).toBeGreaterThan(15);
+  // Inside node_modules, so that an example finds the packages that the repository has installed.
+  const folder = await mkdtemp(join(repositoryRoot, "node_modules/.manual-types-"));
+  const names = compiled.map(({ page, line }) => `${page.replaceAll("/", "_")}-${line}.mts`);
+  for (const [at, name] of names.entries()) {
+    await writeFile(join(folder, name), moduleOf(compiled[at]!));
   }
   const types = (name: string): string[] => [
     join(repositoryRoot, `packages/${name}/lib/index.d.cts`),
   ];
-  const compilerOptions = {
-    paths: { "@stratalog/client": types("client"), "@stratalog/testing": types("testing") },
-    typeRoots: [join(repositoryRoot, "node_modules/@types")],
-  };
   const config = {
     extends: join(repositoryRoot, "tsconfig.test.json"),
-    compilerOptions,
-    include: ["*.mts"],
+    compilerOptions: {
+      incremental: false,
+      tsBuildInfoFile: null,
+      paths: { "@stratalog/client": types("client"), "@stratalog/testing": types("testing") },
+    },
+    include: [],
+    files: names,
   };
   await writeFile(join(folder, "tsconfig.json"), JSON.stringify(config));
   const tsc = join(repositoryRoot, "node_modules/typescript/bin/tsc");
-  const compiling = promisify(execFile)(process.execPath, [tsc, "-p", folder]);
-  const said = await compiling.then(
+  const said = await promisify(execFile)(process.execPath, [tsc, "-p", "."], { cwd: folder }).then(
     () => "",
     (error: { readonly stdout?: string }) => error.stdout ?? "no compiler",
   );

@@ -85,7 +85,10 @@ describe.skipIf(!hasRegistry)("a project with the archives", () => {
   beforeAll(async () => {
     project = await makeProject("shop");
     await run("npm", ["run", "pack"], { cwd: repositoryRoot });
-    const guide = await readFile(join(repositoryRoot, "docs/getting-started/installation.md"), "utf8");
+    const guide = await readFile(
+      join(repositoryRoot, "docs/getting-started/installation.md"),
+      "utf8",
+    );
     const [, chapter = ""] = guide.split("## In your application");
     const commands = blocksOf(chapter)[0]?.code.trim().split("\n") ?? [];
     expect(commands).toHaveLength(3);

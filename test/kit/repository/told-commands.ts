@@ -1,3 +1,5 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { readSourceTree } from "./source-tree.ts";
 import { repositoryRoot } from "../skips.ts";
 
@@ -35,12 +37,31 @@ export function blocksOf(text: string): readonly { language: string; code: strin
   }));
 }
 
+/** The text of a file of the repository. */
+export function textOf(path: string): string {
+  return readFileSync(join(repositoryRoot, path), "utf8");
+}
+
+/** The code of a page's blocks in one language. */
+export function codeOf(page: string, language: string): readonly string[] {
+  return blocksOf(textOf(page))
+    .filter((block) => block.language === language)
+    .map(({ code }) => code);
+}
+
+/** The lines of a page's `sh` blocks, which are the commands that tests run. */
+export function commandsOf(page: string): readonly string[] {
+  return codeOf(page, "sh")
+    .flatMap((code) => code.replaceAll("\\\n", "").split("\n"))
+    .filter((line) => line.trim() !== "" && !line.startsWith("#"));
+}
+
 /** Every command of the pages. */
 export function toldCommands(): readonly ToldCommand[] {
   return pages().flatMap(({ path: page, text }) => {
     const lines = blocksOf(text)
       .filter(({ language }) => SHELLS.has(language))
-      .flatMap(({ code }) => code.trim().split("\n"))
+      .flatMap(({ code }) => code.replaceAll(/\\\n\s*/g, "").split("\n"))
       .map((line) => line.replace(/\s+#.*$/, "").trim())
       .filter((line) => line !== "" && !line.startsWith("#"));
     const prose = text.replaceAll(/^```[^]*?^```$/gm, "");

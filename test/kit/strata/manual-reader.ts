@@ -1,0 +1,79 @@
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { delimiter, join } from "node:path";
+import { expect } from "vitest";
+import { repositoryRoot } from "../skips.ts";
+import { RunningProgram, startStrata } from "./strata-process.ts";
+import { STRATA } from "./strata-program.ts";
+
+/** A list of local addresses, as the programs of the manual pass it to `connect`. */
+const PRINTED_BROKERS = /\[\s*"(?:127\.0\.0\.1|localhost):9\d\d5"[^\]]*\]/g;
+
+/** The addresses for the SDK in what `strata dev` printed. */
+export function devAddresses(printed: string): readonly string[] {
+  return [...printed.matchAll(/^ *\d+ +\d+ +(127\.0\.0\.1:\d+)/gm)].map(([, at = ""]) => at);
+}
+
+/** A program of the manual, with a test's brokers in place of the printed ones. */
+export function withBrokers(program: string, addresses: readonly string[]): string {
+  return program.replaceAll(PRINTED_BROKERS, JSON.stringify(addresses));
+}
+
+/** Does what a reader of the manual does: starts `strata dev`, then runs programs and commands. */
+export class ManualReader {
+  /** A directory for files that commands write. It is removed by `stop`. */
+  folder = "";
+  addresses: readonly string[] = [];
+  #cluster: RunningProgram | undefined;
+
+  async start(): Promise<void> {
+    this.folder = await mkdtemp(join(tmpdir(), "stratalog-manual-"));
+    await mkdir(join(this.folder, "bin"));
+    const script = `#!/bin/sh\nexec "${process.execPath}" "${STRATA}" "$@"\n`;
+    await writeFile(join(this.folder, "bin/strata"), script, { mode: 0o755 });
+    this.#cluster = startStrata(["dev", "--data", join(this.folder, "data")]);
+    await this.#cluster.says("Ctrl-C stops the cluster");
+    this.addresses = devAddresses(this.#cluster.stderr);
+  }
+
+  async stop(): Promise<void> {
+    this.#cluster?.child.kill("SIGINT");
+    await this.#cluster?.finished;
+    await rm(this.folder, { recursive: true });
+  }
+
+  /** Runs a program, which must succeed without warnings, and returns its standard output. */
+  async runProgram(text: string): Promise<string> {
+    // Inside node_modules, so that the package resolves as it does for a reader and git does not
+    // see the file.
+    const home = await mkdtemp(join(repositoryRoot, "node_modules", ".manual-example-"));
+    const path = join(home, "example.mjs");
+    await writeFile(path, withBrokers(text, this.addresses));
+    const run = new RunningProgram(process.execPath, [path], { env: this.#environment() });
+    const { code, stdout, stderr } = await run.finished;
+    await rm(home, { recursive: true });
+    // The SDK says what it waits for when a busy machine makes a call slow.
+    const warnings = stderr.replaceAll(/^stratalog: waiting: .*\n/gm, "");
+    expect({ code, warnings }).toEqual({ code: 0, warnings: "" });
+    return stdout;
+  }
+
+  /** Runs a line of shell, which must succeed, and returns its standard output. */
+  async runCommand(command: string, cwd = repositoryRoot): Promise<string> {
+    // npx takes longer than the command, and finds it from inside the repository only.
+    const script = command.replaceAll("npx stratalog", "strata");
+    const run = new RunningProgram("sh", ["-c", script], { cwd, env: this.#environment() });
+    run.child.stdin?.end();
+    const { code, stdout, stderr } = await run.finished;
+    expect({ command, code, stderr }).toMatchObject({ command, code: 0 });
+    if (!/produce|queue add|> /.test(command)) expect(stdout, command).not.toBe("");
+    return stdout;
+  }
+
+  #environment(): Record<string, string> {
+    return {
+      STRATALOG_BROKERS: this.addresses.join(","),
+      PATH: [join(this.folder, "bin"), process.env["PATH"]].join(delimiter),
+    };
+  }
+}

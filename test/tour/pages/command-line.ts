@@ -1,0 +1,17 @@
+import { describe, it } from "vitest";
+import { codeOf, commandsOf, pages } from "../../kit/repository/told-commands.ts";
+import type { ManualReader } from "../../kit/strata/manual-reader.ts";
+
+const PAGES = pages()
+  .map(({ path }) => path)
+  .filter((path) => /^docs\/guides\/command-line\.md$/.test(path));
+
+/** The guide to the command line. */
+export function describeCommandLineGuide(reader: ManualReader): void {
+  describe.each(PAGES)("%s", (page) => {
+    it("shows programs and commands that work", async () => {
+      for (const program of codeOf(page, "js")) await reader.runProgram(program);
+      for (const command of commandsOf(page)) await reader.runCommand(command, reader.folder);
+    });
+  });
+}
