@@ -1,15 +1,20 @@
-/** What a topic asks of the archives of its partitions. */
+/** A topic's settings for the archives of its partitions. */
 export interface ArchiveSettings {
   readonly isOn: boolean;
-  /** How often it was turned off. A broker whose metadata is behind its log ends no archive. */
+  /**
+   * How many times the topic's archive has been turned off. A leader ends its archive only when
+   * this is higher than the generation in its log, so a broker with stale metadata never ends one.
+   */
   readonly turn: number;
-  /** The records stay on the disks too: the topic is compacted, or has a key index. */
+  /**
+   * True when archived records also stay on the disks: the topic is compacted or has a key index.
+   */
   readonly isWhole: boolean;
   readonly isCompacted: boolean;
   readonly isPaused: boolean;
-  /** A committed record is in the store within this time. */
+  /** A committed record is uploaded within this time. */
   readonly uploadIntervalMs: number;
-  /** What stays on a disk of the archived records; −1 for all. */
+  /** How much of the archived records a replica keeps on its disk. −1 keeps everything. */
   readonly local: { readonly retentionMs: number; readonly retentionBytes: number };
 }
 
@@ -29,15 +34,15 @@ const MIB = 1024 * 1024;
 export const ARCHIVE_LIMITS = {
   objectBytes: 16 * MIB,
   blockBytes: 2 * MIB,
-  /** One read of the log. Verifying it occupies the event loop. */
+  /** The size of one read of the log. It is small because checking it blocks the event loop. */
   readBytes: MIB / 2,
-  /** Blocks that are downloaded ahead of a sequential reader. */
+  /** How many blocks are downloaded ahead of a sequential reader. */
   aheadBlocks: 8,
-  /** Names in one listing of a reader. */
+  /** How many object names a reader asks for in one listing. */
   pageObjects: 128,
-  /** A deletion is repeated after this time, for the uploads of a deposed leader that came late. */
+  /** A leader repeats its deletions after this time, to catch a deposed leader's late uploads. */
   resweepMs: 15 * 60_000,
-  /** The longest that the store keeps records which compaction has removed. */
+  /** How long the store may keep records that compaction has removed from the log. */
   rebaseMs: 7 * 24 * 60 * 60_000,
 };
 export type ArchiveLimits = Readonly<typeof ARCHIVE_LIMITS>;

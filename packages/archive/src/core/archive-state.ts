@@ -13,43 +13,51 @@ import {
 const COMMAND_TAG = 0x03;
 
 const count = shape.integer(0);
-/** Running totals of the objects up to an offset. */
+/**
+ * The end of the archive, with the total size and the largest timestamp of everything before it.
+ */
 const tipFields = { endOffset: count, totalBytes: count, maxTimestampMs: count };
 
-/** A copy of a compacted log below `endOffset`, which stands for the objects up to there. */
+/** A base is a copy of a compacted log below `endOffset`. It replaces all objects up to there. */
 const baseShape = shape.exact({
   clusterId: shape.text,
-  /** The leader's term and its count of attempts name the folder. */
+  /** The base's folder is named after the leader's term and its attempt within that term. */
   term: count,
   attempt: count,
   endOffset: count,
   sizeBytes: count,
-  /** `totalBytes` at `endOffset`. */
+  /** The archive's `totalBytes` at `endOffset`, which is the size of what the base replaces. */
   replacedBytes: count,
-  /** How far the log was compacted. */
+  /** The offset up to which the log was compacted when the base was made. */
   cleanOffset: count,
   madeMs: count,
 });
 
 export const archiveStateShape = shape.exact({
   turn: count,
-  /** False once the turn has ended. */
+  /** False once this generation of the archive has ended. */
   isOn: shape.flag,
-  /** The replicas keep all records on their disks, and never read the archive. */
+  /** The stored form of `ArchiveSettings.keepsLocalCopy`. Such replicas never read the archive. */
   isWhole: shape.flag,
   begunMs: count,
-  /** The cluster ids under which the objects lie, each from an offset on. A restore adds one. */
+  /**
+   * The cluster prefixes: each names the cluster id under which the objects lie from `fromOffset`
+   * on. A restore or a recovery gives the cluster a new id, and so adds an entry.
+   */
   homes: shape.list(shape.exact({ clusterId: shape.text, fromOffset: count })),
   /** The partition's first offset. Every record from here to `endOffset` is in the store. */
   startOffset: count,
   ...tipFields,
-  /** Compaction may have removed a record for a successor below this offset before its upload. */
+  /** Below this offset, compaction may have removed a record before it was uploaded. */
   completeOffset: count,
   base: shape.optional(baseShape),
 });
 
 const commandShape = shape.tagged({
-  /** Begins a turn. In a running one it sets `isWhole`, and the home of further objects. */
+  /**
+   * Begins a generation. If one is running, this updates `isWhole` and sets the cluster id under
+   * which further objects are stored.
+   */
   begin: shape.exact({
     turn: count,
     clusterId: shape.text,
@@ -57,27 +65,30 @@ const commandShape = shape.tagged({
     startOffset: count,
     nowMs: count,
   }),
-  /** An object is in the store. */
+  /** Records that an object has been stored. */
   uploaded: shape.exact({ firstOffset: count, ...tipFields }),
-  /** All objects of a base are in the store. */
+  /** Records that all objects of a base have been stored. */
   rebased: shape.exact({ base: baseShape }),
   end: shape.exact({}),
 });
 
-/** What the replicas of a partition know of its archive. Its size does not grow with the history. */
+/**
+ * The replicated state of a partition's archive. Its size does not grow with the history. It is
+ * stored as JSON in snapshots and in the bucket, so its keys must not be renamed.
+ */
 export type ArchiveState = Shaped<typeof archiveStateShape>;
 export type ArchiveBase = Shaped<typeof baseShape>;
 export type ArchiveTip = Pick<ArchiveState, keyof typeof tipFields>;
 export type ArchiveCommand = Shaped<typeof commandShape>;
 
-/** The offsets whose objects lie under one cluster id. */
+/** A range of offsets, and the cluster id that the names of its objects begin with. */
 export interface ArchiveHome {
   readonly clusterId: string;
   readonly fromOffset: number;
   readonly endOffset: number;
 }
 
-/** The state after a command that stands at `offset` in the log. */
+/** Returns the state after applying the command that is at `offset` in the log. */
 export function applyArchiveCommand(
   state: ArchiveState | undefined,
   command: ArchiveCommand,
@@ -93,7 +104,7 @@ export function applyArchiveCommand(
     }
     case "uploaded": {
       const { type: _, firstOffset, ...tip } = command;
-      // A deletion may have moved the end into the object, or past it.
+      // A deletion of records may have moved the archive's end into this object, or past it.
       const continues = firstOffset <= state.endOffset && tip.endOffset > state.endOffset;
       return continues ? { ...state, ...tip } : state;
     }
@@ -117,26 +128,30 @@ function begun(command: Extract<ArchiveCommand, { type: "begin" }>, offset: numb
   return { turn, isOn: true, isWhole, begunMs, homes, startOffset, ...tip, completeOffset: offset };
 }
 
-/** The state after the records below an offset were deleted. They need no upload any more. */
+/** Returns the state after the records below `offset` were deleted. Those need no upload. */
 export function withDeletion(state: ArchiveState, offset: number): ArchiveState {
   if (offset <= state.startOffset) return state;
   return { ...state, startOffset: offset, endOffset: Math.max(state.endOffset, offset) };
 }
 
-/** The homes with their ends. That of the last one is `endOffset`. */
+/**
+ * Returns the state's cluster prefixes with their end offsets. The last one ends at `endOffset`.
+ */
 export function homesOf({ homes }: ArchiveState, endOffset: number): readonly ArchiveHome[] {
   return homes.map(({ clusterId, fromOffset }, at) => {
     return { clusterId, fromOffset, endOffset: homes[at + 1]?.fromOffset ?? endOffset };
   });
 }
 
-/** The home of an offset that is at least the start. */
+/** Returns the cluster prefix that holds `offset`, which must not be below the archive's start. */
 export function homeOf(state: ArchiveState, offset: number): ArchiveHome {
   const home = homesOf(state, state.endOffset).findLast(({ fromOffset }) => fromOffset <= offset);
   return present(home, `the home of offset ${offset}`);
 }
 
-/** Objects that end at or below this offset are deleted, or a base stands for them. */
+/**
+ * Objects that end at or below the returned offset are obsolete: deleted, or replaced by a base.
+ */
 export function floorOf({ startOffset, base }: ArchiveState): number {
   return Math.max(startOffset, base?.endOffset ?? 0);
 }

@@ -1,8 +1,8 @@
 import { endOffsetOf, totalBytesOf } from "@stratalog/record-batch";
 
-/** Verified batches in memory. Offsets without a batch are aborted or compacted. */
+/** A downloaded and verified block. Offsets without a batch were aborted or compacted away. */
 export class ArchivedBlock {
-  /** It answers for the offsets below this one. */
+  /** The block covers the offsets below this one. */
   readonly endOffset: number;
   readonly #bytes: Uint8Array;
   /** Where each batch begins. */
@@ -16,7 +16,7 @@ export class ArchivedBlock {
     this.#positions = Uint32Array.from(positions);
   }
 
-  /** The batches from the one with an offset on: at least one, then at most `maxBytes`. */
+  /** Returns batches from the one that contains `fromOffset` on: at least one, up to `maxBytes`. */
   read(fromOffset: number, maxBytes = Infinity) {
     const batches: Uint8Array[] = [];
     let bytes = 0;

@@ -8,12 +8,12 @@ export interface SegmentSpan {
 
 const MARKS_MAX = 32;
 
-/** Remembers since when the records that are not archived have waited. */
+/** Tracks how long the records that are not archived yet have been waiting. */
 export class UploadBacklog {
-  /** The records below `endOffset`, and above the mark before, were first seen at `sinceMs`. */
+  /** The records between the previous checkpoint and `endOffset` were first seen at `sinceMs`. */
   #marks: { endOffset: number; readonly sinceMs: number }[] = [];
 
-  /** For every second. */
+  /** Called once a second. */
   observe(archivedOffset: number, highWatermark: number, nowMs: number): void {
     const marks = this.#marks.filter(({ endOffset }) => endOffset > archivedOffset);
     this.#marks = marks;
@@ -23,7 +23,8 @@ export class UploadBacklog {
       marks.push({ endOffset: highWatermark, sinceMs: nowMs });
       return;
     }
-    // A record then counts as older than it is, never as younger.
+    // The list is full, so merge neighbours. A record may then count as older, but never as
+    // younger.
     last.endOffset = highWatermark;
     this.#marks = marks.flatMap((mark, at) => {
       return at % 2 === 0
@@ -32,13 +33,13 @@ export class UploadBacklog {
     });
   }
 
-  /** For how long the record at an offset has waited; 0 when it was not seen. */
+  /** Returns how long the record at `offset` has waited, or 0 if it has not been observed. */
   waitedMs(offset: number, nowMs: number): number {
     return nowMs - (this.#marks.find(({ endOffset }) => endOffset > offset)?.sinceMs ?? nowMs);
   }
 }
 
-/** About how many bytes of a log lie between two offsets. */
+/** Estimates how many bytes of a log lie between two offsets. */
 export function bytesBetween(segments: readonly SegmentSpan[], from: number, end: number): number {
   let bytes = 0;
   for (const { baseOffset, nextOffset, sizeBytes } of segments) {
@@ -49,8 +50,8 @@ export function bytesBetween(segments: readonly SegmentSpan[], from: number, end
 }
 
 /**
- * About how many bytes between two offsets wait for the store; 0 only when no record does. The
- * newest records of a log of `logBytes` may be in no segment yet.
+ * Estimates how many bytes between two offsets still have to be uploaded. The result is 0 only when
+ * no record does. `logBytes` is the log's whole size, including records that are in no segment yet.
  */
 export function waitingBytes(
   segments: readonly SegmentSpan[],
@@ -64,12 +65,15 @@ export function waitingBytes(
   return Math.max(1, bytesBetween(segments, from, end) + (isWritten ? 0 : unwrittenBytes));
 }
 
-/** A time by which the records below an offset were written: when the next segment began. */
+/** Returns a time by which all records below `end` were written: when the next segment began. */
 export function writtenByMs(segments: readonly SegmentSpan[], end: number, nowMs: number): number {
   return Math.min(nowMs, segments.find(({ baseOffset }) => baseOffset >= end)?.createdMs ?? nowMs);
 }
 
-/** Where a log begins on a disk that runs short: without the older half of what may go. */
+/**
+ * Returns the new start of a log whose disk is nearly full. It drops the older half of the segments
+ * that lie below `droppableOffset`.
+ */
 export function shortDiskStart(segments: readonly SegmentSpan[], droppableOffset: number): number {
   const starts = segments.slice(1).filter(({ baseOffset }) => baseOffset <= droppableOffset);
   return starts[Math.ceil(starts.length / 2) - 1]?.baseOffset ?? 0;

@@ -4,20 +4,21 @@ const DAY_MS = 86_400_000;
 const KEPT_DAYS = 7;
 const BACKUP_NAME = /^([0-9a-f]{12})-([0-9a-f]{8})-([0-9a-f]{12})$/;
 
-/** The metadata, or the offsets of one partition of the groups' topic. */
+/** What a series of backups holds: the metadata, or one partition of the groups' offsets. */
 export type BackupSeries = "metadata" | `groups-${number}`;
 
 /**
- * One backup of a series. Names sort by the fields in this order. Neither clocks nor log indexes
- * could order them: brokers that are put back from copies of their disks use indexes again.
+ * One backup of a series. Names sort by number, then term, then time. A clock can be wrong, and
+ * brokers that were restored from copies of their disks reuse log indexes, so neither can order
+ * them.
  */
 export interface Backup {
   readonly name: string;
-  /** One more than that of the newest backup which its writer knew. */
+  /** One more than the number of the newest backup that its writer knew. */
   readonly number: number;
-  /** The late upload of a deposed leader has the number of its successor's first one. */
+  /** Breaks a tie: a deposed leader's late upload has the same number as its successor's first. */
   readonly term: number;
-  /** It has all that was committed before this time. */
+  /** The backup contains everything that was committed before this time. */
   readonly takenMs: number;
 }
 
@@ -34,7 +35,7 @@ export function namedBackup(prefix: string, facts: Omit<Backup, "name">): Backup
   return { ...facts, name: prefix + fields.join("-") };
 }
 
-/** Undefined for any other name. */
+/** Returns undefined if the name is not that of a backup. */
 export function parseBackupName(prefix: string, name: string): Backup | undefined {
   const match = BACKUP_NAME.exec(name.slice(prefix.length));
   if (match === null) return undefined;
@@ -42,14 +43,15 @@ export function parseBackupName(prefix: string, name: string): Backup | undefine
   return { name, number: at(1), term: at(2), takenMs: at(3) };
 }
 
-/** The earliest time whose state is kept: a midnight, UTC. */
+/** Returns the earliest time for which a backup is kept. It is always a midnight in UTC. */
 export function keptSinceMs(nowMs: number): number {
   return (Math.floor(nowMs / DAY_MS) - KEPT_DAYS) * DAY_MS;
 }
 
 /**
- * The backups of a sorted series that were the newest at no moment of the last day, and at no
- * midnight of the last week. Age alone would not do: an old one may hold until today.
+ * Picks the backups to delete from a sorted series. A backup is kept if it was the newest one at
+ * any time in the last day, or at a midnight in the last week. Its age alone cannot decide: if
+ * nothing has changed since, an old backup is still the current one.
  */
 export function expiredBackups(backups: readonly Backup[], nowMs: number): readonly Backup[] {
   return backups.filter(({ takenMs }, at) => {

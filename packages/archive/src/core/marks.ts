@@ -1,5 +1,6 @@
-// Besides its records, a partition's folder has a mark: a copy of the replicated state, which tells
-// a restore where the partition begins. A compacted partition also has a base.
+// Besides the objects of records, a partition's folder has a restore point. That is a copy of the
+// replicated state, and tells a restore where the partition begins. Its name in the bucket begins
+// with "mark-". A compacted partition also has a base, in the folder "whole/".
 import type { ArchiveBase, ArchiveState } from "./archive-state.ts";
 import { type ArchivePlace, fixedHex, partitionFolder } from "./object-name.ts";
 
@@ -7,14 +8,14 @@ export function marksPrefix(clusterId: string, place: ArchivePlace): string {
   return `${partitionFolder(clusterId, place)}mark-`;
 }
 
-/** Each field only grows, so a mark that arrives late sorts before the true one. */
+/** Every field of the name only grows, so a stale restore point sorts before the current one. */
 export function markName(clusterId: string, place: ArchivePlace, state: ArchiveState): string {
   const { startOffset, base, isWhole } = state;
   const fields = [fixedHex(startOffset), baseId(base ?? { term: 0, attempt: 0 }), Number(!isWhole)];
   return marksPrefix(clusterId, place) + fields.join("-");
 }
 
-/** Undefined for any other name. */
+/** Returns the start offset in a restore point's name, or undefined for any other name. */
 export function startOfMark(prefix: string, name: string): number | undefined {
   const [, start] = /^([0-9a-f]{14})-/.exec(name.slice(prefix.length)) ?? [];
   return start === undefined ? undefined : Number.parseInt(start, 16);
@@ -24,7 +25,7 @@ export function basesPrefix(clusterId: string, place: ArchivePlace): string {
   return `${partitionFolder(clusterId, place)}whole/`;
 }
 
-/** The folders of one cluster sort by age. */
+/** Returns the folder of a base. Under one cluster id, newer folders sort after older ones. */
 export function baseFolder(
   place: ArchivePlace,
   base: Pick<ArchiveBase, "clusterId" | "term" | "attempt">,
@@ -32,7 +33,7 @@ export function baseFolder(
   return `${basesPrefix(base.clusterId, place)}${baseId(base)}/`;
 }
 
-/** Undefined for any other folder. */
+/** Returns undefined if the folder is not that of a base. */
 export function parseBaseId(prefix: string, folder: string) {
   const [, term, attempt] =
     /^([0-9a-f]{8})-([0-9a-f]{8})\/$/.exec(folder.slice(prefix.length)) ?? [];

@@ -1,6 +1,6 @@
-// An object of records is a head (`sealed-json.ts`) that lists its blocks, then those blocks. A
-// block is whole batches, as readers get them, and is the unit of a download. It has a checksum of
-// its own, because that of a batch leaves out its offset.
+// An object of records consists of a head (see `sealed-json.ts`) that lists its blocks, followed by
+// those blocks. A block holds whole batches in the form that readers get, and is the unit of a
+// download. Each block has its own checksum, because a batch's checksum does not cover its offset.
 import { shape, type Shaped } from "@stratalog/base";
 import { crc32c } from "@stratalog/record-batch";
 import type { ArchivePlace, StoredObject } from "./object-name.ts";
@@ -14,14 +14,14 @@ const headShape = shape.object({
   blocks: shape.list(
     shape.object({ endOffset: count, sizeBytes: count, maxTimestampMs: count, crc: count }),
   ),
-  /** How far each queue had come, so that a restore does not run all jobs again. */
+  /** Each queue's progress at the time of the upload, so that a restore does not rerun all jobs. */
   queues: shape.list(shape.object({ queue: count, doneOffset: count })),
 });
 type StoredHead = Shaped<typeof headShape>;
 
 export type QueueProgress = StoredHead["queues"];
 
-/** Where a block lies. It has the batches that end at or below `endOffset`, above the one before. */
+/** One block in an object's head. It holds the batches after the previous block, to `endOffset`. */
 export interface BlockRow extends Readonly<StoredHead["blocks"][number]> {
   readonly position: number;
 }
@@ -44,7 +44,7 @@ export class ObjectBuilder {
     this.#blockBytes = blockBytes;
   }
 
-  /** Adds batches that end at `endOffset`, with the largest timestamp among them. */
+  /** Adds batches that end at `endOffset`. `maxTimestampMs` is their largest timestamp. */
   add(batches: readonly Uint8Array[], endOffset: number, maxTimestampMs: number): void {
     const part = new Uint8Array(batches.reduce((sum, { length }) => sum + length, 0));
     let position = 0;
@@ -62,7 +62,7 @@ export class ObjectBuilder {
     if (open.sizeBytes >= this.#blockBytes) this.#closeBlock(endOffset);
   }
 
-  /** The object's bytes. Offsets that end it without a batch may make an empty block. */
+  /** Returns the object's bytes. The last block is empty if the last offsets have no batch. */
   finish(
     { topicId, partition }: ArchivePlace,
     { firstOffset, endOffset }: Pick<StoredObject, "firstOffset" | "endOffset">,
@@ -100,7 +100,7 @@ export function decodeHead(
   return { blocks, queues: head.queues };
 }
 
-/** Throws STORAGE_DAMAGED unless these are the bytes of the block. */
+/** Throws STORAGE_DAMAGED unless the bytes match the block's size and checksum. */
 export function checkBlock({ name }: StoredObject, row: BlockRow, bytes: Uint8Array): void {
   if (bytes.length === row.sizeBytes && crc32c(bytes) === row.crc) return;
   throw damagedObject(name, `the block at byte ${row.position} fails its checksum`);

@@ -1,21 +1,24 @@
-/** Whose objects these are. */
+/** Identifies the folder of one partition's archive. */
 export interface ArchivePlace {
   readonly topicId: string;
   readonly partition: number;
-  /** How often the topic's archive was turned off before. Each turn has a folder of its own. */
+  /** See `ArchiveSettings.generation`. Each generation has its own folder. */
   readonly turn: number;
 }
 
-/** What the name of an object says about it. */
+/** The fields that are encoded in an object's name. */
 export interface ObjectFacts {
-  /** It has the committed records from here to `endOffset`. Its first batch may begin earlier. */
+  /**
+   * The object has the committed records from here to `endOffset`. Its first batch may begin
+   * earlier.
+   */
   readonly firstOffset: number;
   readonly endOffset: number;
-  /** Size of all objects before it, deleted ones included. */
+  /** The total size of all earlier objects, including deleted ones. */
   readonly bytesBefore: number;
-  /** The largest timestamp in it and before it. One in the future counts as the upload's time. */
+  /** The largest timestamp in this and all earlier objects, capped at the time of the upload. */
   readonly maxTimestampMs: number;
-  /** All its records were written by then. */
+  /** All of the object's records had been written by this time. */
   readonly closedMs: number;
   /** Checksum of the log's batch that ends at `endOffset`; 0 when there is none. */
   readonly lastCrc: number;
@@ -28,7 +31,7 @@ export interface StoredObject extends ObjectFacts {
 }
 
 const OFFSET_DIGITS = 14;
-/** Names sort by their first field. */
+/** The fields of a name with their numbers of hex digits. Names sort by `endOffset`. */
 const FIELDS = [
   ["endOffset", OFFSET_DIGITS],
   ["firstOffset", OFFSET_DIGITS],
@@ -55,13 +58,18 @@ export function objectName(folder: string, facts: ObjectFacts): string {
   return folder + FIELDS.map(([field, digits]) => fixedHex(facts[field], digits)).join("-");
 }
 
-/** A listing after this name begins with the first object that ends above an offset. */
+/**
+ * A listing that starts after the returned name begins with the first object that ends above
+ * `offset`.
+ */
 export function nameAfter(folder: string, offset: number): string {
   // The dot sorts behind the hyphen that follows the first field.
   return `${folder}${fixedHex(offset)}.`;
 }
 
-/** Undefined for anything else in the folder. Marks and bases sort behind the objects of records. */
+/**
+ * Returns undefined for other names. Restore points and bases sort after the objects of records.
+ */
 export function parseObjectName(
   folder: string,
   { name, sizeBytes }: Pick<StoredObject, "name" | "sizeBytes">,

@@ -2,39 +2,45 @@ import type { ArchiveTip } from "./archive-state.ts";
 import type { SegmentSpan } from "./backlog.ts";
 import type { StoredObject } from "./object-name.ts";
 
-/** So many of the oldest objects are judged one by one, and later ones in groups of as many. */
+/**
+ * Retention considers this many of the oldest objects singly, and later ones in groups of this
+ * size.
+ */
 const SINGLE_OBJECTS = 32;
 
 type Judged = Omit<StoredObject, "name" | "lastCrc" | "firstOffset">;
 
-/** The beginning of an archive, from one listing, in a size that does not depend on the history. */
+/**
+ * A summary of an archive's oldest objects, from which retention decides what to delete. It is made
+ * from one listing, so its size does not depend on the length of the history.
+ */
 export class OldestObjects {
   readonly startOffset: number;
-  /** Size of the objects below the start, which are deleted. */
+  /** The total size of the objects below `startOffset`, which have been deleted. */
   readonly deletedBytes: number | undefined;
   readonly #objects: readonly Judged[];
 
-  /** `listed` has the objects that end above `startOffset`, by their ends. */
+  /** `listed` has the objects that end above `startOffset`, sorted by their end offsets. */
   constructor(startOffset: number, listed: readonly StoredObject[]) {
     this.startOffset = startOffset;
     this.deletedBytes = listed[0]?.bytesBefore;
     this.#objects = listed
       .filter((_, at) => at < SINGLE_OBJECTS || at % SINGLE_OBJECTS === 0)
-      // A name may be a slice that keeps the whole answer of the store in memory.
+      // Drop the name: as a slice of the store's response, it would keep all of that in memory.
       .map(({ endOffset, bytesBefore, sizeBytes, maxTimestampMs, closedMs }) => {
         return { endOffset, bytesBefore, sizeBytes, maxTimestampMs, closedMs };
       });
   }
 
-  /** Whether another listing would show more that matters. */
+  /** Whether to list again: the summary has room left, and the archive now extends beyond it. */
   lacks(endOffset: number): boolean {
     const last = this.#objects.at(-1)?.endOffset ?? this.startOffset;
     return this.#objects.length < SINGLE_OBJECTS && last < endOffset;
   }
 
   /**
-   * The objects as retention sees segments. The last one stands for all later records, and so is
-   * never deleted.
+   * Presents the objects as log segments, so that the ordinary retention rules apply to them. The
+   * last segment stands for all later records, and so is never deleted.
    */
   segments(
     tip: ArchiveTip,

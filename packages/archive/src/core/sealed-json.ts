@@ -16,7 +16,7 @@ const MAGIC = 0x53415243;
 const VERSION = 1;
 const HEADER_BYTES = 16;
 
-/** JSON behind a header with its checksum. */
+/** Encodes a value as JSON, preceded by a header with a checksum. */
 export function sealJson(value: object): Uint8Array {
   const json = encodeJson(value);
   const bytes = new Uint8Array(HEADER_BYTES + json.length);
@@ -28,7 +28,7 @@ export function sealJson(value: object): Uint8Array {
   return bytes;
 }
 
-/** How many bytes `unsealJson` needs, by the first ones. */
+/** Reads from an object's first bytes how many bytes `unsealJson` needs. */
 export function sealedBytesOf(bytes: Uint8Array): number {
   return HEADER_BYTES + (bytes.length < HEADER_BYTES ? 0 : readUint32(bytes, 12));
 }

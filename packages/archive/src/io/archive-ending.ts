@@ -7,7 +7,9 @@ import { Chore } from "./chore.ts";
 import { proposeToArchive } from "./archive-term.ts";
 import { removeObjects } from "./remove-objects.ts";
 
-/** A leader's work on an archive that was turned off: it empties the folders, and ends the turn. */
+/**
+ * A leader's work after the archive was turned off: delete its objects, then end the generation.
+ */
 export class ArchiveEnding {
   readonly #replica: PartContext["state"];
   readonly #bucket: Bucket | undefined;
@@ -15,7 +17,10 @@ export class ArchiveEnding {
   readonly #chore: Chore | undefined;
   #isEmptied: boolean;
 
-  /** Without a bucket it only ends the turn, so that a store which is gone for good holds nothing up. */
+  /**
+   * Without a bucket nothing is deleted, so an archive can be ended after its store is gone for
+   * good.
+   */
   constructor(replica: PartContext["state"], bucket: Bucket | undefined, signal: AbortSignal) {
     this.#replica = replica;
     this.#bucket = bucket;
@@ -28,7 +33,7 @@ export class ArchiveEnding {
     return this.#chore?.trouble;
   }
 
-  /** For every second, once no replica needs the objects. */
+  /** Called once a second, from the time when no replica needs the objects any more. */
   step(place: ArchivePlace, { homes }: ArchiveState): void {
     const bucket = this.#bucket;
     if (this.#isEmptied) proposeToArchive(this.#replica, { type: "end" });
@@ -41,7 +46,7 @@ export class ArchiveEnding {
   }
 }
 
-/** Deletes all objects of a turn, under those of its homes where this cluster may. */
+/** Deletes all objects of one generation, under each cluster id where this cluster may delete. */
 export async function emptyTurn(
   bucket: Bucket,
   signal: AbortSignal,

@@ -7,10 +7,13 @@ import { Rebaser } from "./rebaser.ts";
 import { Sweeper } from "./sweeper.ts";
 import { Uploader } from "./uploader.ts";
 
-/** An upload begins after this share of the interval, so that it ends within it. */
+/** An upload begins after this fraction of the upload interval, so that it finishes in time. */
 const INTERVAL_SHARE = 0.9;
 
-/** A leader's work on a running archive: it checks the store once, then uploads and deletes. */
+/**
+ * A leader's work on a running archive. It first checks that the store has no objects from a
+ * divergent history, and then uploads new records and deletes obsolete objects.
+ */
 export class ArchiveLeader {
   readonly #context: ArchiveTerm;
   readonly #backlog: UploadBacklog;
@@ -41,13 +44,13 @@ export class ArchiveLeader {
     return this.#rebaser.chore.isRunning;
   }
 
-  /** The listing of the oldest objects, while it is that of the present start. */
+  /** The summary of the oldest objects, or undefined if the archive's start has moved since. */
   get oldest() {
     const { oldest } = this.#sweeper;
     return oldest?.startOffset === floorOf(this.#context.state()) ? oldest : undefined;
   }
 
-  /** Bytes in the store; undefined until the oldest object is listed. */
+  /** The archive's size in the store. Undefined until the oldest object has been listed. */
   get sizeBytes(): number | undefined {
     const { base, startOffset, endOffset, totalBytes, homes } = this.#context.state();
     if (startOffset >= endOffset) return 0;
@@ -58,7 +61,7 @@ export class ArchiveLeader {
     return deletedBytes === undefined ? undefined : Math.max(0, totalBytes - deletedBytes);
   }
 
-  /** For every second. */
+  /** Called once a second. */
   step(): void {
     const { bucket } = this.#context;
     this.#logTrouble();
@@ -95,7 +98,7 @@ export class ArchiveLeader {
     const waitedMs = this.#backlog.waitedMs(fromOffset, bucket.options.clock.monotonicMs());
     if (waitedMs >= uploadIntervalMs * INTERVAL_SHARE) return true;
     const segments = replica.log.segments();
-    // Only whole segments leave a disk.
+    // A replica can only drop whole segments, so hurry only for records in a sealed one.
     if (this.#isDiskShort() && fromOffset < (segments.at(-1)?.baseOffset ?? 0)) return true;
     return bytesBetween(segments, fromOffset, stableOffset) >= bucket.limits.objectBytes;
   }
@@ -103,7 +106,7 @@ export class ArchiveLeader {
   #logTrouble(): void {
     const { replica, bucket } = this.#context;
     const { trouble } = this;
-    // The bucket has logged an outage, once for all partitions.
+    // An outage of the store is logged by the bucket, once for all partitions.
     if (trouble !== undefined && !this.#loggedTrouble && bucket.isVerified) {
       const fields = { partition: replica.name, reason: trouble };
       bucket.options.logger.warn(

@@ -57,14 +57,16 @@ export class ArchivePart implements KeyedPart, ArchiveChecks {
     return this.#state;
   }
 
-  /** Retention deletes no record before it was in the store. */
+  /** Retention must keep the records from this offset on, because they are not archived yet. */
   get firstHeldOffset(): number | undefined {
     const state = this.#state;
     if (state?.isOn === true && state.turn >= this.#settings.turn) return state.endOffset;
     return this.#settings.isOn ? 0 : undefined;
   }
 
-  /** Compaction stops here, so that no value is removed for a successor that the store lacks. */
+  /**
+   * Compaction stops here, so that it never removes a value whose replacement is not archived yet.
+   */
   get compactableOffset(): number {
     return this.#running?.isRebasing === true ? 0 : (this.firstHeldOffset ?? Infinity);
   }
@@ -83,7 +85,9 @@ export class ArchivePart implements KeyedPart, ArchiveChecks {
     this.#replica = replica;
   }
 
-  /** Takes the topic's settings. None is on below feature level 3. */
+  /**
+   * Applies the topic's settings. The caller must not turn the archive on below feature level 3.
+   */
   update(settings: ArchiveSettings): void {
     this.#settings = settings;
   }
@@ -126,7 +130,10 @@ export class ArchivePart implements KeyedPart, ArchiveChecks {
     (this.#endedTurns ??= new EndedTurns(bucket, { topicId, partition })).step(state);
   }
 
-  /** Begins the topic's turn, or adapts the running one to a new cluster id or a dropped index. */
+  /**
+   * Proposes to begin the topic's current generation. If it is running, the same command records a
+   * new cluster id, or that the topic has dropped its key index and needs no local copy any more.
+   */
   #begin(): void {
     const { state: replica, clock } = this.#context;
     if (this.#isBeginning || !replica.isLeader || !replica.replication.isLeaderReady) return;

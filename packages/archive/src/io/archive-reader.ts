@@ -7,20 +7,20 @@ import { Catalog } from "./catalog.ts";
 import { StoredPartition } from "./stored-partition.ts";
 
 const DELETED: BatchRead = { kind: "below-log-start" };
-/** A reader hears of a failure only after the last attempt. */
+/** A read fails only after the last of these attempts. */
 const RETRIES = { maxAttempts: 3, backoff: { firstMs: 100, factor: 4 } };
-/** A failure waits so long for the session that asked. */
+/** How long a failed download's error is kept for the session that requested it. */
 const FAILURE_KEPT_MS = 10_000;
-/** A failed read counts as trouble for so long, unless that offset is read or deleted. */
+/** How long the status reports a failed read, unless its offset is read or deleted meanwhile. */
 const TROUBLE_MS = 60_000;
-/** A read is sequential when it begins where one of so many recent ones has ended. */
+/** A read counts as sequential if it begins where one of this many recent reads ended. */
 const RECENT_ENDS_MAX = 32;
 
 /** What a reader needs of its replica. */
 export interface ReaderHost {
   readonly name: string;
   state(): ArchiveState;
-  /** Tells the sessions that a download has ended. */
+  /** Wakes the waiting fetch sessions after a download has ended. */
   announce(): void;
 }
 
@@ -57,7 +57,10 @@ export class ArchiveReader {
     return isOver ? undefined : error?.message;
   }
 
-  /** Never waits. Without the batches it begins their download, or throws why the last one failed. */
+  /**
+   * Returns batches that are in memory, without waiting. Otherwise it starts their download and
+   * returns undefined, or throws the error of the previous download.
+   */
   peek(range: BatchRange): BatchRead | undefined {
     const held = this.#fromMemory(range);
     const { fromOffset: offset } = range;
@@ -84,7 +87,9 @@ export class ArchiveReader {
     return this.#fromMemory(range) ?? block?.read(range.fromOffset, range.maxBytes) ?? DELETED;
   }
 
-  /** Runs requests about an offset, and again after a failure. Rejects with STORAGE_DAMAGED. */
+  /**
+   * Runs `work`, which reads `offset` from the store, with retries. Rejects with STORAGE_DAMAGED.
+   */
   async retrying<T>(offset: number, work: () => Promise<T>): Promise<T> {
     const result = await retry(work, {
       ...RETRIES,
@@ -96,7 +101,7 @@ export class ArchiveReader {
     return result;
   }
 
-  /** For every second. */
+  /** Called once a second. */
   maintain(): void {
     for (const { offset, atMs } of this.#failures.values()) {
       if (this.#nowMs > atMs + FAILURE_KEPT_MS) this.#failures.delete(offset);
@@ -121,7 +126,9 @@ export class ArchiveReader {
     return read;
   }
 
-  /** Undefined when the offset was deleted meanwhile, and its object with it. */
+  /**
+   * Downloads the block that contains `offset`. Resolves to undefined if the offset was deleted.
+   */
   #load(offset: number) {
     return this.retrying(offset, async () => {
       if (offset < this.#host.state().startOffset) return undefined;
@@ -129,7 +136,7 @@ export class ArchiveReader {
     });
   }
 
-  /** Begins what it can without waiting. The reader's next read goes on from there. */
+  /** Starts the downloads that are possible without waiting. The next read continues from there. */
   #readAhead(fromOffset: number): void {
     const { cache, limits } = this.#bucket;
     const { endOffset } = this.#host.state();
@@ -140,12 +147,12 @@ export class ArchiveReader {
       if (count > 0 && !cache.loadAhead(source)) return;
       offset = source.endOffset;
     }
-    // The head of the object after these, so that no download waits for it.
+    // Also fetch the head of the following object, so that its download need not wait for it.
     const current = this.#catalog.blockAt(offset) && this.#catalog.objectAt(offset);
     const next = current?.endOffset ?? offset;
     if (next >= endOffset) return;
     this.#catalog.locate(next).catch(() => {
-      // The reader meets the failure when it gets there.
+      // The reader gets this error itself when it reaches that offset.
     });
   }
 

@@ -10,12 +10,12 @@ import type { QueueProgress } from "../core/object-format.ts";
 import type { Bucket } from "./bucket.ts";
 import type { StoredPartition } from "./stored-partition.ts";
 
-/** What a leader's work on the archive has, for one term and one turn. */
+/** What a leader's archive tasks share during one Raft term and one generation. */
 export interface ArchiveTerm {
   readonly replica: PartContext["state"];
   readonly bucket: Bucket;
   readonly stored: StoredPartition;
-  /** Aborts with the leadership or the turn. */
+  /** Aborted when the leadership or the generation ends. */
   readonly signal: AbortSignal;
   /** The committed state. */
   state(): ArchiveState;
@@ -23,7 +23,7 @@ export interface ArchiveTerm {
   queues(): QueueProgress;
 }
 
-/** A proposal is committed unless the leadership ends. */
+/** Returns whether Raft accepted the command. If so, it commits unless the leadership ends. */
 export function proposeToArchive({ replication }: PartContext["state"], command: ArchiveCommand) {
   const payload = encodeArchiveCommand(command);
   return replication.propose({ kind: "command", payload, span: 0 }).ok;

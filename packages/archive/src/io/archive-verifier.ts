@@ -6,7 +6,7 @@ import type { Bucket } from "./bucket.ts";
 import { StoredPartition } from "./stored-partition.ts";
 import { verifyStep } from "./verify-step.ts";
 
-/** Checks a partition's objects for an operator, and remembers the last fault for the status. */
+/** Verifies a partition's objects on request, and remembers the last fault for the status. */
 export class ArchiveVerifier {
   readonly #replica: PartContext["state"];
   readonly #place: ArchivePlace;
@@ -19,7 +19,7 @@ export class ArchiveVerifier {
     this.#state = state;
   }
 
-  /** It lasts until a check finds the object in order, or its records are deleted. */
+  /** The last fault, until a later check finds the object intact or its records are deleted. */
   get trouble(): string | undefined {
     if (this.#known === undefined) return undefined;
     const { fault, state } = this.#known;
@@ -41,8 +41,9 @@ export class ArchiveVerifier {
     const step = await verifyStep(stored, state, request, bucket.options.clock);
     if (request.isDeep) bucket.counts.downloadedBytes += step.sizeBytes;
     if (step.faults.length > 0) {
-      // The way past a missing object deletes records. So it must not be one that the wrong bucket
-      // lacks, or that a later leader has deleted with reason.
+      // An operator repairs a missing object by deleting records, so a false report is costly. Rule
+      // out that this is the wrong bucket, or that a newer leader has deleted the object on
+      // purpose.
       await bucket.verify();
       await this.#replica.replication.confirmLeadership();
       if (this.#hasNewBase(state)) return uncheckedStep(this.#state(), request, undefined);
@@ -62,7 +63,9 @@ export class ArchiveVerifier {
     }
   }
 
-  /** Whether the object was deleted or replaced since the archive had that state. */
+  /**
+   * Whether the faulty object has been deleted or replaced since the archive had the state `then`.
+   */
   #isOutdated({ isMark, endOffset }: ObjectFault, then: ArchiveState): boolean {
     const { startOffset } = this.#state();
     return (isMark ? startOffset > endOffset : startOffset >= endOffset) || this.#hasNewBase(then);
@@ -74,7 +77,7 @@ export class ArchiveVerifier {
   }
 }
 
-/** A step that got nowhere. */
+/** Returns the result of a step that could not verify anything. */
 export function uncheckedStep(
   { startOffset, endOffset }: ArchiveState,
   { fromOffset: nextOffset }: VerifyRequest,

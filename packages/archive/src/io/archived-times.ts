@@ -9,7 +9,7 @@ import { type ArchiveState, homesOf } from "../core/archive-state.ts";
 import { partitionFolder } from "../core/object-name.ts";
 import type { ArchiveReader } from "./archive-reader.ts";
 
-/** The first archived record below `endOffset` with a timestamp at or after this one. */
+/** Finds the first archived record below `endOffset` with a timestamp of at least `timestampMs`. */
 export async function findArchivedTime(
   reader: ArchiveReader,
   state: () => ArchiveState,
@@ -34,7 +34,7 @@ export async function findArchivedTime(
   return undefined;
 }
 
-/** An offset below which every record is older: a binary search over the names of the objects. */
+/** Returns an offset below which every record is older, by a binary search over object names. */
 async function firstCandidate(
   { stored }: ArchiveReader,
   state: ArchiveState,
@@ -46,7 +46,8 @@ async function firstCandidate(
     for (let high = endOffset; low < high; ) {
       const middle = Math.floor((low + high) / 2);
       const [object] = await stored.page(folder, middle, 1);
-      // Whatever the listing lacks, an answer that is too early only makes the scan longer.
+      // If the listing misses an object, go lower. A result that is too low only lengthens the
+      // scan.
       if (object === undefined || object.endOffset > endOffset) high = middle;
       else if (object.maxTimestampMs < timestampMs) low = object.endOffset;
       else high = Math.min(middle, object.firstOffset);
@@ -56,7 +57,7 @@ async function firstCandidate(
   return low;
 }
 
-/** The largest timestamp of some batches, at most `nowMs`; 0 without one. */
+/** Returns the largest timestamp in the batches, capped at `nowMs`, or 0 if there is none. */
 export async function newestTimeIn(batches: readonly Uint8Array[], nowMs: number): Promise<number> {
   let newestMs = 0;
   for (const batch of batches) {

@@ -10,18 +10,20 @@ import type { Bucket } from "./bucket.ts";
 import { Chore } from "./chore.ts";
 import { listBackups } from "./stored-backups.ts";
 
-/** A late upload of the leader before has come by then. */
+/**
+ * The series is listed again after this time, when any late upload of the last leader has arrived.
+ */
 const FIRST_REVIEW_MS = 60_000;
 const REVIEW_MS = 3_600_000;
 
-/** A replicated state that this broker leads. */
+/** The replicated state to back up. This broker is its leader. */
 export interface BackupSource<State = unknown> {
   readonly term: number;
-  /** Immutable: a change makes another object. */
+  /** The state is immutable, so a change can be detected by comparing references. */
   readonly state: State;
   /** Resolves once a quorum has confirmed the leadership. `state` then has all earlier commits. */
   confirm(): Promise<unknown>;
-  /** What a restore needs of a state, as JSON. */
+  /** Returns the part of a state that a restore needs, in a form that can be written as JSON. */
   contentOf(state: State): object;
 }
 
@@ -29,9 +31,9 @@ export interface BackupSource<State = unknown> {
 export class BackupWriter<State> {
   readonly chore: Chore;
   readonly term: number;
-  /** The state that the newest backup stands for. */
+  /** The state that the newest backup contains. */
   saved: State | undefined;
-  /** When the series began, as of the last review. */
+  /** The time of the series' oldest backup, as of the last listing. */
   oldestMs = Infinity;
   readonly #bucket: Bucket;
   readonly #series: BackupSeries;
@@ -47,7 +49,7 @@ export class BackupWriter<State> {
     this.chore = new Chore(bucket.options);
   }
 
-  /** For every second. A changed state is written once `pauseMs` have passed since the last one. */
+  /** Called once a second. Backs up a changed state, at most once per `pauseMs`. */
   step(source: BackupSource<State>, pauseMs: number): void {
     const { options, upkeep } = this.#bucket;
     const nowMs = options.clock.monotonicMs();
@@ -59,13 +61,16 @@ export class BackupWriter<State> {
       upkeep.run(async () => {
         const expired = nowMs >= this.#reviewAtMs ? await this.#review(nowMs) : [];
         if (isDue()) await this.#write(source);
-        // Last, so that a store which refuses deletions still gets backups.
+        // Delete last, so that a store which refuses deletions still gets new backups.
         for (const { name } of expired) await this.#bucket.store.delete(name);
       }),
     );
   }
 
-  /** Returns the expired backups. A newest one of another writer must be followed by an own one. */
+  /**
+   * Lists the series and returns its expired backups. If the newest backup is another writer's,
+   * this also schedules a new one, so that this leader's state comes last.
+   */
   async #review(nowMs: number): Promise<readonly Backup[]> {
     const { store, clusterId, options } = this.#bucket;
     const backups = await listBackups(store, clusterId, this.#series);
@@ -82,7 +87,7 @@ export class BackupWriter<State> {
   async #write(source: BackupSource<State>): Promise<void> {
     const { clusterId, options } = this.#bucket;
     const [takenMs, begunMs] = [Math.floor(options.clock.wallMs()), options.clock.monotonicMs()];
-    // A deposed leader would put an old state behind the backups of its successor.
+    // Without this check, a deposed leader could store an old state after its successor's backups.
     await source.confirm();
     const { state } = source;
     const content = source.contentOf(state);
@@ -90,7 +95,7 @@ export class BackupWriter<State> {
     if (text !== this.#savedText) {
       const facts = { number: (this.#newest?.number ?? 0) + 1, term: this.term, takenMs };
       const backup = namedBackup(seriesPrefix(clusterId, this.#series), facts);
-      // An upload that fails may still arrive.
+      // An upload that fails may still reach the store, so the newest content is unknown for now.
       this.#savedText = undefined;
       await this.#bucket.put(backup.name, [sealJson(content)]);
       this.#newest = backup;

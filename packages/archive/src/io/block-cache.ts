@@ -1,13 +1,13 @@
 import { type Clock, type Deferred, deferred } from "@stratalog/base";
 import type { ArchivedBlock } from "../core/archived-block.ts";
 
-/** A download outlives the request that began it, and waits so long for the next one. */
+/** How long a downloaded block is protected from eviction while it waits for its first read. */
 const UNREAD_MS = 30_000;
-/** A reader that is in the middle of a block is expected back within this time. */
+/** How long a partly read block is protected from eviction while it waits for the next read. */
 const READING_MS = 1_000;
-/** Memory is given back after this time without a reader. */
+/** A block that nobody has read for this time is dropped. */
 const IDLE_MS = 120_000;
-/** With so many downloads under way, none is begun ahead of a reader. */
+/** Read-ahead pauses while this many downloads are running. */
 const AHEAD_DOWNLOADS_MAX = 16;
 
 /** How to get a block. */
@@ -22,23 +22,24 @@ interface Entry {
   readonly source: BlockSource;
   readonly loaded: Deferred<ArchivedBlock>;
   block: ArchivedBlock | undefined;
-  /** It is not evicted before this time. */
+  /** The block is not evicted before this time. */
   keptUntilMs: number;
-  /** No reader has asked for it yet. */
+  /** True for a block that was downloaded ahead, until a reader asks for it. */
   isAhead: boolean;
 }
 
 /**
- * The downloaded blocks of a broker, in memory. When it is full of blocks that wait for their
- * readers, further readers wait: evicting those would download everything and serve nothing.
+ * A broker's in-memory cache of downloaded blocks. When it is full of blocks that their readers
+ * have not finished, further readers wait. Evicting those blocks instead would make readers
+ * download them over and over.
  *
- * Invariant: blocks and downloads take at most the limit, or one block if that is larger.
+ * Invariant: blocks and running downloads fit in the limit, unless there is only one.
  */
 export class BlockCache {
   usedBytes = 0;
   readonly #limitBytes: number;
   readonly #clock: Clock;
-  /** The one that was used last is last. */
+  /** In order of use, with the most recently used entry last. */
   readonly #entries = new Map<string, Entry>();
   readonly #waiting = new Map<string, Entry>();
   #aheadBytes = 0;
@@ -76,7 +77,9 @@ export class BlockCache {
     return added.loaded.promise;
   }
 
-  /** Downloads a block that a reader will want, if that holds up no other. False if it would. */
+  /**
+   * Starts a read-ahead download. Returns false without starting it if it would delay another one.
+   */
   loadAhead(source: BlockSource): boolean {
     if (this.#entries.has(source.key)) return true;
     const isSpare =
@@ -89,7 +92,7 @@ export class BlockCache {
     return true;
   }
 
-  /** For every second. */
+  /** Called once a second. */
   maintain(): void {
     const idleSinceMs = this.#clock.monotonicMs() - IDLE_MS;
     for (const entry of this.#entries.values()) {
@@ -149,7 +152,7 @@ export class BlockCache {
 
 function newEntry(source: BlockSource): Entry {
   const loaded = deferred<ArchivedBlock>();
-  // A download ahead may fail before a reader has asked for it.
+  // A read-ahead download may fail before any reader awaits it.
   loaded.promise.catch(() => {});
   return { source, loaded, block: undefined, keptUntilMs: Infinity, isAhead: false };
 }

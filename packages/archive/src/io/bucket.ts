@@ -31,28 +31,32 @@ export interface BucketOptions {
 }
 
 /**
- * A broker's object store, with what its partitions share. The object `id` shows that it is the
- * right one: an unmounted directory takes uploads as readily, and loses them.
+ * A broker's object store, with the cache and the concurrency limits that all partitions share. The
+ * object `id` identifies the store. Without that check, uploads to a directory that is not mounted
+ * would succeed and be lost.
  */
 export class Bucket {
   readonly store: ObjectStore;
   readonly clusterId: string;
   readonly cache: BlockCache;
   readonly limits: ArchiveLimits;
-  /** Each holds an object in memory. */
+  /** Limits concurrent uploads, because each holds a whole object in memory. */
   readonly uploads = new Semaphore(UPLOADS_MAX);
-  /** Listings and deletions, which thousands of new leaders want at once. */
+  /** Limits listings and deletions, which thousands of new leaders may start at once. */
   readonly upkeep = new Semaphore(UPKEEP_MAX);
-  /** Uploads read the disk in turn, so that a backlog leaves the event loop to the producers. */
+  /** Uploads read the log one at a time, so that a backlog leaves the event loop to producers. */
   readonly logReads = new Semaphore(1);
-  /** Steps of operators' checks. A deep one holds an object in memory. */
+  /** Limits concurrent verification steps, because a deep one holds a whole object in memory. */
   readonly checks = new Semaphore(CHECKS_MAX);
   readonly options: BucketOptions;
   /** For metrics. */
   readonly counts = { uploadedBytes: 0, downloadedBytes: 0 };
-  /** Whether the last look found the cluster's id. Nothing is uploaded or dropped without that. */
+  /**
+   * Whether the last probe found the cluster's id. If not, nothing is uploaded or dropped from a
+   * disk.
+   */
   isVerified = false;
-  /** Why it did not. */
+  /** Why the last probe failed. */
   trouble: string | undefined;
   #probeAtMs = -Infinity;
   #probe = { startMs: 0, endMs: 0 };
@@ -76,22 +80,23 @@ export class Bucket {
   }
 
   /**
-   * Writes the id. A cluster does that once, so that it notices another store afterwards. After a
-   * restore or a recovery only the store with the former id will do: the history lies there.
+   * Writes the object `id`. A cluster does this only once, so that it notices if it is later given
+   * another store. After a restore or a recovery the store must contain `formerId`, because the
+   * older records are there.
    */
   async claim(formerId?: string): Promise<void> {
     if (formerId !== undefined) await this.#checkId(formerId);
     await this.store.put(idName(this.clusterId), [encodeUtf8(this.clusterId)]);
   }
 
-  /** For every second, once the store is claimed. */
+  /** Called once a second after the store has been claimed. */
   maintain(): void {
     const { clock } = this.options;
     this.cache.maintain();
     if (clock.monotonicMs() < this.#probeAtMs) return;
     this.#probeAtMs = Infinity;
     const probe = (this.#probe = { startMs: clock.monotonicMs(), endMs: Infinity });
-    // `trouble` has the reason of a failure.
+    // The error can be ignored here, because `verify` keeps it in `trouble`.
     const end = (): void => void (probe.endMs = clock.monotonicMs());
     this.verify().then(end, end);
   }
@@ -101,7 +106,7 @@ export class Bucket {
     try {
       await this.store.put(name, parts, signal);
     } catch (error) {
-      // One probe tells all partitions of an outage.
+      // Probe at once, so that all partitions learn of an outage together.
       if (error instanceof StoreFailure && this.#probeAtMs !== Infinity) this.#probeAtMs = 0;
       throw error;
     }

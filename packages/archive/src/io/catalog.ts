@@ -7,13 +7,13 @@ import type { BlockSource } from "./block-cache.ts";
 import type { Bucket } from "./bucket.ts";
 import { missingOffset, type StoredPartition } from "./stored-partition.ts";
 
-/** Listings that are kept: one for each of some readers at different offsets. */
+/** How many listings are cached. Readers at distant offsets need one each. */
 const PAGES_MAX = 8;
-/** Heads that are kept. */
+/** How many object heads are cached. */
 const HEADS_MAX = 64;
 const PAGE_OBJECTS_MAX = 1_000;
 
-/** Finds the block of an offset, and remembers the listings and heads that led there. */
+/** Finds the block that contains an offset, and caches the listings and heads that it needed. */
 export class Catalog {
   readonly #bucket: Bucket;
   readonly #stored: StoredPartition;
@@ -30,10 +30,10 @@ export class Catalog {
     this.#state = state;
   }
 
-  /** The object with an offset; undefined when a listing is needed. */
+  /** Returns the object that contains `offset`, or undefined if no cached listing has it. */
   objectAt(offset: number): StoredObject | undefined {
     const { folder, endOffset } = this.#folderOf(offset);
-    // An object beyond the end may be of another future of this partition.
+    // An object beyond the committed end may belong to a divergent history of this partition.
     const has = (one: StoredObject): boolean =>
       one.firstOffset <= offset && offset < one.endOffset && one.endOffset <= endOffset;
     for (const page of this.#pages) {
@@ -43,7 +43,9 @@ export class Catalog {
     return undefined;
   }
 
-  /** The block with an offset; undefined when a listing or a head is needed. */
+  /**
+   * Returns the block that contains `offset`, or undefined if its listing or head is not cached.
+   */
   blockAt(offset: number): BlockSource | undefined {
     const object = this.objectAt(offset);
     if (object === undefined) return undefined;
@@ -68,14 +70,16 @@ export class Catalog {
     }
   }
 
-  /** An object may be gone, and another that overlaps it still there. */
+  /**
+   * Drops the cached listings. A listed object may be gone while an overlapping one still exists.
+   */
   forget(): void {
     this.#pages = [];
   }
 
   async #list(offset: number): Promise<void> {
     const { folder } = this.#folderOf(offset);
-    // Small objects of a deposed leader may come before the one with the offset.
+    // A deposed leader's small objects may fill the first listing, so try again with a longer one.
     for (const limit of [this.#bucket.limits.pageObjects, PAGE_OBJECTS_MAX]) {
       const objects = await this.#stored.page(folder, offset, limit);
       this.#pages = [{ folder, objects }, ...this.#pages.slice(0, PAGES_MAX - 1)];

@@ -2,9 +2,12 @@ import { type Backoff, backoffDelayMs, type Clock, type Random } from "@stratalo
 
 const BACKOFF: Backoff = { firstMs: 500, maxMs: 60_000 };
 
-/** Work against the store that is tried again after a failure, ever more slowly. */
+/**
+ * A background task that backs off exponentially after a failure. It has no timer: its owner calls
+ * `start` regularly, and the call does nothing during the back-off.
+ */
 export class Chore {
-  /** Why the last attempt has failed. */
+  /** The error message of the last attempt, if that failed. */
   trouble: string | undefined;
   readonly #clock: Clock;
   readonly #random: Random;
@@ -25,12 +28,12 @@ export class Chore {
     return this.#clock.monotonicMs() < this.#notBeforeMs;
   }
 
-  /** Runs the work unless it is running, or pausing. */
+  /** Runs the work, unless it is already running or backing off. */
   start(work: () => Promise<void>): void {
     if (!this.isRunning && !this.isPausing) void this.run(work);
   }
 
-  /** Never rejects. */
+  /** Runs the work in any case. Never rejects: a failure is kept in `trouble`. */
   async run(work: () => Promise<void>): Promise<void> {
     this.#runningCount++;
     try {
@@ -46,7 +49,7 @@ export class Chore {
     }
   }
 
-  /** The work that has failed is no longer needed, so nothing will succeed in its place. */
+  /** Clears the error when the failed work is no longer needed, since no retry will clear it. */
   forgetTrouble(): void {
     if (!this.isRunning) this.trouble = undefined;
   }

@@ -5,15 +5,18 @@ import type { Bucket } from "./bucket.ts";
 import { Chore } from "./chore.ts";
 
 /**
- * Empties the folders of a partition's ended turns once more, a while into each leadership. An
- * upload may arrive after its turn's end, and a take-over may allow what was forbidden then.
+ * Deletes the objects of a partition's ended generations once more, some time after each change of
+ * leader. An upload may have arrived after its generation ended, and a take-over may since have
+ * allowed deletions under an earlier cluster id.
  */
 export class EndedTurns {
   readonly #bucket: Bucket;
   readonly #place: Omit<ArchivePlace, "turn">;
   readonly #chore: Chore;
   readonly #leading = new AbortController();
-  /** What the pending or the last sweep is for. */
+  /**
+   * Identifies the state that the pending or the last sweep covers. A change schedules a new sweep.
+   */
   #wanted: string | undefined;
   #dueAtMs = Infinity;
 
@@ -23,7 +26,7 @@ export class EndedTurns {
     this.#chore = new Chore(bucket.options);
   }
 
-  /** For every second. */
+  /** Called once a second. */
   step({ turn, isOn, homes }: ArchiveState): void {
     const bucket = this.#bucket;
     const nowMs = bucket.options.clock.monotonicMs();

@@ -4,8 +4,9 @@ import { parseObjectName, partitionFolder } from "../core/object-name.ts";
 import type { StoredPartition } from "./stored-partition.ts";
 
 /**
- * Works out a lost or damaged mark from the names of the objects. `clusterIds` has the newest first,
- * and `blank` the fields that no name tells. Undefined when the store has nothing of the partition.
+ * Reconstructs a lost or damaged restore point from the names of the objects. `clusterIds` lists
+ * the newest id first, and `blank` supplies the fields that the names do not contain. Returns
+ * undefined when the store has nothing of the partition.
  */
 export async function guessMark(
   stored: StoredPartition,
@@ -46,7 +47,10 @@ async function namedStart(stored: StoredPartition, clusterIds: readonly string[]
   return undefined;
 }
 
-/** It may be unfinished. The objects that it was to replace then continue it. */
+/**
+ * Finds the base that reaches furthest. If it is unfinished, the objects that it would have
+ * replaced still exist and continue it.
+ */
 async function longestBase(stored: StoredPartition, clusterIds: readonly string[]) {
   for (const clusterId of clusterIds) {
     const prefix = basesPrefix(clusterId, stored.place);

@@ -7,17 +7,18 @@ import type { ObjectFacts } from "../core/object-name.ts";
 import { newestTimeIn } from "./archived-times.ts";
 import type { ArchiveTerm } from "./archive-term.ts";
 
-/** An object in memory. */
+/** An object that has been built in memory and is ready for upload. */
 export interface MadeObject {
   readonly facts: ObjectFacts;
   readonly parts: readonly Uint8Array[];
-  /** The totals with it. */
+  /** The archive's end and totals once this object is added. */
   readonly tip: ArchiveTip;
 }
 
 /**
- * Reads the log from `before.endOffset` towards `limitOffset`, which is at most the stable offset,
- * until an object is full. Undefined when those records were deleted meanwhile.
+ * Builds one object from the log, starting at `before.endOffset` and stopping when the object is
+ * full or at `limitOffset`, which must not exceed the stable offset. Returns undefined if the
+ * records were deleted meanwhile.
  */
 export async function makeObject(
   context: ArchiveTerm,
@@ -39,7 +40,8 @@ export async function makeObject(
       return await log.readBatches({ fromOffset: endOffset, endOffset: limitOffset, maxBytes });
     });
     if (read.kind !== "batches" || read.nextOffset <= endOffset) return undefined;
-    // What was read may have aborted batches whose ranges are forgotten by now.
+    // The partition forgot aborted ranges during the read, and those may be needed for it. Read
+    // again.
     if (transactions.aborted.forgottenBelow > Math.max(forgottenBelow, endOffset)) continue;
     const settled = read.batches.flatMap((batch) => settleBatch(batch, transactions) ?? []);
     endOffset = read.nextOffset;
@@ -56,7 +58,7 @@ export async function makeObject(
   return { facts, parts, tip: { endOffset, totalBytes, maxTimestampMs } };
 }
 
-/** The checksum of the last batch if it ends at the offset; else 0. */
+/** Returns the checksum of the last batch if that batch ends at `endOffset`, and otherwise 0. */
 export function crcEndingAt(batches: readonly Uint8Array[], endOffset: number): number {
   const last = batches.at(-1);
   return last !== undefined && endOffsetOf(last, 0) === endOffset ? crcOf(last, 0) : 0;

@@ -5,9 +5,10 @@ import { crcEndingAt } from "./make-object.ts";
 const CHECKED_OBJECTS = 16;
 
 /**
- * An object beyond the archive's end with records that this leader's log lacks. There is one only
- * when the brokers were put back from copies of their disks: the cluster has then lived on once
- * before, under the same id, and uploads would mix the two histories.
+ * Finds an object beyond the archive's end whose records are not in this leader's log. That happens
+ * only when the brokers were restored from old copies of their disks. The cluster has then already
+ * written other records at these offsets under the same id, and uploading would mix the two
+ * histories.
  */
 export async function findOtherFuture(context: ArchiveTerm): Promise<StoredObject | undefined> {
   const { replica, bucket, stored } = context;
@@ -15,11 +16,11 @@ export async function findOtherFuture(context: ArchiveTerm): Promise<StoredObjec
   const folder = partitionFolder(bucket.clusterId, stored.place);
   const beyond = await stored.page(folder, endOffset, CHECKED_OBJECTS);
   if (beyond.length === 0) return undefined;
-  // A deposed leader would take the objects of its successor for foreign ones.
+  // A deposed leader would mistake its successor's objects for divergent ones.
   await replica.replication.confirmLeadership();
   for (const object of beyond) {
     if (object.endOffset > replica.highWatermark) return object;
-    // Replicas differ in what they have compacted.
+    // Replicas compact at different times, so checksums in this range cannot be compared.
     if (object.endOffset <= completeOffset) continue;
     const range = { fromOffset: object.endOffset - 1, endOffset: replica.highWatermark };
     const read = await replica.log.readBatches({ ...range, maxBytes: 1 });

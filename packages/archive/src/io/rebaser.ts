@@ -7,11 +7,12 @@ import { makeObject } from "./make-object.ts";
 
 /**
  * Keeps the archive of a compacted partition small. Records are uploaded before they are compacted,
- * so from time to time the compacted log goes to the store as a base, and replaces all before it.
+ * so the archive collects replaced values. From time to time this uploads the compacted log as a
+ * base, which replaces all earlier objects.
  */
 export class Rebaser {
   readonly chore: Chore;
-  /** Folders of this term below this number are given up, unless one is the base. */
+  /** This term's attempts below this number are over. Their folders can go, except the base's. */
   firstOpenAttempt = 0;
   readonly #context: ArchiveTerm;
   readonly #term: number;
@@ -23,7 +24,7 @@ export class Rebaser {
     this.chore = new Chore(context.bucket.options);
   }
 
-  /** For every second. `storedBytes` is the size of the archive. */
+  /** Called once a second. `storedBytes` is the size of the archive. */
   step(storedBytes: number): void {
     const { replica, bucket } = this.#context;
     const state = this.#context.state();
@@ -36,10 +37,11 @@ export class Rebaser {
     const { objectBytes, rebaseMs } = bucket.limits;
     const isOld = bucket.options.clock.wallMs() - (base?.madeMs ?? begunMs) >= rebaseMs;
     const isCleaner = (replica.log.agreedCleanOffset ?? 0) > (base?.cleanOffset ?? 0);
-    // Replicas agree on how far they are clean only when tombstones wait for that.
+    // Replicas agree on a clean offset only when tombstones need one, so also count new records.
     const mayBeCleaner = isCleaner || endOffset > (base?.endOffset ?? startOffset);
     const isLarge = storedBytes >= 2 * Math.max(replica.log.sizeBytes, objectBytes);
-    // A cluster with an earlier id may have replaced what this state names, or may do so yet.
+    // The oldest objects may lie under an earlier cluster id. That cluster may still replace them,
+    // so this one needs a base of its own.
     const first =
       base !== undefined && base.endOffset > startOffset ? base : homeOf(state, startOffset);
     const isInherited = first.clusterId !== bucket.clusterId;
@@ -72,7 +74,8 @@ export class Rebaser {
       const before: ArchiveTip = tip;
       tip = await bucket.uploads.run(() => uploadFrom(before));
     }
-    // The base may have a value whose tombstone was gone when the upload got there.
+    // If tombstones were removed during the upload, the base may have a value without its
+    // tombstone.
     if (tip === undefined || log.tombstonesRemovedBelow !== tombstonesRemovedBelow) return;
     const madeMs = Math.floor(bucket.options.clock.wallMs());
     const facts = { endOffset, sizeBytes: tip.totalBytes, replacedBytes, cleanOffset, madeMs };

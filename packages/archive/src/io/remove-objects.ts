@@ -3,14 +3,16 @@ import { listAll, type ListedObject, type ObjectStore } from "@stratalog/object-
 
 const PARALLEL_DELETES = 16;
 
-/** Deletes the objects under a prefix that `isObsolete` picks, in the order of their names. */
+/**
+ * Deletes the objects under `prefix` that `isObsolete` picks, in name order, until it says "stop".
+ */
 export async function removeObjects(
   store: ObjectStore,
   signal: AbortSignal,
   prefix: string,
   isObsolete: (object: ListedObject) => boolean | "stop" = () => true,
 ): Promise<void> {
-  // Each request listens, and Node warns of more than ten listeners.
+  // Each request adds an abort listener, and Node prints a warning above ten.
   setMaxListeners(0, signal);
   const names: string[] = [];
   const flush = () => Promise.all(names.splice(0).map((name) => store.delete(name, signal)));

@@ -31,7 +31,7 @@ import { uncheckedStep, ArchiveVerifier } from "./archive-verifier.ts";
 const NO_STORE = "this broker has no remote.storage.url, and the topic is archived";
 /** A reader's listings are dropped after this time without a read. */
 const READER_IDLE_MS = 120_000;
-/** An upload is overdue this long after its interval: an election or a retry takes less. */
+/** An upload counts as overdue this long after its interval. Elections and retries take less. */
 const OVERDUE_MS = 60_000;
 
 /** What the archive of a replica needs besides its partition. */
@@ -40,7 +40,10 @@ export interface ArchiveOptions {
   readonly topicId: string;
   /** Undefined on a broker without a store. */
   readonly bucket: Bucket | undefined;
-  /** Whether archived records should leave the disk, whatever the topic would keep there. */
+  /**
+   * Whether the disk is nearly full. Archived records are then dropped regardless of local
+   * retention.
+   */
   readonly isDiskShort: () => boolean;
   readonly queues: () => QueueProgress;
 }
@@ -51,7 +54,10 @@ interface ArchiveHost {
   onDeleted(offset: number): void;
 }
 
-/** One turn of a replica's archive: its readers, its disk and, while it leads, the store. */
+/**
+ * One generation of a replica's archive. On every replica it serves reads and drops archived
+ * segments from the disk. On the leader it also runs the uploads and deletions.
+ */
 export class RunningArchive implements ArchivedRecords {
   state: ArchiveState;
   readonly #context: PartContext;
@@ -107,12 +113,12 @@ export class RunningArchive implements ArchivedRecords {
     const { endOffset, isWhole, begunMs } = this.state;
     const { isPaused, uploadIntervalMs } = this.#host.settings();
     const segments = replica.log.segments();
-    // The backlog forgets its times at a restart. Those of the segments last.
+    // The backlog's times are lost at a restart, so also use the creation times of the segments.
     const writtenMs = writtenByMs(segments, endOffset + 1, clock.wallMs());
     const waitedMs = this.#backlog.waitedMs(endOffset, clock.monotonicMs());
     const own = this.#leader?.trouble ?? this.#ending?.trouble ?? this.#reader?.trouble;
     const pendingMs = Math.round(Math.max(waitedMs, clock.wallMs() - writtenMs));
-    // Records from before the archive began have not waited for it since they were written.
+    // Records that are older than the archive itself have only been due since it began.
     const dueMs = Math.min(pendingMs, clock.wallMs() - begunMs) - uploadIntervalMs;
     return {
       endOffset,
@@ -156,7 +162,7 @@ export class RunningArchive implements ArchivedRecords {
     this.#host.onDeleted(offset);
   }
 
-  /** For every second. */
+  /** Called once a second. */
   maintain(): void {
     const { state: replica, clock } = this.#context;
     const nowMs = clock.monotonicMs();
@@ -179,7 +185,10 @@ export class RunningArchive implements ArchivedRecords {
     return this.#host.settings().turn > this.state.turn;
   }
 
-  /** Each replica decides for its own disk. A wrong clock costs nothing but a cold read. */
+  /**
+   * Drops archived segments from this replica's disk. Each replica decides alone, because a wrong
+   * clock can only cause an unneeded download.
+   */
   #trimLog(): void {
     const { state: replica, clock } = this.#context;
     const highWatermark = this.droppableOffset;
@@ -216,7 +225,8 @@ export class RunningArchive implements ArchivedRecords {
   #end(): void {
     if (this.#leader !== undefined) this.stopLeading();
     const { isWhole, startOffset, endOffset } = this.state;
-    // Each replica may have dropped any of the archived records.
+    // Any replica may have dropped archived records from its disk, so delete them all from the
+    // partition first.
     if (!isWhole && startOffset < endOffset) {
       this.#host.replica().proposeLogStart(endOffset);
       return;

@@ -9,10 +9,10 @@ import {
 } from "../core/backup-name.ts";
 import { damagedObject, isDamage, unsealJson } from "../core/sealed-json.ts";
 
-/** Sorts behind all that a cluster writes into its folder. */
+/** Sorts after every name that a cluster writes into its folder. */
 const LAST_NAME = "zzzz";
 
-/** The oldest first. */
+/** Lists the backups of a series, oldest first. */
 export async function listBackups(
   store: ObjectStore,
   clusterId: string,
@@ -33,7 +33,7 @@ export async function readBackup<T>(store: ObjectStore, name: string, of: Shape<
   return unsealJson(name, bytes, of);
 }
 
-/** The last of some backups that can be read, if any, and the names of the damaged ones after it. */
+/** Reads the newest backup that is intact, if any, and names the newer ones that are damaged. */
 export async function readNewestIntact<T>(
   store: ObjectStore,
   backups: readonly Backup[],
@@ -54,7 +54,7 @@ export async function readNewestIntact<T>(
   return { damaged };
 }
 
-/** The folders at the top of a store, by one short listing each. Each cluster id has one. */
+/** Yields the store's top-level folders, one for each cluster id. Each costs one short listing. */
 export async function* topFolders(store: ObjectStore): AsyncGenerator<string> {
   let after: string | undefined;
   let last: string | undefined;

@@ -30,8 +30,8 @@ export class StoredPartition {
   }
 
   /**
-   * The state that a leader has last written under the first of these cluster ids that has any. Its
-   * `endOffset` is that of the time: objects may follow.
+   * Reads the newest restore point under the first of these cluster ids that has one. Its
+   * `endOffset` dates from when it was written, so further objects may follow.
    */
   async mark(clusterIds: readonly string[]): Promise<ArchiveState | undefined> {
     for (const clusterId of clusterIds) {
@@ -43,8 +43,8 @@ export class StoredPartition {
   }
 
   /**
-   * Objects that follow each other from the state's start or base on, until one is missing or
-   * `endOffset` is reached. Each may begin before the end of the last.
+   * Yields consecutive objects from the state's start, or from the end of its base, until one is
+   * missing or `endOffset` is reached. An object may overlap the previous one.
    */
   async *chain(state: ArchiveState, endOffset = Infinity): AsyncGenerator<StoredObject> {
     let offset = floorOf(state);
@@ -70,7 +70,7 @@ export class StoredPartition {
     if (offset < base.endOffset) throw missingOffset(folder, offset);
   }
 
-  /** The first objects of a folder that end above an offset. */
+  /** Lists up to `limit` objects of a folder that end above `offset`. */
   async page(folder: string, offset: number, limit: number): Promise<readonly StoredObject[]> {
     const after = nameAfter(folder, offset);
     const listed = await this.#store.list(folder, { after, limit }, this.#signal);
@@ -105,7 +105,7 @@ export class StoredPartition {
     return new ArchivedBlock(bytes, row.endOffset);
   }
 
-  /** All batches of an object, by one request. */
+  /** Downloads and verifies all batches of an object with one request. */
   async whole(object: StoredObject): Promise<ArchivedBlock> {
     const bytes = await this.#get(object.name);
     const start = sealedBytesOf(bytes);
@@ -117,7 +117,10 @@ export class StoredPartition {
     return new ArchivedBlock(bytes.subarray(start, end), object.endOffset);
   }
 
-  /** Objects may overlap: a deposed leader cuts them elsewhere, and leaves holes between its own. */
+  /**
+   * Skips redundant objects. A deposed leader's uploads have other boundaries, and may have gaps
+   * between them.
+   */
   async *#chainIn(folder: string, from: number, end: number): AsyncGenerator<StoredObject> {
     let offset = from;
     if (offset >= end) return;
@@ -141,14 +144,16 @@ export function missingOffset(folder: string, offset: number): CodedError {
   return new CodedError("STORAGE_DAMAGED", message, { details: { folder, offset } });
 }
 
-/** The state of a partition that is restored from its mark and the last object of its chain. */
+/**
+ * Returns the state of a restored partition, given its restore point and last consecutive object.
+ */
 export function restoredState(mark: ArchiveState, last: StoredObject | undefined): ArchiveState {
   const endOffset = last?.endOffset ?? floorOf(mark);
   const totals = last && {
     totalBytes: last.bytesBefore + last.sizeBytes,
     maxTimestampMs: last.maxTimestampMs,
   };
-  // What lies behind a hole is given up, with its homes.
+  // Everything after a missing object is abandoned, including its cluster prefixes.
   const homes = mark.homes.filter(({ fromOffset }) => fromOffset <= endOffset);
   const completeOffset = Math.min(mark.completeOffset, endOffset);
   return { ...mark, ...totals, homes, endOffset, completeOffset };

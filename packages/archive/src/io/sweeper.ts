@@ -8,21 +8,25 @@ import type { ArchiveTerm } from "./archive-term.ts";
 import { removeObjects } from "./remove-objects.ts";
 
 const LISTED_OBJECTS = 1_000;
-/** Between two listings for objects that the last one lacked. */
+/** The shortest time between two listings of the oldest objects. */
 const LOOK_PAUSE_MS = 2_000;
 
 /**
- * Makes a partition's folders follow its committed state: it writes the mark, and then deletes what
- * no state from this one on needs. So a deposed leader that sweeps late does no harm.
+ * Brings a partition's folders in line with its committed state. It first writes the restore point,
+ * and then deletes the objects that neither this state nor any later one needs. A late sweep by a
+ * deposed leader is therefore harmless.
  */
 export class Sweeper {
   readonly chore: Chore;
-  /** Whether the store has a mark under this cluster's id. Objects without one restore nothing. */
+  /**
+   * Whether a restore point exists under this cluster's id. Uploads wait for it: a restore needs
+   * one.
+   */
   hasMark = false;
   oldest: OldestObjects | undefined;
   readonly #context: ArchiveTerm;
   readonly #term: number;
-  /** What the last sweep was for. */
+  /** Identifies the state that the last sweep covered. A change causes a new sweep. */
   #swept: string | undefined;
   #resweepAtMs = Infinity;
   #lookAtMs = 0;
@@ -33,7 +37,7 @@ export class Sweeper {
     this.chore = new Chore(context.bucket.options);
   }
 
-  /** For every second. Bases of this term from `firstOpenAttempt` on may still be completed. */
+  /** Called once a second. This term's bases from `firstOpenAttempt` on may still be uploading. */
   step(firstOpenAttempt: number): void {
     const { bucket, stored } = this.#context;
     const state = this.#context.state();
@@ -69,7 +73,7 @@ export class Sweeper {
       const isOwn = clusterId === bucket.clusterId;
       const folder = partitionFolder(clusterId, place);
       const remove = removeObjects.bind(undefined, bucket.store, signal);
-      // Marks first: one without its objects would restore less than there is.
+      // Delete old restore points first. One whose objects are gone would restore too little.
       await remove(marksPrefix(clusterId, place), ({ name }) => !isOwn || name < mark);
       await remove(folder, (listed) => {
         const object = parseObjectName(folder, listed);

@@ -5,16 +5,18 @@ import { Chore } from "./chore.ts";
 import { type ArchiveTerm, proposeOrThrow } from "./archive-term.ts";
 import { type MadeObject, makeObject } from "./make-object.ts";
 
-/** Objects that continue each other. After a failure the next run begins at what was proposed. */
+/**
+ * A series of consecutive uploads. After a failure, a new one begins at the last proposed object.
+ */
 interface Run {
   tip: ArchiveTip;
-  /** Settles with the proposal of its last object. */
+  /** Resolves once the last object has been proposed, and rejects if its upload fails. */
   proposed: Promise<void>;
 }
 
 /**
- * Uploads a leader's records. Objects are made one after the other and travel side by side. Each is
- * proposed after the store has taken it, and after the one before it.
+ * Uploads a leader's records. Objects are built one at a time and uploaded concurrently. The
+ * command `uploaded` is proposed for each once the store has it, in the order of their offsets.
  */
 export class Uploader {
   readonly chore: Chore;
@@ -42,7 +44,7 @@ export class Uploader {
 
   #currentRun(): Run {
     const state = this.#context.state();
-    // A deletion moves the end too.
+    // A deletion of records can move the archive's end past the running uploads.
     if (this.#run !== undefined && this.#run.tip.endOffset >= state.endOffset) return this.#run;
     const proposed = this.#proposedTip;
     const tip = proposed !== undefined && proposed.endOffset > state.endOffset ? proposed : state;

@@ -6,7 +6,7 @@ import { fixedHex, partitionFolder, type StoredObject } from "../core/object-nam
 import type { StoredPartition } from "./stored-partition.ts";
 
 const LISTED_OBJECTS = 1_000;
-/** A deep step begins no further download after so many bytes, or after this time. */
+/** A deep step starts no further download after this many bytes, or after `DEEP_MS`. */
 const DEEP_BYTES = 64 * 1024 * 1024;
 const DEEP_MS = 1_000;
 
@@ -17,8 +17,8 @@ interface Stretch {
 }
 
 /**
- * Checks some objects from an offset on, and with the first of them the mark. It takes the objects
- * that a reader would take. Rejects with a `StoreFailure`.
+ * Verifies a limited number of objects from `request.fromOffset` on, choosing the same objects as a
+ * reader would. The first step also verifies the restore point. Rejects with a `StoreFailure`.
  */
 export async function verifyStep(
   stored: StoredPartition,
@@ -45,7 +45,7 @@ export async function verifyStep(
   while (offset < stretch.endOffset) {
     const object = objects.find(has);
     if (object === undefined) {
-      // The next listing may have it.
+      // The object may be on the next page of the listing.
       if (hasMore && offset > listedAt) break;
       const hole = holeAt(offset, stretch, objects);
       faults.push(hole);
@@ -98,7 +98,7 @@ async function markFaults(
   return [{ object: prefix, ...found, isMark: true, ...range, message }];
 }
 
-/** Reads twice before it reports damage: the fault may have been the network's. */
+/** Returns the damage that `read` finds, if any. It tries twice, to rule out a network fault. */
 async function damageOf(read: () => Promise<unknown>): Promise<string | undefined> {
   for (let attempt = 1; ; attempt++) {
     try {

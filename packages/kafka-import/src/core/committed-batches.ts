@@ -11,19 +11,21 @@ import {
 } from "@stratalog/record-batch";
 import { importError } from "./import-error.ts";
 
-/** One partition's part of the answer to a fetch with `read_committed`. */
+/** One partition's part of the response to a `read_committed` fetch. */
 export interface CommittedFetch {
   /** The partition, for messages. */
   readonly label: string;
   readonly fromOffset: number;
-  /** Batches one after the other. The last one may be cut off. They are changed in place. */
+  /** Concatenated batches, of which the last may be truncated. They are modified in place. */
   readonly records: Uint8Array;
   readonly aborted: readonly { readonly producerId: number; readonly firstOffset: number }[];
 }
 
-/** Every format of Kafka has offset, length and magic in these. */
+/**
+ * In every Kafka record format, these first bytes hold the offset, the length and the magic byte.
+ */
 const PREFIX_BYTES = 17;
-/** The last byte of a marker's key. */
+/** The last byte of a transaction marker's key has this value for an abort. */
 const ABORT_MARKER = 0;
 const AS_STORED = {
   maxBytes: Number.POSITIVE_INFINITY,
@@ -32,9 +34,9 @@ const AS_STORED = {
 } as const;
 
 /**
- * The batches that a committed reader gets records from, and the offset after all whole batches.
- * Their producer is removed, because its id could be one of this cluster's. The source's checksum
- * is verified before it is renewed.
+ * Returns the batches that have committed records, and the offset after the last complete batch.
+ * Producer ids are removed from the batches, because they could collide with the target cluster's.
+ * That changes the checksum, so the source's checksum is verified first.
  */
 export function committedBatches(fetched: CommittedFetch): {
   readonly batches: readonly Uint8Array[];
@@ -83,7 +85,7 @@ function* wholeBatches({ label, records }: CommittedFetch) {
   }
 }
 
-/** Compaction leaves markers without their record; those end nothing. */
+/** Compaction can leave a marker's batch without its record. Such a batch ends no transaction. */
 function isAbortMarker(batch: Uint8Array): boolean {
   const [marker] = decodeBatch(batch);
   return marker?.key?.[3] === ABORT_MARKER;

@@ -7,18 +7,18 @@ export interface TopicFacts {
   readonly name: string;
   readonly ranges: readonly SourceRange[];
   readonly settings: readonly SourceSetting[];
-  /** Of one replica of each partition; undefined when the source does not tell. */
+  /** The size of one replica of each partition, or undefined if the source does not report it. */
   readonly sizeBytes: number | undefined;
   /** Whether the source remembers a transactional producer of the topic. */
   readonly hasTransactionalProducers: boolean;
   readonly state: TargetState;
-  /** Here; undefined with a refusal. */
+  /** The replication factor in the target cluster. Undefined if there is a `refusal`. */
   readonly replicationFactor: number | undefined;
-  /** Why this cluster would not create it. */
+  /** Why the target cluster would refuse to create the topic. */
   readonly refusal: string | undefined;
 }
 
-/** An ACL of the source that no right here expresses. */
+/** An ACL of the source that no Stratalog permission can express. */
 export interface UnequalAcl {
   readonly acl: string;
   readonly reason: string;
@@ -29,7 +29,7 @@ export interface PlanFacts {
   readonly topics: readonly TopicFacts[];
   readonly groups: readonly SourceGroup[];
   readonly shareGroupIds: readonly string[];
-  /** Undefined when the source's user may not read them. */
+  /** Undefined when the source's user may not read the ACLs. */
   readonly acls: { readonly count: number; readonly unequal: readonly UnequalAcl[] } | undefined;
 }
 
@@ -37,12 +37,12 @@ export interface PlanFacts {
 export interface TopicPlan
   extends Pick<TopicFacts, "name" | "state" | "sizeBytes" | "replicationFactor"> {
   readonly partitionCount: number;
-  /** From the partitions' starts to their ends; holes count. */
+  /** The number of offsets in all partitions, including offset gaps. */
   readonly offsetCount: number;
   readonly transactions: "none" | "recent" | "open";
   readonly config: Readonly<Record<string, string>>;
   readonly differences: readonly SettingDifference[];
-  /** Whether records expire by age, which counts from their import. */
+  /** Whether records expire by age. In the target, their age counts from the import. */
   readonly expiresByAge: boolean;
 }
 

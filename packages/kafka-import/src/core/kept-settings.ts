@@ -7,18 +7,18 @@ import {
 } from "@stratalog/metadata";
 import type { SourceSetting } from "./source-facts.ts";
 
-/** The setting that marks a topic as importing, and names its source. */
+/** The setting that marks a topic as being imported, and identifies its source. */
 export const SOURCE_SETTING = "import.source";
 
 /** What becomes of a topic's settings. */
 export interface KeptSettings {
   /** The settings of the new topic. */
   readonly config: Readonly<Record<string, string>>;
-  /** Those that are left out, or act otherwise here. */
+  /** The settings that are left out, or that behave differently in the target. */
   readonly differences: readonly SettingDifference[];
 }
 
-/** A setting of the source that does not act here as it does there. */
+/** A setting of the source that does not have the same effect in the target. */
 export interface SettingDifference {
   readonly name: string;
   readonly value: string;
@@ -30,12 +30,17 @@ interface Fate {
   readonly reason?: string | undefined;
 }
 
-/** Stored even at their defaults: this cluster's own could delete or refuse records. */
+/**
+ * These are copied even at their defaults, because the target's defaults could delete or refuse
+ * records.
+ */
 const ALWAYS_KEPT = new Set(["retention.ms", "retention.bytes", "max.message.bytes"]);
-/** Stratalog's own. They act on state that an import does not copy. */
+/** Stratalog's own settings that depend on state which an import does not copy. */
 const SET_AFTERWARDS = new Set(["index.keys", "message.id.window.ms", "remove.done"]);
 
-/** Chooses the settings that make a topic act as its source does, inherited ones included. */
+/**
+ * Chooses the settings that make the new topic behave like its source, including inherited ones.
+ */
 export function keptSettings(
   settings: readonly SourceSetting[],
   replicationFactor: number,

@@ -9,38 +9,41 @@ import {
 } from "@stratalog/record-batch";
 import { importError } from "./import-error.ts";
 
-/** How a comparison works. */
+/** Options of `RecordComparison`. */
 export interface ComparisonOptions {
   /** The partition, for messages. */
   readonly label: string;
   /** Whether the source may have removed records since they were copied. */
   readonly isCompacted: boolean;
-  /** Bounds the memory for keys; all partitions share it. */
+  /** How many more keys may be tracked in memory. All partitions share this object. */
   readonly keyBudget: { left: number };
   /** Tells whether two byte arrays are equal. */
   readonly isSame: (a: Uint8Array, b: Uint8Array) => boolean;
 }
 
-/** The checksum and all that it covers follow the base offset, the length and the leader epoch. */
+/** A batch is compared from here on, which skips its base offset, length and leader epoch. */
 const CONTENT_POSITION = 16;
 const START_OVER = "delete the topic here, and import it again";
 
 /**
- * Compares a partition with its source, range by range in the order of offsets. Batches with equal
- * bytes are not opened. Methods throw at the first difference.
+ * Compares a partition of the target with its source, range by range in offset order. Batches with
+ * equal bytes are not decoded. The methods throw at the first difference.
  */
 export class RecordComparison {
-  /** Records of the source that were found here. */
+  /** How many of the source's records were found in the target. */
   provenCount = 0;
-  /** Records here that the source's compaction has removed since. */
+  /** How many records are only in the target, because the source has compacted them away since. */
   surplusCount = 0;
-  /** Those of them that the key budget did not cover. */
+  /** How many of the surplus records could not be tracked, because the key budget was used up. */
   untrackedCount = 0;
   readonly #options: ComparisonOptions;
-  /** Offsets of surplus values that nothing here has replaced so far, by the hash of their key. */
+  /** The offsets of surplus records for which the target has no later record yet, by key hash. */
   readonly #unreplaced = new Map<number, number>();
   #range = { fromOffset: 0, toOffset: 0 };
-  /** The source's batches and the records of the opened one, each with the next one last. */
+  /**
+   * The source's remaining batches, and the remaining records of the current one. Both are
+   * reversed.
+   */
   #batches: Uint8Array[] = [];
   #records: RecordView[] = [];
 
@@ -55,7 +58,7 @@ export class RecordComparison {
     this.#records = [];
   }
 
-  /** Takes the next batch that is stored here. */
+  /** Compares the target's next batch with the source. */
   take(stored: Uint8Array): void {
     if (this.#isNextBatch(stored)) {
       this.#batches.pop();
@@ -81,8 +84,9 @@ export class RecordComparison {
   }
 
   /**
-   * Ends the partition. A value that the source has dropped and nothing here replaces was deleted
-   * by a tombstone, which the source removed before it was copied.
+   * Ends the partition. Throws if a surplus record was never replaced in the target. The source
+   * must then have deleted its key with a tombstone, and removed that tombstone before it was
+   * copied.
    */
   conclude(): void {
     const [offset] = this.#unreplaced.values();
@@ -160,7 +164,7 @@ export class RecordComparison {
   }
 }
 
-/** 53 bits, so that a key costs the same memory whatever its size. */
+/** Hashes a key to 53 bits, so that tracking it takes the same memory whatever its size. */
 function hashOf(key: Uint8Array): number {
   return crc32c(key, 0, key.length) * 2 ** 21 + (murmur2(key) & (2 ** 21 - 1));
 }

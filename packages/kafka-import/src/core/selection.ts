@@ -1,7 +1,7 @@
 import { importError } from "./import-error.ts";
 import type { SourceTopic, SourceView } from "./source-facts.ts";
 
-/** What an import takes. In a pattern, `*` stands for any characters. */
+/** The topics and groups to import. In a pattern, `*` matches any characters. */
 export interface ImportSelection {
   readonly topics: readonly string[];
   readonly excludedTopics?: readonly string[];
@@ -25,7 +25,7 @@ export function chosenTopics(view: SourceView, selection: ImportSelection): read
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** Throws for a pattern without a topic, which is most likely a typing error or a missing right. */
+/** Throws if a pattern matches no topic, which usually means a typo or a missing permission. */
 export function checkSelection(view: SourceView, selection: ImportSelection): void {
   const names = usersTopics(view).map(({ name }) => name);
   const idle = selection.topics.find((pattern) => !names.some((name) => matches(pattern, name)));

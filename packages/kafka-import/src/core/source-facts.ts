@@ -33,7 +33,7 @@ export interface SourceRange {
   readonly endOffset: number;
 }
 
-/** The value in force of one setting of a topic. */
+/** The effective value of one topic setting. */
 export interface SourceSetting {
   readonly name: string;
   readonly value: string;

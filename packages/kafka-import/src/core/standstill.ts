@@ -2,7 +2,10 @@ import { importError } from "./import-error.ts";
 import { groupObstacle } from "./import-plan.ts";
 import type { SourceGroup, SourceRange } from "./source-facts.ts";
 
-/** What the source's clients can change, at one time. */
+/**
+ * The end offsets and group offsets of the source at one time, to detect whether clients are
+ * active.
+ */
 export interface SourceMoment {
   /** By the partitions' labels. */
   readonly ranges: ReadonlyMap<string, SourceRange>;
@@ -28,7 +31,9 @@ export function checkIdle({ ranges, groups }: SourceMoment): void {
   }
 }
 
-/** What the source's clients have changed between two moments, in words; undefined for nothing. */
+/**
+ * Describes what the source's clients did between two snapshots, or returns undefined if nothing.
+ */
 export function movementBetween(before: SourceMoment, after: SourceMoment): string | undefined {
   const grown = [...after.ranges]
     .filter(([label, { endOffset }]) => before.ranges.get(label)?.endOffset !== endOffset)

@@ -1,25 +1,31 @@
 import { SOURCE_SETTING } from "./kept-settings.ts";
 import type { SourceTopic } from "./source-facts.ts";
 
-/** What this cluster has under the name of a source's topic. */
+/** The topic in the target cluster that has the same name as a source topic. */
 export interface TargetTopic {
   readonly config: readonly { readonly name: string; readonly value: string }[];
 }
 
-/** "importing": from this very source. "foreign": from another. "open": it takes producers. */
+/**
+ * The state of a topic in the target cluster:
+ * - absent: it does not exist.
+ * - importing: it is being imported from this source.
+ * - foreign: it is being imported from another source.
+ * - open: it is an ordinary topic that accepts producers.
+ */
 export type TargetState = "absent" | "importing" | "foreign" | "open";
 
-/** The value of `import.source`. Another cluster, or a topic that was made again, has another. */
+/** Returns the value of `import.source`, which differs for another cluster or a recreated topic. */
 export function sourceMark(clusterId: string, { topicId }: Pick<SourceTopic, "topicId">): string {
   return `kafka cluster ${clusterId} topic ${topicId}`;
 }
 
-/** Whether a topic here is being imported from that cluster. */
+/** Whether a target topic is being imported from the cluster with this id. */
 export function isImportingFrom(target: TargetTopic, clusterId: string): boolean {
   return settingIn(target, SOURCE_SETTING).startsWith(sourceMark(clusterId, { topicId: "" }));
 }
 
-/** The note for a topic whose import has begun, and which the source does not list. */
+/** Returns the note for a topic that is being imported, but that the source no longer lists. */
 export function goneText(name: string): string {
   return `the source has deleted topic ${name}, or hides it from its user: it stays closed here`;
 }
@@ -29,7 +35,7 @@ export function settingIn({ config }: TargetTopic, name: string): string {
   return config.find((setting) => setting.name === name)?.value ?? "";
 }
 
-/** How a topic here relates to the source with this mark. */
+/** Returns the state of a target topic with respect to the source that has this identity. */
 export function targetState(target: TargetTopic | undefined, mark: string): TargetState {
   if (target === undefined) return "absent";
   const stored = settingIn(target, SOURCE_SETTING);
@@ -37,7 +43,7 @@ export function targetState(target: TargetTopic | undefined, mark: string): Targ
   return stored === mark ? "importing" : "foreign";
 }
 
-/** Why a topic in this state cannot be filled; undefined when it can. */
+/** Explains why a topic in this state cannot be imported into, or returns undefined if it can. */
 export function obstacleOf(state: TargetState): string | undefined {
   if (state === "open") return "exists here and takes producers: exclude it, or delete it here";
   if (state !== "foreign") return undefined;

@@ -18,11 +18,11 @@ import { type ProvenTopic, TopicProofs } from "./topic-proofs.ts";
 
 /** Options of `finishKafkaImport`. */
 export interface FinishImportOptions extends ImportOptions {
-  /** How long the source must stand still. Default 2,000. */
+  /** How long the source must be free of writes and commits. Default 2,000. */
   readonly stillMs?: number | undefined;
   /**
-   * Called once all that the running source has is proven. Copy and proof keep up with the source
-   * until it resolves, so that the clients need to stop only for the rest.
+   * Called once everything that the live source has is verified. Copying and verification keep up
+   * with the source until it resolves, so the clients are down only for the remainder.
    */
   readonly untilStopped?: (() => Promise<void>) | undefined;
 }
@@ -30,18 +30,22 @@ export interface FinishImportOptions extends ImportOptions {
 /** What `finishKafkaImport` has done. */
 export interface FinishedImport {
   readonly topics: readonly ProvenTopic[];
-  /** Topics that took producers already. Neither they nor their groups' offsets were touched. */
+  /**
+   * Topics that were open to producers already. Neither they nor their groups' offsets were
+   * touched.
+   */
   readonly openBefore: readonly string[];
   readonly groups: readonly { readonly groupId: string; readonly offsetCount: number }[];
 }
 
-/** A commit takes 256 KiB of metadata, and an offset may have 4 KiB. */
+/** A commit can carry 256 KiB of metadata, and each offset may have 4 KiB. */
 const OFFSETS_PER_COMMIT = 64;
 const PASS_INTERVAL_MS = 1_000;
 
 /**
- * Copies the rest of a source that stands still, proves the copy, copies the groups and opens the
- * topics. The topics are opened last, so a repetition after a kill does all that is missing.
+ * Copies the remaining records of an idle source, verifies the copy, copies the groups' offsets,
+ * and opens the topics to producers. The topics are opened last, so an interrupted call can simply
+ * be repeated.
  */
 export function finishKafkaImport(options: FinishImportOptions): Promise<FinishedImport> {
   return ImportSession.run(options, async (session) => {
@@ -98,7 +102,10 @@ async function keepUp(
   while (!(await Promise.race([stopped, pause()]))) await pass();
 }
 
-/** The topics that an earlier call has opened. One that ends below its source is no such topic. */
+/**
+ * Returns the topics that an earlier call has opened. Throws for an open topic that ends below its
+ * source, since that cannot be a finished import.
+ */
 async function openTopics(session: ImportSession): Promise<readonly string[]> {
   const found = await inParallel(session.chosen, async (topic) => {
     const { name } = topic;
@@ -121,7 +128,9 @@ async function openTopics(session: ImportSession): Promise<readonly string[]> {
   return found.flat();
 }
 
-/** Tells of topics and groups that the source may hide, before anybody relies on their move. */
+/**
+ * Warns of topics and groups that the source may be hiding, before anyone relies on their import.
+ */
 async function noteUnseen(session: ImportSession): Promise<void> {
   const { admin, patience, call, options, view } = session;
   const here = await patience.insist(() => admin.listTopics(call));
@@ -130,13 +139,13 @@ async function noteUnseen(session: ImportSession): Promise<void> {
     const target = await session.target(name);
     if (target && isImportingFrom(target, view.clusterId)) options.note(goneText(name));
   });
-  // Kafka asks for the same right to list ACLs as to list every group.
+  // Kafka requires the same permission for listing ACLs as for listing all groups.
   if ((await session.acls()) !== undefined) return;
   const hidden = "groups that its user may not describe";
   options.note(`the source hides its ACLs, and so also any ${hidden}: those are not copied`);
 }
 
-/** Either side may have been changed on purpose, so neither is overwritten. */
+/** Reports settings that differ now. Either side may have been changed on purpose, so both stay. */
 async function noteChangedSettings(session: ImportSession, topic: SourceTopic): Promise<void> {
   const target = await session.target(topic.name);
   if (target === undefined) return;

@@ -11,7 +11,9 @@ import { type SourceGroups, sourceGroups } from "../kafka/source-groups.ts";
 import { ignoreRefusal, sourceRanges, sourceSettings } from "../kafka/source-topics.ts";
 import { Patience } from "./patience.ts";
 
-/** How far the copy or the proof is. Offsets count from where this command began. */
+/**
+ * The progress of copying or of verification ("proof"). Offsets count from this command's start.
+ */
 export interface ImportProgress {
   readonly phase: "copy" | "proof";
   readonly doneOffsets: number;
@@ -22,29 +24,29 @@ export interface ImportProgress {
 /** What every step of an import takes. */
 export interface ImportOptions extends ImportSelection {
   readonly source: SourceOptions;
-  /** A client of the cluster that gets the topics. */
+  /** A client of the target cluster. */
   readonly client: Stratalog;
-  /** Of new topics. Default: the cluster's. */
+  /** The replication factor of new topics. Default: the target cluster's. */
   readonly replicationFactor?: number | undefined;
-  /** Ends the step at once. Whatever it has done stays valid. */
+  /** Aborts the step at once. The work that it has done stays valid. */
   readonly signal: AbortSignal;
-  /** Gets what an operator should know. */
+  /** Receives notes and warnings for the operator. */
   readonly note: (text: string) => void;
   readonly onProgress?: (progress: ImportProgress) => void;
   /** How often topics, partitions and leaders of the source are looked up. Default 5,000. */
   readonly roundMs?: number;
-  /** How long a cluster may fail before the step does. Default 120,000. */
+  /** How long a failing cluster is retried before the step fails. Default 120,000. */
   readonly patienceMs?: number;
 }
 
-/** Both clusters during one step. Its questions wait out failures that may pass. */
+/** Access to the source and the target during one step. Its requests retry temporary failures. */
 export class ImportSession {
   readonly options: ImportOptions;
   readonly source: SourceCluster;
   readonly admin: Admin;
   readonly patience: Patience;
   readonly time: Time = machineTime;
-  /** The options of each call to this cluster. */
+  /** The options for every call to the target cluster. */
   readonly call: { readonly signal: AbortSignal };
   #view: SourceView;
 
@@ -58,14 +60,17 @@ export class ImportSession {
     this.#view = view;
   }
 
-  /** Runs a step. The first contact is not repeated: its failure is most likely a wrong option. */
+  /**
+   * Runs a step. The first request is not retried, because its failure usually means a wrong
+   * option.
+   */
   static async run<T>(
     options: ImportOptions,
     step: (session: ImportSession) => Promise<T>,
   ): Promise<T> {
     const { signal } = options;
     signal.throwIfAborted();
-    // Each partition that waits listens to it.
+    // Every waiting partition adds an abort listener.
     setMaxListeners(0, signal);
     const source = new SourceCluster(options.source);
     const close = (): void => source.close();
@@ -95,13 +100,13 @@ export class ImportSession {
     return chosenTopics(this.#view, this.options);
   }
 
-  /** Reads the source's metadata again, once. */
+  /** Reloads the source's metadata, without retries. */
   async refresh(): Promise<SourceView> {
     this.#view = await this.source.view();
     return this.#view;
   }
 
-  /** Asks the source, and after a failure again with new metadata. */
+  /** Sends a request to the source, and retries it with fresh metadata after a failure. */
   ask<T>(question: (view: SourceView) => Promise<T>): Promise<T> {
     let attemptCount = 0;
     return this.patience.insist(async () =>
@@ -109,7 +114,7 @@ export class ImportSession {
     );
   }
 
-  /** The topic in the newest metadata. Throws when it is gone, or another one has its name. */
+  /** Looks a topic up in the newest metadata. Throws if it was deleted or recreated. */
   current({ name, topicId }: Pick<SourceTopic, "name" | "topicId">): SourceTopic {
     const topic = this.#view.topics.get(name);
     if (topic === undefined || topic.partitions.length === 0) {
@@ -136,13 +141,13 @@ export class ImportSession {
     return this.ask((view) => sourceGroups(this.source, view, wanted));
   }
 
-  /** Undefined when the source's user may not list them. */
+  /** Lists the source's ACLs. Resolves to undefined if the source's user may not do that. */
   acls(): Promise<PlanFacts["acls"]> {
     const asking = this.ask(({ brokerIds: [brokerId = -1] }) => sourceAcls(this.source, brokerId));
     return asking.catch(ignoreRefusal);
   }
 
-  /** The topic of that name in this cluster, if there is one. */
+  /** Describes the target cluster's topic of that name, if there is one. */
   target(name: string): Promise<TopicDescription | undefined> {
     return this.patience.insist(() =>
       this.admin.describeTopic(name, this.call).catch((error: unknown) => {
@@ -153,7 +158,7 @@ export class ImportSession {
     );
   }
 
-  /** Where the partitions of a topic here begin or end, by their numbers. */
+  /** Returns the start or end offsets of a target topic's partitions. */
   async targetOffsets(
     topic: string,
     partitions: readonly number[],
@@ -165,7 +170,9 @@ export class ImportSession {
   }
 }
 
-/** Kafka hangs up without a word on a client with the wrong kind of security. */
+/**
+ * Adds a hint, because Kafka closes the connection silently when the security settings are wrong.
+ */
 function withAdvice(error: CodedError, { tls, logIn }: SourceOptions): CodedError {
   if (!error.retriable || /ECONNREFUSED|ENOTFOUND|EAI_AGAIN/.test(error.message)) return error;
   const wishes = [

@@ -21,19 +21,19 @@ const CALL_BYTES_MAX = 8 * 1024 * 1024;
 /** The largest batch that a topic can hold. */
 const BATCH_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Stores the chunks of one partition at their offsets, and moves its start with the source's. */
+/** Stores one partition's chunks at their original offsets, and deletes what the source deletes. */
 export class PartitionCopy implements PartitionRead {
   readonly topic: string;
   readonly partition: number;
   readonly sourceTopic: SourceTopic;
-  /** Where the work of this process began. */
+  /** The offset at which this process began to copy. */
   readonly firstOffset: number;
   offset: number;
   lastEpoch = -1;
   startOffset: number;
   stableOffset: number;
   endOffset: number;
-  /** The partition here ends at least at this offset. */
+  /** The target partition ends at or above this offset. */
   storedOffset: number;
   readonly #session: ImportSession;
   readonly #onStored: CopyStart["onStored"];
@@ -71,21 +71,24 @@ export class PartitionCopy implements PartitionRead {
     await this.trim(chunk.startOffset);
   }
 
-  /** Deletes what the source has deleted, as far as it is stored. */
+  /** Deletes the target's records below the source's start offset. */
   async trim(sourceStartOffset: number): Promise<void> {
     const { admin, patience, call } = this.#session;
     const offset = Math.min(sourceStartOffset, this.storedOffset);
     if (offset <= this.#targetStartOffset) return;
     const deletion = { ...call, before: { offset }, partitions: [this.partition] };
     await patience.insist(async () => {
-      // A topic that has been opened meanwhile must outlive the clearing of its source.
+      // If the topic has been opened meanwhile, clearing its source must not delete its records.
       checkImporting(this.#session, this.sourceTopic, await admin.describeTopic(this.topic, call));
       await admin.deleteRecords(this.topic, deletion);
     });
     this.#targetStartOffset = offset;
   }
 
-  /** The committed end, not the one in an error: that may yet be lost with its leader. */
+  /**
+   * Looks up the target's committed end. The end that an error reports may still be lost in a
+   * failover.
+   */
   async #findEnd(lowestOffset: number): Promise<void> {
     const [found] = await this.#session.targetOffsets(this.topic, [this.partition], "latest");
     const endOffset = present(found, "the partition's end");
@@ -115,7 +118,7 @@ export class PartitionCopy implements PartitionRead {
     );
   }
 
-  /** What one call takes of a chunk, from the partition's end on. */
+  /** Returns as much of a chunk as one call can store, beginning at the target's end. */
   async #partOf(chunk: SourceChunk): Promise<Pick<SourceChunk, "batches" | "nextOffset">> {
     const batches: Uint8Array[] = [];
     let sizeBytes = 0;
@@ -137,7 +140,10 @@ export class PartitionCopy implements PartitionRead {
     return { batches, nextOffset: chunk.nextOffset };
   }
 
-  /** The partition ends within a batch when the source had deleted a part of it and held the rest. */
+  /**
+   * Returns the part of a batch above the target's end. The target ends inside a batch when the
+   * source had deleted its beginning and had not delivered the rest yet.
+   */
   async #restOf(batch: Uint8Array): Promise<Pick<SourceChunk, "batches" | "nextOffset">> {
     const range = { fromOffset: this.storedOffset, plainBytesMax: CALL_BYTES_MAX / 4 };
     return await batchTasks.makeDense(batch, range);

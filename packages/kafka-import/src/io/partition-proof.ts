@@ -6,20 +6,20 @@ import { labelOf, type SourceTopic } from "../core/source-facts.ts";
 import type { ImportSession } from "./import-session.ts";
 import type { PartitionRead, SourceChunk } from "./partition-read.ts";
 
-/** Where the proof of a partition begins. */
+/** Where the verification of a partition begins. */
 export interface ProofStart {
   readonly sourceTopic: SourceTopic;
   readonly partition: number;
   readonly startOffset: number;
   readonly comparison: RecordComparison;
-  /** Called for each proven chunk. */
+  /** Called for each verified chunk. */
   readonly onProven: (sizeBytes: number) => void;
 }
 
 const READ_BYTES = { min: 256 * 1024, max: 8 * 1024 * 1024 };
 const READ_TIMEOUT_MS = 30_000;
 
-/** Reads a partition back, and compares it with a second reading of its source. */
+/** Reads a partition back from the target, and compares it with a second read of the source. */
 export class PartitionProof implements PartitionRead {
   readonly topic: string;
   readonly partition: number;
@@ -69,7 +69,9 @@ export class PartitionProof implements PartitionRead {
     this.#onProven(sizeBytes);
   }
 
-  /** Undefined when the offset is not in the partition. */
+  /**
+   * Reads batches from the target. Resolves to undefined if the offset is outside the partition.
+   */
   #read(offset: number, maxBytes: number) {
     const { admin, patience, call, options } = this.#session;
     const { topic, partition } = this;
@@ -92,7 +94,10 @@ export class PartitionProof implements PartitionRead {
     });
   }
 
-  /** An importer that still follows deletes here what the source deletes. Returns the new start. */
+  /**
+   * Skips records that are missing in the target because another, following importer has deleted
+   * them along with the source. Returns the source's start, or throws if the source still has them.
+   */
   async #passDeleted(offset: number): Promise<number> {
     const label = labelOf(this);
     const ranges = await this.#session.rangesOf([this.sourceTopic]);

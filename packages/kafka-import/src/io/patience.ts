@@ -1,20 +1,20 @@
 import { type Backoff, CodedError, retry, type Time } from "@stratalog/base";
 
-/** Whom an import waits for, and how long. */
+/** Options of `Retrier`. */
 export interface PatienceOptions {
   readonly time: Time;
   readonly signal: AbortSignal;
-  /** How long a failure may last. */
+  /** How long an action is retried, counted from its first failure. */
   readonly patienceMs: number;
   readonly note: (text: string) => void;
 }
 
 const BACKOFF: Backoff = { firstMs: 50, maxMs: 1_000 };
-/** Elections are shorter, and need no word. */
+/** Failures are not reported for this long, because a leader election takes less. */
 const QUIET_MS = 3_000;
 const NOTE_INTERVAL_MS = 10_000;
 
-/** Waits out failures that may pass, and tells of those that last. */
+/** Retries temporary failures, and tells the operator about those that last. */
 export class Patience {
   readonly #options: PatienceOptions;
   #notedAtMs = Number.NEGATIVE_INFINITY;
@@ -23,10 +23,10 @@ export class Patience {
     this.#options = options;
   }
 
-  /** Repeats an action until it succeeds, fails for good, or has failed for too long. */
+  /** Repeats an action until it succeeds, fails permanently, or has been failing for too long. */
   insist<T>(action: () => Promise<T>): Promise<T> {
     const { time, signal, patienceMs, note } = this.#options;
-    // The limit counts from the first failure, because one attempt may rightly take long.
+    // The limit counts from the first failure, because a single attempt may legitimately take long.
     let sinceMs: number | undefined;
     const shouldRetry = (thrown: unknown): boolean => {
       const error = CodedError.from(thrown);

@@ -22,19 +22,21 @@ interface Delivery {
 }
 
 const MIB = 1024 * 1024;
-/** What the answers of all leaders have together; as much again is being stored meanwhile. */
+/**
+ * The size limit of all leaders' responses together. As much again may be being stored meanwhile.
+ */
 const ANSWERS_BYTES = 16 * MIB;
 const PARTITION_BYTES = 4 * MIB;
 const WAIT_MS = 250;
-/** How long the other partitions go on after one has failed. */
+/** How long the other partitions continue after one has failed. */
 const AFTER_FAILURE_MS = 1_000;
-/** The last version that names topics, for a source without topic ids. */
+/** The last version of Fetch that takes topic names, for a source without topic ids. */
 const BY_NAME = { max: 12 };
 
 /**
- * Reads partitions from their present leaders, until they are at their ends or a round's time is
- * over. A round in which the source fails is repeated, from where each read stands. The partitions
- * are chosen for each attempt, by its metadata.
+ * Reads partitions from their current leaders until they reach their ends or the round's time is
+ * up. If the source fails, the round is retried from each read's position. `choose` is called for
+ * every attempt, after the metadata has been reloaded.
  */
 export async function readRound(
   session: ImportSession,
@@ -58,7 +60,7 @@ class Round {
     this.#endMs = session.time.clock.monotonicMs() + (session.options.roundMs ?? 5_000);
   }
 
-  /** Rejects with a failure that may pass, and resolves to one that must not be tried again. */
+  /** Rejects with a temporary failure, so that it is retried. Resolves to a permanent one. */
   async run(reads: readonly PartitionRead[]): Promise<CodedError | undefined> {
     const readings = reads.filter(isUnfinished).flatMap((read) => {
       try {
@@ -77,7 +79,7 @@ class Round {
     return this.#fatal;
   }
 
-  /** One answer is fetched while the one before is delivered. */
+  /** Fetches from one leader. The next response is fetched while the previous one is processed. */
   async #readLeader(leaderId: number, line: Set<Reading>, maxBytes: number): Promise<void> {
     let delivering: Promise<unknown> = Promise.resolve();
     let hasAnswered = false;
@@ -88,12 +90,13 @@ class Round {
         await delivering;
         if (this.#fatal !== undefined) return;
         delivering = inParallel(deliveries, ({ read, chunk }) => read.take(chunk)).catch(
-          // The read has passed the chunk, so another round would leave a hole.
+          // The read has already advanced past this chunk, so a retry would skip its records.
           (error: unknown) => this.#fail(error, true),
         );
       } while (line.size > 0 && this.#session.time.clock.monotonicMs() < this.#endMs);
     } catch (error) {
-      // A broker hangs up on a log-in that has expired. Only a new attempt shows an outage.
+      // A broker closes the connection when its SASL session expires. So after a successful fetch,
+      // just end the round. A real outage makes the next round fail.
       if (hasAnswered && CodedError.from(error).retriable) this.#endIn(AFTER_FAILURE_MS);
       else this.#fail(error);
     } finally {
@@ -124,8 +127,9 @@ class Round {
         const chunk = await this.#chunkOf(reading, fetched, isIdle);
         if (chunk !== undefined) deliveries.push({ read, chunk });
         else if (read.offset < read.stableOffset) continue;
-        // A broker fills its answer in the order of the request, and sends a large batch only at
-        // its front. So those that were passed over go first, and their topics with them.
+        // A broker fills its response in request order, and sends an oversized batch only in first
+        // place. So move this partition to the back, which brings the ones that got nothing, and
+        // their topics, to the front.
         line.delete(reading);
         if (isUnfinished(read)) line.add(reading);
       } catch (error) {
@@ -136,7 +140,7 @@ class Round {
     return deliveries;
   }
 
-  /** Advances the read. Undefined when the answer has nothing new. */
+  /** Advances the read, and returns its next chunk. Undefined when the response has nothing new. */
   async #chunkOf(
     reading: Reading,
     fetched: Fetched,
@@ -160,7 +164,7 @@ class Round {
     const hasNewStart = fetched.logStartOffset > read.startOffset;
     read.startOffset = Math.max(read.startOffset, fetched.logStartOffset);
     read.stableOffset = Math.max(read.stableOffset, fetched.lastStableOffset);
-    // Offsets count as a hole only when something follows them, or the source has deleted them.
+    // Offsets count as a gap only when later records arrive, or the source has deleted them.
     if (nextOffset === fromOffset && fromOffset < fetched.lastStableOffset) {
       if (!isIdle) return undefined;
       const message = `the source sends nothing of ${label} from offset ${fromOffset} on`;
@@ -172,7 +176,10 @@ class Round {
     return { fromOffset, nextOffset, batches, startOffset: read.startOffset };
   }
 
-  /** Finds out on which side of the partition the read has fallen. */
+  /**
+   * Handles OFFSET_OUT_OF_RANGE: throws if the read is above the source's end, and otherwise moves
+   * it up to the source's start.
+   */
   async #locate({ read, place }: Reading): Promise<undefined> {
     const label = labelOf(place);
     const range = present((await sourceRanges(this.#session.source, [place])).get(label), label);
@@ -203,7 +210,7 @@ export function isUnfinished({ offset, endOffset }: PartitionRead): boolean {
   return offset < endOffset;
 }
 
-/** Throws when the source ends below what it has served, as after an unclean election. */
+/** Throws if the source now ends below what it has already served, as after an unclean election. */
 export function checkNotAhead(label: string, offset: number, sourceEndOffset: number): void {
   if (offset <= sourceEndOffset) return;
   throw lostRecords(`${label} ends at ${offset} here, but at ${sourceEndOffset}`);

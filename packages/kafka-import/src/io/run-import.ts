@@ -3,7 +3,9 @@ import { type CopyTotals, TopicCopies } from "./topic-copies.ts";
 
 /** Options of `runKafkaImport`. */
 export interface RunImportOptions extends ImportOptions {
-  /** Goes on with new records, partitions and topics until the signal, and outwaits any outage. */
+  /**
+   * Keeps copying new records, partitions and topics until aborted, and retries without a limit.
+   */
   readonly follows?: boolean;
 }
 

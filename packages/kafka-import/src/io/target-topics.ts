@@ -7,26 +7,28 @@ import type { SourceSetting, SourceTopic } from "../core/source-facts.ts";
 import { obstacleOf, sourceMark, targetState } from "../core/topic-state.ts";
 import type { ImportSession } from "./import-session.ts";
 
-/** Only checks that this cluster would create the topic, and returns its replication factor. */
+/**
+ * Checks that the target would create the topic, without doing so. Returns its replication factor.
+ */
 export async function tryTopic(
   session: ImportSession,
   topic: SourceTopic,
   settings: readonly SourceSetting[],
 ): Promise<number> {
-  // The settings that suit one replica suit any number.
+  // Settings that are valid for one replica are valid for any number.
   const { config } = keptSettings(settings, 1);
   try {
     return (await create(session, topic, { config, validateOnly: true })).replicationFactor;
   } catch (thrown) {
     const { code, message } = CodedError.from(thrown);
-    // Older brokers refuse a setting that the user has never named.
+    // Older brokers refuse `import.source`. The user never set that, so explain the real cause.
     if (code !== "INVALID_CONFIG" || !message.includes(SOURCE_SETTING)) throw thrown;
     const level = `feature level ${LEVEL.kafkaTopicSettings}`;
     throw importError(code, `an import needs ${level} here: upgrade this cluster first`, thrown);
   }
 }
 
-/** Creates the importing topic or finds it, and gives it as many partitions as the source has. */
+/** Creates or finds the target topic, and gives it as many partitions as the source has. */
 export async function prepareTopic(session: ImportSession, topic: SourceTopic): Promise<void> {
   const { admin, patience, call } = session;
   const { name, partitions } = topic;
@@ -34,7 +36,7 @@ export async function prepareTopic(session: ImportSession, topic: SourceTopic): 
   checkImporting(session, topic, target);
   if (target.partitions.length >= partitions.length) return;
   await patience.insist(async () => {
-    // An attempt without an answer, or another importer, may have added them.
+    // An attempt whose response was lost, or another importer, may have added the partitions.
     const known = await admin.describeTopic(name, call);
     if (known.partitions.length >= partitions.length) return;
     await admin.addPartitions(name, partitions.length, call).catch((error: unknown) => {
@@ -45,7 +47,7 @@ export async function prepareTopic(session: ImportSession, topic: SourceTopic): 
   session.options.note(`${name} now has ${partitions.length} partitions, as in the source`);
 }
 
-/** Throws unless the topic here is being imported from this source. */
+/** Throws unless the target topic is being imported from this source. */
 export function checkImporting(
   session: ImportSession,
   topic: SourceTopic,

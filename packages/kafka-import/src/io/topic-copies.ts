@@ -51,7 +51,7 @@ export class TopicCopies {
       ({ name, partitions }) => partitions.length > (this.#byTopic.get(name)?.length ?? 0),
     );
     if (grown.length === 0) return;
-    // A topic that is in the way stops the import before it has created any.
+    // Check all topics first, so that a conflict stops the import before it has created any.
     await inParallel(grown, async (topic) => {
       const target = await session.target(topic.name);
       if (target !== undefined) checkImporting(session, topic, target);
@@ -79,7 +79,9 @@ export class TopicCopies {
     await inParallel(this.all, (copy) => copy.trim(copy.startOffset));
   }
 
-  /** Copies up to the stable offsets: those given, else those at which the copies began. */
+  /**
+   * Copies up to the stable offsets in `ranges`, or by default those from when the copies began.
+   */
   async catchUp(ranges?: ReadonlyMap<string, SourceRange>): Promise<void> {
     const { all } = this;
     for (const copy of all) {

@@ -9,20 +9,20 @@ import type { PartitionCopy } from "./partition-copy.ts";
 import { PartitionProof } from "./partition-proof.ts";
 import { isUnfinished, readRound } from "./read-round.ts";
 
-/** What the proof of a topic has found. */
+/** The result of verifying one topic. */
 export interface ProvenTopic {
   readonly name: string;
   readonly partitionCount: number;
-  /** The committed records of the source, each of which is here at its offset. */
+  /** The number of the source's committed records. Each was found at its offset in the target. */
   readonly recordCount: number;
-  /** Records here that the source's compaction has removed since they were copied. */
+  /** How many records are only in the target, because the source has compacted them away since. */
   readonly surplusCount: number;
 }
 
-/** About 100 MB. */
+/** This many keys take about 100 MB. */
 const TRACKED_KEYS_MAX = 2_000_000;
 
-/** The proofs of all partitions of an import. Each goes on from where it stands. */
+/** Verifies all partitions of an import. Each call continues where the previous one ended. */
 export class TopicProofs {
   readonly #session: ImportSession;
   readonly #proofs = new Map<string, PartitionProof>();
@@ -34,7 +34,7 @@ export class TopicProofs {
     this.#session = session;
   }
 
-  /** Proves all that the copies have stored. Rejects at the first difference. */
+  /** Verifies everything that the copies have stored. Rejects at the first difference. */
   async prove(copies: readonly PartitionCopy[]): Promise<void> {
     await loadCodec("zstd");
     const fresh = copies.filter((copy) => !this.#proofs.has(labelOf(copy)));
@@ -51,7 +51,9 @@ export class TopicProofs {
     this.#report();
   }
 
-  /** The verdict, once the source stands still and all is proven. Throws at a difference. */
+  /**
+   * Returns the final result, once the source is idle and all is verified. Throws at a difference.
+   */
   conclude(): readonly ProvenTopic[] {
     const byTopic = [...groupBy(this.#proofs.values(), ({ topic }) => topic)];
     return byTopic
@@ -81,7 +83,9 @@ export class TopicProofs {
     }
   }
 
-  /** The topic here has the policy that the source had when the import began. */
+  /**
+   * Checks both sides, because the target has the policy that the source had when the import began.
+   */
   async #isCompacted(topic: SourceTopic): Promise<boolean> {
     const source = { config: await this.#session.settingsOf(topic) };
     const target = (await this.#session.target(topic.name)) ?? source;

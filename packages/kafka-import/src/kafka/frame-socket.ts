@@ -21,14 +21,14 @@ const LENGTH_BYTES = 4;
 const FRAME_BYTES_MAX = 128 * 1024 * 1024;
 const SILENCE_MS_MAX = 30_000;
 
-/** Sends frames, each behind its length, and pairs them with the answers, which come in order. */
+/** Sends length-prefixed frames, and pairs them with their responses, which arrive in order. */
 export class FrameSocket {
   /** "host:port". */
   readonly label: string;
   readonly #socket: Socket;
   readonly #waiting: Deferred<Uint8Array>[] = [];
   readonly #length = Buffer.alloc(LENGTH_BYTES);
-  /** What is being filled: `#length` or a frame. */
+  /** The buffer that incoming bytes go to: `#length` or a frame. */
   #part = this.#length;
   #partBytes = 0;
   #failure: CodedError | undefined;
@@ -109,7 +109,10 @@ export class FrameSocket {
   }
 }
 
-/** OpenSSL's message names its source files, and that of several failed addresses is empty. */
+/**
+ * Picks a readable reason. OpenSSL's message lists its source files, and Node's is empty when
+ * several addresses have failed.
+ */
 function reasonOf(error: Error & { readonly reason?: string; readonly code?: string }): string {
   return error.reason ?? (error.message || (error.code ?? "no reason given"));
 }

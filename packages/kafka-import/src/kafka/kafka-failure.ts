@@ -2,7 +2,7 @@ import type { CodedError, ErrorCode } from "@stratalog/base";
 import { KAFKA_ERRORS, type KafkaError } from "@stratalog/kafka-protocol";
 import { importError } from "../core/import-error.ts";
 
-/** Errors that are not listed pass: leaders and coordinators move, and disks come back. */
+/** Kafka errors that are not retried. All others are, since leaders move and disks come back. */
 const LASTING: Partial<Record<KafkaError, ErrorCode>> = {
   TOPIC_AUTHORIZATION_FAILED: "ACCESS_DENIED",
   GROUP_AUTHORIZATION_FAILED: "ACCESS_DENIED",
@@ -15,7 +15,7 @@ const LASTING: Partial<Record<KafkaError, ErrorCode>> = {
   INVALID_REQUEST: "INVALID_REQUEST",
 };
 
-/** The error for a code in the source's answer. `what` is what was asked: "to read orders/3". */
+/** Converts a Kafka error code. `what` describes the request, for example "to read orders/3". */
 export function kafkaFailure(errorCode: number, what: string): CodedError {
   // The keys of the table are exactly the members of the type.
   const names = Object.keys(KAFKA_ERRORS) as KafkaError[];

@@ -11,7 +11,7 @@ import { SourceConnection, type SourceLogIn, type VersionRange } from "./source-
 export interface SourceOptions {
   /** Some of its brokers, as "host:port". */
   readonly brokers: readonly string[];
-  /** `true` trusts the machine's authorities. */
+  /** `true` trusts the system's CA certificates. */
   readonly tls?: true | ClientTls | undefined;
   readonly logIn?: SourceLogIn | undefined;
   /** Allows PLAIN without TLS beyond loopback, where others can read the password. */
@@ -44,7 +44,9 @@ export class SourceCluster {
     this.#tls = options.tls === undefined ? undefined : socketTlsOf(options.tls);
   }
 
-  /** Brokers, topics and leaders. No topic is named in the request, so none can be created by it. */
+  /**
+   * Loads brokers, topics and leaders. The request names no topic, so it cannot auto-create one.
+   */
   async view(): Promise<SourceView> {
     const metadata = await this.#metadata();
     const clusterId = metadata.clusterId ?? "";
@@ -149,7 +151,7 @@ function socketTlsOf(tls: true | ClientTls): SocketTls {
     throw importError("INVALID_CONFIG", `TLS for the source is not usable: ${problem}`);
   };
   if ((cert === undefined) !== (key === undefined)) refuse("give both a certificate and its key");
-  // Node skips what is no certificate, and would then trust no broker.
+  // Node ignores input that is not a PEM certificate, and would then trust no broker.
   if (ca !== undefined && !Buffer.from(ca).includes("CERTIFICATE-----")) {
     refuse("the authorities are not in PEM; `keytool -list -rfc` prints those of a trust store");
   }

@@ -18,14 +18,14 @@ import { importError } from "../core/import-error.ts";
 import type { FrameSocket } from "./frame-socket.ts";
 import { checkAnswer } from "./kafka-failure.ts";
 
-/** A log-in by SASL. */
+/** Credentials for SASL authentication. */
 export interface SourceLogIn {
   readonly mechanism: "PLAIN" | "SCRAM-SHA-256" | "SCRAM-SHA-512";
   readonly user: string;
   readonly password: string;
 }
 
-/** The versions of an API that a call can use, if not all of its table. */
+/** Restricts the versions of an API that a call may use. */
 export interface VersionRange {
   readonly min?: number;
   readonly max?: number;
@@ -33,7 +33,10 @@ export interface VersionRange {
 
 /** The name in the source's logs and quotas. */
 const CLIENT_ID = "strata-import";
-/** Metadata has seven elements for a partition with three replicas. */
+/**
+ * Limits the array elements in a response. Metadata needs seven for a partition with three
+ * replicas.
+ */
 const ELEMENTS_MAX = 10_000_000;
 
 /** Requests to one broker of Kafka, each in the newest version that both sides know. */
@@ -46,7 +49,7 @@ export class SourceConnection {
     this.#socket = socket;
   }
 
-  /** Learns the broker's versions, and logs in. */
+  /** Asks for the broker's API versions, and authenticates. */
   static async open(
     socket: FrameSocket,
     logIn: SourceLogIn | undefined,

@@ -7,7 +7,7 @@ import { leaderless } from "./source-topics.ts";
 
 /** The groups that concern an import. */
 export interface SourceGroups {
-  /** Those with offsets in the topics, by name. */
+  /** The groups that have offsets in the chosen topics, sorted by name. */
   readonly groups: readonly SourceGroup[];
   /** Share groups of any topic. They have no committed offsets. */
   readonly shareGroupIds: readonly string[];
@@ -29,7 +29,7 @@ export async function sourceGroups(
     readonly excluded: readonly string[] | undefined;
   },
 ): Promise<SourceGroups> {
-  // No broker would list the groups of such a partition.
+  // If a partition of the offsets topic has no leader, no broker would list its groups.
   const orphan = [...view.topics.values()]
     .filter(({ name }) => name === "__consumer_offsets" || name === "__groups")
     .flatMap(({ partitions }) => partitions)
@@ -49,7 +49,7 @@ export async function sourceGroups(
       const all = await offsetsOf(source, brokerId, groupId);
       const offsets = all.filter(({ topic, offset }) => offset >= 0 && wanted.topics.has(topic));
       if (offsets.length === 0) continue;
-      // Lists have the state from Kafka 2.6 on.
+      // ListGroups includes the state only from Kafka 2.6 on.
       const state = groupState === "" ? await stateOf(source, brokerId, groupId) : groupState;
       groups.set(groupId, { groupId, hasMembers: !WITHOUT_MEMBERS.has(state), offsets });
     }
@@ -61,7 +61,7 @@ export async function sourceGroups(
   };
 }
 
-/** Leader epochs are left behind: here they would make a client rewind or wait. */
+/** Omits the leader epochs, because in the target they would make a client rewind or wait. */
 async function offsetsOf(
   source: SourceCluster,
   brokerId: number,

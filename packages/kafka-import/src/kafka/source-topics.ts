@@ -1,4 +1,4 @@
-// What the source tells about its topics. Nothing here is repeated after a failure.
+// Requests about the source's topics. Callers are responsible for retries.
 import { CodedError, groupBy, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
 import {
   describeConfigsApi,
@@ -60,7 +60,7 @@ export async function sourceRanges(
         throw importError("OFFSET_NOT_AVAILABLE", `the source tells no offset of ${label}`);
       };
     };
-    // In this order none is above the next, however the partition grows.
+    // Asking in this order keeps start <= stable <= end, even while the partition grows.
     const start = await ask(EARLIEST, READ_UNCOMMITTED);
     const stable = await ask(LATEST, READ_COMMITTED);
     const end = await ask(LATEST, READ_UNCOMMITTED);
@@ -73,7 +73,7 @@ export async function sourceRanges(
   return ranges;
 }
 
-/** The settings in force of a topic. Inherited ones are those of the broker that is asked. */
+/** Returns a topic's effective settings. Inherited ones come from the broker that is asked. */
 export async function sourceSettings(
   source: SourceCluster,
   topic: SourceTopic,
@@ -91,7 +91,7 @@ export async function sourceSettings(
   });
 }
 
-/** The bytes on the leaders' disks, by topic; none when the source does not tell them. */
+/** Returns each topic's bytes on its leaders' disks. Empty if the source does not report them. */
 export async function sourceSizes(
   source: SourceCluster,
   partitions: readonly SourcePartition[],
@@ -122,7 +122,8 @@ export async function transactionalTopics(
     const answer = await source.call(leaderId, describeProducersApi, { topics });
     for (const { name, partitions: described } of answer.topics) {
       for (const { coordinatorEpoch, producerId } of described.flatMap((p) => p.activeProducers)) {
-        // Kafka knows a coordinator's epoch from a marker. Stratalog tells by the id.
+        // Kafka sets a coordinator epoch once it has seen a transaction marker. Stratalog uses a
+        // range of ids.
         if (coordinatorEpoch >= 0 || producerId >= TRANSACTIONAL_PRODUCER_ID_MIN) names.add(name);
       }
     }
@@ -131,7 +132,7 @@ export async function transactionalTopics(
   return names;
 }
 
-/** For facts that an import can do without. */
+/** Swallows a denied or unsupported request, for information that an import can do without. */
 export function ignoreRefusal(error: unknown): undefined {
   const { code } = CodedError.from(error);
   if (code !== "ACCESS_DENIED" && code !== "UNSUPPORTED_VERSION") throw error;

@@ -12,12 +12,15 @@ import { offsetOfPosting, type Posting, postingOf } from "./posting.ts";
 import { PostingList } from "./posting-list.ts";
 
 const ID_NAME = encodeUtf8(MESSAGE_ID_HEADER);
-/** The span of a compacted or malformed batch says little about its records. */
+/**
+ * Caps the initial capacity, because a compacted or malformed batch may span far more offsets than
+ * it has records.
+ */
 const FIRST_ROWS_MAX = 4_096;
 
-/** The keys and message ids of one batch. Offsets count from its first one. */
+/** The keys and message ids of one batch. Offsets are relative to the batch's base offset. */
 export class BatchPostings extends PostingList {
-  /** The first such key. None of them has a posting. */
+  /** The first key that belongs in another partition. Such keys get no posting. */
   misplaced: MisplacedKey | undefined;
   misplacedCount = 0;
 
@@ -35,7 +38,7 @@ export interface ScanRules {
   readonly settings: IndexSettings;
   readonly partition: number;
   readonly hasher: KeyHasher;
-  /** Whether every key counts as the partition's own, unchecked. */
+  /** Skips the check that each key belongs in this partition. */
   readonly trustsPlaces?: boolean;
 }
 
@@ -45,10 +48,12 @@ interface BatchFacts {
   readonly isInTransaction: boolean;
 }
 
-/** Scans are synchronous, so all share it. */
+/** One scanner is shared by all scans, which is safe because they are synchronous. */
 let bareKeys: BareKeys | undefined;
 
-/** Walks the records of an uncompressed batch. Undefined when they are malformed. */
+/**
+ * Collects the postings of an uncompressed batch. Returns undefined if its records are malformed.
+ */
 export function scanPostings(
   batch: BatchFacts,
   cursor: RecordCursor,

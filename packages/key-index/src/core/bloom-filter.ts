@@ -1,10 +1,10 @@
 import type { KeyHash } from "./key-hash.ts";
 
-/** Together these say yes for 0.8 % of the hashes that are not there. */
+/** These two values give a false-positive rate of 0.8 %. */
 const BITS_PER_HASH = 10;
 const PROBES = 7;
 
-/** An empty filter for at most so many hashes. Its size can be halved twice. */
+/** Creates an empty filter for up to `hashCountMax` hashes. Its size can be halved twice. */
 export function emptyFilter(hashCountMax: number): Uint8Array {
   return new Uint8Array(4 * Math.max(1, Math.ceil((hashCountMax * BITS_PER_HASH) / 32)));
 }
@@ -28,7 +28,10 @@ export function filterMayHave(filter: Uint8Array, hash: KeyHash): boolean {
   return true;
 }
 
-/** Folds a filter in half while it stays large enough: merged runs often share their hashes. */
+/**
+ * Halves a filter for as long as it stays large enough. A merged run often has fewer hashes than
+ * its inputs together.
+ */
 export function shrunkFilter(filter: Uint8Array, hashCount: number): Uint8Array {
   const half = filter.length / 2;
   if (!Number.isInteger(half) || 8 * half < hashCount * BITS_PER_HASH) return filter;
@@ -38,7 +41,7 @@ export function shrunkFilter(filter: Uint8Array, hashCount: number): Uint8Array 
   return shrunkFilter(folded, hashCount);
 }
 
-/** The first word is left out, because it orders the run. */
+/** Does not use the hash's first word, because that determines the order within a run. */
 function firstBitOf(hash: KeyHash, bitCount: number): number {
   return (hash[1] as number) % bitCount;
 }
@@ -47,7 +50,7 @@ function strideOf(hash: KeyHash, bitCount: number): number {
   return ((hash[2] as number) >>> 1) % bitCount;
 }
 
-/** The remainder of the sum, without a division. */
+/** Returns `(bit + stride) % bitCount` without a division. */
 function nextBit(bit: number, stride: number, bitCount: number): number {
   return bit + stride < bitCount ? bit + stride : bit + stride - bitCount;
 }

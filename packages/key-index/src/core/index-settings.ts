@@ -1,14 +1,16 @@
-/** What a partition's topic asks of its index. */
+/** A topic's settings for the indexes of its partitions. */
 export interface IndexSettings {
   /**
-   * "building" until every partition has shown that its keys are its own. Until then the index stops
-   * at a key that is not.
+   * "building" lasts until every partition has confirmed that all its keys belong in it. During
+   * that time the index stops at the first key that belongs in another partition.
    */
   readonly keys: "off" | "building" | "on";
-  /** Changes each time that keys are turned on. Runs of another build may lack keys. */
+  /**
+   * A number that changes whenever `index.keys` is turned on. Runs of another build may lack keys.
+   */
   readonly build: number;
   readonly partitionCount: number;
-  /** 0: message ids are not indexed. */
+  /** The deduplication window. With 0, message ids are not indexed. */
   readonly idWindowMs: number;
 }
 
@@ -16,17 +18,17 @@ export const NO_INDEX: IndexSettings = { keys: "off", build: 0, partitionCount: 
 
 /** Which postings a run has. */
 export interface RunContent {
-  /** The build of its keys; -1 without keys. */
+  /** The build that indexed the run's keys, or -1 if it has no keys. */
   readonly keyBuild: number;
   readonly hasIds: boolean;
 }
 
-/** What the runs have that are made under these settings. */
+/** Returns which postings the runs contain that are written under these settings. */
 export function runContentOf({ keys, build, idWindowMs }: IndexSettings): RunContent {
   return { keyBuild: keys === "off" ? -1 : build, hasIds: idWindowMs > 0 };
 }
 
-/** Whether an index that is open under one of the settings can go on under the other. */
+/** Whether both settings index the same things, so that an open index can switch between them. */
 export function hasSameContent(one: IndexSettings, other: IndexSettings): boolean {
   const [a, b] = [runContentOf(one), runContentOf(other)];
   return a.keyBuild === b.keyBuild && a.hasIds === b.hasIds;

@@ -1,10 +1,10 @@
 /**
- * 96 bits that stand for a key or a message id. Two of a billion are equal with a chance of 10⁻¹¹,
- * so nothing handles that. The lowest bit of the last word is 1 for a message id.
+ * A 96-bit hash of a key or a message id. Among a billion hashes, the chance of any collision is
+ * 10⁻¹¹, so collisions are not handled. The lowest bit of the last word is 1 for a message id.
  */
 export type KeyHash = Uint32Array;
 
-/** Two secret words. Without them no producer can make keys that collide. */
+/** Two secret words, so that a producer cannot craft keys that collide. */
 export type HashSeed = readonly [number, number];
 
 export const HASH_WORDS = 3;
@@ -24,8 +24,9 @@ export function compareHashes(a: KeyHash, b: KeyHash): number {
 const FINAL_ROUNDS = 3;
 
 /**
- * HalfSipHash-1-3, which needs only 32-bit arithmetic. Its one word of output is followed by two
- * more of its final state. They would tell of the seed, but no hash leaves its replica.
+ * HalfSipHash-1-3, which needs only 32-bit arithmetic. It outputs one word, to which two words of
+ * its final state are added. Those would leak information about the seed, but no hash ever leaves
+ * its replica.
  */
 export class KeyHasher {
   readonly #seed: Int32Array;
@@ -40,7 +41,9 @@ export class KeyHasher {
     return this.hashPart(kind, viewOf(bytes), 0, bytes.length);
   }
 
-  /** As `hash`, of some of the bytes. One loop keeps the state in registers. */
+  /**
+   * Like `hash`, for a range of bytes. It is written as one loop to keep the state in registers.
+   */
   hashPart(kind: "key" | "id", view: DataView, start: number, end: number): KeyHash {
     let a = this.#seed[0] as number;
     let b = this.#seed[1] as number;
@@ -78,7 +81,7 @@ export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
-/** The bytes that fill no word, little-endian, and the length in the top byte. */
+/** Packs the trailing bytes into a little-endian word, with the length in the top byte. */
 function lastWord(view: DataView, start: number, end: number, length: number): number {
   let word = length << 24;
   for (let at = start; at < end; at++) word |= view.getUint8(at) << (8 * (at - start));

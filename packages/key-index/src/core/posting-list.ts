@@ -1,7 +1,7 @@
 import { HASH_WORDS, type KeyHash } from "./key-hash.ts";
 import { offsetOfPosting, type Posting } from "./posting.ts";
 
-/** Hashes with their postings, in the order of their offsets. The arrays have room to spare. */
+/** Hashes with their postings, in offset order. The arrays may be longer than `count` needs. */
 export class PostingList {
   count = 0;
   hashes: Uint32Array;
@@ -40,7 +40,7 @@ export class PostingList {
     this.count += count;
   }
 
-  /** A list of the first rows, without room to spare. */
+  /** Returns a copy of the first `count` rows, without spare capacity. */
   head(count: number): PostingList {
     const head = new PostingList(0);
     head.hashes = this.hashes.slice(0, HASH_WORDS * count);

@@ -12,9 +12,10 @@ const FIRST_ROWS = 64;
 const NONE = -1;
 
 /**
- * The newest postings of a partition, in memory: 32 bytes a row. A hash table with linear probing
- * has each hash's newest row, and each row names the one before. Rows enter it at the next search,
- * so a follower, which never searches, only copies them.
+ * The newest postings of a partition, in memory, at 32 bytes a row. A hash table with linear
+ * probing points to each hash's newest row, and each row links to the previous row of its hash.
+ * Rows are only entered into the hash table at the next search, so a follower, which never
+ * searches, just copies them.
  */
 export class PostingTable {
   readonly fromOffset: number;
@@ -22,7 +23,7 @@ export class PostingTable {
   successor: PostingTable | undefined;
   #list: PostingList;
   #wasSparse = false;
-  /** The rows before it are in the hash table. */
+  /** How many of the first rows have been entered into the hash table. */
   #linkedCount = 0;
   #earlier = new Int32Array(0);
   #slots = new Int32Array(0);
@@ -44,7 +45,7 @@ export class PostingTable {
     };
   }
 
-  /** Like that of a list. Offsets must not decrease. */
+  /** See `PostingList.addRows`. Offsets must not decrease. */
   addRows(list: PostingList, firstRow: number, shift: number): void {
     this.#list.addRows(list, firstRow, shift);
   }
@@ -69,8 +70,8 @@ export class PostingTable {
   }
 
   /**
-   * Moves the rows from an offset on into a new table, its successor. That one also gets the
-   * memory, which it would otherwise have to grow again.
+   * Moves the rows from `offset` on into a new table, which becomes the successor. The successor
+   * takes over the arrays, so that it need not grow them again.
    */
   split(offset: number): PostingTable {
     const list = this.#list;
@@ -82,7 +83,7 @@ export class PostingTable {
     return this.successor;
   }
 
-  /** Frees the room to spare when it was mostly unused at this call and the one before. */
+  /** Frees spare capacity if most of it was unused both at this call and at the previous one. */
   shrinkIfSparse(): void {
     const { count, postings } = this.#list;
     const isSparse = postings.length > 4 * Math.max(count, FIRST_ROWS);
@@ -90,7 +91,7 @@ export class PostingTable {
     this.#wasSparse = isSparse;
   }
 
-  /** Newest first, which leaves the slots exactly as they were before each row came. */
+  /** Removes rows from the hash table, newest first, which restores each slot's earlier value. */
   #unlinkFrom(firstRow: number): void {
     while (this.#linkedCount > firstRow) {
       const row = --this.#linkedCount;

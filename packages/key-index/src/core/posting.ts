@@ -1,6 +1,7 @@
 /**
- * One record of a key or a message id: twice its offset, plus a flag. It sorts like its offset. The
- * flag marks a key's tombstone, and a message id that was sent in a transaction.
+ * Refers to one record that has a key or a message id. The value is twice the record's offset plus
+ * a flag, so postings sort by offset. For a key the flag marks a tombstone. For a message id it
+ * means that the record was sent in a transaction.
  */
 export type Posting = number;
 
@@ -23,11 +24,11 @@ export interface IndexSpan {
 }
 
 /**
- * Postings by ascending hash, and those of one hash newest first. Each step has at least one, all
- * of one hash; the next step may have that hash again.
+ * Iterates over postings by ascending hash, and newest first within a hash. Each step yields one or
+ * more postings of one hash. The next step may continue with the same hash.
  */
 export interface PostingCursor {
-  /** All are valid after `next` has returned true, until its next call. */
+  /** The fields are valid from when `next` returns true until its next call. */
   readonly hash: Uint32Array;
   /** The step's postings are those from `start` to before `end`. */
   readonly postings: Float64Array;

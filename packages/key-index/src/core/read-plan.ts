@@ -1,7 +1,7 @@
 import { compareHashes, type KeyHash } from "./key-hash.ts";
 import { blocksOf } from "./run-blocks.ts";
 
-/** Reading this many blocks that no search needs costs less than another read. */
+/** Reading up to this many unneeded blocks is cheaper than starting another read. */
 const GAP_BLOCKS_MAX = 8;
 
 /** One read of a run's blocks from `first` to before `end`, which serves several searches. */

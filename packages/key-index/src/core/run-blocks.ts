@@ -1,6 +1,7 @@
-// A run's postings lie in blocks of 4 KiB: a checksum, the number of bytes in use, then varints.
-// 0 is followed by a hash and a posting. Any other number is the distance to the next older posting
-// of the same hash. Each block begins with a hash, so it can be read alone.
+// A run stores its postings in blocks of 4 KiB. A block has a checksum, the number of bytes in use,
+// and then varints. A 0 is followed by a hash and its newest posting. Any other number is the
+// distance to the next older posting of the same hash. Each block begins with a hash, so it can be
+// read alone.
 import { crc32c } from "@stratalog/record-batch";
 import { compareHashes, HASH_WORDS, type KeyHash } from "./key-hash.ts";
 import type { Posting, PostingCursor } from "./posting.ts";
@@ -12,14 +13,16 @@ const HEADER_BYTES = 6;
 const ENTRY_BYTES_MAX = 1 + 4 * HASH_WORDS + 8;
 const LAST_ENTRY_POSITION = RUN_BLOCK_BYTES - ENTRY_BYTES_MAX;
 
-/** Bytes of the index that fail their checksum. They are made again from the log. */
+/**
+ * Thrown when a file of the index is damaged or missing. The index then rebuilds it from the log.
+ */
 export class IndexDamage extends Error {
   override readonly name = "IndexDamage";
 }
 
 /** Packs postings into blocks. */
 export class BlockPacker {
-  /** The first word of each block's first hash. */
+  /** The first word of each block's first hash. A search uses these to find its block. */
   readonly fences: number[] = [];
   readonly #full: Uint8Array[] = [];
   readonly #hash = new Uint32Array(HASH_WORDS);
@@ -37,7 +40,7 @@ export class BlockPacker {
     return this.#full.length;
   }
 
-  /** Packs a cursor's step up to `end`, in the cursor's order. False when the hash is the last one's. */
+  /** Packs a cursor's current postings up to `end`. Returns whether their hash is a new one. */
   add({ hash, postings, start }: PostingCursor, end: number): boolean {
     const isNew = this.#hashCount === 0 || compareHashes(hash, this.#hash) !== 0;
     if (isNew) {
@@ -80,7 +83,7 @@ export class BlockPacker {
     this.#posting = posting;
   }
 
-  /** Returns the first posting that the block has no room for. */
+  /** Writes postings as distances, and returns the index of the first one that did not fit. */
   #writeDistances(postings: Float64Array, start: number, end: number): number {
     const block = this.#block;
     let used = this.#used;
@@ -97,11 +100,11 @@ export class BlockPacker {
   }
 }
 
-/** Returns the position after it. */
+/** Returns the position after the varint. */
 function writeVarint(block: DataView, position: number, value: number): number {
   let at = position;
   let large = value;
-  // A bit operator keeps the low bits of any safe integer, but shifts only 32 of them.
+  // Bit operators keep the low bits of any safe integer, but shifts work on only 32 bits.
   for (; large > 0x7fff_ffff; large = Math.floor(large / 0x80)) block.setUint8(at++, large | 0x80);
   let rest = large | 0;
   for (; rest >= 0x80; rest >>= 7) block.setUint8(at++, rest | 0x80);
@@ -140,8 +143,8 @@ export class BlockCursor implements PostingCursor {
   }
 
   /**
-   * Steps to the next entry of a hash. False when there is none: the cursor then stands before the
-   * first greater hash. No block before `block` has the hash, so those are not opened.
+   * Advances to the next entry of `hash`, skipping the blocks before `block` without opening them.
+   * Returns false if there is none, and leaves the cursor before the first greater hash.
    */
   nextOf(hash: KeyHash, block: number): boolean {
     if (block - this.#firstBlock >= this.#openedCount) {
@@ -156,7 +159,7 @@ export class BlockCursor implements PostingCursor {
         view.getUint32(start + 4) - (hash[1] as number) ||
         view.getUint32(start + 8) - (hash[2] as number);
       if (order >= 0) return order === 0 && this.next();
-      // The first posting may be 0. After it, only the mark of the next hash is a zero byte.
+      // The first posting may be 0. After it, a zero byte can only be the start of the next hash.
       let position = start + 4 * HASH_WORDS + 1;
       while (position < this.#blockEnd && bytes[position] !== 0) position++;
       this.#position = position;
@@ -164,7 +167,7 @@ export class BlockCursor implements PostingCursor {
     return false;
   }
 
-  /** Up to the next hash, or the end of the block. */
+  /** Reads postings up to the next hash or the end of the block. */
   #readPostings(): void {
     const bytes = this.#bytes;
     let { postings } = this;
@@ -205,7 +208,7 @@ export class BlockCursor implements PostingCursor {
   }
 }
 
-/** The blocks from `first` to before `end` may have a hash. */
+/** Returns the range of blocks that may contain a hash. `end` is exclusive. */
 export function blocksOf(fences: Uint32Array, hash: KeyHash): { first: number; end: number } {
   const word = hash[0] as number;
   return { first: Math.max(0, countBelow(fences, word) - 1), end: countBelow(fences, word + 1) };
@@ -222,7 +225,7 @@ function countBelow(fences: Uint32Array, word: number): number {
   return low;
 }
 
-/** The block's number is part of it, so that a block in the wrong place fails too. */
+/** The checksum includes the block's number, so that a block in the wrong place fails it too. */
 function checksumOf(bytes: Uint8Array, start: number, number: number): number {
   return (crc32c(bytes, start + USED_POSITION, start + RUN_BLOCK_BYTES) ^ number) >>> 0;
 }

@@ -17,8 +17,8 @@ export class RunBuilder {
   }
 
   /**
-   * Takes a cursor's step. No other input's posting belongs between its postings, because the spans
-   * of inputs do not overlap.
+   * Adds a cursor's current postings. The inputs cover disjoint offsets, so no posting of another
+   * input can belong between them.
    */
   take(cursor: PostingCursor): void {
     const end = this.#keptEnd(cursor);
@@ -27,7 +27,7 @@ export class RunBuilder {
     this.#postingCount += end - cursor.start;
   }
 
-  /** The blocks that were not taken yet, and the footer. */
+  /** Returns the blocks that have not been taken from the packer yet, followed by the footer. */
   finish(origin: RunOrigin): readonly Uint8Array[] {
     this.packer.seal();
     const { hashCount } = this.packer;

@@ -8,10 +8,12 @@ import type { IndexSpan } from "./posting.ts";
 import { IndexDamage, RUN_BLOCK_BYTES } from "./run-blocks.ts";
 import type { TimeMark } from "./time-marks.ts";
 
-/** What a run was made of. It has the postings of all records in its span. */
+/** Describes what a run indexes: every record in its span. The keys are stored, as JSON. */
 export interface RunOrigin extends IndexSpan, RunContent {
   readonly seed: HashSeed;
-  /** Leader epoch of the span's last offset. With another one the log is not the indexed one. */
+  /**
+   * The leader epoch of the span's last offset. If the log has another, the run is of another log.
+   */
   readonly lastEpoch: number;
   readonly marks: readonly TimeMark[];
 }
@@ -68,7 +70,7 @@ export function runFooterPosition(trailer: Uint8Array, fileBytes: number): numbe
   return position;
 }
 
-/** A later release's run counts as damaged too: nothing is lost by making it again. */
+/** A run from a later release is treated as damaged, because rebuilding it loses nothing. */
 export function decodeRunFooter(bytes: Uint8Array): RunFooter {
   const { blockCount, filterBytes, checksum } = readTrailer(bytes);
   if (checksum !== crc32c(bytes, 0, bytes.length - 4)) {

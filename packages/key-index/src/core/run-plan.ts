@@ -4,14 +4,14 @@ import { isFlagged, offsetOfPosting, type IndexSpan, type PostingCursor } from "
 const MERGED_RUNS = 4;
 const RUN_NAME = /^(\d{16})-(\d{16})\.run$/;
 
-/** The names are the list of the runs: a finished run is renamed to its span. */
+/** A finished run is named after its offsets, so the directory listing is the list of runs. */
 export function runName({ fromOffset, endOffset }: IndexSpan): string {
   return `${String(fromOffset).padStart(16, "0")}-${String(endOffset).padStart(16, "0")}.run`;
 }
 
 /**
- * The runs among a directory's names that follow each other from the log start on. Where a merge
- * was cut short, both its result and its inputs are there, and the result is taken.
+ * Picks the consecutive runs from a directory's names, beginning at the log start. After an
+ * interrupted merge both its result and its inputs exist, and the result is picked.
  */
 export function runChain(names: readonly string[], logStartOffset: number): readonly IndexSpan[] {
   const spans = names
@@ -30,8 +30,9 @@ export function runChain(names: readonly string[], logStartOffset: number): read
 }
 
 /**
- * The neighbours to merge next: the newest four of which the oldest is no larger than the others
- * together. So the number of runs, and of merges of one posting, grows with the logarithm.
+ * Picks the runs to merge next: the newest four neighbours of which the oldest is no larger than
+ * the other three together. The number of runs, and how often a posting is merged, then grow
+ * logarithmically.
  */
 export function nextMerge<Run>(
   runs: readonly Run[],
@@ -45,20 +46,21 @@ export function nextMerge<Run>(
   return undefined;
 }
 
-/** Which postings a new run can do without. */
+/** The offsets that decide which postings a new run can omit. */
 export interface Obsolete {
   readonly logStartOffset: number;
-  /** Message ids below it have left their window. */
+  /** Message ids below this offset have left the deduplication window. */
   readonly windowStartOffset: number;
-  /** Compaction has left one record of each key below it. */
+  /** Below this offset, compaction has left one record for each key. */
   readonly cleanOffset: number;
-  /** Tombstones below it are removed from the log, and no older run has their keys. */
+  /** Tombstones below this offset are gone from the log, and no older run has their keys. */
   readonly tombstonesRemovedBelow: number;
 }
 
 /**
- * Decides where the postings that stay end in a cursor's step; only the oldest ever go. It must see
- * all steps, in their order.
+ * Returns a function that is given each step of a cursor, in order, and returns the end of the
+ * postings to keep. Postings are sorted newest first and only the oldest become obsolete, so one
+ * index is enough.
  */
 export function postingSieve(obsolete: Obsolete): (step: PostingCursor) => number {
   const { logStartOffset, windowStartOffset, cleanOffset, tombstonesRemovedBelow } = obsolete;
@@ -70,7 +72,7 @@ export function postingSieve(obsolete: Obsolete): (step: PostingCursor) => numbe
     let end = stepEnd;
     while (end > start && offsetOfPosting(postings[end - 1] as number) < keptOffset) end--;
     if (end === stepEnd || isId) return end;
-    // Compaction has left the newest of the others.
+    // Of the postings below the clean offset, compaction has kept only the newest.
     const clean = postings[end] as number;
     const offset = offsetOfPosting(clean);
     if (offset < logStartOffset || (hasClean && compareHashes(hash, lastClean) === 0)) return end;

@@ -8,8 +8,9 @@ const BUCKET_BITS_MAX = 17;
 const INSERTED_ROWS_MAX = 32;
 
 /**
- * The rows of a table in the order of a run. Hashes are spread evenly, so one pass by their first
- * bits leaves most buckets with a single hash. The others are sorted on arrival.
+ * Iterates over a table's rows in the order that a run needs. Hashes are evenly distributed, so one
+ * bucket sort by their first bits leaves most buckets with a single hash. The other buckets are
+ * sorted when the cursor reaches them.
  */
 export class SortedRows implements PostingCursor {
   readonly hash = new Uint32Array(HASH_WORDS);
@@ -17,7 +18,7 @@ export class SortedRows implements PostingCursor {
   readonly start = 0;
   end = 0;
   readonly #rows: PostingRows;
-  /** By bucket, and within one newest first. */
+  /** Row numbers, grouped by bucket, and newest first within a bucket. */
   readonly #order: Int32Array;
   /** Where each bucket ends in `#order`. */
   readonly #ends: Int32Array;
@@ -85,7 +86,7 @@ function fillBuckets(
   for (let row = 0; row < order.length; row++) {
     (ends[(hashes[HASH_WORDS * row] as number) >>> shift] as number)++;
   }
-  // For now each has the start of its bucket. Filling moves it to the end.
+  // Set each entry of `ends` to the start of its bucket. Filling the bucket moves it to the end.
   for (let bucket = 0, start = 0; bucket < ends.length; bucket++) {
     const count = ends[bucket] as number;
     ends[bucket] = start;

@@ -4,13 +4,13 @@ export interface TimeMark {
   readonly wallMs: number;
 }
 
-/** A message id is known for its window, and up to this share of it longer. */
+/** A message id may be remembered for up to 1/64 of the window longer than the window. */
 const MARKS_PER_WINDOW = 64;
 
 /**
- * The offset below which records are older than the window of message ids. Their own timestamps
- * cannot tell: a producer sets them, and an import has old ones. A record without a mark counts as
- * new, so a lost mark only makes a window longer.
+ * Returns the offset below which records are older than the deduplication window. Record timestamps
+ * are of no use here, because producers set them and imported records have old ones. A record
+ * without a mark counts as new, so losing a mark only lengthens the window.
  */
 export function windowStart(marks: readonly TimeMark[], nowMs: number, windowMs: number): number {
   return marks.reduce(
@@ -20,7 +20,7 @@ export function windowStart(marks: readonly TimeMark[], nowMs: number, windowMs:
   );
 }
 
-/** The marks with a new one, if it is due, and without those that the window has passed. */
+/** If a new mark is due, adds it and drops the marks that have left the window. */
 export function withMark(
   marks: readonly TimeMark[],
   now: TimeMark,

@@ -9,20 +9,23 @@ import { KnownMessageIds, orNotReady, wrongRevision } from "./index-errors.ts";
 import type { Lookup, Lookups } from "./posting-store.ts";
 import type { ReplicaIndex } from "./replica-index.ts";
 
-/** An id has several postings only after aborts, or when a producer of Kafka has repeated it. */
+/**
+ * An id has several postings only after aborted transactions, or if a Kafka producer repeated it.
+ */
 const ID_POSTINGS_MAX = 64;
 
-/** The revision of a key whose newest posting this is. */
+/** Returns a key's revision, given its newest posting. */
 export function revisionOf(newest: Posting | undefined): KeyRevision {
   return newest === undefined || isFlagged(newest) ? "none" : offsetOfPosting(newest);
 }
 
 /**
- * Decides whether a batch meets its condition and has only new message ids. The disk is read first.
- * `check` then looks at memory again, in the turn of the proposal, so nothing comes between.
+ * Checks that a batch's key is at the expected revision, and that its message ids are new.
+ * `prepare` reads the disk first. `check` then adds what is in memory, and runs synchronously with
+ * the proposal, so no other batch can get in between.
  */
 export class BatchVerdict {
-  /** The newest record that the refusal rests on. It may not be committed yet. */
+  /** The offset of the newest record that caused a refusal. It may not be committed yet. */
   seenOffset = -1;
   readonly #state: PartContext["state"];
   readonly #index: ReplicaIndex;
@@ -30,12 +33,14 @@ export class BatchVerdict {
   readonly #key: KeyHash | undefined;
   readonly #head: Lookup | undefined;
   readonly #ids: Lookups;
-  /** For each of the ids, its record's place in the batch. */
+  /** For each message id, the index of its record in the batch. */
   readonly #idPlaces: readonly number[];
-  /** The batches of ids that were sent in transactions; undefined when compaction has removed it. */
+  /** The batches that contain transactional ids, or undefined where compaction has removed one. */
   readonly #batches = new Map<Posting, Uint8Array | undefined>();
 
-  /** Throws for a batch that can have no condition, or that repeats an id. */
+  /**
+   * Throws if the batch repeats a message id, or expects a revision without having exactly one key.
+   */
   constructor(
     { state }: PartContext,
     index: ReplicaIndex,
@@ -66,14 +71,17 @@ export class BatchVerdict {
     this.#idPlaces = [...ids.keys()];
   }
 
-  /** Reads what `check` needs of the disk. Undefined when that is nothing. */
+  /** Reads from the disk what `check` needs. Returns undefined if there is nothing to read. */
   prepare(): Promise<void> | undefined {
     const searches = [this.#head, this.#ids].flatMap((one) => one?.ready ?? []);
     if (searches.length === 0 && this.#transactionalIds().length === 0) return undefined;
     return Promise.all(searches).then(() => this.#readBatches());
   }
 
-  /** Throws the refusal. Ids come first: the retry of a stored append no longer meets its condition. */
+  /**
+   * Throws if the batch must be refused. Message ids are checked first, because the retry of a
+   * stored append no longer matches its expected revision.
+   */
   check(): void {
     const known = new Map<number, number>();
     const { idSpan } = this.#index;
@@ -94,8 +102,8 @@ export class BatchVerdict {
   }
 
   /**
-   * Throws when the known ids of a conditional append are those of another key. Its writer would
-   * otherwise take the append for stored, at a revision that its key never had.
+   * Throws if a conditional append's message ids were stored under another key. Otherwise the
+   * writer would believe that its append was stored, at a revision that its key never had.
    */
   async checkSameKey({ offsets }: KnownMessageIds): Promise<void> {
     if (this.#key === undefined) return;
@@ -128,7 +136,11 @@ export class BatchVerdict {
     }
   }
 
-  /** Whether the record of an id is stored for good, or falls together with this batch. */
+  /**
+   * Whether an earlier record with the same id makes this one a duplicate. It does if it is
+   * committed, or if it is in the same transaction as this batch. Throws if it is in another open
+   * transaction.
+   */
   #counts(posting: Posting): boolean {
     if (!isFlagged(posting)) return true;
     const { transactions, name } = this.#state;

@@ -4,9 +4,9 @@ import type { KeyedRequest, KeyRevision } from "../ports/partition-keys.ts";
 
 const SHOWN_BYTES_MAX = 100;
 
-/** A batch was not stored because the window has some of its message ids. */
+/** A batch was not stored, because some of its message ids are in the deduplication window. */
 export class KnownMessageIds extends CodedError {
-  /** The stored offset by the record's place in the batch. */
+  /** Maps the index of each duplicate in the batch to the offset of the original. */
   readonly offsets: ReadonlyMap<number, number>;
 
   constructor(name: string, offsets: ReadonlyMap<number, number>) {
@@ -14,7 +14,7 @@ export class KnownMessageIds extends CodedError {
     this.offsets = offsets;
   }
 
-  /** `CodedError` matches by fields, which every other error with a code has too. */
+  /** Overridden because `CodedError` recognises instances by fields that all coded errors have. */
   static override [Symbol.hasInstance](value: unknown): value is KnownMessageIds {
     return CodedError.is(value) && "offsets" in value;
   }
@@ -24,7 +24,7 @@ export function indexNotReady(name: string, cause?: unknown): CodedError {
   return new CodedError("INDEX_NOT_READY", `the index of ${name} is catching up; retry`, { cause });
 }
 
-/** A search of the runs whose failure is INDEX_NOT_READY. Undefined stays undefined. */
+/** Turns a failed search of the runs into INDEX_NOT_READY. Passes undefined through. */
 export function orNotReady(name: string, search: Promise<void> | undefined) {
   return search?.catch((error: unknown) => {
     throw indexNotReady(name, error);
@@ -42,7 +42,7 @@ export function wrongRevision(expected: KeyedRequest["expected"], actual: KeyRev
   });
 }
 
-/** The beginning of a key, as text for people. */
+/** Returns the beginning of a key as a string, for messages. */
 export function shownKey(key: Uint8Array): string {
   return decodeUtf8(key.subarray(0, SHOWN_BYTES_MAX));
 }

@@ -2,16 +2,16 @@ import type { Timers, Random } from "@stratalog/base";
 import type { MakeRun } from "./make-run.ts";
 import type { RunPlace } from "./posting-store.ts";
 
-/** When the newest postings are written as a run. */
+/** The newest postings are written as a run when they reach either of these limits. */
 export interface IndexLimits {
   readonly tableRows: number;
-  /** Bytes of log that a restart reads again. */
+  /** Limits how many bytes of the log must be read again after a crash. */
   readonly tableLogBytes: number;
 }
 
 export const INDEX_LIMITS: IndexLimits = { tableRows: 131_072, tableLogBytes: 64 * 1024 * 1024 };
 
-/** What writes the runs of a broker, and when. */
+/** Writes the runs of all of a broker's indexes. */
 export interface RunMaker {
   readonly makeRun: MakeRun;
   readonly limits?: Partial<IndexLimits> | undefined;
@@ -22,9 +22,9 @@ export interface RunMaker {
 export interface IndexOptions extends RunPlace {
   readonly timers: Timers;
   readonly random: Random;
-  /** The same batch without compression. A batch that stays compressed is unreadable. */
+  /** Decompresses a batch. If the result is still compressed, the batch is unreadable. */
   readonly inflate: (batch: Uint8Array) => Promise<Uint8Array>;
-  /** Whether the tables of all indexes of the broker have more rows than they should. */
+  /** Whether the in-memory tables of all the broker's indexes together have too many rows. */
   readonly isShortOfMemory?: () => boolean;
   /** Called after each maintenance, so that the broker can read the index's status. */
   readonly onMaintained?: () => void;

@@ -42,7 +42,7 @@ export class IndexPart implements KeyedPart, PartitionKeys {
   #appends: KeyedAppends | undefined;
   #settings = NO_INDEX;
   #index: ReplicaIndex | undefined;
-  /** Closes the old index and opens the new one. It never rejects. */
+  /** Set while the old index is being closed and the new one opened. It never rejects. */
   #reopening: Promise<ReplicaIndex | undefined> | undefined;
   #stopListening: (() => void) | undefined;
 
@@ -51,7 +51,7 @@ export class IndexPart implements KeyedPart, PartitionKeys {
     this.#options = options;
   }
 
-  /** Nothing removes a record while its message id counts. */
+  /** Records from this offset on are in the deduplication window, and must not be removed. */
   get firstNeededOffset(): number | undefined {
     if (this.#settings.idWindowMs === 0) return undefined;
     return this.#index?.idSpan.fromOffset ?? 0;
@@ -81,7 +81,10 @@ export class IndexPart implements KeyedPart, PartitionKeys {
     return isIndexed(this.#settings) && this.#index?.follower.hasBacklog !== false;
   }
 
-  /** How a build has ended in this partition; undefined before that, and except on the leader. */
+  /**
+   * The result of building the index in this partition. Only the leader has one, once it is
+   * finished.
+   */
   get buildOutcome(): "complete" | MisplacedKey | undefined {
     const { replication } = this.#context.state;
     const index = this.#reopening === undefined ? this.#index : undefined;
@@ -122,7 +125,7 @@ export class IndexPart implements KeyedPart, PartitionKeys {
     }
     if (request.expected === undefined && request.checksIds !== true)
       return replica.produce(request);
-    // Services refuse this by the metadata, which they may have seen a moment earlier.
+    // The services refuse such requests too, but may have checked just before the settings changed.
     return replica.produce({ ...request, refusal: indexNotReady(this.#context.state.name) });
   }
 
@@ -130,7 +133,7 @@ export class IndexPart implements KeyedPart, PartitionKeys {
     const replica = present(this.#replica, "the replica of an index");
     const { offset: endOffset } = await replica.listOffset("latest");
     const index = await (this.#reopening ?? this.#index);
-    // The index hears of a commit at the end of the turn.
+    // The index is only told of commits at the end of the event-loop iteration, so update it now.
     index?.wake();
     const hasKeys = this.#settings.keys !== "off";
     if (!hasKeys || index === undefined || index.follower.committedOffset < endOffset) {
@@ -138,7 +141,8 @@ export class IndexPart implements KeyedPart, PartitionKeys {
     }
     const reader = new KeyReader(this.#context, this.#options, index, { ...request, endOffset });
     const result = await reader.read();
-    // A successor may have put runs with other hashes under the names that the read knew.
+    // If the index was reopened, the files that were read may have been replaced, with another
+    // seed.
     if (this.#index !== index) throw indexNotReady(this.#context.state.name);
     return result;
   }
@@ -158,7 +162,7 @@ export class IndexPart implements KeyedPart, PartitionKeys {
     return undefined;
   }
 
-  /** The log is replaced, and begins later. The index skips what it no longer has. */
+  /** Nothing to do: the new log starts at a later offset, and the index skips ahead to it. */
   restore(): void {}
 
   dropProposed(): void {
@@ -189,7 +193,8 @@ export class IndexPart implements KeyedPart, PartitionKeys {
       return;
     }
     const index = await ReplicaIndex.open(this.#context, this.#options, settings);
-    // The settings may have changed meanwhile. If so much that it matters, another opening follows.
+    // The settings may have changed meanwhile. If they index other things, another reopening
+    // follows.
     if (hasSameContent(settings, this.#settings)) {
       index.rules = { ...index.rules, settings: this.#settings };
     }

@@ -13,17 +13,17 @@ import { orNotReady } from "./index-errors.ts";
 import type { IndexOptions } from "./index-options.ts";
 import type { ReplicaIndex } from "./replica-index.ts";
 
-/** Reads of the log that are in flight together. A cold read waits for the disk once for all. */
+/** How many reads of the log run concurrently, so that their waits for the disk overlap. */
 const PARALLEL_READS = 16;
 
-/** One read of a key's records below a committed offset that the index has reached. */
+/** One read of a key's records. Its end offset must be committed and indexed. */
 export class KeyReader {
   readonly #state: PartContext["state"];
   readonly #options: IndexOptions;
   readonly #index: ReplicaIndex;
   readonly #request: KeyReadRequest;
   readonly #whole: IndexSpan;
-  /** Each gives the memory of a batch back to the log. */
+  /** Callbacks that return the memory of read batches to the log. */
   readonly #releases: (() => void)[] = [];
 
   constructor(
@@ -54,7 +54,10 @@ export class KeyReader {
     return { ...page, liveOffset: await this.#afterNewestTombstone(oldestOffset) };
   }
 
-  /** 0 when the key has no tombstone from an offset on. Holds the postings of one run at a time. */
+  /**
+   * Returns the offset after the key's newest tombstone at or above `oldestOffset`, or 0 if there
+   * is none. It searches one run at a time to limit memory.
+   */
   async #afterNewestTombstone(oldestOffset: number): Promise<number> {
     const ends = this.#index.store.runs.map(({ facts }) => facts.endOffset);
     let { endOffset } = this.#whole;
@@ -76,7 +79,7 @@ export class KeyReader {
     return this.#find({ ...this.#whole, endOffset }, maxRecords + 1);
   }
 
-  /** A run has a key's postings newest first, so this takes whole runs, oldest first. */
+  /** A run stores a key's postings newest first, so this reads whole runs and reverses each. */
   async #forwards(): Promise<readonly Posting[]> {
     const { fromOffset: wanted = 0, maxRecords } = this.#request;
     const { endOffset: wholeEnd } = this.#whole;
@@ -102,7 +105,10 @@ export class KeyReader {
     return lookup.postings(span);
   }
 
-  /** The records at offsets, and how many of the offsets that covers. Some may be compacted away. */
+  /**
+   * Reads the records at `offsets` up to the byte limit, and returns how many offsets it covered.
+   * Some of the records may have been compacted away.
+   */
   async #records(offsets: readonly number[]) {
     const batches: Uint8Array[] = [];
     let [count, bytes] = [0, 0];
@@ -112,14 +118,14 @@ export class KeyReader {
     while (count < offsets.length && bytes < this.#request.maxBytes) {
       const offset = offsets[count] as number;
       if (storedAt(offset) === undefined) {
-        // Neighbouring offsets are mostly one append, and so one batch.
+        // Consecutive offsets usually come from one append, so read only the first one's batch.
         const firsts = offsets
           .slice(count, count + 4 * PARALLEL_READS)
           .filter((one, at, all) => Math.abs(one - (all[at - 1] ?? Infinity)) > 1);
         this.#releaseBatches();
         const reads = firsts.slice(0, parallelCount).map((one) => this.#batchAt(one));
         stored.splice(0, Infinity, ...(await Promise.all(reads)).flat());
-        // A key with many records in each batch would have every batch read many times.
+        // If several reads returned the same batch, parallel reads only repeat work for this key.
         const distinct = new Set(stored.map((batch) => baseOffsetOf(batch, 0)));
         if (distinct.size < stored.length) parallelCount = 1;
       }
@@ -148,7 +154,7 @@ export class KeyReader {
     return read.batches;
   }
 
-  /** The result shares no memory with the batch. */
+  /** Copies the records at `offsets` into a new batch that shares no memory with the original. */
   async #cut(batch: Uint8Array, offsets: readonly number[]): Promise<Uint8Array | undefined> {
     const isPlain = compressionTypeOf(batch, 0) === "none";
     const isWhole = offsets.length === endOffsetOf(batch, 0) - baseOffsetOf(batch, 0);

@@ -23,22 +23,23 @@ interface Prepared {
   readonly verdict?: BatchVerdict | undefined;
 }
 
-/** What the topic asks for now, and the index unless it is not open. */
+/** The topic's current settings, and the index if it is open. */
 interface CurrentIndex {
   readonly settings: IndexSettings;
   readonly index: ReplicaIndex | undefined;
 }
 
-/** For postings that no index takes. */
+/** Used when no index is open. The postings are then discarded, so the seed does not matter. */
 const ANY_HASHER = new KeyHasher([0, 0]);
 
 type Replica = Pick<PartitionService, "produce" | "onAvailable">;
 
 /**
- * The way of batches into a partition that has an index. Each is opened once, for its keys' places,
- * its condition, its message ids and the index. Batches wait for a thread or the disk side by side,
- * and reach the partition in order. A refused one goes there too: the partition tracks its
- * sequence, and answers it if it is a retry.
+ * Appends batches to a partition that has an index. Each batch is decoded once, to check its keys'
+ * partition, its expected revision and its message ids, and to index it. Batches wait for
+ * decompression or the disk concurrently, but reach the partition in order. A refused batch is
+ * passed on too, because the partition tracks its sequence number and recognises it if it is a
+ * retry.
  */
 export class KeyedAppends {
   readonly #context: PartContext;
@@ -66,7 +67,7 @@ export class KeyedAppends {
     index: ReplicaIndex | undefined | Promise<ReplicaIndex | undefined>,
   ): Promise<ProduceResult> {
     const refuse = (error: unknown): Prepared => ({
-      // Waiting in the partition cures no failure of a thread or the disk.
+      // Waiting for room in the partition would not fix a failed decompression or disk read.
       request: { ...request, waitsForRoom: false, refusal: CodedError.from(error) },
     });
     let prepared: Prepared | Promise<Prepared>;
@@ -91,7 +92,7 @@ export class KeyedAppends {
     const { batch } = request;
     if (batch.length < BATCH_HEADER_BYTES) return { request };
     if (index === undefined && needsVerdict(request)) throw indexNotReady(name);
-    // An index that could not be opened is built later, and would miss a misplaced key.
+    // Check partitions even without an open index, because a later rebuild does not check them.
     const rules = index?.rules ?? {
       settings: this.#current().settings,
       partition,
@@ -154,7 +155,9 @@ export class KeyedAppends {
     });
   }
 
-  /** A refusal must not tell of a record that may still be lost. */
+  /**
+   * Waits until `offset` is committed. A refusal must not reveal a record that may still be lost.
+   */
   #committed(offset: number, term: number, { timeoutMs }: ProduceRequest): Promise<void> {
     const { state, deadlines } = this.#context;
     return new Promise((resolve, reject) => {
@@ -187,7 +190,7 @@ function needsVerdict({ expected, checksIds }: KeyedRequest): boolean {
   return expected !== undefined || checksIds === true;
 }
 
-/** Goes on at once when there is nothing to wait for. */
+/** Like `then`, but calls `next` synchronously if the value is not a promise. */
 function andThen<T, U>(value: T | Promise<T>, next: (value: T) => U | Promise<U>): U | Promise<U> {
   return value instanceof Promise ? value.then(next) : next(value);
 }

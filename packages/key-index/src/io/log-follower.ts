@@ -7,26 +7,27 @@ import type { IndexOptions } from "./index-options.ts";
 import { postingsOf } from "./open-postings.ts";
 import type { PostingStore } from "./posting-store.ts";
 
-/** What is indexed in one turn of the event loop. */
+/** How many bytes of the log are indexed in one event-loop iteration. */
 const READ_BYTES = 256 * 1024;
-/** All followers share it: a store has copied its rows before anything is awaited. */
+/** A buffer that all followers share. That is safe because its rows are copied before any await. */
 const SCANNED = new BatchPostings(0);
 
-/** What a follower takes from its index. */
+/** What a `LogFollower` needs from its index. */
 export interface FollowerHost {
   readonly rules: ScanRules;
-  /** Records below it need no postings. */
+  /** Records below this offset need not be indexed. */
   readonly firstOffset: number;
-  /** Whether the store takes no more until its table is written. */
+  /** Whether the store must write its table before it can take more postings. */
   readonly isFull: boolean;
 }
 
 /**
- * Feeds a store with the records of a replica's log. It reads committed ones. A leader also passes
- * in what it proposes, so that a condition sees the batches before it, and none is walked twice.
+ * Keeps a posting store up to date with a replica's log by reading committed records. A leader also
+ * passes in the batches that it proposes. A revision check then sees the uncommitted batches before
+ * it, and no batch is decoded twice.
  */
 export class LogFollower {
-  /** Where a building index has stopped. */
+  /** The misplaced key at which a build has stopped. */
   misplaced: MisplacedKey | undefined;
   /** Bytes of the batches that were indexed. */
   indexedBytes = 0;
@@ -53,7 +54,7 @@ export class LogFollower {
     this.#committedOffset = context.state.highWatermark;
   }
 
-  /** The store's postings below it are those of committed records. */
+  /** The store's postings below this offset belong to committed records. */
   get committedOffset(): number {
     return Math.min(this.#committedOffset, this.#store.endOffset);
   }
@@ -61,7 +62,8 @@ export class LogFollower {
   /** Call it whenever the high watermark or the role may have changed. */
   observe(): void {
     const { replication, highWatermark } = this.#state;
-    // Another leader's records may be committed at the offsets of this one's proposals.
+    // In a new term, another leader's records may be committed at the offsets that this one
+    // proposed.
     if (replication.term !== this.#term) this.dropProposed();
     this.#term = replication.term;
     this.#committedOffset = highWatermark;
@@ -79,7 +81,7 @@ export class LogFollower {
     this.#store.truncate(this.#committedOffset);
   }
 
-  /** Whether records wait to be read. None do behind a misplaced key. */
+  /** Whether there are records to read. False while a misplaced key has stopped the build. */
   get hasBacklog(): boolean {
     const isStopped =
       this.misplaced !== undefined && this.misplaced.offset >= this.#host.firstOffset;
@@ -101,7 +103,7 @@ export class LogFollower {
       const scanned = postingsOf(batch, this.#rules, this.#options.inflate, SCANNED);
       const postings = scanned instanceof Promise ? await scanned : scanned;
       const span = { fromOffset: baseOffsetOf(batch, 0), endOffset: endOffsetOf(batch, 0) };
-      // No reader can get at the records of a malformed batch.
+      // Skip a malformed batch, since no reader can get its records either.
       if (postings === undefined) continue;
       if (this.#stopsAt(postings, span)) return;
       store.add(postings, span);
@@ -112,13 +114,18 @@ export class LogFollower {
     this.#takeProposed();
   }
 
-  /** Once the index is on, a build or a leader has checked the place of every stored key. */
+  /**
+   * Once the index is on, the build or a leader has already checked every stored key's partition.
+   */
   get #rules(): ScanRules {
     const { settings, partition, hasher } = this.#host.rules;
     return { settings, partition, hasher, trustsPlaces: settings.keys === "on" };
   }
 
-  /** The head of a key must not be undecided. A message id is flagged instead. */
+  /**
+   * Keys are indexed only up to the stable offset, because a revision must not depend on an open
+   * transaction. Message ids can go further, since their postings are flagged.
+   */
   get #readEndOffset(): number {
     const state = this.#state;
     const endOffset = this.#host.rules.settings.keys === "off" ? Infinity : state.stableOffset;

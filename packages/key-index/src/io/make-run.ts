@@ -22,7 +22,7 @@ export interface RunJob {
 /** Resolves once the run is durable under its name. Rejects with `IndexDamage` for a bad input. */
 export type MakeRun = (job: RunJob) => Promise<void>;
 
-/** One input of a run, at the step that comes next. */
+/** One input of a run. Its cursor is at the next step to write. */
 interface Input {
   cursor: PostingCursor;
   readonly later?: AsyncIterator<PostingCursor, undefined>;
@@ -49,7 +49,7 @@ export async function makeRun(fileSystem: FileSystem, job: RunJob): Promise<void
     }
     await handle.dataSync();
   } catch (error) {
-    // On a full disk the log needs this space. The caller needs the first failure.
+    // Remove the partial file, since the log may need the space. Report only the original error.
     await fileSystem.remove(unfinished).catch(() => {});
     throw error;
   } finally {
@@ -59,7 +59,7 @@ export async function makeRun(fileSystem: FileSystem, job: RunJob): Promise<void
   await fileSystem.syncDirectory(directory);
 }
 
-/** Only the class of `IndexDamage` passes between threads. */
+/** Converts errors here, because only an `IndexDamage` keeps its class when it crosses threads. */
 function openInput(fileSystem: FileSystem, directory: string, span: IndexSpan): Promise<RunFile> {
   return RunFile.open(fileSystem, directory, span).catch((error: unknown) => {
     throw asDamage(error);
@@ -96,7 +96,7 @@ async function write(
   await handle.write(builder.finish(origin), position);
 }
 
-/** Moves an input to the first step of its next blocks. False at its end. */
+/** Loads an input's next blocks and moves to their first step. Returns false at the input's end. */
 async function refill(input: Input): Promise<boolean> {
   const cursor = (await input.later?.next())?.value;
   if (cursor === undefined) return false;

@@ -20,47 +20,47 @@ export interface RunPlace {
 
 /** Which stored runs can be used. */
 export interface WantedRuns {
-  /** Records below it need no postings. */
+  /** Records below this offset need not be indexed. */
   readonly firstOffset: number;
-  /** Runs that together end below it are of no use. */
+  /** If the runs together end below this offset, all of them are discarded. */
   readonly leastEndOffset: number;
-  /** Whether a run belongs to the log and the settings of today. */
+  /** Whether a run matches the current log and settings. */
   fits(origin: RunOrigin): boolean;
   onDamage(path: string, damage: IndexDamage): void;
 }
 
-/** A search that goes on to cover the postings which are added after it began. */
+/** A search for one hash. Its result also includes postings that are added after it began. */
 export interface Lookup {
-  /** Resolves when the runs have been read. Undefined when none had to be. */
+  /** Resolves when the runs have been read. Undefined if no run had to be read. */
   readonly ready: Promise<void> | undefined;
-  /** Newest first, as of now. */
+  /** Returns the postings as of now, newest first. */
   postings(span: IndexSpan): readonly Posting[];
 }
 
 /** Like `Lookup`, for a list of hashes. */
 export interface Lookups extends Pick<Lookup, "ready"> {
-  /** Those of the hash at an index of the list. */
+  /** Returns the postings of the hash at index `at` of the list. */
   readonly postings: (at: number, span: IndexSpan) => readonly Posting[];
 }
 
 /**
- * The postings of one replica: runs on the disk, then a table that is being written, then the table
- * that takes new ones. A damaged run makes the store `broken`. It is then opened again, which drops
- * that run and the later ones.
+ * The postings of one replica. From oldest to newest they are in runs on the disk, in a table that
+ * is being written as a run, and in the table that takes new postings. A damaged run marks the
+ * store as `broken`. Its owner then reopens it, which drops that run and all later ones.
  *
- * Invariants: the spans of runs and tables follow each other up to `endOffset`; runs have committed
- * records only.
+ * Invariants: the runs and tables cover consecutive offsets up to `endOffset`. Runs contain only
+ * committed records.
  */
 export class PostingStore {
   /** The run that has failed its checksum. */
   broken: { readonly path: string; readonly damage: IndexDamage } | undefined;
   readonly #place: RunPlace;
   #runs: readonly RunFile[];
-  /** The oldest table that no run has yet. The others are its successors. */
+  /** The oldest table that is not written as a run yet. Newer tables are its successors. */
   #oldest: PostingTable;
   #newest: PostingTable;
   #endOffset: number;
-  /** A run's file stays until the searches that may read it have ended. */
+  /** The running searches. A replaced run's file is deleted only after they have ended. */
   readonly #searches = new Set<Promise<void>>();
 
   private constructor(place: RunPlace, runs: readonly RunFile[], firstOffset: number) {
@@ -71,7 +71,7 @@ export class PostingStore {
     this.#oldest = this.#newest;
   }
 
-  /** Takes the runs that follow each other from the first offset on, and removes all other files. */
+  /** Opens the consecutive runs from the first offset on, and deletes all other files. */
   static async open(place: RunPlace, wanted: WantedRuns): Promise<PostingStore> {
     const { fileSystem, directory } = place;
     const names = (await fileSystem.exists(directory)) ? await fileSystem.list(directory) : [];
@@ -88,12 +88,13 @@ export class PostingStore {
     if ((runs.at(-1)?.facts.endOffset ?? 0) < wanted.leastEndOffset) runs.length = 0;
     const kept = new Set(runs.map(({ facts }) => runName(facts)));
     for (const name of names) if (!kept.has(name)) await fileSystem.remove(join(directory, name));
-    // A run of another log must not come back after a power cut, when this one has grown past it.
+    // Otherwise a discarded run could reappear after a power cut, and be taken for part of this
+    // log.
     if (names.length > kept.size) await fileSystem.syncDirectory(directory);
     return new PostingStore(place, runs, wanted.firstOffset);
   }
 
-  /** Every record below it has its postings here. */
+  /** Every record below this offset is indexed. */
   get endOffset(): number {
     return this.#endOffset;
   }
@@ -116,14 +117,14 @@ export class PostingStore {
     return this.#runs[0]?.facts.seed;
   }
 
-  /** Adds a batch, but for its records below `endOffset`. */
+  /** Adds a batch's postings, except those below `endOffset`. */
   add(batch: BatchPostings, span: IndexSpan): void {
     const firstRow = batch.rowOf(this.#endOffset - span.fromOffset);
     this.#newest.addRows(batch, firstRow, postingOf(span.fromOffset, false));
     this.skipTo(span.endOffset);
   }
 
-  /** The records below an offset need no postings. */
+  /** Advances `endOffset` without adding postings. */
   skipTo(offset: number): void {
     this.#endOffset = Math.max(this.#endOffset, offset);
   }
@@ -134,7 +135,7 @@ export class PostingStore {
     this.#newest.truncate(this.#endOffset);
   }
 
-  /** For every second. Frees the memory of a table that no longer fills. */
+  /** Called once a second. Frees the memory of a table that no longer fills. */
   shrinkIfSparse(): void {
     this.#newest.shrinkIfSparse();
   }
@@ -145,7 +146,7 @@ export class PostingStore {
     return { ready, postings: (within) => postings(0, within) };
   }
 
-  /** The same for different hashes, which share their reads of the disk. */
+  /** Like `lookUp`, for several distinct hashes that share their disk reads. */
   lookUpAll(hashes: readonly KeyHash[], span: IndexSpan, countMax: number): Lookups {
     const oldest = this.#oldest;
     const inTables = (hash: KeyHash, within: IndexSpan): Posting[] => {
@@ -153,7 +154,8 @@ export class PostingStore {
       findInTables(oldest, { hash, found, countMax }, within);
       return found;
     };
-    // A posting that is only proposed may be dropped, but that ends every search of its leadership.
+    // An uncommitted posting may be dropped, but only with the leadership, which ends this search
+    // too.
     const searches = hashes.map((hash): HashSearch => {
       return { hash, found: [], countMax: countMax - inTables(hash, span).length };
     });
@@ -202,7 +204,10 @@ export class PostingStore {
     this.#oldest = this.#newest;
   }
 
-  /** Removes runs that have nothing left, or merges some. False when neither was due. */
+  /**
+   * Deletes runs that are wholly obsolete, or merges some. Returns false if there was nothing to
+   * do.
+   */
   async tidy(firstOffset: number, obsolete: Obsolete, content: RunContent): Promise<boolean> {
     const empty = this.#runs.filter(({ facts }) => facts.endOffset <= firstOffset);
     if (empty.length > 0) return await this.#replace(empty, []);
@@ -215,7 +220,7 @@ export class PostingStore {
     const making = makeRun({
       directory,
       origin,
-      // An older run may have the key that a tombstone hides.
+      // Keep tombstones unless the oldest run is merged too, since older runs may have their keys.
       obsolete: first === this.#runs[0] ? obsolete : { ...obsolete, tombstonesRemovedBelow: 0 },
       source: merged.map(({ facts }) => facts),
     });

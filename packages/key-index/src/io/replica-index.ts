@@ -12,7 +12,9 @@ import { type FollowerHost, LogFollower } from "./log-follower.ts";
 import { PostingStore } from "./posting-store.ts";
 
 const FAILED_PAUSE_MS = 1_000;
-/** A broker that is short of memory gains nothing from writing a smaller table. */
+/**
+ * A table with fewer rows is not written early to free memory, because that would gain too little.
+ */
 const SPARED_ROWS = 1_024;
 
 type Chore = "read" | "flush" | "tidy";
@@ -29,7 +31,10 @@ export class ReplicaIndex implements FollowerHost {
   readonly #options: IndexOptions;
   readonly #limits: IndexLimits;
   readonly #seed: HashSeed;
-  /** Wall clock minus monotonic clock. A jump of the wall clock must not end a window. */
+  /**
+   * The wall clock minus the monotonic clock at the start, so that a clock jump cannot end a
+   * window.
+   */
   readonly #steadyStartMs: number;
   readonly #chores = new Map<Chore, Promise<void>>();
   readonly #closing = new AbortController();
@@ -62,12 +67,12 @@ export class ReplicaIndex implements FollowerHost {
     const windowOffset = firstInWindow(context, settings, clock.wallMs());
     const store = await PostingStore.open(options, {
       firstOffset: settings.keys === "off" ? windowOffset : log.logStartOffset,
-      // The log may no longer have the tombstones of a lost run, and the runs before it would give
-      // their keys a revision again.
+      // The log may no longer have the tombstones of a lost run. Without them, the earlier runs
+      // would bring deleted keys back.
       leastEndOffset: settings.keys === "off" ? 0 : (log.agreedCleanOffset ?? 0),
       fits: (run) =>
         run.keyBuild === keyBuild &&
-        // A replica may have heard of the window only after the first records with ids.
+        // A replica may have learned of the window only after indexing records that have ids.
         (run.hasIds || !hasIds || run.endOffset <= windowOffset) &&
         run.endOffset <= log.nextOffset &&
         run.lastEpoch === log.epochOf(run.endOffset - 1),
@@ -83,7 +88,7 @@ export class ReplicaIndex implements FollowerHost {
     return this.rules.settings.keys === "off" ? this.idSpan.fromOffset : logStartOffset;
   }
 
-  /** The offsets in which message ids count. */
+  /** The offsets in the deduplication window. */
   get idSpan(): IndexSpan {
     const { logStartOffset } = this.#context.state.log;
     return { fromOffset: Math.max(logStartOffset, this.#windowStartOffset), endOffset: Infinity };
@@ -93,7 +98,7 @@ export class ReplicaIndex implements FollowerHost {
     return this.store.rowCount >= 4 * this.#limits.tableRows;
   }
 
-  /** Follows the log. Call it whenever the high watermark or the role may have changed. */
+  /** Indexes new records. Call it whenever the high watermark or the role may have changed. */
   wake(): void {
     const { follower, store } = this;
     follower.observe();
@@ -109,7 +114,7 @@ export class ReplicaIndex implements FollowerHost {
     if (isLarge) this.#startFlush();
   }
 
-  /** For every second. */
+  /** Called once a second. */
   maintain(): void {
     const { state, clock } = this.#context;
     const { settings } = this.rules;
@@ -133,7 +138,9 @@ export class ReplicaIndex implements FollowerHost {
     for (const run of runs) void run.closeIfIdle();
   }
 
-  /** With "flush" the next start need not read the log. */
+  /**
+   * With "flush", the table is written first, so that the next start need not read the log again.
+   */
   async close(what: "flush" | "drop"): Promise<void> {
     this.#closing.abort();
     await Promise.all(this.#chores.values());
@@ -179,7 +186,10 @@ export class ReplicaIndex implements FollowerHost {
     this.#flushedBytes = indexedBytes;
   }
 
-  /** The next start looks for runs from here on. It has no marks before it has found them. */
+  /**
+   * The offset from which the next start looks for runs. It cannot rely on the time marks, because
+   * those are stored in the runs.
+   */
   get #firstKeptOffset(): number {
     const { state, clock } = this.#context;
     const { settings } = this.rules;
@@ -197,7 +207,7 @@ export class ReplicaIndex implements FollowerHost {
     };
   }
 
-  /** Runs a chore unless it is running. After a failure it pauses, and `maintain` begins it again. */
+  /** Starts a task unless it is running. After a failure it pauses, and is then started again. */
   #start(chore: Chore, work: () => Promise<void>): void {
     const { signal } = this.#closing;
     if (this.#chores.has(chore) || signal.aborted || this.store.broken !== undefined) return;
@@ -224,7 +234,10 @@ export class ReplicaIndex implements FollowerHost {
   }
 }
 
-/** Where the window of message ids begins at the earliest, by the times at which segments began. */
+/**
+ * Returns the earliest possible start of the deduplication window, from the segments' creation
+ * times.
+ */
 function firstInWindow({ state }: PartContext, settings: IndexSettings, nowMs: number): number {
   const { log } = state;
   const marks = log.segments().map((one) => ({ endOffset: one.baseOffset, wallMs: one.createdMs }));

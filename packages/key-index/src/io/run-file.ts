@@ -19,10 +19,10 @@ import {
 } from "../core/run-footer.ts";
 import { runName } from "../core/run-plan.ts";
 
-/** Most hashes lie in one block or two. Further reads for one hash are larger. */
+/** Most hashes fit in one or two blocks, so the first read is small and later ones are larger. */
 const FIRST_READ_BLOCKS = 2;
 const READ_BLOCKS = 64;
-/** Reads of one call that are in flight together. Other work gets its turn between them. */
+/** How many reads one call runs concurrently. Other work can run between them. */
 const PARALLEL_READS = 4;
 
 /** A search for the postings of one hash. It ends when `found` has `countMax` of them. */
@@ -34,8 +34,8 @@ export interface HashSearch {
 }
 
 /**
- * One run on the disk, with its footer in memory. Its file is open only while it is read often,
- * because a broker may have thousands. Every call may reject with `IndexDamage`.
+ * One run on the disk, with its footer in memory. A broker may have thousands of runs, so the file
+ * stays open only while it is in use. Every call may reject with `IndexDamage`.
  */
 export class RunFile {
   readonly path: string;
@@ -75,7 +75,7 @@ export class RunFile {
     return this.#footer.filter.length + this.#footer.fences.byteLength;
   }
 
-  /** Answered from memory. False is certain. */
+  /** Checks the Bloom filter, without reading the disk. There are no false negatives. */
   mayHave(hash: KeyHash, { fromOffset, endOffset }: IndexSpan): boolean {
     const overlaps = fromOffset < this.facts.endOffset && endOffset > this.facts.fromOffset;
     return overlaps && filterMayHave(this.#footer.filter, hash);
@@ -90,7 +90,7 @@ export class RunFile {
     const work = async (): Promise<void> => {
       for (const read of reads) await this.#search(read, span);
     };
-    // The file may be closed once this call has ended, so a failure waits for the other reads.
+    // The file may be closed as soon as this call ends, so wait for all reads even if one fails.
     const count = Math.min(PARALLEL_READS, searches.length);
     for (const outcome of await Promise.allSettled(Array.from({ length: count }, work))) {
       if (outcome.status === "rejected") throw outcome.reason;
@@ -152,7 +152,7 @@ export class RunFile {
   }
 }
 
-/** Adds a search's postings from `block` on. True when it needs no further ones. */
+/** Adds a search's postings from `block` on. Returns true when the search is complete. */
 function collect(cursor: BlockCursor, search: HashSearch, block: number, span: IndexSpan): boolean {
   const { hash, found, countMax } = search;
   while (cursor.nextOf(hash, block)) {
@@ -177,7 +177,7 @@ async function readWhole(handle: FileHandle, position: number, size: number): Pr
   return bytes;
 }
 
-/** A run whose file is missing is damaged. Other failures stay as they are. */
+/** Turns the error for a missing file into `IndexDamage`, and returns other errors unchanged. */
 export function asDamage(error: unknown): unknown {
   const isMissing = error instanceof FileSystemError && error.code === "ENOENT";
   return isMissing ? new IndexDamage("the file is missing") : error;

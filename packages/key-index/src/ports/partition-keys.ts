@@ -1,15 +1,18 @@
 import type { ProduceRequest, ProduceResult } from "@stratalog/partition";
 
-/** The offset of a key's newest record; "none" without one, and after a tombstone. */
+/** The offset of a key's newest record, or "none" if it has no record or that is a tombstone. */
 export type KeyRevision = number | "none";
 
-/** A batch for a topic with a key index or a window of message ids. */
+/** A batch for a topic with a key index or a deduplication window. */
 export interface KeyedRequest extends ProduceRequest {
-  /** All records have one key. Fails with WRONG_EXPECTED_REVISION unless it is at this revision. */
+  /**
+   * The revision that the batch's key must have, or the append fails with WRONG_EXPECTED_REVISION.
+   * All records must have the same key.
+   */
   readonly expected?: KeyRevision | "some" | undefined;
   /**
-   * Fails with `KnownMessageIds` if the window has an id of the batch. Otherwise its ids are only
-   * indexed.
+   * If true, the append fails with `KnownMessageIds` when any of the batch's ids is in the window.
+   * Otherwise the ids are only indexed.
    */
   readonly checksIds?: boolean | undefined;
 }
@@ -33,16 +36,16 @@ export interface KeyReadResult {
    */
   readonly batches: readonly Uint8Array[];
   readonly revision: KeyRevision;
-  /** The read has all that was stored below it. */
+  /** The read saw every record below this offset. */
   readonly endOffset: number;
   /** Where the next read begins; undefined when the key has no further record. */
   readonly nextOffset: number | undefined;
-  /** The result's records below this offset are tombstones, or have a later one. */
+  /** Records of the result below this offset are deleted: they are tombstones or precede one. */
   readonly liveOffset?: number | undefined;
 }
 
 export interface IndexStatus {
-  /** Records below it are indexed. */
+  /** Records below this offset are indexed. */
   readonly indexedOffset: number;
   readonly highWatermark: number;
   readonly diskBytes: number;
@@ -52,13 +55,14 @@ export interface IndexStatus {
 }
 
 /**
- * The keys and message ids of a partition, as services use them. Every rejection is a `CodedError`,
- * and INDEX_NOT_READY while the index is behind. A refusal tells only of committed records.
+ * The keys and message ids of a partition, as the services use them. Every rejection is a
+ * `CodedError`, with INDEX_NOT_READY while the index is catching up. A refusal is only ever based
+ * on committed records.
  */
 export interface PartitionKeys {
-  /** Takes the place of the partition's `produce`. Batches keep the order of the calls. */
+  /** Replaces the partition's `produce`. Batches are appended in the order of the calls. */
   produce(request: KeyedRequest): Promise<ProduceResult>;
-  /** Has everything that was acknowledged before the call. */
+  /** Reads a key's records, including all that were acknowledged before the call. */
   read(request: KeyReadRequest): Promise<KeyReadResult>;
   /** Undefined while the topic has no index, or it is not open. */
   readonly status: IndexStatus | undefined;

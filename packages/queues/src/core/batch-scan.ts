@@ -15,25 +15,25 @@ const DUE_NAME = encodeUtf8(DUE_HEADER);
 const PRIORITY_NAME = encodeUtf8(PRIORITY_HEADER);
 const SHOWN_BYTES_MAX = 40;
 
-/** Neighbouring records that ask the same of a queue. */
+/** Consecutive records with the same priority, due time and key hash. */
 export interface FoundJobs extends JobRange {
   count: number;
   readonly priority: number;
-  /** 0 without a time. */
+  /** 0 for jobs that are not delayed. */
   readonly dueMs: number;
   readonly keyHash: number;
-  /** Why they are dead letters from the start. */
+  /** Set when the records are invalid as jobs. They then become dead letters at once. */
   readonly failure: JobFailure | undefined;
 }
 
-/** Which records a queue wants to look at. */
+/** The records that a queue wants to read next. */
 export interface ScanRequest {
   readonly fromOffset: number;
   readonly endOffset: number;
   readonly wantsKeys: boolean;
-  /** The records are those of folded jobs, and not new. */
+  /** True when the records belong to folded jobs, which were scanned before. */
   readonly isRepeated: boolean;
-  /** The scan ends early when it has this many results, or this many jobs. */
+  /** The scan ends early once it has found `runsMax` runs or `jobsMax` jobs. */
   readonly runsMax: number;
   readonly jobsMax: number;
 }
@@ -56,7 +56,7 @@ export function scanBatch(
   const found: FoundJobs[] = [];
   let endOffset = Math.min(endOf(batch), request.endOffset);
   let [nextOffset, jobCount] = [batch.offset, 0];
-  // The walk goes to the batch's end in any case: one malformed record spoils all of them.
+  // Always read to the end of the batch, because one malformed record makes all of it unreadable.
   while (cursor?.next() === true) {
     const { offset } = cursor;
     if (offset < nextOffset || offset >= endOf(batch)) return unreadable(batch, request);
@@ -93,7 +93,7 @@ function add(found: FoundJobs[], cursor: RecordCursor, wantsKeys: boolean): void
   else found.push({ offset, count: 1, priority, dueMs, keyHash, failure: undefined });
 }
 
-/** FNV-1a. A record without a key is in order with no other, so its offset stands in. */
+/** Hashes the key with FNV-1a. A record without a key needs no order, so its offset is hashed. */
 function keyHashOf({ bytes, keyStart, keyLength, offset }: RecordCursor): number {
   if (keyLength < 0) return Math.imul(offset, 0x9e3779b1) >>> 0;
   let hash = 0x811c9dc5;

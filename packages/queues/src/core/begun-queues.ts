@@ -6,7 +6,9 @@ import { saveQueues } from "./queue-snapshot.ts";
 /** The name of the part, in keys and snapshots. */
 export const QUEUES_PART = "queues";
 
-/** The stored state of queues to which every record from their `offset` on is a new job. */
+/**
+ * Returns the snapshot of queues that have no jobs yet, and each start reading at their `offset`.
+ */
 export function begunQueues(
   queues: readonly (Pick<QueueDefinition, "number" | "isOrderedByKey"> & {
     readonly offset: number;

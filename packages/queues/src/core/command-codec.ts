@@ -16,7 +16,8 @@ const TYPES = [
   "due",
   "revive",
   "skip",
-  // From feature level 4 on. The first two are "take" with its `start`, and "crash" is a "back".
+  // The rest need feature level 4. Two encode a "take" with its `start`, and "crash" encodes a
+  // "back" with `isCrash`.
   "take-at-once",
   "take-ahead",
   "crash",
@@ -29,7 +30,7 @@ export function isQueueCommand(payload: Uint8Array): boolean {
   return payload[0] === COMMAND_TAG;
 }
 
-/** An empty command. It stays in the log as long as the records do, so it is binary. */
+/** Starts an empty command. Commands stay in the log as long as records do, so they are compact. */
 export function beginCommand(): VarintWriter {
   return new VarintWriter().number(COMMAND_TAG);
 }
@@ -127,7 +128,7 @@ function readChange(reader: VarintReader): QueueChange {
   }
 }
 
-/** Each offset counts from the end of the range before it. */
+/** Writes each range's offset as its distance from the end of the previous range. */
 function writeRanges(writer: VarintWriter, ranges: readonly JobRange[]): void {
   writer.number(ranges.length);
   let end = 0;

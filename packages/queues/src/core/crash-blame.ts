@@ -4,8 +4,9 @@ import { type JobRun, SUSPICION } from "./job-run.ts";
 type History = Pick<JobRun, "failedCount" | "suspicion">;
 
 /**
- * Whether a job must run alone, so that a further crash can be blamed on it. That holds up its
- * worker, so a single crash is reason enough only before the last of several attempts.
+ * Whether a job must run alone, so that another crash can be blamed on it. Running alone stalls the
+ * worker's other jobs, so it normally takes two crashes. One is enough before the last of several
+ * attempts.
  */
 export function isSuspect({ failedCount, suspicion }: History, attempts: number): boolean {
   if (suspicion !== SUSPICION.once) return suspicion > SUSPICION.once;
@@ -13,15 +14,16 @@ export function isSuspect({ failedCount, suspicion }: History, attempts: number)
 }
 
 /**
- * Whether a job has failed an attempt when its lock expires. A job that is spared gains suspicion,
- * so one that crashes every worker soon runs alone, and is then always blamed.
+ * Whether an expired lock counts as a failed attempt for this job. A job that is spared becomes
+ * more suspect. So a job that crashes every worker soon runs alone, and from then on is always
+ * blamed.
  */
 export function isBlamed(job: History, start: JobStart, attempts: number): boolean {
   const { failedCount, suspicion } = job;
   if (suspicion === SUSPICION.alone) return true;
   if (start === "ahead" || isSuspect(job, attempts)) return false;
-  // A queue with a single attempt asks that a job which has started is not run again.
+  // With a single attempt, the user wants a job that has started never to run again.
   if (attempts === 1) return suspicion === SUSPICION.none;
-  // The crash may be a neighbour's, so it does not take the last attempt.
+  // Another job may have caused the crash, so it must not use up this job's last attempt.
   return failedCount + 1 < attempts;
 }

@@ -19,12 +19,14 @@ import { isFullOfFailures, type QueueDraft } from "./queue-draft.ts";
 import { WORKER_BYTES_MAX } from "./queue-limits.ts";
 import { YieldedJobs } from "./yielded-jobs.ts";
 
-/** Each time costs a change and an entry, and one lock may have thousands of jobs. */
+/**
+ * Jobs that fail together get at most this many different retry times, since each costs an entry.
+ */
 const JITTER_TIMES_MAX = 16;
 const EXPIRED_LOCKS_MAX = 1_000;
 const NO_FAILURE: JobFailure = { code: "", message: "" };
 
-/** How jobs come back from a worker. With a failure an attempt is spent. */
+/** Why jobs return from a worker to the queue. A `failure` uses up an attempt. */
 interface Return {
   readonly failure?: JobFailure | undefined;
   readonly isCrash?: boolean | undefined;
@@ -38,20 +40,23 @@ interface LockRequest {
   readonly start?: JobStart | undefined;
 }
 
-/** A lock that was decided. */
+/** A lock that the leader has granted in its draft. It is not committed yet. */
 export interface NewLock {
   readonly token: number;
   readonly lockMs: number;
   readonly jobs: readonly TakenRange[];
 }
 
-/** Tells the leader's clock when a lock's time begins, and when it no longer matters. */
+/** Starts and stops the timer that expires a lock. */
 export interface LockTimer {
   start(token: number, lockMs: number): void;
   stop(token: number): void;
 }
 
-/** A leader's decisions between one queue and its workers. Times are the wall clock's. */
+/**
+ * The leader's decisions for one queue: which jobs a worker gets, and what happens when they are
+ * settled or their lock expires. All times are wall-clock times.
+ */
 export class Dispatcher {
   readonly keyOrder: KeyOrder | undefined;
   readonly #draft: QueueDraft;
@@ -59,12 +64,16 @@ export class Dispatcher {
   readonly #timer: LockTimer;
   readonly #picker = new JobPicker();
   readonly #yielded: YieldedJobs;
-  /** By token: where the jobs of a lock lie. Some may have left it since. */
+  /**
+   * The ranges that each lock was granted for, by token. Some of the jobs may be settled by now.
+   */
   readonly #lockRanges = new Map<number, readonly JobRange[]>();
-  /** By token, oldest first: the jobs that the latest expired locks still had. */
+  /** The unsettled jobs of the most recently expired locks, by token, oldest first. */
   readonly #expired = new Map<number, readonly JobRange[]>();
 
-  /** Locks of earlier leaders get their whole time again: renewals are not in the log. */
+  /**
+   * Locks from earlier leaders restart with their full duration, because renewals are not logged.
+   */
   constructor(draft: QueueDraft, random: Random, timer: LockTimer) {
     this.#draft = draft;
     this.#random = random;
@@ -113,7 +122,7 @@ export class Dispatcher {
     return { token, lockMs, jobs };
   }
 
-  /** Returns false when the lock has ended. */
+  /** Restarts a lock's timer. Returns false if the lock has already ended. */
   renew(token: number): boolean {
     const lock = this.#draft.state.locks.get(token);
     if (lock !== undefined) this.#timer.start(token, lock.lockMs);
@@ -134,8 +143,9 @@ export class Dispatcher {
   }
 
   /**
-   * The lock's time is over. That is a failed attempt, or a crash would repeat for ever. If the
-   * worker has said when it starts its jobs, only those that can be blamed fail.
+   * Ends a lock whose time is up. That counts as a failed attempt, because a job that crashes its
+   * worker would otherwise be retried for ever. If the worker declared when it starts its jobs,
+   * only the jobs that `isBlamed` picks fail.
    */
   expire(token: number, nowMs: number): void {
     const lock = this.#draft.state.locks.get(token);
@@ -172,7 +182,8 @@ export class Dispatcher {
 
   #pick(maxJobs: number): readonly JobRun[] {
     const draft = this.#draft;
-    // A job that has an entry of its own needs no further one, whatever becomes of it.
+    // When entries are scarce, hand out only jobs that have their own entry, and so need no new
+    // one.
     const maySplit = !isFullOfFailures(draft);
     const ready =
       this.keyOrder ?? waitingJobs(draft.state.jobs, ({ count }) => maySplit || count === 1);
@@ -191,7 +202,7 @@ export class Dispatcher {
     return ranges.flatMap((range) => this.#held(range, { token }));
   }
 
-  /** The runs of a range that a holder has locked. */
+  /** Returns the runs in `range` that `holder` has locked, and passes the rest to `onOther`. */
   #held(
     range: JobRange,
     holder: LockHolder,
@@ -254,7 +265,7 @@ export class Dispatcher {
     for (const { stamp } of held) if (!draft.state.locks.has(stamp)) this.#forget(stamp);
   }
 
-  /** `runs` have all failed equally often. */
+  /** Records a failed attempt. All `runs` must have the same `failedCount`. */
   #fail(
     runs: readonly JobRun[],
     how: Return & { readonly failure: JobFailure },

@@ -9,12 +9,15 @@ export const INVALID_HEADER = "INVALID_HEADER";
 export const UNREADABLE = "UNREADABLE";
 const OWN_CODES = [LOCK_EXPIRED, INVALID_HEADER, UNREADABLE];
 
-/** Whether the queue could not read a job. A worker may use the same code, after an attempt. */
+/**
+ * Whether the queue itself could not read a job. A worker may report the same code, but then the
+ * job has a failed attempt.
+ */
 export function isUnreadableJob(failure: JobFailure | undefined, failedCount: number): boolean {
   return failure?.code === UNREADABLE && failedCount === 0;
 }
 
-/** A text of at most `bytesMax` in UTF-8, cut between two characters. */
+/** Shortens a string to at most `bytesMax` bytes of UTF-8, without splitting a character. */
 export function cutText(text: string, bytesMax: number): string {
   const bytes = encodeUtf8(text.slice(0, bytesMax + 1));
   let end = Math.min(bytes.length, bytesMax);
@@ -22,12 +25,15 @@ export function cutText(text: string, bytesMax: number): string {
   return decodeUtf8(bytes.subarray(0, end));
 }
 
-/** A worker's failure as it is stored. */
+/** Shortens a failure's code and message to the lengths that are stored. */
 export function cutFailure({ code, message }: JobFailure): JobFailure {
   return { code: cutText(code, CODE_BYTES_MAX), message: cutText(message, MESSAGE_BYTES_MAX) };
 }
 
-/** The last failure of each job of a queue. Runs keep the code; the messages have a bound. */
+/**
+ * The last failure of each job in a queue. A job's run always keeps the number of the failure's
+ * code, but only a limited number of messages are kept.
+ */
 export class Failures {
   #codes = [...OWN_CODES];
   /** By offset, oldest first. */
@@ -49,7 +55,7 @@ export class Failures {
     return this.#byOffset.size;
   }
 
-  /** The same array until something changes. */
+  /** The encoded form for a snapshot. The same array is returned until something changes. */
   get chunk(): Uint8Array {
     if (this.#chunk !== undefined) return this.#chunk;
     const writer = new VarintWriter().number(this.#codes.length);
@@ -74,7 +80,7 @@ export class Failures {
     return this.#byOffset.get(offset) ?? (code === undefined ? undefined : { code, message: "" });
   }
 
-  /** Notes the failure of jobs, and returns the number of its code. */
+  /** Stores the failure of a range of jobs, and returns the number of its code. */
   add(range: JobRange, failure: JobFailure): number {
     this.remove(range);
     this.#chunk = undefined;
@@ -101,7 +107,7 @@ export class Failures {
     }
   }
 
-  /** For a queue without jobs: no run refers to a code. */
+  /** Frees the list of codes. Call this only when the queue has no jobs that could refer to one. */
   forgetCodes(): void {
     if (this.#codes.length === OWN_CODES.length) return;
     this.#codes = [...OWN_CODES];

@@ -9,8 +9,9 @@ export interface RecordHold {
 }
 
 /**
- * The lowest offset that a holding queue has not done; undefined without such a queue. A queue that
- * is not opened yet needs every record. One that the metadata here does not know yet may hold too.
+ * Finds the lowest unfinished offset among the queues that hold their records, if there are any. A
+ * queue that has not been opened yet holds every record. A queue that this broker's metadata does
+ * not know yet is assumed to hold its records.
  */
 export function holdOf(topic: TopicQueues, set: QueueSet | undefined): RecordHold | undefined {
   const unknown = [...(set?.queues.keys() ?? [])].filter((number) => number >= topic.nextNumber);
@@ -24,7 +25,7 @@ export function holdOf(topic: TopicQueues, set: QueueSet | undefined): RecordHol
   return hold;
 }
 
-/** Bytes from `offset` on that would be deleted if no queue needed them. */
+/** Estimates the bytes from `offset` on that retention would delete if no queue held them. */
 export function heldBytes(
   segments: readonly RetentionSegment[],
   offset: number,

@@ -6,16 +6,16 @@ import type { QueueState } from "./queue-state.ts";
 
 const OPEN_STATES = RUN_STATES.filter((state) => state !== "dead");
 
-/** One step of a search. `nextOffset` is undefined when the search has reached its end. */
+/** The result of one step of a search. `nextOffset` is undefined when the search is complete. */
 export interface Selected {
   readonly runs: readonly JobRun[];
   readonly nextOffset: number | undefined;
 }
 
-/** The records that a queue may look at: those below `endOffset` that are not aborted. */
+/** The records that can become jobs: those below `endOffset` that are not aborted. */
 export interface Backlog {
   readonly endOffset: number;
-  /** Ascending. */
+  /** The aborted ranges, in ascending order. */
   readonly aborted: readonly JobRange[];
 }
 
@@ -46,7 +46,9 @@ export function queueStatus(draft: QueueDraft, backlog: Backlog, nowMs: number):
   };
 }
 
-/** Records from an offset on that the queue has not looked at, without the cancelled ones. */
+/**
+ * Counts the records from `from` on that are not scanned yet, except aborted and cancelled ones.
+ */
 export function unscannedCount(state: QueueState, from: number, backlog: Backlog): number {
   const cancelled = [...state.cancelled].map((offset) => ({ offset, count: 1 }));
   const gone = [...backlog.aborted, ...cancelled].toSorted((a, b) => a.offset - b.offset);
@@ -58,7 +60,9 @@ export function unscannedCount(state: QueueState, from: number, backlog: Backlog
   return count + Math.max(0, backlog.endOffset - next);
 }
 
-/** Up to `maxJobs` jobs of a filter. It looks at no more than a step's worth of runs. */
+/**
+ * Selects up to `maxJobs` jobs that match a filter. One call examines at most `stepJobsMax` runs.
+ */
 export function select(draft: QueueDraft, filter: JobFilter, maxJobs: number): Selected {
   const { state, limits } = draft;
   const states = RUN_STATES.filter((each) => filter.states.includes(shownState(each)));

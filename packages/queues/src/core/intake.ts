@@ -5,24 +5,24 @@ import { hasRoomFor, isOverfull, type QueueDraft } from "./queue-draft.ts";
 
 const LOOK_AHEAD_SHARE = 1.02;
 
-/** The bound that keeps a queue from looking at further records. */
+/** Returns the limit that stops a queue from scanning further records, if it has reached one. */
 export function scanBound(draft: QueueDraft): QueueBound | undefined {
   const { state, limits, set } = draft;
-  // Folded jobs have a bound too, because their entries split as they come due.
+  // Folded jobs count against the limit too, because each may need its own entry once it is due.
   if (Math.max(set.entryCount, set.foldedCount) >= limits.entriesMax) return "entries";
   return state.isOrderedByKey && state.jobs.counts.waiting >= limits.lookAheadMax
     ? "look-ahead"
     : undefined;
 }
 
-/** The records to look at next: folded jobs that are due, then new ones below `endOffset`. */
+/** Chooses the records to scan next: folded jobs that are due, then new ones below `endOffset`. */
 export function nextScan(
   draft: QueueDraft,
   endOffset: number,
   nowMs: number,
 ): ScanRequest | undefined {
   const { jobs, isOrderedByKey: wantsKeys } = draft.state;
-  // Without room they come only as fast as workers take them.
+  // When there is no room for entries, unfold jobs only after workers have taken all waiting ones.
   if (jobs.counts.folded > 0 && (jobs.counts.waiting === 0 || !isOverfull(draft))) {
     const [due] = jobs.dueRuns(["folded"], nowMs);
     if (due !== undefined) {
@@ -34,8 +34,9 @@ export function nextScan(
 }
 
 /**
- * What a read that has begun may add. It goes a little beyond the look-ahead: otherwise each job
- * that leaves a backlog would cost a read of its own.
+ * Returns the request for scanning new records, or undefined if there are none or no room. It may
+ * exceed the look-ahead a little. Otherwise every job that leaves a full queue would cause a read
+ * for just one record.
  */
 export function newRecordsScan(draft: QueueDraft, endOffset: number): ScanRequest | undefined {
   const { state, limits, set } = draft;
@@ -47,9 +48,9 @@ export function newRecordsScan(draft: QueueDraft, endOffset: number): ScanReques
   return { fromOffset, endOffset, wantsKeys, isRepeated: false, runsMax, jobsMax };
 }
 
-/** Makes jobs of what a scan has found. */
+/** Adds the jobs that a scan has found to the queue. */
 export function admit(draft: QueueDraft, { found, endOffset }: ScanResult, nowMs: number): void {
-  // Folded jobs come back one run at a time, which would mix up the order of a key.
+  // An ordered queue never folds: jobs are unfolded one run at a time, which would reorder a key.
   const folds = !hasRoomFor(draft, found.length) && !draft.state.isOrderedByKey;
   const runs: JobRun[] = [];
   for (const jobs of found) {
@@ -68,7 +69,7 @@ export function admit(draft: QueueDraft, { found, endOffset }: ScanResult, nowMs
   }
 }
 
-/** Lets jobs whose time has come wait for a worker. Returns whether more may be due. */
+/** Makes the jobs that are due available to workers. Returns whether more may be due. */
 export function admitDue(draft: QueueDraft, nowMs: number): boolean {
   const due: JobRun[] = [];
   let jobCount = 0;
@@ -81,7 +82,7 @@ export function admitDue(draft: QueueDraft, nowMs: number): boolean {
   return jobCount >= draft.limits.stepJobsMax;
 }
 
-/** Gives up the jobs whose records are deleted. Returns how many they were. */
+/** Drops the jobs whose records have been deleted, and returns their number. */
 export function skipDeleted(draft: QueueDraft, logStartOffset: number): number {
   const { state } = draft;
   if (state.doneOffset >= logStartOffset) return 0;

@@ -1,11 +1,12 @@
 import type { QueueDefinition } from "./queue-definition.ts";
 
-/** The longest wait is this many times the shortest, so that jobs come back apart. */
+/** The longest delay is this many times the shortest, which spreads out the retries. */
 const JITTER_FACTOR = 1.25;
 
 /**
- * The range of the wait after a failure; `failedCount` counts the earlier ones. Near the limit the
- * range moves down, so that there is still jitter, but never below the first back-off.
+ * Returns the range from which a retry's delay is drawn. `failedCount` is the number of earlier
+ * failures. Near `backoffMaxMs` the range shifts down to leave room for jitter, but never below
+ * `backoffMs`.
  */
 export function backoffRange(
   { backoffMs, backoffMaxMs }: Pick<QueueDefinition, "backoffMs" | "backoffMaxMs">,

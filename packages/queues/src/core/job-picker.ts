@@ -2,17 +2,19 @@ import { PRIORITY_MAX } from "@stratalog/record-batch";
 import { endOf, type JobRun, sliceOf } from "./job-run.ts";
 import type { JobTable } from "./job-table.ts";
 
-/** After this many jobs that went ahead of the oldest one, it is that one's turn. */
+/**
+ * After this many jobs with a higher priority have overtaken the oldest job, that job goes next.
+ */
 const OVERTAKINGS_MAX = 15;
 
-/** The jobs that may go out now, by priority and offset. */
+/** The jobs that can be handed out now, by priority and offset. */
 export interface ReadyJobs {
   first(priority: number): JobRun | undefined;
-  /** The jobs were picked from the start of `first`, which moves on. */
+  /** Advances `first` past jobs that were picked from its start. */
   pass(picked: JobRun): void;
 }
 
-/** Every waiting job of a table that `mayGo` allows. Good until the table changes. */
+/** Returns the table's waiting jobs that `mayGo` allows. Valid until the table changes. */
 export function waitingJobs(jobs: JobTable, mayGo: (run: JobRun) => boolean): ReadyJobs {
   const positions: number[] = [];
   return {
@@ -32,7 +34,7 @@ export class JobPicker {
   #overtakingCount = 0;
 
   /**
-   * A job's last attempt goes out alone. If it kills its worker, it then takes no neighbour's last
+   * A job's last attempt is handed out alone. If it crashes the worker, no other job loses its last
    * attempt with it.
    */
   pick(ready: ReadyJobs, maxJobs: number, attempts: number): readonly JobRun[] {

@@ -1,14 +1,15 @@
 import type { JobRange, JobState } from "./job.ts";
 
 /**
- * folded: delayed jobs that share one entry to save room. Their times are read from the log again
- * when the earliest one has come.
- * yielded: released jobs that wait for their turn. resting: released jobs that wait for the end of
- * their delay, and are then yielded.
+ * The public job states, and three internal ones:
+ * - folded: delayed jobs that share one entry to save memory. Their due times are read from the log
+ * again when the earliest is due.
+ * - yielded: released jobs that take turns with the other waiting jobs.
+ * - resting: released jobs with a delay. They become yielded when it ends.
  */
 export type RunState = JobState | "folded" | "yielded" | "resting";
 
-/** The states by their stored numbers. */
+/** The index of a state in this list is its stored number, so the order must not change. */
 export const RUN_STATES: readonly RunState[] = [
   "waiting",
   "delayed",
@@ -30,23 +31,26 @@ export function shownState(state: RunState): JobState {
 /** The values of `JobRun.suspicion`. "alone" occurs only while the job is locked. */
 export const SUSPICION = { none: 0, once: 1, twice: 2, alone: 3 } as const;
 
-/** Neighbouring jobs that are alike: one entry of a queue. A job that is done has none. */
+/** Consecutive jobs in the same state, stored as one entry. Jobs that are done have no entry. */
 export interface JobRun extends JobRange {
   readonly state: RunState;
   readonly priority: number;
   readonly failedCount: number;
-  /** How many workers in a row have died with the job, or that it runs alone. See `SUSPICION`. */
+  /** How many workers in a row have crashed while holding the job. See `SUSPICION`. */
   readonly suspicion: number;
-  /** Waiting, yielded and dead: since when. Locked: the token. Otherwise: when it is due. */
+  /**
+   * One stored number whose meaning depends on `state`. Read it with {@link lockTokenOf}, {@link
+   * dueMsOf} or {@link sinceMsOf}.
+   */
   readonly stamp: number;
   /** 0 unless the queue is ordered by key. */
   readonly keyHash: number;
-  /** The code of the last failure, by its place in the queue's list from 1; 0 for none. */
+  /** The last failure's code, as a position from 1 in the queue's list of codes. 0 means none. */
   readonly codeNumber: number;
 }
 
 export const RUN_JOBS_MAX = 0xffff;
-/** Bounds what is read again for one job that is due. */
+/** Limits how many records must be read again when one folded job is due. */
 const FOLDED_JOBS_MAX = 1_024;
 
 /** The offset after a range. */
@@ -62,8 +66,8 @@ export function sliceOf(run: JobRun, from: number, end: number): JobRun {
 }
 
 /**
- * One run for two of new jobs, or undefined when they differ. Jobs that began to wait within
- * `toleranceMs` count as equally old.
+ * Merges two adjacent runs of new jobs, or returns undefined if they differ. Jobs that began to
+ * wait within `toleranceMs` of each other count as equally old.
  */
 export function joined(a: JobRun, b: JobRun, toleranceMs: number): JobRun | undefined {
   const count = a.count + b.count;
@@ -96,7 +100,7 @@ export function countOf(ranges: readonly JobRange[]): number {
   return ranges.reduce((sum, { count }) => sum + count, 0);
 }
 
-/** The jobs of ranges in at most `shareCount` parts, of equal size but for the last. */
+/** Splits the jobs into at most `shareCount` parts. All but the last have the same size. */
 export function sharesOf(ranges: readonly JobRange[], shareCount: number): readonly JobRange[][] {
   const size = Math.ceil(countOf(ranges) / shareCount);
   const shares: JobRange[][] = [];

@@ -6,11 +6,14 @@ import { RunBlock, stateMask } from "./run-block.ts";
 
 const BLOCK_ROWS_MAX = 256;
 const WAITING = stateMask(["waiting"]);
-/** Jobs that arrive within this time share an entry. It grows with the table, which bounds both. */
+/**
+ * Jobs that arrive within this time of each other share an entry. The time grows with the number of
+ * entries, so that a long backlog needs few of them.
+ */
 const JOIN_MS = 1_000;
 const JOIN_MS_PER_ENTRY = 10;
 
-/** Hears of each change after it was made. A run that is done has no `after`. */
+/** Called after each change. `before` is undefined for new jobs, and `after` for removed ones. */
 type RunObserver = (before: JobRun | undefined, after: JobRun | undefined) => void;
 
 /**
@@ -34,7 +37,7 @@ export class JobTable {
     yielded: 0,
     resting: 0,
   };
-  /** By priority: no job below this offset waits. Searches raise it. */
+  /** For each priority, an offset below which no job is waiting. Searches advance it. */
   #waitingFrom = Array.from({ length: PRIORITY_MAX + 1 }, () => Infinity);
 
   constructor(blocks: readonly RunBlock[] = []) {
@@ -58,7 +61,7 @@ export class JobTable {
     return this.#counts;
   }
 
-  /** Since when the oldest job waits; Infinity when none does. */
+  /** When the oldest waiting job began to wait, or Infinity if none is waiting. */
   get oldestWaitingMs(): number {
     return this.#blocks.reduce(
       (ms, { summary }) => Math.min(ms, summary.oldestWaitingMs),
@@ -66,14 +69,14 @@ export class JobTable {
     );
   }
 
-  /** Infinity when no job waits for a time. */
+  /** When the next delayed or retrying job is due, or Infinity if there is none. */
   get earliestDueMs(): number {
     const { delayed, retrying, folded, resting } = this.#counts;
     if (delayed + retrying + folded + resting === 0) return Infinity;
     return this.#blocks.reduce((ms, { summary }) => Math.min(ms, summary.earliestDueMs), Infinity);
   }
 
-  /** Becomes equal to another table, and shares its memory until either changes. */
+  /** Replaces this table's content with a copy-on-write copy of another table. */
   copyFrom(other: JobTable): void {
     this.#blocks = other.#blocks.map((block) => block.fork());
     this.#nextBlockId = other.#nextBlockId;
@@ -94,7 +97,7 @@ export class JobTable {
     return run !== undefined && run.offset <= offset ? run : undefined;
   }
 
-  /** The runs in some states, cut to [from, end). The table must not change meanwhile. */
+  /** Yields the runs in the given states, cut to [from, end). Do not change the table meanwhile. */
   *runs(states: readonly RunState[], from = 0, end = Infinity): Generator<JobRun> {
     // A run that spans an empty range would be cut to no jobs.
     if (from >= end) return;
@@ -111,7 +114,7 @@ export class JobTable {
     }
   }
 
-  /** The runs in some states that are due, by offset. The table must not change meanwhile. */
+  /** Yields the due runs in the given states, by offset. Do not change the table meanwhile. */
   *dueRuns(states: readonly RunState[], nowMs: number): Generator<JobRun> {
     const mask = stateMask(states);
     for (const block of this.#blocks) {
@@ -131,7 +134,7 @@ export class JobTable {
     return found;
   }
 
-  /** Adds new jobs, which lie above all others. */
+  /** Adds new jobs. Their offsets must be higher than all others in the table. */
   append(run: JobRun): void {
     const block = this.#blocks.at(-1);
     const toleranceMs = JOIN_MS + JOIN_MS_PER_ENTRY * this.#entryCount;
@@ -175,7 +178,7 @@ export class JobTable {
     const first = this.#blockAfter(from);
     for (let at = first; at < this.#blocks.length; at++) {
       const block = this.#blockAt(at);
-      // The first block has usually just changed, and a search is cheaper than its summary.
+      // The first block has usually just changed, and searching it is cheaper than summarising it.
       if (at > first && (block.summary.waitingPriorities & (1 << priority)) === 0) continue;
       const row = block.find(block.rowAfter(from), WAITING, priority);
       if (row !== undefined) return sliceOf(block.runAt(row), from, Infinity);
@@ -213,7 +216,7 @@ export class JobTable {
     return block;
   }
 
-  /** The place of the first block that ends above an offset. */
+  /** Returns the index of the first block that ends above `offset`. */
   #blockAfter(offset: number): number {
     let [low, high] = [0, this.#blocks.length];
     while (low < high) {

@@ -1,7 +1,10 @@
 /**
- * What a job that is not done waits for.
- * waiting: a worker. delayed: its time. locked: its worker's answer. retrying: its next attempt.
- * dead: an operator.
+ * The states of a job that is not done:
+ * - waiting: ready for a worker.
+ * - delayed: not due yet.
+ * - locked: held by a worker.
+ * - retrying: backing off after a failed attempt.
+ * - dead: a dead letter, until an operator revives or removes it.
  */
 export const JOB_STATES = ["waiting", "delayed", "locked", "retrying", "dead"] as const;
 export type JobState = (typeof JOB_STATES)[number];
@@ -12,16 +15,19 @@ export interface JobRange {
   readonly count: number;
 }
 
-/** Why an attempt failed. Longer texts are cut to `CODE_BYTES_MAX` and `MESSAGE_BYTES_MAX`. */
+/** Why an attempt failed. Longer strings are cut to `CODE_BYTES_MAX` and `MESSAGE_BYTES_MAX`. */
 export interface JobFailure {
-  /** For filters; may be empty. A queue's own are LOCK_EXPIRED, INVALID_HEADER and UNREADABLE. */
+  /**
+   * Used in filters, and may be empty. The queue itself sets LOCK_EXPIRED, INVALID_HEADER and
+   * UNREADABLE.
+   */
   readonly code: string;
   readonly message: string;
 }
 
-/** Jobs that a worker has got. */
+/** Jobs that were handed to a worker. */
 export interface TakenRange extends JobRange {
-  /** From 1. A release does not count. */
+  /** The attempt's number, from 1. A release does not count as an attempt. */
   readonly attempt: number;
   readonly priority: number;
   /** The jobs may crash their worker, which should run each alone and send `begin` first. */
@@ -29,48 +35,54 @@ export interface TakenRange extends JobRange {
 }
 
 /**
- * When a worker starts the jobs of a take. at-once: it has a free slot for each. ahead: they may
- * have to wait in the worker. This decides which jobs lose an attempt when the lock expires.
+ * When a worker starts the jobs that it takes. With "at-once" it has a free slot for each. With
+ * "ahead" it prefetches, so the jobs may wait in the worker. This decides which jobs lose an
+ * attempt when the lock expires.
  */
 export type JobStart = "at-once" | "ahead";
 
-/** Whose lock a call means. Kafka's protocol has no token, and names the worker. */
+/** Identifies a lock by its token, or by its worker for Kafka's protocol, which has no tokens. */
 export type LockHolder = { readonly token: number } | { readonly worker: string };
 
-/** A worker's answer for jobs that it holds. */
+/** What a worker reports about jobs that it holds. */
 export interface Settlement extends JobRange {
   readonly holder: LockHolder;
   /**
-   * done: never handed out again. retry: a failed attempt; the last one makes a dead letter.
-   * fail: a dead letter at once. release: given back without counting. renew: extends the lock, for
-   * all of its jobs. begin: the worker is about to run a suspect alone.
+   * - done: the jobs are never handed out again.
+   * - retry: the attempt has failed. After the last attempt the jobs are dead.
+   * - fail: the jobs are dead at once.
+   * - release: the jobs are returned, and the attempt does not count.
+   * - renew: extends the lock, for all of its jobs.
+   * - begin: the worker is about to run a suspect job alone.
    */
   readonly action: "done" | "retry" | "fail" | "release" | "renew" | "begin";
   /** For release: the jobs take turns with the other waiting jobs, instead of going first again. */
   readonly yields?: boolean | undefined;
-  /** For retry, in place of the back-off, and for release, in place of 0. */
+  /**
+   * The delay before the jobs are handed out again. Default: the back-off for retry, 0 for release.
+   */
   readonly delayMs?: number | undefined;
   /** For retry and fail. */
   readonly failure?: JobFailure | undefined;
 }
 
 /**
- * Jobs that a settlement did not change.
- * lost: the lock has ended, and the job is still in the queue.
- * finished: the job is in the queue no longer. A `done` that is sent twice gets this.
+ * Jobs that a settlement could not change, because the worker no longer held them:
+ * - lost: the lock has ended, and the job is still in the queue.
+ * - finished: the job has left the queue. A `done` that is sent twice gets this.
  */
 export interface RefusedRange extends JobRange {
-  /** The settlement's place in its call. */
+  /** The settlement's index in the call's list. */
   readonly index: number;
   readonly reason: "lost" | "finished";
   /**
-   * The lock expired before it had an answer for these jobs, so no earlier try of the settlement
-   * has counted. A leader knows this only of the latest expiries of its own term.
+   * True if the lock expired before these jobs were settled, which means that no earlier try of
+   * this settlement took effect. A leader knows this only for recent expiries in its own term.
    */
   readonly isExpired?: boolean;
 }
 
-/** Selects jobs. Every field that is given must fit. */
+/** Selects the jobs that match every given field. */
 export interface JobFilter {
   readonly states: readonly JobState[];
   readonly fromOffset?: number | undefined;
@@ -78,19 +90,19 @@ export interface JobFilter {
   readonly endOffset?: number | undefined;
   /** The code of the last failure. */
   readonly code?: string | undefined;
-  /** Bounds of `JobView.timeMs`; the second is exclusive. */
+  /** The range of `JobView.timeMs`. `untilMs` is exclusive. */
   readonly sinceMs?: number | undefined;
   readonly untilMs?: number | undefined;
 }
 
-/** One job, for people. */
+/** One job as `peek` shows it. */
 export interface JobView {
   readonly offset: number;
   readonly state: JobState;
   readonly priority: number;
   /** Attempts that have failed. */
   readonly failedCount: number;
-  /** Since when it waits, is locked or is dead; for delayed and retrying, when it is due. */
+  /** When the job entered its state. For a delayed or retrying job, when it is due. */
   readonly timeMs: number;
   /** The last failure. Only the newest `FAILURES_MAX` of a partition keep their message. */
   readonly failure?: JobFailure | undefined;
@@ -100,16 +112,17 @@ export interface JobView {
 }
 
 /**
- * A bound that a queue has reached in a partition.
- * entries: it looks at no further record until jobs are done or removed.
- * look-ahead: the same, for the waiting jobs of a queue that is ordered by key.
- * locks: it hands out nothing until a lock ends. hold: producers get QUEUE_FULL.
+ * A limit that a queue has reached in a partition:
+ * - entries: it scans no more records until jobs are done or removed.
+ * - look-ahead: the same, because a queue that is ordered by key has too many waiting jobs.
+ * - locks: it hands out no jobs until a lock ends.
+ * - hold: it holds too many bytes from deletion, so producers get QUEUE_FULL.
  */
 export type QueueBound = "entries" | "look-ahead" | "locks" | "hold";
 
 /** One queue in one partition. */
 export interface QueueStatus {
-  /** Records that the queue has not looked at yet count as waiting. */
+  /** Records that the queue has not scanned yet count as waiting. */
   readonly counts: Readonly<Record<JobState, number>>;
   /** How long the oldest waiting job has waited; 0 without one. */
   readonly oldestMs: number;

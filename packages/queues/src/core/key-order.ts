@@ -6,41 +6,43 @@ import { endOf, type JobRun, sliceOf } from "./job-run.ts";
 import type { JobTable } from "./job-table.ts";
 
 const SPLICED_MAX = 4_096;
-/** The window is filled to this share of the look-ahead, so that it moves in steps. */
+/** The window is refilled to this multiple of the look-ahead, so that it moves in steps. */
 const FILLED_SHARE = 1.02;
-/** Jobs that fall due or are revived inside the window may grow it to this share. */
+/** Jobs that become due or are revived inside the window may grow it to this multiple. */
 const OVERFILLED_SHARE = 1.2;
 
 const LINED_STATES = ["waiting", "locked", "retrying", "yielded", "resting"] as const;
 
-/** The jobs of one key that count for its order. Dead and new delayed ones do not. */
+/** The line of jobs that have the same key. Dead jobs and delayed new jobs are not in it. */
 interface Line {
-  /** The job that is out, or was and will be again. */
+  /** The job that blocks the key: it is locked, or has been handed out and will be again. */
   holder: number | undefined;
-  /** The other waiting jobs, ascending. */
+  /** The offsets of the key's other waiting jobs, in ascending order. */
   readonly waiting: number[];
-  /** The entry of the line's first job among the heads, while that job may go out. */
+  /** The first job's entry in `#heads`, while that job can be handed out. */
   head: DueEntry<JobRun> | undefined;
 }
 
-/** Where a job stands in its line; undefined when it does not count for the order. */
+/** A job's role in its line, or undefined if it is not in one. */
 type Place = "holder" | "waiting" | undefined;
 
 /**
- * Which job of each key may go out. Only a leader has this index; it follows the table's changes.
- * Keys are 32-bit hashes, so two keys may share a line, which only makes one wait for the other.
+ * Tracks which job of each key can be handed out next. Only the leader has this index, and it
+ * updates it from the table's changes. Keys are 32-bit hashes. If two keys collide, one merely
+ * waits for the other.
  *
- * A job costs far more here than in the table, and any number can fall due or be revived at once.
- * So the index has only a window of the waiting jobs: those with the lowest offsets, about as many
- * as the look-ahead. A job beyond the window is never ahead of one inside, so the order holds.
+ * A job takes far more memory here than in the table, and any number of jobs can become due or be
+ * revived at once. So the index covers only a window: the waiting jobs with the lowest offsets,
+ * about as many as the look-ahead. A job outside the window never precedes one inside, so the order
+ * is kept.
  */
 export class KeyOrder implements ReadyJobs {
   readonly #jobs: JobTable;
   readonly #lines = new Map<number, Line>();
-  /** For each priority, ordered by offset. */
+  /** The first jobs of all lines that are not blocked, for each priority, ordered by offset. */
   readonly #heads = Array.from({ length: PRIORITY_MAX + 1 }, () => new DueQueue<JobRun>());
   readonly #lookAheadMax: number;
-  /** The lines have the waiting jobs below this offset; Infinity while they have all. */
+  /** The lines contain the waiting jobs below this offset. Infinity while they contain all. */
   #windowEnd = 0;
   #windowCount = 0;
 
@@ -170,7 +172,7 @@ function placeOf(run: JobRun | undefined): Place {
   return run.failedCount > 0 ? "holder" : "waiting";
 }
 
-/** The place of the first offset that is not below `offset`. */
+/** Returns the index of the first element that is not below `offset`. */
 function insertionPoint(offsets: readonly number[], offset: number): number {
   let [low, high] = [0, offsets.length];
   while (low < high) {
@@ -181,7 +183,7 @@ function insertionPoint(offsets: readonly number[], offset: number): number {
   return low;
 }
 
-/** `splice` moves the rest of a long line at the speed of memory, but takes few arguments. */
+/** Inserts in chunks, because `splice` is fast but accepts only a limited number of arguments. */
 function insertOffsets(offsets: number[], at: number, { offset, count }: JobRange): void {
   for (let done = 0; done < count; done += SPLICED_MAX) {
     const length = Math.min(SPLICED_MAX, count - done);

@@ -4,9 +4,11 @@ import type { JobRun } from "./job-run.ts";
 /** Ascending, and without overlap. */
 type Ranges = readonly JobRange[];
 
-/** What a leader has decided about the jobs of one queue. Replicas apply it without a record. */
+/**
+ * A leader's decision about the jobs of one queue. Replicas apply it without reading any record.
+ */
 export type JobChange =
-  /** New jobs, or what folded ones turned out to be. All records below `endOffset` are known. */
+  /** Adds new jobs or unfolds folded ones. All records below `endOffset` are now scanned. */
   | { readonly type: "scan"; readonly runs: readonly JobRun[]; readonly endOffset: number }
   | {
       readonly type: "take";
@@ -17,11 +19,11 @@ export type JobChange =
       readonly timeMs: number;
       readonly start?: JobStart | undefined;
     }
-  /** Locked suspects that their worker now runs alone. */
+  /** The worker is about to run these locked suspects alone. */
   | { readonly type: "begin"; readonly ranges: Ranges }
-  /** Done, cancelled or purged. A job that is not scanned yet is passed over when it is. */
+  /** The jobs are done, cancelled or purged. One that is not scanned yet is skipped by the scan. */
   | { readonly type: "done"; readonly ranges: Ranges }
-  /** Back from a worker, or dead. With a failure that is counted, an attempt is spent. */
+  /** The jobs return from a worker or become dead. With `isCounted`, an attempt is used up. */
   | {
       readonly type: "back";
       readonly ranges: Ranges;
@@ -29,10 +31,12 @@ export type JobChange =
       readonly timeMs: number;
       readonly isCounted: boolean;
       readonly failure: JobFailure | undefined;
-      /** The lock of a take with `start` has expired, which raises the suspicion. */
+      /**
+       * True when a lock that was taken with `start` has expired. This raises the jobs' suspicion.
+       */
       readonly isCrash?: boolean | undefined;
     }
-  /** Their time or their turn has come. Resting jobs are now yielded, and all others wait. */
+  /** The jobs are due. Resting jobs become yielded, and all others become waiting. */
   | { readonly type: "due"; readonly ranges: Ranges }
   | { readonly type: "revive"; readonly ranges: Ranges; readonly timeMs: number }
   /** The records below `offset` are deleted, and their jobs with them. */
@@ -45,7 +49,10 @@ export type QueueChange = { readonly queue: number } & (
   | JobChange
 );
 
-/** Whether a change puts a mark on a lock or a job. Marks need feature level 4. */
+/**
+ * Whether a change needs the extended format of feature level 4, which adds the `start` of a lock,
+ * the suspicion of a job, and the states "yielded" and "resting".
+ */
 export function isMarking(change: JobChange): boolean {
   if (change.type === "take") return change.start !== undefined;
   if (change.type !== "back") return change.type === "begin";

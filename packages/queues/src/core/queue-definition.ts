@@ -1,16 +1,16 @@
 /** What a partition must know of a queue of its topic. */
 export interface QueueDefinition {
-  /** From 1. A topic never uses a number again. */
+  /** Numbers start at 1, and a topic never reuses one. */
   readonly number: number;
   /** For messages and metrics. */
   readonly name: string;
-  /** Where the queue begins in this partition. It counts once, when the leader opens the queue. */
+  /** Where the queue begins in this partition. It is used only once, when the queue is opened. */
   readonly from: "earliest" | "latest";
-  /** One job of a key is out at a time, in the order of the log. It never changes. */
+  /** Hands out one job per key at a time, in the order of the log. This setting never changes. */
   readonly isOrderedByKey: boolean;
   /** Whether the topic keeps the records that the queue still needs. */
   readonly holdsRecords: boolean;
-  /** A paused queue hands out nothing. Jobs in hand can still be renewed and settled. */
+  /** A paused queue hands out nothing. Locked jobs can still be renewed and settled. */
   readonly isPaused: boolean;
   readonly lockMs: number;
   /** A job is dead when this many attempts have failed. Runs count them in 14 bits. */
@@ -27,6 +27,6 @@ export interface TopicQueues {
   readonly nextNumber: number;
   /** Records that every holding queue has done are deleted. */
   readonly removesDone: boolean;
-  /** Bytes of a partition that may stay only for a queue before producers are refused; −1: any. */
+  /** Producers are refused when a queue keeps more bytes than this from deletion. −1: no limit. */
   readonly holdMaxBytes: number;
 }

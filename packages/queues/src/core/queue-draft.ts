@@ -12,24 +12,26 @@ export interface QueueDraft {
   readonly state: QueueState;
   /** All queues of the partition. */
   readonly set: QueueSet;
-  /** Whether the cluster's feature level allows changes that put marks on locks and jobs. */
+  /** Whether the cluster's feature level allows changes that need the extended format. */
   readonly mayMark: boolean;
   /** Applies a change to the draft, and has it replicated. */
   decide(change: JobChange): void;
   count(event: JobEvent, jobCount: number): void;
 }
 
-/** From this share of `entriesMax` on, delayed neighbours are folded into one entry. */
+/** Above this fraction of `entriesMax`, consecutive delayed jobs are folded into one entry. */
 const FOLDING_SHARE = 0.8;
-/** Jobs that are known already may use this share, so that a full queue goes on working. */
+/**
+ * Existing jobs may grow the entries to this multiple of `entriesMax`, so a full queue still works.
+ */
 const OVERFULL_SHARE = 1.05;
 
-/** Whether so many further entries leave the partition well below its bound. */
+/** Whether `entryCount` more entries fit without reaching the threshold for folding. */
 export function hasRoomFor({ set, limits }: QueueDraft, entryCount: number): boolean {
   return set.entryCount + entryCount <= limits.entriesMax * FOLDING_SHARE;
 }
 
-/** Whether the partition has used up its margin too. */
+/** Whether the partition has also used up the margin above `entriesMax`. */
 export function isOverfull({ set, limits }: QueueDraft): boolean {
   return set.entryCount >= limits.entriesMax * OVERFULL_SHARE;
 }

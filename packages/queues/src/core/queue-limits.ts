@@ -1,14 +1,16 @@
-/** Bounds of a leader's decisions. All queues of a partition share `entriesMax` and `locksMax`. */
+/** The limits of a leader's queues. All queues of a partition share `entriesMax` and `locksMax`. */
 export interface QueueLimits {
   /**
-   * An entry is a run of neighbouring jobs that are alike, or one job with a time of its own. At
-   * this bound the state still fits into the message that hands it to another replica.
+   * An entry is a run of consecutive jobs in the same state, or one job with its own due time. At
+   * this limit the state still fits into the message that transfers it to another replica.
    */
   readonly entriesMax: number;
   readonly locksMax: number;
-  /** Waiting jobs among which a queue that is ordered by key looks for a free key. */
+  /**
+   * How many waiting jobs a queue that is ordered by key searches for a key that is not blocked.
+   */
   readonly lookAheadMax: number;
-  /** Jobs that one step of a long task touches, such as a purge. Steps leave room for other work. */
+  /** How many jobs one step of a long task, such as a purge, handles before other work can run. */
   readonly stepJobsMax: number;
 }
 
@@ -19,15 +21,16 @@ export const QUEUE_LIMITS: QueueLimits = {
   stepJobsMax: 10_000,
 };
 
-/** Jobs under one lock. */
+/** The most jobs that one lock can have. */
 export const TAKE_JOBS_MAX = 10_000;
 export const WORKER_BYTES_MAX = 128;
 export const CODE_BYTES_MAX = 64;
 export const MESSAGE_BYTES_MAX = 200;
 
-// Replicas apply the bounds below, so another value needs a feature level.
+// Every replica enforces the limits below when it applies a change, so changing one needs a new
+// feature level.
 
-/** Failures of a partition that keep their message. */
+/** How many failures in a partition keep their message. */
 export const FAILURES_MAX = 10_000;
-/** Different codes of failures in a queue. A further one is known only as long as its message. */
+/** How many different failure codes a queue keeps. Further codes are dropped with their message. */
 export const CODES_MAX = 255;

@@ -10,7 +10,9 @@ export class QueueSet {
   /** The highest number ever opened. A queue at or below it that is missing was dropped. */
   lastNumber = 0;
   lastToken = 0;
-  /** A change has put a mark on a lock or a job, so releases before 0.4.0 cannot read the state. */
+  /**
+   * True once any change has needed the extended format. Releases before 0.4.0 cannot read that.
+   */
   hasMarks = false;
 
   get entryCount(): number {
@@ -25,7 +27,7 @@ export class QueueSet {
     return this.#sum(({ locks }) => locks.size);
   }
 
-  /** An equal set that changes by itself. */
+  /** Returns a deep copy. Changing either set does not affect the other. */
   fork(): QueueSet {
     const fork = new QueueSet();
     for (const [number, state] of this.queues) fork.queues.set(number, state.fork());
@@ -35,7 +37,7 @@ export class QueueSet {
     return fork;
   }
 
-  /** Gives up its own copy of the jobs for that of an equal set. */
+  /** Saves memory by sharing the job tables of a set with equal content, until either changes. */
   shareMemoryWith(equal: QueueSet): void {
     for (const [number, { jobs }] of this.queues) {
       jobs.copyFrom(present(equal.queues.get(number), "a queue of an equal set").jobs);
@@ -56,7 +58,7 @@ export class QueueSet {
     }
   }
 
-  /** The queue with the most messages loses its oldest. */
+  /** Enforces `FAILURES_MAX` by dropping the oldest messages of the queue that has the most. */
   #boundFailures(): void {
     const surplus = this.#sum(({ failures }) => failures.size) - FAILURES_MAX;
     if (surplus <= 0) return;

@@ -15,8 +15,9 @@ const STARTS = [undefined, "at-once", "ahead"] as const;
 const ROOT = "root";
 
 /**
- * The chunks of a partition's queues: "root" with counters and locks, and for each queue
- * "<number>.failures" and a "<number>.<id>" for each block. Unchanged ones are the same arrays.
+ * Encodes a partition's queues as snapshot chunks. "root" has the counters and locks. Each queue
+ * adds "<number>.failures", and "<number>.<id>" for each block. A chunk that has not changed is the
+ * same array as last time.
  */
 export function saveQueues(set: QueueSet): Chunks {
   const chunks = new Map<string, Uint8Array>();

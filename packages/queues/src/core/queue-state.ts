@@ -5,24 +5,24 @@ import { endOf, type JobRun, SUSPICION } from "./job-run.ts";
 import { JobTable } from "./job-table.ts";
 import type { JobChange } from "./queue-change.ts";
 
-/** What one `take` has locked. It ends with its last job. */
+/** The lock that one `take` has created. It ends when its last job leaves it. */
 export interface Lock {
   readonly worker: string;
   readonly lockMs: number;
   readonly takenMs: number;
   jobCount: number;
-  /** Undefined when the worker has not said it. Then every job counts as started. */
+  /** Undefined if the worker did not declare it. Every job then counts as started. */
   readonly start: JobStart | undefined;
 }
 
 /**
- * One queue in one partition, as its changes have left it.
+ * The replicated state of one queue in one partition.
  *
  * Invariant: a job below `scannedTo` that has no run is done.
  */
 export class QueueState {
   readonly isOrderedByKey: boolean;
-  /** The queue knows every record below this offset. */
+  /** The queue has scanned every record below this offset. */
   scannedTo: number;
   lostCount = 0;
   jobs = new JobTable();
@@ -42,7 +42,7 @@ export class QueueState {
     return this.jobs.runAfter(0)?.offset ?? this.scannedTo;
   }
 
-  /** An equal state that changes by itself. */
+  /** Returns a deep copy. Changing either state does not affect the other. */
   fork(): QueueState {
     const fork = new QueueState(this.scannedTo, this.isOrderedByKey);
     fork.lostCount = this.lostCount;
@@ -130,7 +130,8 @@ export class QueueState {
     const { state, timeMs: stamp, isCounted, failure } = change;
     const failedCount = run.failedCount + (isCounted ? 1 : 0);
     const codeNumber = failure === undefined ? run.codeNumber : this.failures.add(run, failure);
-    // A worker that reports a failure has survived the job. A release proves nothing.
+    // A worker that reports a failure has survived the job, which clears the suspicion. A release
+    // does not.
     const kept = isCounted ? SUSPICION.none : run.suspicion;
     const suspicion = Math.min(change.isCrash === true ? run.suspicion + 1 : kept, SUSPICION.twice);
     return { ...run, state, stamp, failedCount, suspicion, codeNumber };
@@ -145,7 +146,7 @@ export class QueueState {
     if (this.jobs.entryCount === 0) this.failures.forgetCodes();
   }
 
-  /** Changes runs, which takes them out of their locks. */
+  /** Applies `change` to the runs in the ranges, and removes locked ones from their locks. */
   #update(ranges: readonly JobRange[], change: (run: JobRun) => JobRun | undefined): void {
     for (const range of ranges) {
       this.jobs.update(range, (run) => {

@@ -1,8 +1,8 @@
 import { CodedError } from "@stratalog/base";
 
 /**
- * Refuses numbers that a command cannot hold. That must happen before a decision: half a change
- * in a command would stop every replica.
+ * Throws INVALID_REQUEST for numbers that a command cannot encode. Call it before deciding a
+ * change, because a half-written change in a command would stop every replica.
  */
 export function checkStorable(
   numbers: Readonly<Record<string, number | undefined>>,
@@ -17,7 +17,7 @@ export function checkStorable(
   }
 }
 
-/** Like {@link checkStorable}, for upper bounds, which may also be Infinity. */
+/** Like {@link checkStorable}, for upper limits, which may also be Infinity. */
 export function checkStorableBounds(bounds: Readonly<Record<string, number | undefined>>): void {
   for (const [name, value] of Object.entries(bounds)) {
     if (value !== Infinity) checkStorable({ [name]: value });

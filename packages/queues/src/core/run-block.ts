@@ -1,7 +1,7 @@
 import { present } from "@stratalog/base";
 import { type JobRun, RUN_STATES } from "./job-run.ts";
 
-// A row, little-endian. Offset and stamp have 48 bits.
+// The byte positions of a row's fields, which are little-endian. Offset and stamp have 48 bits.
 const OFFSET = 0;
 const COUNT = 6;
 const STAMP = 8;
@@ -20,7 +20,7 @@ const WAITING = RUN_STATES.indexOf("waiting");
 const YIELDED = RUN_STATES.indexOf("yielded");
 const TIMED = stateMask(["delayed", "retrying", "folded", "resting"]);
 
-/** What lets a search pass over a block. */
+/** A summary of a block's runs, which lets a search skip the block. */
 export interface BlockSummary {
   /** See {@link stateMask}. */
   readonly states: number;
@@ -36,8 +36,8 @@ export function stateMask(states: readonly JobRun["state"][]): number {
 }
 
 /**
- * Runs in ascending order, packed into bytes. The same bytes are a chunk of the snapshot. Forks and
- * chunks share them until the next change.
+ * Runs in ascending order, packed into bytes. The same bytes serve as a chunk of the snapshot.
+ * Clones and chunks share them, and the block copies them before its next change.
  */
 export class RunBlock {
   readonly id: number;
@@ -147,7 +147,9 @@ export class RunBlock {
     this.#prepare(row);
   }
 
-  /** Makes the memory this block's own, with room for `rowCount` rows. */
+  /**
+   * Prepares for a write: copies the bytes if they are shared, and makes room for `rowCount` rows.
+   */
   #prepare(rowCount: number): void {
     this.#chunk = undefined;
     this.#summary = undefined;

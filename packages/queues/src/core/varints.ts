@@ -1,6 +1,6 @@
 import { assert, decodeUtf8, encodeUtf8 } from "@stratalog/base";
 
-/** Writes whole numbers of up to 53 bits, seven bits a byte, and texts with their length. */
+/** Writes non-negative integers of up to 53 bits as varints, and strings with a length prefix. */
 export class VarintWriter {
   #bytes = new Uint8Array(64);
   #length = 0;
@@ -78,7 +78,7 @@ export class VarintReader {
     return decodeUtf8(this.#bytes.subarray(this.#position - length, this.#position));
   }
 
-  /** A count, and that many items. */
+  /** Reads a count, and then that many items. */
   list<T>(read: () => T): T[] {
     const items: T[] = [];
     for (let left = this.number(); left > 0; left--) items.push(read());

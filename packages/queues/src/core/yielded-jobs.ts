@@ -2,12 +2,13 @@ import { ascending, endOf, type JobRun, sliceOf } from "./job-run.ts";
 import type { QueueDraft } from "./queue-draft.ts";
 
 /**
- * Gives yielded jobs their turns: one for each other job that goes out, and all while no other job
- * is ready. Among themselves they take turns by offset. A new leader begins the round again.
+ * Decides when yielded jobs are handed out again: one for every other job that is handed out, and
+ * all of them while no other job is ready. Among themselves they go round-robin by offset. A new
+ * leader restarts the round.
  */
 export class YieldedJobs {
   readonly #draft: QueueDraft;
-  /** Other jobs that went out since the last turn. The first yielded job need not wait. */
+  /** How many other jobs were handed out since the last yielded one. The first need not wait. */
   #credit = 1;
   /** Jobs that were admitted for the present take. */
   #admittedCount = 0;
@@ -17,12 +18,12 @@ export class YieldedJobs {
     this.#draft = draft;
   }
 
-  /** Lets the jobs whose turn it is wait for a worker again. */
+  /** Makes as many yielded jobs waiting again as the credit allows. */
   admitInTurn(maxJobs: number): void {
     this.admit(Math.min(maxJobs, this.#credit));
   }
 
-  /** Lets up to `maxJobs` jobs wait for a worker again. Returns whether there were any. */
+  /** Makes up to `maxJobs` yielded jobs waiting again. Returns whether there were any. */
   admit(maxJobs: number): boolean {
     const { jobs } = this.#draft.state;
     if (jobs.counts.yielded === 0 || maxJobs === 0) return false;
@@ -41,7 +42,7 @@ export class YieldedJobs {
     return true;
   }
 
-  /** Ends a take. */
+  /** Called at the end of a take. Every job that was not a yielded one earns a credit. */
   noteTaken(jobCount: number): void {
     this.#credit += Math.max(0, jobCount - this.#admittedCount);
     this.#admittedCount = 0;

@@ -5,12 +5,13 @@ import { endOf } from "../core/job-run.ts";
 import type { QueueState } from "../core/queue-state.ts";
 import type { JobRecords } from "./job-records.ts";
 
-/** Beyond so many the search waits for the queue, and further aborted records count as waiting. */
+/** With this many ranges the search pauses, and further aborted records count as waiting. */
 const RANGES_MAX = 100_000;
 
 /**
- * Finds the aborted records that a bound keeps a queue from scanning, so that they do not count as
- * waiting. The partition's ranges cannot tell, because other producers' records lie inside them.
+ * Finds the aborted records that a queue has not scanned because it is at a limit, so that they are
+ * not counted as waiting jobs. The partition's aborted ranges are not enough for that, because they
+ * also contain other producers' records.
  */
 export class AbortedAhead {
   readonly #partition: PartContext["state"];
@@ -26,7 +27,9 @@ export class AbortedAhead {
     this.#records = records;
   }
 
-  /** Ascending. The queue may have passed the first ones. */
+  /**
+   * The aborted ranges in ascending order. The queue may already have scanned past the first ones.
+   */
   get ranges(): readonly JobRange[] {
     return this.#found;
   }
@@ -36,8 +39,8 @@ export class AbortedAhead {
   }
 
   /**
-   * Does one read, or joins the one under way; resolves with whether it got further. Undefined when
-   * there is nothing to search.
+   * Starts one read, or joins the running one, and resolves to whether it made progress. Returns
+   * undefined when there is nothing to search.
    */
   search(): Promise<boolean> | undefined {
     if (this.#reading !== undefined) return this.#reading;
@@ -51,7 +54,7 @@ export class AbortedAhead {
     const unknownFrom = Math.max(this.#searchedTo, scannedTo, log.logStartOffset);
     const offset = transactions.aborted.firstOffsetFrom(unknownFrom);
     if (offset >= stableOffset) return undefined;
-    // The scanner meets the same failure, and reports it.
+    // The scanner will hit the same error, and reports it.
     const reading = this.#readFrom(offset).catch(() => false);
     return (this.#reading = reading.finally(() => (this.#reading = undefined)));
   }

@@ -5,13 +5,15 @@ import type { QueueChange } from "../core/queue-change.ts";
 
 /** A command is proposed at this size, also when no call waits for it. */
 const COMMAND_BYTES = 64 * 1024;
-/** Work that no call waits for pauses while this much is not applied. */
+/** Scanning and other background work pause while this many bytes of commands are not applied. */
 const BACKLOG_BYTES_MAX = 2 * 1024 * 1024;
 const REFUSED_PAUSE_MS = 10;
 const ANSWER_MS_MAX = 10_000;
 const EMPTY_BYTES = beginCommand().length;
 
-/** The calls of one turn. They are answered when `index` is applied. */
+/**
+ * The calls of one event-loop iteration. They are answered when the log is applied up to `index`.
+ */
 interface Turn {
   readonly answer: Deferred<void>;
   readonly deadline: Deadline;
@@ -19,8 +21,9 @@ interface Turn {
 }
 
 /**
- * A leader's changes on their way into the log, in order. The changes of a turn share one command.
- * Those that no call waits for stay until one does, so a topic without workers writes little.
+ * Writes a leader's changes to the log, in order. The changes of one event-loop iteration share a
+ * command. Changes that no call waits for are held back until a call does or the next second
+ * begins, so a topic without workers writes few commands.
  */
 export class CommandStream {
   readonly #context: PartContext;
@@ -33,13 +36,13 @@ export class CommandStream {
   #open: Turn | undefined;
   readonly #waiting = new Set<Turn>();
 
-  /** `wake` has `flush` called at the end of the turn. */
+  /** `wake` must schedule a call of `flush` for the end of the event-loop iteration. */
   constructor(context: PartContext, wake: () => void) {
     this.#context = context;
     this.#wake = wake;
   }
 
-  /** Every change is applied. */
+  /** Whether every change has been applied. */
   get isEmpty(): boolean {
     return this.#backlogBytes === 0 && this.#command.length === EMPTY_BYTES;
   }
@@ -55,15 +58,16 @@ export class CommandStream {
   }
 
   /**
-   * Resolves when every change so far is applied, and a majority has shown that this replica led
-   * after the call. Only then may a caller learn what the leader has decided or seen.
+   * Resolves when all changes so far are applied, and a majority has confirmed that this replica
+   * was still the leader after the call. Only then may a client be told what the leader has decided
+   * or read.
    */
   settled(): Promise<void> {
     this.#wake();
     return (this.#open ??= this.#openTurn()).answer.promise;
   }
 
-  /** Proposes what calls wait for; with "all" the rest too. */
+  /** Proposes the changes that calls are waiting for, or with "all" every change. */
   flush(what: "awaited" | "all"): void {
     const turn = this.#open;
     if (turn !== undefined || what === "all") this.#seal();
@@ -84,7 +88,7 @@ export class CommandStream {
     );
   }
 
-  /** A command of this leader is applied. */
+  /** Called when a command of this leader has been applied. */
   onApplied(index: number, sizeBytes: number): void {
     const wasBackedUp = this.isBackedUp;
     this.#appliedIndex = index;
@@ -93,7 +97,7 @@ export class CommandStream {
     if (wasBackedUp) this.#wake();
   }
 
-  /** Leadership has ended. */
+  /** Fails all waiting calls, because the leadership has ended. */
   close(): void {
     const message = `leadership of ${this.#context.state.name} moved during the call; send it again`;
     for (const turn of this.#waiting) this.#fail(turn, new CodedError("OUTCOME_UNKNOWN", message));

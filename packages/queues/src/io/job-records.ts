@@ -9,21 +9,23 @@ import {
 import type { JobRange } from "../core/job.ts";
 import { countOf, endOf } from "../core/job-run.ts";
 
-/** The same batch without compression. A batch that stays compressed is unreadable. */
+/** Decompresses a batch. If the result is still compressed, the batch is unreadable. */
 export type Inflate = (batch: Uint8Array) => Promise<Uint8Array>;
 
 const READ_BYTES_MAX = 1024 * 1024;
-/** Batches that stay open. Workers that take one job each would else open a batch for every job. */
+/**
+ * How many batches stay decoded. Otherwise, workers that take single jobs would decode one per job.
+ */
 const KEPT_BATCHES_MAX = 4;
 
-/** A stored batch, and what was made of it. */
+/** A stored batch, with its cached decompressed form and cutter. */
 interface KeptBatch {
   readonly stored: Uint8Array;
   plain?: Promise<Uint8Array>;
   cutter?: BatchCutter | undefined;
 }
 
-/** The records of jobs. Those from `stopOffset` on are left out for their size. */
+/** The records of some jobs. Those from `stopOffset` on are omitted, because of the byte limit. */
 export interface ReadRecords {
   readonly batches: readonly Uint8Array[];
   readonly bytes: number;
@@ -32,11 +34,11 @@ export interface ReadRecords {
 
 /** Reads the records of a partition for its queues. */
 export class JobRecords {
-  /** The size of recent jobs. A take is decided before its records are read. */
+  /** The average size of recent jobs. A take must estimate its size before it reads any record. */
   jobBytes = 1024;
   readonly #state: PartContext["state"];
   readonly #inflate: Inflate;
-  /** By base offset, the last used one last. */
+  /** By base offset, with the most recently used batch last. */
   readonly #kept = new Map<number, KeptBatch>();
 
   constructor(state: PartContext["state"], inflate: Inflate) {
@@ -45,8 +47,8 @@ export class JobRecords {
   }
 
   /**
-   * Batches below the stable offset, aborted ones too, from the one with an offset on. Synchronous
-   * when they are in memory.
+   * Reads batches below the stable offset, including aborted ones, starting with the one that
+   * contains `offset`. Synchronous when they are in memory.
    */
   batchesFrom(offset: number, maxBytes = READ_BYTES_MAX) {
     const { stableOffset: endOffset } = this.#state;
@@ -103,7 +105,10 @@ export class JobRecords {
     return { batches, bytes, stopOffset };
   }
 
-  /** Batches for the next jobs. When there is none, it passes the jobs that have no record. */
+  /**
+   * Reads the batches of the next wanted jobs. If there are none, it drops those jobs from
+   * `wanted`.
+   */
   async #readAt({ offset, count }: JobRange, wanted: WantedJobs): Promise<readonly Uint8Array[]> {
     const read = await this.batchesFrom(offset, Math.min(count * this.jobBytes, READ_BYTES_MAX));
     if (read.kind === "batches" && read.batches.length > 0) return read.batches;

@@ -14,7 +14,10 @@ import type { JobRecords } from "./job-records.ts";
 import type { CommandStream } from "./command-stream.ts";
 import { Scanner } from "./scanner.ts";
 
-/** A new leader or queue first looks for urgent jobs among the records, but no longer than this. */
+/**
+ * A queue that has just been opened scans its backlog before it hands out jobs, so that priorities
+ * apply. It waits at most this long.
+ */
 const FIRST_SCAN_MS_MAX = 2_000;
 
 /** What the queues of a leader share. */
@@ -24,20 +27,22 @@ export interface LeaderTools {
   readonly random: Random;
   readonly commands: CommandStream;
   readonly records: JobRecords;
-  /** Has every queue's `step` called at the end of the turn. */
+  /** Schedules every queue's `step` for the end of the event-loop iteration. */
   wake(): void;
 }
 
-/** One queue on the leader of its partition: it joins the decisions to clocks, log and callers. */
+/**
+ * One queue on its partition's leader. It connects the dispatcher to timers, the log and callers.
+ */
 export class LedQueue {
   readonly draft: QueueDraft;
   readonly dispatcher: Dispatcher;
   readonly scanner: Scanner;
   readonly abortedAhead: AbortedAhead;
   readonly #leader: LeaderTools;
-  /** By token, on the monotonic clock. */
+  /** The expiry of each lock, by token, on the monotonic clock. */
   readonly #locks: DeadlineHeap<number>;
-  /** Tokens of takes that have not been answered. */
+  /** The tokens of locks whose jobs have not been sent to the worker yet. */
   readonly #undelivered = new Set<number>();
   #firstScan: { readonly endOffset: number; readonly untilMs: number } | undefined;
   #isClosed = false;
@@ -48,7 +53,8 @@ export class LedQueue {
     this.#leader = leader;
     this.draft = draft;
     const onDue = (token: number): void => {
-      // A slow commit or read is no failed attempt: the worker has not seen the jobs yet.
+      // A slow commit or read must not cost an attempt, because the worker has not seen the jobs
+      // yet.
       if (this.#undelivered.has(token)) this.dispatcher.renew(token);
       else this.dispatcher.expire(token, clock.wallMs());
     };
@@ -85,7 +91,9 @@ export class LedQueue {
     return Math.round(this.#locks.leftMs(token) ?? 0);
   }
 
-  /** Follows the log and the clock. Returns when the next job is due, on the wall clock. */
+  /**
+   * Scans new records and admits due jobs. Returns the wall-clock time when the next job is due.
+   */
   step(): number {
     const { context, commands } = this.#leader;
     const { clock } = context;
@@ -103,7 +111,7 @@ export class LedQueue {
     ) {
       this.#firstScan = undefined;
     }
-    // Folded jobs stay due while they wait for a read or for room. A timer for them would spin.
+    // Folded jobs stay due while they wait for a read or for room, so a timer would fire in a loop.
     const dueMs = jobs.earliestDueMs;
     return dueMs > nowMs ? dueMs : Infinity;
   }
@@ -153,7 +161,7 @@ export class LedQueue {
     }
   }
 
-  /** Gives back the jobs of a lock from an offset on, which its worker will not get. */
+  /** Releases a lock's jobs from offset `from` on, because they will not be sent to the worker. */
   #release(token: number, ranges: readonly JobRange[], from: number): void {
     if (this.#isClosed || from === Infinity) return;
     const settlements = ranges
@@ -165,7 +173,7 @@ export class LedQueue {
     this.dispatcher.settle(settlements, this.#leader.context.clock.wallMs());
   }
 
-  /** Keeps the counts right for metrics, which wait for no read. */
+  /** Looks for aborted records in the background, because metrics cannot wait for a read. */
   #searchAhead(): void {
     if (this.abortedAhead.isReading) return;
     void this.abortedAhead.search()?.then((isFurther) => isFurther && this.#leader.wake());

@@ -7,12 +7,12 @@ import { checkStorableBounds, checkStorable } from "../core/request-check.ts";
 import type { JobSelection, PeekedJobs, PeekRequest } from "../ports/partition-queues.ts";
 import type { LeaderTools, LedQueue } from "./led-queue.ts";
 
-/** A queue that is far behind its log answers after this time with what it knows. */
+/** An operation waits at most this long for the scan to catch up, and then uses what is known. */
 const SCAN_WAIT_MS_MAX = 2_000;
-/** Cancelled jobs whose records the queue has not looked at. */
+/** How many jobs can be cancelled before their records have been scanned. */
 const CANCELLED_AHEAD_MAX = 10_000;
 
-/** What an operator asks of one queue. Long tasks go in steps, each with its own commit. */
+/** The administrative operations on one queue. Long ones run in steps that each commit. */
 export class Operations {
   readonly #leader: LeaderTools;
   readonly #queue: LedQueue;
@@ -62,7 +62,7 @@ export class Operations {
     };
   }
 
-  /** A record that cannot be read stays dead: no worker could get it. */
+  /** Revives dead jobs, except those whose record cannot be read and so cannot be delivered. */
   revive(selection: JobSelection): Promise<number> {
     const { draft } = this.#queue;
     return this.#change({ ...selection, states: ["dead"] }, (selected) => {
@@ -87,7 +87,8 @@ export class Operations {
     const { isDryRun, code, sinceMs, untilMs, fromOffset = 0, endOffset = Infinity } = selection;
     const isPlain = code === undefined && sinceMs === undefined && untilMs === undefined;
     if (isDryRun !== true || !isPlain || !states.includes("waiting")) return count;
-    // A real purge makes room as it goes, and so gets to the records behind a bound.
+    // A real purge frees entries as it goes, and so also reaches the records that a limit keeps
+    // unscanned.
     const { backlog } = this.#queue;
     const selected = { ...backlog, endOffset: Math.min(endOffset, backlog.endOffset) };
     const total = count + unscannedCount(draft.state, fromOffset, selected);
@@ -112,7 +113,9 @@ export class Operations {
     return run === undefined ? "not-found" : "locked";
   }
 
-  /** Gives `change` the selected jobs that existed at the start, and adds up its results. */
+  /**
+   * Passes the selected jobs to `change` in steps, and sums its results. Newer jobs are left out.
+   */
   async #change(selection: JobSelection, change: (runs: readonly JobRun[]) => number) {
     const { draft, scanner } = this.#queue;
     checkSelection(selection);
@@ -136,7 +139,9 @@ export class Operations {
     return count;
   }
 
-  /** Waits until the queue knows the records that were committed before the call. */
+  /**
+   * Waits, for a limited time, until the queue has scanned the records committed before the call.
+   */
   async #catchUp(): Promise<void> {
     const { state, clock } = this.#leader.context;
     const { scanner, abortedAhead } = this.#queue;

@@ -5,7 +5,7 @@ import { shownState } from "../core/job-run.ts";
 import type { TopicQueues } from "../core/queue-definition.ts";
 import type { QueueSet } from "../core/queue-set.ts";
 
-/** The error for producers when a hold keeps too much; undefined while it does not. */
+/** Returns QUEUE_FULL if a queue keeps too many bytes from deletion, and otherwise undefined. */
 export function queueFull(
   { state, clock }: PartContext,
   hold: RecordHold,

@@ -14,16 +14,18 @@ export interface QueueOptions {
   readonly timers: Timers;
   readonly random: Random;
   readonly inflate: Inflate;
-  /** Hears of a leader's decisions, which may still be lost with its leadership. */
+  /**
+   * Counts job events for metrics. It is called before they commit, so some may never take effect.
+   */
   readonly onJobs?: (queue: string, event: JobEvent, jobCount: number) => void;
-  /** Whether the cluster's feature level allows marks on locks and jobs. Absent: it does not. */
+  /** Whether the cluster's feature level allows the extended format. Default: it does not. */
   readonly mayMark?: () => boolean;
   readonly limits?: Partial<QueueLimits>;
 }
 
-/** Below this the second copy of the entries is not worth the work of sharing it. */
+/** With fewer entries than this, sharing memory with the committed state is not worth the work. */
 const SHARED_ENTRIES_MIN = 10_000;
-/** `maintain` looks again within this time. */
+/** A job that is due later than this needs no timer yet, because `maintain` runs before then. */
 const TIMER_MS_MAX = 2_000;
 
 /**
@@ -85,18 +87,18 @@ export class QueueLeader implements LeaderTools {
     }
     for (const { number, from } of sorted) {
       if (number > draft.lastNumber) {
-        // The jobs of an open transaction are added when it commits, so they are later ones.
+        // The jobs of an open transaction only appear when it commits, so they count as new.
         this.open(number, from === "latest" ? stableOffset : startOffset);
       } else if (draft.queues.has(number) && !this.#queues.has(number)) {
         this.#lead(number);
       }
     }
-    // Where a queue begins must not wait for its first worker.
+    // Replicate a new queue's start at once, without waiting for its first worker.
     this.commands.flush("all");
     this.wake();
   }
 
-  /** Lets a queue begin at an offset, without any job. */
+  /** Opens or resets a queue, so that it has no jobs and starts reading at `offset`. */
   open(queue: number, offset: number): void {
     this.#close(queue);
     const { isOrderedByKey } = this.#definitionOf(queue);
@@ -110,7 +112,7 @@ export class QueueLeader implements LeaderTools {
     this.timers.endOfTurn(() => this.#turn());
   }
 
-  /** For every second. */
+  /** Called once a second. */
   maintain(committed: QueueSet | undefined): void {
     this.records.forget();
     const isLarge = this.draft.entryCount >= SHARED_ENTRIES_MIN;
@@ -129,7 +131,10 @@ export class QueueLeader implements LeaderTools {
     this.commands.close();
   }
 
-  /** Waiting workers take before the flush, so a new job and its lock share one command. */
+  /**
+   * Runs at the end of an event-loop iteration. Waiting workers take their jobs before the flush,
+   * so a new job and its lock share one command.
+   */
   #turn(): void {
     this.#isAwake = false;
     if (!this.isCurrent) return;

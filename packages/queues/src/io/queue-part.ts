@@ -63,12 +63,15 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     this.#options = options;
   }
 
-  /** A reset that has not committed yet holds too: a deletion would follow it in the log. */
+  /**
+   * The first record that a queue needs. The draft counts too, because a deletion that is proposed
+   * now would be applied after an uncommitted reset.
+   */
   get firstHeldOffset(): number | undefined {
     const sets = [this.#committed, this.#leader?.draft ?? this.#committed];
     const offsets = sets.flatMap((set) => holdOf(this.#topic, set)?.offset ?? []);
     if (offsets.length === 0) return undefined;
-    // A new leader's log may have one that it has not applied yet.
+    // A new leader's log may contain a reset that it has not applied yet.
     return this.#context.state.replication.isLeaderReady ? Math.min(...offsets) : 0;
   }
 
@@ -82,7 +85,9 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     this.#replica = replica;
   }
 
-  /** Takes the topic's queues and settings. Pass no queue below feature level 3. */
+  /**
+   * Applies the topic's queues and settings. The caller must pass no queue below feature level 3.
+   */
   update({ topic, retention }: QueuePartSettings): void {
     this.#topic = topic;
     this.#retention = retention;
@@ -206,7 +211,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     await leader.commands.settled();
   }
 
-  /** The leader's side, which begins with the first need for it in a term. */
+  /** Returns the leader's state, which is created on first use in each term. */
   #lead(): QueueLeader | undefined {
     if (this.#leader?.isCurrent === true) return this.#leader;
     if (this.#leader !== undefined) this.dropProposed();

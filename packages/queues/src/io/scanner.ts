@@ -15,8 +15,8 @@ import type { JobRecords } from "./job-records.ts";
 const FAILED_PAUSE_MS = 1_000;
 
 /**
- * Reads the records below the stable offset for one queue, a read at a time, and makes jobs of
- * them. An aborted record never becomes one, and so counts as done.
+ * Turns the records below the stable offset into jobs of one queue, one read at a time. An aborted
+ * record never becomes a job, and so counts as done.
  */
 export class Scanner {
   readonly #context: PartContext;
@@ -27,7 +27,7 @@ export class Scanner {
   #isClosed = false;
   #nextRound: Deferred<void> | undefined;
 
-  /** `wake` has `step` called at the end of the turn. */
+  /** `wake` must schedule a call of `step` for the end of the event-loop iteration. */
   constructor(context: PartContext, draft: QueueDraft, records: JobRecords, wake: () => void) {
     this.#context = context;
     this.#draft = draft;
@@ -35,17 +35,17 @@ export class Scanner {
     this.#wake = wake;
   }
 
-  /** Begins a read, if there is something to look at. One from memory ends within the call. */
+  /** Starts a read if there is anything to scan. A read from memory finishes within the call. */
   step(): void {
     if (this.#isBusy) return;
     const request = this.#next();
-    // A call may wait for a read that another queue's entries or a deletion have made void.
+    // Wake those who wait for a read that another queue's entries or a deletion have ruled out.
     if (request === undefined) return this.#endRound();
     this.#isBusy = true;
     void this.#scan(request);
   }
 
-  /** Whether it knows the records below an offset, or a bound keeps it from them. */
+  /** Whether the records below `offset` are scanned, or a limit prevents scanning them. */
   hasReached(offset: number): boolean {
     return this.#isClosed || this.#draft.state.scannedTo >= offset || this.#next() === undefined;
   }
@@ -93,14 +93,16 @@ export class Scanner {
     }
   }
 
-  /** What is left of a scan. Meanwhile records may have been deleted, or a bound reached. */
+  /**
+   * Recomputes a request during its scan, since records may have been deleted or a limit reached.
+   */
   #restOf(request: ScanRequest): ScanRequest | undefined {
     if (this.#isClosed) return undefined;
     if (request.isRepeated) return request;
     return newRecordsScan(this.#draft, this.#context.state.stableOffset);
   }
 
-  /** An earlier policy of the topic has compacted these offsets away. */
+  /** Skips offsets that have no records, for example because the topic used to be compacted. */
   #passHole(endOffset: number): void {
     if (this.#isClosed || endOffset <= this.#draft.state.scannedTo) return;
     admit(this.#draft, { found: [], endOffset }, this.#context.clock.wallMs());

@@ -24,21 +24,30 @@ export interface PartitionQueues {
    */
   take(queue: number, request: TakeRequest): Promise<TakenJobs | undefined> | undefined;
   /**
-   * Calls back at the end of a turn in which `take` may have something new to say: jobs became
-   * ready, a queue was changed, or leadership ended. Returns a function that unsubscribes.
+   * Calls back at the end of an event-loop iteration after which `take` may give a different
+   * result: jobs became ready, a queue was changed, or the leadership ended. Returns a function
+   * that unsubscribes.
    */
   onWork(callback: () => void): () => void;
-  /** Resolves with the jobs that were not the holder's. All others are settled. */
+  /**
+   * Settles jobs, and resolves to those that it refused because their holder no longer had them.
+   */
   settle(queue: number, settlements: readonly Settlement[]): Promise<readonly RefusedRange[]>;
-  /** Lets locks last their whole time again. Resolves with the tokens of those that have ended. */
+  /**
+   * Restarts the locks with their full duration. Resolves to the tokens of those that had ended.
+   */
   renew(queue: number, tokens: readonly number[]): Promise<readonly number[]>;
   /** Gives back everything that a worker holds. */
   giveBack(queue: number, worker: string, action: "retry" | "release"): Promise<void>;
-  /** Includes every record that was acknowledged before the call. */
+  /**
+   * Returns the queue's status, which covers every record that was acknowledged before the call.
+   */
   describe(queue: number): Promise<QueueStatus>;
-  /** For gauges: what this replica believes. Undefined unless it leads and has opened the queue. */
+  /**
+   * The unconfirmed status, for metrics. Undefined unless this replica leads and the queue is open.
+   */
   status(queue: number): QueueStatus | undefined;
-  /** Lists jobs by offset, among the records that the queue has looked at. */
+  /** Lists jobs in offset order. Records that the queue has not scanned yet are not listed. */
   peek(queue: number, request: PeekRequest): Promise<PeekedJobs>;
   /** Makes dead jobs wait again, with all their attempts. Resolves with their number. */
   revive(queue: number, selection: JobSelection): Promise<number>;
@@ -46,21 +55,24 @@ export interface PartitionQueues {
   purge(queue: number, selection: JobSelection): Promise<number>;
   /** Removes one job, unless a worker has it. "not-found": it is done, or there is no such record. */
   cancel(queue: number, offset: number): Promise<"cancelled" | "locked" | "not-found">;
-  /** Forgets all jobs and locks, and begins again at an offset within the partition's bounds. */
+  /** Drops all jobs and locks, and restarts the queue at an offset within the partition. */
   reset(queue: number, offset: number): Promise<void>;
 }
 
 export interface TakeRequest {
-  /** Shown to people, and the holder of locks without a token. At most `WORKER_BYTES_MAX`. */
+  /**
+   * The name that operators see. It also identifies locks in Kafka's protocol, which has no tokens.
+   * At most `WORKER_BYTES_MAX`.
+   */
   readonly worker: string;
   readonly maxJobs: number;
-  /** Bytes of records. The first job comes whatever its size. */
+  /** The most bytes of records to return. The first job is returned whatever its size. */
   readonly maxBytes: number;
   /** Default: the queue's. */
   readonly lockMs?: number | undefined;
   /**
-   * A worker that gives it also runs suspects alone. Without it, and below feature level 4, every
-   * job of an expired lock has failed an attempt.
+   * A worker that sets this must run suspects alone. Without it, and below feature level 4, an
+   * expired lock is a failed attempt for all of its jobs.
    */
   readonly start?: JobStart | undefined;
 }
@@ -74,9 +86,9 @@ export interface TakenJobs {
   /** The most urgent first. */
   readonly jobs: readonly TakenRange[];
   /**
-   * Batches by offset with the records of these jobs and no others. A batch whose records are all
-   * among them is the stored one, in any codec. Any other is uncompressed and sparse, as after
-   * compaction. The bytes must not be changed.
+   * The records of exactly these jobs, as batches in offset order. If all of a batch's records are
+   * among them, it is the stored batch, in any codec. Otherwise it is uncompressed and has offset
+   * gaps, as after compaction. Do not modify the bytes.
    */
   readonly batches: readonly Uint8Array[];
   readonly bytes: number;
@@ -84,7 +96,7 @@ export interface TakenJobs {
 
 export interface PeekRequest extends JobFilter {
   readonly maxJobs: number;
-  /** Bytes of records, after which the list ends. Without it no record is read. */
+  /** The list ends after this many bytes of records. Without it, no records are read. */
   readonly maxBytes?: number | undefined;
 }
 
@@ -100,6 +112,6 @@ export interface PeekedJobs {
 export interface JobSelection extends JobFilter {
   /** Default: all. */
   readonly maxJobs?: number | undefined;
-  /** Only counts. */
+  /** Counts the jobs without changing them. */
   readonly isDryRun?: boolean | undefined;
 }
