@@ -86,8 +86,8 @@ export const PLANTED_IN_ARCHIVE: readonly Mutant[] = [
   {
     id: "an upload keeps aborted batches",
     path: `${IO}/make-object.ts`,
-    find: "settleBatch(batch, transactions) ?? []",
-    replace: "settleBatch(batch, transactions) ?? batch",
+    find: "applyTransactionOutcome(batch, transactions) ?? []",
+    replace: "applyTransactionOutcome(batch, transactions) ?? batch",
   },
   {
     id: "the end of a download is not announced",

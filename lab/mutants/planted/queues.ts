@@ -5,8 +5,8 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
   {
     id: "records are sent before their take commits",
     path: "packages/queues/src/io/led-queue.ts",
-    find: "[commands.settled(), records.read",
-    replace: "[void commands.settled().catch(() => {}), records.read",
+    find: "[commands.confirmed(), records.read",
+    replace: "[void commands.confirmed().catch(() => {}), records.read",
   },
   {
     id: "a new leader counts a lock from the old leader's take",
@@ -18,7 +18,7 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
   {
     id: "a renewal is answered without a quorum",
     path: "packages/queues/src/io/queue-part.ts",
-    find: "    await leader.commands.settled();\n    return ended;",
+    find: "    await leader.commands.confirmed();\n    return ended;",
     replace: "    return ended;",
   },
   {
@@ -30,15 +30,15 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
   {
     id: "done with an old lock is accepted",
     path: "packages/queues/src/core/dispatcher.ts",
-    find: "return holder.token === stamp;",
-    replace: "return holder.token <= stamp;",
+    find: "return holder.token === token;",
+    replace: "return holder.token <= token;",
   },
   {
     id: "a job goes out again before the end of its lock commits",
     path: "packages/queues/src/io/command-stream.ts",
-    find: "    if (hasCommands) {\n      turn.index = index;",
+    find: "    if (hasCommands) {\n      calls.index = index;",
     replace:
-      "    if (hasCommands) {\n      turn.index = index;\n      if (this.#waiting.size > 1) turn.answer.resolve();",
+      "    if (hasCommands) {\n      calls.index = index;\n      if (this.#waiting.size > 1) calls.answer.resolve();",
   },
   {
     id: "commands below the state's index are applied again",
@@ -148,8 +148,8 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
   {
     id: "a folded run is due with its last job",
     path: "packages/queues/src/core/job-run.ts",
-    find: "Math.min(a.stamp, b.stamp)",
-    replace: "Math.max(a.stamp, b.stamp)",
+    find: "Math.min(dueMsOf(a), dueMsOf(b))",
+    replace: "Math.max(dueMsOf(a), dueMsOf(b))",
   },
   {
     id: "retention does not wait for a queue",

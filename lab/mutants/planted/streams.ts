@@ -19,8 +19,8 @@ export const PLANTED_IN_STREAMS: readonly Mutant[] = [
   {
     id: "a refusal tells of a record that is only proposed",
     path: `${SOURCES}/keyed-appends.ts`,
-    find: "if (verdict.seenOffset >= 0) await",
-    replace: "if (verdict.seenOffset < -1) await",
+    find: "if (appendCheck.seenOffset >= 0) await",
+    replace: "if (appendCheck.seenOffset < -1) await",
   },
   {
     id: "proposed heads are kept after a lost leadership",
@@ -37,15 +37,15 @@ export const PLANTED_IN_STREAMS: readonly Mutant[] = [
   },
   {
     id: "the log start is not looked at in a condition",
-    path: `${SOURCES}/batch-verdict.ts`,
+    path: `${SOURCES}/append-check.ts`,
     find: "fromOffset: this.#state.log.logStartOffset,",
     replace: "fromOffset: 0,",
   },
   {
     id: "the log start is not looked at in a read's revision",
     path: `${SOURCES}/key-reader.ts`,
-    find: "this.#find(this.#whole, 1),",
-    replace: "this.#find({ ...this.#whole, fromOffset: 0 }, 1),",
+    find: "this.#find(this.#readableSpan, 1),",
+    replace: "this.#find({ ...this.#readableSpan, fromOffset: 0 }, 1),",
   },
   {
     id: "a round of compaction goes beyond the index",
@@ -67,14 +67,14 @@ export const PLANTED_IN_STREAMS: readonly Mutant[] = [
   },
   {
     id: "the id of an aborted record counts",
-    path: `${SOURCES}/batch-verdict.ts`,
+    path: `${SOURCES}/append-check.ts`,
     find: "batch === undefined || transactions.isAborted(batch)",
     replace: "batch === undefined",
   },
   {
     id: "ids are looked for in memory only",
-    path: `${SOURCES}/batch-verdict.ts`,
-    find: "[this.#head, this.#ids].flatMap(",
-    replace: "[this.#head].flatMap(",
+    path: `${SOURCES}/append-check.ts`,
+    find: "[this.#newestOfKey, this.#ids].flatMap(",
+    replace: "[this.#newestOfKey].flatMap(",
   },
 ];

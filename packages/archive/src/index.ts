@@ -1,5 +1,5 @@
 export type { ArchiveLimits, ArchiveSettings } from "./core/archive-settings.ts";
-export { type ArchiveState, archiveStateShape, floorOf } from "./core/archive-state.ts";
+export { type ArchiveState, archiveStateShape, obsoleteEndOf } from "./core/archive-state.ts";
 export {
   type ArchivePlace,
   partitionFolder,
@@ -8,8 +8,8 @@ export {
 } from "./core/object-name.ts";
 export { ARCHIVE_PART, archiveChunks, ArchivePart } from "./io/archive-part.ts";
 export { Bucket } from "./io/bucket.ts";
-export { Chore } from "./io/chore.ts";
-export { guessMark } from "./io/guess-mark.ts";
+export { RetriedTask } from "./io/retried-task.ts";
+export { inferRestorePoint } from "./io/infer-restore-point.ts";
 export { removeObjects } from "./io/remove-objects.ts";
 export { restoredState, StoredPartition } from "./io/stored-partition.ts";
 export { type Backup, backupsFolder, keptSinceMs } from "./core/backup-name.ts";

@@ -4,4 +4,4 @@ export * from "./core/queue-limits.ts";
 export type * from "./ports/partition-queues.ts";
 export { QueuePart } from "./io/queue-part.ts";
 export type { QueueOptions } from "./io/queue-leader.ts";
-export { begunQueues, QUEUES_PART } from "./core/begun-queues.ts";
+export { initialQueueChunks, QUEUES_PART } from "./core/initial-queues.ts";

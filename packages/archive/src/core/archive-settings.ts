@@ -5,11 +5,11 @@ export interface ArchiveSettings {
    * How many times the topic's archive has been turned off. A leader ends its archive only when
    * this is higher than the generation in its log, so a broker with stale metadata never ends one.
    */
-  readonly turn: number;
+  readonly generation: number;
   /**
    * True when archived records also stay on the disks: the topic is compacted or has a key index.
    */
-  readonly isWhole: boolean;
+  readonly keepsLocalCopy: boolean;
   readonly isCompacted: boolean;
   readonly isPaused: boolean;
   /** A committed record is uploaded within this time. */
@@ -20,8 +20,8 @@ export interface ArchiveSettings {
 
 export const NO_ARCHIVE: ArchiveSettings = {
   isOn: false,
-  turn: 0,
-  isWhole: false,
+  generation: 0,
+  keepsLocalCopy: false,
   isCompacted: false,
   isPaused: false,
   uploadIntervalMs: 300_000,

@@ -34,6 +34,7 @@ const baseShape = shape.exact({
 });
 
 export const archiveStateShape = shape.exact({
+  /** The stored form of `ArchiveSettings.generation`. */
   turn: count,
   /** False once this generation of the archive has ended. */
   isOn: shape.flag,
@@ -82,7 +83,7 @@ export type ArchiveTip = Pick<ArchiveState, keyof typeof tipFields>;
 export type ArchiveCommand = Shaped<typeof commandShape>;
 
 /** A range of offsets, and the cluster id that the names of its objects begin with. */
-export interface ArchiveHome {
+export interface ClusterPrefix {
   readonly clusterId: string;
   readonly fromOffset: number;
   readonly endOffset: number;
@@ -137,22 +138,27 @@ export function withDeletion(state: ArchiveState, offset: number): ArchiveState 
 /**
  * Returns the state's cluster prefixes with their end offsets. The last one ends at `endOffset`.
  */
-export function homesOf({ homes }: ArchiveState, endOffset: number): readonly ArchiveHome[] {
+export function clusterPrefixesOf(
+  { homes }: ArchiveState,
+  endOffset: number,
+): readonly ClusterPrefix[] {
   return homes.map(({ clusterId, fromOffset }, at) => {
     return { clusterId, fromOffset, endOffset: homes[at + 1]?.fromOffset ?? endOffset };
   });
 }
 
 /** Returns the cluster prefix that holds `offset`, which must not be below the archive's start. */
-export function homeOf(state: ArchiveState, offset: number): ArchiveHome {
-  const home = homesOf(state, state.endOffset).findLast(({ fromOffset }) => fromOffset <= offset);
-  return present(home, `the home of offset ${offset}`);
+export function clusterPrefixAt(state: ArchiveState, offset: number): ClusterPrefix {
+  const prefix = clusterPrefixesOf(state, state.endOffset).findLast(
+    ({ fromOffset }) => fromOffset <= offset,
+  );
+  return present(prefix, `the cluster prefix of offset ${offset}`);
 }
 
 /**
  * Objects that end at or below the returned offset are obsolete: deleted, or replaced by a base.
  */
-export function floorOf({ startOffset, base }: ArchiveState): number {
+export function obsoleteEndOf({ startOffset, base }: ArchiveState): number {
   return Math.max(startOffset, base?.endOffset ?? 0);
 }
 

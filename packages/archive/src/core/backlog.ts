@@ -6,36 +6,38 @@ export interface SegmentSpan {
   readonly createdMs: number;
 }
 
-const MARKS_MAX = 32;
+const CHECKPOINTS_MAX = 32;
 
 /** Tracks how long the records that are not archived yet have been waiting. */
 export class UploadBacklog {
   /** The records between the previous checkpoint and `endOffset` were first seen at `sinceMs`. */
-  #marks: { endOffset: number; readonly sinceMs: number }[] = [];
+  #checkpoints: { endOffset: number; readonly sinceMs: number }[] = [];
 
   /** Called once a second. */
   observe(archivedOffset: number, highWatermark: number, nowMs: number): void {
-    const marks = this.#marks.filter(({ endOffset }) => endOffset > archivedOffset);
-    this.#marks = marks;
-    const last = marks.at(-1);
+    const checkpoints = this.#checkpoints.filter(({ endOffset }) => endOffset > archivedOffset);
+    this.#checkpoints = checkpoints;
+    const last = checkpoints.at(-1);
     if (highWatermark <= (last?.endOffset ?? archivedOffset)) return;
-    if (last === undefined || marks.length < MARKS_MAX) {
-      marks.push({ endOffset: highWatermark, sinceMs: nowMs });
+    if (last === undefined || checkpoints.length < CHECKPOINTS_MAX) {
+      checkpoints.push({ endOffset: highWatermark, sinceMs: nowMs });
       return;
     }
     // The list is full, so merge neighbours. A record may then count as older, but never as
     // younger.
     last.endOffset = highWatermark;
-    this.#marks = marks.flatMap((mark, at) => {
+    this.#checkpoints = checkpoints.flatMap((checkpoint, at) => {
       return at % 2 === 0
-        ? [Object.assign(mark, { endOffset: (marks[at + 1] ?? mark).endOffset })]
+        ? [Object.assign(checkpoint, { endOffset: (checkpoints[at + 1] ?? checkpoint).endOffset })]
         : [];
     });
   }
 
   /** Returns how long the record at `offset` has waited, or 0 if it has not been observed. */
   waitedMs(offset: number, nowMs: number): number {
-    return nowMs - (this.#marks.find(({ endOffset }) => endOffset > offset)?.sinceMs ?? nowMs);
+    return (
+      nowMs - (this.#checkpoints.find(({ endOffset }) => endOffset > offset)?.sinceMs ?? nowMs)
+    );
   }
 }
 

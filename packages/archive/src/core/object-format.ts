@@ -86,12 +86,12 @@ export function decodeHead(
   bytes: Uint8Array,
 ): ObjectHead {
   const head = unsealJson(object.name, bytes, headShape);
-  const isItself =
+  const matchesName =
     head.topicId === place.topicId &&
     head.partition === place.partition &&
     head.firstOffset === object.firstOffset &&
     head.blocks.at(-1)?.endOffset === object.endOffset;
-  if (!isItself) throw damagedObject(object.name, "it has the records of another place");
+  if (!matchesName) throw damagedObject(object.name, "it has the records of another place");
   let position = sealedBytesOf(bytes);
   const blocks = head.blocks.map((row) => {
     position += row.sizeBytes;

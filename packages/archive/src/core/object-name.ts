@@ -3,7 +3,7 @@ export interface ArchivePlace {
   readonly topicId: string;
   readonly partition: number;
   /** See `ArchiveSettings.generation`. Each generation has its own folder. */
-  readonly turn: number;
+  readonly generation: number;
 }
 
 /** The fields that are encoded in an object's name. */
@@ -50,8 +50,8 @@ export function topicFolder(clusterId: string, topicId: string): string {
 }
 
 export function partitionFolder(clusterId: string, place: ArchivePlace): string {
-  const { topicId, partition, turn } = place;
-  return `${topicFolder(clusterId, topicId)}${partition}${turn === 0 ? "" : `.${turn}`}/`;
+  const { topicId, partition, generation } = place;
+  return `${topicFolder(clusterId, topicId)}${partition}${generation === 0 ? "" : `.${generation}`}/`;
 }
 
 export function objectName(folder: string, facts: ObjectFacts): string {

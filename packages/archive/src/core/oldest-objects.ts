@@ -8,7 +8,7 @@ import type { StoredObject } from "./object-name.ts";
  */
 const SINGLE_OBJECTS = 32;
 
-type Judged = Omit<StoredObject, "name" | "lastCrc" | "firstOffset">;
+type ObjectSummary = Omit<StoredObject, "name" | "lastCrc" | "firstOffset">;
 
 /**
  * A summary of an archive's oldest objects, from which retention decides what to delete. It is made
@@ -18,7 +18,7 @@ export class OldestObjects {
   readonly startOffset: number;
   /** The total size of the objects below `startOffset`, which have been deleted. */
   readonly deletedBytes: number | undefined;
-  readonly #objects: readonly Judged[];
+  readonly #objects: readonly ObjectSummary[];
 
   /** `listed` has the objects that end above `startOffset`, sorted by their end offsets. */
   constructor(startOffset: number, listed: readonly StoredObject[]) {
@@ -33,7 +33,7 @@ export class OldestObjects {
   }
 
   /** Whether to list again: the summary has room left, and the archive now extends beyond it. */
-  lacks(endOffset: number): boolean {
+  needsNewListing(endOffset: number): boolean {
     const last = this.#objects.at(-1)?.endOffset ?? this.startOffset;
     return this.#objects.length < SINGLE_OBJECTS && last < endOffset;
   }

@@ -1,10 +1,10 @@
 import type { PartContext } from "@stratalog/partition";
 import type { ArchiveState } from "../core/archive-state.ts";
-import { marksPrefix } from "../core/marks.ts";
+import { restorePointsPrefix } from "../core/restore-points.ts";
 import { type ArchivePlace, partitionFolder } from "../core/object-name.ts";
 import type { Bucket } from "./bucket.ts";
-import { Chore } from "./chore.ts";
-import { proposeToArchive } from "./archive-term.ts";
+import { RetriedTask } from "./retried-task.ts";
+import { proposeToArchive } from "./leader-context.ts";
 import { removeObjects } from "./remove-objects.ts";
 
 /**
@@ -14,7 +14,7 @@ export class ArchiveEnding {
   readonly #replica: PartContext["state"];
   readonly #bucket: Bucket | undefined;
   readonly #signal: AbortSignal;
-  readonly #chore: Chore | undefined;
+  readonly #task: RetriedTask | undefined;
   #isEmptied: boolean;
 
   /**
@@ -25,12 +25,12 @@ export class ArchiveEnding {
     this.#replica = replica;
     this.#bucket = bucket;
     this.#signal = signal;
-    this.#chore = bucket && new Chore(bucket.options);
+    this.#task = bucket && new RetriedTask(bucket.options);
     this.#isEmptied = bucket === undefined;
   }
 
   get trouble(): string | undefined {
-    return this.#chore?.trouble;
+    return this.#task?.trouble;
   }
 
   /** Called once a second, from the time when no replica needs the objects any more. */
@@ -39,15 +39,15 @@ export class ArchiveEnding {
     if (this.#isEmptied) proposeToArchive(this.#replica, { type: "end" });
     if (this.#isEmptied || bucket?.isVerified !== true) return;
     const empty = async (): Promise<void> => {
-      await emptyTurn(bucket, this.#signal, place, homes);
+      await deleteGeneration(bucket, this.#signal, place, homes);
       this.#isEmptied = true;
     };
-    this.#chore?.start(() => bucket.upkeep.run(empty));
+    this.#task?.start(() => bucket.upkeep.run(empty));
   }
 }
 
 /** Deletes all objects of one generation, under each cluster id where this cluster may delete. */
-export async function emptyTurn(
+export async function deleteGeneration(
   bucket: Bucket,
   signal: AbortSignal,
   place: ArchivePlace,
@@ -55,7 +55,7 @@ export async function emptyTurn(
 ): Promise<void> {
   for (const { clusterId } of homes) {
     if (!bucket.mayDeleteUnder(clusterId)) continue;
-    await removeObjects(bucket.store, signal, marksPrefix(clusterId, place));
+    await removeObjects(bucket.store, signal, restorePointsPrefix(clusterId, place));
     await removeObjects(bucket.store, signal, partitionFolder(clusterId, place));
   }
 }

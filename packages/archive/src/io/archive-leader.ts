@@ -1,8 +1,8 @@
 import { type UploadBacklog, bytesBetween } from "../core/backlog.ts";
-import { floorOf } from "../core/archive-state.ts";
-import { Chore } from "./chore.ts";
-import type { ArchiveTerm } from "./archive-term.ts";
-import { findOtherFuture } from "./other-future.ts";
+import { obsoleteEndOf } from "../core/archive-state.ts";
+import { RetriedTask } from "./retried-task.ts";
+import type { LeaderContext } from "./leader-context.ts";
+import { findDivergentObject } from "./divergent-object.ts";
 import { Rebaser } from "./rebaser.ts";
 import { Sweeper } from "./sweeper.ts";
 import { Uploader } from "./uploader.ts";
@@ -15,39 +15,39 @@ const INTERVAL_SHARE = 0.9;
  * divergent history, and then uploads new records and deletes obsolete objects.
  */
 export class ArchiveLeader {
-  readonly #context: ArchiveTerm;
+  readonly #context: LeaderContext;
   readonly #backlog: UploadBacklog;
   readonly #isDiskShort: () => boolean;
-  readonly #check: Chore;
+  readonly #check: RetriedTask;
   readonly #sweeper: Sweeper;
   readonly #uploader: Uploader;
   readonly #rebaser: Rebaser;
   #isChecked = false;
   #loggedTrouble = false;
 
-  constructor(context: ArchiveTerm, backlog: UploadBacklog, isDiskShort: () => boolean) {
+  constructor(context: LeaderContext, backlog: UploadBacklog, isDiskShort: () => boolean) {
     this.#context = context;
     this.#backlog = backlog;
     this.#isDiskShort = isDiskShort;
-    this.#check = new Chore(context.bucket.options);
+    this.#check = new RetriedTask(context.bucket.options);
     this.#sweeper = new Sweeper(context);
     this.#uploader = new Uploader(context, (fromOffset) => this.#isDue(fromOffset));
     this.#rebaser = new Rebaser(context);
   }
 
   get trouble(): string | undefined {
-    const chores = [this.#check, this.#uploader.chore, this.#sweeper.chore, this.#rebaser.chore];
-    return chores.find(({ trouble }) => trouble !== undefined)?.trouble;
+    const tasks = [this.#check, this.#uploader.task, this.#sweeper.task, this.#rebaser.task];
+    return tasks.find(({ trouble }) => trouble !== undefined)?.trouble;
   }
 
   get isRebasing(): boolean {
-    return this.#rebaser.chore.isRunning;
+    return this.#rebaser.task.isRunning;
   }
 
   /** The summary of the oldest objects, or undefined if the archive's start has moved since. */
   get oldest() {
     const { oldest } = this.#sweeper;
-    return oldest?.startOffset === floorOf(this.#context.state()) ? oldest : undefined;
+    return oldest?.startOffset === obsoleteEndOf(this.#context.state()) ? oldest : undefined;
   }
 
   /** The archive's size in the store. Undefined until the oldest object has been listed. */
@@ -67,17 +67,18 @@ export class ArchiveLeader {
     this.#logTrouble();
     if (!bucket.isVerified) return;
     if (!this.#isChecked) {
-      this.#check.start(() => bucket.upkeep.run(() => this.#checkFuture()));
+      this.#check.start(() => bucket.upkeep.run(() => this.#checkForDivergence()));
       return;
     }
     const { isCompacted, isPaused } = this.#context.settings();
     this.#sweeper.step(this.#rebaser.firstOpenAttempt);
     this.#uploader.step();
-    if (isCompacted && !isPaused && this.#sweeper.hasMark) this.#rebaser.step(this.sizeBytes ?? 0);
+    if (isCompacted && !isPaused && this.#sweeper.hasRestorePoint)
+      this.#rebaser.step(this.sizeBytes ?? 0);
   }
 
-  async #checkFuture(): Promise<void> {
-    const foreign = await findOtherFuture(this.#context);
+  async #checkForDivergence(): Promise<void> {
+    const foreign = await findDivergentObject(this.#context);
     if (foreign !== undefined) {
       throw new Error(
         `the archive has records that this partition lacks, in ${foreign.name}. If the brokers ` +
@@ -93,7 +94,7 @@ export class ArchiveLeader {
     const { replica, bucket } = this.#context;
     const { isPaused, uploadIntervalMs } = this.#context.settings();
     const { stableOffset } = replica;
-    if (isPaused || !bucket.isVerified || !this.#sweeper.hasMark) return false;
+    if (isPaused || !bucket.isVerified || !this.#sweeper.hasRestorePoint) return false;
     if (fromOffset >= stableOffset) return false;
     const waitedMs = this.#backlog.waitedMs(fromOffset, bucket.options.clock.monotonicMs());
     if (waitedMs >= uploadIntervalMs * INTERVAL_SHARE) return true;

@@ -174,7 +174,7 @@ describe("deletion", () => {
     await harness.run(2);
     expect(harness.ranges()).toEqual(["4-8", "8-12", "12-16"]);
     expect(harness.objects.names().filter((name) => name.includes("mark-"))).toHaveLength(1);
-    expect((await harness.stored.mark(["cluster"])).startOffset).toBe(6);
+    expect((await harness.stored.restorePoint(["cluster"])).startOffset).toBe(6);
     await expect(harness.replay(5)).rejects.toMatchObject({ code: "OFFSET_OUT_OF_RANGE" });
     expect(await harness.replay(6)).toEqual(range(6, 16));
   });
@@ -192,11 +192,11 @@ describe("deletion", () => {
   });
 
   test("a short disk drops what the topic would keep, but not of a whole topic", async () => {
-    for (const [isWhole, localStartOffset] of [
+    for (const [keepsLocalCopy, localStartOffset] of [
       [false, 12],
       [true, 0],
     ]) {
-      const harness = await archived(16, { settings: { local: NO_ARCHIVE.local, isWhole } });
+      const harness = await archived(16, { settings: { local: NO_ARCHIVE.local, keepsLocalCopy } });
       expect(harness.status.localStartOffset).toBe(0);
       harness.isDiskShort = true;
       await harness.run(3);
@@ -209,7 +209,7 @@ describe("deletion", () => {
     harness.update({ isOn: false });
     await harness.run(5);
     expect(await harness.replay(0)).toEqual(range(0, 10));
-    harness.update({ turn: 1 });
+    harness.update({ generation: 1 });
     await harness.run(5);
     expect(harness.objects.names()).toEqual(["cluster/id"]);
     expect(harness.partition.replica.describe()).toMatchObject({
@@ -235,10 +235,10 @@ describe("deletion", () => {
     expect(harness.status.trouble).toBeUndefined();
   });
 
-  test("an upload that arrives after its turn's end goes too", async () => {
+  test("an upload that arrives after its generation's end goes too", async () => {
     const harness = await archived(4, { archiveLimits: { resweepMs: 10_000 } });
     const [{ name }] = harness.listed();
-    harness.update({ isOn: false, turn: 1 });
+    harness.update({ isOn: false, generation: 1 });
     await harness.run(5);
     await harness.objects.put(name, []);
     await harness.run(12);
@@ -257,7 +257,9 @@ test("under a new id it reads the old objects, and deletes them only after a tak
   expect(harness.ranges()).toEqual(["12-16", "16-20"]);
   expect(await harness.replay(0)).toEqual(range(0, 20));
   const chain = [];
-  for await (const one of harness.stored.chain(await harness.stored.mark(["second", "cluster"]))) {
+  for await (const one of harness.stored.chain(
+    await harness.stored.restorePoint(["second", "cluster"]),
+  )) {
     chain.push(one.endOffset);
   }
   expect(chain).toEqual([4, 8, 12, 16, 20]);
@@ -289,7 +291,7 @@ test.each(["copy", "snapshot"])("a replica drops what the giver of its %s had", 
 });
 
 test("a base replaces the objects of a compacted log", async () => {
-  const harness = await archived(24, { settings: { isWhole: true, isCompacted: true } });
+  const harness = await archived(24, { settings: { keepsLocalCopy: true, isCompacted: true } });
   const { log } = harness.partition;
   expect(harness.part.compactableOffset).toBe(24);
   for (const [at, frame] of log.frames.entries()) {
@@ -298,8 +300,8 @@ test("a base replaces the objects of a compacted log", async () => {
   await harness.run(4);
   expect(harness.ranges()).toEqual([]);
   const offsets = [];
-  for await (const object of harness.stored.base(await harness.stored.mark(["cluster"]))) {
-    offsets.push((await harness.stored.whole(object)).read(0).batches.length);
+  for await (const object of harness.stored.base(await harness.stored.restorePoint(["cluster"]))) {
+    offsets.push((await harness.stored.readAll(object)).read(0).batches.length);
   }
   expect(offsets).toEqual([3]);
   expect(harness.status.sizeBytes).toBeLessThan(1_000);
@@ -313,14 +315,14 @@ test("a base replaces the objects of a compacted log", async () => {
 
 test("under a new id a compacted log gets one base, which needs no old object", async () => {
   const snapshots = { store: new MemoryKeyValueStore(), key: "partition/1" };
-  const settings = { isWhole: true, isCompacted: true };
+  const settings = { keepsLocalCopy: true, isCompacted: true };
   const { objects, time, partition } = await archived(8, { snapshots, settings });
   await partition.replica.close();
   objects.objects.clear();
   const same = { objects, time, snapshots, settings, log: partition.log };
   const harness = await archived(0, { ...same, clusterId: "second" });
   await harness.run(4);
-  const { base } = await harness.stored.mark(["second"]);
+  const { base } = await harness.stored.restorePoint(["second"]);
   expect(base).toMatchObject({ clusterId: "second", attempt: 0, endOffset: 8 });
 });
 

@@ -19,8 +19,8 @@ import {
   isArchiveCommand,
   withDeletion,
 } from "../core/archive-state.ts";
-import { proposeToArchive } from "./archive-term.ts";
-import { EndedTurns } from "./ended-turns.ts";
+import { proposeToArchive } from "./leader-context.ts";
+import { EndedGenerations } from "./ended-generations.ts";
 import { type ArchiveOptions, RunningArchive } from "./running-archive.ts";
 
 export const ARCHIVE_PART = "archive";
@@ -44,7 +44,7 @@ export class ArchivePart implements KeyedPart, ArchiveChecks {
   #state: ArchiveState | undefined;
   #chunks: Chunks | undefined;
   #running: RunningArchive | undefined;
-  #endedTurns: EndedTurns | undefined;
+  #endedGenerations: EndedGenerations | undefined;
   #isBeginning = false;
 
   constructor(context: PartContext, options: ArchiveOptions) {
@@ -60,7 +60,7 @@ export class ArchivePart implements KeyedPart, ArchiveChecks {
   /** Retention must keep the records from this offset on, because they are not archived yet. */
   get firstHeldOffset(): number | undefined {
     const state = this.#state;
-    if (state?.isOn === true && state.turn >= this.#settings.turn) return state.endOffset;
+    if (state?.isOn === true && state.turn >= this.#settings.generation) return state.endOffset;
     return this.#settings.isOn ? 0 : undefined;
   }
 
@@ -95,7 +95,7 @@ export class ArchivePart implements KeyedPart, ArchiveChecks {
   maintain(): void {
     if (this.#settings.isOn) this.#begin();
     this.#running?.maintain();
-    if (this.#state !== undefined) this.#sweepEndedTurns(this.#state);
+    if (this.#state !== undefined) this.#sweepEndedGenerations(this.#state);
   }
 
   ownsCommand(payload: Uint8Array): boolean {
@@ -119,15 +119,15 @@ export class ArchivePart implements KeyedPart, ArchiveChecks {
   dropProposed(): void {
     this.#isBeginning = false;
     this.#running?.stopLeading();
-    this.#endedTurns?.stop();
-    this.#endedTurns = undefined;
+    this.#endedGenerations?.stop();
+    this.#endedGenerations = undefined;
   }
 
-  #sweepEndedTurns(state: ArchiveState): void {
+  #sweepEndedGenerations(state: ArchiveState): void {
     const { bucket, topicId } = this.#options;
     const { isLeader, partition } = this.#context.state;
     if (bucket === undefined || !isLeader || (state.isOn && state.turn === 0)) return;
-    (this.#endedTurns ??= new EndedTurns(bucket, { topicId, partition })).step(state);
+    (this.#endedGenerations ??= new EndedGenerations(bucket, { topicId, partition })).step(state);
   }
 
   /**
@@ -138,15 +138,21 @@ export class ArchivePart implements KeyedPart, ArchiveChecks {
     const { state: replica, clock } = this.#context;
     if (this.#isBeginning || !replica.isLeader || !replica.replication.isLeaderReady) return;
     const { clusterId } = this.#options;
-    const { turn } = this.#settings;
+    const { generation } = this.#settings;
     const state = this.#state;
-    const isWhole = this.#settings.isWhole && (state?.isOn !== true || state.isWhole);
+    const isWhole = this.#settings.keepsLocalCopy && (state?.isOn !== true || state.isWhole);
     if (state?.isOn === true) {
       const isCurrent = state.homes.at(-1)?.clusterId === clusterId && state.isWhole === isWhole;
-      if (isCurrent || state.turn !== turn) return;
-    } else if (state !== undefined && state.turn >= turn) return;
+      if (isCurrent || state.turn !== generation) return;
+    } else if (state !== undefined && state.turn >= generation) return;
     const { proposedStartOffset: startOffset } = present(this.#replica, "the replica");
-    const fields = { turn, clusterId, isWhole, startOffset, nowMs: Math.floor(clock.wallMs()) };
+    const fields = {
+      turn: generation,
+      clusterId,
+      isWhole,
+      startOffset,
+      nowMs: Math.floor(clock.wallMs()),
+    };
     this.#isBeginning = proposeToArchive(replica, { type: "begin", ...fields });
   }
 

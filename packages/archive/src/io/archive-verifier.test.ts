@@ -71,7 +71,7 @@ describe("a check", () => {
   });
 
   test("looks into the base of a compacted log", async () => {
-    const harness = await archived(24, { settings: { isWhole: true, isCompacted: true } });
+    const harness = await archived(24, { settings: { keepsLocalCopy: true, isCompacted: true } });
     const { frames } = harness.partition.log;
     for (const [at, frame] of frames.entries()) {
       if (frame.baseOffset < 21) frames[at] = { ...frame, span: 0, byteLength: 0 };

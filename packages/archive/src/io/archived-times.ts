@@ -5,7 +5,7 @@ import {
   loadCodec,
   maxTimestampOf,
 } from "@stratalog/record-batch";
-import { type ArchiveState, homesOf } from "../core/archive-state.ts";
+import { type ArchiveState, clusterPrefixesOf } from "../core/archive-state.ts";
 import { partitionFolder } from "../core/object-name.ts";
 import type { ArchiveReader } from "./archive-reader.ts";
 
@@ -41,7 +41,7 @@ async function firstCandidate(
   timestampMs: number,
 ): Promise<number> {
   let low = state.startOffset;
-  for (const { clusterId, endOffset } of homesOf(state, state.endOffset)) {
+  for (const { clusterId, endOffset } of clusterPrefixesOf(state, state.endOffset)) {
     const folder = partitionFolder(clusterId, stored.place);
     for (let high = endOffset; low < high; ) {
       const middle = Math.floor((low + high) / 2);
@@ -62,9 +62,9 @@ export async function newestTimeIn(batches: readonly Uint8Array[], nowMs: number
   let newestMs = 0;
   for (const batch of batches) {
     // Earlier releases stored batches whose headers lack the time.
-    const isUntold = lacksMaxTimestamp(batch);
-    if (isUntold) await loadCodec(compressionTypeOf(batch, 0) ?? "none");
-    newestMs = Math.max(newestMs, isUntold ? newestRecordMs(batch, 0) : maxTimestampOf(batch, 0));
+    const lacksTime = lacksMaxTimestamp(batch);
+    if (lacksTime) await loadCodec(compressionTypeOf(batch, 0) ?? "none");
+    newestMs = Math.max(newestMs, lacksTime ? newestRecordMs(batch, 0) : maxTimestampOf(batch, 0));
   }
   return Math.min(newestMs, nowMs);
 }

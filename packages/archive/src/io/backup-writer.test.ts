@@ -58,7 +58,7 @@ test("a deposed leader writes nothing, and its late upload does not count as the
   time.advance(60_000);
   await deposed.step("stale", () => Promise.reject(new Error("not the leader")));
   expect(await texts()).toEqual(["old", "new"]);
-  expect(deposed.writer.chore.trouble).toBe("not the leader");
+  expect(deposed.writer.task.trouble).toBe("not the leader");
 });
 
 test("a leader from an older copy of the disks goes on behind the newest backup", async () => {

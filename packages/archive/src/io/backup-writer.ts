@@ -7,7 +7,7 @@ import {
 } from "../core/backup-name.ts";
 import { sealJson } from "../core/sealed-json.ts";
 import type { Bucket } from "./bucket.ts";
-import { Chore } from "./chore.ts";
+import { RetriedTask } from "./retried-task.ts";
 import { listBackups } from "./stored-backups.ts";
 
 /**
@@ -29,7 +29,7 @@ export interface BackupSource<State = unknown> {
 
 /** Writes one series of backups for one term, and deletes those that have expired. */
 export class BackupWriter<State> {
-  readonly chore: Chore;
+  readonly task: RetriedTask;
   readonly term: number;
   /** The state that the newest backup contains. */
   saved: State | undefined;
@@ -46,7 +46,7 @@ export class BackupWriter<State> {
     this.#bucket = bucket;
     this.#series = series;
     this.term = term;
-    this.chore = new Chore(bucket.options);
+    this.task = new RetriedTask(bucket.options);
   }
 
   /** Called once a second. Backs up a changed state, at most once per `pauseMs`. */
@@ -57,9 +57,9 @@ export class BackupWriter<State> {
       this.saved === undefined ||
       (source.state !== this.saved && nowMs >= this.#savedAtMs + pauseMs);
     if (nowMs < this.#reviewAtMs && !isDue()) return;
-    this.chore.start(() =>
+    this.task.start(() =>
       upkeep.run(async () => {
-        const expired = nowMs >= this.#reviewAtMs ? await this.#review(nowMs) : [];
+        const expired = nowMs >= this.#reviewAtMs ? await this.#findExpired(nowMs) : [];
         if (isDue()) await this.#write(source);
         // Delete last, so that a store which refuses deletions still gets new backups.
         for (const { name } of expired) await this.#bucket.store.delete(name);
@@ -71,7 +71,7 @@ export class BackupWriter<State> {
    * Lists the series and returns its expired backups. If the newest backup is another writer's,
    * this also schedules a new one, so that this leader's state comes last.
    */
-  async #review(nowMs: number): Promise<readonly Backup[]> {
+  async #findExpired(nowMs: number): Promise<readonly Backup[]> {
     const { store, clusterId, options } = this.#bucket;
     const backups = await listBackups(store, clusterId, this.#series);
     const newest = backups.at(-1);

@@ -1,5 +1,5 @@
 import type { ArchiveState } from "../core/archive-state.ts";
-import { homeOf } from "../core/archive-state.ts";
+import { clusterPrefixAt } from "../core/archive-state.ts";
 import type { BlockRow } from "../core/object-format.ts";
 import { partitionFolder, type StoredObject } from "../core/object-name.ts";
 import type { ArchivedBlock } from "../core/archived-block.ts";
@@ -51,7 +51,7 @@ export class Catalog {
     if (object === undefined) return undefined;
     const { name, sizeBytes, endOffset } = object;
     if (sizeBytes <= this.#bucket.limits.blockBytes) {
-      return this.#source({ key: name, sizeBytes, endOffset }, () => this.#stored.whole(object));
+      return this.#source({ key: name, sizeBytes, endOffset }, () => this.#stored.readAll(object));
     }
     const row = this.#heads.get(name)?.find((each) => each.endOffset > offset);
     if (row === undefined) return undefined;
@@ -106,7 +106,7 @@ export class Catalog {
   }
 
   #folderOf(offset: number) {
-    const { clusterId, endOffset } = homeOf(this.#state(), offset);
+    const { clusterId, endOffset } = clusterPrefixAt(this.#state(), offset);
     return { folder: partitionFolder(clusterId, this.#stored.place), endOffset };
   }
 

@@ -1,11 +1,11 @@
-import { settleBatch } from "@stratalog/log-store";
+import { applyTransactionOutcome } from "@stratalog/log-store";
 import { crcOf, endOffsetOf } from "@stratalog/record-batch";
 import type { ArchiveTip } from "../core/archive-state.ts";
 import { writtenByMs } from "../core/backlog.ts";
 import { ObjectBuilder } from "../core/object-format.ts";
 import type { ObjectFacts } from "../core/object-name.ts";
 import { newestTimeIn } from "./archived-times.ts";
-import type { ArchiveTerm } from "./archive-term.ts";
+import type { LeaderContext } from "./leader-context.ts";
 
 /** An object that has been built in memory and is ready for upload. */
 export interface MadeObject {
@@ -21,7 +21,7 @@ export interface MadeObject {
  * records were deleted meanwhile.
  */
 export async function makeObject(
-  context: ArchiveTerm,
+  context: LeaderContext,
   before: ArchiveTip,
   limitOffset: number,
 ): Promise<MadeObject | undefined> {
@@ -43,7 +43,9 @@ export async function makeObject(
     // The partition forgot aborted ranges during the read, and those may be needed for it. Read
     // again.
     if (transactions.aborted.forgottenBelow > Math.max(forgottenBelow, endOffset)) continue;
-    const settled = read.batches.flatMap((batch) => settleBatch(batch, transactions) ?? []);
+    const settled = read.batches.flatMap(
+      (batch) => applyTransactionOutcome(batch, transactions) ?? [],
+    );
     endOffset = read.nextOffset;
     lastCrc = crcEndingAt(read.batches, endOffset);
     builder.add(settled, endOffset, await newestTimeIn(settled, clock.wallMs()));

@@ -1,8 +1,8 @@
-import { type ArchiveTip, homeOf } from "../core/archive-state.ts";
-import { baseFolder } from "../core/marks.ts";
+import { type ArchiveTip, clusterPrefixAt } from "../core/archive-state.ts";
+import { baseFolder } from "../core/restore-points.ts";
 import { objectName } from "../core/object-name.ts";
-import { Chore } from "./chore.ts";
-import { type ArchiveTerm, proposeOrThrow } from "./archive-term.ts";
+import { RetriedTask } from "./retried-task.ts";
+import { type LeaderContext, proposeOrThrow } from "./leader-context.ts";
 import { makeObject } from "./make-object.ts";
 
 /**
@@ -11,17 +11,17 @@ import { makeObject } from "./make-object.ts";
  * base, which replaces all earlier objects.
  */
 export class Rebaser {
-  readonly chore: Chore;
+  readonly task: RetriedTask;
   /** This term's attempts below this number are over. Their folders can go, except the base's. */
   firstOpenAttempt = 0;
-  readonly #context: ArchiveTerm;
+  readonly #context: LeaderContext;
   readonly #term: number;
   #isProposed = false;
 
-  constructor(context: ArchiveTerm) {
+  constructor(context: LeaderContext) {
     this.#context = context;
     this.#term = context.replica.replication.term;
-    this.chore = new Chore(context.bucket.options);
+    this.task = new RetriedTask(context.bucket.options);
   }
 
   /** Called once a second. `storedBytes` is the size of the archive. */
@@ -43,12 +43,14 @@ export class Rebaser {
     // The oldest objects may lie under an earlier cluster id. That cluster may still replace them,
     // so this one needs a base of its own.
     const first =
-      base !== undefined && base.endOffset > startOffset ? base : homeOf(state, startOffset);
+      base !== undefined && base.endOffset > startOffset
+        ? base
+        : clusterPrefixAt(state, startOffset);
     const isInherited = first.clusterId !== bucket.clusterId;
     if (startOffset >= endOffset || !(isInherited || isLarge || (isOld && mayBeCleaner))) {
-      return this.chore.forgetTrouble();
+      return this.task.forgetTrouble();
     }
-    this.chore.start(async () => {
+    this.task.start(async () => {
       try {
         await this.#rebase();
       } finally {

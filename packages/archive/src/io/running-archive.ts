@@ -84,7 +84,7 @@ export class RunningArchive implements ArchivedRecords {
     this.#place = {
       topicId: options.topicId,
       partition: context.state.partition,
-      turn: state.turn,
+      generation: state.turn,
     };
   }
 
@@ -182,7 +182,7 @@ export class RunningArchive implements ArchivedRecords {
   }
 
   get #isEnding(): boolean {
-    return this.#host.settings().turn > this.state.turn;
+    return this.#host.settings().generation > this.state.turn;
   }
 
   /**
@@ -202,9 +202,9 @@ export class RunningArchive implements ArchivedRecords {
 
   #lead(): void {
     const { bucket, clusterId, isDiskShort, queues } = this.#options;
-    const { isOn, turn } = this.#host.settings();
-    const isAtHome = this.state.homes.at(-1)?.clusterId === clusterId;
-    if (bucket === undefined || !isAtHome || !isOn || turn !== this.state.turn) return;
+    const { isOn, generation } = this.#host.settings();
+    const hasOwnPrefix = this.state.homes.at(-1)?.clusterId === clusterId;
+    if (bucket === undefined || !hasOwnPrefix || !isOn || generation !== this.state.turn) return;
     const { signal } = this.#leading;
     this.#leader ??= new ArchiveLeader(
       {

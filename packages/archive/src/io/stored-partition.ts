@@ -1,8 +1,13 @@
 // Reads what a store has of a partition. Nothing here needs a broker.
 import { CodedError } from "@stratalog/base";
 import { type ByteRange, listAll, type ObjectStore } from "@stratalog/object-store";
-import { type ArchiveState, archiveStateShape, floorOf, homesOf } from "../core/archive-state.ts";
-import { baseFolder, marksPrefix } from "../core/marks.ts";
+import {
+  type ArchiveState,
+  archiveStateShape,
+  obsoleteEndOf,
+  clusterPrefixesOf,
+} from "../core/archive-state.ts";
+import { baseFolder, restorePointsPrefix } from "../core/restore-points.ts";
 import { type BlockRow, checkBlock, decodeHead, type ObjectHead } from "../core/object-format.ts";
 import {
   type ArchivePlace,
@@ -33,10 +38,11 @@ export class StoredPartition {
    * Reads the newest restore point under the first of these cluster ids that has one. Its
    * `endOffset` dates from when it was written, so further objects may follow.
    */
-  async mark(clusterIds: readonly string[]): Promise<ArchiveState | undefined> {
+  async restorePoint(clusterIds: readonly string[]): Promise<ArchiveState | undefined> {
     for (const clusterId of clusterIds) {
       let name: string | undefined;
-      for await (const mark of this.names(marksPrefix(clusterId, this.place))) name = mark.name;
+      for await (const restorePoint of this.names(restorePointsPrefix(clusterId, this.place)))
+        name = restorePoint.name;
       if (name !== undefined) return unsealJson(name, await this.#get(name), archiveStateShape);
     }
     return undefined;
@@ -47,11 +53,11 @@ export class StoredPartition {
    * missing or `endOffset` is reached. An object may overlap the previous one.
    */
   async *chain(state: ArchiveState, endOffset = Infinity): AsyncGenerator<StoredObject> {
-    let offset = floorOf(state);
-    for (const home of homesOf(state, endOffset)) {
-      if (offset < home.fromOffset) return;
-      const folder = partitionFolder(home.clusterId, this.place);
-      for await (const object of this.#chainIn(folder, offset, home.endOffset)) {
+    let offset = obsoleteEndOf(state);
+    for (const prefix of clusterPrefixesOf(state, endOffset)) {
+      if (offset < prefix.fromOffset) return;
+      const folder = partitionFolder(prefix.clusterId, this.place);
+      for await (const object of this.#chainIn(folder, offset, prefix.endOffset)) {
         offset = object.endOffset;
         yield object;
       }
@@ -106,7 +112,7 @@ export class StoredPartition {
   }
 
   /** Downloads and verifies all batches of an object with one request. */
-  async whole(object: StoredObject): Promise<ArchivedBlock> {
+  async readAll(object: StoredObject): Promise<ArchivedBlock> {
     const bytes = await this.#get(object.name);
     const start = sealedBytesOf(bytes);
     let end = start;
@@ -147,14 +153,17 @@ export function missingOffset(folder: string, offset: number): CodedError {
 /**
  * Returns the state of a restored partition, given its restore point and last consecutive object.
  */
-export function restoredState(mark: ArchiveState, last: StoredObject | undefined): ArchiveState {
-  const endOffset = last?.endOffset ?? floorOf(mark);
+export function restoredState(
+  restorePoint: ArchiveState,
+  last: StoredObject | undefined,
+): ArchiveState {
+  const endOffset = last?.endOffset ?? obsoleteEndOf(restorePoint);
   const totals = last && {
     totalBytes: last.bytesBefore + last.sizeBytes,
     maxTimestampMs: last.maxTimestampMs,
   };
   // Everything after a missing object is abandoned, including its cluster prefixes.
-  const homes = mark.homes.filter(({ fromOffset }) => fromOffset <= endOffset);
-  const completeOffset = Math.min(mark.completeOffset, endOffset);
-  return { ...mark, ...totals, homes, endOffset, completeOffset };
+  const homes = restorePoint.homes.filter(({ fromOffset }) => fromOffset <= endOffset);
+  const completeOffset = Math.min(restorePoint.completeOffset, endOffset);
+  return { ...restorePoint, ...totals, homes, endOffset, completeOffset };
 }

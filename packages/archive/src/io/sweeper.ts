@@ -1,15 +1,20 @@
-import { type ArchiveState, floorOf, homeOf } from "../core/archive-state.ts";
-import { baseFolder, basesPrefix, markName, marksPrefix } from "../core/marks.ts";
+import { type ArchiveState, obsoleteEndOf, clusterPrefixAt } from "../core/archive-state.ts";
+import {
+  baseFolder,
+  basesPrefix,
+  restorePointName,
+  restorePointsPrefix,
+} from "../core/restore-points.ts";
 import { parseObjectName, partitionFolder } from "../core/object-name.ts";
 import { OldestObjects } from "../core/oldest-objects.ts";
 import { sealJson } from "../core/sealed-json.ts";
-import { Chore } from "./chore.ts";
-import type { ArchiveTerm } from "./archive-term.ts";
+import { RetriedTask } from "./retried-task.ts";
+import type { LeaderContext } from "./leader-context.ts";
 import { removeObjects } from "./remove-objects.ts";
 
 const LISTED_OBJECTS = 1_000;
 /** The shortest time between two listings of the oldest objects. */
-const LOOK_PAUSE_MS = 2_000;
+const LISTING_PAUSE_MS = 2_000;
 
 /**
  * Brings a partition's folders in line with its committed state. It first writes the restore point,
@@ -17,24 +22,24 @@ const LOOK_PAUSE_MS = 2_000;
  * deposed leader is therefore harmless.
  */
 export class Sweeper {
-  readonly chore: Chore;
+  readonly task: RetriedTask;
   /**
    * Whether a restore point exists under this cluster's id. Uploads wait for it: a restore needs
    * one.
    */
-  hasMark = false;
+  hasRestorePoint = false;
   oldest: OldestObjects | undefined;
-  readonly #context: ArchiveTerm;
+  readonly #context: LeaderContext;
   readonly #term: number;
   /** Identifies the state that the last sweep covered. A change causes a new sweep. */
   #swept: string | undefined;
   #resweepAtMs = Infinity;
-  #lookAtMs = 0;
+  #listAtMs = 0;
 
-  constructor(context: ArchiveTerm) {
+  constructor(context: LeaderContext) {
     this.#context = context;
     this.#term = context.replica.replication.term;
-    this.chore = new Chore(context.bucket.options);
+    this.task = new RetriedTask(context.bucket.options);
   }
 
   /** Called once a second. This term's bases from `firstOpenAttempt` on may still be uploading. */
@@ -43,30 +48,30 @@ export class Sweeper {
     const state = this.#context.state();
     const nowMs = bucket.options.clock.monotonicMs();
     const owned = state.homes.filter(({ clusterId }) => bucket.mayDeleteUnder(clusterId)).length;
-    const wanted = `${markName("", stored.place, state)} ${owned} ${firstOpenAttempt}`;
-    const inTurn = (work: () => Promise<void>): void =>
-      this.chore.start(() => bucket.upkeep.run(work));
+    const wanted = `${restorePointName("", stored.place, state)} ${owned} ${firstOpenAttempt}`;
+    const startLimited = (work: () => Promise<void>): void =>
+      this.task.start(() => bucket.upkeep.run(work));
     if (wanted !== this.#swept || nowMs >= this.#resweepAtMs) {
-      inTurn(async () => {
+      startLimited(async () => {
         await this.#sweep(state, firstOpenAttempt);
         const isRepeated = wanted === this.#swept;
         this.#resweepAtMs = isRepeated ? Infinity : nowMs + bucket.limits.resweepMs;
         this.#swept = wanted;
       });
-    } else if (!this.#lacksObjects(state)) this.chore.forgetTrouble();
-    else if (nowMs >= this.#lookAtMs) inTurn(() => this.#look(state));
+    } else if (!this.#needsNewListing(state)) this.task.forgetTrouble();
+    else if (nowMs >= this.#listAtMs) startLimited(() => this.#listOldest(state));
   }
 
   async #sweep(state: ArchiveState, firstOpenAttempt: number): Promise<void> {
     const { bucket, stored, signal } = this.#context;
     const { place } = stored;
-    const mark = markName(bucket.clusterId, place, state);
+    const restorePoint = restorePointName(bucket.clusterId, place, state);
     let hasIt = false;
-    for await (const { name } of stored.names(mark)) hasIt ||= name === mark;
-    if (!hasIt) await bucket.put(mark, [sealJson(state)], signal);
-    this.hasMark = true;
-    await this.#look(state);
-    const [floor, base] = [floorOf(state), state.base && baseFolder(place, state.base)];
+    for await (const { name } of stored.names(restorePoint)) hasIt ||= name === restorePoint;
+    if (!hasIt) await bucket.put(restorePoint, [sealJson(state)], signal);
+    this.hasRestorePoint = true;
+    await this.#listOldest(state);
+    const [floor, base] = [obsoleteEndOf(state), state.base && baseFolder(place, state.base)];
     const open = { clusterId: bucket.clusterId, term: this.#term, attempt: firstOpenAttempt };
     for (const { clusterId } of state.homes) {
       if (!bucket.mayDeleteUnder(clusterId)) continue;
@@ -74,7 +79,10 @@ export class Sweeper {
       const folder = partitionFolder(clusterId, place);
       const remove = removeObjects.bind(undefined, bucket.store, signal);
       // Delete old restore points first. One whose objects are gone would restore too little.
-      await remove(marksPrefix(clusterId, place), ({ name }) => !isOwn || name < mark);
+      await remove(
+        restorePointsPrefix(clusterId, place),
+        ({ name }) => !isOwn || name < restorePoint,
+      );
       await remove(folder, (listed) => {
         const object = parseObjectName(folder, listed);
         return object !== undefined && (object.endOffset <= floor || "stop");
@@ -87,19 +95,19 @@ export class Sweeper {
     }
   }
 
-  #lacksObjects(state: ArchiveState): boolean {
-    if (floorOf(state) > state.startOffset || this.oldest === undefined) return false;
-    return this.oldest.lacks(homeOf(state, state.startOffset).endOffset);
+  #needsNewListing(state: ArchiveState): boolean {
+    if (obsoleteEndOf(state) > state.startOffset || this.oldest === undefined) return false;
+    return this.oldest.needsNewListing(clusterPrefixAt(state, state.startOffset).endOffset);
   }
 
-  async #look(state: ArchiveState): Promise<void> {
+  async #listOldest(state: ArchiveState): Promise<void> {
     const { bucket, stored } = this.#context;
-    const floor = floorOf(state);
-    const { clusterId, endOffset } = homeOf(state, floor);
+    const floor = obsoleteEndOf(state);
+    const { clusterId, endOffset } = clusterPrefixAt(state, floor);
     const folder = partitionFolder(clusterId, stored.place);
     const listed = floor < endOffset ? await stored.page(folder, floor, LISTED_OBJECTS) : [];
     const committed = listed.filter((object) => object.endOffset <= endOffset);
     this.oldest = new OldestObjects(floor, committed);
-    this.#lookAtMs = bucket.options.clock.monotonicMs() + LOOK_PAUSE_MS;
+    this.#listAtMs = bucket.options.clock.monotonicMs() + LISTING_PAUSE_MS;
   }
 }

@@ -1,8 +1,8 @@
 import { deferred } from "@stratalog/base";
 import type { ArchiveTip } from "../core/archive-state.ts";
 import { objectName, partitionFolder } from "../core/object-name.ts";
-import { Chore } from "./chore.ts";
-import { type ArchiveTerm, proposeOrThrow } from "./archive-term.ts";
+import { RetriedTask } from "./retried-task.ts";
+import { type LeaderContext, proposeOrThrow } from "./leader-context.ts";
 import { type MadeObject, makeObject } from "./make-object.ts";
 
 /**
@@ -19,27 +19,27 @@ interface Run {
  * command `uploaded` is proposed for each once the store has it, in the order of their offsets.
  */
 export class Uploader {
-  readonly chore: Chore;
-  readonly #context: ArchiveTerm;
+  readonly task: RetriedTask;
+  readonly #context: LeaderContext;
   readonly #isDue: (fromOffset: number) => boolean;
   #proposedTip: ArchiveTip | undefined;
   #run: Run | undefined;
   #isMaking = false;
 
   /** `isDue` tells whether the records from an offset on are to be uploaded now. */
-  constructor(context: ArchiveTerm, isDue: (fromOffset: number) => boolean) {
+  constructor(context: LeaderContext, isDue: (fromOffset: number) => boolean) {
     this.#context = context;
     this.#isDue = isDue;
-    this.chore = new Chore(context.bucket.options);
+    this.task = new RetriedTask(context.bucket.options);
   }
 
   /** Begins an upload if one is due. */
   step(): void {
     const { bucket, signal } = this.#context;
-    if (this.#isMaking || this.chore.isPausing || signal.aborted) return;
-    if (!this.#isDue(this.#currentRun().tip.endOffset)) return this.chore.forgetTrouble();
+    if (this.#isMaking || this.task.isPausing || signal.aborted) return;
+    if (!this.#isDue(this.#currentRun().tip.endOffset)) return this.task.forgetTrouble();
     this.#isMaking = true;
-    void this.chore.run(() => bucket.uploads.run(() => this.#upload()));
+    void this.task.run(() => bucket.uploads.run(() => this.#upload()));
   }
 
   #currentRun(): Run {

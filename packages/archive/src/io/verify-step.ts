@@ -1,7 +1,7 @@
 import { type Clock, CodedError } from "@stratalog/base";
 import type { ObjectFault, VerifiedStep, VerifyRequest } from "@stratalog/partition";
-import { type ArchiveState, homeOf } from "../core/archive-state.ts";
-import { baseFolder, marksPrefix } from "../core/marks.ts";
+import { type ArchiveState, clusterPrefixAt } from "../core/archive-state.ts";
+import { baseFolder, restorePointsPrefix } from "../core/restore-points.ts";
 import { fixedHex, partitionFolder, type StoredObject } from "../core/object-name.ts";
 import type { StoredPartition } from "./stored-partition.ts";
 
@@ -11,7 +11,7 @@ const DEEP_BYTES = 64 * 1024 * 1024;
 const DEEP_MS = 1_000;
 
 /** The offsets up to `endOffset` whose objects lie in one folder. */
-interface Stretch {
+interface FolderRange {
   readonly folder: string;
   readonly endOffset: number;
 }
@@ -34,9 +34,9 @@ export async function verifyStep(
     return { startOffset, endOffset, nextOffset: offset, objectCount, sizeBytes, faults };
   };
   if (offset >= endOffset) return result();
-  if (offset === startOffset) faults.push(...(await markFaults(stored, state)));
+  if (offset === startOffset) faults.push(...(await restorePointFaults(stored, state)));
   const deadlineMs = clock.monotonicMs() + DEEP_MS;
-  const stretch = stretchOf(stored, state, offset);
+  const stretch = folderRangeOf(stored, state, offset);
   const page = await stored.page(stretch.folder, offset, LISTED_OBJECTS);
   const objects = page.filter((object) => object.endOffset <= stretch.endOffset);
   const hasMore = objects.length === LISTED_OBJECTS;
@@ -47,12 +47,12 @@ export async function verifyStep(
     if (object === undefined) {
       // The object may be on the next page of the listing.
       if (hasMore && offset > listedAt) break;
-      const hole = holeAt(offset, stretch, objects);
-      faults.push(hole);
-      offset = hole.endOffset;
+      const gap = gapAt(offset, stretch, objects);
+      faults.push(gap);
+      offset = gap.endOffset;
       continue;
     }
-    const message = request.isDeep ? await damageOf(() => stored.whole(object)) : undefined;
+    const message = request.isDeep ? await damageOf(() => stored.readAll(object)) : undefined;
     if (message !== undefined) {
       const range = { fromOffset: offset, endOffset: object.endOffset };
       faults.push({ object: object.name, isMissing: false, isMark: false, ...range, message });
@@ -65,16 +65,20 @@ export async function verifyStep(
   return result();
 }
 
-function stretchOf({ place }: StoredPartition, state: ArchiveState, offset: number): Stretch {
+function folderRangeOf(
+  { place }: StoredPartition,
+  state: ArchiveState,
+  offset: number,
+): FolderRange {
   const { base } = state;
   if (base !== undefined && offset < base.endOffset) {
     return { folder: baseFolder(place, base), endOffset: base.endOffset };
   }
-  const { clusterId, endOffset } = homeOf(state, offset);
+  const { clusterId, endOffset } = clusterPrefixAt(state, offset);
   return { folder: partitionFolder(clusterId, place), endOffset };
 }
 
-function holeAt(fromOffset: number, stretch: Stretch, objects: readonly StoredObject[]) {
+function gapAt(fromOffset: number, stretch: FolderRange, objects: readonly StoredObject[]) {
   const starts = objects.map(({ firstOffset }) => firstOffset).filter((at) => at > fromOffset);
   const endOffset = Math.min(stretch.endOffset, ...starts);
   const object = `${stretch.folder}${fixedHex(endOffset)}-`;
@@ -82,15 +86,15 @@ function holeAt(fromOffset: number, stretch: Stretch, objects: readonly StoredOb
   return { object, isMissing: true, isMark: false, fromOffset, endOffset, message };
 }
 
-async function markFaults(
+async function restorePointFaults(
   stored: StoredPartition,
   state: ArchiveState,
 ): Promise<readonly ObjectFault[]> {
   const clusterIds = state.homes.map(({ clusterId }) => clusterId).toReversed();
-  const prefix = marksPrefix(clusterIds[0] ?? "", stored.place);
+  const prefix = restorePointsPrefix(clusterIds[0] ?? "", stored.place);
   const found = { isMissing: false };
   const damage = await damageOf(async () => {
-    found.isMissing = (await stored.mark(clusterIds)) === undefined;
+    found.isMissing = (await stored.restorePoint(clusterIds)) === undefined;
   });
   if (damage === undefined && !found.isMissing) return [];
   const message = damage ?? `the archive has no object whose name begins with ${prefix}`;

@@ -17,7 +17,7 @@ import { ArchivePart } from "../io/archive-part.ts";
 import { Bucket } from "../io/bucket.ts";
 import { StoredPartition } from "../io/stored-partition.ts";
 
-export const PLACE = { topicId: "topic", partition: 0, turn: 0 };
+export const PLACE = { topicId: "topic", partition: 0, generation: 0 };
 /** A batch of one value has 161 bytes, so an object takes four, in two blocks. */
 const LIMITS = { objectBytes: 640, blockBytes: 320, readBytes: 200, pageObjects: 4 };
 const SEGMENT_BATCHES = 4;

@@ -1,5 +1,5 @@
 // What tests need to lay objects into a store by hand.
 export { namedBackup, seriesPrefix } from "../core/backup-name.ts";
-export { baseFolder, markName } from "../core/marks.ts";
+export { baseFolder, restorePointName } from "../core/restore-points.ts";
 export { objectName } from "../core/object-name.ts";
 export { sealJson } from "../core/sealed-json.ts";

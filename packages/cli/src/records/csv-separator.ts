@@ -27,9 +27,11 @@ export function rowsOf(start: string): readonly string[] {
 export function separatorOf(rows: readonly string[]): string {
   const [heading = "", ...below] = rows;
   const found = SEPARATORS.filter((separator) => heading.includes(separator));
-  // Below a title, the separator of the rows makes the mismatch show.
-  const [first = SEPARATORS.find((separator) => below.at(-1)?.includes(separator)) ?? ","] = found;
-  // No name has a tab in it.
+  // A first row without a separator may be a title above the table. Take the separator of the last
+  // row then, so that the parser reports rows of different lengths instead of reading one column.
+  const ofLastRow = SEPARATORS.find((separator) => below.at(-1)?.includes(separator));
+  const first = found[0] ?? ofLastRow ?? ",";
+  // A tab wins over other candidates, because column names do not contain tabs.
   if (found.length <= 1 || first === "\t") return first;
   const [fitting, another] = found.filter((separator) => {
     const count = heading.split(separator).length;

@@ -164,8 +164,8 @@ export class GroupsPartition implements CoordinatorReplica {
   }
 
   /** Ends what the producer's decided transaction has here. Rejects unless this replica leads. */
-  settle(producerId: number, decided?: TransactionStatus): Promise<void> {
-    return this.transactions.settle(producerId, decided);
+  endTransaction(producerId: number, decided?: TransactionStatus): Promise<void> {
+    return this.transactions.endTransaction(producerId, decided);
   }
 
   /** Connects a member's stream and ends an earlier one of the same member. */

@@ -44,7 +44,7 @@ beforeEach(async () => {
 
 const leader = () => cluster.brokers.find((one) => one.coordinators.leads(GROUP))!;
 const replica = () => leader().hosts.of(GROUPS_KIND).find(GROUP);
-const settle = () => soon(replica().settle(WRITER.producerId));
+const settle = () => soon(replica().endTransaction(WRITER.producerId));
 const offsetOf = (partition: number, offset: number, topic = "orders") => {
   return { topic, partition, offset, metadata: "" };
 };

@@ -63,8 +63,8 @@ export class OffsetTransactions {
   }
 
   /** Resolves once no offset of the producer's decided transaction is pending, or can become so. */
-  settle(producerId: number, decided?: TransactionStatus): Promise<void> {
-    return this.#participant.settle(producerId, decided);
+  endTransaction(producerId: number, decided?: TransactionStatus): Promise<void> {
+    return this.#participant.endTransaction(producerId, decided);
   }
 
   stop(): void {

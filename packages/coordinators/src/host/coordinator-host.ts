@@ -25,7 +25,7 @@ export interface HostedCoordinator {
   /** The group delivers committed frames after this index. */
   readonly appliedIndex: number;
   attach(group: RaftGroup): void;
-  settle?(producerId: number, decided?: TransactionStatus): Promise<void>;
+  endTransaction?(producerId: number, decided?: TransactionStatus): Promise<void>;
   /** Saves a snapshot, unless the replica's files are about to be deleted. */
   close(reason: "stop" | "deleted"): Promise<void>;
 }
@@ -89,7 +89,7 @@ export class CoordinatorHost<Settings, Replica extends CoordinatorReplica = Coor
       listener: machine,
       appliedIndex: machine.appliedIndex,
       attach: (raft) => machine.attach(raft),
-      ...(replica.settle && { settle: replica.settle.bind(replica) }),
+      ...(replica.endTransaction && { endTransaction: replica.endTransaction.bind(replica) }),
       close: async (reason) => {
         if (this.#replicas.get(partition) === replica) this.#replicas.delete(partition);
         replica.stop();

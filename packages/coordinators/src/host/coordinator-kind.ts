@@ -53,7 +53,7 @@ export interface CoordinatorReplica {
   /** Ends its timers and streams. The host then saves and closes `machine`. */
   stop(): void;
   /** For a kind that takes part in transactions: ends what a producer's coordinator has decided. */
-  settle?(producerId: number, decided?: TransactionStatus): Promise<void>;
+  endTransaction?(producerId: number, decided?: TransactionStatus): Promise<void>;
 }
 
 /** What a kind builds one replica from. */

@@ -56,7 +56,7 @@ export interface CoordinatorBroker extends Omit<BrokerCoordinators, "groups"> {
 /** A partition as a coordinator of transactions sees it. */
 interface StandInPartition {
   readonly leader: BrokerId;
-  settle(producerId: number, decided?: TransactionStatus): Promise<void>;
+  endTransaction(producerId: number, decided?: TransactionStatus): Promise<void>;
 }
 
 /**

@@ -18,7 +18,9 @@ export interface PeerTransactionLinkOptions extends LeaderQuestionsOptions {
   /** The replica of a partition or of groups that runs on this broker. */
   replicaOf(
     group: GroupNumber,
-  ): { settle?(producerId: number, decided?: TransactionStatus): Promise<void> } | undefined;
+  ):
+    | { endTransaction?(producerId: number, decided?: TransactionStatus): Promise<void> }
+    | undefined;
 }
 
 const TOPIC_WAIT_MS = 2_000;
@@ -74,8 +76,8 @@ export class PeerTransactionLink implements TransactionLink {
 
   async #settleHere({ participant, producerId, decided }: Question): Promise<undefined> {
     const replica = this.#options.replicaOf(participant as GroupNumber);
-    if (replica?.settle === undefined) throw this.#notHere(`Raft group ${participant}`);
-    await replica.settle(producerId, decided);
+    if (replica?.endTransaction === undefined) throw this.#notHere(`Raft group ${participant}`);
+    await replica.endTransaction(producerId, decided);
     return undefined;
   }
 

@@ -31,12 +31,12 @@ class Rig extends CoordinatorCluster {
 
   lead(partition: number, leader: BrokerId): void {
     const group = this.groups[partition]!;
-    const settle = async (producerId: number): Promise<void> => {
+    const endTransaction = async (producerId: number): Promise<void> => {
       if (this.failing.has(partition)) throw new CodedError("NOT_LEADER", "no leader");
       const status = await this.broker(leader).link.ask(group, producerId);
       this.learnt.push(`${partition} ${status?.phase}`);
     };
-    this.partitions.set(group, { leader, settle });
+    this.partitions.set(group, { leader, endTransaction });
     this.announceLeaders();
   }
 
@@ -98,11 +98,11 @@ describe("a commit", () => {
 
   it("tells its participants which transaction it is", async () => {
     const rig = await Rig.start();
-    const settle = vi.fn(async () => {});
-    rig.partitions.set(rig.groups[0]!, { leader: brokerId(2), settle });
+    const endTransaction = vi.fn(async () => {});
+    rig.partitions.set(rig.groups[0]!, { leader: brokerId(2), endTransaction });
     const writer = await rig.open();
     await rig.commit(writer);
-    expect(settle.mock.calls).toMatchObject([
+    expect(endTransaction.mock.calls).toMatchObject([
       [writer.producerId, { phase: "committing", number: writer.number, isListed: true }],
     ]);
   });

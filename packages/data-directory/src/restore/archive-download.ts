@@ -70,9 +70,9 @@ export class ArchiveDownload {
     const { topicId, partition, state, localOffset } = archived;
     if (localOffset >= state.endOffset) return;
     const { store } = present(this.#source, "the store");
-    const stored = new StoredPartition(store, { topicId, partition, turn: state.turn });
+    const stored = new StoredPartition(store, { topicId, partition, generation: state.turn });
     const download = async (object: StoredObject, fromOffset: number): Promise<BatchRun> => {
-      const { batches } = (await stored.whole(object)).read(fromOffset);
+      const { batches } = (await stored.readAll(object)).read(fromOffset);
       this.#count(object.sizeBytes);
       return { batches, closedMs: object.closedMs };
     };

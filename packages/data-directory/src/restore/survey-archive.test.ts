@@ -1,7 +1,7 @@
 import { partitionFolder } from "@stratalog/archive";
 import {
   baseFolder,
-  markName,
+  restorePointName,
   namedBackup,
   objectName,
   sealJson,
@@ -17,7 +17,7 @@ import { surveyArchive } from "./survey-archive.ts";
 const [NEW, OLD, ORDERS, GROUPS] = [1, 2, 3, 4].map(
   (digit) => `00000000-0000-4000-8000-00000000000${digit}`,
 );
-const PLACE = { topicId: ORDERS, partition: 0, turn: 0 };
+const PLACE = { topicId: ORDERS, partition: 0, generation: 0 };
 const DAMAGED = new Uint8Array(20);
 const MARK = {
   turn: 0,
@@ -71,7 +71,7 @@ test.each([
 ])("a partition whose mark is %s comes back across its homes", async (how, startOffset) => {
   // The original of a rehearsal has gone on beyond offset 30.
   const store = storeOf({ [folderOf(OLD)]: [10, 20, 30, 40, 50], [folderOf(NEW)]: [30] });
-  if (how === "damaged") store.objects.set(markName(NEW, PLACE, MARK), DAMAGED);
+  if (how === "damaged") store.objects.set(restorePointName(NEW, PLACE, MARK), DAMAGED);
   const homes = [
     { clusterId: OLD, fromOffset: startOffset },
     { clusterId: NEW, fromOffset: 30 },
@@ -104,7 +104,7 @@ test("a partition that was never uploaded is empty, and no guess", async () => {
 
 test("the plan promises no time of records behind a hole", async () => {
   const store = storeOf({ [folderOf(NEW)]: [20, 30] });
-  store.objects.set(markName(NEW, PLACE, MARK), sealJson(MARK));
+  store.objects.set(restorePointName(NEW, PLACE, MARK), sealJson(MARK));
   const [partition] = (await survey(store)).partitions;
   expect([partition.knownEndOffset, partition.upToMs]).toEqual([40, undefined]);
 });

@@ -1,6 +1,6 @@
 import {
   type ArchiveState,
-  guessMark,
+  inferRestorePoint,
   isDamage,
   listBackups,
   partitionFolder,
@@ -62,7 +62,7 @@ export async function surveyArchive(
   let done = 0;
   const partitions = await Promise.all(
     places.map(async ({ topic, partition }) => {
-      const place = { topicId: topic.topicId, partition, turn: topic.archiveTurn ?? 0 };
+      const place = { topicId: topic.topicId, partition, generation: topic.archiveTurn ?? 0 };
       const stored = new StoredPartition(store, place);
       const found = await turns.run(() => surveyPartition(stored, topic, clusterIds, nowMs));
       onProgress?.({ unit: "partitions", done: ++done, total: places.length });
@@ -93,14 +93,15 @@ async function surveyPartition(
   clusterIds: readonly string[],
   nowMs: number,
 ): Promise<ArchivedPartition> {
-  const { topicId, partition, turn } = stored.place;
+  const { topicId, partition, generation } = stored.place;
   const isWhole = staysWhole(topic.config);
   // A cluster that still runs may have replaced the mark between the listing and the read.
   const written = await intactMark(stored, clusterIds).then(
     (one) => one ?? intactMark(stored, clusterIds),
   );
-  const blank = firstMark(present(clusterIds[0], "an id"), turn, nowMs);
-  const guessed = written === undefined ? await guessMark(stored, clusterIds, blank) : undefined;
+  const blank = initialRestorePoint(present(clusterIds[0], "an id"), generation, nowMs);
+  const guessed =
+    written === undefined ? await inferRestorePoint(stored, clusterIds, blank) : undefined;
   const mark = { ...(written ?? guessed ?? blank), isWhole };
   // A tiered partition needs on its disk only the records whose message ids still count.
   const windowMs = idWindowMsOf(topic.config);
@@ -130,7 +131,7 @@ async function surveyPartition(
 
 async function intactMark(stored: StoredPartition, clusterIds: readonly string[]) {
   try {
-    return await stored.mark(clusterIds);
+    return await stored.restorePoint(clusterIds);
   } catch (error) {
     if (isDamage(error)) return undefined;
     throw error;
@@ -138,7 +139,7 @@ async function intactMark(stored: StoredPartition, clusterIds: readonly string[]
 }
 
 /** Stands for a mark that was never written. */
-function firstMark(clusterId: string, turn: number, begunMs: number): ArchiveState {
+function initialRestorePoint(clusterId: string, turn: number, begunMs: number): ArchiveState {
   const tip = { endOffset: 0, totalBytes: 0, maxTimestampMs: 0, completeOffset: 0 };
   const homes = [{ clusterId, fromOffset: 0 }];
   return { turn, isOn: true, isWhole: false, begunMs, homes, startOffset: 0, ...tip };

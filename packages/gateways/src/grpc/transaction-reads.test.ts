@@ -72,7 +72,7 @@ async function setUp() {
     },
     async end(phase: "committing" | "aborting") {
       transactions.set(PRODUCER, { ...OPEN, phase });
-      await replica.settle(PRODUCER);
+      await replica.endTransaction(PRODUCER);
       transactions.set(PRODUCER, OPEN);
     },
     fetch: (request: Input<FetchRequest> = {}) =>

@@ -25,7 +25,7 @@ export interface SettingDifference {
   readonly reason: string;
 }
 
-interface Fate {
+interface SettingDecision {
   readonly isKept: boolean;
   readonly reason?: string | undefined;
 }
@@ -49,14 +49,17 @@ export function keptSettings(
   const differences: SettingDifference[] = [];
   for (const setting of settings.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const { name, value } = setting;
-    const { isKept, reason } = fateOf(setting, replicationFactor);
+    const { isKept, reason } = decideSetting(setting, replicationFactor);
     if (isKept) config[name] = value;
     if (reason !== undefined) differences.push({ name, value, reason });
   }
   return { config, differences };
 }
 
-function fateOf({ name, value, origin }: SourceSetting, replicationFactor: number): Fate {
+function decideSetting(
+  { name, value, origin }: SourceSetting,
+  replicationFactor: number,
+): SettingDecision {
   const rule = topicSettingRule(name);
   const isDefault = rule === undefined ? origin === "default" : value === String(rule.default);
   if (name === SOURCE_SETTING) return { isKept: false };
@@ -71,7 +74,7 @@ function fateOf({ name, value, origin }: SourceSetting, replicationFactor: numbe
   return { isKept: name in TOPIC_CONFIG || origin === "topic", reason: otherEffect(name, value) };
 }
 
-function leftOut(why: string): Fate {
+function leftOut(why: string): SettingDecision {
   return { isKept: false, reason: `left out: ${why}` };
 }
 

@@ -21,9 +21,9 @@ function compare(source: Uint8Array[], stored: Uint8Array[], options = {}) {
 
 it("counts equal records, however they are batched, and only those in the range", () => {
   const source = [at(0, ["a=1", "b=1", "c=1"]), at(5, ["d=1"]), at(9, ["e=1", "f=1"])];
-  expect(compare(source, source, { fromOffset: 1 }).provenCount).toBe(4);
+  expect(compare(source, source, { fromOffset: 1 }).verifiedCount).toBe(4);
   const stored = [at(1, ["b=1"]), at(2, ["c=1"]), at(5, ["d=1"]), at(9, ["e=1"])];
-  expect(compare(source, stored, { fromOffset: 1 }).provenCount).toBe(4);
+  expect(compare(source, stored, { fromOffset: 1 }).verifiedCount).toBe(4);
 });
 
 it.each([
@@ -55,7 +55,7 @@ it("accepts what the source has compacted since, but no key whose tombstone was 
   const stored = [at(0, ["a=1", "b=1", "c=1"]), at(3, ["b="]), at(4, ["a=2"])];
   const source = [at(2, ["c=1"]), at(4, ["a=2"])];
   expect(compare(source, stored, { isCompacted })).toMatchObject({
-    provenCount: 2,
+    verifiedCount: 2,
     surplusCount: 3,
   });
   const missed = stored.toSpliced(1, 1);

@@ -31,7 +31,7 @@ const START_OVER = "delete the topic here, and import it again";
  */
 export class RecordComparison {
   /** How many of the source's records were found in the target. */
-  provenCount = 0;
+  verifiedCount = 0;
   /** How many records are only in the target, because the source has compacted them away since. */
   surplusCount = 0;
   /** How many of the surplus records could not be tracked, because the key budget was used up. */
@@ -62,7 +62,7 @@ export class RecordComparison {
   take(stored: Uint8Array): void {
     if (this.#isNextBatch(stored)) {
       this.#batches.pop();
-      this.provenCount += recordCountOf(stored, 0);
+      this.verifiedCount += recordCountOf(stored, 0);
       if (this.#unreplaced.size > 0) for (const { key } of decodeBatch(stored)) this.#replace(key);
       return;
     }
@@ -71,7 +71,7 @@ export class RecordComparison {
       const expected = this.#nextUpTo(record.offset);
       if (expected === undefined) this.#takeSurplus(record);
       else if (expected.offset < record.offset) this.#fail(expected.offset, "is missing here");
-      else if (this.#isSameRecord(expected, record)) this.provenCount++;
+      else if (this.#isSameRecord(expected, record)) this.verifiedCount++;
       else this.#fail(record.offset, "differs from the source's");
     }
   }

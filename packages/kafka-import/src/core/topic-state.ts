@@ -16,17 +16,20 @@ export interface TargetTopic {
 export type TargetState = "absent" | "importing" | "foreign" | "open";
 
 /** Returns the value of `import.source`, which differs for another cluster or a recreated topic. */
-export function sourceMark(clusterId: string, { topicId }: Pick<SourceTopic, "topicId">): string {
+export function sourceIdentity(
+  clusterId: string,
+  { topicId }: Pick<SourceTopic, "topicId">,
+): string {
   return `kafka cluster ${clusterId} topic ${topicId}`;
 }
 
 /** Whether a target topic is being imported from the cluster with this id. */
 export function isImportingFrom(target: TargetTopic, clusterId: string): boolean {
-  return settingIn(target, SOURCE_SETTING).startsWith(sourceMark(clusterId, { topicId: "" }));
+  return settingIn(target, SOURCE_SETTING).startsWith(sourceIdentity(clusterId, { topicId: "" }));
 }
 
 /** Returns the note for a topic that is being imported, but that the source no longer lists. */
-export function goneText(name: string): string {
+export function missingTopicNote(name: string): string {
   return `the source has deleted topic ${name}, or hides it from its user: it stays closed here`;
 }
 
@@ -36,11 +39,11 @@ export function settingIn({ config }: TargetTopic, name: string): string {
 }
 
 /** Returns the state of a target topic with respect to the source that has this identity. */
-export function targetState(target: TargetTopic | undefined, mark: string): TargetState {
+export function targetState(target: TargetTopic | undefined, identity: string): TargetState {
   if (target === undefined) return "absent";
   const stored = settingIn(target, SOURCE_SETTING);
   if (stored === "") return "open";
-  return stored === mark ? "importing" : "foreign";
+  return stored === identity ? "importing" : "foreign";
 }
 
 /** Explains why a topic in this state cannot be imported into, or returns undefined if it can. */

@@ -3,18 +3,18 @@ import { importError } from "../core/import-error.ts";
 import { keptSettings, SOURCE_SETTING } from "../core/kept-settings.ts";
 import { isChosen } from "../core/selection.ts";
 import { labelOf, type SourceGroup, type SourceTopic } from "../core/source-facts.ts";
-import { checkIdle, movementBetween, type SourceMoment } from "../core/standstill.ts";
+import { checkIdle, activityBetween, type SourceSnapshot } from "../core/source-activity.ts";
 import {
-  goneText,
+  missingTopicNote,
   isImportingFrom,
   settingIn,
-  sourceMark,
+  sourceIdentity,
   targetState,
 } from "../core/topic-state.ts";
 import { type ImportOptions, ImportSession } from "./import-session.ts";
 import { inParallel } from "./in-parallel.ts";
 import { TopicCopies } from "./topic-copies.ts";
-import { type ProvenTopic, TopicProofs } from "./topic-proofs.ts";
+import { type VerifiedTopic, TopicVerifiers } from "./topic-verifiers.ts";
 
 /** Options of `finishKafkaImport`. */
 export interface FinishImportOptions extends ImportOptions {
@@ -29,7 +29,7 @@ export interface FinishImportOptions extends ImportOptions {
 
 /** What `finishKafkaImport` has done. */
 export interface FinishedImport {
-  readonly topics: readonly ProvenTopic[];
+  readonly topics: readonly VerifiedTopic[];
   /**
    * Topics that were open to producers already. Neither they nor their groups' offsets were
    * touched.
@@ -51,40 +51,40 @@ export function finishKafkaImport(options: FinishImportOptions): Promise<Finishe
   return ImportSession.run(options, async (session) => {
     const { stillMs = 2_000, untilStopped, signal } = options;
     const openBefore = await openTopics(session);
-    await noteUnseen(session);
+    await noteHiddenResources(session);
     const closed = () => session.chosen.filter(({ name }) => !openBefore.includes(name));
     if (closed().length === 0) return { topics: [], openBefore, groups: [] };
-    const [copies, proofs] = [new TopicCopies(session), new TopicProofs(session)];
-    const pass = async (ranges?: SourceMoment["ranges"]): Promise<void> => {
+    const [copies, verifiers] = [new TopicCopies(session), new TopicVerifiers(session)];
+    const pass = async (ranges?: SourceSnapshot["ranges"]): Promise<void> => {
       await copies.include(closed());
       await copies.catchUp(ranges ?? (await session.rangesOf(copies.topics)));
-      await proofs.prove(copies.all);
+      await verifiers.verify(copies.all);
     };
-    const look = async (): Promise<SourceMoment> => {
-      await session.patience.insist(() => session.refresh());
+    const takeSnapshot = async (): Promise<SourceSnapshot> => {
+      await session.retrier.retry(() => session.refresh());
       const topics = [...new Map([...closed(), ...copies.topics].map((t) => [t.name, t])).values()];
       return { ranges: await session.rangesOf(topics), ...(await session.groupsOf(topics)) };
     };
     if (untilStopped !== undefined) await keepUp(session, pass, untilStopped);
 
-    const still = await look();
-    const checkStill = async (advice: string): Promise<void> => {
-      const now = await look();
-      const movement = movementBetween(still, now);
-      if (movement === undefined) return checkIdle(now);
-      throw importError("WRONG_EXPECTED_OFFSET", `in the source, ${movement}: ${advice}`);
+    const snapshot = await takeSnapshot();
+    const checkNoActivity = async (advice: string): Promise<void> => {
+      const now = await takeSnapshot();
+      const activity = activityBetween(snapshot, now);
+      if (activity === undefined) return checkIdle(now);
+      throw importError("WRONG_EXPECTED_OFFSET", `in the source, ${activity}: ${advice}`);
     };
-    checkIdle(still);
+    checkIdle(snapshot);
     await sleep(session.time.timers, stillMs, signal);
-    await checkStill("stop them, and finish again");
-    await pass(still.ranges);
-    await checkStill("stop them, and finish again");
-    const topics = proofs.conclude();
+    await checkNoActivity("stop them, and finish again");
+    await pass(snapshot.ranges);
+    await checkNoActivity("stop them, and finish again");
+    const topics = verifiers.conclude();
     await inParallel(copies.topics, (topic) => noteChangedSettings(session, topic));
-    await inParallel(still.groups, (group) => copyGroup(session, group));
+    await inParallel(snapshot.groups, (group) => copyGroup(session, group));
     await inParallel(copies.topics, (topic) => open(session, topic));
-    await checkStill("the topics are open here, and lack what came last");
-    const groups = still.groups.map(({ groupId, offsets }) => {
+    await checkNoActivity("the topics are open here, and lack what came last");
+    const groups = snapshot.groups.map(({ groupId, offsets }) => {
       return { groupId, offsetCount: offsets.length };
     });
     return { topics, openBefore, groups };
@@ -109,8 +109,8 @@ async function keepUp(
 async function openTopics(session: ImportSession): Promise<readonly string[]> {
   const found = await inParallel(session.chosen, async (topic) => {
     const { name } = topic;
-    const target = await session.target(name);
-    const state = targetState(target, sourceMark(session.view.clusterId, topic));
+    const target = await session.describeTarget(name);
+    const state = targetState(target, sourceIdentity(session.view.clusterId, topic));
     if (target === undefined || state !== "open") return [];
     const numbers = target.partitions.map(({ partition }) => partition);
     const ends = await session.targetOffsets(name, numbers, "latest");
@@ -131,13 +131,13 @@ async function openTopics(session: ImportSession): Promise<readonly string[]> {
 /**
  * Warns of topics and groups that the source may be hiding, before anyone relies on their import.
  */
-async function noteUnseen(session: ImportSession): Promise<void> {
-  const { admin, patience, call, options, view } = session;
-  const here = await patience.insist(() => admin.listTopics(call));
+async function noteHiddenResources(session: ImportSession): Promise<void> {
+  const { admin, retrier, call, options, view } = session;
+  const here = await retrier.retry(() => admin.listTopics(call));
   const absent = here.filter(({ name }) => isChosen(options, name) && !view.topics.has(name));
   await inParallel(absent, async ({ name }) => {
-    const target = await session.target(name);
-    if (target && isImportingFrom(target, view.clusterId)) options.note(goneText(name));
+    const target = await session.describeTarget(name);
+    if (target && isImportingFrom(target, view.clusterId)) options.note(missingTopicNote(name));
   });
   // Kafka requires the same permission for listing ACLs as for listing all groups.
   if ((await session.acls()) !== undefined) return;
@@ -147,7 +147,7 @@ async function noteUnseen(session: ImportSession): Promise<void> {
 
 /** Reports settings that differ now. Either side may have been changed on purpose, so both stay. */
 async function noteChangedSettings(session: ImportSession, topic: SourceTopic): Promise<void> {
-  const target = await session.target(topic.name);
+  const target = await session.describeTarget(topic.name);
   if (target === undefined) return;
   const { config } = keptSettings(await session.settingsOf(topic), target.replicationFactor);
   for (const [name, value] of Object.entries(config)) {
@@ -160,11 +160,11 @@ async function noteChangedSettings(session: ImportSession, topic: SourceTopic): 
 }
 
 async function copyGroup(session: ImportSession, { groupId, offsets }: SourceGroup): Promise<void> {
-  const { admin, patience, call } = session;
+  const { admin, retrier, call } = session;
   try {
     for (let from = 0; from < offsets.length; from += OFFSETS_PER_COMMIT) {
       const some = offsets.slice(from, from + OFFSETS_PER_COMMIT);
-      await patience.insist(() => admin.commitOffsets(groupId, some, call));
+      await retrier.retry(() => admin.commitOffsets(groupId, some, call));
     }
   } catch (thrown) {
     const { code, message } = CodedError.from(thrown);
@@ -176,6 +176,6 @@ async function copyGroup(session: ImportSession, { groupId, offsets }: SourceGro
   }
 }
 
-async function open({ admin, patience, call }: ImportSession, topic: SourceTopic): Promise<void> {
-  await patience.insist(() => admin.alterConfig(topic.name, { reset: [SOURCE_SETTING] }, call));
+async function open({ admin, retrier, call }: ImportSession, topic: SourceTopic): Promise<void> {
+  await retrier.retry(() => admin.alterConfig(topic.name, { reset: [SOURCE_SETTING] }, call));
 }

@@ -9,7 +9,7 @@ import { sourceAcls } from "../kafka/source-acls.ts";
 import { SourceCluster, type SourceOptions } from "../kafka/source-cluster.ts";
 import { type SourceGroups, sourceGroups } from "../kafka/source-groups.ts";
 import { ignoreRefusal, sourceRanges, sourceSettings } from "../kafka/source-topics.ts";
-import { Patience } from "./patience.ts";
+import { Retrier } from "./retrier.ts";
 
 /**
  * The progress of copying or of verification ("proof"). Offsets count from this command's start.
@@ -36,7 +36,7 @@ export interface ImportOptions extends ImportSelection {
   /** How often topics, partitions and leaders of the source are looked up. Default 5,000. */
   readonly roundMs?: number;
   /** How long a failing cluster is retried before the step fails. Default 120,000. */
-  readonly patienceMs?: number;
+  readonly retryTimeoutMs?: number;
 }
 
 /** Access to the source and the target during one step. Its requests retry temporary failures. */
@@ -44,18 +44,18 @@ export class ImportSession {
   readonly options: ImportOptions;
   readonly source: SourceCluster;
   readonly admin: Admin;
-  readonly patience: Patience;
+  readonly retrier: Retrier;
   readonly time: Time = machineTime;
   /** The options for every call to the target cluster. */
   readonly call: { readonly signal: AbortSignal };
   #view: SourceView;
 
   private constructor(options: ImportOptions, source: SourceCluster, view: SourceView) {
-    const { signal, note, patienceMs = 120_000 } = options;
+    const { signal, note, retryTimeoutMs = 120_000 } = options;
     this.options = options;
     this.source = source;
     this.admin = options.client.admin();
-    this.patience = new Patience({ time: this.time, signal, note, patienceMs });
+    this.retrier = new Retrier({ time: this.time, signal, note, retryTimeoutMs });
     this.call = { signal };
     this.#view = view;
   }
@@ -107,9 +107,9 @@ export class ImportSession {
   }
 
   /** Sends a request to the source, and retries it with fresh metadata after a failure. */
-  ask<T>(question: (view: SourceView) => Promise<T>): Promise<T> {
+  askSource<T>(question: (view: SourceView) => Promise<T>): Promise<T> {
     let attemptCount = 0;
-    return this.patience.insist(async () =>
+    return this.retrier.retry(async () =>
       question(attemptCount++ === 0 ? this.#view : await this.refresh()),
     );
   }
@@ -128,28 +128,30 @@ export class ImportSession {
   /** The offsets of all partitions of topics, by the partitions' labels. */
   rangesOf(topics: readonly SourceTopic[]): Promise<ReadonlyMap<string, SourceRange>> {
     const partitions = () => topics.flatMap((topic) => this.current(topic).partitions);
-    return this.ask(() => sourceRanges(this.source, partitions()));
+    return this.askSource(() => sourceRanges(this.source, partitions()));
   }
 
   settingsOf(topic: SourceTopic): Promise<readonly SourceSetting[]> {
-    return this.ask(() => sourceSettings(this.source, this.current(topic)));
+    return this.askSource(() => sourceSettings(this.source, this.current(topic)));
   }
 
   groupsOf(topics: readonly SourceTopic[]): Promise<SourceGroups> {
     const names = new Set(topics.map(({ name }) => name));
     const wanted = { topics: names, excluded: this.options.excludedGroups };
-    return this.ask((view) => sourceGroups(this.source, view, wanted));
+    return this.askSource((view) => sourceGroups(this.source, view, wanted));
   }
 
   /** Lists the source's ACLs. Resolves to undefined if the source's user may not do that. */
   acls(): Promise<PlanFacts["acls"]> {
-    const asking = this.ask(({ brokerIds: [brokerId = -1] }) => sourceAcls(this.source, brokerId));
+    const asking = this.askSource(({ brokerIds: [brokerId = -1] }) =>
+      sourceAcls(this.source, brokerId),
+    );
     return asking.catch(ignoreRefusal);
   }
 
   /** Describes the target cluster's topic of that name, if there is one. */
-  target(name: string): Promise<TopicDescription | undefined> {
-    return this.patience.insist(() =>
+  describeTarget(name: string): Promise<TopicDescription | undefined> {
+    return this.retrier.retry(() =>
       this.admin.describeTopic(name, this.call).catch((error: unknown) => {
         const { code } = CodedError.from(error);
         if (code === "UNKNOWN_TOPIC_OR_PARTITION" || code === "INVALID_TOPIC") return undefined;
@@ -165,7 +167,7 @@ export class ImportSession {
     at: "earliest" | "latest",
   ): Promise<readonly number[]> {
     const lookup = { topic, partitions, at };
-    const found = await this.patience.insist(() => this.admin.listOffsets(lookup, this.call));
+    const found = await this.retrier.retry(() => this.admin.listOffsets(lookup, this.call));
     return found.map(({ offset }) => Number(offset));
   }
 }
@@ -175,9 +177,9 @@ export class ImportSession {
  */
 function withAdvice(error: CodedError, { tls, logIn }: SourceOptions): CodedError {
   if (!error.retriable || /ECONNREFUSED|ENOTFOUND|EAI_AGAIN/.test(error.message)) return error;
-  const wishes = [
+  const hints = [
     tls === undefined ? "TLS (--from-tls)" : "no TLS, or a certificate (--from-tls-cert)",
     ...(logIn === undefined ? ["a log-in (--from-user)"] : []),
   ];
-  return importError(error.code, `${error.message}; it may want ${wishes.join(", or ")}`, error);
+  return importError(error.code, `${error.message}; it may want ${hints.join(", or ")}`, error);
 }

@@ -54,7 +54,7 @@ export class PartitionCopy implements PartitionRead {
   }
 
   async take(chunk: SourceChunk): Promise<void> {
-    const { patience, options } = this.#session;
+    const { retrier, options } = this.#session;
     const { fromOffset, nextOffset } = chunk;
     const missedOffset = this.storedOffset === 0 ? this.firstOffset : this.storedOffset;
     if (fromOffset > missedOffset) {
@@ -63,7 +63,7 @@ export class PartitionCopy implements PartitionRead {
     }
     const lowestOffset = this.storedOffset;
     let isEndKnown = true;
-    await patience.insist(async () => {
+    await retrier.retry(async () => {
       if (!isEndKnown) await this.#findEnd(lowestOffset);
       isEndKnown = false;
       while (this.storedOffset < nextOffset) await this.#storeSome(chunk);
@@ -73,11 +73,11 @@ export class PartitionCopy implements PartitionRead {
 
   /** Deletes the target's records below the source's start offset. */
   async trim(sourceStartOffset: number): Promise<void> {
-    const { admin, patience, call } = this.#session;
+    const { admin, retrier, call } = this.#session;
     const offset = Math.min(sourceStartOffset, this.storedOffset);
     if (offset <= this.#targetStartOffset) return;
     const deletion = { ...call, before: { offset }, partitions: [this.partition] };
-    await patience.insist(async () => {
+    await retrier.retry(async () => {
       // If the topic has been opened meanwhile, clearing its source must not delete its records.
       checkImporting(this.#session, this.sourceTopic, await admin.describeTopic(this.topic, call));
       await admin.deleteRecords(this.topic, deletion);

@@ -29,7 +29,7 @@ function sessionOf(serve: (wanted, label: string) => object) {
     source: { call },
     options: { roundMs: 3 },
     time: { clock: { monotonicMs: () => fetchCount } },
-    patience: { insist: (action) => action() },
+    retrier: { retry: (action) => action() },
     refresh: async () => {},
     current: ({ name: topic }) => ({
       partitions: [0, 1].map((partition) => ({ topic, topicId: topic, partition, leaderId: 1 })),

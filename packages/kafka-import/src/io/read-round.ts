@@ -3,7 +3,7 @@ import { fetchApi, KAFKA_ERRORS, NO_UUID, type ResponseOf } from "@stratalog/kaf
 import { committedBatches } from "../core/committed-batches.ts";
 import { importError } from "../core/import-error.ts";
 import { labelOf, type SourcePartition } from "../core/source-facts.ts";
-import { checkAnswer } from "../kafka/kafka-failure.ts";
+import { checkErrorCode } from "../kafka/kafka-failure.ts";
 import { leaderless, READ_COMMITTED, sourceRanges } from "../kafka/source-topics.ts";
 import type { ImportSession } from "./import-session.ts";
 import { inParallel } from "./in-parallel.ts";
@@ -42,7 +42,7 @@ export async function readRound(
   session: ImportSession,
   choose: () => readonly PartitionRead[],
 ): Promise<void> {
-  const fatal = await session.patience.insist(async () => {
+  const fatal = await session.retrier.retry(async () => {
     await session.refresh();
     return await new Round(session).run(choose());
   });
@@ -52,7 +52,7 @@ export async function readRound(
 class Round {
   readonly #session: ImportSession;
   #endMs: number;
-  #passing: CodedError | undefined;
+  #retriable: CodedError | undefined;
   #fatal: CodedError | undefined;
 
   constructor(session: ImportSession) {
@@ -75,7 +75,7 @@ class Round {
     const byLeader = [...groupBy(readings, ({ place }) => place.leaderId)];
     const maxBytes = Math.max(MIB, Math.floor(ANSWERS_BYTES / byLeader.length));
     await Promise.all(byLeader.map(([id, led]) => this.#readLeader(id, new Set(led), maxBytes)));
-    if (this.#fatal === undefined && this.#passing !== undefined) throw this.#passing;
+    if (this.#fatal === undefined && this.#retriable !== undefined) throw this.#retriable;
     return this.#fatal;
   }
 
@@ -109,7 +109,7 @@ class Round {
     const hasIds = [...line].every(({ place }) => place.topicId !== NO_UUID);
     const request = requestFor(line, maxBytes);
     const answer = await source.call(leaderId, fetchApi, request, hasIds ? {} : BY_NAME);
-    checkAnswer(answer.errorCode, "a fetch");
+    checkErrorCode(answer.errorCode, "a fetch");
     if (answer.throttleTimeMs > 0) await sleep(time.timers, answer.throttleTimeMs, options.signal);
     const results = new Map<string, Fetched>();
     for (const { topic, topicId, partitions } of answer.responses) {
@@ -148,8 +148,9 @@ class Round {
   ): Promise<SourceChunk | undefined> {
     const { read } = reading;
     const label = labelOf(read);
-    if (fetched.errorCode === KAFKA_ERRORS.OFFSET_OUT_OF_RANGE) return await this.#locate(reading);
-    checkAnswer(fetched.errorCode, `to read ${label}`);
+    if (fetched.errorCode === KAFKA_ERRORS.OFFSET_OUT_OF_RANGE)
+      return await this.#handleOutOfRange(reading);
+    checkErrorCode(fetched.errorCode, `to read ${label}`);
     const fromOffset = fetchOffsetOf(read);
     const { endOffset: sharedOffset } = fetched.divergingEpoch;
     if (sharedOffset >= 0) throw lostRecords(`${label} has changed from offset ${sharedOffset} on`);
@@ -180,14 +181,14 @@ class Round {
    * Handles OFFSET_OUT_OF_RANGE: throws if the read is above the source's end, and otherwise moves
    * it up to the source's start.
    */
-  async #locate({ read, place }: Reading): Promise<undefined> {
+  async #handleOutOfRange({ read, place }: Reading): Promise<undefined> {
     const label = labelOf(place);
     const range = present((await sourceRanges(this.#session.source, [place])).get(label), label);
     checkNotAhead(label, read.offset, range.endOffset);
     // Kafka gives the same error for an epoch that it cannot look up.
     read.lastEpoch = -1;
     if (range.startOffset <= fetchOffsetOf(read)) {
-      checkAnswer(KAFKA_ERRORS.OFFSET_OUT_OF_RANGE, `to read ${label}`);
+      checkErrorCode(KAFKA_ERRORS.OFFSET_OUT_OF_RANGE, `to read ${label}`);
     }
     read.startOffset = range.startOffset;
     return undefined;
@@ -196,7 +197,7 @@ class Round {
   #fail(thrown: unknown, isFatal = false): void {
     const error = CodedError.from(thrown);
     if (isFatal || !error.retriable) this.#fatal ??= error;
-    else this.#passing ??= error;
+    else this.#retriable ??= error;
     this.#endIn(this.#fatal === undefined ? AFTER_FAILURE_MS : 0);
   }
 

@@ -12,8 +12,8 @@ export interface RunImportOptions extends ImportOptions {
 /** Creates the topics and copies their committed records, from where an earlier run has stopped. */
 export function runKafkaImport(options: RunImportOptions): Promise<CopyTotals> {
   const { follows = false, signal } = options;
-  const patience = follows ? { patienceMs: Number.POSITIVE_INFINITY } : {};
-  return ImportSession.run({ ...patience, ...options }, async (session) => {
+  const retries = follows ? { retryTimeoutMs: Number.POSITIVE_INFINITY } : {};
+  return ImportSession.run({ ...retries, ...options }, async (session) => {
     const copies = new TopicCopies(session);
     await copies.include(session.chosen);
     if (!follows) {

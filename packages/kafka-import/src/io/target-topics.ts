@@ -4,13 +4,13 @@ import { LEVEL } from "@stratalog/metadata";
 import { importError } from "../core/import-error.ts";
 import { keptSettings, SOURCE_SETTING } from "../core/kept-settings.ts";
 import type { SourceSetting, SourceTopic } from "../core/source-facts.ts";
-import { obstacleOf, sourceMark, targetState } from "../core/topic-state.ts";
+import { obstacleOf, sourceIdentity, targetState } from "../core/topic-state.ts";
 import type { ImportSession } from "./import-session.ts";
 
 /**
  * Checks that the target would create the topic, without doing so. Returns its replication factor.
  */
-export async function tryTopic(
+export async function validateTopic(
   session: ImportSession,
   topic: SourceTopic,
   settings: readonly SourceSetting[],
@@ -30,12 +30,12 @@ export async function tryTopic(
 
 /** Creates or finds the target topic, and gives it as many partitions as the source has. */
 export async function prepareTopic(session: ImportSession, topic: SourceTopic): Promise<void> {
-  const { admin, patience, call } = session;
+  const { admin, retrier, call } = session;
   const { name, partitions } = topic;
-  const target = (await session.target(name)) ?? (await createTopic(session, topic));
+  const target = (await session.describeTarget(name)) ?? (await createTopic(session, topic));
   checkImporting(session, topic, target);
   if (target.partitions.length >= partitions.length) return;
-  await patience.insist(async () => {
+  await retrier.retry(async () => {
     // An attempt whose response was lost, or another importer, may have added the partitions.
     const known = await admin.describeTopic(name, call);
     if (known.partitions.length >= partitions.length) return;
@@ -53,7 +53,7 @@ export function checkImporting(
   topic: SourceTopic,
   target: TopicDescription,
 ): void {
-  const obstacle = obstacleOf(targetState(target, sourceMark(session.view.clusterId, topic)));
+  const obstacle = obstacleOf(targetState(target, sourceIdentity(session.view.clusterId, topic)));
   if (obstacle === undefined) return;
   throw importError("TOPIC_ALREADY_EXISTS", `topic ${topic.name} ${obstacle}`);
 }
@@ -61,7 +61,7 @@ export function checkImporting(
 async function createTopic(session: ImportSession, topic: SourceTopic): Promise<TopicDescription> {
   const { note } = session.options;
   const settings = await session.settingsOf(topic);
-  const replicationFactor = await tryTopic(session, topic, settings);
+  const replicationFactor = await validateTopic(session, topic, settings);
   const { config, differences } = keptSettings(settings, replicationFactor);
   const created = await create(session, topic, { config, validateOnly: false });
   for (const { name, value, reason } of differences) {
@@ -80,9 +80,9 @@ function create(
     name: topic.name,
     partitions: topic.partitions.length,
     ...(replicationFactor !== undefined && { replicationFactor }),
-    config: { ...how.config, [SOURCE_SETTING]: sourceMark(session.view.clusterId, topic) },
+    config: { ...how.config, [SOURCE_SETTING]: sourceIdentity(session.view.clusterId, topic) },
     validateOnly: how.validateOnly,
     ifNotExists: true,
   };
-  return session.patience.insist(() => session.admin.createTopic(wanted, session.call));
+  return session.retrier.retry(() => session.admin.createTopic(wanted, session.call));
 }

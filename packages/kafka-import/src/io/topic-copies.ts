@@ -1,6 +1,6 @@
 import { present, sleep } from "@stratalog/base";
 import { labelOf, type SourceRange, type SourceTopic } from "../core/source-facts.ts";
-import { goneText } from "../core/topic-state.ts";
+import { missingTopicNote } from "../core/topic-state.ts";
 import type { ImportSession } from "./import-session.ts";
 import { inParallel } from "./in-parallel.ts";
 import { PartitionCopy } from "./partition-copy.ts";
@@ -53,7 +53,7 @@ export class TopicCopies {
     if (grown.length === 0) return;
     // Check all topics first, so that a conflict stops the import before it has created any.
     await inParallel(grown, async (topic) => {
-      const target = await session.target(topic.name);
+      const target = await session.describeTarget(topic.name);
       if (target !== undefined) checkImporting(session, topic, target);
     });
     const targets = await inParallel(grown, async (topic) => {
@@ -105,7 +105,7 @@ export class TopicCopies {
     for (const copy of all) copy.endOffset = Number.POSITIVE_INFINITY;
     await readRound(session, () => all.filter(({ topic }) => isThere(topic)));
     const gone = [...this.#byTopic.keys()].filter((name) => !isThere(name));
-    for (const name of gone) if (!this.#gone.includes(name)) note(goneText(name));
+    for (const name of gone) if (!this.#gone.includes(name)) note(missingTopicNote(name));
     this.#gone = gone;
     this.#report();
     if (gone.length === this.#byTopic.size) await sleep(session.time.timers, IDLE_MS, signal);

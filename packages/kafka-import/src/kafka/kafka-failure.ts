@@ -3,7 +3,7 @@ import { KAFKA_ERRORS, type KafkaError } from "@stratalog/kafka-protocol";
 import { importError } from "../core/import-error.ts";
 
 /** Kafka errors that are not retried. All others are, since leaders move and disks come back. */
-const LASTING: Partial<Record<KafkaError, ErrorCode>> = {
+const PERMANENT_ERRORS: Partial<Record<KafkaError, ErrorCode>> = {
   TOPIC_AUTHORIZATION_FAILED: "ACCESS_DENIED",
   GROUP_AUTHORIZATION_FAILED: "ACCESS_DENIED",
   CLUSTER_AUTHORIZATION_FAILED: "ACCESS_DENIED",
@@ -20,11 +20,11 @@ export function kafkaFailure(errorCode: number, what: string): CodedError {
   // The keys of the table are exactly the members of the type.
   const names = Object.keys(KAFKA_ERRORS) as KafkaError[];
   const name = names.find((each) => KAFKA_ERRORS[each] === errorCode);
-  const code = (name && LASTING[name]) ?? "BROKER_NOT_AVAILABLE";
+  const code = (name && PERMANENT_ERRORS[name]) ?? "BROKER_NOT_AVAILABLE";
   return importError(code, `the source refuses ${what}: ${name ?? `error ${errorCode}`}`);
 }
 
 /** Throws unless the code stands for no error. */
-export function checkAnswer(errorCode: number, what: string): void {
+export function checkErrorCode(errorCode: number, what: string): void {
   if (errorCode !== KAFKA_ERRORS.NONE) throw kafkaFailure(errorCode, what);
 }

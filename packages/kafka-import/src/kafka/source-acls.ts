@@ -1,7 +1,7 @@
 import { ACL_ANY, refusedAcls } from "@stratalog/gateways";
 import { describeAclsApi, KAFKA_ERRORS } from "@stratalog/kafka-protocol";
 import type { PlanFacts } from "../core/import-plan.ts";
-import { checkAnswer } from "./kafka-failure.ts";
+import { checkErrorCode } from "./kafka-failure.ts";
 import type { SourceCluster } from "./source-cluster.ts";
 
 const EVERY_ACL = {
@@ -20,7 +20,7 @@ export async function sourceAcls(
   brokerId: number,
 ): Promise<PlanFacts["acls"]> {
   const { errorCode, resources } = await source.call(brokerId, describeAclsApi, EVERY_ACL);
-  if (errorCode !== KAFKA_ERRORS.SECURITY_DISABLED) checkAnswer(errorCode, "to list its ACLs");
+  if (errorCode !== KAFKA_ERRORS.SECURITY_DISABLED) checkErrorCode(errorCode, "to list its ACLs");
   const all = resources.flatMap(({ acls, ...resource }) =>
     acls.map((entry) => ({ ...resource, ...entry })),
   );

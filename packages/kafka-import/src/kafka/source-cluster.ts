@@ -33,7 +33,7 @@ export class SourceCluster {
   readonly #links = new Map<string, Link>();
   #addresses = new Map<number, KafkaAddress>();
   /** The broker that answered the last request for metadata. */
-  #informant: KafkaAddress | undefined;
+  #metadataBroker: KafkaAddress | undefined;
   #clusterId: string | undefined;
   #closing: CodedError | undefined;
 
@@ -87,7 +87,7 @@ export class SourceCluster {
       includeClusterAuthorizedOperations: false,
       includeTopicAuthorizedOperations: false,
     };
-    const known = [this.#informant ?? [], ...this.#seeds, ...this.#addresses.values()].flat();
+    const known = [this.#metadataBroker ?? [], ...this.#seeds, ...this.#addresses.values()].flat();
     let failure: CodedError | undefined;
     for (const address of new Set(known)) {
       try {
@@ -96,7 +96,7 @@ export class SourceCluster {
         });
         // A broker that has just started may know nothing yet.
         if (metadata.brokers.length === 0) continue;
-        this.#informant = address;
+        this.#metadataBroker = address;
         return metadata;
       } catch (error) {
         failure = CodedError.from(error);

@@ -16,7 +16,7 @@ import {
 } from "@stratalog/kafka-protocol";
 import { importError } from "../core/import-error.ts";
 import type { FrameSocket } from "./frame-socket.ts";
-import { checkAnswer } from "./kafka-failure.ts";
+import { checkErrorCode } from "./kafka-failure.ts";
 
 /** Credentials for SASL authentication. */
 export interface SourceLogIn {
@@ -58,7 +58,7 @@ export class SourceConnection {
     // Every broker answers version 0.
     const greeting = { clientSoftwareName: "", clientSoftwareVersion: "" };
     const { errorCode, apiKeys } = await connection.#exchange(apiVersionsApi, 0, greeting);
-    checkAnswer(errorCode, "to tell its versions");
+    checkErrorCode(errorCode, "to tell its versions");
     connection.#served = apiKeys;
     if (logIn !== undefined) await connection.#logIn(logIn);
     return connection;

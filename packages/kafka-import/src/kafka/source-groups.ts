@@ -1,7 +1,7 @@
 import { describeGroupsApi, listGroupsApi, offsetFetchApi } from "@stratalog/kafka-protocol";
 import { matchesAny } from "../core/selection.ts";
 import type { SourceGroup, SourceView } from "../core/source-facts.ts";
-import { checkAnswer } from "./kafka-failure.ts";
+import { checkErrorCode } from "./kafka-failure.ts";
 import type { SourceCluster } from "./source-cluster.ts";
 import { leaderless } from "./source-topics.ts";
 
@@ -39,7 +39,7 @@ export async function sourceGroups(
   const shareGroupIds: string[] = [];
   const asking = view.brokerIds.map(async (brokerId) => {
     const listed = await source.call(brokerId, listGroupsApi, {});
-    checkAnswer(listed.errorCode, "to list its groups");
+    checkErrorCode(listed.errorCode, "to list its groups");
     for (const { groupId, groupState, protocolType } of listed.groups) {
       if (matchesAny(wanted.excluded, groupId)) continue;
       if (protocolType === "share") {
@@ -70,10 +70,10 @@ async function offsetsOf(
   const what = `to tell the offsets of group ${groupId}`;
   const request = { groupId, topics: null, requireStable: true };
   const answer = await source.call(brokerId, offsetFetchApi, request, ONE_GROUP);
-  checkAnswer(answer.errorCode, what);
+  checkErrorCode(answer.errorCode, what);
   return answer.topics.flatMap(({ name: topic, partitions }) =>
     partitions.map(({ partitionIndex: partition, committedOffset, metadata, errorCode }) => {
-      checkAnswer(errorCode, what);
+      checkErrorCode(errorCode, what);
       return { topic, partition, offset: committedOffset, metadata: metadata ?? "" };
     }),
   );
@@ -81,6 +81,6 @@ async function offsetsOf(
 
 async function stateOf(source: SourceCluster, brokerId: number, groupId: string): Promise<string> {
   const [group] = (await source.call(brokerId, describeGroupsApi, { groups: [groupId] })).groups;
-  checkAnswer(group?.errorCode ?? -1, `to describe group ${groupId}`);
+  checkErrorCode(group?.errorCode ?? -1, `to describe group ${groupId}`);
   return group?.groupState ?? "";
 }

@@ -14,7 +14,7 @@ import {
   type SourceSetting,
   type SourceTopic,
 } from "../core/source-facts.ts";
-import { checkAnswer } from "./kafka-failure.ts";
+import { checkErrorCode } from "./kafka-failure.ts";
 import type { SourceCluster } from "./source-cluster.ts";
 
 /** Kafka's number for `read_committed`. */
@@ -50,7 +50,7 @@ export async function sourceRanges(
       for (const { name: topic, partitions: found } of answer.topics) {
         for (const { partitionIndex: partition, errorCode, offset } of found) {
           const label = labelOf({ topic, partition });
-          checkAnswer(errorCode, `to tell the offsets of ${label}`);
+          checkErrorCode(errorCode, `to tell the offsets of ${label}`);
           offsets.set(label, offset);
         }
       }
@@ -84,7 +84,7 @@ export async function sourceSettings(
   const request = { resources: [{ ...resource, configurationKeys: null }] };
   const { results } = await source.call(leaderId, describeConfigsApi, request);
   return results.flatMap(({ errorCode, configs }) => {
-    checkAnswer(errorCode, `to tell the settings of ${topic.name} (DescribeConfigs)`);
+    checkErrorCode(errorCode, `to tell the settings of ${topic.name} (DescribeConfigs)`);
     return configs.flatMap(({ name, value, configSource }) =>
       value === null ? [] : [{ name, value, origin: ORIGINS[configSource] ?? "broker" }],
     );
@@ -100,7 +100,7 @@ export async function sourceSizes(
   const asking = atLeaders(partitions, async (leaderId, byTopic) => {
     const topics = byTopic.map(([topic, some]) => ({ topic, partitions: numbersOf(some) }));
     const { errorCode, results } = await source.call(leaderId, describeLogDirsApi, { topics });
-    checkAnswer(errorCode, "to tell its sizes");
+    checkErrorCode(errorCode, "to tell its sizes");
     for (const { name, partitions: replicas } of results.flatMap((each) => each.topics)) {
       for (const { partitionSize, isFutureKey } of replicas) {
         if (!isFutureKey) sizes.set(name, (sizes.get(name) ?? 0) + partitionSize);

@@ -39,7 +39,7 @@ export interface ScanRules {
   readonly partition: number;
   readonly hasher: KeyHasher;
   /** Skips the check that each key belongs in this partition. */
-  readonly trustsPlaces?: boolean;
+  readonly skipsPartitionCheck?: boolean;
 }
 
 interface BatchFacts {
@@ -121,9 +121,9 @@ class BatchScan {
 
   #takeKey(start: number, end: number, posting: Posting): void {
     const { found } = this;
-    const { settings, partition, hasher, trustsPlaces } = this.#rules;
+    const { settings, partition, hasher, skipsPartitionCheck } = this.#rules;
     const rightPartition =
-      trustsPlaces === true
+      skipsPartitionCheck === true
         ? partition
         : partitionOfHash(murmur2(this.#bytes, start, end), settings.partitionCount);
     if (rightPartition === partition) {

@@ -2,18 +2,18 @@ import { addToFilter, emptyFilter, shrunkFilter } from "./bloom-filter.ts";
 import type { PostingCursor } from "./posting.ts";
 import { BlockPacker } from "./run-blocks.ts";
 import { encodeRunFooter, type RunOrigin } from "./run-footer.ts";
-import { type Obsolete, postingSieve } from "./run-plan.ts";
+import { type Obsolete, createPostingFilter } from "./run-plan.ts";
 
 /** Turns sorted postings into the bytes of a run. */
 export class RunBuilder {
   readonly packer = new BlockPacker();
   readonly #filter: Uint8Array;
-  readonly #keptEnd: ReturnType<typeof postingSieve>;
+  readonly #keptEnd: ReturnType<typeof createPostingFilter>;
   #postingCount = 0;
 
   constructor(obsolete: Obsolete, hashCountMax: number) {
     this.#filter = emptyFilter(hashCountMax);
-    this.#keptEnd = postingSieve(obsolete);
+    this.#keptEnd = createPostingFilter(obsolete);
   }
 
   /**

@@ -62,7 +62,7 @@ export interface Obsolete {
  * postings to keep. Postings are sorted newest first and only the oldest become obsolete, so one
  * index is enough.
  */
-export function postingSieve(obsolete: Obsolete): (step: PostingCursor) => number {
+export function createPostingFilter(obsolete: Obsolete): (step: PostingCursor) => number {
   const { logStartOffset, windowStartOffset, cleanOffset, tombstonesRemovedBelow } = obsolete;
   const lastClean = new Uint32Array(HASH_WORDS);
   let hasClean = false;

@@ -1,6 +1,6 @@
 import type { Timers, Random } from "@stratalog/base";
 import type { MakeRun } from "./make-run.ts";
-import type { RunPlace } from "./posting-store.ts";
+import type { RunLocation } from "./posting-store.ts";
 
 /** The newest postings are written as a run when they reach either of these limits. */
 export interface IndexLimits {
@@ -19,7 +19,7 @@ export interface RunMaker {
 }
 
 /** What an index needs besides its partition. */
-export interface IndexOptions extends RunPlace {
+export interface IndexOptions extends RunLocation {
   readonly timers: Timers;
   readonly random: Random;
   /** Decompresses a batch. If the result is still compressed, the batch is unreadable. */

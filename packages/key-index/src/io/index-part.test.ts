@@ -242,7 +242,7 @@ describe("message ids", () => {
       code: "CONCURRENT_TRANSACTIONS",
     });
     status.phase = phase;
-    void index.partition.replica.settle(producerId);
+    void index.partition.replica.endTransaction(producerId);
     await index.commit();
     expect({ result: await index.append([{ id: "x" }], { checksIds }) }).toMatchObject({ result });
   });

@@ -8,7 +8,7 @@ import {
 } from "@stratalog/record-batch";
 import { isFlagged, offsetOfPosting, type IndexSpan, type Posting } from "../core/posting.ts";
 import type { KeyReadRequest, KeyReadResult } from "../ports/partition-keys.ts";
-import { revisionOf } from "./batch-verdict.ts";
+import { revisionOf } from "./append-check.ts";
 import { orNotReady } from "./index-errors.ts";
 import type { IndexOptions } from "./index-options.ts";
 import type { ReplicaIndex } from "./replica-index.ts";
@@ -22,7 +22,7 @@ export class KeyReader {
   readonly #options: IndexOptions;
   readonly #index: ReplicaIndex;
   readonly #request: KeyReadRequest;
-  readonly #whole: IndexSpan;
+  readonly #readableSpan: IndexSpan;
   /** Callbacks that return the memory of read batches to the log. */
   readonly #releases: (() => void)[] = [];
 
@@ -36,18 +36,18 @@ export class KeyReader {
     this.#options = options;
     this.#index = index;
     this.#request = request;
-    this.#whole = { fromOffset: state.log.logStartOffset, endOffset: request.endOffset };
+    this.#readableSpan = { fromOffset: state.log.logStartOffset, endOffset: request.endOffset };
   }
 
   async read(): Promise<KeyReadResult> {
     const { direction, maxRecords, findsDeletion } = this.#request;
     const [[newest], postings] = await Promise.all([
-      this.#find(this.#whole, 1),
+      this.#find(this.#readableSpan, 1),
       direction === "forwards" ? this.#forwards() : this.#backwards(),
     ]);
     const offsets = postings.map(offsetOfPosting);
     const { batches, count } = await this.#records(offsets.slice(0, maxRecords));
-    const { endOffset } = this.#whole;
+    const { endOffset } = this.#readableSpan;
     const page = { batches, revision: revisionOf(newest), endOffset, nextOffset: offsets[count] };
     if (findsDeletion !== true) return page;
     const oldestOffset = offsets[direction === "forwards" ? 0 : count - 1] ?? endOffset;
@@ -60,7 +60,7 @@ export class KeyReader {
    */
   async #afterNewestTombstone(oldestOffset: number): Promise<number> {
     const ends = this.#index.store.runs.map(({ facts }) => facts.endOffset);
-    let { endOffset } = this.#whole;
+    let { endOffset } = this.#readableSpan;
     for (const fromOffset of [
       ...ends.filter((end) => end > oldestOffset).toReversed(),
       oldestOffset,
@@ -75,17 +75,17 @@ export class KeyReader {
 
   #backwards(): Promise<readonly Posting[]> {
     const { fromOffset = Infinity, maxRecords } = this.#request;
-    const endOffset = Math.min(this.#whole.endOffset, fromOffset + 1);
-    return this.#find({ ...this.#whole, endOffset }, maxRecords + 1);
+    const endOffset = Math.min(this.#readableSpan.endOffset, fromOffset + 1);
+    return this.#find({ ...this.#readableSpan, endOffset }, maxRecords + 1);
   }
 
   /** A run stores a key's postings newest first, so this reads whole runs and reverses each. */
   async #forwards(): Promise<readonly Posting[]> {
     const { fromOffset: wanted = 0, maxRecords } = this.#request;
-    const { endOffset: wholeEnd } = this.#whole;
+    const { endOffset: wholeEnd } = this.#readableSpan;
     const ends = this.#index.store.runs.map(({ facts }) => Math.min(facts.endOffset, wholeEnd));
     let found: readonly Posting[] = [];
-    let fromOffset = Math.max(wanted, this.#whole.fromOffset);
+    let fromOffset = Math.max(wanted, this.#readableSpan.fromOffset);
     for (const endOffset of [...ends, wholeEnd]) {
       if (endOffset <= fromOffset || found.length > maxRecords) continue;
       found = found.concat((await this.#find({ fromOffset, endOffset }, Infinity)).toReversed());
@@ -147,7 +147,7 @@ export class KeyReader {
   }
 
   async #batchAt(fromOffset: number): Promise<readonly Uint8Array[]> {
-    const { endOffset } = this.#whole;
+    const { endOffset } = this.#readableSpan;
     const read = await this.#state.log.readBatches({ fromOffset, endOffset, maxBytes: 1 });
     if (read.kind !== "batches") return [];
     if (read.release !== undefined) this.#releases.push(read.release);

@@ -11,7 +11,7 @@ import type { BatchPostings } from "../core/batch-postings.ts";
 import type { IndexSettings } from "../core/index-settings.ts";
 import { KeyHasher } from "../core/key-hash.ts";
 import type { KeyedRequest } from "../ports/partition-keys.ts";
-import { BatchVerdict } from "./batch-verdict.ts";
+import { AppendCheck } from "./append-check.ts";
 import { indexNotReady, KnownMessageIds, orNotReady, wrongPartition } from "./index-errors.ts";
 import type { IndexOptions } from "./index-options.ts";
 import { postingsOf } from "./open-postings.ts";
@@ -20,7 +20,7 @@ import type { ReplicaIndex } from "./replica-index.ts";
 /** A batch that is ready for its partition. */
 interface Prepared {
   readonly request: ProduceRequest;
-  readonly verdict?: BatchVerdict | undefined;
+  readonly appendCheck?: AppendCheck | undefined;
 }
 
 /** The topic's current settings, and the index if it is open. */
@@ -30,7 +30,7 @@ interface CurrentIndex {
 }
 
 /** Used when no index is open. The postings are then discarded, so the seed does not matter. */
-const ANY_HASHER = new KeyHasher([0, 0]);
+const UNSEEDED_HASHER = new KeyHasher([0, 0]);
 
 type Replica = Pick<PartitionService, "produce" | "onAvailable">;
 
@@ -47,7 +47,7 @@ export class KeyedAppends {
   readonly #replica: Replica;
   readonly #current: () => CurrentIndex;
   /** Resolves when the last waiting batch has reached the partition. */
-  #lastTurn: Promise<void> | undefined;
+  #lastQueued: Promise<void> | undefined;
 
   constructor(
     context: PartContext,
@@ -77,13 +77,13 @@ export class KeyedAppends {
       prepared = refuse(error);
     }
     if (prepared instanceof Promise) prepared = prepared.catch(refuse);
-    else if (this.#lastTurn === undefined) return this.#send(prepared);
+    else if (this.#lastQueued === undefined) return this.#send(prepared);
     return new Promise((resolve) => {
-      const turn = Promise.all([prepared, this.#lastTurn]).then(([ready]) => {
-        if (this.#lastTurn === turn) this.#lastTurn = undefined;
+      const queued = Promise.all([prepared, this.#lastQueued]).then(([ready]) => {
+        if (this.#lastQueued === queued) this.#lastQueued = undefined;
         resolve(this.#send(ready));
       });
-      this.#lastTurn = turn;
+      this.#lastQueued = queued;
     });
   }
 
@@ -91,12 +91,12 @@ export class KeyedAppends {
     const { name, partition } = this.#context.state;
     const { batch } = request;
     if (batch.length < BATCH_HEADER_BYTES) return { request };
-    if (index === undefined && needsVerdict(request)) throw indexNotReady(name);
+    if (index === undefined && needsAppendCheck(request)) throw indexNotReady(name);
     // Check partitions even without an open index, because a later rebuild does not check them.
     const rules = index?.rules ?? {
       settings: this.#current().settings,
       partition,
-      hasher: ANY_HASHER,
+      hasher: UNSEEDED_HASHER,
     };
     const hasKeys = rules.settings.keys !== "off";
     if (index === undefined && !hasKeys) return { request };
@@ -124,15 +124,15 @@ export class KeyedAppends {
       const isSame = this.#current().index === index && state.replication.term === term;
       if (!isAtEnd || !isSame) throw indexNotReady(state.name);
     };
-    if (needsVerdict(request)) checkReady();
-    const verdict = needsVerdict(request)
-      ? new BatchVerdict(this.#context, index, request, postings)
+    if (needsAppendCheck(request)) checkReady();
+    const appendCheck = needsAppendCheck(request)
+      ? new AppendCheck(this.#context, index, request, postings)
       : undefined;
     const guard = {
       check: (): void => {
-        if (verdict === undefined) return;
+        if (appendCheck === undefined) return;
         checkReady();
-        verdict.check();
+        appendCheck.check();
       },
       onProposed: (fromOffset: number): void => {
         const span = { fromOffset, endOffset: fromOffset + recordCountOf(batch, 0) };
@@ -140,17 +140,17 @@ export class KeyedAppends {
           index.follower.onProposed(postings, span, batch.length);
       },
     };
-    const reading = orNotReady(state.name, verdict?.prepare());
-    return andThen(reading, (): Prepared => ({ request: { ...request, guard }, verdict }));
+    const reading = orNotReady(state.name, appendCheck?.prepare());
+    return andThen(reading, (): Prepared => ({ request: { ...request, guard }, appendCheck }));
   }
 
-  #send({ request, verdict }: Prepared): Promise<ProduceResult> {
+  #send({ request, appendCheck }: Prepared): Promise<ProduceResult> {
     const { term } = this.#context.state.replication;
     const result = this.#replica.produce(request);
-    if (verdict === undefined) return result;
+    if (appendCheck === undefined) return result;
     return result.catch(async (error: unknown) => {
-      if (verdict.seenOffset >= 0) await this.#committed(verdict.seenOffset, term, request);
-      if (error instanceof KnownMessageIds) await verdict.checkSameKey(error);
+      if (appendCheck.seenOffset >= 0) await this.#committed(appendCheck.seenOffset, term, request);
+      if (error instanceof KnownMessageIds) await appendCheck.checkSameKey(error);
       throw error;
     });
   }
@@ -186,7 +186,7 @@ export class KeyedAppends {
   }
 }
 
-function needsVerdict({ expected, checksIds }: KeyedRequest): boolean {
+function needsAppendCheck({ expected, checksIds }: KeyedRequest): boolean {
   return expected !== undefined || checksIds === true;
 }
 

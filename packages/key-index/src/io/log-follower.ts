@@ -119,7 +119,7 @@ export class LogFollower {
    */
   get #rules(): ScanRules {
     const { settings, partition, hasher } = this.#host.rules;
-    return { settings, partition, hasher, trustsPlaces: settings.keys === "on" };
+    return { settings, partition, hasher, skipsPartitionCheck: settings.keys === "on" };
   }
 
   /**

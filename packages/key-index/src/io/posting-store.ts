@@ -12,7 +12,7 @@ import type { MakeRun } from "./make-run.ts";
 import { asDamage, type HashSearch, RunFile } from "./run-file.ts";
 
 /** Where the runs of one replica are. */
-export interface RunPlace {
+export interface RunLocation {
   readonly fileSystem: FileSystem;
   readonly directory: string;
   readonly makeRun: MakeRun;
@@ -54,7 +54,7 @@ export interface Lookups extends Pick<Lookup, "ready"> {
 export class PostingStore {
   /** The run that has failed its checksum. */
   broken: { readonly path: string; readonly damage: IndexDamage } | undefined;
-  readonly #place: RunPlace;
+  readonly #place: RunLocation;
   #runs: readonly RunFile[];
   /** The oldest table that is not written as a run yet. Newer tables are its successors. */
   #oldest: PostingTable;
@@ -63,7 +63,7 @@ export class PostingStore {
   /** The running searches. A replaced run's file is deleted only after they have ended. */
   readonly #searches = new Set<Promise<void>>();
 
-  private constructor(place: RunPlace, runs: readonly RunFile[], firstOffset: number) {
+  private constructor(place: RunLocation, runs: readonly RunFile[], firstOffset: number) {
     this.#place = place;
     this.#runs = runs;
     this.#endOffset = runs.at(-1)?.facts.endOffset ?? firstOffset;
@@ -72,7 +72,7 @@ export class PostingStore {
   }
 
   /** Opens the consecutive runs from the first offset on, and deletes all other files. */
-  static async open(place: RunPlace, wanted: WantedRuns): Promise<PostingStore> {
+  static async open(place: RunLocation, wanted: WantedRuns): Promise<PostingStore> {
     const { fileSystem, directory } = place;
     const names = (await fileSystem.exists(directory)) ? await fileSystem.list(directory) : [];
     const runs: RunFile[] = [];
@@ -165,11 +165,11 @@ export class PostingStore {
       .filter(({ own }) => own.length > 0);
     const search = async (): Promise<void> => {
       for (const { run, own } of visits.toReversed()) {
-        await this.#watch(run, run.find(own.filter(isOpen), span));
+        await this.#noteDamage(run, run.find(own.filter(isOpen), span));
       }
     };
     return {
-      ready: visits.length === 0 ? undefined : this.#track(search()),
+      ready: visits.length === 0 ? undefined : this.#trackSearch(search()),
       postings: (at, within) => {
         const { hash, found: inRuns } = searches[at] as HashSearch;
         const found = inTables(hash, within);
@@ -208,7 +208,11 @@ export class PostingStore {
    * Deletes runs that are wholly obsolete, or merges some. Returns false if there was nothing to
    * do.
    */
-  async tidy(firstOffset: number, obsolete: Obsolete, content: RunContent): Promise<boolean> {
+  async removeOrMergeRuns(
+    firstOffset: number,
+    obsolete: Obsolete,
+    content: RunContent,
+  ): Promise<boolean> {
     const empty = this.#runs.filter(({ facts }) => facts.endOffset <= firstOffset);
     if (empty.length > 0) return await this.#replace(empty, []);
     const merged = nextMerge(this.#runs, ({ facts }) => facts.postingCount) ?? [];
@@ -224,7 +228,7 @@ export class PostingStore {
       obsolete: first === this.#runs[0] ? obsolete : { ...obsolete, tombstonesRemovedBelow: 0 },
       source: merged.map(({ facts }) => facts),
     });
-    await this.#watch(first, making);
+    await this.#noteDamage(first, making);
     return await this.#replace(merged, [await RunFile.open(fileSystem, directory, origin)]);
   }
 
@@ -244,7 +248,7 @@ export class PostingStore {
     return true;
   }
 
-  async #watch(run: RunFile, work: Promise<void>): Promise<void> {
+  async #noteDamage(run: RunFile, work: Promise<void>): Promise<void> {
     try {
       await work;
     } catch (error) {
@@ -254,7 +258,7 @@ export class PostingStore {
     }
   }
 
-  #track(search: Promise<void>): Promise<void> {
+  #trackSearch(search: Promise<void>): Promise<void> {
     const tracked = search.finally(() => this.#searches.delete(tracked));
     this.#searches.add(tracked);
     return tracked;

@@ -15,9 +15,9 @@ const FAILED_PAUSE_MS = 1_000;
 /**
  * A table with fewer rows is not written early to free memory, because that would gain too little.
  */
-const SPARED_ROWS = 1_024;
+const EARLY_FLUSH_ROWS_MIN = 1_024;
 
-type Chore = "read" | "flush" | "tidy";
+type Task = "read" | "flush" | "clean-up";
 
 /**
  * The open index of one replica, and its background work: reading the log, writing tables, merging
@@ -35,8 +35,8 @@ export class ReplicaIndex implements FollowerHost {
    * The wall clock minus the monotonic clock at the start, so that a clock jump cannot end a
    * window.
    */
-  readonly #steadyStartMs: number;
-  readonly #chores = new Map<Chore, Promise<void>>();
+  readonly #wallClockOffsetMs: number;
+  readonly #tasks = new Map<Task, Promise<void>>();
   readonly #closing = new AbortController();
   #marks: readonly TimeMark[];
   #windowStartOffset = 0;
@@ -55,7 +55,7 @@ export class ReplicaIndex implements FollowerHost {
     this.store = store;
     this.#seed = store.seed ?? [options.random.below(2 ** 32), options.random.below(2 ** 32)];
     this.rules = { settings, partition: state.partition, hasher: new KeyHasher(this.#seed) };
-    this.#steadyStartMs = clock.wallMs() - clock.monotonicMs();
+    this.#wallClockOffsetMs = clock.wallMs() - clock.monotonicMs();
     this.#marks = store.runs.at(-1)?.facts.marks ?? [];
     this.follower = new LogFollower(context, options, store, this);
   }
@@ -118,7 +118,7 @@ export class ReplicaIndex implements FollowerHost {
   maintain(): void {
     const { state, clock } = this.#context;
     const { settings } = this.rules;
-    const wallMs = Math.ceil(this.#steadyStartMs + clock.monotonicMs());
+    const wallMs = Math.ceil(this.#wallClockOffsetMs + clock.monotonicMs());
     if (settings.idWindowMs > 0) {
       const now = { endOffset: state.highWatermark, wallMs };
       this.#marks = withMark(this.#marks, now, settings.idWindowMs);
@@ -131,9 +131,10 @@ export class ReplicaIndex implements FollowerHost {
     const sealedOffset = state.log.segments().at(-1)?.baseOffset ?? 0;
     const { durableOffset, rowCount, runs } = this.store;
     const isSealed = durableOffset < sealedOffset && sealedOffset <= this.follower.committedOffset;
-    const isSpared = rowCount < SPARED_ROWS || this.#options.isShortOfMemory?.() !== true;
-    if (isSealed || !isSpared) this.#startFlush();
-    this.#startTidy();
+    const canStayInMemory =
+      rowCount < EARLY_FLUSH_ROWS_MIN || this.#options.isShortOfMemory?.() !== true;
+    if (isSealed || !canStayInMemory) this.#startFlush();
+    this.#startCleanUp();
     this.store.shrinkIfSparse();
     for (const run of runs) void run.closeIfIdle();
   }
@@ -143,7 +144,7 @@ export class ReplicaIndex implements FollowerHost {
    */
   async close(what: "flush" | "drop"): Promise<void> {
     this.#closing.abort();
-    await Promise.all(this.#chores.values());
+    await Promise.all(this.#tasks.values());
     const { broken } = this.store;
     if (what === "flush" && broken === undefined) await this.#attempt(() => this.#flush());
     await this.store.close();
@@ -157,15 +158,19 @@ export class ReplicaIndex implements FollowerHost {
     if (this.follower.committedOffset <= this.store.durableOffset) return;
     this.#start("flush", async () => {
       await this.#flush();
-      this.#startTidy();
+      this.#startCleanUp();
     });
   }
 
-  #startTidy(): void {
-    this.#start("tidy", async () => {
+  #startCleanUp(): void {
+    this.#start("clean-up", async () => {
       for (let hasMore = true; hasMore && !this.#closing.signal.aborted; ) {
         const content = runContentOf(this.rules.settings);
-        hasMore = await this.store.tidy(this.#firstKeptOffset, this.#obsolete, content);
+        hasMore = await this.store.removeOrMergeRuns(
+          this.#firstKeptOffset,
+          this.#obsolete,
+          content,
+        );
       }
     });
   }
@@ -208,17 +213,17 @@ export class ReplicaIndex implements FollowerHost {
   }
 
   /** Starts a task unless it is running. After a failure it pauses, and is then started again. */
-  #start(chore: Chore, work: () => Promise<void>): void {
+  #start(task: Task, work: () => Promise<void>): void {
     const { signal } = this.#closing;
-    if (this.#chores.has(chore) || signal.aborted || this.store.broken !== undefined) return;
+    if (this.#tasks.has(task) || signal.aborted || this.store.broken !== undefined) return;
     const run = async (): Promise<void> => {
       if (!(await this.#attempt(work))) {
         await sleep(this.#options.timers, FAILED_PAUSE_MS, signal).catch(() => {});
       }
-      this.#chores.delete(chore);
-      if (!signal.aborted && chore !== "tidy") this.wake();
+      this.#tasks.delete(task);
+      if (!signal.aborted && task !== "clean-up") this.wake();
     };
-    this.#chores.set(chore, run());
+    this.#tasks.set(task, run());
   }
 
   async #attempt(work: () => Promise<void>): Promise<boolean> {

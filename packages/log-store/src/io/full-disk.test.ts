@@ -264,7 +264,7 @@ describe("a store that is closed on a disk without a free byte", () => {
     }
     await fixture.time.advanceAsync(3000);
     // The clock does not move from here on.
-    await fixture.store.settle();
+    await fixture.store.drain();
     await fixture.store.close();
     expect(fixture.fatal).toEqual([]);
     expect(durable.length).toBeLessThan(40);
@@ -276,7 +276,7 @@ describe("a store that is closed on a disk without a free byte", () => {
     expect(durable.length).toBeLessThan(40);
   });
 
-  test("also closes without `settle` while a group is being dropped", async () => {
+  test("also closes without `drain` while a group is being dropped", async () => {
     const { fixture, group } = await nearlyFull(0);
     const writes = Array.from({ length: 40 }, () => fixture.dataWrite(group, 900));
     for (const write of writes) fixture.store.write([{ ...write, frames: [] }], () => {});
@@ -320,7 +320,7 @@ describe("a store that is closed on a disk without a free byte", () => {
     await fixture.time.advanceAsync(3000);
     expect(isDurable).toBe(false);
     fileSystem.capacityBytes = Number.POSITIVE_INFINITY;
-    await fixture.store.settle();
+    await fixture.store.drain();
     expect(isDurable).toBe(true);
     await fixture.store.close();
     expect((await fixture.restart()).store.view(group).lastIndex).toBe(61);

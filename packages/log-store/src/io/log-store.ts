@@ -301,8 +301,8 @@ export class LogStore {
    * Call this before a stop: from now on no write waits for disk space. Resolves once every write
    * is durable or has failed on a full disk. The `onDurable` of a failed write is never called.
    */
-  async settle(): Promise<void> {
-    if (!this.#parts.hasFailed) await this.#wal.settle();
+  async drain(): Promise<void> {
+    if (!this.#parts.hasFailed) await this.#wal.drain();
   }
 
   /**
@@ -321,7 +321,7 @@ export class LogStore {
       return;
     }
     try {
-      if (await this.#wal.settle()) await this.#seal();
+      if (await this.#wal.drain()) await this.#seal();
     } catch (error) {
       if (!isDiskFull(error) && !isRefusedAtStop(error)) throw error;
     } finally {

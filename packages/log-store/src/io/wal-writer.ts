@@ -189,7 +189,7 @@ export class WalWriter {
    * records so far are synced, or with false when the disk is full. After false, the remaining
    * records are never written or reported as durable.
    */
-  async settle(): Promise<boolean> {
+  async drain(): Promise<boolean> {
     this.#isSettling = true;
     this.#files.stopWaiting();
     if (!this.#hasGivenUp) await this.synced().catch(() => {});

@@ -197,8 +197,8 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
    * Ends a producer's transaction here if its coordinator has decided it. Rejects unless
    * this replica leads.
    */
-  settle(producerId: number, decided?: TransactionStatus): Promise<void> {
-    return this.#parts.transactions.settle(producerId, decided);
+  endTransaction(producerId: number, decided?: TransactionStatus): Promise<void> {
+    return this.#parts.transactions.endTransaction(producerId, decided);
   }
 
   fetch(request: FetchRequest): Promise<FetchResult> {

@@ -7,7 +7,7 @@ import {
   PRIORITY_HEADER,
   type RecordCursor,
 } from "@stratalog/record-batch";
-import { cutFailure, INVALID_HEADER, UNREADABLE } from "./failures.ts";
+import { truncateFailure, INVALID_HEADER, UNREADABLE } from "./failures.ts";
 import type { JobFailure, JobRange } from "./job.ts";
 import { endOf, RUN_JOBS_MAX } from "./job-run.ts";
 
@@ -106,7 +106,7 @@ function keyHashOf({ bytes, keyStart, keyLength, offset }: RecordCursor): number
 function invalid(name: string, value: Uint8Array | null | undefined, wanted: string): JobFailure {
   const shown = value ? JSON.stringify(decodeUtf8(value.subarray(0, SHOWN_BYTES_MAX))) : "null";
   const message = `the header ${name} must be ${wanted}, not ${shown}`;
-  return cutFailure({ code: INVALID_HEADER, message });
+  return truncateFailure({ code: INVALID_HEADER, message });
 }
 
 function unreadable(batch: JobRange, request: ScanRequest): ScanResult {

@@ -1,7 +1,7 @@
 import { groupBy, type Random } from "@stratalog/base";
 import { DUE_MS_MAX } from "@stratalog/record-batch";
 import { isBlamed, isSuspect } from "./crash-blame.ts";
-import { cutFailure, cutText, LOCK_EXPIRED } from "./failures.ts";
+import { truncateFailure, truncateUtf8, LOCK_EXPIRED } from "./failures.ts";
 import type {
   JobFailure,
   JobRange,
@@ -13,7 +13,16 @@ import type {
 } from "./job.ts";
 import { backoffRange } from "./job-backoff.ts";
 import { JobPicker, waitingJobs } from "./job-picker.ts";
-import { ascending, countOf, endOf, type JobRun, sharesOf, sliceOf, SUSPICION } from "./job-run.ts";
+import {
+  ascending,
+  countOf,
+  endOf,
+  type JobRun,
+  lockTokenOf,
+  sharesOf,
+  sliceOf,
+  SUSPICION,
+} from "./job-run.ts";
 import { KeyOrder } from "./key-order.ts";
 import { isFullOfFailures, type QueueDraft } from "./queue-draft.ts";
 import { WORKER_BYTES_MAX } from "./queue-limits.ts";
@@ -27,7 +36,7 @@ const EXPIRED_LOCKS_MAX = 1_000;
 const NO_FAILURE: JobFailure = { code: "", message: "" };
 
 /** Why jobs return from a worker to the queue. A `failure` uses up an attempt. */
-interface Return {
+interface ReturnReason {
   readonly failure?: JobFailure | undefined;
   readonly isCrash?: boolean | undefined;
   readonly yields?: boolean | undefined;
@@ -82,7 +91,7 @@ export class Dispatcher {
     const { jobs, locks, isOrderedByKey } = draft.state;
     this.keyOrder = isOrderedByKey ? new KeyOrder(jobs, draft.limits.lookAheadMax) : undefined;
     const ranges = new Map([...locks.keys()].map((token): [number, JobRun[]] => [token, []]));
-    for (const run of jobs.runs(["locked"])) ranges.get(run.stamp)?.push(run);
+    for (const run of jobs.runs(["locked"])) ranges.get(lockTokenOf(run))?.push(run);
     for (const [token, runs] of ranges) {
       this.#lockRanges.set(token, ascending(runs));
       this.renew(token);
@@ -107,8 +116,8 @@ export class Dispatcher {
     this.#yielded.noteTaken(countOf(picked));
     if (picked.length === 0) return undefined;
     const [token, ranges, { lockMs }] = [draft.set.lastToken + 1, ascending(picked), request];
-    const worker = cutText(request.worker, WORKER_BYTES_MAX);
-    const start = draft.mayMark ? request.start : undefined;
+    const worker = truncateUtf8(request.worker, WORKER_BYTES_MAX);
+    const start = draft.allowsExtendedFormat ? request.start : undefined;
     draft.decide({ type: "take", ranges, token, worker, lockMs, timeMs: nowMs, start });
     draft.count("taken", countOf(ranges));
     this.#lockRanges.set(token, ranges);
@@ -137,7 +146,7 @@ export class Dispatcher {
         const isExpired = this.#hasExpired(settlement.holder, range);
         refused.push(isExpired ? { ...refusal, isExpired } : refusal);
       });
-      this.#act(held, settlement, nowMs);
+      this.#applySettlement(held, settlement, nowMs);
     }
     return refused;
   }
@@ -157,8 +166,8 @@ export class Dispatcher {
     const isCrash = start !== undefined;
     const fails = (run: JobRun): boolean => !isCrash || isBlamed(run, start, attempts);
     const spared = held.filter((run) => !fails(run));
-    if (spared.length > 0) this.#back(ascending(spared), nowMs, 0, { isCrash });
-    const how = { failure: cutFailure({ code: LOCK_EXPIRED, message }), isCrash };
+    if (spared.length > 0) this.#requeue(ascending(spared), nowMs, 0, { isCrash });
+    const how = { failure: truncateFailure({ code: LOCK_EXPIRED, message }), isCrash };
     for (const runs of byFailedCount(held.filter(fails))) this.#fail(runs, how, undefined, nowMs);
     this.#forget(token);
     this.#expired.set(token, ascending(held));
@@ -167,10 +176,11 @@ export class Dispatcher {
   }
 
   giveBack(worker: string, action: "retry" | "release", nowMs: number): void {
-    const name = cutText(worker, WORKER_BYTES_MAX);
+    const name = truncateUtf8(worker, WORKER_BYTES_MAX);
     const failure = { code: "", message: `${name} left without an answer` };
     const tokens = [...this.#draft.state.locks].filter(([, lock]) => lock.worker === name);
-    for (const [token] of tokens) this.#act(this.#heldUnder(token), { action, failure }, nowMs);
+    for (const [token] of tokens)
+      this.#applySettlement(this.#heldUnder(token), { action, failure }, nowMs);
   }
 
   /** Stops the timers of locks whose records were deleted. */
@@ -227,25 +237,31 @@ export class Dispatcher {
     return held;
   }
 
-  #holds(holder: LockHolder, { state, stamp }: JobRun): boolean {
-    if (state !== "locked") return false;
-    if ("token" in holder) return holder.token === stamp;
-    const worker = this.#draft.state.locks.get(stamp)?.worker;
-    return worker === holder.worker || worker === cutText(holder.worker, WORKER_BYTES_MAX);
+  #holds(holder: LockHolder, run: JobRun): boolean {
+    if (run.state !== "locked") return false;
+    const token = lockTokenOf(run);
+    if ("token" in holder) return holder.token === token;
+    const worker = this.#draft.state.locks.get(token)?.worker;
+    return worker === holder.worker || worker === truncateUtf8(holder.worker, WORKER_BYTES_MAX);
   }
 
-  #act(held: readonly JobRun[], answer: Omit<Settlement, keyof JobRange | "holder">, now: number) {
+  #applySettlement(
+    held: readonly JobRun[],
+    answer: Omit<Settlement, keyof JobRange | "holder">,
+    now: number,
+  ) {
     if (held.length === 0) return;
     const draft = this.#draft;
     const { action, delayMs } = answer;
     if (action === "renew") {
-      for (const { stamp } of held) this.renew(stamp);
+      for (const run of held) this.renew(lockTokenOf(run));
       return;
     }
     if (action === "begin") {
-      const suspects = held.filter(({ suspicion, stamp }) => {
-        const isMarked = suspicion !== SUSPICION.none && suspicion !== SUSPICION.alone;
-        return isMarked && draft.state.locks.get(stamp)?.start !== undefined;
+      const suspects = held.filter((run) => {
+        const { suspicion } = run;
+        const hasCrashed = suspicion !== SUSPICION.none && suspicion !== SUSPICION.alone;
+        return hasCrashed && draft.state.locks.get(lockTokenOf(run))?.start !== undefined;
       });
       if (suspects.length > 0) draft.decide({ type: "begin", ranges: ascending(suspects) });
       return;
@@ -254,21 +270,24 @@ export class Dispatcher {
       draft.decide({ type: "done", ranges: ascending(held) });
       draft.count("done", countOf(held));
     } else if (action === "release") {
-      const yields = answer.yields === true && draft.mayMark;
-      this.#back(ascending(held), now, delayMs ?? 0, { yields });
+      const yields = answer.yields === true && draft.allowsExtendedFormat;
+      this.#requeue(ascending(held), now, delayMs ?? 0, { yields });
       draft.count("released", countOf(held));
     } else {
-      const failure = cutFailure(answer.failure ?? NO_FAILURE);
+      const failure = truncateFailure(answer.failure ?? NO_FAILURE);
       const delay = action === "fail" ? "never" : delayMs;
       for (const runs of byFailedCount(held)) this.#fail(runs, { failure }, delay, now);
     }
-    for (const { stamp } of held) if (!draft.state.locks.has(stamp)) this.#forget(stamp);
+    for (const run of held) {
+      const token = lockTokenOf(run);
+      if (!draft.state.locks.has(token)) this.#forget(token);
+    }
   }
 
   /** Records a failed attempt. All `runs` must have the same `failedCount`. */
   #fail(
     runs: readonly JobRun[],
-    how: Return & { readonly failure: JobFailure },
+    how: ReturnReason & { readonly failure: JobFailure },
     delay: number | "never" | undefined,
     nowMs: number,
   ) {
@@ -283,16 +302,16 @@ export class Dispatcher {
     }
     draft.count("retried", countOf(ranges));
     if (delay !== undefined || backoffMs === 0) {
-      this.#back(ranges, nowMs, delay ?? 0, how);
+      this.#requeue(ranges, nowMs, delay ?? 0, how);
       return;
     }
     const { leastMs, mostMs } = backoffRange(draft.definition, failedCount);
     for (const share of sharesOf(ranges, JITTER_TIMES_MAX)) {
-      this.#back(share, nowMs, leastMs + (mostMs - leastMs) * this.#random.fraction(), how);
+      this.#requeue(share, nowMs, leastMs + (mostMs - leastMs) * this.#random.fraction(), how);
     }
   }
 
-  #back(ranges: readonly JobRange[], nowMs: number, delayMs: number, how: Return): void {
+  #requeue(ranges: readonly JobRange[], nowMs: number, delayMs: number, how: ReturnReason): void {
     const { failure, isCrash, yields = false } = how;
     const [now, later] = yields
       ? (["yielded", "resting"] as const)

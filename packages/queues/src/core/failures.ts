@@ -18,7 +18,7 @@ export function isUnreadableJob(failure: JobFailure | undefined, failedCount: nu
 }
 
 /** Shortens a string to at most `bytesMax` bytes of UTF-8, without splitting a character. */
-export function cutText(text: string, bytesMax: number): string {
+export function truncateUtf8(text: string, bytesMax: number): string {
   const bytes = encodeUtf8(text.slice(0, bytesMax + 1));
   let end = Math.min(bytes.length, bytesMax);
   while (((bytes[end] ?? 0) & 0xc0) === 0x80) end--;
@@ -26,8 +26,11 @@ export function cutText(text: string, bytesMax: number): string {
 }
 
 /** Shortens a failure's code and message to the lengths that are stored. */
-export function cutFailure({ code, message }: JobFailure): JobFailure {
-  return { code: cutText(code, CODE_BYTES_MAX), message: cutText(message, MESSAGE_BYTES_MAX) };
+export function truncateFailure({ code, message }: JobFailure): JobFailure {
+  return {
+    code: truncateUtf8(code, CODE_BYTES_MAX),
+    message: truncateUtf8(message, MESSAGE_BYTES_MAX),
+  };
 }
 
 /**
@@ -67,11 +70,11 @@ export class Failures {
     return (this.#chunk = writer.toBytes());
   }
 
-  fork(): Failures {
-    const fork = new Failures();
-    fork.#codes = [...this.#codes];
-    fork.#byOffset = new Map(this.#byOffset);
-    return fork;
+  clone(): Failures {
+    const clone = new Failures();
+    clone.#codes = [...this.#codes];
+    clone.#byOffset = new Map(this.#byOffset);
+    return clone;
   }
 
   /** The failure of one job of a run. */

@@ -1,6 +1,15 @@
-import { scanBound } from "./intake.ts";
+import { reachedScanLimit } from "./intake.ts";
 import type { JobFilter, JobRange, JobView, QueueBound, QueueStatus } from "./job.ts";
-import { endOf, type JobRun, RUN_STATES, shownState, sliceOf } from "./job-run.ts";
+import {
+  dueMsOf,
+  endOf,
+  type JobRun,
+  lockTokenOf,
+  RUN_STATES,
+  shownState,
+  sinceMsOf,
+  sliceOf,
+} from "./job-run.ts";
 import type { QueueDraft } from "./queue-draft.ts";
 import type { QueueState } from "./queue-state.ts";
 
@@ -25,7 +34,7 @@ export function queueStatus(draft: QueueDraft, backlog: Backlog, nowMs: number):
   const { waiting, delayed, folded, locked, retrying, dead, yielded, resting } = jobs.counts;
   const [open] = jobs.runs(OPEN_STATES);
   const bounds: QueueBound[] = [];
-  const bound = scanBound(draft);
+  const bound = reachedScanLimit(draft);
   if (bound !== undefined) bounds.push(bound);
   if (set.lockCount >= limits.locksMax) bounds.push("locks");
   const unscanned = unscannedCount(state, 0, backlog);
@@ -87,7 +96,8 @@ export interface LeaderFacts {
 
 /** The jobs of a run, one by one. */
 export function viewsOf(state: QueueState, run: JobRun, facts: LeaderFacts): readonly JobView[] {
-  const { priority, failedCount, stamp: token } = run;
+  const { priority, failedCount } = run;
+  const token = lockTokenOf(run);
   const lock = run.state === "locked" ? state.locks.get(token) : undefined;
   const first = run.state === "waiting" ? facts.firstOfKey(run.keyHash) : undefined;
   return Array.from({ length: run.count }, (_, at) => {
@@ -111,6 +121,8 @@ function fits(state: QueueState, run: JobRun, { code, sinceMs, untilMs }: JobFil
   return timeMs >= (sinceMs ?? 0) && timeMs < (untilMs ?? Infinity);
 }
 
-function timeOf({ locks }: QueueState, { state, stamp }: JobRun): number {
-  return state === "locked" ? (locks.get(stamp)?.takenMs ?? 0) : stamp;
+function timeOf({ locks }: QueueState, run: JobRun): number {
+  if (run.state === "locked") return locks.get(lockTokenOf(run))?.takenMs ?? 0;
+  const state = shownState(run.state);
+  return state === "delayed" || state === "retrying" ? dueMsOf(run) : sinceMsOf(run);
 }

@@ -6,7 +6,7 @@ import { hasRoomFor, isOverfull, type QueueDraft } from "./queue-draft.ts";
 const LOOK_AHEAD_SHARE = 1.02;
 
 /** Returns the limit that stops a queue from scanning further records, if it has reached one. */
-export function scanBound(draft: QueueDraft): QueueBound | undefined {
+export function reachedScanLimit(draft: QueueDraft): QueueBound | undefined {
   const { state, limits, set } = draft;
   // Folded jobs count against the limit too, because each may need its own entry once it is due.
   if (Math.max(set.entryCount, set.foldedCount) >= limits.entriesMax) return "entries";
@@ -30,7 +30,7 @@ export function nextScan(
       return { ...range, wantsKeys, isRepeated: true, runsMax: Infinity, jobsMax: Infinity };
     }
   }
-  return scanBound(draft) === undefined ? newRecordsScan(draft, endOffset) : undefined;
+  return reachedScanLimit(draft) === undefined ? newRecordsScan(draft, endOffset) : undefined;
 }
 
 /**

@@ -53,6 +53,21 @@ export const RUN_JOBS_MAX = 0xffff;
 /** Limits how many records must be read again when one folded job is due. */
 const FOLDED_JOBS_MAX = 1_024;
 
+/** The token of the lock that holds a locked run. */
+export function lockTokenOf(run: JobRun): number {
+  return run.stamp;
+}
+
+/** When a delayed, folded, retrying or resting run is due. */
+export function dueMsOf(run: JobRun): number {
+  return run.stamp;
+}
+
+/** Since when a waiting, yielded or dead run has been in that state. */
+export function sinceMsOf(run: JobRun): number {
+  return run.stamp;
+}
+
 /** The offset after a range. */
 export function endOf({ offset, count }: JobRange): number {
   return offset + count;
@@ -73,7 +88,7 @@ export function joined(a: JobRun, b: JobRun, toleranceMs: number): JobRun | unde
   const count = a.count + b.count;
   if (endOf(a) !== b.offset || a.state !== b.state || count > RUN_JOBS_MAX) return undefined;
   if (a.state === "folded") {
-    const stamp = Math.min(a.stamp, b.stamp);
+    const stamp = Math.min(dueMsOf(a), dueMsOf(b));
     return count > FOLDED_JOBS_MAX ? undefined : { ...a, count, stamp };
   }
   const isNew = a.failedCount === 0 && a.suspicion === SUSPICION.none;

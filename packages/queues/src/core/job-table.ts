@@ -78,7 +78,7 @@ export class JobTable {
 
   /** Replaces this table's content with a copy-on-write copy of another table. */
   copyFrom(other: JobTable): void {
-    this.#blocks = other.#blocks.map((block) => block.fork());
+    this.#blocks = other.#blocks.map((block) => block.clone());
     this.#nextBlockId = other.#nextBlockId;
     this.#entryCount = other.#entryCount;
     this.#counts = { ...other.#counts };

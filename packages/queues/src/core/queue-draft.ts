@@ -13,7 +13,7 @@ export interface QueueDraft {
   /** All queues of the partition. */
   readonly set: QueueSet;
   /** Whether the cluster's feature level allows changes that need the extended format. */
-  readonly mayMark: boolean;
+  readonly allowsExtendedFormat: boolean;
   /** Applies a change to the draft, and has it replicated. */
   decide(change: JobChange): void;
   count(event: JobEvent, jobCount: number): void;

@@ -125,13 +125,13 @@ class ModelRun {
   }
 
   #lead(): [QueueDraft, Dispatcher] {
-    const set = this.#restored.fork();
+    const set = this.#restored.clone();
     const draft: QueueDraft = {
       definition: { ...MAIL, attempts: this.#attempts, backoffMs: 0 },
       limits: QUEUE_LIMITS,
       state: present(set.queues.get(1), "the queue"),
       set,
-      mayMark: true,
+      allowsExtendedFormat: true,
       decide: (change) => {
         set.apply({ queue: 1, ...change });
         writeChange(this.#command, { queue: 1, ...change });

@@ -1,5 +1,5 @@
 import { present } from "@stratalog/base";
-import { isMarking, type QueueChange } from "./queue-change.ts";
+import { needsExtendedFormat, type QueueChange } from "./queue-change.ts";
 import { FAILURES_MAX } from "./queue-limits.ts";
 import { QueueState } from "./queue-state.ts";
 
@@ -13,7 +13,7 @@ export class QueueSet {
   /**
    * True once any change has needed the extended format. Releases before 0.4.0 cannot read that.
    */
-  hasMarks = false;
+  usesExtendedFormat = false;
 
   get entryCount(): number {
     return this.#sum(({ jobs }) => jobs.entryCount);
@@ -28,13 +28,13 @@ export class QueueSet {
   }
 
   /** Returns a deep copy. Changing either set does not affect the other. */
-  fork(): QueueSet {
-    const fork = new QueueSet();
-    for (const [number, state] of this.queues) fork.queues.set(number, state.fork());
-    fork.lastNumber = this.lastNumber;
-    fork.lastToken = this.lastToken;
-    fork.hasMarks = this.hasMarks;
-    return fork;
+  clone(): QueueSet {
+    const clone = new QueueSet();
+    for (const [number, state] of this.queues) clone.queues.set(number, state.clone());
+    clone.lastNumber = this.lastNumber;
+    clone.lastToken = this.lastToken;
+    clone.usesExtendedFormat = this.usesExtendedFormat;
+    return clone;
   }
 
   /** Saves memory by sharing the job tables of a set with equal content, until either changes. */
@@ -52,14 +52,14 @@ export class QueueSet {
       this.queues.delete(change.queue);
     } else {
       present(this.queues.get(change.queue), "the queue of a change").apply(change);
-      this.hasMarks ||= isMarking(change);
+      this.usesExtendedFormat ||= needsExtendedFormat(change);
       if (change.type === "take") this.lastToken = change.token;
-      if (change.type === "back") this.#boundFailures();
+      if (change.type === "back") this.#limitFailures();
     }
   }
 
   /** Enforces `FAILURES_MAX` by dropping the oldest messages of the queue that has the most. */
-  #boundFailures(): void {
+  #limitFailures(): void {
     const surplus = this.#sum(({ failures }) => failures.size) - FAILURES_MAX;
     if (surplus <= 0) return;
     const all = [...this.queues.values()].map(({ failures }) => failures);

@@ -10,7 +10,7 @@ type Chunks = ReadonlyMap<string, Uint8Array>;
 
 const FIRST_VERSION = 1;
 /** Feature level 4. Locks have their `start`, and runs may have a suspicion or a newer state. */
-const MARKS_VERSION = 2;
+const EXTENDED_VERSION = 2;
 const STARTS = [undefined, "at-once", "ahead"] as const;
 const ROOT = "root";
 
@@ -21,7 +21,7 @@ const ROOT = "root";
  */
 export function saveQueues(set: QueueSet): Chunks {
   const chunks = new Map<string, Uint8Array>();
-  const version = set.hasMarks ? MARKS_VERSION : FIRST_VERSION;
+  const version = set.usesExtendedFormat ? EXTENDED_VERSION : FIRST_VERSION;
   const root = new VarintWriter().number(version).number(set.lastNumber).number(set.lastToken);
   root.number(set.queues.size);
   for (const [number, state] of set.queues) {
@@ -30,7 +30,7 @@ export function saveQueues(set: QueueSet): Chunks {
     root.number(locks.size);
     for (const [token, { worker, lockMs, takenMs, jobCount, start }] of locks) {
       root.number(token).text(worker).number(lockMs).number(takenMs).number(jobCount);
-      if (set.hasMarks) root.number(STARTS.indexOf(start));
+      if (set.usesExtendedFormat) root.number(STARTS.indexOf(start));
     }
     root.number(cancelled.size);
     for (const offset of cancelled) root.number(offset);
@@ -49,11 +49,11 @@ export function restoreQueues(chunks: Chunks): QueueSet {
   const chunkOf = (name: string) => present(chunks.get(name), `the chunk ${name} of the queues`);
   const root = new VarintReader(chunkOf(ROOT));
   const version = root.number();
-  if (version !== FIRST_VERSION && version !== MARKS_VERSION) {
+  if (version !== FIRST_VERSION && version !== EXTENDED_VERSION) {
     throw laterRelease("the state of a partition's queues");
   }
   const set = new QueueSet();
-  set.hasMarks = version === MARKS_VERSION;
+  set.usesExtendedFormat = version === EXTENDED_VERSION;
   set.lastNumber = root.number();
   set.lastToken = root.number();
   for (let left = root.number(); left > 0; left--) {
@@ -64,7 +64,7 @@ export function restoreQueues(chunks: Chunks): QueueSet {
       root.list(() => {
         const [token, worker, lockMs] = [root.number(), root.text(), root.number()];
         const [takenMs, jobCount] = [root.number(), root.number()];
-        const start = set.hasMarks ? STARTS[root.number()] : undefined;
+        const start = set.usesExtendedFormat ? STARTS[root.number()] : undefined;
         return [token, { worker, lockMs, takenMs, jobCount, start }];
       }),
     );

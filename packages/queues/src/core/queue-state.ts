@@ -1,7 +1,7 @@
 import { present } from "@stratalog/base";
 import { Failures } from "./failures.ts";
 import type { JobRange, JobStart } from "./job.ts";
-import { endOf, type JobRun, SUSPICION } from "./job-run.ts";
+import { endOf, type JobRun, lockTokenOf, SUSPICION } from "./job-run.ts";
 import { JobTable } from "./job-table.ts";
 import type { JobChange } from "./queue-change.ts";
 
@@ -43,14 +43,14 @@ export class QueueState {
   }
 
   /** Returns a deep copy. Changing either state does not affect the other. */
-  fork(): QueueState {
-    const fork = new QueueState(this.scannedTo, this.isOrderedByKey);
-    fork.lostCount = this.lostCount;
-    fork.jobs.copyFrom(this.jobs);
-    fork.failures = this.failures.fork();
-    fork.locks = new Map([...this.locks].map(([token, lock]) => [token, { ...lock }]));
-    fork.cancelled = new Set(this.cancelled);
-    return fork;
+  clone(): QueueState {
+    const clone = new QueueState(this.scannedTo, this.isOrderedByKey);
+    clone.lostCount = this.lostCount;
+    clone.jobs.copyFrom(this.jobs);
+    clone.failures = this.failures.clone();
+    clone.locks = new Map([...this.locks].map(([token, lock]) => [token, { ...lock }]));
+    clone.cancelled = new Set(this.cancelled);
+    return clone;
   }
 
   apply(change: JobChange): void {
@@ -151,9 +151,9 @@ export class QueueState {
     for (const range of ranges) {
       this.jobs.update(range, (run) => {
         if (run.state === "locked") {
-          const lock = present(this.locks.get(run.stamp), "the lock of a locked job");
+          const lock = present(this.locks.get(lockTokenOf(run)), "the lock of a locked job");
           lock.jobCount -= run.count;
-          if (lock.jobCount === 0) this.locks.delete(run.stamp);
+          if (lock.jobCount === 0) this.locks.delete(lockTokenOf(run));
         }
         return change(run);
       });

@@ -18,7 +18,7 @@ export function checkStorable(
 }
 
 /** Like {@link checkStorable}, for upper limits, which may also be Infinity. */
-export function checkStorableBounds(bounds: Readonly<Record<string, number | undefined>>): void {
+export function checkStorableLimits(bounds: Readonly<Record<string, number | undefined>>): void {
   for (const [name, value] of Object.entries(bounds)) {
     if (value !== Infinity) checkStorable({ [name]: value });
   }

@@ -70,10 +70,10 @@ export class RunBlock {
     return (this.#chunk ??= this.#bytes.subarray(0, this.#length * ROW_BYTES));
   }
 
-  fork(): RunBlock {
-    const fork = new RunBlock(this.id, this.chunk);
-    fork.#summary = this.#summary;
-    return fork;
+  clone(): RunBlock {
+    const clone = new RunBlock(this.id, this.chunk);
+    clone.#summary = this.#summary;
+    return clone;
   }
 
   endAt(row: number): number {

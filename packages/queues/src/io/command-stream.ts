@@ -14,7 +14,7 @@ const EMPTY_BYTES = beginCommand().length;
 /**
  * The calls of one event-loop iteration. They are answered when the log is applied up to `index`.
  */
-interface Turn {
+interface WaitingCalls {
   readonly answer: Deferred<void>;
   readonly deadline: Deadline;
   index: number;
@@ -33,8 +33,8 @@ export class CommandStream {
   #backlogBytes = 0;
   #proposedIndex = 0;
   #appliedIndex = 0;
-  #open: Turn | undefined;
-  readonly #waiting = new Set<Turn>();
+  #open: WaitingCalls | undefined;
+  readonly #waiting = new Set<WaitingCalls>();
 
   /** `wake` must schedule a call of `flush` for the end of the event-loop iteration. */
   constructor(context: PartContext, wake: () => void) {
@@ -62,29 +62,29 @@ export class CommandStream {
    * was still the leader after the call. Only then may a client be told what the leader has decided
    * or read.
    */
-  settled(): Promise<void> {
+  confirmed(): Promise<void> {
     this.#wake();
-    return (this.#open ??= this.#openTurn()).answer.promise;
+    return (this.#open ??= this.#openCalls()).answer.promise;
   }
 
   /** Proposes the changes that calls are waiting for, or with "all" every change. */
   flush(what: "awaited" | "all"): void {
-    const turn = this.#open;
-    if (turn !== undefined || what === "all") this.#seal();
+    const calls = this.#open;
+    if (calls !== undefined || what === "all") this.#seal();
     const hasCommands = this.#unproposed.length > 0;
-    if (!this.#propose() || turn === undefined) return;
+    if (!this.#propose() || calls === undefined) return;
     this.#open = undefined;
     const index = this.#proposedIndex;
     if (hasCommands) {
-      turn.index = index;
+      calls.index = index;
       return;
     }
     this.#context.state.replication.confirmLeadership().then(
       () => {
-        turn.index = index;
+        calls.index = index;
         this.#answer();
       },
-      (error: unknown) => this.#fail(turn, CodedError.from(error)),
+      (error: unknown) => this.#fail(calls, CodedError.from(error)),
     );
   }
 
@@ -100,7 +100,8 @@ export class CommandStream {
   /** Fails all waiting calls, because the leadership has ended. */
   close(): void {
     const message = `leadership of ${this.#context.state.name} moved during the call; send it again`;
-    for (const turn of this.#waiting) this.#fail(turn, new CodedError("OUTCOME_UNKNOWN", message));
+    for (const calls of this.#waiting)
+      this.#fail(calls, new CodedError("OUTCOME_UNKNOWN", message));
   }
 
   #seal(): void {
@@ -124,33 +125,33 @@ export class CommandStream {
     return true;
   }
 
-  #openTurn(): Turn {
+  #openCalls(): WaitingCalls {
     const { state, deadlines } = this.#context;
     const deadline = deadlines.add(ANSWER_MS_MAX, () => {
       const message = `no majority of ${state.name} answered within ${ANSWER_MS_MAX} ms`;
-      this.#fail(turn, new CodedError("REQUEST_TIMED_OUT", `${message}; send the call again`));
+      this.#fail(calls, new CodedError("REQUEST_TIMED_OUT", `${message}; send the call again`));
     });
-    const turn: Turn = { answer: deferred<void>(), deadline, index: Infinity };
-    this.#waiting.add(turn);
-    return turn;
+    const calls: WaitingCalls = { answer: deferred<void>(), deadline, index: Infinity };
+    this.#waiting.add(calls);
+    return calls;
   }
 
   #answer(): void {
-    for (const turn of this.#waiting) {
-      if (turn.index > this.#appliedIndex) continue;
-      this.#end(turn);
-      turn.answer.resolve();
+    for (const calls of this.#waiting) {
+      if (calls.index > this.#appliedIndex) continue;
+      this.#end(calls);
+      calls.answer.resolve();
     }
   }
 
-  #fail(turn: Turn, error: CodedError): void {
-    this.#end(turn);
-    turn.answer.reject(error);
+  #fail(calls: WaitingCalls, error: CodedError): void {
+    this.#end(calls);
+    calls.answer.reject(error);
   }
 
-  #end(turn: Turn): void {
-    if (this.#open === turn) this.#open = undefined;
-    this.#waiting.delete(turn);
-    this.#context.deadlines.remove(turn.deadline);
+  #end(calls: WaitingCalls): void {
+    if (this.#open === calls) this.#open = undefined;
+    this.#waiting.delete(calls);
+    this.#context.deadlines.remove(calls.deadline);
   }
 }

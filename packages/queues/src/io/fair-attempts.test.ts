@@ -140,7 +140,7 @@ describe("jobs that are released again and again", () => {
 });
 
 it("below feature level 4, every expired job fails and the state keeps its first format", async () => {
-  const queue = await QueueHarness.open({ attempts: 1 }, {}, { mayMark: false });
+  const queue = await QueueHarness.open({ attempts: 1 }, {}, { allowsExtendedFormat: false });
   await queue.add(plain(3));
   await queue.settle(await queue.take(3, AHEAD), YIELD);
   await begin(queue, await queue.take(3, AHEAD), 0);

@@ -1,15 +1,15 @@
 import { DeadlineHeap, type Random, type Timers } from "@stratalog/base";
 import type { PartContext } from "@stratalog/partition";
 import { Dispatcher, type NewLock } from "../core/dispatcher.ts";
-import { admitDue, scanBound, skipDeleted } from "../core/intake.ts";
+import { admitDue, reachedScanLimit, skipDeleted } from "../core/intake.ts";
 import type { JobRange, QueueStatus, Settlement } from "../core/job.ts";
 import { type Backlog, queueStatus } from "../core/inspection.ts";
 import { ascending, endOf } from "../core/job-run.ts";
 import type { QueueDraft } from "../core/queue-draft.ts";
 import { TAKE_JOBS_MAX } from "../core/queue-limits.ts";
-import { checkStorableBounds, checkStorable } from "../core/request-check.ts";
+import { checkStorableLimits, checkStorable } from "../core/request-check.ts";
 import type { TakenJobs, TakeRequest } from "../ports/partition-queues.ts";
-import { AbortedAhead } from "./aborted-ahead.ts";
+import { UnscannedAborts } from "./unscanned-aborts.ts";
 import type { JobRecords } from "./job-records.ts";
 import type { CommandStream } from "./command-stream.ts";
 import { Scanner } from "./scanner.ts";
@@ -38,7 +38,7 @@ export class LedQueue {
   readonly draft: QueueDraft;
   readonly dispatcher: Dispatcher;
   readonly scanner: Scanner;
-  readonly abortedAhead: AbortedAhead;
+  readonly unscannedAborts: UnscannedAborts;
   readonly #leader: LeaderTools;
   /** The expiry of each lock, by token, on the monotonic clock. */
   readonly #locks: DeadlineHeap<number>;
@@ -64,7 +64,7 @@ export class LedQueue {
       stop: (token) => this.#locks.delete(token),
     });
     this.scanner = new Scanner(context, draft, records, () => leader.wake());
-    this.abortedAhead = new AbortedAhead(state, draft.state, records);
+    this.unscannedAborts = new UnscannedAborts(state, draft.state, records);
     const untilMs = clock.monotonicMs() + FIRST_SCAN_MS_MAX;
     this.#firstScan = { endOffset: state.stableOffset, untilMs };
   }
@@ -80,7 +80,7 @@ export class LedQueue {
 
   get backlog(): Backlog {
     const { stableOffset } = this.#leader.context.state;
-    return { endOffset: stableOffset, aborted: this.abortedAhead.ranges };
+    return { endOffset: stableOffset, aborted: this.unscannedAborts.ranges };
   }
 
   get status(): QueueStatus {
@@ -100,7 +100,7 @@ export class LedQueue {
     this.#skipDeleted();
     if (commands.isBackedUp) return Infinity;
     this.scanner.step();
-    if (scanBound(this.draft) !== undefined) this.#searchAhead();
+    if (reachedScanLimit(this.draft) !== undefined) this.#searchUnscannedAborts();
     const nowMs = clock.wallMs();
     const { jobs } = this.draft.state;
     if (jobs.earliestDueMs <= nowMs && admitDue(this.draft, nowMs)) this.#leader.wake();
@@ -121,7 +121,7 @@ export class LedQueue {
     const { context, records } = this.#leader;
     const { worker, maxBytes, start, lockMs = this.draft.definition.lockMs } = request;
     checkStorable({ lockMs }, 1);
-    checkStorableBounds({ maxJobs: request.maxJobs });
+    checkStorableLimits({ maxJobs: request.maxJobs });
     const fitting = Math.max(1, Math.floor(maxBytes / records.jobBytes));
     const maxJobs = Math.min(request.maxJobs, fitting, TAKE_JOBS_MAX);
     const lock = this.dispatcher.take({ worker, maxJobs, lockMs, start }, context.clock.wallMs());
@@ -142,7 +142,7 @@ export class LedQueue {
     const ranges = ascending(jobs);
     this.#undelivered.add(token);
     try {
-      const [, read] = await Promise.all([commands.settled(), records.read(ranges, maxBytes)]);
+      const [, read] = await Promise.all([commands.confirmed(), records.read(ranges, maxBytes)]);
       const { batches, bytes, stopOffset = Infinity } = read;
       this.#release(token, ranges, stopOffset);
       // Records that were deleted meanwhile may be missing, so the worker gets none of this take.
@@ -174,9 +174,9 @@ export class LedQueue {
   }
 
   /** Looks for aborted records in the background, because metrics cannot wait for a read. */
-  #searchAhead(): void {
-    if (this.abortedAhead.isReading) return;
-    void this.abortedAhead.search()?.then((isFurther) => isFurther && this.#leader.wake());
+  #searchUnscannedAborts(): void {
+    if (this.unscannedAborts.isReading) return;
+    void this.unscannedAborts.search()?.then((isFurther) => isFurther && this.#leader.wake());
   }
 
   #skipDeleted(): void {

@@ -3,7 +3,7 @@ import { isUnreadableJob } from "../core/failures.ts";
 import { select, unscannedCount, viewsOf } from "../core/inspection.ts";
 import type { JobView, QueueStatus } from "../core/job.ts";
 import { ascending, countOf, type JobRun } from "../core/job-run.ts";
-import { checkStorableBounds, checkStorable } from "../core/request-check.ts";
+import { checkStorableLimits, checkStorable } from "../core/request-check.ts";
 import type { JobSelection, PeekedJobs, PeekRequest } from "../ports/partition-queues.ts";
 import type { LeaderTools, LedQueue } from "./led-queue.ts";
 
@@ -108,7 +108,7 @@ export class Operations {
     }
     const isCancelled = isAhead || (run !== undefined && run.state !== "locked");
     if (isCancelled) draft.decide({ type: "done", ranges: [{ offset, count: 1 }] });
-    await this.#leader.commands.settled();
+    await this.#leader.commands.confirmed();
     if (isCancelled) return "cancelled";
     return run === undefined ? "not-found" : "locked";
   }
@@ -144,18 +144,18 @@ export class Operations {
    */
   async #catchUp(): Promise<void> {
     const { state, clock } = this.#leader.context;
-    const { scanner, abortedAhead } = this.#queue;
+    const { scanner, unscannedAborts } = this.#queue;
     await this.#commit();
     const [endOffset, untilMs] = [state.stableOffset, clock.monotonicMs() + SCAN_WAIT_MS_MAX];
     while (!scanner.hasReached(endOffset) && clock.monotonicMs() < untilMs) {
       await scanner.nextRound();
     }
-    while (clock.monotonicMs() < untilMs && (await abortedAhead.search()) === true);
+    while (clock.monotonicMs() < untilMs && (await unscannedAborts.search()) === true);
     this.#checkOpen();
   }
 
   async #commit(): Promise<void> {
-    await this.#leader.commands.settled();
+    await this.#leader.commands.confirmed();
     this.#checkOpen();
   }
 
@@ -169,5 +169,5 @@ export class Operations {
 
 function checkSelection({ fromOffset, endOffset, maxJobs }: JobSelection): void {
   checkStorable({ fromOffset });
-  checkStorableBounds({ endOffset, maxJobs });
+  checkStorableLimits({ endOffset, maxJobs });
 }

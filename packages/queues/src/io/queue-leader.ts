@@ -19,7 +19,7 @@ export interface QueueOptions {
    */
   readonly onJobs?: (queue: string, event: JobEvent, jobCount: number) => void;
   /** Whether the cluster's feature level allows the extended format. Default: it does not. */
-  readonly mayMark?: () => boolean;
+  readonly allowsExtendedFormat?: () => boolean;
   readonly limits?: Partial<QueueLimits>;
 }
 
@@ -109,7 +109,7 @@ export class QueueLeader implements LeaderTools {
   wake(): void {
     if (this.#isAwake) return;
     this.#isAwake = true;
-    this.timers.endOfTurn(() => this.#turn());
+    this.timers.endOfTurn(() => this.#stepQueues());
   }
 
   /** Called once a second. */
@@ -135,7 +135,7 @@ export class QueueLeader implements LeaderTools {
    * Runs at the end of an event-loop iteration. Waiting workers take their jobs before the flush,
    * so a new job and its lock share one command.
    */
-  #turn(): void {
+  #stepQueues(): void {
     this.#isAwake = false;
     if (!this.isCurrent) return;
     let [dueMs, hasWork] = [Infinity, false];
@@ -165,10 +165,10 @@ export class QueueLeader implements LeaderTools {
   #lead(queue: number): void {
     const definitionOf = (): QueueDefinition => this.#definitionOf(queue);
     const { name } = definitionOf();
-    const { mayMark } = this.#options;
+    const { allowsExtendedFormat } = this.#options;
     const led = new LedQueue(this, {
-      get mayMark() {
-        return mayMark?.() ?? false;
+      get allowsExtendedFormat() {
+        return allowsExtendedFormat?.() ?? false;
       },
       get definition() {
         return definitionOf();

@@ -9,7 +9,7 @@ import {
   type RetentionPolicy,
 } from "@stratalog/partition";
 import type { Frame } from "@stratalog/raft-host";
-import { QUEUES_PART } from "../core/begun-queues.ts";
+import { QUEUES_PART } from "../core/initial-queues.ts";
 import { isQueueCommand, readChanges } from "../core/command-codec.ts";
 import { holdOf } from "../core/hold.ts";
 import type { QueueStatus, RefusedRange, Settlement } from "../core/job.ts";
@@ -158,21 +158,21 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     for (const { offset, count } of settlements) checkStorable({ offset, count });
     const { leader, led } = this.#serve(queue);
     const refused = led.dispatcher.settle(settlements, this.#context.clock.wallMs());
-    await leader.commands.settled();
+    await leader.commands.confirmed();
     return refused;
   }
 
   async renew(queue: number, tokens: readonly number[]): Promise<readonly number[]> {
     const { leader, led } = this.#serve(queue);
     const ended = tokens.filter((token) => !led.dispatcher.renew(token));
-    await leader.commands.settled();
+    await leader.commands.confirmed();
     return ended;
   }
 
   async giveBack(queue: number, worker: string, action: "retry" | "release"): Promise<void> {
     const { leader, led } = this.#serve(queue);
     led.dispatcher.giveBack(worker, action, this.#context.clock.wallMs());
-    await leader.commands.settled();
+    await leader.commands.confirmed();
   }
 
   async describe(queue: number): Promise<QueueStatus> {
@@ -208,7 +208,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     if (!isInside) throw offsetOutOfRange(state, offset);
     checkStorable({ offset });
     leader.open(queue, offset);
-    await leader.commands.settled();
+    await leader.commands.confirmed();
   }
 
   /** Returns the leader's state, which is created on first use in each term. */
@@ -218,7 +218,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     const { state } = this.#context;
     const hasQueues = this.#topic.queues.length > 0 || (this.#committed?.queues.size ?? 0) > 0;
     if (!hasQueues || !state.isLeader || !state.replication.isLeaderReady) return undefined;
-    const draft = this.#committed?.fork() ?? new QueueSet();
+    const draft = this.#committed?.clone() ?? new QueueSet();
     const leader = new QueueLeader(this.#context, this.#options, draft, () => this.#notify());
     this.#leader = leader;
     this.#stopListening = this.#replica?.onAvailable(() => {

@@ -82,7 +82,7 @@ export class Scanner {
         if (result.endOffset > rest.fromOffset) admit(this.#draft, result, clock.wallMs());
         if (result.endOffset < endOffsetOf(stored, 0) || result.endOffset >= rest.endOffset) break;
       }
-      if (read.kind === "batches" && batches.length === 0) this.#passHole(read.nextOffset);
+      if (read.kind === "batches" && batches.length === 0) this.#skipOffsetGap(read.nextOffset);
       this.#resume();
     } catch (error) {
       if (this.#isClosed) return;
@@ -103,7 +103,7 @@ export class Scanner {
   }
 
   /** Skips offsets that have no records, for example because the topic used to be compacted. */
-  #passHole(endOffset: number): void {
+  #skipOffsetGap(endOffset: number): void {
     if (this.#isClosed || endOffset <= this.#draft.state.scannedTo) return;
     admit(this.#draft, { found: [], endOffset }, this.#context.clock.wallMs());
   }

@@ -58,14 +58,14 @@ export function testPart(
   context: PartContext,
   time: ManualTime,
   limits?: Partial<QueueLimits>,
-  mayMark = true,
+  allowsExtendedFormat = true,
 ) {
   return new QueuePart(context, {
     timers: time,
     random: new SeededRandom(1),
     inflate: (batch) => batchTasks.recode(batch, Infinity),
     limits: limits ?? {},
-    mayMark: () => mayMark,
+    allowsExtendedFormat: () => allowsExtendedFormat,
   });
 }
 
@@ -86,10 +86,11 @@ export class QueueHarness {
   static async open(
     queue: Partial<QueueDefinition> = {},
     limits?: Partial<QueueLimits>,
-    { mayMark = true } = {},
+    { allowsExtendedFormat = true } = {},
   ) {
     const time = new ManualTime();
-    const create = (context: PartContext): QueuePart => testPart(context, time, limits, mayMark);
+    const create = (context: PartContext): QueuePart =>
+      testPart(context, time, limits, allowsExtendedFormat);
     const phases = new Map<number, Phase>();
     const status = {
       transactionalId: "orders",
@@ -144,7 +145,7 @@ export class QueueHarness {
   async end(writer: number, phase: Exclude<Phase, "open">): Promise<void> {
     const producerId = TRANSACTIONAL_PRODUCER_ID_MIN + writer;
     this.#phases.set(producerId, phase);
-    await this.run(this.partition.replica.settle(producerId));
+    await this.run(this.partition.replica.endTransaction(producerId));
     this.#phases.delete(producerId);
   }
 

@@ -151,11 +151,11 @@ describe("a host that stops", () => {
     const { host, storage } = cluster.broker(1);
     expect(storage.pendingCount).toBe(1);
     let settledCount = 0;
-    const settle = (): Promise<void> => {
+    const drain = (): Promise<void> => {
       settledCount++;
       return Promise.resolve();
     };
-    Object.assign(storage, { settle });
+    Object.assign(storage, { drain });
     // No time passes here: a wait for the write would never end.
     await host.stop();
     expect(settledCount).toBe(1);

@@ -141,7 +141,7 @@ export class RaftHost {
     for (const group of this.#groups.values()) group.close();
     this.#groups.clear();
     this.#turns.clear();
-    await this.#turns.settle();
+    await this.#turns.drain();
   }
 
   /** Adds a group whose log exists in the storage. It takes part from the next turn on. */

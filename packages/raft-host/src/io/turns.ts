@@ -86,15 +86,15 @@ export class Turns {
 
   /**
    * Called before the host stops. Resolves when every write is durable or abandoned. Only a storage
-   * with a `settle` method abandons writes, for example those that wait for disk space.
+   * with a `drain` method abandons writes, for example those that wait for disk space.
    */
-  async settle(): Promise<void> {
+  async drain(): Promise<void> {
     const { storage } = this.#options;
-    if (storage.settle === undefined) {
+    if (storage.drain === undefined) {
       await this.#batches.whenIdle();
       return;
     }
-    await storage.settle();
+    await storage.drain();
     this.#batches.giveUp();
   }
 

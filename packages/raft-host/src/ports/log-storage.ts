@@ -54,7 +54,7 @@ export interface GroupLogStorage {
    * disk. Resolves once each write is durable or given up. A write that was given up is never
    * called back. Without this method the host waits for all of its writes.
    */
-  settle?(): Promise<void>;
+  drain?(): Promise<void>;
   /** The log of a group that was created or recovered. */
   view(group: GroupNumber): LogView;
 }

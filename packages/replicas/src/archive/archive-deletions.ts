@@ -1,7 +1,7 @@
 import {
   backupsFolder,
   type Bucket,
-  Chore,
+  RetriedTask,
   keptSinceMs,
   removeObjects,
   topicFolder,
@@ -20,17 +20,17 @@ export interface ArchiveDeletionsOptions {
 /** The work of the controller's leader on the objects that no partition looks after any more. */
 export class ArchiveDeletions {
   readonly #options: ArchiveDeletionsOptions;
-  readonly #chore: Chore;
+  readonly #task: RetriedTask;
   /** When a folder that was emptied is due again. */
   readonly #againAtMs = new Map<string, number>();
 
   constructor(options: ArchiveDeletionsOptions) {
     this.#options = options;
-    this.#chore = new Chore(options.bucket.options);
+    this.#task = new RetriedTask(options.bucket.options);
   }
 
   get trouble(): string | undefined {
-    const { trouble } = this.#chore;
+    const { trouble } = this.#task;
     return trouble && `what was deleted cannot be removed from the archive: ${trouble}`;
   }
 
@@ -42,7 +42,7 @@ export class ArchiveDeletions {
     const takenOver = earlier.filter((one) => one.isTakenOver).map((one) => one.clusterId);
     const owned = [bucket.clusterId, ...takenOver];
     const deletions = [...deletedArchives.values()];
-    this.#chore.start(async () => {
+    this.#task.start(async () => {
       if (deletions.some(({ sinceMs }) => sinceMs === undefined)) {
         await this.#options.submit({ deletedMs: nowMs });
       }

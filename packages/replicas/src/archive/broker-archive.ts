@@ -1,4 +1,4 @@
-import { type ArchiveLimits, Bucket, Chore } from "@stratalog/archive";
+import { type ArchiveLimits, Bucket, RetriedTask } from "@stratalog/archive";
 import {
   afterPeriod,
   type Clock,
@@ -58,8 +58,8 @@ export class BrokerArchive implements ReplicaArchives {
   readonly bucket: Bucket | undefined;
   readonly #local: LocalBroker;
   readonly #options: BrokerArchiveOptions;
-  readonly #metadata: Chore;
-  readonly #space: Chore;
+  readonly #metadata: RetriedTask;
+  readonly #space: RetriedTask;
   readonly #backups: ClusterBackups | undefined;
   readonly #stopping = new AbortController();
   #deletions: ArchiveDeletions | undefined;
@@ -70,8 +70,8 @@ export class BrokerArchive implements ReplicaArchives {
     this.#local = local;
     this.#options = options;
     this.clusterId = options.clusterId;
-    this.#metadata = new Chore(options);
-    this.#space = new Chore(options);
+    this.#metadata = new RetriedTask(options);
+    this.#space = new RetriedTask(options);
     const hasTakenOver = (id: string): boolean =>
       local.view.image.archive?.earlier.some((one) => one.clusterId === id && one.isTakenOver) ===
       true;

@@ -28,9 +28,9 @@ export class ClusterBackups {
   }
 
   get trouble(): string | undefined {
-    const metadata = this.#metadata?.chore.trouble;
+    const metadata = this.#metadata?.task.trouble;
     if (metadata !== undefined) return `the backup of the metadata fails: ${metadata}`;
-    const [groups] = [...this.#groups.values()].flatMap(({ chore }) => chore.trouble ?? []);
+    const [groups] = [...this.#groups.values()].flatMap(({ task }) => task.trouble ?? []);
     return groups && `the backup of the groups' offsets fails: ${groups}`;
   }
 

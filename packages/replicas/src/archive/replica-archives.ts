@@ -37,8 +37,8 @@ function archiveSettingsOf({ config, archiveTurn = 0 }: TopicImage): ArchiveSett
   const { uploadIntervalMs, ...local } = archiveNumbers(config);
   return {
     isOn: isArchived(config),
-    turn: archiveTurn,
-    isWhole: staysWhole(config),
+    generation: archiveTurn,
+    keepsLocalCopy: staysWhole(config),
     isCompacted: hasCleanupPolicy(config, "compact"),
     isPaused: archiveFlag(config, "remote.log.copy.disable"),
     uploadIntervalMs,

@@ -47,7 +47,7 @@ export interface HostedReplica {
   /** Applies a changed configuration of the topic. */
   updateTopic?(topic: TopicImage): void;
   /** Ends what the coordinator of a transactional producer has decided. Only a leader can. */
-  settle?(producerId: number, decided?: TransactionStatus): Promise<void>;
+  endTransaction?(producerId: number, decided?: TransactionStatus): Promise<void>;
   /** Does periodic work, such as retention. Called about once a second. */
   maintain?(): void;
   /** The records below it are deleted or archived, so no replica's disk must keep them. */

@@ -63,7 +63,10 @@ export interface PartitionOpenerOptions {
 /** Opens replicas of topics with client records. */
 export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener {
   const { defaults, indexes, archives, featureLevel } = options;
-  const queueOptions = { ...options.queues, mayMark: () => featureLevel() >= LEVEL.jobMarks };
+  const queueOptions = {
+    ...options.queues,
+    allowsExtendedFormat: () => featureLevel() >= LEVEL.jobMarks,
+  };
   return async (place) => {
     const { group, partition: number } = place.partition;
     let { topic, partition } = place;
@@ -100,7 +103,7 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
         cleaning?.update(replica, config, partition);
       },
       maintain: () => replica.maintain(),
-      settle: (producerId, decided) => replica.settle(producerId, decided),
+      endTransaction: (producerId, decided) => replica.endTransaction(producerId, decided),
       droppableOffset: () => replica.droppableOffset(),
       forgetBelow: (offset) => replica.forgetBelow(offset),
       snapshotAt: (end) => replica.snapshotAt(end),

@@ -2,7 +2,7 @@ import { ARCHIVE_PART, archiveChunks, type ArchiveState } from "@stratalog/archi
 import type { GroupNumber, KeyValueChange } from "@stratalog/base";
 import type { TopicImage } from "@stratalog/metadata";
 import { encodePartitionSnapshot } from "@stratalog/partition";
-import { begunQueues, QUEUES_PART } from "@stratalog/queues";
+import { initialQueueChunks, QUEUES_PART } from "@stratalog/queues";
 import { snapshotKey } from "./open-partition.ts";
 
 /** What is known of a partition whose snapshot is lost. */
@@ -29,7 +29,7 @@ export function rebuiltSnapshot(
   const begun = queues.map(({ number, isOrderedByKey }) => {
     return { number, isOrderedByKey, offset: state.queueOffsetOf(number) };
   });
-  const parts = new Map([[QUEUES_PART, { index, chunks: begunQueues(begun) }]]);
+  const parts = new Map([[QUEUES_PART, { index, chunks: initialQueueChunks(begun) }]]);
   if (archive !== undefined) parts.set(ARCHIVE_PART, { index, chunks: archiveChunks(archive) });
   const value = encodePartitionSnapshot({ ...replayAfter, logStartOffset, producers: [], parts });
   return { type: "put", key: snapshotKey(group), value };

@@ -31,7 +31,7 @@ export class ArchiveOperator {
 
   async #give(order: Order): Promise<void> {
     const { kernel, topic, coverage, history } = this.#run;
-    const { isOn, turn, isPaused, isWhole } = topic.newest.settings;
+    const { isOn, generation, isPaused, keepsLocalCopy } = topic.newest.settings;
     kernel.note(`order ${order}`);
     switch (order) {
       case "delete":
@@ -39,12 +39,12 @@ export class ArchiveOperator {
       case "switch":
         if (isOn) coverage.add("turned off");
         else if (history.endOffset > history.startOffset) coverage.add("turned on for data");
-        return topic.change(isOn ? { isOn: false, turn: turn + 1 } : { isOn: true });
+        return topic.change(isOn ? { isOn: false, generation: generation + 1 } : { isOn: true });
       case "pause":
         return topic.change({ isPaused: !isPaused });
       case "drop index":
-        if (isWhole) coverage.add("index dropped");
-        return topic.change({ isWhole: false });
+        if (keepsLocalCopy) coverage.add("index dropped");
+        return topic.change({ keepsLocalCopy: false });
       case "new id":
         return this.#renew();
       case "take over":

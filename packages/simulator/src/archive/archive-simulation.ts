@@ -108,12 +108,13 @@ async function settle(run: ArchiveRun): Promise<void> {
 function undone(run: ArchiveRun): string | undefined {
   const { cluster, history, topic, shape, bucketRules, restoreRules } = run;
   const { archive: state, startOffset, endOffset } = history;
-  const { isOn, turn, isWhole } = topic.newest.settings;
+  const { isOn, generation, keepsLocalCopy } = topic.newest.settings;
   if (!cluster.isCaughtUp) return "the replicas differ";
   if ((state?.isOn ?? false) !== isOn) return `the archive is not turned ${isOn ? "on" : "off"}`;
   if (state?.isOn === true) {
-    const isCurrent = state.turn === turn && state.homes.at(-1)?.clusterId === topic.clusterId;
-    if (!isCurrent || state.isWhole !== isWhole) return "the archive has old settings";
+    const isCurrent =
+      state.turn === generation && state.homes.at(-1)?.clusterId === topic.clusterId;
+    if (!isCurrent || state.isWhole !== keepsLocalCopy) return "the archive has old settings";
     if (state.endOffset < endOffset) return `offset ${state.endOffset} is not archived`;
     const restored = restoreRules.last;
     if (restored?.startOffset !== startOffset || restored.endOffset !== endOffset) {
@@ -121,7 +122,7 @@ function undone(run: ArchiveRun): string | undefined {
     }
     const { sizeBytes, trouble } = cluster.leader?.process?.replica?.describe().archive ?? {};
     if (sizeBytes === undefined || trouble !== undefined) return "the status is not sound";
-    const expires = !isWhole && shape.retention.retentionMs >= 0;
+    const expires = !keepsLocalCopy && shape.retention.retentionMs >= 0;
     if (expires && startOffset < endOffset) return `offset ${startOffset} does not expire`;
   }
   const leftover = bucketRules.leftover();

@@ -19,8 +19,8 @@ export class ArchivedTopic {
   readonly #views = new Map<number, TopicView>();
 
   constructor({ kind, isOnAtFirst, uploadIntervalMs, local }: ArchiveShape) {
-    const whole = { isWhole: kind !== "tiered", isCompacted: kind === "compacted" };
-    const settings = { isOn: isOnAtFirst, turn: 0, isPaused: false, uploadIntervalMs, local };
+    const whole = { keepsLocalCopy: kind !== "tiered", isCompacted: kind === "compacted" };
+    const settings = { isOn: isOnAtFirst, generation: 0, isPaused: false, uploadIntervalMs, local };
     this.newest = this.#first = { settings: { ...settings, ...whole }, takenOver: [] };
   }
 
@@ -29,7 +29,7 @@ export class ArchivedTopic {
   }
 
   get place(): ArchivePlace {
-    return { topicId: TOPIC_ID, partition: 0, turn: this.newest.settings.turn };
+    return { topicId: TOPIC_ID, partition: 0, generation: this.newest.settings.generation };
   }
 
   viewOf(broker: number): TopicView {

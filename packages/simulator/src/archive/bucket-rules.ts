@@ -1,4 +1,4 @@
-import { type ArchiveState, floorOf, topicFolder } from "@stratalog/archive";
+import { type ArchiveState, obsoleteEndOf, topicFolder } from "@stratalog/archive";
 import { must } from "../raft/violation.ts";
 import type { ArchiveWorld } from "./archive-world.ts";
 import { TOPIC_ID } from "./archived-topic.ts";
@@ -59,14 +59,14 @@ export class BucketRules implements StoreWatcher {
     if (state === this.#checked) return;
     this.#checked = state;
     // Turning an archive off gives its records up, before any command says so.
-    if (state?.isOn !== true || state.turn < topic.place.turn) return;
+    if (state?.isOn !== true || state.turn < topic.place.generation) return;
     const { base, homes, startOffset, turn } = state;
     if (base !== undefined) this.#checkCovered(baseFolder(state), startOffset, base.endOffset);
     for (const [at, { clusterId, fromOffset }] of homes.entries()) {
       const endOffset = homes[at + 1]?.fromOffset ?? state.endOffset;
       this.#checkCovered(
         folderOf(clusterId, turn),
-        Math.max(fromOffset, floorOf(state)),
+        Math.max(fromOffset, obsoleteEndOf(state)),
         endOffset,
       );
     }
@@ -89,8 +89,8 @@ export class BucketRules implements StoreWatcher {
       if (!state.isOn || !name.startsWith(folder)) return true;
       const range = this.#ranges.get(name);
       if (range === undefined) return name !== lastMark;
-      if (range.folder === folder) return range.endOffset <= floorOf(state);
-      return range.folder !== baseFolder(state) || floorOf(state) === state.startOffset;
+      if (range.folder === folder) return range.endOffset <= obsoleteEndOf(state);
+      return range.folder !== baseFolder(state) || obsoleteEndOf(state) === state.startOffset;
     });
   }
 

@@ -1,4 +1,9 @@
-import { floorOf, restoredState, type StoredObject, StoredPartition } from "@stratalog/archive";
+import {
+  obsoleteEndOf,
+  restoredState,
+  type StoredObject,
+  StoredPartition,
+} from "@stratalog/archive";
 import { present } from "@stratalog/base";
 import { type KeyedRecord, keyedRecords } from "@stratalog/log-store/testing";
 import { must } from "../raft/violation.ts";
@@ -20,7 +25,7 @@ export class RestoreRules {
   async check(): Promise<void> {
     const { store, topic, history, coverage, shape } = this.#world;
     const stored = new StoredPartition(store.truth, topic.place);
-    const mark = await stored.mark(topic.clusterIds);
+    const mark = await stored.restorePoint(topic.clusterIds);
     this.last = undefined;
     if (mark === undefined) return;
     const { startOffset } = mark;
@@ -51,7 +56,7 @@ export class RestoreRules {
     must(!hasHole || !isCurrent, `a restore has all that is archived: it ends at ${endOffset}`);
     coverage.add("restore");
     if (hasHole) coverage.add("restore up to a hole");
-    if (floorOf(mark) > startOffset) coverage.add("restore from a base");
+    if (obsoleteEndOf(mark) > startOffset) coverage.add("restore from a base");
     if (mark.homes.some(({ fromOffset }) => startOffset < fromOffset && fromOffset < endOffset)) {
       coverage.add("restore across ids");
     }
@@ -64,7 +69,7 @@ export class RestoreRules {
     const bytes = present(this.#world.store.truth.objects.get(object.name), object.name);
     const records =
       this.#decoded.get(bytes) ??
-      (await stored.whole(object)).read(0).batches.flatMap(keyedRecords);
+      (await stored.readAll(object)).read(0).batches.flatMap(keyedRecords);
     this.#decoded.set(bytes, records);
     return records;
   }

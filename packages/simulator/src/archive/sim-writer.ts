@@ -41,7 +41,9 @@ export class SimWriter {
         isWhole = count > 0;
       }
       phases.set(producerId, isWhole && dice.oneIn(2) ? "committing" : "aborting");
-      while ("code" in (await run.call(TIMEOUT_MS, ({ replica }) => replica.settle(producerId)))) {
+      while (
+        "code" in (await run.call(TIMEOUT_MS, ({ replica }) => replica.endTransaction(producerId)))
+      ) {
         await run.sleep(RETRY_MS);
       }
       await run.sleep(dice.pick(PAUSES_MS));

@@ -25,7 +25,7 @@ export interface ChangeContext {
   readonly hasRoom: boolean;
   readonly lookAheadMax: number;
   /** Whether the feature level allows marks on locks and jobs by now. */
-  readonly mayMark: () => boolean;
+  readonly allowsExtendedFormat: () => boolean;
   readonly logStartOffset: number;
   onLocked(queue: number, lock: LedgerLock): void;
   onFinished(queue: number, offset: number): void;
@@ -105,8 +105,11 @@ export class ChangeRules {
   }
 
   #take({ ranges, token, worker, lockMs, start }: Change<"take">, term: number): void {
-    const { clocks, coverage, hasRoom, lookAheadMax, mayMark } = this.#context;
-    must(start === undefined || mayMark(), `marks wait for their feature level: lock ${token}`);
+    const { clocks, coverage, hasRoom, lookAheadMax, allowsExtendedFormat } = this.#context;
+    must(
+      start === undefined || allowsExtendedFormat(),
+      `marks wait for their feature level: lock ${token}`,
+    );
     const jobs = this.#jobsIn(ranges);
     for (const job of jobs) {
       const name = this.#name(job);
@@ -217,7 +220,8 @@ export class ChangeRules {
     if (action === "done" || action === "begin") return false;
     if (change.isCounted !== (action !== "release")) return false;
     const hasYielded = change.state === "yielded" || change.state === "resting";
-    if (hasYielded && !(verdict.yields === true && this.#context.mayMark())) return false;
+    if (hasYielded && !(verdict.yields === true && this.#context.allowsExtendedFormat()))
+      return false;
     const isLast = action === "fail" || (action === "retry" && job.failedCount + 1 >= attempts);
     if (isLast) return change.state === "dead";
     const usualMs = action === "retry" ? backoffMs << job.failedCount : 0;

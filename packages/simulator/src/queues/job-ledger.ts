@@ -15,7 +15,13 @@ import type { TopicHistory } from "./topic-history.ts";
 export interface JobLedgerOptions
   extends Pick<
     ChangeContext,
-    "requests" | "clocks" | "locks" | "coverage" | "hasRoom" | "lookAheadMax" | "mayMark"
+    | "requests"
+    | "clocks"
+    | "locks"
+    | "coverage"
+    | "hasRoom"
+    | "lookAheadMax"
+    | "allowsExtendedFormat"
   > {
   readonly topic: TopicHistory;
   readonly hasRetention: boolean;
@@ -39,7 +45,7 @@ export class JobLedger implements ChangeContext {
   readonly coverage: Coverage;
   readonly hasRoom: boolean;
   readonly lookAheadMax: number;
-  readonly mayMark: () => boolean;
+  readonly allowsExtendedFormat: () => boolean;
   /** By offset. */
   readonly stored: SimJob[] = [];
   logStartOffset = 0;
@@ -61,7 +67,7 @@ export class JobLedger implements ChangeContext {
     this.coverage = options.coverage;
     this.hasRoom = options.hasRoom;
     this.lookAheadMax = options.lookAheadMax;
-    this.mayMark = options.mayMark;
+    this.allowsExtendedFormat = options.allowsExtendedFormat;
   }
 
   get queues(): readonly LedgerQueue[] {

@@ -47,7 +47,7 @@ export class QueueReplicas implements ReplicaExtension {
       timers: node.timers,
       random,
       limits,
-      mayMark: () => this.#jobs.mayMark(),
+      allowsExtendedFormat: () => this.#jobs.allowsExtendedFormat(),
       inflate: async (batch) => {
         await new Promise<void>((resolve) => {
           node.schedule(random.below(INFLATE_MS_MAX), resolve);

@@ -61,7 +61,7 @@ export class QueueRun implements QueueWorld, DeskWorld {
       clocks: new LeaderClocks(),
       hasRoom: shape.limits.entriesMax === undefined,
       lookAheadMax: shape.limits.lookAheadMax ?? Infinity,
-      mayMark: () => kernel.monotonicMs() >= shape.marksFromMs,
+      allowsExtendedFormat: () => kernel.monotonicMs() >= shape.marksFromMs,
       hasRetention: retention.retentionMs >= 0 || retention.retentionBytes >= 0,
     });
     this.answers = new AnswerRules(this.jobs);

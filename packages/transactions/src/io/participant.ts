@@ -48,7 +48,7 @@ interface Producer {
   isAsking: boolean;
   askedAtMs: number;
   readonly held: { readonly writer: TransactionWriter; readonly proceed: Proceed }[];
-  /** Callers of `settle` that the question in flight is too old for. */
+  /** Callers of `endTransaction` that the question in flight is too old for. */
   nextSettled: Deferred<void> | undefined;
   /** The decision that the last `settle` brought. It may be that of an earlier transaction. */
   told: TransactionStatus | undefined;
@@ -108,7 +108,7 @@ export class Participant {
   }
 
   /** Resolves once nothing of a decided transaction is open here, or can be opened. */
-  settle(producerId: number, decided?: TransactionStatus): Promise<void> {
+  endTransaction(producerId: number, decided?: TransactionStatus): Promise<void> {
     const producer = this.#track(producerId);
     producer.told = decided;
     const { promise } = (producer.nextSettled ??= deferred());

@@ -15,7 +15,10 @@ export const DONE: PartOutcome = { errorCode: KAFKA_ERRORS.NONE, errorMessage: n
 /** Changes of one request that are made at the same time. */
 const PARALLEL_MAX = 16;
 
-/** Errors that say "not here" or "not so". Denials have the audit log, and the others pass. */
+/**
+ * The errors that mean that a request is invalid or not supported. Only these are logged: denied
+ * permissions go to the audit log, and the other errors are temporary.
+ */
 const REFUSALS: ReadonlySet<ErrorCode> = new Set([
   "INVALID_REQUEST",
   "INVALID_CONFIG",

@@ -39,7 +39,7 @@ async function setUp() {
   };
   const abort = async () => {
     port.cluster.transactions.set(PRODUCER_ID, { ...STATUS, phase: "aborting" });
-    await replica.settle(PRODUCER_ID);
+    await replica.endTransaction(PRODUCER_ID);
   };
   return { ...port, client, fetch, abort };
 }

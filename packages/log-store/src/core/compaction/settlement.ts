@@ -17,7 +17,7 @@ export interface Outcomes {
  * it is aborted, without its transactional bit if it is committed. Other batches are returned as
  * they are. No record is read.
  */
-export function settleBatch(
+export function applyTransactionOutcome(
   batch: Uint8Array,
   outcomes: Outcomes,
   allocate?: (sizeBytes: number) => Uint8Array,

@@ -12,7 +12,11 @@ import {
 import { Arena } from "../../core/compaction/arena.ts";
 import { KeySet } from "../../core/compaction/key-set.ts";
 import type { RoundOutcome } from "../../core/compaction/round-plan.ts";
-import { type Outcomes, settleBatch, unpackOutcomes } from "../../core/compaction/settlement.ts";
+import {
+  type Outcomes,
+  applyTransactionOutcome,
+  unpackOutcomes,
+} from "../../core/compaction/settlement.ts";
 import { FRAME_HEADER_BYTES, type Frame } from "../../core/frame.ts";
 import { createFrame, decodeFrame, writeFrameHeader } from "../../core/frame-codec.ts";
 import { gapsFor, lastIndexOf } from "../../core/gap-frame.ts";
@@ -142,7 +146,7 @@ class SieveRound implements RoundOutcome {
     if (kind === "command") return this.#keepsCommand(frame) ? frame : undefined;
     if (kind !== "data") return kind === "gap" ? undefined : frame;
     // Outcomes come first: an aborted record supersedes nothing.
-    const settled = settleBatch(frame.payload, this.#outcomes, this.#allocate);
+    const settled = applyTransactionOutcome(frame.payload, this.#outcomes, this.#allocate);
     let payload = settled && this.#filter.filter(settled, this.#keeps);
     if (payload === "unreadable") {
       this.unreadable = { from: baseOffset, to: this.unreadable?.to ?? baseOffset + span };

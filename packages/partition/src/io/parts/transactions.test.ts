@@ -58,7 +58,7 @@ async function setUp(options: HarnessOptions = {}) {
   };
   const end = async (producerId: number, phase: "committing" | "aborting") => {
     statuses.set(producerId, { ...OPEN, phase });
-    const settled = replica.settle(producerId);
+    const settled = replica.endTransaction(producerId);
     await commit();
     await settled;
     statuses.set(producerId, OPEN);
@@ -155,7 +155,7 @@ describe("a transactional batch", () => {
     const { replica, send, commit, statuses, delayAnswers } = await setUp();
     statuses.set(A, { ...OPEN, phase: "idle", isListed: false });
     const gate = delayAnswers();
-    void replica.settle(A);
+    void replica.endTransaction(A);
     statuses.set(A, OPEN);
     const sent = send(from(A, 0));
     gate.resolve();
@@ -238,7 +238,7 @@ describe("the end of a transaction", () => {
     await time.advanceAsync(0);
     statuses.set(A, { ...OPEN, phase: "aborting" });
     let isSettled = false;
-    void replica.settle(A).then(() => (isSettled = true));
+    void replica.endTransaction(A).then(() => (isSettled = true));
     await time.advanceAsync(0);
     expect(isSettled).toBe(false);
     raft.commit();
@@ -250,16 +250,16 @@ describe("the end of a transaction", () => {
     const { replica, raft, statuses } = await setUp();
     statuses.set(A, { ...OPEN, phase: "committing" });
     raft.quorum = "denies";
-    await expect(replica.settle(A)).rejects.toMatchObject({ code: "NOT_LEADER" });
+    await expect(replica.endTransaction(A)).rejects.toMatchObject({ code: "NOT_LEADER" });
   });
 
   it("is not taken from a question that was asked before", async () => {
     const { replica, store, commit, statuses, delayAnswers } = await setUp();
     await store(from(A, 0));
     const gate = delayAnswers();
-    void replica.settle(A);
+    void replica.endTransaction(A);
     statuses.set(A, { ...OPEN, phase: "committing" });
-    const stableOffset = replica.settle(A).then(() => replica.stableOffset);
+    const stableOffset = replica.endTransaction(A).then(() => replica.stableOffset);
     gate.resolve();
     await commit();
     expect(await stableOffset).toBe(1);
@@ -269,7 +269,7 @@ describe("the end of a transaction", () => {
     const { replica, raft, store, commit, statuses, delayAnswers } = await setUp();
     statuses.delete(A);
     const gate = delayAnswers();
-    const settled = replica.settle(A).catch((error: CodedError) => error.code);
+    const settled = replica.endTransaction(A).catch((error: CodedError) => error.code);
     raft.becomeFollower({ leader: 2, truncate: true });
     raft.receive(batchEntry(from(A, 0)));
     raft.becomeLeader();
@@ -385,7 +385,7 @@ describe("a batch that joins by itself", () => {
   it("does not make a settle join, and is not refused by its answer", async () => {
     const { replica, join, joined, commit, delayAnswers, coordinator } = await setUpIdle();
     const gate = delayAnswers();
-    const settles = [replica.settle(A), replica.settle(A)];
+    const settles = [replica.endTransaction(A), replica.endTransaction(A)];
     const sent = join(0, 1);
     gate.resolve();
     await commit();
@@ -401,7 +401,7 @@ describe("the decision that a settle brings", () => {
   it("ends the admitted transaction without a question", async () => {
     const { replica, store, commit, offsets, coordinator } = await setUp();
     await store(from(A, 0));
-    await Promise.all([replica.settle(A, COMMITTED), commit()]);
+    await Promise.all([replica.endTransaction(A, COMMITTED), commit()]);
     expect([await offsets(), coordinator.askedCount]).toEqual([[0], 1]);
   });
 
@@ -409,7 +409,7 @@ describe("the decision that a settle brings", () => {
     const { replica, store, commit, statuses, coordinator } = await setUp();
     statuses.set(A, { ...OPEN, number: 2 });
     await store(from(A, 0));
-    await Promise.all([replica.settle(A, COMMITTED), commit()]);
+    await Promise.all([replica.endTransaction(A, COMMITTED), commit()]);
     expect([replica.stableOffset, coordinator.askedCount]).toEqual([0, 2]);
   });
 
@@ -418,7 +418,7 @@ describe("the decision that a settle brings", () => {
     statuses.set(A, { ...OPEN, number: 2 });
     raft.propose(batchEntry(from(A, 0)));
     await commit();
-    await Promise.all([replica.settle(A, COMMITTED), commit()]);
+    await Promise.all([replica.endTransaction(A, COMMITTED), commit()]);
     expect(replica.stableOffset).toBe(0);
   });
 });

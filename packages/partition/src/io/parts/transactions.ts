@@ -132,8 +132,8 @@ export class Transactions implements KeyedPart {
   }
 
   /** Ends what the producer's coordinator has decided. */
-  settle(producerId: number, decided?: TransactionStatus): Promise<void> {
-    return this.#participant.settle(producerId, decided);
+  endTransaction(producerId: number, decided?: TransactionStatus): Promise<void> {
+    return this.#participant.endTransaction(producerId, decided);
   }
 
   /** For every replica, every second. */

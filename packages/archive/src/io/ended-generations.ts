@@ -1,18 +1,18 @@
 import type { ArchiveState } from "../core/archive-state.ts";
 import type { ArchivePlace } from "../core/object-name.ts";
-import { emptyTurn } from "./archive-ending.ts";
+import { deleteGeneration } from "./archive-ending.ts";
 import type { Bucket } from "./bucket.ts";
-import { Chore } from "./chore.ts";
+import { RetriedTask } from "./retried-task.ts";
 
 /**
  * Deletes the objects of a partition's ended generations once more, some time after each change of
  * leader. An upload may have arrived after its generation ended, and a take-over may since have
  * allowed deletions under an earlier cluster id.
  */
-export class EndedTurns {
+export class EndedGenerations {
   readonly #bucket: Bucket;
-  readonly #place: Omit<ArchivePlace, "turn">;
-  readonly #chore: Chore;
+  readonly #place: Omit<ArchivePlace, "generation">;
+  readonly #task: RetriedTask;
   readonly #leading = new AbortController();
   /**
    * Identifies the state that the pending or the last sweep covers. A change schedules a new sweep.
@@ -20,17 +20,17 @@ export class EndedTurns {
   #wanted: string | undefined;
   #dueAtMs = Infinity;
 
-  constructor(bucket: Bucket, place: Omit<ArchivePlace, "turn">) {
+  constructor(bucket: Bucket, place: Omit<ArchivePlace, "generation">) {
     this.#bucket = bucket;
     this.#place = place;
-    this.#chore = new Chore(bucket.options);
+    this.#task = new RetriedTask(bucket.options);
   }
 
   /** Called once a second. */
-  step({ turn, isOn, homes }: ArchiveState): void {
+  step({ turn: generation, isOn, homes }: ArchiveState): void {
     const bucket = this.#bucket;
     const nowMs = bucket.options.clock.monotonicMs();
-    const endedCount = isOn ? turn : turn + 1;
+    const endedCount = isOn ? generation : generation + 1;
     const owned = homes.filter(({ clusterId }) => bucket.mayDeleteUnder(clusterId)).length;
     const wanted = `${endedCount} ${owned}`;
     if (wanted !== this.#wanted) this.#dueAtMs = nowMs + bucket.limits.resweepMs;
@@ -38,11 +38,16 @@ export class EndedTurns {
     if (nowMs < this.#dueAtMs || !bucket.isVerified) return;
     const sweep = async (): Promise<void> => {
       for (let ended = 0; ended < endedCount; ended++) {
-        await emptyTurn(bucket, this.#leading.signal, { ...this.#place, turn: ended }, homes);
+        await deleteGeneration(
+          bucket,
+          this.#leading.signal,
+          { ...this.#place, generation: ended },
+          homes,
+        );
       }
       if (wanted === this.#wanted) this.#dueAtMs = Infinity;
     };
-    this.#chore.start(() => bucket.upkeep.run(sweep));
+    this.#task.start(() => bucket.upkeep.run(sweep));
   }
 
   stop(): void {

@@ -1,5 +1,10 @@
 import type { ArchiveBase, ArchiveState } from "../core/archive-state.ts";
-import { basesPrefix, marksPrefix, parseBaseId, startOfMark } from "../core/marks.ts";
+import {
+  basesPrefix,
+  restorePointsPrefix,
+  parseBaseId,
+  startOfRestorePoint,
+} from "../core/restore-points.ts";
 import { parseObjectName, partitionFolder } from "../core/object-name.ts";
 import type { StoredPartition } from "./stored-partition.ts";
 
@@ -8,7 +13,7 @@ import type { StoredPartition } from "./stored-partition.ts";
  * the newest id first, and `blank` supplies the fields that the names do not contain. Returns
  * undefined when the store has nothing of the partition.
  */
-export async function guessMark(
+export async function inferRestorePoint(
   stored: StoredPartition,
   clusterIds: readonly string[],
   blank: ArchiveState,
@@ -21,7 +26,10 @@ export async function guessMark(
     const [first] = await stored.page(partitionFolder(clusterId, stored.place), floor, 1);
     if (first === undefined) continue;
     const { firstOffset: fromOffset } = first;
-    homes = [...homes.filter((home) => home.fromOffset < fromOffset), { clusterId, fromOffset }];
+    homes = [
+      ...homes.filter((prefix) => prefix.fromOffset < fromOffset),
+      { clusterId, fromOffset },
+    ];
   }
   const startOffset = named ?? longest?.firstOffset ?? homes[0]?.fromOffset;
   if (startOffset === undefined) return undefined;
@@ -37,10 +45,10 @@ export async function guessMark(
 
 async function namedStart(stored: StoredPartition, clusterIds: readonly string[]) {
   for (const clusterId of clusterIds) {
-    const prefix = marksPrefix(clusterId, stored.place);
+    const prefix = restorePointsPrefix(clusterId, stored.place);
     let startOffset: number | undefined;
     for await (const { name } of stored.names(prefix)) {
-      startOffset = startOfMark(prefix, name) ?? startOffset;
+      startOffset = startOfRestorePoint(prefix, name) ?? startOffset;
     }
     if (startOffset !== undefined) return startOffset;
   }

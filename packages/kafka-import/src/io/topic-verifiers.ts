@@ -6,11 +6,11 @@ import { settingIn } from "../core/topic-state.ts";
 import type { ImportSession } from "./import-session.ts";
 import { inParallel } from "./in-parallel.ts";
 import type { PartitionCopy } from "./partition-copy.ts";
-import { PartitionProof } from "./partition-proof.ts";
+import { PartitionVerifier } from "./partition-verifier.ts";
 import { isUnfinished, readRound } from "./read-round.ts";
 
 /** The result of verifying one topic. */
-export interface ProvenTopic {
+export interface VerifiedTopic {
   readonly name: string;
   readonly partitionCount: number;
   /** The number of the source's committed records. Each was found at its offset in the target. */
@@ -23,9 +23,9 @@ export interface ProvenTopic {
 const TRACKED_KEYS_MAX = 2_000_000;
 
 /** Verifies all partitions of an import. Each call continues where the previous one ended. */
-export class TopicProofs {
+export class TopicVerifiers {
   readonly #session: ImportSession;
-  readonly #proofs = new Map<string, PartitionProof>();
+  readonly #verifiers = new Map<string, PartitionVerifier>();
   readonly #keyBudget = { left: TRACKED_KEYS_MAX };
   #sizeBytes = 0;
   #reportedAtMs = Number.NEGATIVE_INFINITY;
@@ -35,18 +35,21 @@ export class TopicProofs {
   }
 
   /** Verifies everything that the copies have stored. Rejects at the first difference. */
-  async prove(copies: readonly PartitionCopy[]): Promise<void> {
+  async verify(copies: readonly PartitionCopy[]): Promise<void> {
     await loadCodec("zstd");
-    const fresh = copies.filter((copy) => !this.#proofs.has(labelOf(copy)));
+    const fresh = copies.filter((copy) => !this.#verifiers.has(labelOf(copy)));
     await inParallel([...groupBy(fresh, (copy) => copy.topic).values()], (some) => this.#add(some));
     for (const copy of copies) {
-      const proof = this.#proofs.get(labelOf(copy));
-      if (proof === undefined) continue;
+      const verifier = this.#verifiers.get(labelOf(copy));
+      if (verifier === undefined) continue;
       // The last chunk may have gone beyond what was stored at the time.
-      proof.offset = Math.min(proof.offset, Math.max(proof.endOffset, proof.firstOffset));
-      proof.endOffset = copy.storedOffset;
+      verifier.offset = Math.min(
+        verifier.offset,
+        Math.max(verifier.endOffset, verifier.firstOffset),
+      );
+      verifier.endOffset = copy.storedOffset;
     }
-    const all = [...this.#proofs.values()];
+    const all = [...this.#verifiers.values()];
     while (all.some(isUnfinished)) await readRound(this.#session, () => all);
     this.#report();
   }
@@ -54,20 +57,20 @@ export class TopicProofs {
   /**
    * Returns the final result, once the source is idle and all is verified. Throws at a difference.
    */
-  conclude(): readonly ProvenTopic[] {
-    const byTopic = [...groupBy(this.#proofs.values(), ({ topic }) => topic)];
+  conclude(): readonly VerifiedTopic[] {
+    const byTopic = [...groupBy(this.#verifiers.values(), ({ topic }) => topic)];
     return byTopic
       .toSorted(([a], [b]) => (a < b ? -1 : 1))
-      .map(([name, proofs]) => {
-        for (const { comparison } of proofs) comparison.conclude();
-        const sum = (count: "provenCount" | "surplusCount" | "untrackedCount"): number =>
-          proofs.reduce((total, { comparison }) => total + comparison[count], 0);
+      .map(([name, verifiers]) => {
+        for (const { comparison } of verifiers) comparison.conclude();
+        const sum = (count: "verifiedCount" | "surplusCount" | "untrackedCount"): number =>
+          verifiers.reduce((total, { comparison }) => total + comparison[count], 0);
         if (sum("untrackedCount") > 0) {
           const what = `${sum("untrackedCount")} records of ${name} that the source has compacted`;
           this.#session.options.note(`not checked: whether the source deleted the keys of ${what}`);
         }
-        const counts = { recordCount: sum("provenCount"), surplusCount: sum("surplusCount") };
-        return { name, partitionCount: proofs.length, ...counts };
+        const counts = { recordCount: sum("verifiedCount"), surplusCount: sum("surplusCount") };
+        return { name, partitionCount: verifiers.length, ...counts };
       });
   }
 
@@ -78,8 +81,8 @@ export class TopicProofs {
       const label = labelOf({ topic: sourceTopic.name, partition });
       const keyBudget = this.#keyBudget;
       const comparison = new RecordComparison({ label, isCompacted, keyBudget, isSame });
-      const start = { sourceTopic, partition, startOffset, comparison, onProven: this.#count };
-      this.#proofs.set(label, new PartitionProof(this.#session, start));
+      const start = { sourceTopic, partition, startOffset, comparison, onVerified: this.#count };
+      this.#verifiers.set(label, new PartitionVerifier(this.#session, start));
     }
   }
 
@@ -88,7 +91,7 @@ export class TopicProofs {
    */
   async #isCompacted(topic: SourceTopic): Promise<boolean> {
     const source = { config: await this.#session.settingsOf(topic) };
-    const target = (await this.#session.target(topic.name)) ?? source;
+    const target = (await this.#session.describeTarget(topic.name)) ?? source;
     return [source, target].some((each) => settingIn(each, "cleanup.policy").includes("compact"));
   }
 
@@ -100,7 +103,7 @@ export class TopicProofs {
   #report(): void {
     this.#reportedAtMs = this.#session.time.clock.monotonicMs();
     let [doneOffsets, totalOffsets] = [0, 0];
-    for (const { firstOffset, offset, endOffset } of this.#proofs.values()) {
+    for (const { firstOffset, offset, endOffset } of this.#verifiers.values()) {
       doneOffsets += Math.max(0, Math.min(offset, endOffset) - firstOffset);
       totalOffsets += Math.max(0, endOffset - firstOffset);
     }

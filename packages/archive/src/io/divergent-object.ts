@@ -1,5 +1,5 @@
 import { partitionFolder, type StoredObject } from "../core/object-name.ts";
-import type { ArchiveTerm } from "./archive-term.ts";
+import type { LeaderContext } from "./leader-context.ts";
 import { crcEndingAt } from "./make-object.ts";
 
 const CHECKED_OBJECTS = 16;
@@ -10,7 +10,9 @@ const CHECKED_OBJECTS = 16;
  * written other records at these offsets under the same id, and uploading would mix the two
  * histories.
  */
-export async function findOtherFuture(context: ArchiveTerm): Promise<StoredObject | undefined> {
+export async function findDivergentObject(
+  context: LeaderContext,
+): Promise<StoredObject | undefined> {
   const { replica, bucket, stored } = context;
   const { endOffset, completeOffset } = context.state();
   const folder = partitionFolder(bucket.clusterId, stored.place);

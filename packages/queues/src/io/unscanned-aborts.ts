@@ -13,7 +13,7 @@ const RANGES_MAX = 100_000;
  * not counted as waiting jobs. The partition's aborted ranges are not enough for that, because they
  * also contain other producers' records.
  */
-export class AbortedAhead {
+export class UnscannedAborts {
   readonly #partition: PartContext["state"];
   readonly #queue: QueueState;
   readonly #records: JobRecords;

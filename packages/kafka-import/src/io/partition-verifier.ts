@@ -7,20 +7,20 @@ import type { ImportSession } from "./import-session.ts";
 import type { PartitionRead, SourceChunk } from "./partition-read.ts";
 
 /** Where the verification of a partition begins. */
-export interface ProofStart {
+export interface VerificationStart {
   readonly sourceTopic: SourceTopic;
   readonly partition: number;
   readonly startOffset: number;
   readonly comparison: RecordComparison;
   /** Called for each verified chunk. */
-  readonly onProven: (sizeBytes: number) => void;
+  readonly onVerified: (sizeBytes: number) => void;
 }
 
 const READ_BYTES = { min: 256 * 1024, max: 8 * 1024 * 1024 };
 const READ_TIMEOUT_MS = 30_000;
 
 /** Reads a partition back from the target, and compares it with a second read of the source. */
-export class PartitionProof implements PartitionRead {
+export class PartitionVerifier implements PartitionRead {
   readonly topic: string;
   readonly partition: number;
   readonly sourceTopic: SourceTopic;
@@ -32,12 +32,12 @@ export class PartitionProof implements PartitionRead {
   stableOffset = 0;
   endOffset = 0;
   readonly #session: ImportSession;
-  readonly #onProven: ProofStart["onProven"];
+  readonly #onVerified: VerificationStart["onVerified"];
   #leaderId: number | undefined;
 
-  constructor(session: ImportSession, start: ProofStart) {
+  constructor(session: ImportSession, start: VerificationStart) {
     this.#session = session;
-    this.#onProven = start.onProven;
+    this.#onVerified = start.onVerified;
     this.topic = start.sourceTopic.name;
     this.partition = start.partition;
     this.sourceTopic = start.sourceTopic;
@@ -54,7 +54,7 @@ export class PartitionProof implements PartitionRead {
     for (let offset = fromOffset; offset < toOffset; ) {
       const stored = await this.#read(offset, maxBytes);
       if (stored === undefined) {
-        offset = await this.#passDeleted(offset);
+        offset = await this.#skipDeleted(offset);
         comparison.begin(offset, toOffset, batches);
         continue;
       }
@@ -66,16 +66,16 @@ export class PartitionProof implements PartitionRead {
       offset = stored.nextOffset;
     }
     comparison.end();
-    this.#onProven(sizeBytes);
+    this.#onVerified(sizeBytes);
   }
 
   /**
    * Reads batches from the target. Resolves to undefined if the offset is outside the partition.
    */
   #read(offset: number, maxBytes: number) {
-    const { admin, patience, call, options } = this.#session;
+    const { admin, retrier, call, options } = this.#session;
     const { topic, partition } = this;
-    return patience.insist(async () => {
+    return retrier.retry(async () => {
       this.#leaderId ??= (await admin.describeTopic(topic, call)).partitions[partition]?.leader;
       const brokerId = this.#leaderId;
       try {
@@ -98,7 +98,7 @@ export class PartitionProof implements PartitionRead {
    * Skips records that are missing in the target because another, following importer has deleted
    * them along with the source. Returns the source's start, or throws if the source still has them.
    */
-  async #passDeleted(offset: number): Promise<number> {
+  async #skipDeleted(offset: number): Promise<number> {
     const label = labelOf(this);
     const ranges = await this.#session.rangesOf([this.sourceTopic]);
     const { startOffset } = present(ranges.get(label), label);

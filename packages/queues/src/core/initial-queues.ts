@@ -9,7 +9,7 @@ export const QUEUES_PART = "queues";
 /**
  * Returns the snapshot of queues that have no jobs yet, and each start reading at their `offset`.
  */
-export function begunQueues(
+export function initialQueueChunks(
   queues: readonly (Pick<QueueDefinition, "number" | "isOrderedByKey"> & {
     readonly offset: number;
   })[],

@@ -6,7 +6,7 @@ const BACKOFF: Backoff = { firstMs: 500, maxMs: 60_000 };
  * A background task that backs off exponentially after a failure. It has no timer: its owner calls
  * `start` regularly, and the call does nothing during the back-off.
  */
-export class Chore {
+export class RetriedTask {
   /** The error message of the last attempt, if that failed. */
   trouble: string | undefined;
   readonly #clock: Clock;

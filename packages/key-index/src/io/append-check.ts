@@ -24,17 +24,17 @@ export function revisionOf(newest: Posting | undefined): KeyRevision {
  * `prepare` reads the disk first. `check` then adds what is in memory, and runs synchronously with
  * the proposal, so no other batch can get in between.
  */
-export class BatchVerdict {
+export class AppendCheck {
   /** The offset of the newest record that caused a refusal. It may not be committed yet. */
   seenOffset = -1;
   readonly #state: PartContext["state"];
   readonly #index: ReplicaIndex;
   readonly #request: KeyedRequest;
   readonly #key: KeyHash | undefined;
-  readonly #head: Lookup | undefined;
+  readonly #newestOfKey: Lookup | undefined;
   readonly #ids: Lookups;
   /** For each message id, the index of its record in the batch. */
-  readonly #idPlaces: readonly number[];
+  readonly #idRecordIndexes: readonly number[];
   /** The batches that contain transactional ids, or undefined where compaction has removed one. */
   readonly #batches = new Map<Posting, Uint8Array | undefined>();
 
@@ -66,14 +66,14 @@ export class BatchVerdict {
     }
     const key = request.expected === undefined ? undefined : onlyKey(keys, request.batch);
     this.#key = key;
-    this.#head = key && index.store.lookUp(key, this.#keySpan, 1);
+    this.#newestOfKey = key && index.store.lookUp(key, this.#keySpan, 1);
     this.#ids = index.store.lookUpAll([...ids.values()], index.idSpan, ID_POSTINGS_MAX);
-    this.#idPlaces = [...ids.keys()];
+    this.#idRecordIndexes = [...ids.keys()];
   }
 
   /** Reads from the disk what `check` needs. Returns undefined if there is nothing to read. */
   prepare(): Promise<void> | undefined {
-    const searches = [this.#head, this.#ids].flatMap((one) => one?.ready ?? []);
+    const searches = [this.#newestOfKey, this.#ids].flatMap((one) => one?.ready ?? []);
     if (searches.length === 0 && this.#transactionalIds().length === 0) return undefined;
     return Promise.all(searches).then(() => this.#readBatches());
   }
@@ -85,15 +85,15 @@ export class BatchVerdict {
   check(): void {
     const known = new Map<number, number>();
     const { idSpan } = this.#index;
-    for (const [at, place] of this.#idPlaces.entries()) {
-      const first = this.#ids.postings(at, idSpan).findLast((one) => this.#counts(one));
+    for (const [at, place] of this.#idRecordIndexes.entries()) {
+      const first = this.#ids.postings(at, idSpan).findLast((one) => this.#makesDuplicate(one));
       if (first === undefined) continue;
       known.set(place, offsetOfPosting(first));
       this.seenOffset = Math.max(this.seenOffset, offsetOfPosting(first));
     }
     if (known.size > 0) throw new KnownMessageIds(this.#state.name, known);
-    if (this.#head === undefined) return;
-    const [newest] = this.#head.postings(this.#keySpan);
+    if (this.#newestOfKey === undefined) return;
+    const [newest] = this.#newestOfKey.postings(this.#keySpan);
     const actual = revisionOf(newest);
     const { expected } = this.#request;
     if (expected === "some" ? actual !== "none" : actual === expected) return;
@@ -122,7 +122,9 @@ export class BatchVerdict {
 
   #transactionalIds(): readonly Posting[] {
     const { idSpan } = this.#index;
-    return this.#idPlaces.flatMap((_place, at) => this.#ids.postings(at, idSpan).filter(isFlagged));
+    return this.#idRecordIndexes.flatMap((_place, at) =>
+      this.#ids.postings(at, idSpan).filter(isFlagged),
+    );
   }
 
   async #readBatches(): Promise<void> {
@@ -141,7 +143,7 @@ export class BatchVerdict {
    * committed, or if it is in the same transaction as this batch. Throws if it is in another open
    * transaction.
    */
-  #counts(posting: Posting): boolean {
+  #makesDuplicate(posting: Posting): boolean {
     if (!isFlagged(posting)) return true;
     const { transactions, name } = this.#state;
     if (this.#batches.has(posting)) {

@@ -6,7 +6,7 @@ import type { SourceGroup, SourceRange } from "./source-facts.ts";
  * The end offsets and group offsets of the source at one time, to detect whether clients are
  * active.
  */
-export interface SourceMoment {
+export interface SourceSnapshot {
   /** By the partitions' labels. */
   readonly ranges: ReadonlyMap<string, SourceRange>;
   readonly groups: readonly SourceGroup[];
@@ -15,7 +15,7 @@ export interface SourceMoment {
 const NAMES_SHOWN = 5;
 
 /** Throws when a group has members or cannot be copied, or a transaction is open. */
-export function checkIdle({ ranges, groups }: SourceMoment): void {
+export function checkIdle({ ranges, groups }: SourceSnapshot): void {
   const [obstacle] = groups.flatMap((group) => groupObstacle(group) ?? []);
   if (obstacle !== undefined) throw importError("INVALID_GROUP_ID", obstacle);
   const busy = groups.filter(({ hasMembers }) => hasMembers).map(({ groupId }) => groupId);
@@ -34,7 +34,7 @@ export function checkIdle({ ranges, groups }: SourceMoment): void {
 /**
  * Describes what the source's clients did between two snapshots, or returns undefined if nothing.
  */
-export function movementBetween(before: SourceMoment, after: SourceMoment): string | undefined {
+export function activityBetween(before: SourceSnapshot, after: SourceSnapshot): string | undefined {
   const grown = [...after.ranges]
     .filter(([label, { endOffset }]) => before.ranges.get(label)?.endOffset !== endOffset)
     .map(([label]) => label);

@@ -1,11 +1,11 @@
 import { type Backoff, CodedError, retry, type Time } from "@stratalog/base";
 
 /** Options of `Retrier`. */
-export interface PatienceOptions {
+export interface RetrierOptions {
   readonly time: Time;
   readonly signal: AbortSignal;
   /** How long an action is retried, counted from its first failure. */
-  readonly patienceMs: number;
+  readonly retryTimeoutMs: number;
   readonly note: (text: string) => void;
 }
 
@@ -15,24 +15,24 @@ const QUIET_MS = 3_000;
 const NOTE_INTERVAL_MS = 10_000;
 
 /** Retries temporary failures, and tells the operator about those that last. */
-export class Patience {
-  readonly #options: PatienceOptions;
+export class Retrier {
+  readonly #options: RetrierOptions;
   #notedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: PatienceOptions) {
+  constructor(options: RetrierOptions) {
     this.#options = options;
   }
 
   /** Repeats an action until it succeeds, fails permanently, or has been failing for too long. */
-  insist<T>(action: () => Promise<T>): Promise<T> {
-    const { time, signal, patienceMs, note } = this.#options;
+  retry<T>(action: () => Promise<T>): Promise<T> {
+    const { time, signal, retryTimeoutMs, note } = this.#options;
     // The limit counts from the first failure, because a single attempt may legitimately take long.
     let sinceMs: number | undefined;
     const shouldRetry = (thrown: unknown): boolean => {
       const error = CodedError.from(thrown);
       const nowMs = time.clock.monotonicMs();
       sinceMs ??= nowMs;
-      if (!error.retriable || nowMs - sinceMs >= patienceMs) return false;
+      if (!error.retriable || nowMs - sinceMs >= retryTimeoutMs) return false;
       if (nowMs - sinceMs >= QUIET_MS && nowMs - this.#notedAtMs >= NOTE_INTERVAL_MS) {
         this.#notedAtMs = nowMs;
         note(`waiting: ${error.message}`);

@@ -4,19 +4,23 @@
 import type { ArchiveBase, ArchiveState } from "./archive-state.ts";
 import { type ArchivePlace, fixedHex, partitionFolder } from "./object-name.ts";
 
-export function marksPrefix(clusterId: string, place: ArchivePlace): string {
+export function restorePointsPrefix(clusterId: string, place: ArchivePlace): string {
   return `${partitionFolder(clusterId, place)}mark-`;
 }
 
 /** Every field of the name only grows, so a stale restore point sorts before the current one. */
-export function markName(clusterId: string, place: ArchivePlace, state: ArchiveState): string {
+export function restorePointName(
+  clusterId: string,
+  place: ArchivePlace,
+  state: ArchiveState,
+): string {
   const { startOffset, base, isWhole } = state;
   const fields = [fixedHex(startOffset), baseId(base ?? { term: 0, attempt: 0 }), Number(!isWhole)];
-  return marksPrefix(clusterId, place) + fields.join("-");
+  return restorePointsPrefix(clusterId, place) + fields.join("-");
 }
 
 /** Returns the start offset in a restore point's name, or undefined for any other name. */
-export function startOfMark(prefix: string, name: string): number | undefined {
+export function startOfRestorePoint(prefix: string, name: string): number | undefined {
   const [, start] = /^([0-9a-f]{14})-/.exec(name.slice(prefix.length)) ?? [];
   return start === undefined ? undefined : Number.parseInt(start, 16);
 }

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { checkIdle, movementBetween } from "./standstill.ts";
+import { checkIdle, activityBetween } from "./source-activity.ts";
 
 function moment({ ends = [5], stableOffset = 5, offset = 2, groupId = "g" }) {
   const ranges = ends.map((endOffset, at) => [
@@ -11,7 +11,7 @@ function moment({ ends = [5], stableOffset = 5, offset = 2, groupId = "g" }) {
 }
 
 it("a source moves by a record, a partition, a commit or a group", () => {
-  const after = (changes: object) => movementBetween(moment({}), moment(changes));
+  const after = (changes: object) => activityBetween(moment({}), moment(changes));
   expect(after({})).toBeUndefined();
   expect(after({ ends: [6] })).toBe("producers still write to t/0");
   expect(after({ ends: [5, 0] })).toBe("producers still write to t/1");
