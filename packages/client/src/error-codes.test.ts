@@ -15,25 +15,31 @@ const CODES = Object.keys(ERROR_CODES) as readonly ErrorCode[];
 
 const repositoryRoot = fileURLToPath(new URL("../../..", import.meta.url));
 
-const HEAD = `# Errors
+const HEAD = `# Error codes
 
-Every failure of the SDK and of the wire is a \`CodedError\`: a stable \`code\` to decide by,
-\`message\` for people (it says what to do), \`details\` for programs, \`retriable\`,
-\`outcomeUnknown\`, and the \`cause\`. A code never changes its meaning. Where one code has causes with
-different remedies, \`details.subcode\` names the cause, such as \`untrusted-certificate\` or \`no-log-in\`.
+When a call fails, the SDK throws a \`CodedError\`. Branch on its \`code\`, whose meaning never
+changes. The \`message\` is written for people and says what to do. The \`details\` are for
+programs, and \`cause\` holds the underlying error. If one code has several causes with different
+fixes, \`details.subcode\` names the cause, such as \`untrusted-certificate\` or \`no-log-in\`.
+[Handling errors](../../docs/guides/connecting.md#handling-errors) has an example, and
+[Troubleshooting](../../docs/operations/troubleshooting.md) goes from symptoms to fixes.
 
-When \`sendBatch\` or \`addBatch\` fails after a part of its list was sent, the error is a
-\`PartialBatchError\`. It has the code of the first failure, and its \`outcomes\`
-[say what is stored](../../docs/guides/queues.md#adding-many-jobs).
+If \`sendBatch\` or \`addBatch\` fails after some records were sent, it throws a
+\`PartialBatchError\`. That error has the code of the first failure, and its \`outcomes\`
+[say which records are stored](../../docs/guides/producing.md#when-a-send-fails).
 
-* **again**: the same call may succeed later or at another broker. The SDK does that by itself for
-  as long as its time-outs allow, so that an error of this kind that you see was tried for long.
-* **outcome**: \`unknown\` when the call may have taken effect all the same; \`none\` when it has
-  not. The error's own \`outcomeUnknown\` goes before this column: it is true for each code when the
-  call was on its way and something else ended it, such as a close, a signal or a proxy.
-* **status**: what plain gRPC tools and clients in other languages see; the code travels beside it.
+The table has three columns besides the code and its meaning:
 
-| code | again | outcome | status | meaning |
+- **Retriable** is the error's \`retriable\` property: the same call may succeed later, or on
+  another broker. The SDK retries by itself until its timeout, so an error that reaches you has
+  usually been retried already.
+- **Effect** is \`none\` if the call had no effect, and \`unknown\` if it may have taken effect
+  despite the error. Trust the error's \`outcomeUnknown\` property over this column. It can be true
+  for any code if a close, a signal or a proxy interrupted a request in flight.
+- **gRPC status** is what plain gRPC tools and clients in other languages see. The code is sent
+  along with it.
+
+| Code | Retriable | Effect | gRPC status | Meaning |
 | --- | --- | --- | --- | --- |
 `;
 
