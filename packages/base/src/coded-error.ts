@@ -11,10 +11,13 @@ export interface CodedErrorOptions {
   readonly outcomeUnknown?: boolean;
 }
 
-/** The only error that crosses a public boundary: a stable code, what happened, and what to do. */
+/** The error of every failed call. It has a stable `code`, and a message that says what to do. */
 export class CodedError extends Error {
+  /** Always "CodedError". */
   override readonly name = "CodedError";
+  /** Identifies the kind of failure. Unlike the message, it is stable across releases. */
   readonly code: ErrorCode;
+  /** Facts about the failure for programs to read, such as the topic, partition and offset. */
   readonly details: ErrorDetails;
   readonly #outcomeUnknown: boolean;
 
@@ -31,8 +34,8 @@ export class CodedError extends Error {
   }
 
   /**
-   * Whether the failed call may have taken effect. Usually a property of the code, but a call that
-   * was interrupted in flight may set it.
+   * Whether the failed call may have taken effect. This usually depends on the code, but it is also
+   * true for a call that was interrupted while its request was in flight.
    */
   get outcomeUnknown(): boolean {
     return this.#outcomeUnknown;

@@ -106,7 +106,10 @@ const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly s
 export function optionsPage(): string {
   const chapters = CALLS.map(([call, set, files]) => {
     const source = files.map(typesOf).join("\n");
-    const head = ["| option | it may be | default | meaning |", "| --- | --- | --- | --- |"];
+    const head = [
+      "| Option | Accepted values | Default | Description |",
+      "| --- | --- | --- | --- |",
+    ];
     return [`## ${call}`, "", ...head, ...rowsOf(set, source, "")].join("\n");
   });
   const introduction = readFileSync(join(import.meta.dirname, "options-introduction.md"), "utf8");
@@ -127,11 +130,11 @@ ${summaryOf(ACCESS_OPTIONS)}
 function summaryOf(sets: Readonly<Record<string, OptionSet>>): string {
   const rows = Object.entries(sets).map(([call, { rules, refusesDryRun }]) => {
     const names = Object.keys(rules).filter((name) => !Object.hasOwn(DRY_RUN_RULES, name));
-    const otherwise = refusesDryRun === undefined ? "changes nothing" : "refused";
+    const otherwise = refusesDryRun === undefined ? "not needed" : "rejected";
     const dryRun = Object.hasOwn(rules, "dryRun") ? "yes" : otherwise;
     return `| \`${call}\` | ${names.map((name) => `\`${name}\``).join(", ")} | ${dryRun} |`;
   });
-  return ["| call | options | dry run |", "| --- | --- | --- |", ...rows].join("\n");
+  return ["| Call | Options | Dry run |", "| --- | --- | --- |", ...rows].join("\n");
 }
 
 /**

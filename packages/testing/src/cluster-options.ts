@@ -1,25 +1,27 @@
 import { nearestName } from "@stratalog/base";
 
-/** Options of a test cluster. */
+/** The options of {@link startTestCluster}. */
 export interface TestClusterOptions {
-  /** Number of brokers. Default 1, the quickest; 3 to test your code under fail-over. */
+  /** The number of brokers. One starts fastest, and three let you test failover. Default: 1. */
   readonly brokers?: 1 | 3;
-  /** "memory" (default), or "directory": a temporary one that is removed with the cluster. */
+  /**
+   * Where the brokers keep their data. "directory" uses a temporary directory that is removed when
+   * the cluster stops. Default: "memory".
+   */
   readonly storage?: "memory" | "directory";
   /**
-   * The clock of the brokers' state: timestamps that a broker or a client of
-   * {@link TestCluster.connect} assigns, retention, session and rebalance timeouts of group
-   * members, the expiry of offsets and of producers. "real" (default) is the machine's clock.
-   * "virtual" runs with it and can be advanced by days with {@link TestCluster.advance}.
-   * Elections, sockets, disks and the timers of clients use the machine's clock either way.
+   * With "virtual", {@link TestCluster.advance} can move the brokers' time forward. That affects
+   * record timestamps, retention, job delays and locks, group session and rebalance timeouts, and
+   * the expiry of offsets and producers. Elections, sockets, disks and the timers in clients always
+   * use the real clock. Default: "real".
    */
   readonly clock?: "real" | "virtual";
   /**
-   * A directory for the archive, which new topics then use. It is created if need be, and stays
-   * when the cluster stops.
+   * A directory for tiered storage, which new topics then use. It is created if necessary, and is
+   * kept when the cluster stops.
    */
   readonly archive?: string;
-  /** More broker settings by name, for example `{ "num.partitions": 4 }`. */
+  /** Additional broker settings by name, such as `{ "num.partitions": 4 }`. */
   readonly settings?: Readonly<Record<string, string | number>>;
 }
 

@@ -45,10 +45,8 @@ interface RunningBroker {
 }
 
 /**
- * Brokers in this process, on free ports of loopback, with data in memory or in a temporary
- * directory. Made by {@link startTestCluster}.
- *
- * `await using cluster = await startTestCluster({ brokers: 3 });`
+ * A cluster that runs inside the current process, on free loopback ports. Created by
+ * {@link startTestCluster}. Stop it with `stop()` or `await using`.
  */
 export class TestCluster implements AsyncDisposable {
   readonly #directory: string;
@@ -74,28 +72,29 @@ export class TestCluster implements AsyncDisposable {
     this.#time = options.clock === "virtual" ? new VirtualTime() : machineTime;
   }
 
-  /** Client addresses of the running brokers, "host:port". */
+  /** The "host:port" addresses of the running brokers, for the SDK and other gRPC clients. */
   get addresses(): string[] {
     return this.brokerIds.map((id) => `${LOOPBACK}:${this.#ports.get(id)?.client}`);
   }
 
-  /** Addresses of the running brokers for Kafka's clients, "host:port". */
+  /** The "host:port" addresses of the running brokers, for Kafka clients. */
   get kafkaAddresses(): string[] {
     return this.brokerIds.map((id) => `${LOOPBACK}:${this.#ports.get(id)?.kafka}`);
   }
 
-  /** Addresses of the web consoles of the running brokers. */
+  /** The URLs of the running brokers' web consoles. */
   get consoleUrls(): string[] {
     return this.brokerIds.map((id) => `http://${LOOPBACK}:${this.#ports.get(id)?.http}/`);
   }
 
-  /** Ids of the running brokers, from 1. */
+  /** The ids of the running brokers. Ids start at 1. */
   get brokerIds(): number[] {
     return [...this.#running.keys()].toSorted((a, b) => a - b);
   }
 
   /**
-   * Creates a client of this cluster, whose records carry the cluster's time. The caller closes it.
+   * Creates a client for this cluster, which takes record timestamps from the cluster's clock. You
+   * must close the client yourself.
    */
   connect(options: Omit<ConnectOptions, "brokers"> = {}): Stratalog {
     if ("brokers" in Object(options))
@@ -103,17 +102,19 @@ export class TestCluster implements AsyncDisposable {
     return connect({ now: () => this.now(), ...options, brokers: this.addresses });
   }
 
-  /** The brokers' time, in milliseconds since 1970. */
+  /** Returns the brokers' current time, in milliseconds since 1970. */
   now(): number {
     return this.#time.clock.wallMs();
   }
 
   /**
-   * Advances a virtual clock by up to a century. Resolves a few tenths of a second later, when the
-   * timers that fell due have run. To the brokers, every client was silent for `durationMs`. So
-   * group members with a shorter session timeout are removed; those still running join again by
-   * themselves. Only connected workers of the SDK keep the locks of their jobs. RangeError when
-   * the clock is the machine's.
+   * Moves the virtual clock forward by up to a century. Resolves after a few tenths of a second,
+   * when the timers that became due have run. Rejects with a RangeError unless the cluster has
+   * `clock: "virtual"`.
+   *
+   * To the brokers, every client was silent for `durationMs`. Group members with a shorter session
+   * timeout are removed, and rejoin by themselves if they are still running. Job locks expire,
+   * except those of connected SDK workers.
    */
   async advance(durationMs: number): Promise<void> {
     if (!(this.#time instanceof VirtualTime)) {
@@ -123,8 +124,8 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /**
-   * Starts a stopped or killed broker again with its data and its port; resolves when it is ready.
-   * RangeError when it is running.
+   * Restarts a stopped or killed broker with the same data and ports, and resolves when it is
+   * ready. Rejects with a RangeError if the broker is already running.
    */
   async startBroker(id: number): Promise<void> {
     await this.#start(id);
@@ -132,8 +133,8 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /**
-   * Stops a broker gracefully: it hands over its leaderships and keeps its data for the next start.
-   * RangeError when it is not running.
+   * Stops a broker gracefully. It hands its partitions to other leaders, and keeps its data for the
+   * next start. Rejects with a RangeError if the broker is not running.
    */
   async stopBroker(id: number): Promise<void> {
     const stopped = stop(this.#take(id));
@@ -142,8 +143,8 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /**
-   * Ends a broker as `kill -9` ends a process: its connections break, and written data stays.
-   * RangeError when it is not running.
+   * Kills a broker as `kill -9` would: its connections break, and the data that it has written
+   * survives. Rejects with a RangeError if the broker is not running.
    */
   async killBroker(id: number): Promise<void> {
     const { run, broker } = this.#take(id);
@@ -171,6 +172,7 @@ export class TestCluster implements AsyncDisposable {
     if (this.#storage === "directory") await rm(this.#directory, { recursive: true, force: true });
   }
 
+  /** Calls `stop` at the end of an `await using` block. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
   }
@@ -222,8 +224,8 @@ async function stop({ broker, run }: RunningBroker): Promise<void> {
 }
 
 /**
- * Starts brokers in this process and resolves when they are ready: one broker in memory takes a few
- * tenths of a second. Rejects with INVALID_CONFIG for invalid settings.
+ * Starts a cluster in the current process, and resolves when it is ready. One in-memory broker
+ * starts in a few tenths of a second. Rejects with INVALID_CONFIG if a setting is invalid.
  */
 export async function startTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   checkClusterOptions(options);

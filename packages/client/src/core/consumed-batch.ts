@@ -15,45 +15,48 @@ export interface ConsumedBatchSource<Key, Value> extends BatchExtent {
 }
 
 /**
- * The records of one partition that came in one batch. Iterate it once, without awaiting: this is
- * the fast way to read. A second iteration continues where the first one stopped, except that the
- * records which a failed transaction has read are read again.
+ * Records of one partition that arrived together. Iterating over a batch is synchronous, which
+ * makes it the fastest way to read.
+ *
+ * A second iteration continues where the first one stopped. The exception is that records which a
+ * failed transaction has read are delivered again.
  */
 export class ConsumedBatch<Key = Uint8Array, Value = Uint8Array>
   implements Iterable<ConsumedRecord<Key, Value>>
 {
   readonly #source: ConsumedBatchSource<Key, Value>;
 
+  /** Batches are created by consumers and replays. Do not call this yourself. */
   constructor(source: ConsumedBatchSource<Key, Value>) {
     this.#source = source;
   }
 
-  /** Name of its topic. */
+  /** The name of the batch's topic. */
   get topic(): string {
     return this.#source.topic;
   }
 
-  /** Number of its partition. */
+  /** The number of the batch's partition. */
   get partition(): number {
     return this.#source.partition;
   }
 
-  /** Offset of the first record. */
+  /** The offset of the first record. */
   get firstOffset(): bigint {
     return toPublicOffset(this.#source.from);
   }
 
-  /** Offset after the last record: what to commit when all of it is done. */
+  /** The offset after the last record. Commit this offset when the whole batch is done. */
   get endOffset(): bigint {
     return toPublicOffset(this.#source.end);
   }
 
-  /** End of the partition when the batch came. */
+  /** The end offset of the partition at the time when the batch was fetched. */
   get highWatermark(): bigint {
     return toPublicOffset(Math.max(0, this.#source.highWatermark));
   }
 
-  /** Number of records. In a compacted topic their offsets need not be consecutive. */
+  /** The number of records. In a compacted topic, their offsets may have gaps. */
   get count(): number {
     return this.#source.count;
   }
@@ -64,6 +67,7 @@ export class ConsumedBatch<Key = Uint8Array, Value = Uint8Array>
     });
   }
 
+  /** Iterates over the records that have not been read yet. */
   [Symbol.iterator](): Iterator<ConsumedRecord<Key, Value>> {
     const source = this.#source;
     const read = source.beginPass?.() ?? (() => source.next());

@@ -26,13 +26,19 @@ type RecordFields = Pick<
 > & { readonly views: Pick<RecordCursor["views"], "of"> };
 
 /**
- * A record that was read. Key and value are decoded on each access, so an unread one costs nothing.
- * Their bytes are views that keep the whole batch in memory: copy them to keep them for long.
+ * A record that was read from a topic.
+ *
+ * The key and value are decoded each time you access them, so fields that you do not use cost
+ * nothing. Their bytes are views that keep the whole batch in memory. Copy them if you hold on to
+ * them for long.
  */
 export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array> {
-  /** Milliseconds since 1970: the producer's clock, or the broker's when the topic says so. */
+  /**
+   * The record's time, in milliseconds since 1970. The producer sets it, unless the topic is
+   * configured to use the broker's clock.
+   */
   readonly timestamp: number;
-  /** The offset as a plain number: the same as `offset`, for arithmetic. */
+  /** The same value as `offset`, but as a number instead of a bigint. */
   readonly position: number;
   readonly #origin: RecordOrigin<Key, Value>;
   readonly #views: RecordFields["views"];
@@ -42,6 +48,7 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array> {
   readonly #valueLength: number;
   readonly #headers: readonly RecordHeader[];
 
+  /** Records are created by consumers and replays. Do not call this yourself. */
   constructor(origin: RecordOrigin<Key, Value>, cursor: RecordFields) {
     this.#origin = origin;
     this.timestamp = cursor.timestampMs;
@@ -54,61 +61,67 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array> {
     this.#headers = cursor.headers();
   }
 
-  /** Name of its topic. */
+  /** The name of the record's topic. */
   get topic(): string {
     return this.#origin.topic;
   }
 
-  /** Number of its partition. */
+  /** The number of the record's partition. */
   get partition(): number {
     return this.#origin.partition;
   }
 
-  /** Its place in the partition, from 0. */
+  /** The record's position in its partition, counted from 0. */
   get offset(): bigint {
     return toPublicOffset(this.position);
   }
 
-  /** Headers in their order; a name may occur several times. */
+  /** The record's headers, in order. A name may occur more than once. */
   get headers(): readonly RecordHeader[] {
     return this.#headers;
   }
 
-  /** The key through the consumer's serde; as bytes without one. Throws SERDE_FAILED. */
+  /**
+   * The key, decoded by the reader's serde, or as bytes if there is none. Throws SERDE_FAILED if it
+   * cannot be decoded.
+   */
   get key(): Key | null {
     return this.#decode("key", this.keyBytes, this.#origin.serdes.key);
   }
 
-  /** The value through the consumer's serde; as bytes without one. Throws SERDE_FAILED. */
+  /**
+   * The value, decoded by the reader's serde, or as bytes if there is none. It is null for a
+   * tombstone. Throws SERDE_FAILED if it cannot be decoded.
+   */
   get value(): Value | null {
     return this.#decode("value", this.valueBytes, this.#origin.serdes.value);
   }
 
-  /** The key as it was sent; null for none. A view of the batch. */
+  /** The raw bytes of the key, or null if the record has no key. */
   get keyBytes(): Uint8Array | null {
     return this.#views.of(this.#keyStart, this.#keyLength);
   }
 
-  /** The value as it was sent; null for a deletion. A view of the batch. */
+  /** The raw bytes of the value, or null for a tombstone. */
   get valueBytes(): Uint8Array | null {
     return this.#views.of(this.#valueStart, this.#valueLength);
   }
 
-  /** The key as UTF-8 text; null for a null key. */
+  /** Returns the key as a UTF-8 string, or null if the record has no key. */
   keyText(): string | null {
     const bytes = this.keyBytes;
     return bytes === null ? null : decodeUtf8(bytes);
   }
 
-  /** The value as UTF-8 text, with U+FFFD for bytes that are none; null for a null value. */
+  /** Returns the value as a UTF-8 string, or null for a tombstone. Invalid bytes become U+FFFD. */
   text(): string | null {
     const bytes = this.valueBytes;
     return bytes === null ? null : decodeUtf8(bytes);
   }
 
   /**
-   * The value parsed as JSON, also behind a schema registry's id; null for a null value. Throws
-   * SERDE_FAILED. The type is not checked.
+   * Parses the value as JSON, skipping a schema registry's prefix if there is one. Returns null for
+   * a tombstone, and throws SERDE_FAILED for invalid JSON. The type `T` is not checked.
    */
   json<T = unknown>(): T {
     const bytes = this.valueBytes;
@@ -116,13 +129,16 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array> {
     return (bytes === null ? null : parseJson(decodeUtf8(withoutSchemaId(bytes)))) as T;
   }
 
-  /** The last header of a name as text; undefined when there is none. */
+  /** Returns the last header with this name as a string, or undefined if there is none. */
   header(name: string): string | undefined {
     const found = this.#headers.findLast((header) => header.key === name)?.value;
     return found === undefined || found === null ? undefined : decodeUtf8(found);
   }
 
-  /** For logs: place, time, key and value; the last two as text, or else as `{ base64 }`. */
+  /**
+   * Returns a plain object for logging, with the record's location, time, key and value. A key or
+   * value that is not valid UTF-8 appears as `{ base64 }`.
+   */
   toJSON(): object {
     const { topic, partition, timestamp } = this;
     const offset = this.offset.toString();

@@ -1,20 +1,23 @@
 import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
 import type { RecordHeader } from "@stratalog/record-batch";
 
-/** Where a record in a dead-letter topic came from, and why it is there. */
+/** Where a record in a dead-letter topic came from, and why it failed. */
 export interface DeadLetter {
+  /** The topic of the original record. */
   readonly topic: string;
+  /** The partition of the original record. */
   readonly partition: number;
+  /** The offset of the original record. */
   readonly offset: number;
-  /** The group whose handler failed; empty for a consumer without one. */
+  /** The consumer group whose handler failed, or an empty string if the consumer had no group. */
   readonly group: string;
-  /** The last attempt's error, at most 1,000 characters. */
+  /** The error of the last attempt, cut to 1,000 characters. */
   readonly error: string;
-  /** Code of the error; empty when it has none. */
+  /** The error's code, or an empty string if it had none. */
   readonly code: string;
-  /** How often the handler was called. */
+  /** How many times the handler was called. */
   readonly attempts: number;
-  /** When the last attempt failed, milliseconds since 1970. */
+  /** When the last attempt failed, in milliseconds since 1970. */
   readonly failedAtMs: number;
 }
 
@@ -22,12 +25,12 @@ export interface DeadLetter {
 const TOPIC_HEADER = "dlq.topic";
 const ERROR_LENGTH_MAX = 1_000;
 
-/** The default dead-letter topic of a topic. */
+/** Returns the name of a topic's default dead-letter topic, `<topic>.dlq`. */
 export function deadLetterTopicOf(topic: string): string {
   return `${topic}.dlq`;
 }
 
-/** The consumer group whose committed offsets are the progress of a dead-letter topic's redrive. */
+/** Returns the name of the consumer group that tracks the redrive of a dead-letter topic. */
 export function redriveGroupOf(topic: string): string {
   return `${topic}.redrive`;
 }
@@ -58,7 +61,9 @@ export function withDeadLetterHeaders(
   return [...own, ...facts.map(([key, value]) => ({ key, value: encodeUtf8(String(value)) }))];
 }
 
-/** Reads the `dlq.*` headers; undefined when they are missing or invalid. */
+/**
+ * Parses the `dlq.*` headers of a dead letter. Returns undefined if they are missing or invalid.
+ */
 export function readDeadLetter(headers: readonly RecordHeader[]): DeadLetter | undefined {
   const first = blockStart(headers);
   if (first < 0) return undefined;
@@ -84,7 +89,7 @@ export function readDeadLetter(headers: readonly RecordHeader[]): DeadLetter | u
   return isWhole && letter.topic !== "" ? letter : undefined;
 }
 
-/** The headers that the record had before it became a dead letter. */
+/** Returns the headers that a record had before it became a dead letter. */
 export function originalHeaders(headers: readonly RecordHeader[]): readonly RecordHeader[] {
   const first = blockStart(headers);
   return first < 0 ? headers : headers.slice(0, first);

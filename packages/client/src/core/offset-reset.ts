@@ -1,6 +1,8 @@
 import type { TopicPartition } from "./topic-partition.ts";
 
-/** Where a group continues: {@link ResetPoint} with times as milliseconds. */
+/**
+ * Where to reset a group's offset to. It is like {@link ResetPoint}, with times in milliseconds.
+ */
 export type ResetRule =
   | "earliest"
   | "latest"
@@ -8,16 +10,25 @@ export type ResetRule =
   | { readonly timestampMs: number }
   | { readonly shift: number };
 
-/** One partition: its offsets, in [earliest, latest], and what the group committed. */
+/** The offsets of one partition, from which {@link resetTarget} computes the new one. */
 export interface ResetPartition extends TopicPartition {
+  /** The lowest offset that the group can be reset to. */
   readonly earliest: number;
+  /** The highest offset that the group can be reset to. */
   readonly latest: number;
+  /** The group's committed offset, or undefined if it has none. */
   readonly committed: number | undefined;
-  /** Offset of the first record at or after the rule's `timestampMs`; undefined for other rules. */
+  /**
+   * The offset of the first record at or after the rule's `timestampMs`. It is undefined for other
+   * rules.
+   */
   readonly atTime: number | undefined;
 }
 
-/** The new offset of one partition; undefined for a shift without a committed offset. */
+/**
+ * Computes the offset that a reset would set in one partition. Returns undefined if the rule is a
+ * shift and the group has no committed offset.
+ */
 export function resetTarget(partition: ResetPartition, to: ResetRule): number | undefined {
   const { earliest, latest, committed, atTime } = partition;
   const within = (offset: number): number => Math.min(Math.max(offset, earliest), latest);

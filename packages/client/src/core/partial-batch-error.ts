@@ -1,15 +1,18 @@
 import { CodedError } from "@stratalog/base";
 import type { SendResult } from "./send-result.ts";
 
-/** What became of one record or job of a list. */
+/**
+ * What happened to one record of `sendBatch`, or one job of `addBatch`. "failed" means that it is
+ * not stored and never will be. "unknown" means that it may be stored, now or later.
+ */
 export type SendOutcome =
   | { readonly status: "stored"; readonly result: SendResult }
-  /** "failed": it is not stored and never will be. "unknown": it may be stored, now or later. */
   | { readonly status: "failed" | "unknown"; readonly error: CodedError };
 
 /**
- * The failure of `sendBatch` or `addBatch` when a part of the list is or may be stored. It has the
- * code and the details of the first failure. After any other error nothing is stored.
+ * Thrown by `sendBatch` and `addBatch` when the call failed but some of its records are, or may be,
+ * stored. It has the code and details of the first failure. Any other error means that nothing was
+ * stored.
  */
 export class PartialBatchError extends CodedError {
   readonly #outcomes: readonly SendOutcome[];
@@ -26,12 +29,12 @@ export class PartialBatchError extends CodedError {
     this.#outcomes = outcomes;
   }
 
-  /** One for each record or job, in the order given. It is no field, so that logs stay short. */
+  /** The outcome of each record or job, in the order in which you passed them. */
   get outcomes(): readonly SendOutcome[] {
     return this.#outcomes;
   }
 
-  /** `CodedError` matches by its fields, so without this every one would count as an instance. */
+  /** Makes `instanceof` match only a `CodedError` that has `outcomes`. */
   static override [Symbol.hasInstance](value: unknown): boolean {
     return value instanceof CodedError && "outcomes" in value;
   }

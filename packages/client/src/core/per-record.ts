@@ -2,21 +2,23 @@ import { CodedError } from "@stratalog/base";
 import type { RecordHeader } from "@stratalog/record-batch";
 import type { Deserializer, Serializer } from "./serde.ts";
 
-/** What a serde may know of the record whose key or value it handles. */
+/** The information about a record that {@link perRecord} passes to its function. */
 export interface SerdeContext {
+  /** The name of the topic. */
   readonly topic: string;
-  /** In their order; a name may occur several times. */
+  /** The record's headers, in order. A name may occur more than once. */
   readonly headers: readonly RecordHeader[];
 }
 
+/** A serializer, a deserializer, or both. */
 type AnySerde = Pick<Serializer<never>, "serialize"> | Pick<Deserializer<unknown>, "deserialize">;
 
 /** Registered, because the SDK of a test cluster is another copy of this module. */
 const MAKE = Symbol.for("stratalog.perRecord");
 
 /**
- * A serde that needs the topic or the headers, as those of a schema registry do. `make` is called
- * for each key or value. Serdes get no second argument: many decoders have their own use for it.
+ * Creates a serde that depends on the record's topic or headers, as those of a schema registry do.
+ * `make` is called for each key or value, and returns the serde to use for it.
  */
 export function perRecord<Made extends AnySerde>(make: (context: SerdeContext) => Made): Made {
   const refuse = (): never => {

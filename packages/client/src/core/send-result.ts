@@ -1,15 +1,18 @@
 import { toPublicOffset } from "./public-offset.ts";
 import { PublicResult, publicResult } from "./public-result.ts";
 
-/** The place of a stored record. */
+/** Where a record was stored. */
 export interface SendResult {
-  /** Name of the topic. */
+  /** The name of the topic. */
   readonly topic: string;
-  /** Number of the partition that it went to. */
+  /** The partition that the record went to. */
   readonly partition: number;
-  /** Its offset there, from 0. */
+  /** The record's offset in that partition. */
   readonly offset: bigint;
-  /** True when its message id was known. Nothing was stored, and the place is that of the first. */
+  /**
+   * True if the topic already had a record with this message id. Nothing new was stored, and the
+   * partition and offset are those of the original.
+   */
   readonly duplicate?: boolean;
 }
 

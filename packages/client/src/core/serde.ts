@@ -4,33 +4,46 @@ import { bufferBytes } from "./buffer-source.ts";
 import { jsonForm } from "./json-form.ts";
 
 /**
- * Turns values into bytes and back. `null` stays null on the way in and on the way out. Text from
- * `serialize` is written as UTF-8, which costs less than returning its bytes.
+ * A serializer and deserializer, which converts keys or values to bytes and back. `null` is passed
+ * through in both directions without calling the serde.
  */
 export interface Serde<T> {
-  /** May throw anything; the caller gets SERDE_FAILED with that as its cause. */
+  /**
+   * Converts a value to bytes. A string is written as UTF-8, which is faster than encoding it
+   * yourself. If this function throws, the caller gets SERDE_FAILED with the error as its cause.
+   */
   serialize(value: T): Uint8Array | string | null;
-  /** The bytes are a view of a batch: copy what must outlive the record. */
+  /**
+   * Converts bytes to a value. The bytes are a view into a batch, so copy them if you keep them.
+   */
   deserialize(bytes: Uint8Array): T;
 }
 
+/** What a serializer returns: bytes, a string to write as UTF-8, or null. */
 type Serialized = Uint8Array | string | null;
 
-/** What a producer needs of a serde. It may answer with a promise, as a schema registry's does. */
+/** The part of a serde that a producer needs. It may be asynchronous, as with a schema registry. */
 export interface Serializer<T> {
-  /** Records keep the order of their calls, whichever promise resolves first. */
+  /**
+   * Converts a value to bytes. Records are sent in the order of your calls, even if their promises
+   * resolve in another order.
+   */
   serialize(value: T): Serialized | PromiseLike<Serialized>;
+  /** Not used by producers. */
   deserialize?(bytes: Uint8Array): T | PromiseLike<T>;
 }
 
-/** What a reader needs of a serde. Where it answers with a promise, so does `record.value`. */
+/** The part of a serde that a reader needs. If it is asynchronous, `record.value` is a promise. */
 export interface Deserializer<T> {
+  /** Converts bytes to a value. */
   deserialize(bytes: Uint8Array): T;
+  /** Not used by readers. */
   serialize?(value: T | Awaited<T>): Serialized | PromiseLike<Serialized>;
 }
 
-/** The part of a Standard Schema validator that is used here; it must answer synchronously. */
+/** A validator that implements Standard Schema, such as a zod schema. It must be synchronous. */
 export interface StandardSchema<Output = unknown> {
+  /** The properties that the Standard Schema specification defines. */
   readonly "~standard": {
     readonly version: 1;
     readonly vendor: string;
@@ -39,13 +52,13 @@ export interface StandardSchema<Output = unknown> {
   };
 }
 
-/** Bytes as they are. */
+/** A serde that passes bytes through unchanged. */
 export const bytes: Serde<Uint8Array> = {
   serialize: (value) => value,
   deserialize: (value) => value,
 };
 
-/** Text in UTF-8. */
+/** A serde for UTF-8 strings. Reading invalid UTF-8 fails with SERDE_FAILED. */
 export const string: Serde<string> = {
   serialize: (value) => value,
   deserialize(value) {
@@ -55,7 +68,10 @@ export const string: Serde<string> = {
   },
 };
 
-/** JSON, checked by a Standard Schema validator (zod, valibot, arktype, …) both ways when given. */
+/**
+ * Creates a serde for JSON. If you pass a Standard Schema validator (zod, valibot, arktype and
+ * others), values are validated both when they are written and when they are read.
+ */
 export function json<T = unknown>(schema?: StandardSchema<T>): Serde<T> {
   return {
     serialize(value) {

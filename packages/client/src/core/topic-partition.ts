@@ -1,8 +1,10 @@
 import { groupBy } from "@stratalog/base";
 
-/** A partition by name. */
+/** Identifies one partition of a topic. */
 export interface TopicPartition {
+  /** The name of the topic. */
   readonly topic: string;
+  /** The number of the partition, counted from 0. */
   readonly partition: number;
 }
 

@@ -1,6 +1,6 @@
 import { assert } from "@stratalog/base";
 
-/** Which earlier records of its partition a record waits for: all, those with its key, or none. */
+/** Which records must be processed in order: those of a partition, those of a key, or none. */
 export type WorkOrder = "partition" | "key" | "none";
 
 /** A "work": the handling of one record, from when it enters the window until it is done. */

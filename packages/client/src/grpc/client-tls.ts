@@ -6,15 +6,18 @@ import { CodedError } from "@stratalog/base";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import { checkedLater } from "../core/options/option-kind.ts";
 
-/** Encryption of a client's connections. Contents in PEM, not paths. */
+/** The TLS settings of a client. Pass the contents of PEM files, not their paths. */
 export interface ClientTls {
-  /** Certificate authorities that the client trusts. Default: those of Node. */
+  /** The CA certificates to trust. Default: those that come with Node.js. */
   readonly ca?: string | Uint8Array;
-  /** This client's certificate, for brokers that ask for one; with `key`. */
+  /** The client certificate, for brokers that use mutual TLS. Requires `key`. */
   readonly cert?: string | Uint8Array;
   /** The private key of `cert`. */
   readonly key?: string | Uint8Array;
-  /** Host name in the brokers' certificates. Default: the host of each broker's address. */
+  /**
+   * The host name to expect in the brokers' certificates. Default: the host in each broker's
+   * address.
+   */
   readonly serverName?: string;
 }
 

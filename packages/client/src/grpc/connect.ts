@@ -31,21 +31,27 @@ import { channelSecurity, type ClientTls, hostOf, TLS_OPTIONS } from "./client-t
 import { grpcTransport } from "./grpc-connection.ts";
 import { stderrLogger } from "./stderr-logger.ts";
 
-/** Options of `connect`. */
+/** The options of {@link connect}. */
 export interface ConnectOptions extends ClientOptions {
   /**
-   * Receives what the client waits for and how it handles failures; a pino logger fits. Default:
+   * Receives the client's warnings and diagnostic messages. A pino logger works as it is. Default:
    * warnings go to stderr.
    */
   readonly logger?: Logger;
   /**
-   * Timestamp for records that are sent without one, in milliseconds since 1970. Default: the
-   * machine's clock.
+   * Returns the timestamp for records that are sent without one, in milliseconds since 1970.
+   * Default: the system clock.
    */
   readonly now?: () => number;
-  /** Encrypts; `true` trusts Node's authorities. Default: no encryption. */
+  /**
+   * Encrypts connections with TLS. `true` trusts the CA certificates that come with Node.js.
+   * Default: no encryption.
+   */
   readonly tls?: boolean | ClientTls;
-  /** Logs in. Default: the client is the user that its certificate names, or else `anonymous`. */
+  /**
+   * The credentials to authenticate with. Default: the user named in the client certificate, or
+   * else `anonymous`.
+   */
   readonly auth?: ClientAuth;
 }
 
@@ -85,8 +91,12 @@ export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
 };
 
 /**
- * Makes a client of the cluster that these brokers belong to. The first call dials; it rejects with
- * BROKER_NOT_AVAILABLE and the addresses when no broker answers. Throws INVALID_CONFIG.
+ * Creates a client for the cluster that the given brokers belong to. Create one per process, and
+ * close it when you are finished.
+ *
+ * This function returns immediately, and the first call on the client opens the connections. If no
+ * broker responds, that call rejects with BROKER_NOT_AVAILABLE. Invalid options throw
+ * INVALID_CONFIG.
  */
 export function connect(options: ConnectOptions): Stratalog {
   const logger = wholeLogger((options as Partial<ConnectOptions> | undefined)?.logger);

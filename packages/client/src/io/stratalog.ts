@@ -31,13 +31,19 @@ import { takeOptions } from "./take-options.ts";
 import { watchBrokers } from "./watch-brokers.ts";
 import { WeakMembers } from "./weak-members.ts";
 
-/** How a client reaches its cluster. */
+/** The basic options of a client. */
 export interface ClientOptions {
-  /** Client addresses of some brokers, "host:port"; the client learns the others from them. */
+  /**
+   * The "host:port" addresses of one or more brokers. The client discovers the other brokers
+   * through them.
+   */
   readonly brokers: readonly string[];
-  /** Name for the brokers' logs and descriptions of groups. Default "stratalog-client". */
+  /**
+   * A name for this client, shown in broker logs and in descriptions of consumer groups. Default:
+   * "stratalog-client".
+   */
   readonly clientId?: string;
-  /** Milliseconds that a request may take, retries included. Default 30,000. */
+  /** How long a request may take, including retries, in milliseconds. Default: 30,000. */
   readonly requestTimeoutMs?: number;
 }
 
@@ -52,8 +58,8 @@ const CONNECTION_OPTIONS = {
 };
 
 /**
- * A client of one cluster: makes producers, consumers, queues, streams, replays and admin. The
- * first call dials. Made by `connect`.
+ * A client of one cluster, created by {@link connect}. It creates producers, consumers, queues,
+ * event streams, replays and the admin API, which all share its connections.
  */
 export class Stratalog implements AsyncDisposable {
   readonly #scope: Scope;
@@ -65,6 +71,10 @@ export class Stratalog implements AsyncDisposable {
   readonly #consumers = new Set<ClientPart>();
   #closing: Promise<void> | undefined;
 
+  /**
+   * Creates a client with a custom environment, such as a simulated one. Applications use
+   * {@link connect} instead.
+   */
   constructor(environment: ClientEnvironment, options: ClientOptions) {
     this.#logger = environment.logger;
     this.#scope = new Scope("client", environment.timers);
@@ -82,8 +92,9 @@ export class Stratalog implements AsyncDisposable {
   }
 
   /**
-   * Makes a producer. Close it, or the client, so that every record is stored. One that the program
-   * drops without closing it is freed once its records are stored.
+   * Creates a producer. Close the producer or the client before your process exits, so that
+   * buffered records are sent. A producer that you drop without closing is garbage-collected once
+   * its records are stored.
    */
   producer<Key = unknown, Value = unknown>(
     options: ProducerOptions<Key, Value> = {},
@@ -93,7 +104,10 @@ export class Stratalog implements AsyncDisposable {
     return this.#keep(new Producer(this.#cluster, taken));
   }
 
-  /** Makes a consumer. It joins its group, or dials, when it is iterated or run. */
+  /**
+   * Creates a consumer. It connects and joins its group when you start to iterate over it or call
+   * `run`.
+   */
   consumer<Key = Uint8Array, Value = Uint8Array>(
     options: ConsumerOptions<Key, Value>,
   ): Consumer<Key, Value> {
@@ -105,7 +119,10 @@ export class Stratalog implements AsyncDisposable {
     return consumer;
   }
 
-  /** Adds jobs to a queue and works on them. It dials at the first call. */
+  /**
+   * Returns an object for adding jobs to an existing queue and for processing them. To create the
+   * queue itself, use `admin().createQueue`.
+   */
   queue<Key = Uint8Array, Value = Uint8Array>(
     options: QueueOptions<Key, Value>,
   ): Queue<Key, Value> {
@@ -113,14 +130,19 @@ export class Stratalog implements AsyncDisposable {
     return this.#keep(new Queue(this.#cluster, takeOptions(QUEUE_OPTIONS, options, this.#logger)));
   }
 
-  /** Reads and appends the events of entities, one stream for each key. It dials at the first call. */
+  /**
+   * Returns an object that uses a topic as an event store, with one stream of events for each key.
+   */
   stream<Event = unknown>(options: StreamOptions<Event, EventSerde<Event>>): EventStream<Event> {
     this.#scope.check();
     const taken = takeOptions(STREAM_OPTIONS, options, this.#logger);
     return this.#keep(new EventStream(this.#cluster, taken));
   }
 
-  /** Reads the existing records of a topic, then ends. Dials when it is iterated. */
+  /**
+   * Creates a replay, which reads the existing records of a topic and then ends. Reading starts
+   * when you iterate over it.
+   */
   replay<Key = Uint8Array, Value = Uint8Array>(
     options: ReplayOptions<Key, Value>,
   ): Replay<Key, Value> {
@@ -130,8 +152,9 @@ export class Stratalog implements AsyncDisposable {
   }
 
   /**
-   * Folds a topic into one state per key, starting from a snapshot if there is one. Resolves when
-   * the view has every record that was acknowledged before the call.
+   * Builds an in-memory view with one state for each key of a topic, starting from a snapshot if
+   * there is one. Resolves when the view includes every record that was acknowledged before the
+   * call.
    */
   async materialize<State, Key = Uint8Array, Value = Uint8Array>(
     options: MaterializeOptions<State, Key, Value>,
@@ -145,26 +168,26 @@ export class Stratalog implements AsyncDisposable {
     return view;
   }
 
-  /** Counters of this client since it was made. */
+  /** Returns this client's counters, counted since it was created. */
   metrics(): ClientMetrics {
     return this.#cluster.telemetry.metrics();
   }
 
-  /** Creates, changes and describes topics, groups and the cluster. */
+  /** Returns the API for managing topics, consumer groups, queues and the cluster. */
   admin(): Admin {
     this.#scope.check();
     return new Admin(this.#cluster);
   }
 
-  /** Manages users, rights, tokens and quotas. */
+  /** Returns the API for managing users, permissions, tokens and quotas. */
   access(): AccessAdmin {
     this.#scope.check();
     return new AccessAdmin(this.#cluster);
   }
 
   /**
-   * The connection to a broker, or without an id to one that answers, for tools that make calls of
-   * the protocol themselves. The client closes it.
+   * Returns a low-level connection, for tools that make gRPC calls themselves. Without `brokerId`,
+   * it connects to any broker that responds. The connection closes with the client.
    */
   async connection(
     options: { readonly brokerId?: number | undefined; readonly signal?: AbortSignal } = {},
@@ -182,17 +205,21 @@ export class Stratalog implements AsyncDisposable {
 
   /**
    * Shuts down gracefully. Workers and consumers stop taking new work. Running handlers and
-   * transactions may finish, and can still send. Then producers flush, and every socket closes.
+   * transactions may finish, and can still send records. Then producers flush, and all connections
+   * close.
    *
-   * With `timeoutMs` all of that takes at most about this long, whatever the brokers do, and
-   * handlers may use all but its last second, unless they have a `drainTimeoutMs`. Without it, job
-   * handlers get 1 second, record handlers 3, and transactions and unsent records 10 more.
+   * With `timeoutMs`, the whole shutdown takes at most about that long, even if the brokers are
+   * down. Handlers may use all but the last second, unless they have a shorter `drainTimeoutMs`.
+   * Without `timeoutMs`, job handlers get 1 second and record handlers get 3. Transactions and
+   * unsent records then get 10 more seconds.
+   *
    * Rejects with the first failure of a producer or consumer.
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     return closeChecked(options, this.#logger, (ms) => (this.#closing ??= this.#close(ms)));
   }
 
+  /** Calls `close` at the end of an `await using` block. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }

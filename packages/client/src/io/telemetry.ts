@@ -2,63 +2,87 @@ import { channel, type Channel } from "node:diagnostics_channel";
 import type { CodedError } from "@stratalog/base";
 import type { TopicPartition } from "../core/topic-partition.ts";
 
-/** Counters of a client since it was made. */
+/** The counters of a client, counted since it was created. */
 export interface ClientMetrics {
-  /** Records, batches and bytes of batches (compressed) that were stored. */
+  /** The number of records that the brokers have acknowledged. */
   readonly recordsStored: number;
+  /** The number of batches that the brokers have acknowledged. */
   readonly batchesStored: number;
+  /** The size of the acknowledged batches, in bytes after compression. */
   readonly bytesStored: number;
-  /** Records that were given up; their callers got an error. */
+  /** The number of records whose send failed permanently. */
   readonly recordsGivenUp: number;
-  /** Repeated sends of batches, after lost answers or leader changes. */
+  /**
+   * How many times a batch was sent again, for example after a lost response or a leader change.
+   */
   readonly batchesRetried: number;
-  /** Records, batches and bytes of batches (compressed) that consumers and replays received. */
+  /** The number of records that consumers and replays have received. */
   readonly recordsFetched: number;
+  /** The number of batches that consumers and replays have received. */
   readonly batchesFetched: number;
+  /** The size of the received batches, in bytes before decompression. */
   readonly bytesFetched: number;
-  /** Commits that were stored. */
+  /** The number of successful offset commits. */
   readonly commits: number;
-  /** Partitions that were assigned to this client's consumers, and revoked from them or lost. */
+  /** How many times a partition was assigned to one of this client's consumers. */
   readonly partitionsAssigned: number;
+  /** How many times one of this client's consumers gave up or lost a partition. */
   readonly partitionsRevoked: number;
 }
 
-/** Message on `stratalog:client:stored`: a batch is stored as its `acks` say. */
+/** Published on the diagnostics channel `stratalog:client:stored` when a batch is acknowledged. */
 export interface StoredEvent extends TopicPartition {
+  /** The offset of the batch's first record. */
   readonly baseOffset: number;
+  /** The number of records in the batch. */
   readonly recordCount: number;
+  /** The size of the batch, in bytes after compression. */
   readonly sizeBytes: number;
-  /** Number of sends. */
+  /** How many times the batch was sent. */
   readonly attempts: number;
-  /** From the batch's first record to its answer. */
+  /** The time from the batch's first record to its acknowledgement, in milliseconds. */
   readonly durationMs: number;
 }
 
-/** Message on `stratalog:client:given-up`: a batch's records were given up. */
+/**
+ * Published on the diagnostics channel `stratalog:client:given-up` when a batch fails permanently.
+ */
 export interface GivenUpEvent extends TopicPartition {
+  /** The number of records in the batch. */
   readonly recordCount: number;
+  /** Why the batch failed. */
   readonly error: CodedError;
 }
 
-/** Message on `stratalog:client:fetched`: a batch is about to be read. */
+/** Published on the diagnostics channel `stratalog:client:fetched` before a batch is read. */
 export interface FetchedEvent extends TopicPartition {
+  /** The number of records to read. */
   readonly recordCount: number;
+  /** The size of the batch, in bytes before decompression. */
   readonly sizeBytes: number;
-  /** Offset of the first record to read. */
+  /** The offset of the first record to read. */
   readonly offset: number;
 }
 
-/** Message on `stratalog:client:committed`: a group's offsets are stored. */
+/** Published on the diagnostics channel `stratalog:client:committed` when offsets are committed. */
 export interface CommittedEvent {
+  /** The name of the consumer group. */
   readonly group: string;
+  /** The committed offset of each partition. */
   readonly offsets: readonly (TopicPartition & { readonly offset: number })[];
 }
 
-/** Message on `stratalog:client:assigned` and `stratalog:client:revoked`. */
+/**
+ * Published on the diagnostics channels `stratalog:client:assigned` and `stratalog:client:revoked`.
+ */
 export interface RebalanceEvent {
+  /** The name of the consumer group. */
   readonly group: string;
+  /** The partitions that were assigned or revoked. */
   readonly partitions: readonly TopicPartition[];
-  /** "lost": another member may own them already. */
+  /**
+   * "moved" for an orderly handover, or "lost" if another member may already own the partitions.
+   */
   readonly reason: "moved" | "lost";
 }
 

@@ -15,11 +15,11 @@ const AFTER_NAME = "\u0000";
 const AFTER_ALL_KEYS = "\u0001";
 
 /**
- * Keeps snapshots in a LevelDB directory, each save in one synced batch, each value with its own
- * checksum. One process at a time.
+ * A snapshot store in a LevelDB directory, opened by {@link openLevelSnapshotStore}. Each save is
+ * one atomic write with fsync, and each value has a checksum. Only one process can use the
+ * directory at a time.
  *
- *   h!<name>              header
- *   s!<name>\0<key>       state of a key
+ * A view's header is stored under `h!<name>`, and the state of each key under `s!<name>\0<key>`.
  */
 export class LevelSnapshotStore implements SnapshotStore, AsyncDisposable {
   readonly #database: Database;
@@ -29,6 +29,7 @@ export class LevelSnapshotStore implements SnapshotStore, AsyncDisposable {
     this.#database = database;
   }
 
+  /** Returns the latest snapshot with this name, or undefined if there is none. */
   async load(name: string): Promise<StoredSnapshot | undefined> {
     const header = await this.#database.get(headerKey(name));
     if (header !== undefined) {
@@ -39,6 +40,7 @@ export class LevelSnapshotStore implements SnapshotStore, AsyncDisposable {
     return undefined;
   }
 
+  /** Applies a change to a snapshot atomically. */
   async save(name: string, change: SnapshotChange): Promise<void> {
     await this.#database.batch(
       [
@@ -52,6 +54,7 @@ export class LevelSnapshotStore implements SnapshotStore, AsyncDisposable {
     );
   }
 
+  /** Deletes the snapshot with this name. */
   async clear(name: string): Promise<void> {
     // The header goes first: without it the states are ignored.
     await this.#database.batch([{ type: "del", key: headerKey(name) }], { sync: true });
@@ -63,6 +66,7 @@ export class LevelSnapshotStore implements SnapshotStore, AsyncDisposable {
     await this.#database.close();
   }
 
+  /** Calls `close` at the end of an `await using` block. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
@@ -76,8 +80,9 @@ export class LevelSnapshotStore implements SnapshotStore, AsyncDisposable {
 }
 
 /**
- * Opens a directory for snapshots and creates it if needed. DIRECTORY_IN_USE while another process
- * has it open, DIRECTORY_UNUSABLE when it cannot be used.
+ * Opens a snapshot store in a directory, and creates the directory if necessary. It needs the
+ * `level` package. Rejects with DIRECTORY_IN_USE if another process has the directory open, and
+ * with DIRECTORY_UNUSABLE if it cannot be read or written.
  */
 export async function openLevelSnapshotStore(directory: string): Promise<LevelSnapshotStore> {
   const database: Database = new Level(directory, { keyEncoding: "view", valueEncoding: "view" });

@@ -1,4 +1,4 @@
-/** The codecs of the format. This package reads all of them, and writes all but snappy. */
+/** The compression codecs of a batch. All of them can be read, and all but snappy written. */
 export type Compression = "none" | "gzip" | "snappy" | "lz4" | "zstd";
 
 /** The attribute bits with the number of the codec. */

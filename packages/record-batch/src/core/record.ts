@@ -1,6 +1,8 @@
-/** A named value of a record. Names may repeat; the order is kept. */
+/** A header of a record. Headers keep their order, and a name may occur more than once. */
 export interface RecordHeader {
+  /** The name of the header. */
   readonly key: string;
+  /** The value of the header, as bytes. */
   readonly value: Uint8Array | null;
 }
 

@@ -4,7 +4,7 @@ import type { OptionSetOf } from "./option-check.ts";
 import { numberFrom, type OptionKind, signal } from "./option-kind.ts";
 
 interface SignalOptions {
-  /** Ends the wait with ABORTED. */
+  /** Aborting this signal makes the call reject with ABORTED. */
   readonly signal?: AbortSignal | undefined;
 }
 

@@ -2,11 +2,11 @@ import { nearestName } from "@stratalog/base";
 import { flag, orForms } from "./option-kind.ts";
 import { plainName } from "./plain-name.ts";
 
-/** Options of a call that can check a change without making it. */
+/** The options of a call that can check a change without making it. */
 export interface DryRunOptions {
-  /** Checks the request and changes nothing. Default false. */
+  /** Checks the request without changing anything. Default: false. */
   readonly dryRun?: boolean | undefined;
-  /** Another name for `dryRun`. Default false. */
+  /** An alias of `dryRun`. Default: false. */
   readonly validateOnly?: boolean | undefined;
 }
 

@@ -1,7 +1,11 @@
-/** Why an attempt failed. Brokers keep 64 bytes of the code and 200 of the message. */
+/** Why an attempt at a job failed. */
 export interface JobError {
-  /** For filters; may be empty. A queue's own are LOCK_EXPIRED, INVALID_HEADER and UNREADABLE. */
+  /**
+   * A code that you can filter jobs by, cut to 64 bytes. It may be empty. The queue itself uses
+   * LOCK_EXPIRED, INVALID_HEADER and UNREADABLE.
+   */
   readonly code: string;
+  /** The error message, cut to 200 bytes. */
   readonly message: string;
 }
 

@@ -36,6 +36,7 @@ import type {
   UserDescription,
 } from "./access-types.ts";
 
+/** How the cluster applies access control: "open", "report" or "enforce". */
 type AccessMode = AccessDescription["mode"];
 /** The methods that `ValidateAccessChange` can check. */
 type ChangeMethod = Exclude<keyof MethodRequest<"AccessService", "validateAccessChange">, "change">;
@@ -46,18 +47,25 @@ const PAGES_MAX = 100;
 const READS: readonly PropertyKey[] = ["describeAccess", "describeUser", "listUsers"];
 
 /**
- * Manages users, rights, tokens, quotas and the mode. Outside mode "open" that takes an
- * administrator, except where a method says otherwise. A change resolves when the brokers in reach
- * have it. With `dryRun` it is checked and not made. Made by `Stratalog.access`.
+ * Manages users, permissions, tokens, quotas and the access mode. Created by
+ * {@link Stratalog.access}.
+ *
+ * Unless the cluster is in "open" mode or a method says otherwise, the caller must be an
+ * administrator. A change resolves once all reachable brokers have it. With `dryRun`, the change is
+ * checked but not made.
  */
 export class AccessAdmin {
   readonly #cluster: Cluster;
 
+  /** Use {@link Stratalog.access} instead of calling this. */
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
   }
 
-  /** The mode, and who this client is. Every user may ask. */
+  /**
+   * Returns the access mode and the user that this client is authenticated as. Any user may call
+   * it.
+   */
   async describe(options: AdminCallOptions = {}): Promise<AccessDescription> {
     const { signal } = takeRead(this.#cluster, ACCESS_OPTIONS.describe, options);
     const { mode, user, credential, defaultQuota } = await this.#call("describeAccess", {}, signal);
@@ -70,13 +78,13 @@ export class AccessAdmin {
     };
   }
 
-  /** Which users the brokers have refused or slowed, or would refuse in mode "enforce". */
+  /** Returns which users the brokers have denied or throttled, or would deny in "enforce" mode. */
   async describeActivity(options: AdminCallOptions = {}): Promise<AccessActivity> {
     const { signal } = takeRead(this.#cluster, ACCESS_OPTIONS.describeActivity, options);
     return await gatherActivity(this.#cluster, signal);
   }
 
-  /** Creates the first administrator of an open cluster, and goes to mode "report". */
+  /** Creates the first administrator of an open cluster, and switches to "report" mode. */
   async init(admin: Omit<NewUser, "grants">, options: AdminChangeOptions = {}): Promise<void> {
     const { name, password } = this.#checked(NEW_USER_OPTIONS, admin);
     const change = takeChange(this.#cluster, ACCESS_OPTIONS.init, options, admin);
@@ -85,8 +93,9 @@ export class AccessAdmin {
   }
 
   /**
-   * Sets the mode. "enforce" rejects with INVALID_CONFIG while a client could pose as a broker on
-   * the peer port, unless `trustPeerNetwork` says that only brokers reach it.
+   * Sets the access mode. Switching to "enforce" rejects with INVALID_CONFIG if a client could
+   * impersonate a broker on the peer port. Pass `trustPeerNetwork` if only brokers can reach that
+   * port.
    */
   async setMode(
     mode: AccessMode,
@@ -97,7 +106,7 @@ export class AccessAdmin {
     await this.#change("setAccessMode", { mode, trustPeerNetwork }, change);
   }
 
-  /** Creates a user. Rejects with USER_ALREADY_EXISTS. */
+  /** Creates a user. Rejects with USER_ALREADY_EXISTS if the name is taken. */
   async createUser(user: NewUser, options: AdminChangeOptions = {}): Promise<void> {
     const [wanted, rest] = gatherSettings(NEW_USER_OPTIONS, user, options);
     const { name, password, grants = [] } = this.#checked(NEW_USER_OPTIONS, wanted);
@@ -106,7 +115,7 @@ export class AccessAdmin {
     await this.#change("changeUser", { name, create: true, verifiers, granted: grants }, change);
   }
 
-  /** All users, by name. */
+  /** Lists all users, sorted by name. */
   async listUsers(options: AdminCallOptions = {}): Promise<readonly UserDescription[]> {
     const { signal } = takeRead(this.#cluster, ACCESS_OPTIONS.listUsers, options);
     const users: UserDescription[] = [];
@@ -118,7 +127,10 @@ export class AccessAdmin {
     throw new CodedError("INTERNAL", `the list of users does not end after ${PAGES_MAX} pages`);
   }
 
-  /** One user, by default the client's own, which every user may see. Rejects with USER_NOT_FOUND. */
+  /**
+   * Describes a user. Without a name, it describes the caller, which any user may do. Rejects with
+   * USER_NOT_FOUND if there is no such user.
+   */
   async describeUser(name?: string, options: AdminCallOptions = {}): Promise<UserDescription> {
     const { signal } = takeRead(this.#cluster, ACCESS_OPTIONS.describeUser, options);
     const { user } = await this.#call("describeUser", { name }, signal);
@@ -126,8 +138,8 @@ export class AccessAdmin {
   }
 
   /**
-   * Replaces a password, and ends all log-ins by the old one, also this client's. Users who logged
-   * in by password may set their own.
+   * Replaces a user's password. This ends all sessions that used the old password, including this
+   * client's. Users who authenticated with a password may change their own.
    */
   async setPassword(
     name: string,
@@ -138,25 +150,30 @@ export class AccessAdmin {
     await this.#change("changeUser", { name, verifiers: await passwordToWire(password) }, change);
   }
 
-  /** Ends a user's log-ins and refuses new ones. Its rights and credentials stay. */
+  /**
+   * Ends a user's sessions and rejects new ones. The user's permissions and credentials are kept.
+   */
   async disableUser(name: string, options: AdminChangeOptions = {}): Promise<void> {
     const change = takeChange(this.#cluster, ACCESS_OPTIONS.disableUser, options);
     await this.#change("changeUser", { name, enabled: false }, change);
   }
 
-  /** Lets a disabled user log in again. */
+  /** Allows a disabled user to authenticate again. */
   async enableUser(name: string, options: AdminChangeOptions = {}): Promise<void> {
     const change = takeChange(this.#cluster, ACCESS_OPTIONS.enableUser, options);
     await this.#change("changeUser", { name, enabled: true }, change);
   }
 
-  /** Deletes a user with its rights, tokens and quota. Rejects with LAST_ADMINISTRATOR. */
+  /**
+   * Deletes a user, including the permissions, tokens and quota. Rejects with LAST_ADMINISTRATOR if
+   * no administrator would be left.
+   */
   async deleteUser(name: string, options: AdminChangeOptions = {}): Promise<void> {
     const change = takeChange(this.#cluster, ACCESS_OPTIONS.deleteUser, options);
     await this.#change("deleteUser", { name }, change);
   }
 
-  /** Adds rights. Those of "anonymous" hold for clients without a log-in. */
+  /** Grants permissions to a user. Those of "anonymous" apply to unauthenticated clients. */
   async grant(
     name: string,
     grants: readonly UserGrant[],
@@ -166,7 +183,10 @@ export class AccessAdmin {
     await this.#change("changeUser", { name, granted: checkedGrants(grants) }, change);
   }
 
-  /** Takes rights away, exactly as they were granted. One that the user lacks is ignored. */
+  /**
+   * Revokes permissions, which must match exactly how they were granted. A permission that the user
+   * does not have is ignored.
+   */
   async revoke(
     name: string,
     grants: readonly UserGrant[] | "all",
@@ -177,7 +197,10 @@ export class AccessAdmin {
     await this.#change("changeUser", { name, ...loss }, change);
   }
 
-  /** Creates a token with its user's rights. Users who logged in by password may create their own. */
+  /**
+   * Creates a token that has the permissions of its user. Users who authenticated with a password
+   * may create their own tokens.
+   */
   async createToken(wanted: NewToken = {}, options: AdminCallOptions = {}): Promise<CreatedToken> {
     const [settings, rest] = gatherSettings(NEW_TOKEN_OPTIONS, wanted, options);
     const { user, label, lifetimeMs } = this.#checked(NEW_TOKEN_OPTIONS, settings);
@@ -186,13 +209,18 @@ export class AccessAdmin {
     return { ...tokenFromWire(present(entry ?? undefined, "the answer has an entry")), token };
   }
 
-  /** Revokes a token by its id. Users may revoke their own. Rejects with TOKEN_NOT_FOUND. */
+  /**
+   * Revokes a token by its id. Users may revoke their own tokens. Rejects with TOKEN_NOT_FOUND if
+   * there is no such token.
+   */
   async revokeToken(id: string, options: AdminChangeOptions = {}): Promise<void> {
     const change = takeChange(this.#cluster, ACCESS_OPTIONS.revokeToken, options);
     await this.#change("revokeToken", { id }, change);
   }
 
-  /** Changes limits of a user, or with the name "default" those of users without their own. */
+  /**
+   * Changes a user's quota. The name "default" sets the quota for users who have none of their own.
+   */
   async setQuota(
     name: string,
     limits: UserQuota & DryRunOptions,

@@ -2,110 +2,127 @@ import type { DryRunOptions } from "../../core/options/dry-run.ts";
 
 export type * from "./topic-change-types.ts";
 
-/** One partition of a described topic. */
+/** One partition of a topic. */
 export interface PartitionDescription {
-  /** Number of the partition, from 0. */
+  /** The number of the partition, counted from 0. */
   readonly partition: number;
-  /** Broker that leads it; undefined while it has no leader. */
+  /** The id of the leading broker, or undefined while the partition has no leader. */
   readonly leader: number | undefined;
-  /** Grows with every leader; 0 before the first one. */
+  /** A number that increases with each new leader. It is 0 before the first election. */
   readonly leaderEpoch: number;
-  /** Brokers that hold it, the preferred leader first. During a move the old and the new ones. */
+  /**
+   * The ids of the brokers that hold the partition, with the preferred leader first. During a move,
+   * it includes both the old and the new brokers.
+   */
   readonly replicas: readonly number[];
-  /** Present while its replicas change. */
+  /** Present while the partition's replicas are being changed. */
   readonly move?: PartitionMove;
 }
 
-/** A change of a partition's replicas that is under way. */
+/** A change of a partition's replicas that is in progress. */
 export interface PartitionMove {
-  /** As in `Repair`. */
+  /** Why the replicas are changing. It has the same values as {@link Repair.reason}. */
   readonly reason: string;
-  /** Its brokers before the change. */
+  /** The partition's brokers before the change. */
   readonly before: readonly number[];
-  /** Its brokers after the change, the preferred leader first. */
+  /** The partition's brokers after the change, with the preferred leader first. */
   readonly after: readonly number[];
 }
 
-/** One effective configuration value. */
+/** The effective value of one topic setting. */
 export interface ConfigValue {
+  /** The name of the setting. */
   readonly name: string;
-  /** Always text; in the unit that its name ends with. */
+  /** The value as a string, in the unit that the setting's name ends with. */
   readonly value: string;
-  /** "topic": set for this topic. "default": the cluster's default. */
+  /** "topic" if the value is set for this topic, or "default" if it is the cluster's default. */
   readonly source: "default" | "topic";
 }
 
-/** Everything about a topic. */
+/** A topic with its partitions and settings. */
 export interface TopicDescription {
+  /** The name of the topic. */
   readonly name: string;
-  /** A UUID; a topic that is deleted and created again gets another one. */
+  /** The topic's UUID. A topic that is deleted and created again gets a new one. */
   readonly topicId: string;
-  /** Whether the cluster uses it internally. */
+  /** True for a topic that the cluster uses for its own data. */
   readonly isInternal: boolean;
-  /** Brokers that hold each partition. */
+  /** How many brokers hold each partition. */
   readonly replicationFactor: number;
-  /** By number. */
+  /** The partitions, sorted by number. */
   readonly partitions: readonly PartitionDescription[];
-  /** Every effective value, by name. */
+  /** The effective value of every setting, sorted by name. */
   readonly config: readonly ConfigValue[];
 }
 
 /** The result of `createTopic`. */
 export interface CreatedTopic extends TopicDescription {
-  /** False when the topic existed before. */
+  /** False if the topic already existed. */
   readonly isNew: boolean;
 }
 
-/** One listed topic. */
+/** A topic in the result of `listTopics`. */
 export interface TopicSummary {
+  /** The name of the topic. */
   readonly name: string;
-  /** A UUID; a topic that is deleted and created again gets another one. */
+  /** The topic's UUID. A topic that is deleted and created again gets a new one. */
   readonly topicId: string;
-  /** Whether the cluster uses it internally. */
+  /** True for a topic that the cluster uses for its own data. */
   readonly isInternal: boolean;
+  /** The number of partitions. */
   readonly partitionCount: number;
+  /** How many brokers hold each partition. */
   readonly replicationFactor: number;
 }
 
 /** A connection of a Kafka client that uses a topic. */
 export interface TopicClient {
-  /** Name that its configuration gives it; may be empty. */
+  /** The client id from the client's configuration. It may be empty. */
   readonly clientId: string;
+  /** The client's network address. */
   readonly address: string;
-  /** For example "apache-kafka-java"; empty when the client does not tell. */
+  /**
+   * The client library, such as "apache-kafka-java". It is empty if the client does not report it.
+   */
   readonly softwareName: string;
+  /** The version of the client library. */
   readonly softwareVersion: string;
-  /** The broker that it is connected to. */
+  /** The id of the broker that the client is connected to. */
   readonly brokerId: number;
 }
 
 /** One broker of the cluster. */
 export interface BrokerDescription {
-  /** Its `node.id`. */
+  /** The broker's `node.id`. */
   readonly brokerId: number;
-  /** "host:port" for clients; empty when it has no listener for them. */
+  /** The "host:port" address for clients. It is empty if the broker has no client listener. */
   readonly address: string;
-  /** Its configured rack; empty for none. */
+  /** The broker's `rack` setting, or an empty string. */
   readonly rack: string;
-  /** Its setting `machine`, else the host of its peer listener; absent from brokers before 0.3.0. */
+  /**
+   * The broker's `machine` setting, or else the host of its peer listener. Brokers before 0.3.0 do
+   * not send it.
+   */
   readonly machine?: string;
-  /** True when the controller considers the broker dead. */
+  /** True if the controller considers the broker to be down. */
   readonly isFenced: boolean;
-  /** Partitions that it leads. */
+  /** How many partitions the broker leads. */
   readonly leaderCount: number;
-  /** Partitions that it holds. */
+  /** How many partitions the broker holds a replica of. */
   readonly replicaCount: number;
-  /** Whether it votes in elections of the controller. */
+  /** True if the broker votes in controller elections. */
   readonly isControllerVoter: boolean;
-  /** Until when it is drained, in milliseconds since 1970; absent when it is not. */
+  /**
+   * When the broker's drain ends, in milliseconds since 1970. It is absent if there is no drain.
+   */
   readonly drainedUntilMs?: number;
-  /** True while it is being decommissioned. */
+  /** True while the broker is being decommissioned. */
   readonly isLeaving?: boolean;
-  /** True when it was replaced and has not joined with a new data directory yet. */
+  /** True if the broker was replaced and has not yet rejoined with a new data directory. */
   readonly isReplaced?: boolean;
-  /** True when its disk has no room for more replicas. */
+  /** True if the broker's disk has no room for more replicas. */
   readonly isFull?: boolean;
-  /** Its advertised addresses, "peer" among them; none from a broker of the first release. */
+  /** The broker's advertised addresses, including "peer". Brokers of 0.1.0 do not send them. */
   readonly listeners?: readonly {
     readonly name: string;
     readonly host: string;
@@ -113,39 +130,51 @@ export interface BrokerDescription {
   }[];
 }
 
-/** One of several machines that has at least half of the replicas of groups with three or more. */
+/**
+ * A machine whose failure would stop partitions or the controller, because it holds at least half
+ * of their three or more replicas. Only clusters on several machines report this.
+ */
 export interface MachineRisk {
+  /** The name of the machine. */
   readonly machine: string;
-  /** Number of those groups: the controller, and partitions that the user may see. */
+  /**
+   * How many Raft groups are affected: the controller, and the partitions that the user may see.
+   */
   readonly groupCount: number;
-  /** Up to five of them, as "controller" or "orders/3". */
+  /** Up to five of the affected groups, such as "controller" or "orders/3". */
   readonly names: readonly string[];
 }
 
-/** The cluster. */
+/** The brokers and the size of a cluster. */
 export interface ClusterDescription {
-  /** A UUID, chosen when the cluster was formed. */
+  /** The UUID that the cluster was given when it formed. */
   readonly clusterId: string;
-  /** Broker that is the controller; undefined while the cluster has none. */
+  /** The id of the broker that is the controller, or undefined while there is none. */
   readonly controller: number | undefined;
-  /** All brokers that have registered and were not decommissioned, by number. */
+  /** All registered brokers that have not been decommissioned, sorted by id. */
   readonly brokers: readonly BrokerDescription[];
-  /** Numbers of decommissioned brokers that have not joined again. */
+  /** The ids of decommissioned brokers that have not joined again. */
   readonly removedBrokers?: readonly number[];
-  /** Machines whose loss would stop partitions or the controller; absent when there are none. */
+  /**
+   * The machines whose failure would stop partitions or the controller. It is absent if there are
+   * none.
+   */
   readonly machineRisks?: readonly MachineRisk[];
+  /** The number of topics. */
   readonly topicCount: number;
+  /** The number of partitions. */
   readonly partitionCount: number;
 }
 
 /** Which offsets to look up. */
 export interface OffsetLookup {
+  /** The name of the topic. */
   readonly topic: string;
-  /** Default: all. */
+  /** The partitions to look up. Default: all. */
   readonly partitions?: readonly number[];
   /**
-   * The log's start or end, or the first record at or after a time; the end if no record is that
-   * late.
+   * The start, the end, or the first record at or after a time. If no record is that recent, a time
+   * gives the end.
    */
   readonly at: "earliest" | "latest" | { readonly timestamp: number | Date };
 }
@@ -153,116 +182,138 @@ export interface OffsetLookup {
 /** Which records of a topic to delete. */
 export interface DeleteRecordsOptions extends AdminChangeOptions {
   /**
-   * All records so far, those below an offset, or those before the first one at or after a time.
+   * What to delete: all current records ("latest"), the records below an offset, or those before
+   * the first record at or after a time.
    */
   readonly before:
     | "latest"
     | { readonly offset: bigint | number }
     | { readonly timestamp: number | Date };
-  /** Partitions in which records are deleted. Default: all. */
+  /** The partitions to delete records from. Default: all. */
   readonly partitions?: readonly number[];
-  /** One partition, in place of `partitions`. */
+  /** A single partition, instead of `partitions`. */
   readonly partition?: number;
 }
 
-/** An offset that was looked up. */
+/** An offset in one partition. */
 export interface PartitionOffset {
+  /** The name of the topic. */
   readonly topic: string;
+  /** The number of the partition, counted from 0. */
   readonly partition: number;
-  /** The next record to read. */
+  /** The offset of the next record to read. */
   readonly offset: bigint;
 }
 
 /** An offset that a group has committed. */
 export interface CommittedOffset extends PartitionOffset {
-  /** Text that was committed with it; empty for none. */
+  /** The string that was committed with the offset. It may be empty. */
   readonly metadata: string;
 }
 
-/** One listed group. */
+/** A consumer group in the result of `listGroups`. */
 export interface GroupSummary {
+  /** The name of the consumer group. */
   readonly groupId: string;
   /** "empty", "assigning", "reconciling" or "stable". */
   readonly state: string;
+  /** The number of members. */
   readonly memberCount: number;
-  /** Broker that coordinates it. */
+  /** The id of the broker that coordinates the group. */
   readonly coordinator: number;
 }
 
-/** Partitions of one topic. */
+/** Some partitions of one topic. */
 export interface TopicPartitions {
+  /** The name of the topic. */
   readonly topic: string;
+  /** The numbers of the partitions. */
   readonly partitions: readonly number[];
 }
 
-/** One member of a group. */
+/** One member of a consumer group. */
 export interface GroupMember {
-  /** A UUID, chosen by the consumer. */
+  /** The UUID that the consumer chose for itself. */
   readonly memberId: string;
-  /** Static name; empty for none. */
+  /** The member's static name, or an empty string. */
   readonly instanceId: string;
-  /** Name of its client. */
+  /** The `clientId` of the member's client. */
   readonly clientId: string;
-  /** Address of its connection; empty while it has none. */
+  /** The network address of the member. It is empty while the member is not connected. */
   readonly clientAddress: string;
-  /** The group epoch that it has applied; equal to the group's once the member is reconciled. */
+  /**
+   * The group epoch that the member has reached. It equals the group's once the member has finished
+   * the rebalance.
+   */
   readonly memberEpoch: number;
-  /** Topics that it subscribes to. */
+  /** The topics that the member subscribes to. */
   readonly topics: readonly string[];
-  /** It also subscribes to topics whose names begin with one of these. */
+  /** The prefixes of further topics that the member subscribes to. */
   readonly topicPrefixes: readonly string[];
-  /** Partitions that it owns now. */
+  /** The partitions that the member has now. */
   readonly owned: readonly TopicPartitions[];
-  /** Partitions that it should own. */
+  /** The partitions that the member will have when the rebalance is complete. */
   readonly target: readonly TopicPartitions[];
-  /** Milliseconds until its session times out; 0 from an older broker. */
+  /** The time until the member's session expires, in milliseconds. Older brokers send 0. */
   readonly expiresInMs: number;
 }
 
-/** Everything about a group. */
+/** A consumer group with its members and offsets. */
 export interface GroupDescription {
+  /** The name of the consumer group. */
   readonly groupId: string;
   /** "empty", "assigning", "reconciling" or "stable". */
   readonly state: string;
-  /** Grows with every change of members, subscriptions or partition counts. */
+  /** A number that increases whenever members, subscriptions or partition counts change. */
   readonly groupEpoch: number;
-  /** "uniform" or "range". */
+  /** The strategy for distributing partitions: "uniform" or "range". */
   readonly assignor: string;
-  /** Broker that coordinates it. */
+  /** The id of the broker that coordinates the group. */
   readonly coordinator: number;
-  /** By id. */
+  /** The members, sorted by id. */
   readonly members: readonly GroupMember[];
-  /** Committed offsets: the next record to read. */
+  /** The committed offsets. Each is the offset of the next record to read. */
   readonly offsets: readonly CommittedOffset[];
 }
 
-/** The oldest open transaction of a partition, which readers wait for. */
+/** The oldest open transaction of a partition. Readers cannot get past it until it ends. */
 export interface HoldingTransaction {
-  /** Its first offset, which is the partition's stable offset. */
+  /** The transaction's first offset, which is the partition's stable offset. */
   readonly offset: bigint;
+  /** The numeric id that the cluster gave the producer. */
   readonly producerId: number;
-  /** Undefined for a user who may not describe it, and for a second after an election. */
+  /**
+   * The transactional id. It is undefined if the user may not describe it, and for a second after
+   * an election.
+   */
   readonly transactionalId: string | undefined;
-  /** In milliseconds since 1970; undefined for a second after an election. */
+  /**
+   * When the transaction began, in milliseconds since 1970. It is undefined for a second after an
+   * election.
+   */
   readonly openedAtMs: number | undefined;
 }
 
 /** How far behind a group is in one partition. */
 export interface GroupLag {
+  /** The name of the topic. */
   readonly topic: string;
+  /** The number of the partition, counted from 0. */
   readonly partition: number;
-  /**
-   * Member that owns the partition, and the name of its client; undefined while it has no owner.
-   */
+  /** The member that owns the partition, or undefined if it has no owner. */
   readonly memberId: string | undefined;
+  /** The `clientId` of that member, or undefined if the partition has no owner. */
   readonly clientId: string | undefined;
-  /** Offset of the next record to read; undefined when nothing is committed. */
+  /** The offset of the next record to read, or undefined if nothing is committed. */
   readonly committed: bigint | undefined;
-  /** End of the partition, confirmed by its quorum; undefined when its leader did not answer. */
+  /**
+   * The end offset of the partition, confirmed by a majority of its replicas. It is undefined if
+   * the leader did not respond.
+   */
   readonly end: bigint | undefined;
   /**
-   * Offsets from `committed` to `end`, or to an open transaction that the group must wait for.
-   * Undefined when either is.
+   * The number of offsets from `committed` to `end`, or to an open transaction that the group must
+   * wait for. It is undefined if `committed` or `end` is.
    */
   readonly lag: bigint | undefined;
   /** The partition's oldest open transaction, if it has one. */
@@ -270,9 +321,9 @@ export interface GroupLag {
 }
 
 /**
- * Where a group continues: the log's start or end, an offset, the first record at or after a time
- * (milliseconds since 1970 or a Date), or the committed offset plus `shift`, which may be negative.
- * "latest" lies before the open transactions, so that the group gets each of them whole.
+ * Where to reset a group's offsets to: the start, the end, an offset, the first record at or after
+ * a time, or the committed offset plus `shift`, which may be negative. "latest" stops before open
+ * transactions, so that the group receives each of them completely.
  */
 export type ResetPoint =
   | "earliest"
@@ -281,17 +332,19 @@ export type ResetPoint =
   | { readonly timestamp: number | Date }
   | { readonly shift: number };
 
-/** Which offsets of a group to set, and their new place. */
+/** Which offsets of a group to reset, and where to. */
 export interface OffsetResetOptions extends AdminChangeOptions {
-  /** Where the group continues. */
+  /** Where the group continues reading. */
   readonly to: ResetPoint;
-  /** Topics whose offsets are set. Default: every partition for which the group has an offset. */
+  /**
+   * The topics whose offsets are reset. Default: every partition for which the group has an offset.
+   */
   readonly topics?: readonly string[];
-  /** One topic, in place of `topics`. */
+  /** A single topic, instead of `topics`. */
   readonly topic?: string;
-  /** Partitions of the one topic named. Default: all. */
+  /** The partitions to reset. Requires exactly one topic. Default: all. */
   readonly partitions?: readonly number[];
-  /** One partition, in place of `partitions`. */
+  /** A single partition, instead of `partitions`. */
   readonly partition?: number;
 }
 
@@ -300,77 +353,82 @@ export interface ResetRequest extends OffsetResetOptions {
   readonly groupId: string;
 }
 
-/** The change of a reset, or of a planned one, in one partition. */
+/** What a reset changes, or would change, in one partition. */
 export interface PartitionReset {
+  /** The name of the topic. */
   readonly topic: string;
+  /** The number of the partition, counted from 0. */
   readonly partition: number;
-  /** The committed offset before the reset; undefined for none. */
+  /** The committed offset before the reset, or undefined if there was none. */
   readonly from: bigint | undefined;
-  /** The new offset, always within the partition's range. */
+  /** The new offset. It is always within the partition's range. */
   readonly to: bigint;
-  /** Offsets from the new one to the end, or to an open transaction. */
+  /** The number of offsets from the new one to the end, or to an open transaction. */
   readonly lag: bigint;
 }
 
-/** Options of a call that changes something, and can check the change without making it. */
+/** The options of an admin call that changes something and supports a dry run. */
 export interface AdminChangeOptions extends AdminCallOptions, DryRunOptions {}
 
-/** How a call may be aborted. */
+/** The options that every admin call accepts. */
 export interface AdminCallOptions {
-  /** Ends the wait with ABORTED; the request may still take effect. */
+  /** Aborting this signal makes the call reject with ABORTED. The request may still take effect. */
   readonly signal?: AbortSignal;
 }
 
-/** The cluster's feature level, which decides what is stored and sent. */
+/** The state of a cluster upgrade. */
 export interface UpgradeDescription {
+  /** The cluster's feature level, which decides the formats that brokers store and send. */
   readonly featureLevel: number;
-  /** Whether the next level begins only on command. */
+  /** True if the feature level only rises when an operator finishes the upgrade. */
   readonly isHeld: boolean;
   /**
-   * When the next level begins by itself, in milliseconds since 1970; undefined while it is held or
-   * waits for a broker.
+   * When the feature level rises automatically, in milliseconds since 1970. It is undefined while
+   * the upgrade is held or waiting for a broker.
    */
   readonly risesAtMs: number | undefined;
-  /** By number. */
+  /** The levels that each broker supports, sorted by broker id. */
   readonly brokers: readonly BrokerFeatureLevels[];
   /**
-   * Controller voters that have not confirmed that every broker supports the next level. Empty once
-   * a majority has, and while a broker does not support it.
+   * The controller voters that have not yet confirmed that every broker supports the next level. It
+   * is empty once a majority has confirmed, and while some broker does not support the level.
    */
   readonly silentVoters: readonly number[];
 }
 
-/** What the release of one broker supports. */
+/** The feature levels that one broker's release supports. */
 export interface BrokerFeatureLevels {
+  /** The id of the broker. */
   readonly brokerId: number;
-  /** Undefined while the broker that answers has not heard from it. */
+  /** The supported range. It is undefined until the responding broker has heard from this one. */
   readonly featureLevels: { readonly min: number; readonly max: number } | undefined;
 }
 
 /**
- * finish: raises the feature level now. hold: keeps it until "finish" or "resume". resume: lets it
- * rise by itself again.
+ * "finish" raises the feature level now. "hold" keeps the current level until "finish" or "resume".
+ * "resume" lets the level rise automatically again.
  */
 export type UpgradeAction = "finish" | "hold" | "resume";
 
 /** Options of `changeUpgrade`. */
 export interface ChangeUpgradeOptions extends AdminCallOptions {
   /**
-   * For "finish": brokers that are lost, so that their release does not count. They must be fenced,
-   * and can come back only with the new release. Default none.
+   * For "finish": the ids of lost brokers whose release should be ignored. They must be down, and
+   * can only return with the new release. Default: none.
    */
   readonly without?: readonly number[];
 }
 
-/** The leaderships of a broker that is, or is not, drained for maintenance. */
+/** The progress of draining a broker for maintenance. */
 export interface DrainDescription {
+  /** The id of the broker. */
   readonly brokerId: number;
-  /** Until when it is drained, in milliseconds since 1970; undefined when it is not. */
+  /** When the drain ends, in milliseconds since 1970, or undefined if the broker is not drained. */
   readonly untilMs: number | undefined;
-  /** Partitions that it leads. The controller counts as one. */
+  /** How many partitions the broker still leads. Being the controller counts as one. */
   readonly leaderCount: number;
-  /** How many of them no other broker can lead now. */
+  /** How many of those no other broker can take over right now. */
   readonly stuckCount: number;
-  /** Names of the first 100 of these: "orders/0", or "controller". */
+  /** The names of the first 100 stuck partitions, such as "orders/0" or "controller". */
   readonly stuck: readonly string[];
 }

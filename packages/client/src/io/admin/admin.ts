@@ -70,21 +70,24 @@ const PAGE_SIZE = 1_000;
 const PAGES_MAX = 100;
 
 /**
- * Creates, changes and describes topics, groups, queues, transactions and the cluster, through any
- * broker. It need not be closed. Made by `Stratalog.admin`. With `dryRun`, a call checks its change
- * and does not make it; the few calls that cannot do so refuse the option.
+ * Manages topics, consumer groups, queues, transactions and the cluster. Created by
+ * {@link Stratalog.admin}. It does not need to be closed.
+ *
+ * With `dryRun`, a call checks its change without making it. The few calls that cannot do this
+ * reject the option.
  */
 export class Admin extends TransactionAdmin {
   readonly #cluster: Cluster;
 
+  /** Use {@link Stratalog.admin} instead of calling this. */
   constructor(cluster: Cluster) {
     super(cluster);
     this.#cluster = cluster;
   }
 
   /**
-   * Creates a topic. Rejects with TOPIC_ALREADY_EXISTS, or returns the existing one with
-   * `ifNotExists`.
+   * Creates a topic. If the topic exists, the call rejects with TOPIC_ALREADY_EXISTS, or with
+   * `ifNotExists` returns the existing topic.
    */
   async createTopic(topic: NewTopic, options: AdminChangeOptions = {}): Promise<CreatedTopic> {
     return await createTopic(this.#cluster, topic, options);
@@ -95,12 +98,15 @@ export class Admin extends TransactionAdmin {
     await deleteTopic(this.#cluster, name, options);
   }
 
-  /** Everything about a topic. Rejects with UNKNOWN_TOPIC_OR_PARTITION. */
+  /**
+   * Returns a topic's partitions and settings. Rejects with UNKNOWN_TOPIC_OR_PARTITION if the topic
+   * does not exist.
+   */
   async describeTopic(name: string, options: AdminCallOptions = {}): Promise<TopicDescription> {
     return await askForTopic(this.#cluster, name, this.#read("describeTopic", options).signal);
   }
 
-  /** All topics by name, or those whose names begin with `prefix`. */
+  /** Lists topics, sorted by name. With `prefix`, it lists only those whose names start with it. */
   async listTopics(
     options: AdminCallOptions & {
       readonly prefix?: string;
@@ -123,8 +129,8 @@ export class Admin extends TransactionAdmin {
   }
 
   /**
-   * Grows a topic to `partitions` in all. The warning tells the consequence: new records of a key
-   * may go to another partition.
+   * Increases a topic's number of partitions to `partitions` in total. New records of a key may
+   * then go to a different partition, which the returned `warning` points out.
    */
   async addPartitions(
     name: string,
@@ -135,7 +141,8 @@ export class Admin extends TransactionAdmin {
   }
 
   /**
-   * Sets some configuration values of a topic and resets others to their defaults; the rest stays.
+   * Sets some settings of a topic, and resets others to their defaults. Settings that you do not
+   * name stay as they are.
    */
   async alterConfig(
     name: string,
@@ -145,7 +152,7 @@ export class Admin extends TransactionAdmin {
     return await alterConfig(this.#cluster, name, changes, options);
   }
 
-  /** The Kafka clients that use a topic now, one for each connection. */
+  /** Lists the connections of Kafka clients that are currently using a topic. */
   async listTopicClients(
     topic: string,
     options: AdminCallOptions = {},
@@ -153,7 +160,7 @@ export class Admin extends TransactionAdmin {
     return await listTopicClients(this.#cluster, topic, this.#read("listTopicClients", options));
   }
 
-  /** The brokers, the controller, and the numbers of topics and partitions. */
+  /** Returns the brokers, the controller, and the numbers of topics and partitions. */
   async describeCluster(options: AdminCallOptions = {}): Promise<ClusterDescription> {
     const { signal } = this.#read("describeCluster", options);
     const response = await this.#ask("describeCluster", {}, signal);
@@ -169,8 +176,8 @@ export class Admin extends TransactionAdmin {
   }
 
   /**
-   * The replication state of every partition, from its leader. A broker that does not answer within
-   * two seconds is listed in `silentBrokers`.
+   * Returns the replication state of every partition, as its leader sees it. A broker that does not
+   * respond within two seconds is listed in `silentBrokers`.
    */
   async describeReplication(options: AdminCallOptions = {}): Promise<ReplicationDescription> {
     const taken = this.#read("describeReplication", options);
@@ -179,15 +186,15 @@ export class Admin extends TransactionAdmin {
     return replicationOf(this.#cluster, described, limits);
   }
 
-  /** The leaderships of a broker, and whether it is drained. */
+  /** Returns whether a broker is being drained, and how many partitions it still leads. */
   async describeDrain(brokerId: number, options: AdminCallOptions = {}): Promise<DrainDescription> {
     return await describeDrain(this.#cluster, brokerId, this.#read("describeDrain", options));
   }
 
   /**
-   * Drains a broker for maintenance, for at most a day from now on: its leaderships move away, and
-   * none comes back until the time is over, `endDrain` is called, or the broker is restarted.
-   * Resolves before they have moved; `describeDrain` tells how many are left.
+   * Drains a broker for maintenance, for at most a day. Other brokers take over the partitions that
+   * it leads, until `durationMs` has passed, `endDrain` is called, or the broker restarts. The call
+   * resolves before the leaders have moved, so use `describeDrain` to follow the progress.
    */
   async startDrain(
     brokerId: number,
@@ -198,20 +205,23 @@ export class Admin extends TransactionAdmin {
     return await changeDrain(this.#cluster, { brokerId, durationMs }, change);
   }
 
-  /** Ends the drain of a broker. Its leaderships return by themselves. */
+  /**
+   * Ends the drain of a broker. It then becomes the leader of its partitions again automatically.
+   */
   async endDrain(brokerId: number, options: AdminChangeOptions = {}): Promise<DrainDescription> {
     const change = this.#change("endDrain", options);
     return await changeDrain(this.#cluster, { brokerId, durationMs: 0 }, change);
   }
 
-  /** The feature level of the cluster, and what the next one waits for. */
+  /** Returns the cluster's feature level, and what the next level is waiting for. */
   async describeUpgrade(options: AdminCallOptions = {}): Promise<UpgradeDescription> {
     return await describeUpgrade(this.#cluster, this.#read("describeUpgrade", options));
   }
 
   /**
-   * Raises the feature level or holds it. After "finish", brokers of older releases no longer
-   * start. "finish" rejects with UNSUPPORTED_VERSION while a broker runs an older release.
+   * Finishes, holds or resumes an upgrade of the feature level. After "finish", brokers of older
+   * releases no longer start, so a rollback is impossible. "finish" rejects with
+   * UNSUPPORTED_VERSION while any broker runs an older release.
    */
   async changeUpgrade(
     action: UpgradeAction,
@@ -224,7 +234,10 @@ export class Admin extends TransactionAdmin {
     );
   }
 
-  /** Looks up offsets; "latest" is confirmed by each partition's quorum. */
+  /**
+   * Looks up the first offset, the end offset, or the offset for a time in a topic's partitions.
+   * The end offset is confirmed by a majority of the replicas.
+   */
   async listOffsets(
     lookup: OffsetLookup,
     options: AdminCallOptions = {},
@@ -242,11 +255,12 @@ export class Admin extends TransactionAdmin {
   }
 
   /**
-   * Deletes the first records of a topic's partitions on all replicas, for good, and returns the
-   * first offset that is left in each. After an error some partitions may be done; a repeated call
-   * does the rest. Rejects with OFFSET_OUT_OF_RANGE for an offset above the end. A dry run returns
-   * the offsets that would be left; it does not check permissions, nor whether an open transaction
-   * or the deduplication window still needs the records.
+   * Permanently deletes the oldest records of a topic's partitions, and returns the first remaining
+   * offset of each. Rejects with OFFSET_OUT_OF_RANGE if an offset is past the end. After an error,
+   * some partitions may be done already, and repeating the call finishes the rest.
+   *
+   * A dry run returns the offsets that would remain. It does not check permissions, or whether an
+   * open transaction or the deduplication window still needs the records.
    */
   deleteRecords(topic: string, options: DeleteRecordsOptions): Promise<readonly PartitionOffset[]>;
   async deleteRecords(topic: string, options: DeleteRecordsOptions, further?: unknown) {
@@ -255,14 +269,17 @@ export class Admin extends TransactionAdmin {
   }
 
   /**
-   * Appends batches of another log at their own offsets, as `strata import` does. After a failure
-   * the beginning may be stored: WRONG_EXPECTED_OFFSET tells where the partition ends.
+   * Appends batches from another log and keeps their original offsets, as `strata import` does.
+   * After a failure, the first batches may be stored. A retry then fails with
+   * WRONG_EXPECTED_OFFSET, which tells you where the partition ends.
    */
   async importBatches(range: BatchImport, options: AdminCallOptions = {}): Promise<void> {
     await importBatches(this.#cluster, range, this.#change("importBatches", options, range).signal);
   }
 
-  /** How far each partition is compacted; empty for a topic without the policy "compact". */
+  /**
+   * Returns how far each partition is compacted. The result is empty if the topic is not compacted.
+   */
   async describeCompaction(
     topic: string,
     options: DescribeCompactionOptions = {},
@@ -274,7 +291,7 @@ export class Admin extends TransactionAdmin {
     );
   }
 
-  /** The state of a topic's key index, with the progress of its build and its size. */
+  /** Returns the state, build progress and size of a topic's key index. */
   async describeKeyIndex(
     topic: string,
     options: AdminCallOptions = {},
@@ -283,7 +300,10 @@ export class Admin extends TransactionAdmin {
     return await describeKeyIndex(this.#cluster, topic, signal);
   }
 
-  /** Local and archived bytes of each partition; empty for a topic without an archive. */
+  /**
+   * Returns how much of each partition is on local disk and in tiered storage. The result is empty
+   * if the topic does not use tiered storage.
+   */
   async describeTopicArchive(
     topic: string,
     options: DescribeTopicArchiveOptions = {},
@@ -296,8 +316,8 @@ export class Admin extends TransactionAdmin {
   }
 
   /**
-   * Whether each broker can use the object store, and how far the archived topics are in it. A
-   * broker that does not answer within two seconds is listed in `silentBrokers`. Rejects with
+   * Returns whether each broker can use the object store, and how far each topic is uploaded. A
+   * broker that does not respond within two seconds is listed in `silentBrokers`. Rejects with
    * UNSUPPORTED_VERSION below feature level 3.
    */
   async describeArchive(options: DescribeArchiveOptions = {}): Promise<ArchiveDescription> {
@@ -305,8 +325,8 @@ export class Admin extends TransactionAdmin {
   }
 
   /**
-   * Lets the brokers check that the store has an object for every archived offset of a topic. It
-   * changes nothing. Rejects with INVALID_REQUEST for a topic without an archive.
+   * Checks that the object store has an object for every archived offset of a topic, without
+   * changing anything. Rejects with INVALID_REQUEST if the topic does not use tiered storage.
    */
   async verifyArchive(
     topic: string,
@@ -315,7 +335,9 @@ export class Admin extends TransactionAdmin {
     return await verifyArchive(this.#cluster, topic, this.#read("verifyArchive", options));
   }
 
-  /** The groups of all brokers that answer, by name. */
+  /**
+   * Lists consumer groups, sorted by name. Groups whose coordinator does not respond are missing.
+   */
   async listGroups(
     options: AdminCallOptions & { readonly prefix?: string } = {},
   ): Promise<readonly GroupSummary[]> {
@@ -339,14 +361,14 @@ export class Admin extends TransactionAdmin {
       .sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
   }
 
-  /** Everything about a group. Rejects with GROUP_NOT_FOUND. */
+  /** Returns a group's members and offsets. Rejects with GROUP_NOT_FOUND if it does not exist. */
   async describeGroup(groupId: string, options: AdminCallOptions = {}): Promise<GroupDescription> {
     return await askForGroup(this.#cluster, groupId, this.#read("describeGroup", options).signal);
   }
 
   /**
-   * The lag of a group in each partition that a member owns or that has a committed offset. Rejects
-   * with GROUP_NOT_FOUND.
+   * Returns a group's lag in each partition that has an owner or a committed offset. Rejects with
+   * GROUP_NOT_FOUND if the group does not exist.
    */
   async groupLag(groupId: string, options: AdminCallOptions = {}): Promise<readonly GroupLag[]> {
     const { signal } = this.#read("groupLag", options);
@@ -354,9 +376,9 @@ export class Admin extends TransactionAdmin {
   }
 
   /**
-   * What `resetOffsets` would set; changes nothing. Offsets outside a partition become its nearest
-   * end. Rejects with GROUP_NOT_EMPTY while the group has members, and with INVALID_REQUEST when
-   * there is no partition to set or no offset to shift.
+   * Returns what `resetOffsets` would set, without changing anything. An offset outside a partition
+   * is moved to the nearest valid one. Rejects with GROUP_NOT_EMPTY if the group has members, and
+   * with INVALID_REQUEST if there is no partition to reset or no offset to shift.
    */
   async planOffsetReset(
     groupId: string,
@@ -367,9 +389,9 @@ export class Admin extends TransactionAdmin {
   }
 
   /**
-   * Sets the offsets of a group, in all partitions or none (10,000 at most), and returns the
-   * changes. The group must have no members (GROUP_NOT_EMPTY); it is created if needed. A dry run
-   * is the same as `planOffsetReset`.
+   * Resets a group's offsets atomically in up to 10,000 partitions, and returns the changes. The
+   * group is created if necessary. Rejects with GROUP_NOT_EMPTY if it has members. A dry run is the
+   * same as `planOffsetReset`.
    */
   resetOffsets(groupId: string, options: OffsetResetOptions): Promise<readonly PartitionReset[]>;
   async resetOffsets(groupId: string, options: OffsetResetOptions, further?: unknown) {
@@ -377,12 +399,14 @@ export class Admin extends TransactionAdmin {
     return await resetOffsets(this.#cluster, groupId, change);
   }
 
-  /** Deletes a group and its offsets. Rejects with GROUP_NOT_EMPTY while it has members. */
+  /** Deletes a group and its offsets. Rejects with GROUP_NOT_EMPTY if it has members. */
   async deleteGroup(groupId: string, options: AdminChangeOptions = {}): Promise<void> {
     await deleteEmptyGroup(this.#cluster, groupId, this.#change("deleteGroup", options));
   }
 
-  /** Sets offsets of a group without members; creates the group if needed. */
+  /**
+   * Commits the given offsets for a group that has no members. The group is created if necessary.
+   */
   async commitOffsets(
     groupId: string,
     offsets: readonly OffsetCommit[],

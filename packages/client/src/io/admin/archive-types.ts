@@ -1,109 +1,138 @@
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { AdminCallOptions } from "./admin-types.ts";
 
-/** How far a partition is in the object store, as its leader sees it. */
+/** The state of one partition in tiered storage, as its leader sees it. */
 export interface PartitionArchive {
+  /** The number of the partition, counted from 0. */
   readonly partition: number;
-  /** The records from here to `endOffset` are in the store. */
+  /** The first offset in the object store. */
   readonly startOffset: bigint;
+  /** The offset after the last record in the object store. */
   readonly endOffset: bigint;
   /** The first offset on the leader's disk. */
   readonly localStartOffset: bigint;
-  /** Size of the leader's replica. */
+  /** The size of the leader's replica on disk, in bytes. */
   readonly localBytes: number;
-  /** Undefined until a new leader has listed its objects. */
+  /**
+   * The size in the object store, in bytes. It is undefined until a new leader has listed the
+   * objects.
+   */
   readonly archivedBytes: number | undefined;
-  /** About so many committed bytes are not in the store yet. */
+  /** Roughly how many committed bytes have not been uploaded yet. */
   readonly pendingBytes: number;
-  /** For how long the oldest of them has waited; 0 without any. */
+  /**
+   * How long the oldest of those bytes has been waiting, in milliseconds, or 0 if there are none.
+   */
   readonly pendingMs: number;
-  /** That is a minute more than `remote.upload.interval.ms` allows, and uploads are not paused. */
+  /**
+   * True if uploads are a minute later than `remote.upload.interval.ms` allows, and are not paused.
+   */
   readonly isOverdue: boolean;
-  /** The topic has `remote.log.copy.disable`. */
+  /** True if uploads are paused by the topic's `remote.log.copy.disable`. */
   readonly isPaused: boolean;
-  /** The disks keep all records too: the topic is compacted or indexed. */
+  /**
+   * True if all records also stay on local disk, because the topic is compacted or has a key index.
+   */
   readonly isWhole: boolean;
-  /** Why the leader cannot upload, delete or read, as a sentence. */
+  /** Why the leader cannot upload, delete or read objects, or undefined if there is no problem. */
   readonly trouble: string | undefined;
 }
 
 /** The object store, as one broker sees it. */
 export interface BrokerStore {
+  /** The id of the broker. */
   readonly brokerId: number;
-  /** Without keys. Undefined when the broker has no `remote.storage.url`. */
+  /**
+   * The store's URL without credentials, or undefined if the broker has no `remote.storage.url`.
+   */
   readonly url: string | undefined;
-  /** The store has last answered with this cluster's id. */
+  /** True if the store's last response had this cluster's id. */
   readonly isUsable: boolean;
-  /** What is wrong with the store or with the cluster's backups, as a sentence. */
+  /** What is wrong with the store or the cluster's backups, or undefined if there is no problem. */
   readonly trouble: string | undefined;
-  /** How long the store took for its last answer, or has taken for an open one. */
+  /**
+   * How long the store's last response took, or how long a pending one has taken, in milliseconds.
+   */
   readonly answerMs: number;
-  /** For how long the objects of a deleted topic stay. */
+  /** How long the objects of a deleted topic are kept, in milliseconds. */
   readonly deleteDelayMs: number | undefined;
 }
 
-/** A topic with `remote.storage.enable`. */
+/** A topic that uses tiered storage. */
 export interface TopicArchive {
+  /** The name of the topic. */
   readonly name: string;
+  /** The number of partitions. */
   readonly partitionCount: number;
-  /** Those whose leader has answered. */
+  /** The partitions whose leader responded. */
   readonly partitions: readonly PartitionArchive[];
 }
 
-/** The archive of a cluster. */
+/** The state of a cluster's tiered storage. */
 export interface ArchiveDescription {
+  /** The object store as each broker sees it. */
   readonly brokers: readonly BrokerStore[];
-  /** Brokers that gave no answer, with the reason. */
+  /** The brokers that did not respond, with the reason. */
   readonly silentBrokers: readonly { readonly brokerId: number; readonly reason: string }[];
+  /** The topics that use tiered storage. */
   readonly topics: readonly TopicArchive[];
 }
 
 /** Options of `describeArchive`. */
 export interface DescribeArchiveOptions extends AdminCallOptions {
-  /** Default: all archived topics. */
+  /** The topic to describe. Default: all topics that use tiered storage. */
   readonly topic?: string;
 }
 
 /** Options of `describeTopicArchive`. */
 export interface DescribeTopicArchiveOptions extends AdminCallOptions {
-  /** Default: all. */
+  /** The partitions to describe. Default: all. */
   readonly partitions?: readonly number[];
 }
 
 /** Options of `verifyArchive`. */
 export interface VerifyArchiveOptions extends AdminCallOptions {
-  /** The brokers also download every object, and compare its checksums. Default false. */
+  /** Also downloads every object and verifies its checksums. Default: false. */
   readonly deep?: boolean;
   /** Called after each step. `fraction` is the share of the topic that is checked, from 0 to 1. */
   readonly onProgress?: (progress: VerifiedAmount & { readonly fraction: number }) => void;
 }
 
-/** The objects that a check has found. */
+/** How much a verification has checked. */
 export interface VerifiedAmount {
+  /** The number of objects. */
   readonly objectCount: number;
+  /** The total size of the objects, in bytes. */
   readonly sizeBytes: number;
 }
 
 /** An object that is missing or damaged. */
 export interface ArchiveFault extends TopicPartition {
-  /** Its name below the store's URL. Of a missing one, what is known of the name's beginning. */
+  /**
+   * The object's name, relative to the store's URL. For a missing object, only the start of the
+   * name is known.
+   */
   readonly object: string;
-  /** Otherwise it is damaged. */
+  /** True if the object is missing, and false if it is damaged. */
   readonly isMissing: boolean;
-  /** The mark has no records. It tells a restore where the partition begins. */
+  /** True if the object holds no records, but tells a restore where the partition starts. */
   readonly isMark: boolean;
-  /** The records from here to `endOffset` cannot be read from the store. */
+  /** The first offset that cannot be read from the store. */
   readonly fromOffset: bigint;
+  /** The offset after the last one that cannot be read from the store. */
   readonly endOffset: bigint;
+  /** A description of the problem. */
   readonly message: string;
 }
 
-/** The result of a check of one topic. */
+/** The result of verifying one topic in tiered storage. */
 export interface ArchiveVerification extends VerifiedAmount {
+  /** The name of the topic. */
   readonly topic: string;
-  /** Every partition was checked to its end, and has no fault. */
+  /** True if every partition was checked completely and no fault was found. */
   readonly isIntact: boolean;
+  /** The missing and damaged objects. */
   readonly faults: readonly ArchiveFault[];
-  /** Partitions whose leader or store did not answer. */
+  /** The partitions that could not be checked because the leader or the store did not respond. */
   readonly unchecked: readonly { readonly partition: number; readonly reason: string }[];
 }

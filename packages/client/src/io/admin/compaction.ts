@@ -6,23 +6,25 @@ import type { AdminCallOptions } from "./admin-types.ts";
 
 /** How far the leader's replica of a partition is compacted. */
 export interface PartitionCompaction {
+  /** The number of the partition, counted from 0. */
   readonly partition: number;
-  /** Below this offset each key occurs once. */
+  /** Below this offset, each key occurs only once. */
   readonly cleanOffset: bigint;
+  /** The size of the replica, in bytes. */
   readonly sizeBytes: number;
-  /** Bytes from `cleanOffset` on, which wait for compaction. */
+  /** The bytes from `cleanOffset` on, which have not been compacted yet. */
   readonly dirtyBytes: number;
-  /** Bytes that compaction has removed so far. */
+  /** How many bytes compaction has removed so far. */
   readonly removedBytes: number;
-  /** From 0 to 100 while a compaction runs. */
+  /** The progress of a running compaction from 0 to 100, or undefined if none is running. */
   readonly progressPercent: number | undefined;
-  /** End of the last compaction, in milliseconds since 1970. */
+  /** When the last compaction finished, in milliseconds since 1970. */
   readonly lastCleanedMs: number | undefined;
 }
 
 /** Options of `describeCompaction`. */
 export interface DescribeCompactionOptions extends AdminCallOptions {
-  /** Default: all. */
+  /** The partitions to describe. Default: all. */
   readonly partitions?: readonly number[];
 }
 

@@ -5,17 +5,20 @@ import { forgetLeader } from "../ask-leaders.ts";
 import type { Cluster } from "../cluster.ts";
 import { retryUntil } from "../retry-until.ts";
 
-/** Batches of another log for one partition of a topic with `import.source`. */
+/** Batches from another log, for one partition of a topic that has `import.source` set. */
 export interface BatchImport {
   /** Name of the topic. */
   readonly topic: string;
   /** Number of the partition, from 0. */
   readonly partition: number;
-  /** Where the partition must end. */
+  /** The offset at which the partition must currently end. */
   readonly expectedOffset: bigint | number;
-  /** Whole RecordBatch v2 batches with records and without a producer id, by ascending offsets. */
+  /**
+   * Complete batches in Kafka's RecordBatch v2 format, in ascending order of offsets. Each must
+   * have records and no producer id.
+   */
   readonly batches: readonly Uint8Array[];
-  /** Where the partition ends afterwards. */
+  /** The offset at which the partition ends after the import. */
   readonly nextOffset: bigint | number;
 }
 

@@ -3,18 +3,23 @@ import { publicResult } from "../../core/public-result.ts";
 import type { Cluster } from "../cluster.ts";
 import { listOffsets } from "../list-offsets.ts";
 
-/** A topic's key index, as the leaders of its partitions have it. */
+/** The state of a topic's key index, as the leaders of its partitions report it. */
 export interface KeyIndexDescription {
-  /** "failed": it was turned off again, because of `misplacedKey`. */
+  /**
+   * The state of the index. "failed" means that it was turned off again because of `misplacedKey`.
+   */
   readonly state: "off" | "building" | "ready" | "failed";
   /** The share of the offsets that is indexed, from 0 to 1. */
   readonly fraction: number;
-  /** Size of one replica of each partition's index, with its message ids. */
+  /**
+   * The size of the index on disk, including message ids, counting one replica of each partition.
+   */
   readonly diskBytes: number;
+  /** The memory that the index uses, in bytes. */
   readonly memoryBytes: number;
-  /** A record that is not in the partition which the SDK chooses for its key. */
+  /** A record that is not in the partition that the SDK would choose for its key. */
   readonly misplacedKey?: {
-    /** Its first 100 bytes, as text. */
+    /** The first 100 bytes of the key, as a string. */
     readonly key: string;
     readonly partition: number;
     readonly offset: bigint;

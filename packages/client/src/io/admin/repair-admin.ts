@@ -14,39 +14,43 @@ const UINT32_MAX = 2 ** 32 - 1;
 const DESCRIBE_TIMEOUT_MS = 5_000;
 
 /**
- * The calls of `Admin` that change where replicas are. Each resolves when the controller has
- * accepted the change, before anything has moved, and may be repeated. All reject with
- * UNSUPPORTED_VERSION until the cluster is upgraded to feature level 2.
+ * The methods of {@link Admin} that move replicas. Each resolves when the controller has accepted
+ * the change, before any data has moved, and is safe to repeat. They reject with
+ * UNSUPPORTED_VERSION below feature level 2.
  */
 export class RepairAdmin {
   readonly #cluster: Cluster;
 
+  /** Use {@link Stratalog.admin} instead of calling this. */
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
   }
 
-  /** Which replicas move, which wait, and why. */
+  /** Returns which replicas are moving, which are waiting to move, and why. */
   async describeRepairs(options: AdminCallOptions = {}): Promise<RepairsDescription> {
     const { signal } = takeRead(this.#cluster, ADMIN_OPTIONS.describeRepairs, options);
     return repairsDescription(await this.#call("describeRepairs", {}, signal));
   }
 
-  /** Replaces the replicas that are away or damaged now, without waiting for `repair.after.ms`. */
+  /** Replaces unreachable or damaged replicas now, without waiting for `repair.after.ms`. */
   async repairNow(options: AdminCallOptions = {}): Promise<RepairsDescription> {
     const { signal } = takeChange(this.#cluster, ADMIN_OPTIONS.repairNow, options);
     return repairsDescription(await this.#call("repairNow", {}, signal));
   }
 
-  /** Evens out replicas and preferred leaders. A dry run lists the changes as waiting. */
+  /**
+   * Spreads replicas and preferred leaders evenly over the brokers. A dry run returns the planned
+   * moves in the state "waiting".
+   */
   async rebalance(options: ReplicaChangeOptions = {}): Promise<RepairsDescription> {
     const { signal, isDryRun } = takeChange(this.#cluster, ADMIN_OPTIONS.rebalance, options);
     return repairsDescription(await this.#call("rebalance", { validateOnly: isDryRun }, signal));
   }
 
   /**
-   * Moves a partition to `brokers`: one for each replica, the preferred leader first. Automatic
-   * balancing does not undo the move. Rejects with REASSIGNMENT_IN_PROGRESS during a move of the
-   * partition to other brokers.
+   * Moves a partition to the given brokers. List one broker for each replica, with the preferred
+   * leader first. Automatic balancing does not undo the move. Rejects with REASSIGNMENT_IN_PROGRESS
+   * if the partition is already moving to other brokers.
    */
   async movePartition(
     move: TopicPartition & { readonly brokers: readonly number[] },
@@ -67,7 +71,10 @@ export class RepairAdmin {
     await this.#call("movePartition", request, signal);
   }
 
-  /** Takes a partition back to the replicas that it had. Resolves with whether it was moving. */
+  /**
+   * Cancels a move, so that the partition keeps its previous replicas. Resolves with false if it
+   * was not moving.
+   */
   async cancelMove(place: TopicPartition, options: ReplicaChangeOptions = {}): Promise<boolean> {
     const { signal, isDryRun } = takeChange(
       this.#cluster,
@@ -81,8 +88,9 @@ export class RepairAdmin {
   }
 
   /**
-   * Moves all replicas away from brokers and removes them for good: `describeCluster` then lists
-   * them in `removedBrokers`. Rejects with INVALID_REPLICATION_FACTOR when too few would be left.
+   * Moves all replicas off the given brokers, and then removes the brokers permanently. When that
+   * is complete, `describeCluster` lists them in `removedBrokers`. Rejects with
+   * INVALID_REPLICATION_FACTOR if too few brokers would remain.
    */
   async decommissionBrokers(
     brokerIds: readonly number[],
@@ -97,7 +105,7 @@ export class RepairAdmin {
     await this.#call("decommissionBrokers", request, signal);
   }
 
-  /** Lets brokers stay that are being decommissioned. */
+  /** Cancels the decommissioning of the given brokers. */
   async cancelDecommission(
     brokerIds: readonly number[],
     options: ReplicaChangeOptions = {},
@@ -112,8 +120,9 @@ export class RepairAdmin {
   }
 
   /**
-   * Gives up the data directory of a fenced broker for good, so that it may join with an empty one.
-   * Rejects when a partition has no majority without that directory, unless `acceptLoss` is set.
+   * Permanently abandons the data directory of a broker that is down, so that the broker can rejoin
+   * with an empty one. Rejects if a partition would have no majority without that directory, unless
+   * you set `acceptLoss`.
    */
   async replaceBroker(
     brokerId: number,
@@ -127,15 +136,16 @@ export class RepairAdmin {
   }
 
   /**
-   * Lets a restored cluster delete the archived objects of those that it was restored from, which
-   * must never run again. Resolves with their ids; with none if there was nothing to take over.
+   * Allows a restored cluster to delete the archived objects of the clusters that it was restored
+   * from. Those clusters must never run again. Resolves with their ids, or with an empty list if
+   * there was nothing to take over.
    */
   async takeOverArchive(options: ReplicaChangeOptions = {}): Promise<readonly string[]> {
     const { signal, isDryRun } = takeChange(this.#cluster, ADMIN_OPTIONS.takeOverArchive, options);
     return (await this.#call("takeOverArchive", { validateOnly: isDryRun }, signal)).clusterIds;
   }
 
-  /** Raises or lowers the replication factor of a topic, also of an internal one. */
+  /** Raises or lowers the replication factor of a topic, which may be an internal one. */
   async alterReplicationFactor(
     name: string,
     replicationFactor: number,

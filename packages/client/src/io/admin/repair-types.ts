@@ -1,51 +1,63 @@
 import type { AdminChangeOptions } from "./admin-types.ts";
 
-/** Options of a call that changes where replicas are. */
+/** The options of a call that moves replicas. */
 export interface ReplicaChangeOptions extends AdminChangeOptions {}
 
 /** A change of the replicas of one partition, or of the controller's voters. */
 export interface Repair {
-  /** "orders/3", or "controller". */
+  /** The partition, such as "orders/3", or "controller". */
   readonly name: string;
-  /** "lost", "damaged", "factor", "decommission", "moved", "rack" or "balance". */
+  /**
+   * Why the change is needed: "lost", "damaged", "factor", "decommission", "moved", "rack" or
+   * "balance".
+   */
   readonly reason: string;
-  /** "moving"; "waiting": it begins by itself; "blocked": it needs an operator. */
+  /** "moving", "waiting" if it will start automatically, or "blocked" if it needs an operator. */
   readonly state: string;
-  /** Brokers that lose a replica. */
+  /** The brokers that lose a replica. */
   readonly from: readonly number[];
-  /** Brokers that get one; empty until they are chosen. */
+  /** The brokers that get a replica. It is empty until they are chosen. */
   readonly to: readonly number[];
-  /** For people: the step of a move, or why it waits or is blocked. */
+  /** A readable description of the current step, or of why the change is waiting or blocked. */
   readonly detail: string;
+  /** How many bytes have been copied so far. */
   readonly copiedBytes: number;
-  /** Bytes to copy; 0 when unknown. */
+  /** How many bytes must be copied, or 0 if that is unknown. */
   readonly totalBytes: number;
-  /** For how long the current controller has known of it. */
+  /** How long the current controller has known about this change, in milliseconds. */
   readonly ageMs: number;
 }
 
 /** A broker as the controller sees it. */
 export interface BrokerRepairState {
+  /** The id of the broker. */
   readonly brokerId: number;
-  /** "up", "away", or "lost": its replicas are being replaced. */
+  /** "up", "away" if the broker is unreachable, or "lost" if its replicas are being replaced. */
   readonly state: string;
-  /** Time until a broker that is away counts as lost; undefined when it never will. */
+  /**
+   * The time until an unreachable broker counts as lost, in milliseconds. It is undefined if that
+   * will not happen.
+   */
   readonly lostInMs: number | undefined;
-  /** Replicas that are placed on it, the controller's included. */
+  /** How many replicas are placed on the broker, including that of the controller. */
   readonly replicaCount: number;
-  /** Their size, as far as it is known. */
+  /** The known size of those replicas, in bytes. */
   readonly replicaBytes: number;
-  /** Replicas that move to it or away from it now. */
+  /** How many replicas are moving to or from the broker. */
   readonly movingCount: number;
 }
 
-/** What the controller is changing, and what it has yet to change. */
+/** The replica changes that are in progress or pending. */
 export interface RepairsDescription {
-  /** Those that move, then blocked ones, then waiting ones by urgency; at most 1,000. */
+  /**
+   * Up to 1,000 changes: first the moving ones, then the blocked ones, then the waiting ones by
+   * urgency.
+   */
   readonly repairs: readonly Repair[];
-  /** Number of all of them by state. */
+  /** The total number of changes in each state. */
   readonly counts: { readonly moving: number; readonly waiting: number; readonly blocked: number };
-  /** Bytes that all of them have yet to copy. */
+  /** How many bytes remain to be copied for all changes. */
   readonly bytesLeft: number;
+  /** The state of each broker. */
   readonly brokers: readonly BrokerRepairState[];
 }

@@ -5,39 +5,51 @@ import type { AdminCallOptions, BrokerDescription, ClusterDescription } from "./
 
 /** A follower's replica, as its leader sees it. */
 export interface FollowerDescription {
+  /** The id of the broker. */
   readonly brokerId: number;
-  /** Committed batches that it has not confirmed as stored on disk. */
+  /** How many committed batches the follower has not yet confirmed as written to disk. */
   readonly lagBatches: number;
-  /** Whether it is reachable and has what was committed an election timeout ago. */
+  /**
+   * True if the follower is reachable and has everything that was committed an election timeout
+   * ago.
+   */
   readonly isInSync: boolean;
 }
 
 /** The replication state of one partition. */
 export interface PartitionReplication {
+  /** The name of the topic. */
   readonly topic: string;
+  /** The number of the partition, counted from 0. */
   readonly partition: number;
+  /** The id of the leading broker. */
   readonly leader: number;
+  /** A number that increases with each new leader. */
   readonly leaderEpoch: number;
+  /** The other replicas. */
   readonly followers: readonly FollowerDescription[];
 }
 
 /** The replication state of the cluster. */
 export interface ReplicationDescription {
-  /** Partitions with a leader that answered. */
+  /** The partitions whose leader responded. */
   readonly partitions: readonly PartitionReplication[];
-  /** How many of those have a replica that is not in sync. */
+  /** How many of those partitions have a replica that is not in sync. */
   readonly underReplicatedCount: number;
-  /** Partitions for which no broker answered as the leader. */
+  /** The number of partitions for which no broker responded as the leader. */
   readonly leaderlessCount: number;
-  /** Replicas that their brokers keep closed because their files are damaged. */
+  /** The number of replicas that are offline because their files are damaged. */
   readonly damagedReplicaCount: number;
-  /** Brokers whose disk refuses producers. Brokers before 0.3.0 report none of these three. */
+  /** The brokers that reject writes because their disk is full. Not reported before 0.3.0. */
   readonly fullBrokers?: readonly number[];
-  /** Brokers with logs whose compaction fails round after round. */
+  /** The brokers on which compaction keeps failing. Not reported before 0.3.0. */
   readonly failingCompactions?: readonly { readonly brokerId: number; readonly logCount: number }[];
-  /** The cluster's own groups with a replica out of sync: "controller", or internal partitions. */
+  /**
+   * The internal partitions, or "controller", that have a replica out of sync. Not reported before
+   * 0.3.0.
+   */
   readonly underReplicatedInternal?: readonly string[];
-  /** Brokers that gave no answer, with the reason. */
+  /** The brokers that did not respond, with the reason. */
   readonly silentBrokers: readonly { readonly brokerId: number; readonly reason: string }[];
 }
 

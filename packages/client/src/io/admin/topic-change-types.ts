@@ -2,27 +2,34 @@ import type { DryRunOptions } from "../../core/options/dry-run.ts";
 
 /** A topic to create. The cluster's defaults apply to fields that are left out. */
 export interface NewTopic extends DryRunOptions {
-  /** 1 to 249 of letters, digits, ".", "_" and "-"; INVALID_TOPIC otherwise. */
+  /**
+   * The name of the topic: 1 to 249 letters, digits, ".", "_" and "-". Other names fail with
+   * INVALID_TOPIC.
+   */
   readonly name: string;
-  /** How many partitions it has. Default: the cluster's `num.partitions`. */
+  /** The number of partitions. Default: the cluster's `num.partitions`. */
   readonly partitions?: number;
-  /** Brokers that hold each partition. Default: 3 from three brokers on, else 1. */
+  /**
+   * How many brokers hold each partition. Default: 3, or 1 in a cluster of fewer than three
+   * brokers.
+   */
   readonly replicationFactor?: number;
   /**
-   * Configuration by name, for example `{ "retention.ms": "604800000" }`. Default: the cluster's.
+   * Topic settings by name, such as `{ "retention.ms": "604800000" }`. Default: the cluster's
+   * defaults.
    */
   readonly config?: Readonly<Record<string, string>>;
-  /**
-   * Keeps a key index, which event streams and conditional appends need. Sets `index.keys`. Default
-   * false.
-   */
+  /** Maintains a key index, which event streams need. Sets `index.keys`. Default: false. */
   readonly keyIndex?: boolean | undefined;
   /**
-   * Stores a record only once if it is sent again with the same `id`. Sets `message.id.window.ms`.
-   * Default false.
+   * Stores a record only once, even if it is sent again with the same `id`. Sets
+   * `message.id.window.ms`. Default: false.
    */
   readonly deduplication?: boolean | DeduplicationOptions | undefined;
-  /** Deletes the records that all of the topic's queues have done. Sets `remove.done`. Default false. */
+  /**
+   * Deletes records once all of the topic's queues have finished them. Sets `remove.done`. Default:
+   * false.
+   */
   readonly removeDone?: boolean | undefined;
   /**
    * Uploads the records to the cluster's object store. Sets `remote.storage.enable`. Default: the
@@ -30,32 +37,37 @@ export interface NewTopic extends DryRunOptions {
    */
   readonly tieredStorage?: boolean | TieredStorageOptions | undefined;
   /**
-   * Accepts an existing topic of that name as it is, with a warning that names each given setting
-   * that differs. Default false: TOPIC_ALREADY_EXISTS.
+   * Returns an existing topic of this name unchanged, instead of rejecting with
+   * TOPIC_ALREADY_EXISTS. A warning names any settings that differ. Default: false.
    */
   readonly ifNotExists?: boolean;
 }
 
-/** How a topic recognises records that are sent again. */
+/** How a topic deduplicates records. */
 export interface DeduplicationOptions {
   /**
-   * Milliseconds for which an id is remembered. The topic keeps its records at least that long.
-   * Default 86,400,000 (one day).
+   * How long a message id is remembered, in milliseconds. The topic keeps its records for at least
+   * this long. Default: 86,400,000 (one day).
    */
   readonly windowMs?: number | undefined;
 }
 
-/** How a topic uses the object store. */
+/** How a topic uses tiered storage. */
 export interface TieredStorageOptions {
-  /** Milliseconds for which uploaded records also stay on the brokers' disks. Default: all stay. */
+  /**
+   * How long uploaded records also stay on the brokers' disks, in milliseconds. Default: no limit.
+   */
   readonly localRetentionMs?: number | undefined;
-  /** Bytes of uploaded records that stay on the disks, for each partition. Default: all stay. */
+  /**
+   * How many bytes of uploaded records also stay on the brokers' disks, for each partition.
+   * Default: no limit.
+   */
   readonly localRetentionBytes?: number | undefined;
-  /** Milliseconds within which a record is uploaded. Default 300,000. */
+  /** The longest time until a record is uploaded, in milliseconds. Default: 300,000. */
   readonly uploadIntervalMs?: number | undefined;
 }
 
-/** A change of a topic's settings. Those that it does not name stay. */
+/** A change to a topic's settings. Settings that it does not name stay as they are. */
 export interface ConfigChanges extends DryRunOptions {
   /** New values by name, for example `{ "retention.ms": "604800000" }`. */
   readonly set?: Readonly<Record<string, string>>;

@@ -28,20 +28,21 @@ const OUTCOMES = {
 } as const;
 
 /**
- * The calls of `Admin` about transactions. All but `describeEnds` reject with UNSUPPORTED_VERSION
- * until the cluster is upgraded to feature level 3.
+ * The methods of {@link Admin} for transactions. All except `describeEnds` reject with
+ * UNSUPPORTED_VERSION below feature level 3.
  */
 export class TransactionAdmin extends QueueAdmin {
   readonly #cluster: Cluster;
 
+  /** Use {@link Stratalog.admin} instead of calling this. */
   constructor(cluster: Cluster) {
     super(cluster);
     this.#cluster = cluster;
   }
 
   /**
-   * The transactions that have not ended, by id. A broker that does not answer is logged, and those
-   * that it coordinates are missing.
+   * Lists the transactions that have not ended, sorted by id. If a broker does not respond, the
+   * transactions that it coordinates are missing, and a warning is logged.
    */
   async listTransactions(
     options: ListTransactionsOptions = {},
@@ -65,7 +66,9 @@ export class TransactionAdmin extends QueueAdmin {
     return [...byId.values()].sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1));
   }
 
-  /** Everything about a transactional id. Rejects with TRANSACTION_NOT_FOUND. */
+  /**
+   * Returns the state of a transactional id. Rejects with TRANSACTION_NOT_FOUND if it is unknown.
+   */
   async describeTransaction(
     transactionalId: string,
     options: AdminCallOptions = {},
@@ -79,8 +82,9 @@ export class TransactionAdmin extends QueueAdmin {
   }
 
   /**
-   * Aborts the open transaction of an id, as its timeout would; its producer can begin the next.
-   * Resolves with false when none was open. Rejects with TRANSACTION_NOT_FOUND.
+   * Aborts the open transaction of a transactional id, as a timeout would. Its producer can still
+   * start the next one. Resolves with false if no transaction was open, and rejects with
+   * TRANSACTION_NOT_FOUND if the id is unknown.
    */
   async abortTransaction(
     transactionalId: string,
@@ -94,7 +98,10 @@ export class TransactionAdmin extends QueueAdmin {
     return (await this.#askCoordinator("abortTransaction", transactionalId, signal)).aborted;
   }
 
-  /** Where each partition ends, how far readers get, and which transaction holds them there. */
+  /**
+   * Returns each partition's end offset and stable offset, and the open transaction that is
+   * blocking readers, if there is one.
+   */
   async describeEnds(
     topic: string,
     options: DescribeEndsOptions = {},

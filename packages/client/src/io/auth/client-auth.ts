@@ -2,33 +2,39 @@ import { CodedError } from "@stratalog/base";
 import type { OptionSet } from "../../core/options/option-check.ts";
 import { aFunction, aText, either, flag } from "../../core/options/option-kind.ts";
 
-/** What both kinds of log-in take. */
+/** The options that all authentication methods share. */
 interface AuthOptions {
-  /** Allows a log-in without `tls` beyond loopback, where others can read tokens. Default false. */
+  /**
+   * Allows authentication without TLS to addresses other than loopback. Anyone on the network can
+   * then read the token. Default: false.
+   */
   readonly insecure?: boolean;
 }
 
-/** A log-in by password. */
+/** Authentication with a user name and a password. */
 export interface PasswordAuth extends AuthOptions {
-  /** Name of the user; with `password`. */
+  /** The user name. Requires `password`. */
   readonly user: string;
-  /** The user's password. It is proved by SCRAM and never sent. */
+  /** The user's password. It is verified with SCRAM and never sent over the network. */
   readonly password: string;
+  /** Cannot be combined with a password. */
   readonly token?: never;
 }
 
-/** A log-in by token. */
+/** Authentication with a token. */
 export interface TokenAuth extends AuthOptions {
   /**
-   * A token of the cluster or of its issuer. A function is called again when the cluster refuses
-   * its token, and after two thirds of a JWT's time.
+   * A token from the cluster or from its OAuth issuer, or a function that returns one. The function
+   * is called again when the cluster rejects the token, and after two thirds of a JWT's lifetime.
    */
   readonly token: string | (() => string | Promise<string>);
+  /** Cannot be combined with a token. */
   readonly user?: never;
+  /** Cannot be combined with a token. */
   readonly password?: never;
 }
 
-/** How a client logs in. */
+/** The credentials of a client: a user name and password, or a token. */
 export type ClientAuth = PasswordAuth | TokenAuth;
 
 /** The rules of `auth`. All values count as secret, because a secret may be in the wrong field. */

@@ -1,12 +1,14 @@
 import type { TopicPartition } from "../../core/topic-partition.ts";
 
 /**
- * Why partitions were revoked: "moved" by a rebalance, or "lost" because the group removed this
- * member.
+ * Why partitions were revoked: "moved" in an orderly rebalance, or "lost" because the group removed
+ * this member.
  */
 export type RevokeReason = "moved" | "lost";
 
-/** Called for partitions that are assigned or revoked. Assigned ones have the reason "moved". */
+/**
+ * A listener for assigned or revoked partitions. For assigned ones, the reason is always "moved".
+ */
 export type ConsumerListener = (
   partitions: readonly TopicPartition[],
   reason: RevokeReason,

@@ -17,117 +17,152 @@ import { BUFFER_BYTES, BUFFER_BYTES_DEFAULT } from "../fetch/buffer-bytes.ts";
 import { warnOnce } from "../warn-once.ts";
 import { START_POINT, type StartPoint, whyFromIsIgnored } from "./start-point.ts";
 
-/** Where a consumer begins without a committed offset, or when that is out of range. */
+/** Where a consumer starts if it has no committed offset, or if that offset is out of range. */
 export type OffsetReset = "earliest" | "latest" | "none";
 
-/** A partition that a consumer reads without group management, and where it begins. */
+/** A partition that a consumer reads without joining a group, and where to start in it. */
 export interface AssignedPartition extends TopicPartition {
-  /** With a timestamp: the first record of that time or later, or the end without one. */
+  /**
+   * Where to start. A timestamp selects the first record at or after that time, or the end if there
+   * is no such record.
+   */
   readonly offset: bigint | number | "earliest" | "latest" | SeekTime;
 }
 
-/** A moment: milliseconds since 1970, or a Date. */
+/** A position in a partition, given as a time. */
 export interface SeekTime {
+  /** The time, as a Date or in milliseconds since 1970. */
   readonly timestamp: number | Date;
 }
 
-/** When a record counts as done. */
+/**
+ * When offsets are committed: "after" processing (at-least-once), "before" processing
+ * (at-most-once), or only when you commit them ("manual").
+ */
 export type CommitMode = "before" | "after" | "manual";
 
-/** A consumer's position in a partition. */
+/** A consumer's position in one partition. */
 export interface ConsumerPosition extends TopicPartition {
-  /** Offset of the next record to deliver. */
+  /** The offset of the next record to deliver. */
   readonly offset: bigint;
-  /** Records from there to the end; undefined before the broker's first answer. */
+  /**
+   * The distance from `offset` to the end of the partition. It is undefined until the broker has
+   * responded for the first time.
+   */
   readonly lag: bigint | undefined;
 }
 
-/** An offset to commit or to seek to: that of the next record to read. */
+/** An offset to commit or to seek to. */
 export interface ConsumerOffset extends TopicPartition {
+  /** The offset of the next record to read. */
   readonly offset: bigint | number;
 }
 
-/** An offset to commit, with metadata of the application. */
+/** An offset to commit, with optional metadata. */
 export interface OffsetCommit extends ConsumerOffset {
   /**
-   * At most 4,096 bytes in UTF-8; `describeGroup` has it. The next commit replaces it. Default "".
+   * A string to store with the offset, of at most 4,096 bytes in UTF-8. `describeGroup` returns it,
+   * and the next commit replaces it. Default: "".
    */
   readonly metadata?: string;
 }
 
-/** Options of all consumers. */
+/** The options that all consumers share. */
 interface CommonOptions<Key, Value> {
-  /** Bytes buffered or in flight per broker. Default 8 MiB. */
+  /** How many bytes may be buffered or in flight for each broker. Default: 8 MiB. */
   readonly bufferBytes?: number;
-  /** How keys are read. Default: as bytes. */
+  /** The deserializer for keys. Default: keys are bytes. */
   readonly key?: Deserializer<Key>;
-  /** How values are read. Default: as bytes. */
+  /** The deserializer for values. Default: values are bytes. */
   readonly value?: Deserializer<Value>;
-  /** Ends the loop with ABORTED. */
+  /** Aborting this signal ends the loop or the run with ABORTED. */
   readonly signal?: AbortSignal;
   /**
-   * Where to begin without a committed offset. Default "latest", as in Kafka: records that were
-   * sent before the group existed are not read. If retention has deleted the records at a committed
-   * offset, reading continues at the oldest record, or, with "none", ends with OFFSET_OUT_OF_RANGE.
+   * Where to start if there is no committed offset, as in Kafka. With "latest", a new group skips
+   * the existing records. If retention has deleted the records at a committed offset, reading
+   * continues at the oldest record, except that "none" fails with OFFSET_OUT_OF_RANGE. Default:
+   * "latest".
    */
   readonly autoOffsetReset?: OffsetReset;
-  /** The same as `autoOffsetReset: "earliest"`. Default false. */
+  /** The same as `autoOffsetReset: "earliest"`. Default: false. */
   readonly fromBeginning?: boolean;
   /**
-   * When records are committed. Default "after": once they are done, so that no record is lost and
-   * a crash repeats some. "before": a batch is committed before its first record is delivered, so
-   * that no record is repeated and a crash loses some. "manual": only by `commit` or by a
-   * transaction.
+   * When offsets are committed. "after" commits records once they are done, so a crash repeats some
+   * (at-least-once). "before" commits each batch before delivering it, so a crash loses some
+   * (at-most-once). "manual" leaves it to your calls of `commit` or `tx.commitOffsets`. Default:
+   * "after".
    */
   readonly commit?: CommitMode;
-  /** Whether records of open and aborted transactions are read too. Default false. */
+  /** Also reads the records of open and aborted transactions. Default: false. */
   readonly uncommitted?: boolean;
-  /** Milliseconds between commits. Default 1,000. */
+  /** The time between automatic commits, in milliseconds. Default: 1,000. */
   readonly commitIntervalMs?: number;
 }
 
-/** A member of a consumer group: the group's members share the partitions of its topics. */
+/** The options of a consumer that shares partitions with the other members of its group. */
 export interface GroupConsumerOptions<Key = Uint8Array, Value = Uint8Array>
   extends CommonOptions<Key, Value> {
-  /** 1 to 249 characters, and no control characters; INVALID_GROUP_ID otherwise. */
+  /**
+   * The name of the consumer group: 1 to 249 characters, without control characters. Other names
+   * fail with INVALID_GROUP_ID.
+   */
   readonly group: string;
-  /** Names of topics; they need not exist yet. */
+  /** The topics to read. They do not have to exist yet. */
   readonly topics?: readonly string[];
-  /** Every topic whose name begins with one of these, also one that is created later. */
+  /**
+   * Reads every topic whose name starts with one of these prefixes, including topics that are
+   * created later.
+   */
   readonly topicPrefixes?: readonly string[];
+  /** Cannot be combined with `topics` or `topicPrefixes`. */
   readonly assign?: never;
   /**
-   * Where to begin in a partition for which the group has no committed offset, in the words of
-   * `replay`. A group that has committed goes on from there. Default "latest".
+   * Where to start in a partition for which the group has no committed offset. It has no effect
+   * once the group has committed. Default: "latest".
    */
   readonly from?: StartPoint;
   /**
-   * Static name: a restarted member with the same name takes over the partitions of its
-   * predecessor, which ends with FENCED_INSTANCE_ID if it still runs. Must be unique in the group.
+   * A static member name, which must be unique in the group. A restarted consumer with the same
+   * name takes over its predecessor's partitions. If the predecessor is still running, it fails
+   * with FENCED_INSTANCE_ID.
    */
   readonly instanceId?: string;
-  /** Milliseconds without a heartbeat until the group removes the member. Default 45,000. */
+  /**
+   * How long the group waits for a heartbeat before it removes this member, in milliseconds.
+   * Default: 45,000.
+   */
   readonly sessionTimeoutMs?: number;
-  /** Milliseconds that the consumer may take to give up a partition. Default 300,000. */
+  /** How long the consumer may take to hand over a partition, in milliseconds. Default: 300,000. */
   readonly rebalanceTimeoutMs?: number;
-  /** Milliseconds that one record may take before the consumer leaves the group. Default 300,000. */
+  /**
+   * How long one record may take before the consumer leaves its group, in milliseconds. Default:
+   * 300,000.
+   */
   readonly maxPollIntervalMs?: number;
-  /** How partitions are distributed; the choice of most members counts. Default "uniform". */
+  /**
+   * The strategy for distributing partitions. The group uses the one that most members choose.
+   * Default: "uniform".
+   */
   readonly assignor?: "uniform" | "range";
 }
 
-/** A consumer of fixed partitions; with a group, it can commit offsets. */
+/** The options of a consumer that reads fixed partitions instead of joining a group. */
 export interface AssignedConsumerOptions<Key = Uint8Array, Value = Uint8Array>
   extends CommonOptions<Key, Value> {
-  /** The partitions to read, and where to begin. */
+  /** The partitions to read without joining a group, and where to start in each. */
   readonly assign: readonly AssignedPartition[];
-  /** The group for commits, which are refused while it has members. Default: none. */
+  /**
+   * The group to commit offsets for. Commits are rejected while that group has members. Default:
+   * none.
+   */
   readonly group?: string;
+  /** Cannot be combined with `assign`. */
   readonly topics?: never;
+  /** Cannot be combined with `assign`. */
   readonly topicPrefixes?: never;
 }
 
-/** How a consumer reads. */
+/** The options of {@link Stratalog.consumer}. */
 export type ConsumerOptions<Key = Uint8Array, Value = Uint8Array> =
   | GroupConsumerOptions<Key, Value>
   | AssignedConsumerOptions<Key, Value>;

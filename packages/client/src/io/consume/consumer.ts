@@ -48,10 +48,12 @@ interface Run<Key, Value> {
 }
 
 /**
- * Reads topics as a member of a group, or fixed partitions: by
- * `for await (const record of consumer)`, by `consumer.batches()`, or by `consumer.run`, which
- * calls a handler, concurrently and with retries. Use one of these at a time. In a loop a record is
- * done, and may be committed, when the loop requests the next one. Made by `Stratalog.consumer`.
+ * Reads records as a member of a consumer group, or from fixed partitions. Created by
+ * {@link Stratalog.consumer}.
+ *
+ * Read it in one way at a time: with `for await (const record of consumer)`, with `batches()`, or
+ * with a handler that you pass to `run` or `transform`. In a loop, a record is done, and may be
+ * committed, when the loop asks for the next one.
  */
 export class Consumer<Key = Uint8Array, Value = Uint8Array>
   implements AsyncIterable<ConsumedRecord<Key, Value>>, AsyncDisposable
@@ -71,6 +73,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   #run: Run<Key, Value> | undefined;
   #closing: Closing | undefined;
 
+  /** Use {@link Stratalog.consumer} instead of calling this. */
   constructor(cluster: Cluster, options: ConsumerOptions<Key, Value>) {
     this.#cluster = cluster;
     this.#settings = consumerSettings(options, cluster.environment.logger);
@@ -135,17 +138,17 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
     });
   }
 
-  /** Resolves when the consumer is closed, for whatever reason. */
+  /** Resolves when the consumer has closed, for any reason. */
   get closed(): Promise<void> {
     return this.#scope.closed;
   }
 
-  /** The partitions that are assigned now. */
+  /** The partitions that are currently assigned to this consumer. */
   get assignment(): readonly TopicPartition[] {
     return this.#table.partitions();
   }
 
-  /** The position in each assigned partition. */
+  /** The next offset and the lag in each assigned partition. */
   get positions(): readonly ConsumerPosition[] {
     return this.#table.positions().map(({ topic, partition, delivered }) => {
       const lag = this.#table.lagOf({ topic, partition });
@@ -159,33 +162,37 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   }
 
   /**
-   * Calls `listener` when partitions are assigned or revoked, and waits for its promise. The reason
-   * of "revoked" is "moved" after a rebalance, when all records that are done are committed, or
-   * "lost" when another member may own the partitions already. Returns a function that removes the
-   * listener.
+   * Registers a listener for rebalances, and returns a function that removes it. The consumer waits
+   * for the listener's promise.
+   *
+   * For "revoked", the reason is "moved" after an orderly handover, in which all done records were
+   * committed. It is "lost" if another member may already own the partitions.
    */
   on(event: "assigned" | "revoked", listener: ConsumerListener): () => void {
     return this.#events.on(event, listener);
   }
 
+  /** Iterates over the records one by one, until the consumer closes. */
   [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord<Key, Value>> {
     return this.#loop.records();
   }
 
   /**
-   * The records in batches, as brokers send them: the fastest way. A batch is done when the loop
-   * requests the next one.
+   * Iterates over whole batches, which is the fastest way to read. A batch is done when the loop
+   * asks for the next one.
    */
   batches(): AsyncGenerator<ConsumedBatch<Key, Value>, void, void> {
     return this.#loop.batches();
   }
 
   /**
-   * Calls a handler for every record, up to `concurrency` at a time, in the order of `orderBy`. A
-   * record is done when its handler has finished. A failed handler is retried; then the record is
-   * copied to the dead-letter topic, or the run rejects with the handler's error. An offset is
-   * committed only when all records before it are done. Resolves when the consumer closes, after
-   * running handlers have finished.
+   * Calls a handler for every record, with up to `concurrency` calls at a time, in the order that
+   * `orderBy` requires. An offset is committed only when all records before it are done.
+   *
+   * A handler that throws is retried. After the last attempt, the record is copied to the
+   * dead-letter topic if `deadLetter` is set. Otherwise the run rejects with the handler's error.
+   *
+   * Resolves after the consumer has closed and the running handlers have finished.
    */
   run(options: RunOptions<Key, Value>): Promise<void> {
     const taken = takeOptions(RUN_OPTIONS, options, this.#cluster.environment.logger);
@@ -203,10 +210,11 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   }
 
   /**
-   * Like `run`, and sends the records that the handler returns, exactly once: they are committed in
-   * one transaction with the offset of their input, as dead letters are. After a crash or an abort
-   * the handler is called again for records that were not committed, so its other effects may
-   * repeat. The consumer must be a member of a group.
+   * Works like `run`, but also stores the records that the handler returns, exactly once. Results
+   * and dead letters are committed in one transaction with the offsets of their input.
+   *
+   * After a crash or an abort, the handler is called again for uncommitted records, so its other
+   * side effects may repeat. The consumer must be a member of a group.
    */
   transform<OutKey = unknown, OutValue = unknown>(
     options: TransformOptions<Key, Value, OutKey, OutValue>,
@@ -223,27 +231,31 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   }
 
   /**
-   * Marks the current record as done, as requesting the next one does: call it before a `break`. In
-   * a batch it marks the records that were read.
+   * Marks the current record as done without committing it yet. Call this before you `break` out of
+   * a loop. In a batch, it marks the records that you have iterated over.
    */
   pass(): void {
     this.#delivery.completeRead();
   }
 
   /**
-   * Aborts when the partition is no longer assigned or the consumer is closed, so that work on its
-   * records no longer counts.
+   * Returns a signal that aborts when the consumer no longer has this partition, or closes. You can
+   * pass a record as the partition.
    */
   signalOf(partition: TopicPartition): AbortSignal {
     return this.#table.signalOf(partition);
   }
 
   /**
-   * Commits offsets. Without an argument it commits every delivered record, including the current
-   * one; in a batch only the records that were read, in a run only those that are done. With a
-   * record it commits that record and all before it; with offsets, those. Rejects with
-   * FENCED_MEMBER_EPOCH or UNKNOWN_MEMBER when another member owns the partition, and with
-   * INVALID_REQUEST when a run has earlier records that are not done.
+   * Commits offsets for the consumer's group.
+   *
+   * Without an argument, it commits every delivered record, including the current one. In a batch,
+   * that means the records you have iterated over, and in a run, the records that are done. With a
+   * record, it commits that record and all earlier ones of its partition. With a list of offsets,
+   * it commits exactly those.
+   *
+   * Rejects with FENCED_MEMBER_EPOCH or UNKNOWN_MEMBER if another member owns the partition, and
+   * with INVALID_REQUEST if a run has earlier records that are not done.
    */
   async commit(
     what?: ConsumedRecord<Key, Value> | readonly OffsetCommit[],
@@ -265,14 +277,14 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
     throw new CodedError("INVALID_REQUEST", `a transaction cannot commit for a run: ${advice}`);
   }
 
-  /** Continues at another offset of an assigned partition. */
+  /** Continues reading an assigned partition at the given offset. */
   seek(to: ConsumerOffset): void {
     this.#moveTo(to, fromPublicOffset(to.offset));
   }
 
   /**
-   * Continues at the earliest record, at the end, or at the first record of a time or later, in the
-   * given partitions or in all assigned ones.
+   * Continues reading at the oldest record, at the end, or at the first record at or after a time.
+   * It applies to the given partitions, or by default to all assigned ones.
    */
   async seekTo(
     point: "earliest" | "latest" | SeekTime,
@@ -285,8 +297,8 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   }
 
   /**
-   * Stops reading the given partitions, or all assigned ones, until `resume`. A batch that a loop
-   * is reading ends early; `resume` delivers its remaining records.
+   * Stops delivering records of the given partitions, or by default of all assigned ones. A batch
+   * that a loop is reading ends early, and its remaining records are delivered after `resume`.
    */
   pause(partitions: readonly TopicPartition[] = this.assignment): void {
     for (const each of partitions) {
@@ -295,7 +307,10 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
     }
   }
 
-  /** Continues paused partitions, or all assigned ones. Ignores those that are no longer assigned. */
+  /**
+   * Resumes the given partitions, or by default all assigned ones. Partitions that are no longer
+   * assigned are ignored.
+   */
   resume(partitions: readonly TopicPartition[] = this.assignment): void {
     for (const each of partitions) {
       if (this.#table.get(each) === undefined) continue;
@@ -305,10 +320,13 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   }
 
   /**
-   * Ends the loop or the run, commits the records that are done, and leaves the group. Running
-   * handlers get `drainTimeoutMs` if it is set, otherwise all but the last second of `timeoutMs`,
-   * otherwise 3 seconds. Takes at most about `timeoutMs`, by default 2,000 more than the handlers
-   * get, whatever the brokers do. Do not await it in a handler, because it waits for the handlers.
+   * Ends the loop or the run, commits the records that are done, and leaves the group. Do not await
+   * it inside a handler, because it waits for the handlers.
+   *
+   * Running handlers get `drainTimeoutMs` if that is set. Otherwise they get all but the last
+   * second of `timeoutMs`, or 3 seconds without a timeout. The call takes at most about
+   * `timeoutMs`, even if the brokers are down. By default, that is 2 seconds more than the handlers
+   * get.
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     const { logger } = this.#cluster.environment;
@@ -324,6 +342,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
     return this.#closing.drained;
   }
 
+  /** Calls `close` at the end of an `await using` block. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }

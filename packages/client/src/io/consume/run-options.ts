@@ -16,86 +16,103 @@ import { isRetriable, type RetryPolicy } from "../../core/retry-policy.ts";
 import type { WorkOrder } from "../../core/work-window.ts";
 import type { CommitMode } from "./consumer-options.ts";
 
-/** Passed to a handler with its record. */
+/** The second argument of a record handler. */
 export interface HandlerContext {
-  /** 1 for the first call with this record in this run. */
+  /** The number of this attempt, starting at 1. The count starts again in each run. */
   readonly attempt: number;
   /**
-   * Aborts when the outcome no longer counts: the partition is lost, the handler took longer than
-   * `timeoutMs` or `maxPollIntervalMs`, or the consumer closes or gives up the partition and has waited
-   * `drainTimeoutMs`.
+   * Aborts when the handler's result no longer counts. That happens when the partition is lost,
+   * when the handler exceeds `timeoutMs` or `maxPollIntervalMs`, and when `drainTimeoutMs` expires
+   * during a rebalance or shutdown.
    */
   readonly signal: AbortSignal;
 }
 
-/** Handles one record. The record is done when the returned promise resolves. */
+/** Processes one record. The record is done when the function returns, or its promise resolves. */
 export type RecordHandler<Key, Value> = (
   record: ConsumedRecord<Key, Value>,
   context: HandlerContext,
 ) => unknown;
 
-/** When a failed handler is called again. */
+/** How a handler that has failed is retried. */
 export interface RetryOptions {
-  /** Calls for one record, the first one included. Default 5; 1 with `commit: "before"`. */
+  /**
+   * The maximum number of attempts for one record, including the first. Default: 5, or 1 with
+   * `commit: "before"`.
+   */
   readonly attempts?: number;
-  /** Milliseconds before the second call; doubles, jittered by a fifth. Default 200. */
+  /**
+   * The delay before the first retry, in milliseconds. It doubles with each retry, and has 20%
+   * jitter. Default: 200.
+   */
   readonly backoffMs?: number;
-  /** Longest wait. Default 10,000. */
+  /** The longest delay between two attempts, in milliseconds. Default: 10,000. */
   readonly maxBackoffMs?: number;
   /**
-   * Whether another call may succeed. Default: true, unless the error has `retriable: false`, as a
-   * permanent CodedError does, for example that of a record that cannot be decoded.
+   * Decides whether an error is worth retrying. Default: every error is, unless it has `retriable:
+   * false`, as SERDE_FAILED does.
    */
   readonly retriable?: (error: unknown) => boolean;
 }
 
-/** Where records go whose handler failed permanently. */
+/** Where records go when their handler has failed permanently. */
 export interface DeadLetterOptions {
-  /** Topic of the copies. Default: the record's topic with ".dlq" appended. */
+  /**
+   * The name of the dead-letter topic, or a function that derives it from the record's topic.
+   * Default: the record's topic with ".dlq" appended.
+   */
   readonly topic?: string | ((topic: string) => string);
-  /** Whether to create a missing topic, with as many partitions as the record's. Default true. */
+  /**
+   * Creates the dead-letter topic if it is missing, with as many partitions as the record's topic.
+   * Default: true.
+   */
   readonly create?: boolean;
-  /** Milliseconds that storing one record may take. Default 30,000. */
+  /** How long storing one dead letter may take, in milliseconds. Default: 30,000. */
   readonly timeoutMs?: number;
 }
 
-/** Options of `consumer.run`. */
+/** The options of {@link Consumer.run}. */
 export interface RunOptions<Key = Uint8Array, Value = Uint8Array> {
-  /** Called for each record, which is done when the returned promise resolves. */
+  /**
+   * Called for each record. The record is done when the handler returns, or its promise resolves.
+   */
   readonly handler: RecordHandler<Key, Value>;
-  /** Records handled at a time, over all partitions; 1 to 10,000. Default 1. */
+  /**
+   * How many records are processed at a time, across all partitions, from 1 to 10,000. Default: 1.
+   */
   readonly concurrency?: number;
   /**
-   * Which records are handled in order. Default "partition": all records of a partition, one after
-   * the other. "key": records with the same key; others may run at the same time. "none": any
-   * order.
+   * Which records must be processed in order: all records of a "partition", only records with the
+   * same "key", or "none". Default: "partition".
    */
   readonly orderBy?: WorkOrder;
   /**
-   * Records of a partition that may be in work, counted from the oldest that is not done; 1 to
-   * 100,000. Default 1,000. After a crash at most this many finished records are handled again.
+   * How many records processing may get ahead of a partition's oldest unfinished record, from 1 to
+   * 100,000. This also limits how many finished records wait for their commit, and so are repeated
+   * after a crash. Default: 1,000.
    */
   readonly readAhead?: number;
   /**
-   * Milliseconds for one attempt. Then the handler's signal aborts, and the attempt has failed with
-   * REQUEST_TIMED_OUT, so `retry` applies. The run does not wait for a handler that ignores its
-   * signal. Default: no limit.
+   * How long one attempt may take, in milliseconds. After that, the handler's signal aborts, and
+   * the attempt fails with REQUEST_TIMED_OUT and may be retried. The run does not wait for a
+   * handler that ignores its signal. Default: no limit.
    */
   readonly timeoutMs?: number;
-  /** When a failed handler is called again. */
+  /** How a handler that has failed is retried. */
   readonly retry?: RetryOptions;
   /**
-   * Copies a record whose handler failed permanently to another topic, and continues. Default: the
-   * run ends with the handler's error, and the record is not done.
+   * Copies a record to a dead-letter topic when its handler has failed permanently, and continues.
+   * Without this option, the run rejects with the handler's error and the record is not done.
+   * Default: false.
    */
   readonly deadLetter?: boolean | DeadLetterOptions;
   /**
-   * Milliseconds that handlers get to finish when their partition is revoked, the run ends or the
-   * consumer closes; then their signals abort. Default 10,000; at a close, what its `timeoutMs`
-   * allows, or 3,000 without one.
+   * How long running handlers get to finish when their partition is revoked, the run ends or the
+   * consumer closes, in milliseconds. After that, their signals abort. Default: 10,000; in `close`,
+   * what its `timeoutMs` allows, or 3,000 without one.
    */
   readonly drainTimeoutMs?: number;
-  /** Ends the run with ABORTED. */
+  /** Aborting this signal makes the run reject with ABORTED. */
   readonly signal?: AbortSignal;
 }
 

@@ -1,7 +1,7 @@
 import { type OptionKind, orForms, orLeftOut, placeOf } from "../../core/options/option-kind.ts";
 import type { ReplayPoint } from "../replay/replay-options.ts";
 
-/** Where a consumer begins in a partition for which its group has no committed offset. */
+/** Where a consumer starts in a partition for which its group has no committed offset. */
 export type StartPoint = "earliest" | "latest" | ReplayPoint;
 
 /** With the words that the command line takes. */

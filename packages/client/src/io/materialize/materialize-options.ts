@@ -11,41 +11,56 @@ import {
 } from "../replay/replay-options.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
 
-/** Options of `materialize`. */
+/** The options of {@link Stratalog.materialize}. */
 export interface MaterializeOptions<State, Key = Uint8Array, Value = Uint8Array>
   extends Pick<ReplayOptions<Key, Value>, "topic" | "partitions" | "bufferBytes" | "onProgress"> {
   /**
-   * Returns the next state of a record's key. `state` is undefined for a new key; returning
-   * undefined removes the key. Called in the order of each partition, never awaited. If it throws,
-   * the call rejects and the view stays as it was before the record, except for what the fold has
-   * changed in place. A fold that changes states in place must make a new one for each key.
+   * Returns the next state of a record's key, or undefined to remove the key. `state` is undefined
+   * for a new key. The function must be synchronous, and is called in the order of each partition.
+   * If it throws, the call rejects and the record is not applied, although changes made in place
+   * remain. If you modify states in place, create a new object for each key.
    */
   readonly fold: (
     state: State | undefined,
     record: ConsumedRecord<Key, Value>,
   ) => State | undefined;
   /**
-   * The view's key for a record; null skips the record. Default: the record's own key, and
-   * INVALID_REQUEST for a record without one.
+   * Returns the view's key for a record, or null to skip the record. Default: the record's own key;
+   * a record without one fails with INVALID_REQUEST.
    */
   readonly keyOf?: (record: ConsumedRecord<Key, Value>) => string | null;
-  /** Where the fold ends, exclusive. Default "end": the ends of the partitions as it begins. "stable" waits for no open transaction. */
+  /**
+   * Where to stop reading, exclusive. "end" is the current end of each partition. "stable" does not
+   * wait for open transactions. Default: "end".
+   */
   readonly to?: ReplayEnd;
-  /** Where snapshots are stored. Default: none, so that every view is folded from the beginning. */
+  /**
+   * Where to save snapshots. Without a store, the view is always built from the start of the topic.
+   * Default: none.
+   */
   readonly store?: SnapshotStore;
-  /** Name of the view in the store. Default: the topic's. */
+  /** The name of the view's snapshot in the store. Default: the name of the topic. */
   readonly name?: string;
-  /** Version of the fold: a snapshot of another version is discarded. Default 1. */
+  /**
+   * The version of your `fold`. Increase it when the function changes, so that old snapshots are
+   * discarded. Default: 1.
+   */
   readonly version?: number;
-  /** How states are stored. Default: as JSON. */
+  /** The serde for saving states in snapshots. Default: JSON. */
   readonly state?: Serde<State>;
-  /** Records between two snapshots; one more is taken at the end. Default 10,000. */
+  /**
+   * The number of records between two snapshots. One more snapshot is saved at the end. Default:
+   * 10,000.
+   */
   readonly snapshotEvery?: number;
-  /** How keys are read. Default: as bytes. */
+  /** The deserializer for keys. Default: keys are bytes. */
   readonly key?: Deserializer<Key>;
-  /** How values are read. Default: as bytes. */
+  /** The deserializer for values. Default: values are bytes. */
   readonly value?: Deserializer<Value>;
-  /** Ends the fold with ABORTED; the view keeps what was folded. */
+  /**
+   * Aborting this signal stops reading with ABORTED. The view keeps the records that it has
+   * applied.
+   */
   readonly signal?: AbortSignal;
 }
 
@@ -81,11 +96,11 @@ export const MATERIALIZE_OPTIONS: OptionSetOf<MaterializeOptions<unknown>> = {
 /** The same with a `store`, where the call writes snapshots. */
 export const STORED_VIEW_OPTIONS: OptionSet = { ...MATERIALIZE_OPTIONS, refusesDryRun: true };
 
-/** Options of `MaterializedView.refresh`. */
+/** The options of {@link MaterializedView.refresh}. */
 export interface RefreshOptions {
-  /** Where the fold ends, as for `materialize`. Default "end". */
+  /** Where to stop reading, as in `materialize`. Default: "end". */
   readonly to?: ReplayEnd;
-  /** Ends the fold with ABORTED. Default: the view's signal. */
+  /** Aborting this signal stops reading with ABORTED. Default: the view's signal. */
   readonly signal?: AbortSignal;
 }
 

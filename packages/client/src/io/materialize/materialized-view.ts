@@ -45,8 +45,9 @@ class Folded<State> {
 type PassOutcome = "dense" | "compacted" | "missed-tombstones";
 
 /**
- * The states of a topic's keys, folded from its records. Holds every state in memory. Made by
- * `Stratalog.materialize`; nothing has to be closed.
+ * The current state of each key of a topic, computed from its records and held in memory. Created
+ * by {@link Stratalog.materialize}. It changes only when you call `refresh`, and does not need to
+ * be closed.
  */
 export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
   readonly #cluster: Cluster;
@@ -77,27 +78,28 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
     });
   }
 
-  /** The state of a key; undefined when it has none. Text stands for its UTF-8 bytes. */
+  /** Returns the state of a key, or undefined if it has none. A string key is compared as UTF-8. */
   get(key: string | Uint8Array): State | undefined {
     const text = typeof key === "string" ? key : viewKeyOf(key, decodeUtf8Strict(key));
     return this.#published.states.get(text);
   }
 
-  /** Number of keys that have a state. */
+  /** The number of keys that have a state. */
   get size(): number {
     return this.#published.states.size;
   }
 
-  /** Every key with its state, in no promised order. */
+  /** Iterates over all keys and their states, in no particular order. */
   entries(): IterableIterator<[key: string, state: State]> {
     return this.#published.states.entries();
   }
 
+  /** The same as `entries()`. */
   [Symbol.iterator](): IterableIterator<[key: string, state: State]> {
     return this.entries();
   }
 
-  /** Offset of the next record to fold, by partition. */
+  /** The offset of the next record to apply, by partition number. */
   get offsets(): Readonly<Record<number, bigint>> {
     const offsets = [...this.#published.positions].map(
       ([at, offset]) => [at, BigInt(offset)] as const,
@@ -105,22 +107,24 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
     return publicResult(Object.fromEntries(offsets));
   }
 
-  /** Records folded since the view was made, without those that a snapshot covers. */
+  /** How many records this view has applied, not counting those that its snapshot covered. */
   get foldedCount(): number {
     return this.#foldedCount;
   }
 
-  /** Keys that were loaded from a snapshot. */
+  /** How many keys were loaded from a snapshot. */
   get resumedKeys(): number {
     return this.#resumedKeys;
   }
 
   /**
-   * Folds the records up to the current ends of the partitions, or up to `to`. The view then has
-   * every record that was acknowledged before the call. Calls run one after the other. Rejects with
-   * OFFSET_OUT_OF_RANGE when retention has deleted records that the view lacks, or when the view is
-   * past `to`, or compaction is. When compaction has removed tombstones that the view lacks, the
-   * view is folded again from the start.
+   * Applies new records, up to the current end of the topic or up to `to`. By default, the view
+   * then includes every record that was acknowledged before the call. Concurrent calls run one
+   * after the other.
+   *
+   * Rejects with OFFSET_OUT_OF_RANGE if retention has deleted records that the view still needs, or
+   * if the view or compaction is already past `to`. If compaction has removed tombstones that the
+   * view has not seen, the view is rebuilt from the start.
    */
   async refresh(options: RefreshOptions = {}): Promise<void> {
     const taken = takeOptions(REFRESH_OPTIONS, options, this.#cluster.environment.logger);

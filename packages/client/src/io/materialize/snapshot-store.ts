@@ -1,33 +1,33 @@
-/** A saved view of `materialize`: how far it has read its topic, and the state of every key. */
+/** A saved materialized view: how far it has read, and the state of every key. */
 export interface StoredSnapshot {
-  /** The view's position, encoded by the view. */
+  /** The view's position in its topic. Treat these bytes as opaque. */
   readonly header: Uint8Array;
-  /** Every key with its state, in any order. */
+  /** All keys with their serialized states, in any order. */
   readonly states:
     | Iterable<readonly [key: string, state: Uint8Array]>
     | AsyncIterable<readonly [key: string, state: Uint8Array]>;
 }
 
-/** The changes since the last save. */
+/** The changes to a snapshot since it was last saved. */
 export interface SnapshotChange {
-  /** Replaces the previous header. */
+  /** The new header, which replaces the previous one. */
   readonly header: Uint8Array;
-  /** Keys that are new or changed. */
+  /** The keys that were added or changed, with their serialized states. */
   readonly put: readonly (readonly [key: string, state: Uint8Array])[];
-  /** Keys that were removed. */
+  /** The keys that were removed. */
   readonly delete: readonly string[];
 }
 
 /**
- * Stores snapshots of views by name. The caller may reuse the bytes once a call resolves. Calls for
- * one name never overlap.
+ * Stores snapshots of materialized views by name. Calls for the same name never overlap. The caller
+ * may reuse its byte arrays once a call has resolved, so copy any that you keep.
  */
 export interface SnapshotStore {
-  /** The last snapshot of a name; undefined for none. */
+  /** Returns the latest snapshot with this name, or undefined if there is none. */
   load(name: string): Promise<StoredSnapshot | undefined>;
-  /** Saves a change atomically: a header must never be newer than the states. */
+  /** Applies a change to a snapshot. The header and the states must be saved atomically. */
   save(name: string, change: SnapshotChange): Promise<void>;
-  /** Deletes the snapshot of a name. */
+  /** Deletes the snapshot with this name. */
   clear(name: string): Promise<void>;
 }
 
@@ -36,14 +36,16 @@ interface Kept {
   readonly states: Map<string, Uint8Array>;
 }
 
-/** Keeps snapshots in memory until the process ends. */
+/** A snapshot store that keeps snapshots in memory until the process exits. */
 export class MemorySnapshotStore implements SnapshotStore {
   readonly #views = new Map<string, Kept>();
 
+  /** Returns the latest snapshot with this name, or undefined if there is none. */
   load(name: string): Promise<StoredSnapshot | undefined> {
     return Promise.resolve(this.#views.get(name));
   }
 
+  /** Applies a change to a snapshot atomically. */
   save(name: string, change: SnapshotChange): Promise<void> {
     const kept = this.#views.get(name) ?? { header: change.header, states: new Map() };
     // `slice` would not copy a Buffer.
@@ -54,6 +56,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     return Promise.resolve();
   }
 
+  /** Deletes the snapshot with this name. */
   clear(name: string): Promise<void> {
     this.#views.delete(name);
     return Promise.resolve();

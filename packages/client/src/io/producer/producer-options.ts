@@ -15,47 +15,67 @@ import type { OptionSetOf } from "../../core/options/option-check.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
 import type { Serializer } from "../../core/serde.ts";
 
-/** How a producer sends. */
+/** The options of {@link Stratalog.producer}. */
 export interface ProducerOptions<Key = unknown, Value = unknown> {
-  /** Codec of batches: "lz4" is the fastest, "zstd" makes the fewest bytes. Default "none". */
+  /**
+   * How batches are compressed. "lz4" is the fastest codec, and "zstd" produces the smallest
+   * batches. Default: "none".
+   */
   readonly compression?: Compression;
-  /** Whether retries never store a record twice. Default true; false when acks is not "all". */
+  /**
+   * Prevents retries from storing a record twice. Requires `acks: "all"`. Default: true if `acks`
+   * is "all".
+   */
   readonly idempotent?: boolean;
-  /** When a record counts as stored. Default "all": synced on a majority of its replicas. */
+  /**
+   * When a record counts as stored. "all" waits for fsync on a majority of the replicas, "leader"
+   * for fsync on the leader, and "none" only until the leader has received it. Default: "all".
+   */
   readonly acks?: Acks;
   /**
-   * Milliseconds that a batch waits for more records. Default 0: a batch has the records that
-   * arrive while the previous one is sent.
+   * How long a batch waits for more records, in milliseconds. With 0, a batch collects the records
+   * that arrive while the previous one is being sent. Default: 0.
    */
   readonly lingerMs?: number;
   /**
-   * Largest batch before compression, bytes; a larger record gets its own batch. Default 256 KiB,
-   * and up to 1,000,000 while a partition has a backlog.
+   * The maximum size of a batch before compression, in bytes. A larger record gets a batch of its
+   * own. Default: 256 KiB, growing to 1,000,000 while a partition has a backlog.
    */
   readonly maxBatchBytes?: number;
-  /** Memory for records that are not stored yet, bytes. Default 32 MiB; then sending waits. */
+  /**
+   * The memory for records that have not been acknowledged yet, in bytes. When it is full, sending
+   * waits. Default: 32 MiB.
+   */
   readonly maxBufferBytes?: number;
   /**
-   * Milliseconds until an unstored record is given up. They begin again after each pause for a
-   * quota. Default 120,000.
+   * How long the producer tries to store a record before the send fails, in milliseconds. The time
+   * starts again after each pause that a quota causes. Default: 120,000.
    */
   readonly deliveryTimeoutMs?: number;
   /**
-   * Milliseconds that sending waits for memory before it rejects with BUFFER_FULL. Default 60,000.
+   * How long sending waits for room in the buffer before it rejects with BUFFER_FULL, in
+   * milliseconds. Default: 60,000.
    */
   readonly maxBlockMs?: number;
-  /** Batches of one partition in flight at once, 1 to 5. Default 5. */
+  /** How many batches of one partition may be unacknowledged at a time, from 1 to 5. Default: 5. */
   readonly maxInFlight?: number;
   /**
-   * Name of this producer's transactions: its first one aborts what a predecessor of that name has
-   * open, and fences it. Default: a random name, which needs no right.
+   * A stable name for this producer's transactions. The producer fences any earlier producer with
+   * the same name, and aborts that producer's open transaction. Default: a random name, which needs
+   * no permission.
    */
   readonly transactionalId?: string;
-  /** Milliseconds until a transaction that has not asked to commit is aborted. Default 10,000. */
+  /**
+   * How long a transaction may run before it starts to commit, in milliseconds. After that, it is
+   * aborted. Default: 10,000.
+   */
   readonly transactionTimeoutMs?: number;
-  /** Turns keys into bytes. Default: bytes and text as they are, all else JSON. */
+  /**
+   * The serializer for keys. Default: strings and bytes are sent as they are, and everything else
+   * as JSON.
+   */
   readonly key?: Serializer<Key>;
-  /** Turns values into bytes. Default as for keys. */
+  /** The serializer for values. Default: the same as for keys. */
   readonly value?: Serializer<Value>;
 }
 

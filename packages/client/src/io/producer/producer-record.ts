@@ -15,42 +15,51 @@ import { bytesOrNull, type EncodedField, encodeField, handled } from "./field-en
 import { BATCH_BYTES_MAX } from "./producer-options.ts";
 import { checkFields, type FieldCheck } from "./record-fields.ts";
 
-/** Text is sent as UTF-8. */
+/** The value of a header. A string is sent as UTF-8. */
 type HeaderValue = string | Uint8Array | null;
 
-/** Headers to send: an object, or a list when names repeat. */
+/** The headers of a record to send: an object, or an array if a name occurs more than once. */
 export type HeadersInput =
   | Readonly<Record<string, HeaderValue>>
   | readonly { readonly key: string; readonly value: HeaderValue }[];
 
-/** A record without its topic and partition. */
+/** The content of a record to send, without its topic and partition. */
 export interface RecordContent<Key = unknown, Value = unknown> {
-  /** Records with the same key go to the same partition, in order. Default: none. */
+  /** Records with the same key go to the same partition, and so stay in order. Default: no key. */
   readonly key?: Key | null | undefined;
-  /** Null stands for a deletion, as does a missing value, with a warning. Undefined is refused. */
+  /**
+   * The record's payload. `null` makes the record a tombstone, which marks its key as deleted.
+   * Leaving the property out does the same, with a warning. `undefined` is rejected.
+   */
   readonly value?: Value | null;
-  /** Delivered unchanged, for example trace headers. Default: none. */
+  /** Metadata that reaches readers unchanged, such as trace headers. Default: none. */
   readonly headers?: HeadersInput;
-  /** Milliseconds since 1970, or a Date. Default: now. */
+  /** The record's time, as a Date or in milliseconds since 1970. Default: now. */
   readonly timestamp?: number | Date;
   /**
-   * A message id, at most 1,024 bytes: within the topic's `message.id.window.ms` a record with the
-   * same id is not stored again in its partition. Without a key it chooses the partition.
+   * A message id for deduplication, of at most 1,024 bytes. Within the topic's
+   * `message.id.window.ms`, a second record with the same id in the same partition is not stored.
+   * If the record has no key, the id decides the partition.
    */
   readonly id?: string | undefined;
   /**
-   * For a copy of a stored record: keeps the header `message.id`, which a topic with a window of ids
-   * otherwise gets only from `id`. The copy is always stored, and the id counts for later records.
-   * Default false.
+   * Keeps the record's `message.id` header. Set this when you copy stored records, because a topic
+   * with deduplication otherwise takes that header only from `id`. The copy is always stored, and
+   * later records with its id count as duplicates. Default: false.
    */
   readonly keepIdHeader?: boolean | undefined;
 }
 
-/** A record to send. Key and value may be anything that the producer's serdes take. */
+/** A record to send. The key and value can be anything that the producer's serializers accept. */
 export interface ProducerRecord<Key = unknown, Value = unknown> extends RecordContent<Key, Value> {
-  /** Name of the topic; UNKNOWN_TOPIC_OR_PARTITION when it does not exist. */
+  /**
+   * The name of the topic. If it does not exist, the send fails with UNKNOWN_TOPIC_OR_PARTITION.
+   */
   readonly topic: string;
-  /** Default: by the key's hash; without a key, another partition for each batch. */
+  /**
+   * The partition to send to. Default: chosen by the hash of the key. Records without a key go to a
+   * different partition for each batch.
+   */
   readonly partition?: number;
 }
 

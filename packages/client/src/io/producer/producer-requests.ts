@@ -2,25 +2,28 @@ import type { RecordWaiter } from "../../core/batch-waiters.ts";
 import type { AppendCondition } from "../../core/produce-batch.ts";
 import type { ProducerRecord, RecordContent } from "./producer-record.ts";
 
-/** Records of one topic. */
+/** The argument of `sendBatch`: records for one topic. */
 export interface SendBatch<Key, Value> {
-  /** Name of the topic. */
+  /** The name of the topic. */
   readonly topic: string;
-  /** The partition of the records that name none. Default: chosen for each record. */
+  /** The partition for records that do not set their own. Default: chosen for each record. */
   readonly partition?: number;
-  /** Sent in this order, each to its own partition. */
+  /** The records, in the order in which to send them. They may go to different partitions. */
   readonly records: readonly Omit<ProducerRecord<Key, Value>, "topic">[];
 }
 
-/** A conditional append: all records, in one batch, or none. */
+/** The argument of `append`: records to store atomically at an expected offset. */
 export interface AppendRequest<Key, Value> {
-  /** Name of the topic. */
+  /** The name of the topic. */
   readonly topic: string;
-  /** Number of the partition whose end is checked. */
+  /** The partition to append to. */
   readonly partition: number;
-  /** MESSAGE_TOO_LARGE when they do not fit into one batch. */
+  /** The records. If they do not fit into one batch, the call fails with MESSAGE_TOO_LARGE. */
   readonly records: readonly RecordContent<Key, Value>[];
-  /** The offset that the first record must get; WRONG_EXPECTED_OFFSET otherwise. */
+  /**
+   * The offset that the first record must get. If the partition ends elsewhere, the call fails with
+   * WRONG_EXPECTED_OFFSET.
+   */
   readonly expectedOffset: bigint | number;
 }
 
@@ -33,13 +36,16 @@ export interface AtomicAppend<Key, Value> {
   readonly condition: AppendCondition;
 }
 
-/** How a wait may be aborted. */
+/** The options of a call that can be aborted. */
 export interface WaitOptions {
-  /** Ends the wait with ABORTED; records that are already in a batch are still sent. */
+  /**
+   * Aborting this signal makes the call reject with ABORTED. If the call writes records, those that
+   * are already in a batch are still sent.
+   */
   readonly signal?: AbortSignal;
 }
 
-/** Options of `Producer.enqueue`. */
+/** The options of {@link Producer.enqueue}. */
 export interface EnqueueOptions extends WaitOptions {
   /**
    * @internal Gets the outcome of the record once it is taken: cheaper than a promise for each of

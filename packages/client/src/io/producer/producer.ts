@@ -58,8 +58,10 @@ const INTERRUPTIONS: readonly ErrorCode[] = ["ABORTED", "BUFFER_FULL", "CLOSED"]
 const FLUSH_OPTIONS = signalOptions("flush");
 
 /**
- * Sends records. By default it is idempotent and waits for a majority of the replicas: each record
- * is stored once, in the order of sending within its partition. Made by `Stratalog.producer`.
+ * Sends records to topics. Created by {@link Stratalog.producer}.
+ *
+ * By default, a producer is idempotent and waits until a majority of the replicas has each record
+ * on disk. Its retries never duplicate records or change their order within a partition.
  */
 export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable {
   /** @internal The queue that adds its jobs with this producer, and stays in memory with it. */
@@ -99,7 +101,7 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
       });
   }
 
-  /** Resolves when the producer is closed, for whatever reason. */
+  /** Resolves when the producer has closed, for any reason. */
   get closed(): Promise<void> {
     return this.#scope.closed;
   }
@@ -109,12 +111,12 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     return this.#scope.isClosed;
   }
 
-  /** Bytes of records that are not stored yet. */
+  /** The size of the records that have not been acknowledged yet, in bytes. */
   get bufferedBytes(): number {
     return this.#ownPipeline?.bufferedBytes ?? 0;
   }
 
-  /** Sends a record and waits until it is stored. */
+  /** Sends a record, and resolves with its partition and offset once it is stored. */
   send(record: ProducerRecord<Key, Value>, options?: WaitOptions): Promise<SendResult> {
     try {
       const taken =
@@ -131,9 +133,12 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   }
 
   /**
-   * Sends a record without a promise for its result. Returns undefined if the record is buffered at
-   * once, else a promise that resolves when it is. `flush` reports a failure to store the record.
-   * It also reports a failure to buffer the record, unless the caller awaited the promise.
+   * Buffers a record without waiting until it is stored, which is faster than `send`. Call `flush`
+   * afterwards to wait for the records and to learn of failures.
+   *
+   * Returns undefined if the buffer has room. Otherwise it returns a promise that resolves once the
+   * record is buffered, so await the result to get backpressure. If you do not await it, `flush`
+   * also reports a failure to buffer the record.
    */
   enqueue(record: ProducerRecord<Key, Value>, options?: EnqueueOptions): void | Promise<void> {
     const taken =
@@ -148,8 +153,10 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   }
 
   /**
-   * Sends records to a topic and waits until all are stored; results in the order given. It is not
-   * atomic: if it rejects after some were sent, a `PartialBatchError` says which are stored.
+   * Sends records to one topic, and resolves with their results, in order, once all are stored.
+   *
+   * The call is not atomic. If it fails after some records were sent, it rejects with a
+   * {@link PartialBatchError} that has the outcome of each.
    */
   async sendBatch(
     batch: SendBatch<Key, Value>,
@@ -182,9 +189,9 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   }
 
   /**
-   * Appends records as one batch if the partition ends exactly at `expectedOffset`; otherwise
-   * rejects with WRONG_EXPECTED_OFFSET. The client retries safely: a batch that was stored is not
-   * stored again. Resolves with the place of the first record.
+   * Appends records atomically, but only if the partition ends exactly at `expectedOffset`.
+   * Otherwise it rejects with WRONG_EXPECTED_OFFSET. Retries never store the records twice.
+   * Resolves with the location of the first record.
    */
   async append(request: AppendRequest<Key, Value>, options: WaitOptions = {}): Promise<SendResult> {
     const taken = takeSendOptions(PRODUCER_APPEND_OPTIONS, options, request.records, this.#logger);
@@ -213,10 +220,13 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   }
 
   /**
-   * Runs `work` in a transaction: what it sends through `tx` becomes visible all or none. Commits
-   * when `work` returns, and resolves with its value; aborts when it throws or a send fails. Only
-   * after OUTCOME_UNKNOWN may a rejected transaction have committed. Calls run one after the other,
-   * so `work` must not await another transaction of this producer: it would time out.
+   * Runs `work` in a transaction, so that either all or none of its writes through `tx` become
+   * visible. The transaction commits when `work` returns, and the call resolves with the returned
+   * value. It aborts if `work` throws or a write fails.
+   *
+   * If the call rejects, the transaction is aborted, unless the code is OUTCOME_UNKNOWN. A producer
+   * runs one transaction at a time, so `work` must not await another transaction of the same
+   * producer. That would wait until the timeout.
    */
   async transaction<Result>(
     work: (tx: Transaction<Key, Value>) => Result | PromiseLike<Result>,
@@ -233,9 +243,11 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   }
 
   /**
-   * Takes the producer's `transactionalId` now, which its first transaction would do otherwise: it
-   * fences the previous holder, and aborts what that one has open. Call it at start-up, so that an
-   * old process whose first transaction comes late cannot fence its successor.
+   * Claims the producer's `transactionalId` now, instead of in its first transaction. This fences
+   * the previous producer with that id and aborts its open transaction.
+   *
+   * Call it at start-up. Otherwise, an old process whose first transaction comes late could fence
+   * its successor.
    */
   async initTransactions(options?: InitTransactionsOptions): Promise<void> {
     const taken = takeOptions(INIT_TRANSACTIONS_OPTIONS, options, this.#logger);
@@ -245,8 +257,8 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   }
 
   /**
-   * Waits until every record that was sent so far is stored. Rejects with the first failure since
-   * the last `flush`.
+   * Waits until every record that was sent so far is stored. Rejects with the first failure, since
+   * the last `flush`, of a record whose result was not awaited.
    */
   async flush(options: WaitOptions = {}): Promise<void> {
     const { signal } = takeOptions(FLUSH_OPTIONS, options, this.#logger);
@@ -256,9 +268,9 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   }
 
   /**
-   * Waits until every record is stored and every transaction has ended, for at most `timeoutMs`
-   * (default 10,000), then gives up the others. Rejects with the first failure of a record whose
-   * result was not awaited.
+   * Waits until all records are stored and all transactions have ended, and closes the producer.
+   * Whatever remains after `timeoutMs` (default 10,000) fails. Rejects with the first failure of a
+   * record whose result was not awaited.
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     return closeChecked(options, this.#logger, (timeoutMs = CLOSE_TIMEOUT_MS) => {
@@ -272,6 +284,7 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     await this.#transactions?.idle();
   }
 
+  /** Calls `close` at the end of an `await using` block. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }

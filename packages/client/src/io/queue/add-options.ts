@@ -9,7 +9,7 @@ import { fieldOf, type CallPartition } from "../producer/send-options.ts";
 import { takeOptions } from "../take-options.ts";
 import type { JobTiming } from "./job-timing.ts";
 
-/** The last argument of `add` and `addBatch`. A job's own time and priority win over these. */
+/** The options of `add` and `addBatch`. A job's own timing and priority take precedence. */
 export interface AddJobOptions extends WaitOptions, JobTiming {}
 
 /** Words that ask for something about a job, by the field of the job that does it. */

@@ -17,43 +17,43 @@ import { fromPublicTime } from "../../core/public-time.ts";
 import { takeOptions } from "../take-options.ts";
 import type { JobPlace, JobState } from "./queue-types.ts";
 
-/** Selects jobs. Every field that is given must fit. */
+/** Selects jobs. A job must match every field that is set. */
 export interface JobFilter {
-  /** Only jobs in this state, or in one of these. */
+  /** Selects jobs in this state, or in one of these states. */
   readonly state?: JobState | readonly JobState[] | undefined;
-  /** Only jobs of this partition. */
+  /** Selects jobs in this partition. */
   readonly partition?: number | undefined;
-  /** Lowest offset; needs `partition`. */
+  /** The lowest offset to select. Requires `partition`. */
   readonly fromOffset?: bigint | number | undefined;
-  /** Offset after the last one; needs `partition`. */
+  /** The offset after the last one to select. Requires `partition`. */
   readonly endOffset?: bigint | number | undefined;
-  /** Code of the last error. */
+  /** Selects jobs whose last error has this code. */
   readonly code?: string | undefined;
-  /** Only jobs whose `timeMs` is this time or later. */
+  /** Selects jobs whose `timeMs` is at or after this time. */
   readonly since?: Date | number | undefined;
-  /** Only jobs whose `timeMs` is before this time. */
+  /** Selects jobs whose `timeMs` is before this time. */
   readonly until?: Date | number | undefined;
-  /** Ends the wait with ABORTED. */
+  /** Aborting this signal makes the call reject with ABORTED. */
   readonly signal?: AbortSignal | undefined;
 }
 
 /** Options of `queue.peek`. */
 export interface PeekOptions extends JobFilter {
-  /** Jobs at most. Default 100. */
+  /** The maximum number of jobs to return. Default: 100. */
   readonly max?: number | undefined;
-  /** Whether to read the jobs' records. Default true. */
+  /** Also reads each job's record, with its key and value. Default: true. */
   readonly records?: boolean | undefined;
-  /** Continues a list after this job. */
+  /** Returns the jobs after this one. Pass the last job of a page to get the next page. */
   readonly after?: JobPlace | undefined;
 }
 
 /** Options of `queue.purge` and `queue.revive`. */
 export interface JobSelection extends JobFilter {
-  /** Jobs at most; may be Infinity. Default: all that fit. */
+  /** The maximum number of jobs to change. It may be Infinity. Default: all matching jobs. */
   readonly max?: number | undefined;
-  /** Only counts them. Default false. */
+  /** Counts the matching jobs without changing them. Default: false. */
   readonly dryRun?: boolean | undefined;
-  /** Another name for `dryRun`. Default false. */
+  /** An alias of `dryRun`. Default: false. */
   readonly validateOnly?: boolean | undefined;
 }
 

@@ -8,13 +8,16 @@ import {
   parsePriority,
 } from "@stratalog/record-batch";
 
-/** When a job runs, and before which others. */
+/** When a job becomes due, and its priority. */
 export interface JobTiming {
-  /** Milliseconds from now, by this machine's clock, before which no worker gets the job. */
+  /** Delays the job by this many milliseconds, measured with the client's clock. */
   readonly delayMs?: number | undefined;
-  /** The same as a time: a Date, milliseconds since 1970, or ISO 8601 with a zone. */
+  /**
+   * Delays the job until this time: a Date, milliseconds since 1970, or an ISO 8601 string with a
+   * time zone.
+   */
   readonly at?: Date | number | string | undefined;
-  /** A whole number from 0 to 9; larger goes first. Default 4. */
+  /** An integer from 0 to 9. Jobs with a higher priority run first. Default: 4. */
   readonly priority?: number | undefined;
 }
 

@@ -16,10 +16,12 @@ export interface JobHandle {
 }
 
 /**
- * A record that this worker has locked. The first of `done`, `retry`, `fail` and `release` counts.
- * Each resolves when a majority of the replicas has the outcome, and rejects with LOCK_LOST when
- * the job is no longer this worker's. That error has `outcomeUnknown` when the call had to be sent
- * again, and its first try may have counted.
+ * A job that this worker has locked. Settle it with `done`, `retry`, `fail` or `release`. Only the
+ * first of these calls counts.
+ *
+ * Each of them resolves when a majority of the replicas has stored the outcome, and rejects with
+ * LOCK_LOST if the worker no longer holds the job. That error has `outcomeUnknown` set if the
+ * request had to be resent, because the first request may have succeeded.
  */
 export class Job<Key = Uint8Array, Value = Uint8Array> extends ConsumedRecord<Key, Value> {
   readonly #handle: JobHandle;
@@ -30,27 +32,30 @@ export class Job<Key = Uint8Array, Value = Uint8Array> extends ConsumedRecord<Ke
     this.#handle = handle;
   }
 
-  /** Number of this attempt, from 1. */
+  /** The number of this attempt, starting at 1. */
   get attempt(): number {
     return this.#handle.attempt;
   }
 
-  /** 0 to 9; larger goes first. */
+  /** The job's priority, from 0 to 9. Jobs with a higher priority run first. */
   get priority(): number {
     return this.#handle.priority;
   }
 
-  /** Larger at each later attempt at this job, so a database can refuse an earlier holder. */
+  /**
+   * A fencing token. It increases with each attempt at this job, so a database can reject writes
+   * from a worker that has lost the job.
+   */
   get token(): number {
     return this.#handle.token;
   }
 
-  /** Aborts when the job is no longer this worker's; its reason is a CodedError that says why. */
+  /** Aborts when this worker no longer holds the job. Its reason is a CodedError that says why. */
   get signal(): AbortSignal {
     return this.#handle.signal;
   }
 
-  /** The job is never handed out again. */
+  /** Marks the job as done, so that it is never delivered again. */
   done(): Promise<void>;
   done(options?: unknown): Promise<void> {
     if (options !== undefined) checkDone(options, this.#handle.logger);
@@ -58,8 +63,8 @@ export class Job<Key = Uint8Array, Value = Uint8Array> extends ConsumedRecord<Ke
   }
 
   /**
-   * The attempt has failed. The job comes again after `delayMs`, by default after the queue's
-   * back-off. After its last attempt it is dead.
+   * Marks this attempt as failed. The job runs again after `delayMs`, or by default after the
+   * queue's back-off. If this was its last attempt, the job becomes dead.
    */
   retry(options: { readonly delayMs?: number; readonly error?: unknown } = {}): Promise<void> {
     const delayMs = delayOf("retry", options, this.#handle.logger);
@@ -67,7 +72,10 @@ export class Job<Key = Uint8Array, Value = Uint8Array> extends ConsumedRecord<Ke
     return this.#handle.settleByHand({ action: "retry", delayMs, failure });
   }
 
-  /** The job is dead at once. `error` is an Error, a string, or `{ code, message }`. */
+  /**
+   * Makes the job dead immediately, without further attempts. `error` can be an Error, a string, or
+   * `{ code, message }`.
+   */
   fail(error?: unknown): Promise<void>;
   fail(error?: unknown, options?: unknown): Promise<void> {
     const failure = jobErrorOf(errorOfFail(error, options, this.#handle.logger));
@@ -75,8 +83,8 @@ export class Job<Key = Uint8Array, Value = Uint8Array> extends ConsumedRecord<Ke
   }
 
   /**
-   * Gives the job back, for now or for after `delayMs`. The attempt does not count. Released jobs
-   * take turns with the other waiting jobs, so they cannot hold those up.
+   * Returns the job to the queue without using up an attempt, optionally with a delay. Released
+   * jobs take turns with other waiting jobs, so they cannot starve them.
    */
   release(options: { readonly delayMs?: number } = {}): Promise<void> {
     const delayMs = delayOf("release", options, this.#handle.logger);

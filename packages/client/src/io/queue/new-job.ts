@@ -8,7 +8,7 @@ import { headerList, placed, type ProducerRecord } from "../producer/producer-re
 import type { CallPartition } from "../producer/send-options.ts";
 import { takeOptions } from "../take-options.ts";
 
-/** A job to add: a record, and when it runs. */
+/** A job to add: the content of a record, with an optional delay and priority. */
 export interface NewJob<Key = unknown, Value = unknown>
   extends Omit<ProducerRecord<Key, Value>, "topic">,
     JobTiming {}
@@ -55,9 +55,9 @@ const JOB_FIELDS_WITHOUT_ID: OptionSetOf<NewJob> = {
 };
 
 /**
- * The headers that delay a record of any producer, or give it a priority, in the queues of its
- * topic. `delayMs` counts from `nowMs`. Throws INVALID_REQUEST for what cannot be read. It has
- * no client, so it warns of unknown options on stderr.
+ * Returns the headers that give a record a delay or a priority in the queues of its topic. Use it
+ * to add jobs with an ordinary producer. `delayMs` counts from `nowMs`. Invalid values throw
+ * INVALID_REQUEST, and unknown options cause a warning on stderr.
  */
 export function jobHeaders(
   timing: JobTiming,

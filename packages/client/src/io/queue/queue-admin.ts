@@ -56,19 +56,22 @@ const COMPARED = [
   "removeDone",
 ] as const;
 
-/** The calls of `Admin` about queues. They need feature level 3. */
+/** The methods of {@link Admin} for queues. They need feature level 3. */
 export class QueueAdmin extends RepairAdmin {
   readonly #cluster: Cluster;
 
+  /** Use {@link Stratalog.admin} instead of calling this. */
   constructor(cluster: Cluster) {
     super(cluster);
     this.#cluster = cluster;
   }
 
   /**
-   * Creates a queue, and its topic when that is missing. Rejects with QUEUE_ALREADY_EXISTS, or
-   * returns the existing one with `ifNotExists`. The records that the topic already has become jobs,
-   * also those that a deleted queue has done, unless `from` is "latest".
+   * Creates a queue, and also its topic if that is missing. If the queue exists, the call rejects
+   * with QUEUE_ALREADY_EXISTS, or with `ifNotExists` returns the existing queue.
+   *
+   * Unless `from` is "latest", the topic's existing records become jobs. That includes records that
+   * an earlier, deleted queue had already finished.
    */
   async createQueue(queue: NewQueue, options: AdminChangeOptions = {}): Promise<CreatedQueue> {
     const cluster = this.#cluster;
@@ -103,7 +106,7 @@ export class QueueAdmin extends RepairAdmin {
     }
   }
 
-  /** Changes the given settings. Jobs stay as they are. */
+  /** Changes the given settings of a queue. Existing jobs stay as they are. */
   async alterQueue(
     name: QueueName,
     changes: QueueSettings & DryRunOptions,
@@ -120,19 +123,22 @@ export class QueueAdmin extends RepairAdmin {
     return altered;
   }
 
-  /** Lets a queue hand out nothing. Jobs can still be added, and those in hand finished. */
+  /**
+   * Stops a queue from delivering jobs. You can still add jobs, and workers can finish the ones
+   * that they hold.
+   */
   async pauseQueue(name: QueueName, options: AdminChangeOptions = {}): Promise<QueueSummary> {
     const change = takeChange(this.#cluster, ADMIN_OPTIONS.pauseQueue, options, name);
     return await this.#alter(name, { paused: true }, change);
   }
 
-  /** Lets a paused queue hand out jobs again. */
+  /** Lets a paused queue deliver jobs again. */
   async resumeQueue(name: QueueName, options: AdminChangeOptions = {}): Promise<QueueSummary> {
     const change = takeChange(this.#cluster, ADMIN_OPTIONS.resumeQueue, options, name);
     return await this.#alter(name, { paused: false }, change);
   }
 
-  /** Deletes a queue and ends its workers. The topic and its records stay. */
+  /** Deletes a queue and stops its workers. The topic and its records are kept. */
   async deleteQueue(name: QueueName, options: AdminChangeOptions = {}): Promise<void> {
     const cluster = this.#cluster;
     const { signal, isDryRun } = takeChange(cluster, ADMIN_OPTIONS.deleteQueue, options, name);
@@ -140,7 +146,7 @@ export class QueueAdmin extends RepairAdmin {
     else await callQueue(cluster, "deleteQueue", nameFields(name), signal);
   }
 
-  /** All queues by name, or those of one topic. */
+  /** Lists queues, sorted by name. With `topic`, it lists only the queues of that topic. */
   async listQueues(
     options: AdminCallOptions & { readonly topic?: string | undefined } = {},
   ): Promise<readonly QueueSummary[]> {
@@ -149,7 +155,10 @@ export class QueueAdmin extends RepairAdmin {
     return queues.map(summaryOf);
   }
 
-  /** A queue's settings, and its state in each partition. Rejects with QUEUE_NOT_FOUND. */
+  /**
+   * Returns a queue's settings and its state in each partition. Rejects with QUEUE_NOT_FOUND if the
+   * queue does not exist.
+   */
   async describeQueue(name: QueueName, options: AdminCallOptions = {}): Promise<QueueDescription> {
     const { signal } = takeRead(this.#cluster, ADMIN_OPTIONS.describeQueue, options);
     const answer = await callQueue(this.#cluster, "describeQueue", nameFields(name), signal);

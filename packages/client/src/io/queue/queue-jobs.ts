@@ -33,21 +33,26 @@ const PAGE_JOBS = 1_000;
 const COUNTS_OPTIONS = readCall("counts");
 const CANCEL_OPTIONS = changeCall("cancel");
 
+/** The result of `queue.cancel`. */
 type CancelOutcome = "cancelled" | "locked" | "not-found";
 
-/** The calls of `Queue` that look at its jobs and change them from outside. */
+/** The methods of {@link Queue} for inspecting and managing jobs. */
 export class QueueJobs<Key, Value> {
   readonly #cluster: Cluster;
   readonly #name: QueueName;
   readonly #serdes: ConsumerSerdes<Key, Value>;
 
+  /** Use {@link Stratalog.queue} instead of calling this. */
   constructor(cluster: Cluster, name: QueueName, serdes: ConsumerSerdes<Key, Value>) {
     this.#cluster = cluster;
     this.#name = name;
     this.#serdes = serdes;
   }
 
-  /** The jobs that are not done, by state. It includes every job whose `add` has resolved. */
+  /**
+   * Counts the unfinished jobs in each state. The counts include every job whose `add` has
+   * resolved.
+   */
   async counts(options: AdminCallOptions = {}): Promise<QueueCounts> {
     const cluster = this.#cluster;
     const { signal } = takeOptions(COUNTS_OPTIONS, options, cluster.environment.logger);
@@ -57,7 +62,9 @@ export class QueueJobs<Key, Value> {
     return countsOf(counts);
   }
 
-  /** Lists jobs by partition and offset, with what each waits for. It locks none. */
+  /**
+   * Lists unfinished jobs and their states without locking them, sorted by partition and offset.
+   */
   async peek(options: PeekOptions = {}): Promise<readonly QueuedJob<Key, Value>[]> {
     const cluster = this.#cluster;
     const taken = takeOptions(PEEK_OPTIONS, options, cluster.environment.logger);
@@ -81,23 +88,26 @@ export class QueueJobs<Key, Value> {
   }
 
   /**
-   * Makes dead jobs wait again, with all their attempts. It needs `max` or a filter, so that no
-   * mistake revives a million.
+   * Puts dead jobs back into the queue with a full set of attempts. You must pass `max` or a
+   * filter, which protects you from reviving every dead job by mistake.
    */
   revive(selection: JobSelection): Promise<{ readonly count: number }>;
   revive(selection: JobSelection, further?: unknown): Promise<{ readonly count: number }> {
     return this.#change("revive", withTrailingDryRun(selection ?? {}, further));
   }
 
-  /** Removes the jobs that fit, by default all. Jobs that workers hold stay. */
+  /**
+   * Removes the matching jobs, or by default all jobs. Jobs that a worker holds are not removed.
+   */
   purge(selection?: JobSelection): Promise<{ readonly count: number }>;
   purge(selection: JobSelection = {}, further?: unknown): Promise<{ readonly count: number }> {
     return this.#change("purge", withTrailingDryRun(selection, further));
   }
 
   /**
-   * Removes one job. "locked": a worker holds it. "not-found": it is done, or there is none. Rejects
-   * with INVALID_REQUEST for a job of another queue's topic.
+   * Removes one job. Resolves with "cancelled", with "locked" if a worker holds the job, or with
+   * "not-found" if the job is done or does not exist. Rejects with INVALID_REQUEST if the job
+   * belongs to another topic.
    */
   async cancel(job: JobPlace, options: AdminChangeOptions = {}): Promise<CancelOutcome> {
     const cluster = this.#cluster;

@@ -3,17 +3,19 @@ import { aText, objectWith } from "../../core/options/option-kind.ts";
 import type { Serde } from "../../core/serde.ts";
 import { PRODUCER_OPTIONS, type ProducerOptions } from "../producer/producer-options.ts";
 
-/** Options of `log.queue`. */
+/** The options of {@link Stratalog.queue}. */
 export interface QueueOptions<Key = Uint8Array, Value = Uint8Array> {
-  /** Name of the queue, which `createQueue` has made. */
+  /** The name of a queue that was created with `createQueue`. */
   readonly name: string;
-  /** Its topic. Needed only for a name that Kafka's share groups use on several topics. */
+  /**
+   * The queue's topic. You only need it if Kafka share groups use the same name on several topics.
+   */
   readonly topic?: string | undefined;
-  /** Writes and reads keys. Default: written as by a producer, read as bytes. */
+  /** The serde for keys. Default: keys are written as a producer writes them, and read as bytes. */
   readonly key?: Serde<Key> | undefined;
-  /** Writes and reads values. Default as for keys. */
+  /** The serde for values. Default: the same as for keys. */
   readonly value?: Serde<Value> | undefined;
-  /** How jobs are sent: the options of a producer, without its serdes. */
+  /** The options of the producer that sends the jobs, without serdes. */
   readonly producer?: Omit<ProducerOptions, (typeof NOT_FOR_JOBS)[number]> | undefined;
 }
 

@@ -3,143 +3,202 @@ import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import type { DryRunOptions } from "../../core/options/dry-run.ts";
 import type { JobError } from "../../core/queue/job-error.ts";
 
-/** A queue. `topic` is needed only for a name that Kafka's share groups use on several topics. */
+/**
+ * Identifies a queue. You only need `topic` if Kafka share groups use the same name on several
+ * topics.
+ */
 export type QueueName = string | { readonly name: string; readonly topic?: string | undefined };
 
 /** The settings of a queue that can be changed. */
 export interface QueueSettings {
-  /** Milliseconds for which the jobs of a dead worker stay locked. Default 30,000. */
+  /** How long a job stays locked after its worker has died, in milliseconds. Default: 30,000. */
   readonly lockMs?: number | undefined;
-  /** A job is dead when this many attempts have failed. Default 5. */
+  /** How many attempts may fail before a job becomes dead. Default: 5. */
   readonly attempts?: number | undefined;
-  /** Milliseconds before the second attempt; doubles, and is jittered. Default 1,000. */
+  /**
+   * The delay before the first retry, in milliseconds. It doubles with each retry, and has some
+   * jitter. Default: 1,000.
+   */
   readonly backoffMs?: number | undefined;
-  /** Longest wait between two attempts. Default 3,600,000. */
+  /** The longest delay between two attempts, in milliseconds. Default: 3,600,000. */
   readonly maxBackoffMs?: number | undefined;
-  /** `attempts`, `backoffMs` and `maxBackoffMs` in one object, as `consumer.run` takes them. */
+  /**
+   * Another way to set `attempts`, `backoffMs` and `maxBackoffMs`, in the form that `consumer.run`
+   * uses.
+   */
   readonly retry?: QueueRetryOptions | undefined;
-  /** Whether retention waits for the records that the queue still needs. Default true. */
+  /** Prevents retention from deleting records that the queue still needs. Default: true. */
   readonly holdsRecords?: boolean | undefined;
-  /** Whether the topic drops the records that all of its queues have done. Default false. */
+  /** Deletes records from the topic once all of its queues have finished them. Default: false. */
   readonly removeDone?: boolean | undefined;
 }
 
-/** When a failed job runs again. */
+/** How a failed job is retried. */
 export type QueueRetryOptions = Pick<QueueSettings, "attempts" | "backoffMs" | "maxBackoffMs">;
 
 /** A queue to create. */
 export interface NewQueue extends QueueSettings, DryRunOptions {
-  /** Unique in the cluster, with the rules of a topic's name. */
+  /**
+   * The name of the queue. It must be unique in the cluster, and follows the rules for topic names.
+   */
   readonly name: string;
-  /** The topic whose records are its jobs; created when it is missing. Default: the name. */
+  /**
+   * The topic whose records become jobs. It is created if it is missing. Default: the name of the
+   * queue.
+   */
   readonly topic?: string | undefined;
-  /** Partitions of a topic that is created with the queue. Default: the broker's. */
+  /**
+   * The number of partitions, if the topic is created with the queue. Default: the cluster's
+   * default.
+   */
   readonly partitions?: number | undefined;
-  /** Replicas of a topic that is created with the queue. Default: the broker's. */
+  /**
+   * The replication factor, if the topic is created with the queue. Default: the cluster's default.
+   */
   readonly replicationFactor?: number | undefined;
-  /** Whether the records that the topic has now are jobs too. Default "earliest": they are. */
+  /**
+   * With "earliest", the topic's existing records become jobs too. With "latest", only new records
+   * do. Default: "earliest".
+   */
   readonly from?: "earliest" | "latest" | undefined;
-  /** With "key", one job of a key is out at a time, in the order of the log. Default "none". */
+  /**
+   * With "key", jobs with the same key run one at a time, in the order in which they were added.
+   * Default: "none".
+   */
   readonly orderBy?: "key" | "none" | undefined;
   /**
-   * Accepts an existing queue of that name as it is, with a warning that names each given setting
-   * that differs. Default false.
+   * Returns an existing queue of this name unchanged, instead of rejecting with
+   * QUEUE_ALREADY_EXISTS. A warning names any settings that differ. Default: false.
    */
   readonly ifNotExists?: boolean | undefined;
 }
 
 /** A queue and its settings. */
 export interface QueueSummary {
+  /** The name of the queue. */
   readonly name: string;
+  /** The topic whose records are the queue's jobs. */
   readonly topic: string;
+  /** The number of partitions. */
   readonly partitionCount: number;
-  /** "joined": the join of a Kafka share group has made it. */
+  /**
+   * "created" for an ordinary queue, or "joined" if it was created when a Kafka share group joined.
+   */
   readonly origin: "created" | "joined";
+  /** Whether the queue started with the topic's existing records ("earliest") or without them. */
   readonly from: "earliest" | "latest";
+  /** "key" if jobs with the same key run one at a time, in order. */
   readonly orderBy: "key" | "none";
+  /** True while the queue delivers no jobs. */
   readonly isPaused: boolean;
+  /** How long a job stays locked after its worker has died, in milliseconds. */
   readonly lockMs: number;
+  /** How many attempts may fail before a job becomes dead. */
   readonly attempts: number;
+  /** The delay before the first retry, in milliseconds. */
   readonly backoffMs: number;
+  /** The longest delay between two attempts, in milliseconds. */
   readonly maxBackoffMs: number;
+  /** True if retention keeps the records that the queue still needs. */
   readonly holdsRecords: boolean;
+  /** True if the topic deletes records once all of its queues have finished them. */
   readonly removeDone: boolean;
 }
 
 /** The result of `createQueue`. */
 export interface CreatedQueue extends QueueSummary {
-  /** False when `ifNotExists` has found it. */
+  /** False if the queue already existed. */
   readonly isNew: boolean;
 }
 
 /**
- * What a job that is not done waits for. waiting: a worker. delayed: its time. locked: its worker's
- * answer. retrying: its next attempt. dead: an operator.
+ * The state of an unfinished job. A "waiting" job is ready for a worker, and a "delayed" job is not
+ * due yet. A "locked" job is held by a worker. A "retrying" job is waiting for its next attempt. A
+ * "dead" job has failed permanently, and stays until you revive or remove it.
  */
 export type JobState = "waiting" | "delayed" | "locked" | "retrying" | "dead";
 
-/** The jobs that are not done, by state. */
+/** The number of unfinished jobs in each state. */
 export interface QueueCounts extends Readonly<Record<JobState, number>> {
-  /** How long the oldest waiting job has waited; 0 without one. */
+  /** How long the oldest waiting job has waited, in milliseconds, or 0 if none is waiting. */
   readonly oldestMs: number;
 }
 
-/** A bound that a queue has reached; docs/reference/limits.md has their sizes. */
+/** A limit that a queue has reached. docs/reference/limits.md explains each one. */
 export type QueueBound = "entries" | "look-ahead" | "locks" | "hold";
 
-/** A queue in one partition. */
+/** The state of a queue in one partition. */
 export interface QueuePartition {
+  /** The number of the partition, counted from 0. */
   readonly partition: number;
-  /** Id of the broker that leads it. */
+  /** The id of the leading broker. */
   readonly leader: number;
+  /** The number of unfinished jobs in each state. */
   readonly counts: QueueCounts;
   /** Every job below this offset is done or dead. */
   readonly startOffset: bigint;
   /** Every job below this offset is done. */
   readonly doneOffset: bigint;
+  /** The end offset of the partition. */
   readonly endOffset: bigint;
-  /** Jobs whose records were deleted before they were done. */
+  /** How many jobs were lost because their records were deleted before they were done. */
   readonly lostCount: number;
+  /** The limits that the queue has reached in this partition. */
   readonly bounds: readonly QueueBound[];
 }
 
 /** A queue, its settings and its state. */
 export interface QueueDescription extends QueueSummary {
-  /** Sums over `partitions`. */
+  /** The job counts, added up over `partitions`. */
   readonly counts: QueueCounts;
+  /** The limits that the queue has reached in any partition. */
   readonly bounds: readonly QueueBound[];
-  /** The partitions that have answered. */
+  /** The partitions whose leader responded. */
   readonly partitions: readonly QueuePartition[];
-  /** The others. */
+  /** The partitions that could not be described, with the error. */
   readonly failures: readonly { readonly partition: number; readonly error: CodedError }[];
 }
 
-/** Where a job is. The result of `add` is one, and so is a job. */
+/** Identifies a job. You can pass the result of `add`, or a job itself. */
 export interface JobPlace {
-  /** If given, it must be the topic of the queue. */
+  /** The job's topic. If it is set, it must be the topic of the queue. */
   readonly topic?: string | undefined;
+  /** The number of the partition, counted from 0. */
   readonly partition: number;
+  /** The offset of the job's record. */
   readonly offset: bigint | number;
 }
 
-/** A job and what it waits for. */
+/** An unfinished job, as `peek` returns it. */
 export interface QueuedJob<Key = Uint8Array, Value = Uint8Array> {
+  /** The number of the partition, counted from 0. */
   readonly partition: number;
+  /** The offset of the job's record. */
   readonly offset: bigint;
+  /** The job's current state. */
   readonly state: JobState;
+  /** The job's priority, from 0 to 9. */
   readonly priority: number;
-  /** Attempts that have failed. */
+  /** How many attempts have failed. */
   readonly failedCount: number;
-  /** Since when it waits, is locked or is dead; for delayed and retrying, when it is due. */
+  /**
+   * For a delayed or retrying job, when it becomes due. Otherwise, when it entered its state. The
+   * time is in milliseconds since 1970.
+   */
   readonly timeMs: number;
-  /** Of the last failed attempt. Only the newest 10,000 of a partition keep their message. */
+  /**
+   * The error of the last failed attempt. Only the newest 10,000 errors of a partition keep their
+   * message.
+   */
   readonly error: JobError | undefined;
-  /** Who holds it. */
+  /**
+   * For a locked job: the worker's name, the fencing token, and the time until the lock expires.
+   */
   readonly lock:
     | { readonly worker: string; readonly token: number; readonly leftMs: number }
     | undefined;
-  /** In a queue that is ordered by key: the job that goes before this one. */
+  /** In a queue that is ordered by key, the offset of the job that this one is waiting for. */
   readonly behindOffset: bigint | undefined;
-  /** Undefined with `records: false`, and when it cannot be read. */
+  /** The job's record. It is undefined with `records: false`, or if the record cannot be read. */
   readonly record: ConsumedRecord<Key, Value> | undefined;
 }

@@ -39,7 +39,7 @@ import {
 } from "./work-options.ts";
 import { CLOSE_TIMEOUT_MS, Worker } from "./worker.ts";
 
-/** Without a serde, jobs are read as bytes, and anything can be written. */
+/** The type that you can add to a queue. Without a serde, it is anything. */
 type Written<Read> = [Read] extends [Uint8Array] ? unknown : Read;
 
 /** `work` waits this long for a leader to accept the worker, which then goes on trying. */
@@ -48,12 +48,12 @@ const ACCEPT_MS = 2_000;
 const CLIENT_ID_CHARACTERS = 40;
 const SETTINGS_OPTIONS = signalOptions("settings");
 
-/** Adds jobs to a queue, works on them, and looks at them. Made by `Stratalog.queue`. */
+/** Adds jobs to a queue, processes them and inspects them. Created by {@link Stratalog.queue}. */
 export class Queue<Key = Uint8Array, Value = Uint8Array>
   extends QueueJobs<Key, Value>
   implements AsyncIterable<Job<Key, Value>>, AsyncDisposable
 {
-  /** Name of the queue. */
+  /** The name of the queue. */
   readonly name: string;
   readonly #cluster: Cluster;
   readonly #scope: Scope;
@@ -90,12 +90,12 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
     this.#scope = cluster.scope.droppableChild("queue");
   }
 
-  /** Resolves when the queue is closed, for whatever reason. */
+  /** Resolves when this object has closed, for any reason. */
   get closed(): Promise<void> {
     return this.#sender.producer.closed;
   }
 
-  /** Adds a job and waits until it is stored. The result names it, for `cancel`. */
+  /** Adds a job, and resolves once it is stored. You can pass the result to `cancel`. */
   add(job: NewJob<Written<Key>, Written<Value>>, options: AddJobOptions = {}): Promise<SendResult> {
     try {
       this.#scope.check();
@@ -114,9 +114,11 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
   }
 
   /**
-   * Adds jobs and waits until all are stored. None is sent when the timing of one is refused. If it
-   * rejects after some were sent, a `PartialBatchError` says which are stored. For all or none, add
-   * them in a transaction.
+   * Adds several jobs, and resolves once all are stored. If any job has an invalid delay or
+   * priority, none is sent.
+   *
+   * The call is not atomic. If it fails after some jobs were sent, it rejects with a
+   * {@link PartialBatchError} that has the outcome of each. To add all or none, use a transaction.
    */
   async addBatch(
     jobs: readonly NewJob<Written<Key>, Written<Value>>[],
@@ -147,8 +149,9 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
   }
 
   /**
-   * Starts a worker, which calls a handler for each job until it or the queue is closed. Unlike
-   * `consumer.run`, this resolves as soon as the worker runs; `worker.finished` waits for its end.
+   * Starts a worker, which calls a handler for each job until the worker or this queue object is
+   * closed. Unlike `consumer.run`, this resolves as soon as the worker has started. Await
+   * `worker.finished` to wait until it stops.
    */
   async work(options: WorkOptions<Key, Value>): Promise<Worker> {
     const cluster = this.#cluster;
@@ -175,8 +178,9 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
   }
 
   /**
-   * Locks one job for each turn of a loop, which settles it by hand, in that turn or later. Locks
-   * are renewed while the loop lasts. It ends when the queue is closed.
+   * Iterates over jobs, locking one for each iteration. You must settle each job yourself, in that
+   * iteration or later. Locks are renewed for as long as the loop runs. The loop ends when this
+   * queue object is closed.
    */
   async *jobs(options: JobsOptions = {}): AsyncGenerator<Job<Key, Value>, void, void> {
     const taken = takeOptions(JOBS_OPTIONS, options, this.#cluster.environment.logger);
@@ -194,27 +198,34 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
     }
   }
 
+  /** The same as `jobs()` without options. */
   [Symbol.asyncIterator](): AsyncGenerator<Job<Key, Value>, void, void> {
     return this.jobs();
   }
 
-  /** The queue's topic and settings. It asks no leader, and the right to add jobs is enough. */
+  /**
+   * Returns the queue's topic and settings. It does not contact the partition leaders, and only
+   * needs permission to add jobs.
+   */
   async settings(options: AdminCallOptions = {}): Promise<QueueSummary> {
     const { signal } = takeOptions(SETTINGS_OPTIONS, options, this.#cluster.environment.logger);
     return summaryOf(await findQueue(this.#cluster, this.#address, signal));
   }
 
-  /** Lets the queue hand out nothing, to any worker. */
+  /** Stops the queue from delivering jobs to any worker, in any process. */
   async pause(options: AdminCallOptions = {}): Promise<void> {
     await new QueueAdmin(this.#cluster).pauseQueue(this.#address, options);
   }
 
-  /** Lets the queue hand out jobs again. */
+  /** Lets the queue deliver jobs again. */
   async resume(options: AdminCallOptions = {}): Promise<void> {
     await new QueueAdmin(this.#cluster).resumeQueue(this.#address, options);
   }
 
-  /** Closes this object's workers and loops, and waits until its added jobs are stored. */
+  /**
+   * Closes the workers and loops that this object started, and waits until the jobs that it added
+   * are stored. The queue itself continues to exist.
+   */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     const { logger } = this.#cluster.environment;
     return closeChecked(options, logger, (timeoutMs) => (this.#closing ??= this.#close(timeoutMs)));
@@ -226,6 +237,7 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
     await Promise.all([...this.#takers].map((taker) => taker.drain(timeoutMs)));
   }
 
+  /** Calls `close` at the end of an `await using` block. */
   [Symbol.asyncDispose](): Promise<void> {
     if (this.#hasNewWorker && !this.#isDraining) {
       const text =

@@ -8,52 +8,60 @@ import {
 } from "../../core/options/option-kind.ts";
 import type { Job } from "./job.ts";
 
-/** Passed to a handler with its job. */
+/** The second argument of a job handler. */
 export interface JobContext {
+  /** The number of this attempt, starting at 1. */
   readonly attempt: number;
-  /** Larger at each later attempt at this job, so a database can refuse an earlier holder. */
+  /**
+   * A fencing token. It increases with each attempt at this job, so a database can reject writes
+   * from a worker that has lost the job.
+   */
   readonly token: number;
   /**
-   * Aborts when the job is no longer this worker's: with LOCK_LOST, with ABORTED after `timeoutMs`,
-   * or with CLOSED.
+   * Aborts when this worker no longer holds the job. The reason has the code LOCK_LOST, CLOSED, or
+   * ABORTED after `timeoutMs`.
    */
   readonly signal: AbortSignal;
 }
 
-/** Handles one job. */
+/** Processes one job. The job is done when the function returns, or its promise resolves. */
 export type JobHandler<Key, Value> = (job: Job<Key, Value>, context: JobContext) => unknown;
 
 /** Options of `queue.jobs`. */
 export interface JobsOptions {
   /**
-   * Milliseconds for one attempt. Then the job's signal aborts, its slot is free, and the attempt
-   * has failed with HANDLER_TIMED_OUT. Default: no limit.
+   * How long one attempt may take, in milliseconds. After that, the job's signal aborts, the
+   * attempt fails with HANDLER_TIMED_OUT, and the worker takes another job. Default: no limit.
    */
   readonly timeoutMs?: number | undefined;
   /**
-   * Milliseconds for which the jobs of a dead worker stay locked. A living one renews its locks.
-   * Default: the queue's.
+   * How long jobs stay locked if this worker dies, in milliseconds. A running worker renews its
+   * locks automatically. Default: the queue's `lockMs`.
    */
   readonly lockMs?: number | undefined;
-  /** Name of the worker in lists of jobs. Default: the client's id and a random suffix. */
+  /** The worker's name, shown in lists of jobs. Default: the client id with a random suffix. */
   readonly name?: string | undefined;
-  /** Closes the worker; a loop ends with ABORTED. */
+  /** Aborting this signal closes the worker. A loop over jobs ends with ABORTED. */
   readonly signal?: AbortSignal | undefined;
 }
 
 /** Options of `queue.work`. */
 export interface WorkOptions<Key = Uint8Array, Value = Uint8Array> extends JobsOptions {
   /**
-   * Called for each job, which is done when the returned promise resolves. A throw is a failed
-   * attempt; an error with `retriable: false` makes the job dead at once. A call of `job.retry`,
-   * `job.fail` or `job.release` goes before both.
+   * Called for each job. The job is done when the handler returns, and the attempt fails when it
+   * throws. An error with `retriable: false` makes the job dead immediately. A call to `job.retry`,
+   * `job.fail` or `job.release` overrides the handler's outcome.
    */
   readonly handler: JobHandler<Key, Value>;
-  /** Jobs handled at a time, whatever the number of partitions. Default 1. */
+  /**
+   * How many jobs are processed at a time. It does not depend on the number of partitions. Default:
+   * 1.
+   */
   readonly concurrency?: number | undefined;
   /**
-   * Milliseconds that running handlers get when the worker closes; then their signals abort and
-   * their jobs go back. Default 1,000.
+   * How long running handlers get to finish when the worker closes, in milliseconds. After that,
+   * their signals abort and their jobs return to the queue. Default: what the `timeoutMs` of
+   * `close` allows, or 1,000 without one.
    */
   readonly drainTimeoutMs?: number | undefined;
 }

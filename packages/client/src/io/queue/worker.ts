@@ -16,11 +16,11 @@ interface WorkerOptions {
   readonly signal: AbortSignal | undefined;
 }
 
-/** Runs a handler for the jobs of a queue until it is closed. Made by `Queue.work`. */
+/** Runs a handler for the jobs of a queue until it is closed. Created by {@link Queue.work}. */
 export class Worker implements AsyncDisposable {
   /**
-   * Resolves when the worker has been closed. Rejects when it cannot go on, because the queue was
-   * deleted or a right revoked; that is also logged.
+   * Resolves when the worker has closed. Rejects, and logs the error, if the worker cannot continue
+   * because the queue was deleted or a permission was revoked.
    */
   readonly finished: Promise<void>;
   readonly #cluster: Cluster;
@@ -45,10 +45,14 @@ export class Worker implements AsyncDisposable {
   }
 
   /**
-   * Gives back at once the jobs that have not begun, and waits for the running handlers. They get
-   * `drainTimeoutMs` if it is set, otherwise all but the last second of `timeoutMs`, otherwise one
-   * second. Then their signals abort, and their jobs go back with a warning. None of that counts as
-   * an attempt. Takes at most about `timeoutMs`, by default 10,000 more than the handlers get.
+   * Stops the worker. Jobs that have not started return to the queue immediately.
+   *
+   * Running handlers get `drainTimeoutMs` if that is set. Otherwise they get all but the last
+   * second of `timeoutMs`, or 1 second without a timeout. After that, their signals abort and their
+   * jobs return to the queue, with a warning. A returned job does not use up an attempt.
+   *
+   * The call takes at most about `timeoutMs`. By default, that is 10 seconds more than the handlers
+   * get.
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     const { logger } = this.#cluster.environment;
@@ -60,6 +64,7 @@ export class Worker implements AsyncDisposable {
     return this.#close(timeoutMs).drained;
   }
 
+  /** Calls `close` at the end of an `await using` block. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }

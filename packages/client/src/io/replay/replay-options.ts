@@ -15,49 +15,56 @@ import { BUFFER_BYTES } from "../fetch/buffer-bytes.ts";
 import type { ReplayProgress } from "./replay-progress.ts";
 
 /**
- * A place in partitions: the same offset in each, an offset by partition number (others begin at
- * the earliest record and end at their end), or the first record at or after a time.
+ * A position in a topic. `offset` is the same offset in every partition. `offsets` maps partition
+ * numbers to offsets, and partitions that it leaves out are read from their start or to their end.
+ * `timestamp` is the first record at or after a time.
  */
 export type ReplayPoint =
   | { readonly offset: bigint | number }
   | { readonly offsets: Readonly<Record<number, bigint | number>> }
   | { readonly timestamp: number | Date };
 
-/** Where a replay or a view ends. */
+/**
+ * Where a replay or a view stops: at the current end, before the oldest open transaction
+ * ("stable"), or at a given position.
+ */
 export type ReplayEnd = "end" | "stable" | ReplayPoint;
 
-/** Options of `replay`. */
+/** The options of {@link Stratalog.replay}. */
 export interface ReplayOptions<Key = Uint8Array, Value = Uint8Array> {
-  /** Name of the topic; UNKNOWN_TOPIC_OR_PARTITION when it does not exist. */
+  /** The name of the topic. If it does not exist, reading fails with UNKNOWN_TOPIC_OR_PARTITION. */
   readonly topic: string;
-  /** Partitions to read. Default: all partitions at the start of the replay. */
+  /** The partitions to read. Default: all that exist when reading starts. */
   readonly partitions?: readonly number[];
   /**
-   * Only records with one of these keys; text stands for its UTF-8 bytes. A topic's key index finds
-   * them, for up to 1,000 keys. Without one all partitions are read, because a producer may put a
-   * key anywhere: set `partitions` to read less.
+   * Returns only records with one of these keys. Strings are compared as UTF-8. If the topic has a
+   * key index, up to 1,000 keys are looked up directly. Otherwise every partition is scanned,
+   * unless you also set `partitions`.
    */
   readonly keys?: readonly (string | Uint8Array)[];
-  /** Where to begin. Default "earliest". */
+  /** Where to start, inclusive. Default: "earliest". */
   readonly from?: "earliest" | ReplayPoint;
   /**
-   * Where to end, exclusive. Default "end": where each partition ends when the replay begins.
-   * "stable" ends before a partition's oldest open transaction, and so waits for none.
+   * Where to stop, exclusive. "end" is the end of each partition when the replay starts. "stable"
+   * stops before a partition's oldest open transaction instead of waiting for it. Default: "end".
    */
   readonly to?: ReplayEnd;
-  /** Whether records of open and aborted transactions are read too. Default false. */
+  /** Also reads the records of open and aborted transactions. Default: false. */
   readonly uncommitted?: boolean;
-  /** Ends the replay with ABORTED. */
+  /** Aborting this signal ends the replay with ABORTED. */
   readonly signal?: AbortSignal;
-  /** Bytes buffered or in flight per broker: 1 KiB to 64 MiB. Default 8 MiB. */
+  /**
+   * How many bytes may be buffered or in flight for each broker, from 1 KiB to 64 MiB. Default: 8
+   * MiB.
+   */
   readonly bufferBytes?: number;
-  /** Called with the progress: at the start, about every `progressIntervalMs`, and at the end. */
+  /** Called with the progress at the start, at regular intervals, and at the end. */
   readonly onProgress?: (progress: ReplayProgress) => void;
-  /** Milliseconds between two calls of `onProgress`. Default 1,000. */
+  /** The time between two calls of `onProgress`, in milliseconds. Default: 1,000. */
   readonly progressIntervalMs?: number;
-  /** How keys are read. Default: as bytes. */
+  /** The deserializer for keys. Default: keys are bytes. */
   readonly key?: Deserializer<Key>;
-  /** How values are read. Default: as bytes. */
+  /** The deserializer for values. Default: values are bytes. */
   readonly value?: Deserializer<Value>;
 }
 

@@ -2,25 +2,30 @@ import type { Clock } from "@stratalog/base";
 import { publicResult } from "../../core/public-result.ts";
 import type { PartitionRange } from "../../core/replay-plan.ts";
 
-/** Progress of a replay in one partition. */
+/** The progress of a replay in one partition. */
 export interface PartitionProgress {
+  /** The number of the partition, counted from 0. */
   readonly partition: number;
-  /** Offset of the first record. */
+  /** The offset at which the replay started. */
   readonly start: bigint;
-  /** Every record before this offset was read; grows with each finished batch. */
+  /** Every record before this offset has been read. It advances after each finished batch. */
   readonly position: bigint;
-  /** Offset at which the replay ends here. */
+  /** The offset at which the replay stops. */
   readonly end: bigint;
 }
 
-/** Progress of a replay. */
+/** The progress of a replay. */
 export interface ReplayProgress {
-  /** Records that were read, skipped by the replay's `keys` filter, or removed by compaction. */
+  /**
+   * How many offsets are finished, including records that `keys` filtered out or compaction
+   * removed.
+   */
   readonly done: bigint;
-  /** Number of offsets, fixed at the start of the replay. */
+  /** How many offsets the replay covers. This is fixed when the replay starts. */
   readonly total: bigint;
-  /** From 0 to 1; 1 for an empty replay. */
+  /** The finished share, from 0 to 1. It is 1 for an empty replay. */
   readonly fraction: number;
+  /** The progress in each partition. */
   readonly partitions: readonly PartitionProgress[];
 }
 

@@ -26,14 +26,15 @@ interface ReplayBatch<Key, Value>
 }
 
 /**
- * Reads the existing records of a topic, then ends. The end of each partition is fixed when the
- * first record is requested. Records are in order within a partition. Iterate once:
- * `for await (const record of replay)`, or `replay.batches()` for the fastest way.
+ * Reads the existing records of a topic, and then ends. Created by {@link Stratalog.replay}.
+ * Iterate over it once, either directly or with `batches()`.
  *
- * It waits for the transactions that are open before its end, and leaves aborted records out.
+ * The end of each partition is fixed when you ask for the first record. Records are in order within
+ * a partition. The replay waits for transactions that are open before its end, and skips aborted
+ * records.
  *
- * Of a compacted topic it reads what is left. A key's last record, also a tombstone, can be missing
- * when one beyond the end has replaced it; `materialize` reads on in that case.
+ * In a compacted topic, a key can be missing completely if a record after the replay's end has
+ * replaced its last record. `materialize` handles that case by reading further.
  */
 export class Replay<Key = Uint8Array, Value = Uint8Array>
   implements AsyncIterable<ConsumedRecord<Key, Value>>
@@ -70,7 +71,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
     });
   }
 
-  /** The progress; empty before the first record is requested. */
+  /** The current progress. It is empty until you ask for the first record. */
   get progress(): ReplayProgress {
     return this.#meter.progress();
   }
@@ -86,8 +87,8 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
   }
 
   /**
-   * The batches, limited to the range. With `keys`, a batch's `count` includes records that do not
-   * match; iterating the batch skips them.
+   * Iterates over whole batches, which is the fastest way to read. With `keys`, a batch's `count`
+   * includes records that do not match, but iterating over the batch skips them.
    */
   async *batches(): AsyncGenerator<ConsumedBatch<Key, Value>, void, void> {
     try {
@@ -103,6 +104,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
     }
   }
 
+  /** Iterates over the records one by one. */
   [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord<Key, Value>> {
     let current: ReplayBatch<Key, Value> | undefined;
     let isDone = false;

@@ -26,11 +26,11 @@ import type * as Stream from "./stream-types.ts";
 import { Updates } from "./updates.ts";
 
 /**
- * A topic as an event store: each key is an entity with a stream of events and a revision. Made by
- * `Stratalog.stream`.
+ * Uses a topic as an event store, in which each key is an entity with its own stream of events and
+ * a revision. Created by {@link Stratalog.stream}.
  */
 export class EventStream<Event = unknown> implements AsyncDisposable {
-  /** Name of the topic. */
+  /** The name of the topic. */
   readonly topic: string;
   readonly #cluster: Cluster;
   readonly #scope: Scope;
@@ -77,12 +77,15 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
     );
   }
 
-  /** Resolves when the stream or its client is closed. */
+  /** Resolves when this object or its client has closed. */
   get closed(): Promise<void> {
     return this.#scope.closed;
   }
 
-  /** Reads an entity's events. The result has all that was acknowledged before the call. */
+  /**
+   * Reads an entity's events. The result includes every event that was acknowledged before the
+   * call.
+   */
   async read(
     key: Stream.StreamKey,
     options: Stream.ReadOptions = {},
@@ -91,7 +94,7 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
     return await this.#reader.read(streamKey(key), taken);
   }
 
-  /** An entity's newest event and its revision, as of the call. */
+  /** Returns an entity's newest event and its current revision. */
   async last(key: Stream.StreamKey, options: WaitOptions = {}): Promise<Stream.LastResult<Event>> {
     // The copy turns what is no object, such as the index that `Array.map` passes, into no options.
     const taken = takeOptions(LAST_OPTIONS, { ...options }, this.#cluster.environment.logger);
@@ -102,10 +105,11 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
   }
 
   /**
-   * Appends events to an entity, all or none. With `expected` it rejects with
-   * WRONG_EXPECTED_REVISION unless the entity is at that revision; `details.actualRevision` has the
-   * actual one. The client retries safely: events that were stored are not stored again. It rejects
-   * with SERDE_FAILED if the serde could not read an event back.
+   * Appends events to an entity atomically. Retries never store the events twice.
+   *
+   * Pass `expected` for optimistic concurrency. If the entity is at another revision, the call
+   * rejects with WRONG_EXPECTED_REVISION, and `details.actualRevision` has the current one. The
+   * call rejects with SERDE_FAILED if the serde cannot read back an event that it has serialized.
    */
   async append(
     key: Stream.StreamKey,
@@ -118,8 +122,8 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
   }
 
   /**
-   * Ends an entity with a tombstone: its revision is "none" again, and later reads have no events.
-   * The records stay until retention or compaction removes them.
+   * Deletes an entity by appending a tombstone. Its revision becomes "none", and later reads return
+   * no events. The records themselves stay until retention or compaction removes them.
    */
   async delete(
     key: Stream.StreamKey,
@@ -131,9 +135,11 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
   }
 
   /**
-   * Runs a command: reads the entity, folds its events into a state, lets `decide` choose new
-   * events, and appends them at the revision that it read. After a conflict it reads on and decides
-   * again. The updates of one key on this object run one after the other.
+   * Runs a command with optimistic concurrency. It reads the entity, folds its events into a state,
+   * and calls `decide` to get new events. It appends them only if the entity has not changed in the
+   * meantime. After a conflict, it reads the newer events and calls `decide` again.
+   *
+   * Updates of the same key through this object run one after the other.
    */
   update<State>(
     key: Stream.StreamKey,
@@ -156,8 +162,9 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
   }
 
   /**
-   * Yields the stored events, then `{ kind: "caughtUp" }`, then new events as they come. Events of
-   * one entity are in order. It ends when the loop is left, the signal aborts or the stream closes.
+   * Yields the stored events, then `{ kind: "caughtUp" }`, and then new events as they arrive. The
+   * events of each entity are in order. It ends when you leave the loop, the signal aborts, or this
+   * object closes.
    */
   follow(options: Stream.FollowOptions = {}): AsyncGenerator<Stream.FollowItem<Event>, void, void> {
     const taken = takeOptions(FOLLOW_OPTIONS, options, this.#cluster.environment.logger);
@@ -166,7 +173,7 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
     return follow(this.#cluster, source, taken);
   }
 
-  /** Waits for the appends in flight, for at most `timeoutMs` (default 10,000), and ends the rest. */
+  /** Waits up to `timeoutMs` (default 10,000) for pending appends, and fails any that remain. */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     return closeChecked(options, this.#cluster.environment.logger, (timeoutMs) => {
       const closed = this.#producer.close(timeoutMs === undefined ? {} : { timeoutMs });
@@ -179,6 +186,7 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
     return this.#updates.idle();
   }
 
+  /** Calls `close` at the end of an `await using` block. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }

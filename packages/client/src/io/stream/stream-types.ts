@@ -5,154 +5,190 @@ import type { HeadersInput } from "../producer/producer-record.ts";
 import type { WaitOptions } from "../producer/producer-requests.ts";
 import type { ReplayPoint } from "../replay/replay-options.ts";
 
+/** The producer options that an event stream accepts. */
 type SendingOption = "compression" | "deliveryTimeoutMs" | "maxBufferBytes" | "maxBlockMs";
 
-/** Writes and reads events. Either function may return a promise, which the stream awaits. */
+/** Serializes and deserializes events. Both functions may be asynchronous. */
 export interface EventSerde<Event> {
+  /** Converts an event to bytes, or to a string that is written as UTF-8. */
   serialize(event: Event): ReturnType<Serializer<Event>["serialize"]>;
+  /** Converts bytes to an event. */
   deserialize(bytes: Uint8Array): Event | PromiseLike<Event>;
 }
 
-/** Options of `log.stream`. For an asynchronous serde, write `StreamOptions<E, EventSerde<E>>`. */
+/**
+ * The options of {@link Stratalog.stream}. With an asynchronous serde, the type is
+ * `StreamOptions<E, EventSerde<E>>`.
+ */
 export interface StreamOptions<Event = unknown, ValueSerde = Serde<Event>> {
-  /** Name of the topic. Reads and expected revisions need `index.keys=true` on it. */
+  /** The name of the topic. Reads and expected revisions need a topic with a key index. */
   readonly topic: string;
-  /** Writes and reads events. Its functions may return promises. Default: JSON. */
+  /** The serde for events. It may be asynchronous. Default: JSON. */
   readonly value?: ValueSerde | undefined;
   /**
-   * Whether each event is deserialized before it is appended, and refused with SERDE_FAILED if that
-   * fails. Turn it off for a serde that can only write. Default true.
+   * Deserializes each event before appending it, and rejects with SERDE_FAILED if that fails. Turn
+   * it off if your serde can only write. Default: true.
    */
   readonly readBack?: boolean | undefined;
-  /** How events are sent: `compression`, `deliveryTimeoutMs`, `maxBufferBytes` and `maxBlockMs`. */
+  /**
+   * The options of the producer that sends the events: `compression`, `deliveryTimeoutMs`,
+   * `maxBufferBytes` and `maxBlockMs`.
+   */
   readonly producer?: Pick<ProducerOptions, SendingOption> | undefined;
 }
 
-/** The name of an entity. Text stands for its UTF-8 bytes. */
+/** The key that identifies an entity. A string is encoded as UTF-8. */
 export type StreamKey = string | Uint8Array;
 
-/** The offset of an entity's newest event; "none" before its first, and after it was deleted. */
+/**
+ * An entity's version, which is the offset of its newest event. It is "none" if the entity has no
+ * events or was deleted.
+ */
 export type Revision = bigint | "none";
 
 /**
- * A stored event with its offset, time and headers. Its value is null where the entity was deleted,
- * and a promise if the serde is asynchronous.
+ * A stored event with its offset, timestamp and headers. Its value is null for a deletion, and a
+ * promise if the serde is asynchronous.
  */
 export type EventRecord<Event> = ConsumedRecord<string, Event>;
 
 /** Options of `read`. */
 export interface ReadOptions extends WaitOptions {
-  /** Whether the oldest or the newest event comes first. Default "forwards". */
+  /** "forwards" returns the oldest event first, and "backwards" the newest. Default: "forwards". */
   readonly direction?: "forwards" | "backwards" | undefined;
-  /** The first revision to read, inclusive. Default: the oldest, or backwards the newest. */
+  /**
+   * The first revision to read, inclusive. Default: the oldest, or the newest when reading
+   * backwards.
+   */
   readonly from?: bigint | number | undefined;
-  /** Most records to read. Default: all. */
+  /** The maximum number of records to read. Default: all. */
   readonly max?: number | undefined;
 }
 
-/** What `read` found. */
+/** The result of `read`. */
 export interface ReadResult<Event> {
   /**
-   * The events in the direction of the read, without those that lie before a deletion. A page can
-   * therefore have none although `next` is set.
+   * The events, in the direction of the read. Events from before a deletion are left out, so a page
+   * can be empty although `next` is set.
    */
   readonly events: readonly Event[];
-  /** Everything that was read, deletions included. */
+  /** All records that were read, including deletions. */
   readonly records: readonly EventRecord<Event>[];
-  /** The entity's revision, also when `from` or `max` left its newest event out. */
+  /** The entity's current revision, even if `from` or `max` excluded its newest event. */
   readonly revision: Revision;
-  /** The `from` that reads on; undefined when nothing is left. */
+  /** The `from` for the next page, or undefined if this is the last page. */
   readonly next: bigint | undefined;
 }
 
-/** An entity's newest event; undefined when its revision is "none". */
+/** The result of `last`. */
 export interface LastResult<Event> {
+  /** The newest event, or undefined if the revision is "none". */
   readonly event: Event | undefined;
+  /** The record of the newest event, or undefined if the revision is "none". */
   readonly record: EventRecord<Event> | undefined;
+  /** The entity's current revision. */
   readonly revision: Revision;
 }
 
-/** What every write to an entity takes. */
+/** The options that all writes to an entity share. */
 interface WriteOptions<Event> extends WaitOptions {
   /**
-   * A message id for the call. When the topic's window has it, nothing is stored, and the result
-   * has `duplicate: true`. Default: none.
+   * A message id for deduplicating the call. If the topic has seen it within its deduplication
+   * window, nothing is stored and the result has `duplicate: true`. Default: none.
    */
   readonly id?: string | undefined;
-  /** Headers for each event, or a function that gives an event's. Default: none. */
+  /**
+   * The headers for every event, or a function that returns the headers for one event. Default:
+   * none.
+   */
   readonly headers?: HeadersInput | ((event: Event) => HeadersInput) | undefined;
 }
 
 /** Options of `append`. */
 export interface AppendOptions<Event> extends WriteOptions<Event> {
   /**
-   * The revision that the entity must have, else WRONG_EXPECTED_REVISION. "some" is any but "none".
-   * Default "any".
+   * The revision that the entity must have. Otherwise the call rejects with
+   * WRONG_EXPECTED_REVISION. "none" requires a new entity, "some" an existing one, and "any" skips
+   * the check. Default: "any".
    */
   readonly expected?: Revision | number | "some" | "any";
   /**
-   * A message id for each event, in place of `id`. All must be known or all new, else
-   * MESSAGE_ID_CONFLICT. Default: none.
+   * One message id for each event, instead of `id`. If only some of them are duplicates, the call
+   * rejects with MESSAGE_ID_CONFLICT. Default: none.
    */
   readonly ids?: readonly string[] | undefined;
 }
 
-/** Where an append has left its entity. */
+/** The result of `append` and `delete`. */
 export interface AppendResult {
-  /** The `expected` of the next append. */
+  /** The entity's new revision. Pass it as `expected` in the next append. */
   readonly revision: Revision;
-  /** True when the ids were known. Nothing was stored, and the revision is that of the original. */
+  /**
+   * True if the message ids were duplicates. Nothing was stored, and `revision` is that of the
+   * original append.
+   */
   readonly duplicate: boolean;
 }
 
 /** An entity's state at a revision. */
 export interface Aggregate<State> {
+  /** The state after all events up to `revision`. */
   readonly state: State;
+  /** The revision that the state corresponds to. */
   readonly revision: Revision;
 }
 
-/** What a command leads to: some events, or none. */
+/** What `decide` returns: the events to append, or nothing. */
 type Decision<Event> = readonly Event[] | undefined | void;
 
-/** Options of `update`. `Before` is the state that `fold` and `decide` get. */
+/** The options of `update`. `Before` is the type of the state that `fold` and `decide` receive. */
 export interface UpdateOptions<Event, State, Before = State> extends WriteOptions<Event> {
   /**
-   * The state of an entity without events. Entities can share it: plain data that `fold` changes in
-   * place is restored. Default: undefined.
+   * The state of an entity that has no events. You can share one plain object between entities,
+   * because it is restored if `fold` modifies it. Default: undefined.
    */
   readonly initial?: Before;
-  /** Returns the state after an event. It gets stored events only, as the serde reads them. */
+  /**
+   * Returns the state after an event. It only receives stored events, as the serde deserializes
+   * them.
+   */
   readonly fold: (state: Before, event: Event) => State;
   /**
-   * Returns the events to append, or none. What it throws ends the call. It runs again after each
-   * conflict, so it must have no other effect.
+   * Returns the events to append, or nothing. If it throws, the call rejects with that error. It
+   * runs again after each conflict, so it must not have side effects.
    */
   readonly decide: (state: Before) => Decision<Event> | PromiseLike<Decision<Event>>;
-  /** A state that the caller has kept, such as the last result. Default: all events are read. */
+  /**
+   * A cached state to start from, such as the result of the previous update. Default: all events
+   * are read.
+   */
   readonly from?: { readonly state: Before; readonly revision: Revision | number } | undefined;
-  /** Appends to try before WRONG_EXPECTED_REVISION ends the call. Default 100. */
+  /** How many appends to try before the call rejects with WRONG_EXPECTED_REVISION. Default: 100. */
   readonly attempts?: number | undefined;
 }
 
-/** The entity after an update. */
+/** The result of `update`: the entity's new state and revision. */
 export interface UpdateResult<Event, State> extends Aggregate<State> {
-  /** What this call has appended. */
+  /** The events that this call appended. */
   readonly events: readonly Event[];
-  /** True when the call's id was known, so that nothing was decided or stored. */
+  /** True if the call's `id` was a duplicate, so that nothing was decided or stored. */
   readonly duplicate: boolean;
 }
 
 /** Options of `follow`. */
 export interface FollowOptions extends WaitOptions {
-  /** Only these entities; their history comes from the key index. Default: all. */
+  /** Follows only these entities. Their history is read through the key index. Default: all. */
   readonly keys?: readonly StreamKey[] | undefined;
-  /** Only entities whose key begins with this text. Default: all. */
+  /** Follows only the entities whose key starts with this prefix. Default: all. */
   readonly prefix?: string | undefined;
-  /** Where to begin, as for `replay`; "latest" leaves the history out. Default "earliest". */
+  /** Where to start, as in `replay`. "latest" skips the history. Default: "earliest". */
   readonly from?: "earliest" | "latest" | ReplayPoint | undefined;
 }
 
-/** What `follow` yields. "caughtUp" comes once, after all that was stored when it began. */
+/**
+ * An item that `follow` yields. "caughtUp" comes once, after all events that were stored when
+ * `follow` started.
+ */
 export type FollowItem<Event> =
   | {
       readonly kind: "event";

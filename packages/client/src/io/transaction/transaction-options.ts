@@ -4,21 +4,21 @@ import { numberFrom, orLeftOut } from "../../core/options/option-kind.ts";
 
 /** Options of `Producer.transaction`. */
 export interface TransactionOptions {
-  /** Aborts the transaction, unless it has asked to commit. */
+  /** Aborting this signal aborts the transaction, unless it has already started to commit. */
   readonly signal?: AbortSignal;
   /**
-   * Milliseconds from the call, including the wait for earlier transactions, until a transaction
-   * that has not asked to commit is aborted. Default: the producer's `transactionTimeoutMs`, which
-   * counts from the start of the function.
+   * How long the transaction may take before it starts to commit, in milliseconds. After that, it
+   * is aborted. The time counts from the call, so it includes waiting for earlier transactions.
+   * Default: the producer's `transactionTimeoutMs`, counted from the start of your function.
    */
   readonly timeoutMs?: number;
 }
 
 /** Options of `Producer.initTransactions`. */
 export interface InitTransactionsOptions {
-  /** Ends the wait with ABORTED. */
+  /** Aborting this signal makes the call reject with ABORTED. */
   readonly signal?: AbortSignal;
-  /** Milliseconds until the call gives up. Default: the client's `requestTimeoutMs`. */
+  /** How long the call may take, in milliseconds. Default: the client's `requestTimeoutMs`. */
   readonly timeoutMs?: number;
 }
 

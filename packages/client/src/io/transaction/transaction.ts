@@ -13,18 +13,22 @@ import type { JobTiming } from "../queue/job-timing.ts";
 import { takeOptions } from "../take-options.ts";
 import type { OffsetClaim, RunningTransaction } from "./running-transaction.ts";
 
-/** A record, which stands for itself and all before it, or offsets. */
+/**
+ * What to commit: a record together with all earlier ones in its partition, or a list of offsets.
+ */
 export type OffsetsToCommit = ConsumedRecord<unknown, unknown> | readonly OffsetCommit[];
 
-/** A `Consumer`, as far as a transaction uses it. */
+/** The part of a {@link Consumer} that a transaction uses. */
 interface ClaimingConsumer {
+  /** The partitions that are currently assigned to the consumer. */
   readonly assignment: readonly TopicPartition[];
   /** @internal */
   claimOffsets(what: OffsetsToCommit | undefined): OffsetClaim;
 }
 
-/** A `Queue`, as far as a transaction uses it. */
+/** The part of a {@link Queue} that a transaction uses. */
 interface JobQueue<Job> {
+  /** Adds a job. */
   add(job: Job): Promise<SendResult>;
   /** @internal */
   recordFor(job: Job, options?: JobTiming): Promise<ProducerRecord>;
@@ -44,9 +48,9 @@ const SEND_BATCH_OPTIONS = withoutSignal(lastArgument("tx.sendBatch"));
 const COMMIT_OFFSETS_OPTIONS = withoutSignal(changeOptions("tx.commitOffsets"));
 
 /**
- * The writes of one transaction; the argument of the function of `Producer.transaction`. They need
- * not be awaited: the commit waits for all. One that fails aborts the transaction, even when its
- * error is caught.
+ * The `tx` object that {@link Producer.transaction} passes to your function. You do not have to
+ * await its writes, because the commit waits for all of them. A write that fails aborts the
+ * transaction, even if you catch the error.
  */
 export class Transaction<Key = unknown, Value = unknown> {
   readonly #open: RunningTransaction;
@@ -61,15 +65,17 @@ export class Transaction<Key = unknown, Value = unknown> {
   }
 
   /**
-   * Aborts when the transaction can no longer commit: at its timeout, after a failed write, or when
-   * the call's signal aborts or the producer closes. The function itself is not interrupted, so pass
-   * this signal to its other work, and check it before an effect outside of the log.
+   * Aborts when the transaction can no longer commit: after its timeout or a failed write, or when
+   * the call's signal aborts or the producer closes. Your function is not interrupted, so pass this
+   * signal to its other work, and check it before external side effects.
    */
   get signal(): AbortSignal {
     return this.#open.signal;
   }
 
-  /** Sends a record. Resolves when it is stored; readers get it once the transaction commits. */
+  /**
+   * Sends a record, and resolves once it is stored. Readers see it after the transaction commits.
+   */
   send(record: ProducerRecord<Key, Value>): Promise<SendResult>;
   send(record: ProducerRecord<Key, Value>, options?: object): Promise<SendResult> {
     return this.#open.write((writer) => {
@@ -78,7 +84,7 @@ export class Transaction<Key = unknown, Value = unknown> {
     });
   }
 
-  /** Sends records to a topic; results in the order given. */
+  /** Sends records to one topic, and resolves with their results in the same order. */
   sendBatch(batch: SendBatch<Key, Value>): Promise<readonly SendResult[]>;
   sendBatch(batch: SendBatch<Key, Value>, options?: object): Promise<readonly SendResult[]> {
     return this.#open.write((writer) => {
@@ -87,7 +93,7 @@ export class Transaction<Key = unknown, Value = unknown> {
     });
   }
 
-  /** Adds a job as `queue.add` does, with the queue's serdes. */
+  /** Adds a job to a queue as part of the transaction, using the queue's serdes. */
   add<Job>(queue: JobQueue<Job>, job: Uninferred<Job>, options?: JobTiming): Promise<SendResult> {
     return this.#open.write(async (writer) => {
       if (typeof queue?.recordFor !== "function") throw notGiven("add", "log.queue");
@@ -99,9 +105,10 @@ export class Transaction<Key = unknown, Value = unknown> {
   }
 
   /**
-   * Commits a consumer's offsets with the transaction: what `consumer.commit(what)` would commit
-   * now. The consumer needs a group in this cluster and `commit: "manual"`. The transaction aborts
-   * if one of the partitions has moved since its records were read.
+   * Commits a consumer's offsets as part of the transaction. It takes the offsets that
+   * `consumer.commit(what)` would commit now. The consumer must have `commit: "manual"` and a group
+   * in the same cluster. The transaction aborts if one of the partitions has moved to another
+   * member since its records were read.
    */
   commitOffsets(consumer: ClaimingConsumer, what?: OffsetsToCommit): Promise<void>;
   commitOffsets(

@@ -9,7 +9,7 @@ import { PRODUCER_OPTIONS, type ProducerOptions } from "../producer/producer-opt
 import type { ProducerRecord } from "../producer/producer-record.ts";
 import { TRANSACTION_TIMEOUT_MS } from "./transaction-runner.ts";
 
-/** The records that a handler makes of its input: any number, one, or none. */
+/** What a `transform` handler returns: a list of records, one record, or nothing. */
 export type TransformResult<Key = unknown, Value = unknown> =
   | readonly ProducerRecord<Key, Value>[]
   | ProducerRecord<Key, Value>
@@ -24,16 +24,21 @@ export interface TransformOptions<
   OutKey = unknown,
   OutValue = unknown,
 > extends Omit<RunOptions<Key, Value>, "handler"> {
-  /** Returns the records to send for a record. It may be called again; only one result counts. */
+  /**
+   * Returns the records to send for one input record. It may be called more than once for the same
+   * record, but only one result is committed.
+   */
   readonly handler: (
     record: ConsumedRecord<Key, Value>,
     context: HandlerContext,
   ) =>
     | TransformResult<Uninferred<OutKey>, Uninferred<OutValue>>
     | PromiseLike<TransformResult<Uninferred<OutKey>, Uninferred<OutValue>>>;
-  /** Milliseconds between commits while there is more to read. Default 100. */
+  /**
+   * The time between commits while there are more records to read, in milliseconds. Default: 100.
+   */
   readonly commitIntervalMs?: number;
-  /** How results are sent: the options of a producer, such as serdes and `transactionalId`. */
+  /** The options of the producer that sends the results, such as serdes and `transactionalId`. */
   readonly producer?: ProducerOptions<OutKey, OutValue>;
 }
 
