@@ -16,6 +16,7 @@ import {
   toldCommands,
   type ToldCommand,
 } from "../kit/repository/told-commands.ts";
+import { TUTORIAL } from "./tutorial-steps.ts";
 
 const told = toldCommands();
 const manifest: unknown = JSON.parse(readFileSync(join(repositoryRoot, "package.json"), "utf8"));
@@ -27,7 +28,9 @@ const FOREIGN =
   /^(?:npm install|docker (?:compose|build|push)|helm|kubectl|kafka-[\w-]+|kcat|grpcurl|echo|printf) /;
 
 /** What is wrong with a command, or undefined. */
-function problemOf({ command, where }: ToldCommand): string | undefined {
+function problemOf({ page, command, where }: ToldCommand): string | undefined {
+  // These run in the reader's own project, as own-project.test.ts runs them.
+  if (page === TUTORIAL && where === "block") return undefined;
   if (where === "block" && !isCommand(command)) return "does not begin as a command does";
   if (FOREIGN.test(command)) return undefined;
   const words = command.replace(/^(?:[A-Z_]+=\S+ )+/, "").split(" ");

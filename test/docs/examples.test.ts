@@ -18,6 +18,8 @@ const MANUAL =
   /^(?:docs\/(?:getting-started|guides|operations|recipes)\/|packages\/(?:client|testing)\/README)/;
 /** test/upgrade/released-types.test.ts compiles this example, with a user's compiler options. */
 const UPGRADE_ADVICE = "& { value?: Serde<V> }";
+/** Its programs import each other. own-project.test.ts compiles and runs them. */
+const TUTORIAL = "docs/getting-started/tutorial.md";
 const GIVEN = join(repositoryRoot, "test/docs/given");
 const IMPORTS = /^(?:\s*(?:\/\/.*\n|import\s[^;]*;))*/;
 
@@ -30,7 +32,7 @@ interface Example {
 }
 
 const examples: readonly Example[] = pages()
-  .filter(({ path }) => MANUAL.test(path))
+  .filter(({ path }) => MANUAL.test(path) && path !== TUTORIAL)
   .flatMap(({ path: page, text }) =>
     [...text.matchAll(/^```(ts|typescript)\n([^]*?)^```$/gm)].map((match) => ({
       page,

@@ -1,15 +1,15 @@
-// Someone with a project of their own follows README's chapter about it: outside of the clone there
-// are the SDK with its types, a cluster for tests by vitest and jest, and the command line.
+// Someone installs Stratalog in a project outside the clone and follows the tutorial. They get the
+// SDK with its types, a cluster for tests in three test runners, and the command line.
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { canRun, isRequired, repositoryRoot } from "../kit/skips.ts";
-import { RunningProgram } from "../kit/strata/strata-process.ts";
-import { blocksOf } from "../kit/repository/told-commands.ts";
+import { codeOf } from "../kit/repository/told-commands.ts";
+import { followTutorial, TUTORIAL } from "./tutorial-steps.ts";
 
 const run = promisify(execFile);
 const REGISTRY_MS_MAX = 20_000;
@@ -66,36 +66,43 @@ async function makeProject(name: string): Promise<string> {
   return project;
 }
 
-/** Compiles the program with types, and gives what it prints. */
-async function printed(project: string): Promise<string> {
-  await writeFile(join(project, "main.mts"), PROGRAM);
+/** Runs tsc with the options that the installation page asks for, and expects no complaint. */
+async function compile(project: string, args: readonly string[]): Promise<void> {
   const tsc = join(repositoryRoot, "node_modules/typescript/bin/tsc");
   const flags = ["--strict", "--target", "es2022", "--module", "nodenext", "--skipLibCheck"];
-  const libraries = ["--lib", "esnext,dom", "--types", ""];
-  const compiling = run(process.execPath, [tsc, ...flags, ...libraries, "main.mts"], {
+  const compiling = run(process.execPath, [tsc, ...flags, "--lib", "esnext,dom", ...args], {
     cwd: project,
   });
   await compiling.catch((error: { stdout?: string }) => expect(error.stdout).toBe(""));
+}
+
+/** Compiles the program with types, and gives what it prints. */
+async function printed(project: string): Promise<string> {
+  await writeFile(join(project, "main.mts"), PROGRAM);
+  await compile(project, ["--types", "", "main.mts"]);
   return (await run(process.execPath, ["main.mjs"], { cwd: project })).stdout;
 }
 
 describe.skipIf(!hasRegistry)("a project with the archives", () => {
-  let project = "";
+  const project = join(home, "shop");
+  const [pack = "", install = ""] = codeOf(TUTORIAL, "sh");
 
   beforeAll(async () => {
-    project = await makeProject("shop");
-    await run("npm", ["run", "pack"], { cwd: repositoryRoot });
-    const guide = await readFile(
-      join(repositoryRoot, "docs/getting-started/installation.md"),
-      "utf8",
-    );
-    const [, chapter = ""] = guide.split("## In your application");
-    const commands = blocksOf(chapter)[0]?.code.trim().split("\n") ?? [];
-    expect(commands).toHaveLength(3);
-    for (const command of [...commands, "npm install jest"]) {
-      const here = command.replaceAll("../stratalog/", repositoryRoot);
-      await run("sh", ["-c", here], { cwd: project });
-    }
+    await run("sh", ["-ec", pack], { cwd: repositoryRoot });
+    // The reader's clone, beside which the tutorial creates the project.
+    await mkdir(join(home, "stratalog"));
+    await symlink(join(repositoryRoot, "archives"), join(home, "stratalog/archives"));
+    await run("sh", ["-ec", `${install}npm install jest`], { cwd: join(home, "stratalog") });
+  });
+
+  it("is installed as the installation page says", () => {
+    expect(install).toContain(codeOf("docs/getting-started/installation.md", "console")[0]);
+  });
+
+  it("follows the tutorial, whose programs type-check", { timeout: 600_000 }, async () => {
+    const files = await followTutorial(project);
+    expect(files).toHaveLength(5);
+    await compile(project, ["--noEmit", "--types", "node", ...files]);
   });
 
   it("has a program that type-checks and runs", async () => {
@@ -105,8 +112,9 @@ describe.skipIf(!hasRegistry)("a project with the archives", () => {
   it("has a test by jest, without a configuration", async () => {
     const imports = `const { CodedError } = require("@stratalog/client");
 const { startTestCluster } = require("@stratalog/testing");`;
-    await writeFile(join(project, "topic.test.js"), imports + TEST);
-    const { stderr } = await run("npx", ["--no", "--", "jest", BUSY_MACHINE], { cwd: project });
+    await writeFile(join(project, "topic.test.cjs"), imports + TEST);
+    const args = ["--no", "--", "jest", BUSY_MACHINE, "topic.test.cjs"];
+    const { stderr } = await run("npx", args, { cwd: project });
     expect(stderr).toContain("1 passed");
   });
 
@@ -118,15 +126,6 @@ import { startTestCluster } from "@stratalog/testing";`;
     const args = [vitest, "run", "--globals", BUSY_MACHINE, "topic.spec.mjs"];
     const { stdout } = await run(process.execPath, args, { cwd: project });
     expect(stdout).toContain("1 passed");
-  });
-
-  it("has the command line with its brokers", async () => {
-    const dev = new RunningProgram(join(project, "node_modules/.bin/stratalog"), ["dev"], {
-      cwd: project,
-    });
-    await dev.says("Ctrl-C stops the cluster");
-    dev.child.kill("SIGINT");
-    expect((await dev.finished).code).toBe(0);
   });
 });
 

@@ -27,11 +27,17 @@ export class RunningProgram {
   constructor(
     command: string,
     args: readonly string[],
-    options: { readonly cwd?: string; readonly env?: Readonly<Record<string, string>> } = {},
+    options: {
+      readonly cwd?: string;
+      readonly env?: Readonly<Record<string, string>>;
+      /** Whether the program leads a process group of its own. */
+      readonly detached?: boolean;
+    } = {},
   ) {
     this.child = spawn(command, args, {
       cwd: options.cwd ?? repositoryRoot,
       env: plainEnvironment(options.env ?? {}),
+      detached: options.detached ?? false,
       stdio: ["pipe", "pipe", "pipe"],
     });
     this.child.stdout?.setEncoding("utf8").on("data", (chunk: string) => {
