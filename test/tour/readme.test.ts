@@ -11,12 +11,14 @@ import { describeFirstSteps } from "./pages/first-steps.ts";
 import { describeOperations } from "./pages/operations.ts";
 import { describeRecipes } from "./pages/recipes.ts";
 import { describeSdkGuides } from "./pages/sdk.ts";
+import { describeTroubleshooting } from "./pages/troubleshooting.ts";
 
 const reader = new ManualReader();
 beforeAll(() => reader.start());
 afterAll(() => reader.stop());
 
 describeFirstSteps(reader);
+describeTroubleshooting(reader);
 describeFeatureGuides(reader);
 describeSdkGuides(reader);
 describeCommandLineGuide(reader);
