@@ -41,6 +41,8 @@ catalog:
   "@grpc/reflection": 1.0.4
   "@nats-io/jetstream": 3.4.0
   "@nats-io/transport-node": 3.4.0
+  "@nestjs/common": 11.2.14
+  "@nestjs/core": 11.2.14
   "@node-rs/crc32": 1.10.8
   "@platformatic/kafka": 1.34.0
   "@types/node": 20.19.43
@@ -67,6 +69,7 @@ catalog:
   level: 10.0.0
   lz4-napi: 2.10.0
   knip: 6.49.0
+  node-sqlite3-wasm: 0.8.62
   oxlint: 1.94.0
   oxlint-tsgolint: 7.0.2007
   pg: 8.23.1
@@ -77,8 +80,10 @@ catalog:
   prom-client: 15.1.3
   protobufjs: 7.6.6
   re2js: 2.10.0
+  reflect-metadata: 0.2.2
   rolldown: 1.2.19
   rolldown-plugin-dts: 0.20.0
+  rxjs: 7.8.2
   tsx: 4.23.15
   typescript: 7.0.2
   vitest: 4.1.12

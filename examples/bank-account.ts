@@ -9,16 +9,20 @@ const balanceAfter = (balance: number, { type, cents }: AccountEvent): number =>
   type === "Deposited" ? balance + cents : balance - cents;
 
 /**
- * Accounts that are never overdrawn, however many processes withdraw at once, and without a lock:
- * a withdrawal is stored only at the revision whose balance it has seen. When another came first,
- * `update` decides again. A payment that is repeated with its `id` within a week counts once.
+ * Opens a bank whose accounts are never overdrawn, even when many processes withdraw at once. It
+ * uses optimistic concurrency: a withdrawal is stored only if the account has not changed since its
+ * balance was read. A payment that is repeated with the same `id` within a week counts once.
  */
 export async function openBank(log: Stratalog) {
-  const config = { "index.keys": "true", "message.id.window.ms": String(7 * 86_400_000) };
-  await log.admin().createTopic({ name: "accounts", config, ifNotExists: true });
+  await log.admin().createTopic({
+    name: "accounts",
+    keyIndex: true,
+    deduplication: { windowMs: 7 * 86_400_000 },
+    ifNotExists: true,
+  });
   const accounts = log.stream({ topic: "accounts", value: json<AccountEvent>() });
   return {
-    /** A deposit is right at any balance, so it needs no condition. */
+    /** A deposit is valid at any balance, so it needs no expected revision. */
     async deposit(account: string, cents: number, id: string): Promise<void> {
       await accounts.append(account, [{ type: "Deposited", cents: amount(cents) }], { id });
     },
@@ -45,5 +49,5 @@ export async function openBank(log: Stratalog) {
 
 function amount(cents: number): number {
   if (Number.isSafeInteger(cents) && cents > 0) return cents;
-  throw new RangeError(`${cents} is no amount of cents`);
+  throw new RangeError(`${cents} is not a positive integer amount of cents`);
 }

@@ -1,10 +1,9 @@
 import type { Stratalog } from "@stratalog/client";
 
 /**
- * Closes a client when its process is asked to end: Ctrl-C sends SIGINT; systemd, Docker and
- * Kubernetes send SIGTERM. Running handlers get up to 25 seconds to finish, offsets are committed,
- * and other members get the partitions at once. They wait ten seconds for those of a process that
- * ends without closing. A second signal ends the process at once.
+ * Closes the client when the process is asked to stop. Ctrl-C sends SIGINT, and systemd, Docker and
+ * Kubernetes send SIGTERM. The shutdown takes at most 25 seconds. Sending the same signal again
+ * ends the process at once.
  */
 export function closeOnSignal(log: Stratalog): void {
   for (const signal of ["SIGINT", "SIGTERM"] as const) {

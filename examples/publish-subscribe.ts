@@ -1,9 +1,8 @@
 import type { Stratalog } from "@stratalog/client";
 
 /**
- * Publish and subscribe: every subscriber is a group of its own, so each gets every record at its
- * own pace. A subscriber continues at its committed offsets after a break. A new one starts with
- * new records, unless it asks for all of them.
+ * Subscribes to a topic until the client is closed. Each subscriber name is a separate consumer
+ * group, so every subscriber receives every record at its own pace.
  */
 export async function subscribe(
   log: Stratalog,

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import type { Consumer, Producer, Stratalog } from "@stratalog/client";
 
-/** Answers requests until the signal aborts. Several servers share the requests. */
+/** Replies to requests until `signal` aborts. Servers share the partitions of "requests". */
 export async function serve(
   log: Stratalog,
   answer: (request: string) => Promise<string>,
@@ -11,7 +11,7 @@ export async function serve(
   await using requests = log.consumer({
     group: "servers",
     topics: ["requests"],
-    fromBeginning: true,
+    from: "earliest",
   });
   await requests.run({
     signal,
@@ -26,7 +26,7 @@ export async function serve(
   });
 }
 
-/** Sends requests, and matches replies by their correlation id. */
+/** Sends requests, and matches each reply to its request by a correlation id. */
 export class Asker {
   readonly #waiting = new Map<string, (reply: string) => void>();
   readonly #producer: Producer;

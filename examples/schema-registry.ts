@@ -1,4 +1,5 @@
-// The two registry clients of npm as serdes. The types below are the parts of theirs that are used.
+// Adapters that turn the two schema registry clients on npm into serdes. The types in this file
+// describe only the methods that the adapters call.
 import { perRecord, type Stratalog } from "@stratalog/client";
 
 /** `SchemaRegistry` of @kafkajs/confluent-schema-registry. */
@@ -7,7 +8,7 @@ interface KafkajsRegistry {
   decode(bytes: Buffer): Promise<unknown>;
 }
 
-/** Writes by the schema with this id, and reads by the id in each record. */
+/** Encodes with the schema that has this id, and decodes with the schema that each record names. */
 export function kafkajsSerde(registry: KafkajsRegistry, id: number) {
   return {
     serialize: (value: unknown) => registry.encode(id, value),
@@ -15,12 +16,14 @@ export function kafkajsSerde(registry: KafkajsRegistry, id: number) {
   };
 }
 
-/** Takes `AvroSerializer` and `AvroDeserializer` of @confluentinc/schemaregistry, or another pair. */
+/**
+ * Wraps a pair of @confluentinc/schemaregistry, such as `AvroSerializer` and `AvroDeserializer`.
+ */
 export function confluentSerde(
   serializer: { serialize(topic: string, value: unknown): Promise<Buffer> },
   deserializer: { deserialize(topic: string, bytes: Buffer): Promise<unknown> },
 ) {
-  // They name the subject after the topic, so one serde serves all topics.
+  // These clients derive the subject from the topic, so they need each record's topic.
   return perRecord(({ topic }) => ({
     serialize: (value: unknown) => serializer.serialize(topic, value),
     deserialize: (bytes: Uint8Array) => deserializer.deserialize(topic, Buffer.from(bytes)),
@@ -37,7 +40,7 @@ export async function sendAndRead(
   await using producer = log.producer({ value: serde });
   await Promise.all(values.map((value) => producer.send({ topic, value })));
   const read: unknown[] = [];
-  // The serde answers with a promise, so `record.value` is one.
+  // The serde is asynchronous, so `record.value` is a promise.
   for await (const record of log.replay({ topic, value: serde })) read.push(await record.value);
   return read;
 }

@@ -1,9 +1,8 @@
 import type { Job, Stratalog, Worker } from "@stratalog/client";
 
 /**
- * Competing workers: each job goes to one of them, and each does ten at a time. A job that fails or
- * hangs five times is dead; `strata queue peek jobs` shows why, and `strata queue revive` sends it
- * back. Start as many workers as you like, in any number of processes, whatever the partitions.
+ * Starts a worker that runs up to ten jobs at a time. Each job goes to one worker, however many you
+ * start. A job that fails or times out five times is dead, and stays in the queue for inspection.
  */
 export async function startWorker(
   log: Stratalog,

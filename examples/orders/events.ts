@@ -1,6 +1,6 @@
 import { json } from "@stratalog/client";
 
-/** The events of an order, in one topic, keyed by the order's number. */
+/** The events of an order. They share one topic, and their key is the id of the order. */
 export type OrderEvent =
   | { readonly type: "placed"; readonly item: string; readonly price: number }
   | { readonly type: "reserved" }
@@ -11,7 +11,7 @@ export type OrderEvent =
 /** Name of the topic. */
 export const ORDERS = "orders";
 
-/** Serialization of the events; give a validator (zod, valibot, arktype) to have them checked. */
+/** The serde of the events. Pass a zod, valibot or arktype schema to validate them at run time. */
 export const orderEvent = json<OrderEvent>();
 
 /** An order in the read model. */
@@ -22,8 +22,8 @@ export interface Order {
 }
 
 /**
- * The next state of an order. A redrive repeats "placed", and a job that runs twice repeats
- * "notified": an event of an earlier step changes nothing.
+ * Returns the next state of an order. An event of an earlier step changes nothing, because events
+ * can repeat: a redrive repeats "placed", and a job that runs twice repeats "notified".
  */
 export function applyEvent(order: Order | undefined, event: OrderEvent): Order | undefined {
   if (event.type === "placed") return order ?? { ...event, status: "placed" };

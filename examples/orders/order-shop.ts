@@ -1,4 +1,4 @@
-// The order workflow: order placed -> stock -> payment -> notification. Read it from `runShop` on.
+// The order workflow: order placed -> stock -> payment -> notification. Start reading at `runShop`.
 import { setTimeout } from "node:timers/promises";
 import {
   type MaterializedView,
@@ -12,7 +12,7 @@ import { applyEvent, type Order, type OrderEvent, orderEvent, ORDERS } from "./e
 import { NOTIFICATIONS, startMailer, startNotification } from "./notifications.ts";
 import { startPayment, startStock } from "./services.ts";
 
-/** The current orders: a fold of the topic, resumed from the last snapshot. */
+/** The current state of every order, computed from the events. */
 export type OrderView = MaterializedView<Order, Uint8Array, OrderEvent>;
 
 /** Builds the read model from the store's snapshot, or from the first event without one. */
@@ -59,11 +59,11 @@ export interface ShopReport {
 export async function runShop(log: Stratalog, orderCount: number): Promise<ShopReport> {
   await log.admin().createTopic({ name: ORDERS, partitions: 3 });
   const shelf = new Map([["book", orderCount]]);
-  const bank = new BankWithABadLine();
-  const outbox = new Set<string>();
+  const bank = new UnreliableBank();
+  const sentMails = new Set<string>();
   const services = [startStock(log, shelf), startPayment(log, bank), await startNotification(log)];
 
-  // Orders arrive. One is for a unicorn: stock fails three times, and the other orders do not wait.
+  // The third order is for a unicorn. Its handler fails three times without blocking the others.
   const producer = log.producer({ key: string, value: orderEvent });
   for (let number = 1; number <= orderCount; number++) {
     const item = number === 3 ? "unicorn" : "book";
@@ -71,16 +71,16 @@ export async function runShop(log: Stratalog, orderCount: number): Promise<ShopR
     await producer.send({ topic: ORDERS, key: `order-${number}`, value: placed });
   }
 
-  // No mailer runs yet, so the receipts pile up. Then the first order is refunded: its mail is the
-  // last in the queue, and the first to go out.
+  // No mailer runs yet, so the receipts pile up. Then the first order is refunded. Its mail joins
+  // the queue last, but its priority makes it the first to be sent.
   const mails = log.queue({ name: NOTIFICATIONS });
   while ((await mails.counts()).waiting < orderCount - 1) await setTimeout(10);
   await producer.send({ topic: ORDERS, key: "order-1", value: { type: "refunded" } });
   while ((await mails.counts()).waiting < orderCount) await setTimeout(10);
-  const mailer = await startMailer(log, outbox);
+  const mailer = await startMailer(log, sentMails);
 
-  // The poison message is in the dead-letter topic with the reason of its failure. A unicorn
-  // arrives; redrive.
+  // Wait until the unicorn order is in the dead-letter topic. Then fix the cause by stocking a
+  // unicorn, and send the order back.
   let deadLetterReason = "";
   while (deadLetterReason === "") {
     for await (const { headers } of log.replay({ topic: `${ORDERS}.dlq` })) {
@@ -96,14 +96,14 @@ export async function runShop(log: Stratalog, orderCount: number): Promise<ShopR
   await mailer.close();
   await Promise.all(services.map(({ consumer }) => consumer.close()));
   await Promise.all(services.map(({ running }) => running));
-  return { deadLetterReason, redriven, bankCalls: bank.calls, mails: [...outbox] };
+  return { deadLetterReason, redriven, bankCalls: bank.calls, mails: [...sentMails] };
 }
 
 /**
- * Every third call to the bank fails, but only once for each order: with three failures in a row an
- * order would become a dead letter. Charging is idempotent.
+ * A bank whose every third call fails. It fails at most once for each order, because three failures
+ * would make the order a dead letter. Charging an order twice has no further effect.
  */
-class BankWithABadLine {
+class UnreliableBank {
   readonly #charged = new Map<string, number>();
   readonly #broken = new Set<string>();
   calls = 0;
@@ -111,7 +111,7 @@ class BankWithABadLine {
   charge(order: string): number {
     if (++this.calls % 3 === 0 && !this.#broken.has(order)) {
       this.#broken.add(order);
-      throw new Error("the line to the bank broke");
+      throw new Error("the connection to the bank was lost");
     }
     const price = this.#charged.get(order) ?? 10;
     this.#charged.set(order, price);

@@ -3,21 +3,17 @@ import { ORDERS, type OrderEvent, orderEvent } from "./events.ts";
 
 type Answer = ProducerRecord | undefined;
 
-/** A service: a consumer group that answers one kind of event with a record. */
+/** A consumer group that responds to an event with a new record. */
 export interface Service {
   readonly consumer: Consumer<string, OrderEvent>;
-  /**
-   * Resolves when the consumer is closed; rejects with an error that neither retries nor dead
-   * letters cover.
-   */
+  /** Resolves when the consumer closes. Rejects after an error that it cannot recover from. */
   readonly running: Promise<void>;
 }
 
 /**
- * Starts a service. It processes different orders concurrently, and the events of one order in
- * sequence. A handler that throws runs again, three times in all; then the event becomes a dead
- * letter in "orders.dlq". An answer is committed together with the offset of its event, so each
- * event is answered exactly once, whatever crashes.
+ * Starts a service that handles different orders concurrently, and the events of one order in
+ * sequence. After three failed attempts, an event goes to the dead-letter topic "orders.dlq". The
+ * response is committed together with the offset of its event, so it is stored exactly once.
  */
 export function startService(
   log: Stratalog,
@@ -27,7 +23,7 @@ export function startService(
   const consumer = log.consumer({
     group,
     topics: [ORDERS],
-    fromBeginning: true,
+    from: "earliest",
     key: string,
     value: orderEvent,
   });
@@ -47,7 +43,7 @@ export function startStock(log: Stratalog, shelf: Map<string, number>): Service 
   return startService(log, "stock", (order, event) => {
     if (event.type !== "placed") return undefined;
     const left = shelf.get(event.item) ?? 0;
-    // The shelf is outside the transaction, and a handler runs again after a crash.
+    // The shelf is outside the transaction, so this must be safe to run twice for one order.
     if (!reserved.has(order) && left === 0) throw new Error(`there is no ${event.item}`);
     if (!reserved.has(order)) shelf.set(event.item, left - 1);
     reserved.add(order);
@@ -55,7 +51,7 @@ export function startStock(log: Stratalog, shelf: Map<string, number>): Service 
   });
 }
 
-/** Charges for reserved orders, through a bank that fails at times. */
+/** Charges for reserved orders. A call to the bank may fail, and is then retried. */
 export function startPayment(log: Stratalog, bank: { charge(order: string): number }): Service {
   return startService(log, "payment", (order, event) => {
     if (event.type !== "reserved") return undefined;
