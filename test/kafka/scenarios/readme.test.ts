@@ -1,4 +1,4 @@
-// The examples for Kafka's clients in docs/getting-started/installation.md, run as they stand.
+// The examples for Kafka's clients in docs/guides/kafka-clients.md, run as they stand.
 import { execFile, type ExecFileOptions } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -15,13 +15,13 @@ import { StratalogServer } from "./stratalog-server.ts";
 const isPossible = canRun({
   need: "kafka-clients",
   isMet: isRequired("kafka-clients"),
-  name: "the examples for Kafka's clients in docs/getting-started/installation.md",
+  name: "the examples for Kafka's clients in docs/guides/kafka-clients.md",
   reason: "they need Python, Java, Maven and kcat: STRATALOG_REQUIRE=kafka-clients",
 });
 const [, section = ""] = readFileSync(
-  join(repositoryRoot, "docs/getting-started/installation.md"),
+  join(repositoryRoot, "docs/guides/kafka-clients.md"),
   "utf8",
-).split("\n## Kafka clients\n");
+).split("\n## Connect a client\n");
 const run = promisify(execFile);
 
 let server: StratalogServer;
