@@ -112,7 +112,7 @@ describe.skipIf(!canUseBrowser())("the console in mode enforce", () => {
     // A token in a link does not log in.
     await using tab = await ConsoleTab.open(browser, `${live}&token=${token}`);
     await logInByToken(tab, "nonsense");
-    await tab.sees("no valid token");
+    await tab.sees("token is not valid");
     await logInByToken(tab, token);
     await tab.sees("of 599 records");
     await rig.access.revokeToken(id);
@@ -166,7 +166,7 @@ describe.skipIf(!canUseBrowser())("the console in mode enforce", () => {
         'Object.defineProperty(window, "isSecureContext", { value: false })',
       );
       await tab.page.reload();
-      await tab.sees("Give this port TLS");
+      await tab.sees("Enable TLS on this port");
       await expectAccessible(tab);
     });
 
@@ -174,7 +174,7 @@ describe.skipIf(!canUseBrowser())("the console in mode enforce", () => {
       const { token, id } = await rig.access.createToken({ user: "adm" });
       const printed = await strataConsole(rig.cluster.addresses, { STRATALOG_TOKEN: token });
       await using tab = await ConsoleTab.open(browser, new URL(printed).origin);
-      await tab.sees("Open the whole address");
+      await tab.sees("Open the full URL");
       await tab.page.goto(printed);
       await account(tab, "adm").waitFor();
       expect(tab.page.url()).not.toContain("token");

@@ -224,7 +224,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
       await tab.go("dead-letters/orders.dlq", { record: "0-0" });
       await tab.press("Send back");
       await tab.press("Send back");
-      await tab.sees("No letter is waiting");
+      await tab.sees("No dead letters are waiting");
       const own = (await stored(log, "orders")).filter((each) => each.keyText() === DECLINED_ORDER);
       expect([own[4]?.text(), own[4]?.headers]).toEqual([own[1]?.text(), own[1]?.headers]);
     });
@@ -245,9 +245,9 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
       expect((await tab.cells("Jobs")).map((cells) => cells.slice(2, 4).join(": "))).toEqual([
         ...numbers(3).map(() => "Dead: An operator"),
         "Retrying: Its next attempt",
-        "Waiting: The job ahead of its key, at offset 3",
-        "Delayed: Its time",
-        `Locked: The answer of ${MARKUP_SHOWN}`,
+        "Waiting: An earlier job with its key, at offset 3",
+        "Delayed: Its scheduled time",
+        `Locked: The result from ${MARKUP_SHOWN}`,
         "Waiting: A worker",
       ]);
       await tab.page.keyboard.press("j");
@@ -295,7 +295,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
       await tab.front.getByRole("link", { name: /^Offset 5/ }).click();
       await tab.press("Cancel job");
       await tab.press("Cancel job");
-      await tab.sees("The queue lists no job here");
+      await tab.sees("The queue has no job at this offset");
       for (const [verb, isPaused] of [
         ["Pause", true],
         ["Resume", false],
@@ -498,7 +498,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     await tab.go(`dead-letters/${name}`);
     await tab.press("Send all back");
     await tab.press("Send back");
-    await tab.sees("No letter is waiting");
+    await tab.sees("No dead letters are waiting");
     expect(await stored(log, "sparse")).toHaveLength(3);
   });
 
@@ -604,6 +604,6 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     await tab.go("topics/single/history", { key: "k" });
     await tab.sees("2 found in 2 of 2 records");
     await cluster.startBroker(2);
-    await tab.sees(new RegExp(`Partition ${lost} answered late[^]*3 found in 3 of 3 records`));
+    await tab.sees(new RegExp(`Partition ${lost} responded late[^]*3 found in 3 of 3 records`));
   });
 });

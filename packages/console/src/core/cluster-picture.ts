@@ -128,7 +128,7 @@ function historyBytes({ sizeBytes, archive }: LedPartition): number {
   return Math.max(sizeBytes, (archive.archivedBytes ?? 0) + archive.pendingBytes);
 }
 
-/** Records a second that the partitions have taken between an earlier picture and `atMs`. */
+/** Records per second that the partitions have taken between an earlier picture and `atMs`. */
 export function recordRate(
   before: ClusterPicture,
   partitions: readonly PartitionPicture[],

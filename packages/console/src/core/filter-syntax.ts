@@ -35,7 +35,8 @@ export function parseFilter(text: string, readTime: TimeReader): ParsedFilter {
 /** A term, or what is wrong with it. */
 function termOf(match: RegExpMatchArray, readTime: TimeReader): FilterTerm | string {
   const [whole, name, path = "", sign = "", written = ""] = match;
-  if (written.startsWith('"') && !isJson(written)) return `Close the quotes of ${written}`;
+  if (written.startsWith('"') && !isJson(written))
+    return `The closing quote is missing in ${written}`;
   const operand = jsonContent(written);
   if (name === undefined) return { field: "any", path, operator: "~", operand };
   const field = FIELDS.find((known) => known === name);
@@ -43,7 +44,7 @@ function termOf(match: RegExpMatchArray, readTime: TimeReader): FilterTerm | str
     const meant = (nearestName(name, FIELDS) ?? `value.${name}`) + whole.slice(name.length);
     return `There is no field ${name}. Try ${meant}, or quotes to search for the text.`;
   }
-  if (written === "") return `Add what to compare with after ${whole.trim()}`;
+  if (written === "") return `Add a value to compare with after ${whole.trim()}`;
   if (field === "header" && path === "") return "Name the header, as in header.source:web";
   // The pattern has no other signs.
   const operator = (sign === ":" || sign === "==" ? "=" : sign) as FilterOperator;

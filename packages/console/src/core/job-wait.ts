@@ -23,18 +23,18 @@ export function jobWait(
   const attempt = `attempt ${failedCount + 1} of ${Math.max(failedCount + 1, queue.attempts)}`;
   switch (state) {
     case "delayed":
-      return { cause: "Its time", detail: due };
+      return { cause: "Its scheduled time", detail: due };
     case "retrying":
       return { cause: "Its next attempt", detail: `${attempt}, ${due}` };
     case "locked":
-      return { cause: "The answer of", detail: `${attempt}, held ${past}` };
+      return { cause: "The result from", detail: `${attempt}, held ${past}` };
     case "dead": {
       const after = failedCount === 0 ? "" : `, after ${plural(failedCount, "attempt")}`;
       return { cause: "An operator", detail: `dead ${past}${after}` };
     }
     default:
       if (job.behindOffset !== undefined)
-        return { cause: "The job ahead of its key", detail: past };
+        return { cause: "An earlier job with its key", detail: past };
       return { cause: queue.paused ? "The end of the pause" : "A worker", detail: past };
   }
 }

@@ -57,8 +57,8 @@ describe("a filter", () => {
   it.each([
     ["kye:1", "Try key:1"],
     ["status:paid", "Try value.status:paid"],
-    ['"open', "Close the quotes"],
-    ["key:", "Add what"],
+    ['"open', "closing quote is missing"],
+    ["key:", "Add a value"],
     ["time > soon", "Write a time"],
   ])("%j says how to mend it", (filter, advice) => expect(finds(filter)).toContain(advice));
 

@@ -164,7 +164,7 @@ async function postCalls(body: object): Promise<readonly Outcome[]> {
 async function post(path: string, body: object): Promise<Uint8Array> {
   const { response, bytes } = await exchange(path, body).catch((cause: unknown) => {
     apiSession.onContact(false);
-    throw new CodedError("REQUEST_TIMED_OUT", "the console's server does not answer", {
+    throw new CodedError("REQUEST_TIMED_OUT", "the console's server is not responding", {
       cause,
       details: { isUnreached: true },
     });

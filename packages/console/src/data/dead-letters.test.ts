@@ -51,7 +51,7 @@ it("counts a record without an origin as skipped", async () => {
 });
 
 it("refuses a letter behind the progress", async () => {
-  await expect(sendOneBack("a.dlq", { ...record, offset: 0 })).rejects.toThrow("was sent back");
+  await expect(sendOneBack("a.dlq", { ...record, offset: 0 })).rejects.toThrow("already sent back");
 });
 
 it("sends no letter back to a topic with a key index", async () => {

@@ -88,7 +88,10 @@ async function currentProgress(topic: string, partition: number): Promise<number
   const mailbox = await loadMailbox(topic);
   const next = nextLetter(mailbox, partition);
   if (!mailbox.isProgressKnown) {
-    throw new CodedError("ACCESS_DENIED", `the right on group ${redriveGroupOf(topic)} is gone`);
+    throw new CodedError(
+      "ACCESS_DENIED",
+      `you no longer have permission for group ${redriveGroupOf(topic)}`,
+    );
   }
   if (mailbox.obstacle !== undefined) throw mailbox.obstacle;
   if (next !== undefined) return next;
@@ -127,7 +130,10 @@ export async function* sendAllBack(
 export async function sendOneBack(topic: string, record: PlacedRecord): Promise<void> {
   const next = await currentProgress(topic, record.partition);
   if (record.offset < next) {
-    throw new CodedError("INVALID_REQUEST", "this letter was sent back or has expired meanwhile");
+    throw new CodedError(
+      "INVALID_REQUEST",
+      "this dead letter was already sent back or has expired",
+    );
   }
   await refuseEvents([record]);
   const isNext = record.offset === next;
@@ -142,7 +148,7 @@ async function refuseEvents(records: readonly PlacedRecord[]): Promise<void> {
     if (keyIndex !== "KEY_INDEX_STATE_READY" && keyIndex !== "KEY_INDEX_STATE_BUILDING") continue;
     const message =
       `${name} has a key index, so a letter that is sent back would be stored as a second event ` +
-      'of its key. "strata dlq redrive --indexed" can skip such letters, or send them all the same';
+      'of its key. "strata dlq redrive --indexed" can skip such letters, or send them anyway';
     throw new CodedError("INVALID_REQUEST", message);
   }
 }

@@ -55,7 +55,8 @@ export async function readKeyOn(
 
 /** The bytes of a key that a URL has as hex. */
 export function keyOfHex(hex: string): Uint8Array {
-  if (!/^(?:[\da-f]{2})*$/i.test(hex)) throw new CodedError("INVALID_REQUEST", "keyhex is no hex");
+  if (!/^(?:[\da-f]{2})*$/i.test(hex))
+    throw new CodedError("INVALID_REQUEST", "keyhex is not valid hexadecimal");
   return Uint8Array.from(hex.match(/../g) ?? [], (digits) => Number.parseInt(digits, 16));
 }
 

@@ -17,7 +17,10 @@ export async function logInByPassword(user: string, password: string): Promise<v
 }
 
 export async function logInByToken(token: string): Promise<void> {
-  const foreign = new CodedError("AUTHENTICATION_FAILED", "this is no valid token of this cluster");
+  const foreign = new CodedError(
+    "AUTHENTICATION_FAILED",
+    "this token is not valid for this cluster",
+  );
   if (!TOKEN.test(token)) throw foreign;
   apiSession.authorization = `Bearer ${token}`;
   const { credential } = await callApi("describeAccess", {}).catch((error: unknown) => {

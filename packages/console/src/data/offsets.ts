@@ -13,7 +13,7 @@ export interface LedPlace extends TopicPartition {
   readonly leaderId?: number | undefined;
 }
 
-/** Gives the offset of a partition; undefined when its leader did not answer. */
+/** Gives the offset of a partition; undefined when its leader did not respond. */
 export type FoundOffsets = (place: TopicPartition) => number | undefined;
 
 function chunksOf<T>(items: readonly T[]): readonly (readonly T[])[] {

@@ -58,7 +58,7 @@ export function FindDialog() {
           </a>
         ))}
         {found.length === 0 && (
-          <p class="muted">Nothing has this name. To find a record, open its topic.</p>
+          <p class="muted">Nothing matches this name. To find a record, open its topic.</p>
         )}
       </div>
     </Dialog>

@@ -32,10 +32,10 @@ export function PreferencesDialog() {
     </div>
   );
   return (
-    <Dialog title="Display and keys">
+    <Dialog title="Display and shortcuts">
       {row("theme", "Colours")}
       {row("times", "Times")}
-      {row("singleKeys", "Shortcuts of one key")}
+      {row("singleKeys", "Single-key shortcuts")}
       <dl class="facts">
         {Object.entries(KEYS).map(([key, action]) => (
           <div key={key}>

@@ -68,7 +68,7 @@ export function SettingsPage() {
     <>
       <PageHead
         title="Settings"
-        status={<span class="muted">as the brokers read them at their start</span>}
+        status={<span class="muted">as the brokers read them at start-up</span>}
       />
       <div class="bar">
         <NameSearch label="Find a setting" />
@@ -81,7 +81,7 @@ export function SettingsPage() {
       </div>
       <LoadNote of={loaded} />
       {silentCount > 0 && (
-        <Callout tone="warn">{plural(silentCount, "broker")} did not answer.</Callout>
+        <Callout tone="warn">{plural(silentCount, "broker")} did not respond.</Callout>
       )}
       {loaded.data && <DataTable label="Settings" columns={COLUMNS} rows={rows} />}
       {pager}

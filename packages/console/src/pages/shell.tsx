@@ -67,9 +67,9 @@ export function Shell() {
         </nav>
         {apiSession.isReadOnly && <Badge tone="warn">Read-only</Badge>}
         <AccountTool />
-        <button type="button" class="tool" title="Display and keys" onClick={showPreferences}>
+        <button type="button" class="tool" title="Display and shortcuts" onClick={showPreferences}>
           <Icon name="display" />
-          <span>Display and keys</span>
+          <span>Display and shortcuts</span>
         </button>
         <small>
           {known &&
@@ -145,7 +145,8 @@ function LostServer() {
     <Callout tone="bad">
       <div class="bar">
         <p class="grow">
-          <b>{location.host} does not answer.</b> You see the last known state, until it is back.
+          <b>{location.host} is not responding.</b> This page shows the last known state until it is
+          back.
         </p>
         {others.map(({ brokerId, consoleUrl }) => (
           <a key={brokerId} class="button" href={consoleUrl + location.hash}>

@@ -27,7 +27,7 @@ export function CodeSample({ snippet }: { snippet: SnippetFor }) {
       </pre>
       {session.value.viewer?.mode === "enforce" && (
         <small>
-          The code holds no log-in. Add yours by{" "}
+          The code contains no credentials. Add yours with{" "}
           <code>{choice === "Command" ? "--user or --token-file" : "connect({ auth })"}</code>.
         </small>
       )}

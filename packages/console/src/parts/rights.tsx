@@ -16,7 +16,7 @@ export function IfAllowed(props: {
     <>
       {props.title !== undefined && <PageHead title={props.title} />}
       <div class="card">
-        <EmptyState title="This needs another right">
+        <EmptyState title="You need another permission">
           <p>
             User {session.value.viewer?.user} lacks{" "}
             <b>
@@ -35,8 +35,8 @@ export function NoneVisible({ things }: { things: string }) {
   return (
     <EmptyState title={`No ${things} that you may see`}>
       <p>
-        The list has only what user {session.value.viewer?.user} has a right on. An administrator of
-        the cluster can grant more.
+        The list shows only what user {session.value.viewer?.user} has permission to see. An
+        administrator of the cluster can grant more.
       </p>
     </EmptyState>
   );

@@ -8,7 +8,7 @@ import { fetchSchema } from "../data/api.ts";
 
 /** Of all records of one read. The allowance of each alone would let many small ones add up. */
 const READ_CHARACTERS_MAX = 128 * 1024 * 1024;
-const TOO_MUCH = "the records that were read with it have too much JSON; open it alone";
+const TOO_MUCH = "the records that were read with it contain too much JSON; open it on its own";
 
 /** The schemas of the topic that was read last. The right to ask for them is the topic's. */
 let last: { readonly topic: string; readonly reader: SchemaReader } | undefined;

@@ -34,13 +34,17 @@ export function AccountTool() {
 }
 
 function AccountDialog({ viewer }: { viewer: Viewer }) {
-  const facts = { "Log-in": CREDENTIAL_NAMES[viewer.credential], Rights: rightsOf(viewer) };
+  const facts = {
+    Authentication: CREDENTIAL_NAMES[viewer.credential],
+    Permissions: rightsOf(viewer),
+  };
   return (
     <Dialog title={`Logged in as ${viewer.user}`}>
       <FactList facts={facts} />
       {hasCommandKey() ? (
         <p class="muted">
-          This is the log-in of <code>strata console</code>. Ctrl-C in its terminal ends it.
+          This session uses the credentials of <code>strata console</code>. To end it, press Ctrl-C
+          in that terminal.
         </p>
       ) : (
         <div class="bar end">

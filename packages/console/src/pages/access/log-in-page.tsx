@@ -28,7 +28,11 @@ export function LogInPage() {
         {isByCommand ? <CommandRefusal refusal={refusal} /> : <Ways refusal={refusal} />}
       </div>
       {isOptional && !isByCommand && (
-        <Button look="quiet" label="Go on without logging in" onClick={() => location.reload()} />
+        <Button
+          look="quiet"
+          label="Continue without logging in"
+          onClick={() => location.reload()}
+        />
       )}
     </main>
   );
@@ -40,8 +44,8 @@ function CommandRefusal({ refusal }: { refusal: CodedError | undefined }) {
       <h1>Back to the terminal</h1>
       <p class="sentence">{refusal?.message}.</p>
       <p class="muted">
-        This console uses the log-in of <code>strata console</code>. Open the whole address that the
-        command printed, or start it again.
+        This console uses the credentials of <code>strata console</code>. Open the full URL that the
+        command printed, or start the command again.
       </p>
     </>
   );
@@ -58,21 +62,23 @@ function Ways({ refusal }: { refusal: CodedError | undefined }) {
         <p class="muted">to the cluster at {location.host}</p>
       </div>
       {refusal && hadToken && (
-        <Callout tone="plain">Your session has ended. Log in to go on where you were.</Callout>
+        <Callout tone="plain">
+          Your session has ended. Log in to continue where you left off.
+        </Callout>
       )}
       {isSecureContext ? (
         <Segments label="Log in by" choices={WAYS} value={way} onChange={setWay} />
       ) : (
         <Callout tone="warn">
-          Without HTTPS the browser cannot prove a password, and a token crosses the network in the
-          clear. Give this port TLS, or run <code>strata console</code> on your machine.
+          Without HTTPS, you cannot log in with a password, and a token is sent unencrypted. Enable
+          TLS on this port, or run <code>strata console</code> on your machine.
         </Callout>
       )}
       <LogInForm key={way} way={way} />
       {location.protocol === "https:" && (
         <small>
-          A client certificate logs in by itself, if the browser shows it and it names an enabled
-          user.
+          A client certificate logs you in automatically if the browser presents it and it names an
+          enabled user.
         </small>
       )}
     </>

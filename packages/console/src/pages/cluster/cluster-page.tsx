@@ -37,12 +37,13 @@ export function ClusterPage() {
         <>
           {watch.refusal && (
             <Callout tone="warn">
-              A broker that runs is shown as down, because it gave no report: {watch.refusal}.
+              A running broker is shown as down because it did not report its state: {watch.refusal}
+              .
             </Callout>
           )}
           {!may("describeTopic", "*") && (
             <Callout tone="plain">
-              The map and its figures cover only the topics that you have a right on.
+              The map and its figures cover only the topics that you have permission to see.
             </Callout>
           )}
           <Totals watch={watch} />
@@ -132,7 +133,7 @@ function Totals({ watch: { picture, rate } }: { watch: ClusterWatch }) {
         {kept ? kept.countPrefix + countText(kept.recordCount) : "–"}{" "}
         <small>{kept ? `in ${formatBytes(kept.sizeBytes)}` : "unknown without all leaders"}</small>
       </Stat>
-      <Stat label="Records a second">
+      <Stat label="Records per second">
         {latest ? countText(latest.value) : "–"}
         <TrendLine trend={rate.slice(-60)} />
       </Stat>

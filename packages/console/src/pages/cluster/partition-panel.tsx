@@ -17,7 +17,7 @@ export function PartitionPanel(props: { partition: PartitionPicture }) {
     >
       {led === undefined ? (
         <Callout tone="warn">
-          No broker leads this partition, so it takes and gives no records. An election needs{" "}
+          No broker leads this partition, so it cannot be read or written. An election needs{" "}
           {Math.floor(replicas.length / 2) + 1} of its {replicas.length} replicas.
         </Callout>
       ) : (

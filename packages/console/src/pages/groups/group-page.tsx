@@ -88,11 +88,13 @@ export function GroupPage({ groupId }: { groupId: string }) {
       {progress && (
         <>
           {!may("describeTopic", "*") && (
-            <Callout tone="plain">The lag covers only the topics that you have a right on.</Callout>
+            <Callout tone="plain">
+              The lag covers only the topics that you have permission to see.
+            </Callout>
           )}
           <HeldReaders
             topics={progress.topics}
-            effect="Records from there on count as lag when it ends."
+            effect="Later records count as lag only after the transaction ends."
           />
           <dl class="card stats">
             <Stat label="Lag">

@@ -67,7 +67,7 @@ export function GroupsPage() {
       <LoadNote of={listed} />
       {silentCount > 0 && (
         <Callout tone="warn">
-          {plural(silentCount, "broker")} did not answer, so groups may be missing.
+          {plural(silentCount, "broker")} did not respond, so groups may be missing.
         </Callout>
       )}
       {listed.data?.groups.length === 0 && (

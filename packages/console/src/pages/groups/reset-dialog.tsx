@@ -22,8 +22,8 @@ type Kind = (typeof KINDS)[number];
 
 const HINTS: Partial<Record<Kind, string>> = {
   Time: `As ${TIME_EXAMPLES}.`,
-  Offset: "The same in each partition.",
-  Shift: "Records forward (10) or back (-10) from each committed offset.",
+  Offset: "The same offset in every partition.",
+  Shift: "Moves each committed offset forward (10) or back (-10).",
 };
 
 const COLUMNS: readonly TableColumn<PlannedOffset>[] = [

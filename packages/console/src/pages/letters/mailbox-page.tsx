@@ -112,8 +112,8 @@ function Letters({ mailbox }: { mailbox: Mailbox }) {
           live="off"
           columns={COLUMNS}
           empty={
-            <EmptyState title="No letter is waiting">
-              <p>Those that were sent back are under All.</p>
+            <EmptyState title="No dead letters are waiting">
+              <p>Select All to see the ones that were sent back.</p>
             </EmptyState>
           }
           summary={(rows) => <CommonErrors rows={rows} />}

@@ -32,8 +32,9 @@ export function SendAllDialog({ mailbox }: { mailbox: Mailbox }) {
       submit={submit}
     >
       <p>
-        Every waiting letter, whatever the filter shows, returns unchanged to the partition that it
-        came from. All groups that read it there get it again. You can stop and go on later.
+        Every waiting dead letter is sent back unchanged to its original partition, even if the
+        filter hides it. Every group that reads the topic receives it again. You can stop and
+        continue later.
       </p>
       <div class="stack tight">
         <Meter share={(done.sentCount + done.skippedCount) / waitingCount} />
@@ -66,8 +67,8 @@ export function SendOneDialog({
       </p>
       {record.offset !== nextLetter(mailbox, record.partition) && (
         <Callout tone="warn">
-          Older letters wait before this one, so it stays in the list, and “Send all back” would
-          send it once more.
+          Older dead letters are still waiting, so this one stays in the list, and “Send all back”
+          would send it again.
         </Callout>
       )}
     </FormDialog>

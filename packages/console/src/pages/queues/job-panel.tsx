@@ -34,8 +34,8 @@ export function JobPanel({ queue, place }: { queue: QueueDescription; place: Pla
       {job && <JobDetails queue={queue} job={job} />}
       {loaded.data && job === undefined && failures.length === 0 && (
         <Callout tone="plain">
-          The queue lists no job here. It is done or was cancelled, or the queue has not got this
-          far.
+          The queue has no job at this offset. The job is done or was cancelled, or the queue has
+          not reached it yet.
         </Callout>
       )}
       <hr />

@@ -54,7 +54,7 @@ export function ReviveDialog({ queue: { name, topic } }: { queue: QueueDescripti
   const submit = async (): Promise<void> => {
     const done = await revive(count, false);
     const silent =
-      done.failures.length === 0 ? "" : `; ${partitionsText(done.failures)} did not answer`;
+      done.failures.length === 0 ? "" : `; ${partitionsText(done.failures)} did not respond`;
     showToast(`Revived ${plural(done.count, "job")}${silent}`);
   };
   return (
@@ -77,14 +77,15 @@ export function ReviveDialog({ queue: { name, topic } }: { queue: QueueDescripti
       </div>
       <div role="status" class="stack">
         <LoadNote of={trial} />
-        {!isValid && <Callout tone="warn">Write whole numbers; at most is 1 or more.</Callout>}
+        {!isValid && <Callout tone="warn">Enter integers. The maximum must be at least 1.</Callout>}
         <MissingPartitions things="These jobs" failures={failures} />
         {trial.data &&
           (count === 0 ? (
-            <p>No dead job that can be revived fits this.</p>
+            <p>No dead job that can be revived matches these conditions.</p>
           ) : (
             <p>
-              <b>{plural(count, "job")}</b> will wait for a worker again, with all attempts.
+              <b>{plural(count, "job")}</b> will wait for a worker again, with the attempt count
+              reset.
             </p>
           ))}
       </div>
@@ -99,10 +100,10 @@ export function ReviveJobDialog({ queue: { name, topic }, job }: JobProps) {
     const [silent] = failures;
     if (silent !== undefined) {
       const reason = silent.error?.message ?? "";
-      throw new CodedError("OUTCOME_UNKNOWN", `its partition did not answer: ${reason}`);
+      throw new CodedError("OUTCOME_UNKNOWN", `its partition did not respond: ${reason}`);
     }
     if (count === 0) {
-      const message = "this job is dead no longer, or its record cannot be read";
+      const message = "this job is no longer dead, or its record cannot be read";
       throw new CodedError("INVALID_REQUEST", message);
     }
     showToast("Revived 1 job");
@@ -111,7 +112,7 @@ export function ReviveJobDialog({ queue: { name, topic }, job }: JobProps) {
     <FormDialog title="Revive this job" verb="Revive" submit={submit}>
       <p>
         The job at offset {job.offset} of partition {job.partition} will wait for a worker again,
-        with all attempts.
+        with the attempt count reset.
       </p>
     </FormDialog>
   );
@@ -123,7 +124,7 @@ export function CancelJobDialog({ queue: { name, topic }, job: { partition, offs
     const { outcome } = await callApi("cancelJob", { queue: name, topic, job });
     if (outcome === "cancelled") return showToast("Cancelled 1 job");
     const what = outcome === "locked" ? "a worker has taken it" : "it has left the queue";
-    throw new CodedError("INVALID_REQUEST", `this job was not cancelled: ${what} meanwhile`);
+    throw new CodedError("INVALID_REQUEST", `this job was not cancelled: ${what} in the meantime`);
   };
   return (
     <FormDialog

@@ -47,7 +47,7 @@ export function QueueBadges({ state: { queue, partitions, failures } }: { state:
   return (
     <>
       {queue.paused && <Badge tone="warn">Paused</Badge>}
-      {partitions.some(({ bounds }) => bounds.length > 0) && <Badge tone="warn">At a bound</Badge>}
+      {partitions.some(({ bounds }) => bounds.length > 0) && <Badge tone="warn">At a limit</Badge>}
       {failures.length > 0 && (
         <Badge tone="bad">{plural(failures.length, "partition")} unavailable</Badge>
       )}
@@ -78,8 +78,8 @@ export function TooOldForQueues() {
     <div class="card">
       <EmptyState title="This cluster cannot have queues yet">
         <p>
-          Queues begin with feature level 3, when every broker runs 0.3.0 or later.{" "}
-          <code>strata cluster upgrade</code> says what the cluster waits for.
+          Queues need feature level 3, which requires 0.3.0 or later on every broker.{" "}
+          <code>strata cluster upgrade</code> shows what the cluster is waiting for.
         </p>
       </EmptyState>
     </div>

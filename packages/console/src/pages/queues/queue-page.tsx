@@ -42,7 +42,7 @@ export function QueuePage({ name, tab }: { name: string; tab: string }) {
         <div class="card">
           {named.length === 0 ? (
             <EmptyState title="There is no such queue">
-              {!may("describeTopic", "*") && <p>Or you have no right on its topic.</p>}
+              {!may("describeTopic", "*") && <p>Or you do not have permission to see its topic.</p>}
             </EmptyState>
           ) : (
             <EmptyState title="This share group has a queue on several topics">
@@ -86,7 +86,7 @@ function FoundQueue({ listed, tab }: { listed: QueueDescription; tab: string }) 
           <QueueProblems state={state} />
           <HeldReaders
             topics={[queue.topic]}
-            effect="Jobs from there on are counted and handed out when it ends."
+            effect="Later jobs are counted and delivered after the transaction ends."
           />
           <dl class="card stats job-counts">
             {STATE_LOOKS.map(({ state: figure, label }) => (

@@ -9,24 +9,24 @@ import { queueLink } from "./queue-facts.tsx";
 
 const PARTITIONS_NAMED = 8;
 
-const UNSEEN = "Later records count as waiting, but are not listed or handed out yet.";
+const UNSEEN = "Later records count as waiting, but are not listed or delivered yet.";
 /** What each bound means, and what helps. */
 const BOUNDS: Readonly<Record<string, readonly [meaning: string, remedy: string]>> = {
   entries: [
-    "the queue keeps track of as many jobs as it can",
+    "the queue is tracking the maximum number of jobs",
     `${UNSEEN} Add workers, or revive or purge dead jobs.`,
   ],
   "look-ahead": [
-    "the queue has looked as far ahead for free keys as it can",
-    `${UNSEEN} Add workers, or cancel the job that the others of its key wait behind.`,
+    "the queue has reached its look-ahead limit while searching for unblocked keys",
+    `${UNSEEN} Add workers, or cancel the job that blocks the other jobs with its key.`,
   ],
   locks: [
-    "workers hold as many locks as there can be",
-    "No job is handed out there until a lock ends. Look among the locked jobs for workers that hang.",
+    "workers hold the maximum number of locks",
+    "No job is delivered there until a lock is released. Check the locked jobs for stuck workers.",
   ],
   hold: [
     "producers get QUEUE_FULL",
-    "The queue keeps too many records from deletion for its first job that is not done.",
+    "The oldest unfinished job is preventing the deletion of too many records.",
   ],
 };
 
@@ -52,7 +52,7 @@ export function MissingPartitions(props: { things: string; failures: readonly Qu
       {things} leave out {partitionsText(failures)}:{" "}
       {other === undefined
         ? `${subject} no leader that can be reached`
-        : visible(other.error?.message ?? "no answer")}
+        : visible(other.error?.message ?? "no response")}
       .
     </Callout>
   );
@@ -66,7 +66,7 @@ export function QueueProblems({ state: { queue, partitions, failures } }: { stat
       <MissingPartitions things="The counts" failures={failures} />
       {queue.paused && (
         <Callout tone="plain">
-          The queue is paused: jobs can be added, but none is handed out. Workers finish those that
+          The queue is paused: jobs can be added, but none is delivered. Workers finish those that
           they hold.
         </Callout>
       )}
@@ -95,7 +95,7 @@ function ReachedBound(props: {
   partitions: readonly QueuePartition[];
 }) {
   const { queue, bound, partitions } = props;
-  const [meaning, remedy] = BOUNDS[bound] ?? [`the bound "${bound}" is reached`, ""];
+  const [meaning, remedy] = BOUNDS[bound] ?? [`the limit "${bound}" is reached`, ""];
   const [{ partition, doneOffset: offset } = { partition: 0, doneOffset: 0 }] = partitions;
   return (
     <Callout tone={bound === "hold" ? "bad" : "warn"}>
@@ -107,10 +107,9 @@ function ReachedBound(props: {
         {bound === "hold" && (
           <>
             {" "}
-            Have{" "}
-            <a href={queueLink(queue, "", { job: placeText({ partition, offset }) })}>that job</a>{" "}
-            done or cancel it, or raise{" "}
-            <a href={linkTo(["topics", queue.topic, "settings"])}>hold.max.bytes</a>.
+            Complete or cancel{" "}
+            <a href={queueLink(queue, "", { job: placeText({ partition, offset }) })}>that job</a>,
+            or raise <a href={linkTo(["topics", queue.topic, "settings"])}>hold.max.bytes</a>.
           </>
         )}
       </p>

@@ -23,8 +23,10 @@ export function PartitionsTab({ state: { queue, partitions, failures } }: { stat
       cell: ({ partition, bounds = [], failure }) => (
         <div class="bar">
           <a href={queueLink(queue, "", { partition })}>Partition {partition}</a>
-          {failure && <Badge tone="bad">{isLeaderless(failure) ? "No leader" : "No answer"}</Badge>}
-          {bounds.length > 0 && <Badge tone="warn">At a bound</Badge>}
+          {failure && (
+            <Badge tone="bad">{isLeaderless(failure) ? "No leader" : "No response"}</Badge>
+          )}
+          {bounds.length > 0 && <Badge tone="warn">At a limit</Badge>}
         </div>
       ),
     },
@@ -56,12 +58,12 @@ export function SettingsTab({ queue }: { queue: QueueDescription }) {
         <a href={linkTo(["topics", topic])}>{topic}</a>, {plural(queue.partitionCount, "partition")}
       </p>
     ),
-    Origin: queue.joined ? "Made by the join of a Kafka share group" : "Created by name",
+    Origin: queue.joined ? "Created when a Kafka share group joined" : "Created explicitly",
     Began: queue.fromLatest ? "At the end of the topic" : "At the first record of the topic",
     Order: queue.orderedByKey
-      ? "By key: one job of a key is out at a time, in the order of the log"
-      : "By priority; jobs of one key may run side by side",
-    Lock: `${exactDurationText(queue.lockMs)}, unless the worker renews it or asks for another time`,
+      ? "By key: the jobs of one key run one at a time, in the order they were added"
+      : "By priority; jobs of one key may run concurrently",
+    Lock: `${exactDurationText(queue.lockMs)}, unless the worker renews it or overrides it`,
     Attempts: `${countText(queue.attempts)}, then the job is dead`,
     "Back-off":
       backoffMs === 0
@@ -71,7 +73,7 @@ export function SettingsTab({ queue }: { queue: QueueDescription }) {
       ? "Waits for the jobs that are not done"
       : "Does not wait: a job is lost with its record",
     "Done jobs": queue.removeDone
-      ? "Their records are removed when all queues of the topic have done them"
+      ? "Their records are removed once they are done in every queue of the topic"
       : "Their records stay in the topic",
   };
   return (

@@ -108,7 +108,7 @@ function FirstQueue() {
     <EmptyState title="No queues yet">
       <p>
         A queue hands out the records of a topic as jobs, each to one worker at a time, with delays,
-        priorities and further attempts.
+        priorities and retries.
       </p>
       <CodeSample snippet={firstQueueSnippet} />
     </EmptyState>

@@ -29,7 +29,7 @@ export function FeedStatus({
       <span class="muted">{progress && text}</span>
       {status === "reading" && isFiltered && <Button label="Stop" onClick={() => feed.stop()} />}
       {status === "stopped" && (
-        <Button look="primary" label="Read on" onClick={() => void feed.more()} />
+        <Button look="primary" label="Continue" onClick={() => void feed.more()} />
       )}
       {(firstIndex > 0 || status === "full") && (
         <Badge>The list keeps {plural(rows.length, "row")}</Badge>
@@ -59,11 +59,14 @@ export function FeedProblems({ state: { progress, error } }: { state: FeedState 
           {missing.slice(0, PROBLEMS_SHOWN).map(([partition, why]) => (
             <p key={partition}>
               Records of partition {partition} are missing here: {why}.
-              {lost.has(partition) && " They are added when it answers again."}
+              {lost.has(partition) && " They are added when it responds again."}
             </p>
           ))}
           {missing.length > PROBLEMS_SHOWN && (
-            <p>So are those of {plural(missing.length - PROBLEMS_SHOWN, "more partition")}.</p>
+            <p>
+              Records of {plural(missing.length - PROBLEMS_SHOWN, "more partition")} are missing
+              too.
+            </p>
           )}
         </Callout>
       )}
@@ -73,7 +76,7 @@ export function FeedProblems({ state: { progress, error } }: { state: FeedState 
             {resumed.length === 1
               ? `Partition ${resumed.join()}`
               : plural(resumed.length, "partition")}{" "}
-            answered late, so the list is not all in the order of time.
+            responded late, so the list is not fully sorted by time.
           </p>
         </Callout>
       )}
@@ -87,8 +90,8 @@ export function FeedProblems({ state: { progress, error } }: { state: FeedState 
       {unreadCount > 0 && (
         <Callout tone="warn">
           <p>
-            The filter asks for a field, and found no JSON in {plural(unreadCount, "record")}. A
-            plain word finds the texts in them.
+            The filter compares a field, but found no JSON in {plural(unreadCount, "record")}. To
+            search the text of such records, use a plain word.
           </p>
         </Callout>
       )}

@@ -176,7 +176,7 @@ function Timeline({
             State after record {index + 1} of {records.length}
           </h2>
           <CodeButton
-            title="Fold this state in a program"
+            title="Compute this state in a program"
             snippet={stateSnippet(topic, chosen, isMerged)}
           />
         </div>

@@ -55,7 +55,7 @@ export function queryInRoute(topic: string): RecordQuery | string {
     case "offset":
       return /^\d{1,15}$/.test(at)
         ? { ...query, from: { offset: Number(at) } }
-        : "An offset is a whole number from 0.";
+        : "An offset is an integer, 0 or greater.";
     case "time": {
       const timestampMs = readMoment(at);
       return timestampMs === undefined

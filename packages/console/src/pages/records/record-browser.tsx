@@ -98,7 +98,7 @@ function SaveDialog({ topic, rows }: { topic: string; rows: readonly RecordRow[]
   return (
     <FormDialog title={`Save ${plural(rows.length, "record")}`} verb="Save" submit={submit}>
       <p>
-        These are the records that the list has loaded, whole and oldest first.{" "}
+        This saves the records that the list has loaded, in full and oldest first.{" "}
         <code>strata produce --json</code> reads the JSON lines.
       </p>
       <div class="bar">

@@ -83,7 +83,7 @@ export function SendDialog(props: SendProps & { record?: RecordParts & { partiti
         <TextField
           label="Partition"
           isNumber
-          placeholder={key === null ? "Any" : "That of the key"}
+          placeholder={key === null ? "Any" : "Chosen by the key"}
           value={partition}
           onChange={setTyped}
         />
@@ -182,7 +182,7 @@ function BytesField({
       {...field}
       value={text ?? `${formatBytes(given.length)}, sent as they are`}
       isDisabled={text === undefined}
-      hint={isBroken ? "This is not valid JSON. It is sent as it stands." : text && schemaHint}
+      hint={isBroken ? "This is not valid JSON. It is sent unchanged." : text && schemaHint}
       onChange={change}
     />
   );

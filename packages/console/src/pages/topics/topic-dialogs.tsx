@@ -33,7 +33,7 @@ export function CreateTopicDialog() {
         placeholder="Default"
         value={partitions}
         onChange={setPartitions}
-        hint="So many members of a group can share the work."
+        hint="Up to this many members of a group can share the work."
       />
       <TextField
         label="Replicas"
@@ -41,7 +41,7 @@ export function CreateTopicDialog() {
         placeholder="Default"
         value={replicas}
         onChange={setReplicas}
-        hint="Three outlast the loss of one broker."
+        hint="With three, the topic survives the loss of one broker."
       />
     </FormDialog>
   );
@@ -93,18 +93,18 @@ export function TopicSettingDialog({
         hint="Leave it empty for the default."
       />
       {name.startsWith("retention.") && (
-        <Callout tone="warn">Records beyond a lower limit are deleted for good.</Callout>
+        <Callout tone="warn">Records beyond a lower limit are deleted permanently.</Callout>
       )}
       {erasesEvents(topic.config, { name, value }) && (
         <Callout tone="warn">
-          With a key index and remove.done, an event is deleted from its stream for good once the
-          topic's queues have done it.
+          With a key index and remove.done, an event is permanently deleted from its stream once it
+          is done in every queue of the topic.
         </Callout>
       )}
       {name === "remote.storage.enable" && (
         <Callout tone="warn">
-          Turning the archive off deletes the archived records for good, from the disks too. A
-          compacted or indexed topic loses only its backup.
+          Turning tiered storage off permanently deletes the archived records, including their local
+          copies. A compacted or indexed topic loses only its backup.
         </Callout>
       )}
     </FormDialog>

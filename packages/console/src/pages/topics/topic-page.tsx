@@ -100,7 +100,7 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
         ))}
       </nav>
       <LoadNote of={loaded} />
-      <HeldReaders topics={[name]} effect="Records from there on can be read when it ends." />
+      <HeldReaders topics={[name]} effect="Later records can be read after the transaction ends." />
       {topic && tab === "" && (
         <IfAllowed to={["fetch", name]}>
           <RecordsTab topic={topic} revision={sentCount} onStale={onSent} />

@@ -35,7 +35,9 @@ export function HeldReaders({ topics, effect }: { topics: readonly string[]; eff
         <HeldLine key={partitionLabel(each)} held={each} />
       ))}
       {held.length > PARTITIONS_SHOWN && (
-        <p>So do those of {plural(held.length - PARTITIONS_SHOWN, "more partition")}.</p>
+        <p>
+          Readers of {plural(held.length - PARTITIONS_SHOWN, "more partition")} are waiting too.
+        </p>
       )}
       <p>{effect}</p>
     </Callout>

@@ -71,8 +71,8 @@ function AbortDialog({ id }: { id: string }) {
         <b>
           <ClientText text={id} />
         </b>{" "}
-        has open when you confirm, as its timeout would. Its records and offsets never count, and
-        readers that wait for it go on.
+        has open when you confirm, as its timeout would. Its records and offsets are discarded, and
+        readers that are waiting for it continue.
       </p>
       <p>Its producer gets an error, and may do the work again.</p>
     </FormDialog>

@@ -69,12 +69,12 @@ export function TransactionsPage() {
       <LoadNote of={listed} />
       {silentCount > 0 && (
         <Callout tone="warn">
-          {plural(silentCount, "broker")} did not answer, so transactions may be missing.
+          {plural(silentCount, "broker")} did not respond, so transactions may be missing.
         </Callout>
       )}
       {isCut && (
         <Callout tone="warn">
-          A broker has more ids than one list takes. Type the beginning of an id to find the others.
+          A broker has too many ids to list. Type the beginning of an id to find the others.
         </Callout>
       )}
       {listed.data &&
@@ -97,8 +97,8 @@ function NoTransactions() {
       {may("describeTransaction", "*") ? (
         <EmptyState title="No transaction is open">
           <p>
-            Most last only milliseconds. One that stays open holds up the readers of its partitions,
-            and shows here.
+            Most last only milliseconds. One that stays open blocks the readers of its partitions,
+            and appears here.
           </p>
         </EmptyState>
       ) : (
@@ -115,8 +115,8 @@ function TooOldForTransactions() {
       <div class="card">
         <EmptyState title="This cluster cannot have transactions yet">
           <p>
-            Transactions begin with feature level 3, when every broker runs 0.3.0 or later.{" "}
-            <code>strata cluster upgrade</code> says what the cluster waits for.
+            Transactions need feature level 3, which requires 0.3.0 or later on every broker.{" "}
+            <code>strata cluster upgrade</code> shows what the cluster is waiting for.
           </p>
         </EmptyState>
       </div>
