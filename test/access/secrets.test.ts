@@ -269,7 +269,7 @@ it("no output, answer, metric, log line or file holds a secret", async () => {
   for (const [needle, place] of [
     ["a-known-record", "log export"],
     ["storedKey", "broker-1/data"],
-    ["a log-in failed", "broker.log"],
+    ["authentication failed", "broker.log"],
     ["stratalog_access", "metrics"],
     ["tokenFile", "profiles.json"],
   ] as const)

@@ -104,7 +104,7 @@ describe("strata console", () => {
     onTestFinished(() => own.stop());
     const { addresses, consoleUrls } = own.cluster;
     expect((await ask(consoleUrls[0]!, CALLS, OWN)).status).toBe(405);
-    await expect(strataConsole(addresses, {})).rejects.toThrow("requires a log-in");
+    await expect(strataConsole(addresses, {})).rejects.toThrow("requires authentication");
     const printed = await strataConsole(addresses, {
       STRATALOG_USER: "adm",
       STRATALOG_PASSWORD: PASSWORD,

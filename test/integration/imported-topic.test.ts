@@ -48,7 +48,9 @@ it("an imported topic keeps its offsets through restarts, and opens for producer
   await admin.alterConfig(topic, { reset: ["import.source"] });
   const { offset } = await producer.send({ topic, key: "k", value: "new" });
   expect(offset).toBe(BigInt(2 * FAR + 3));
-  await expect(admin.importBatches(range(offset + 1n, [], 3 * FAR))).rejects.toThrow("no import");
+  await expect(admin.importBatches(range(offset + 1n, [], 3 * FAR))).rejects.toThrow(
+    "does not accept an import",
+  );
   const again = admin.alterConfig(topic, { set: { "import.source": "old" } });
   await expect(again).rejects.toThrow("only when a topic is created");
 });

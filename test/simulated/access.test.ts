@@ -108,7 +108,7 @@ describe("access.admin.file", () => {
     await cluster.settled(cluster.services.cluster.changeUpgrade("finish", CALL));
     await cluster.pass(1_000);
     expect(cluster.image.access.mode).toBe("report");
-    expect(countLines(cluster, "so that its clients go on")).toBe(1);
+    expect(countLines(cluster, "so that its clients keep working")).toBe(1);
     await cluster.produce(0, ["still served"]);
   });
 

@@ -111,7 +111,7 @@ describe.skipIf(!canMakeCertificates("certificates of users"))("optional certifi
   it("name a user, and let clients without one connect to log in", async () => {
     expect(await overGrpc(broker.ports.client, "user-adm")).toEqual([]);
     expect(await overKafka(broker.ports.kafka, "user-adm")).toBe(true);
-    await expect(overGrpc(broker.ports.client)).rejects.toThrow("requires a log-in");
+    await expect(overGrpc(broker.ports.client)).rejects.toThrow("requires authentication");
     await expect(overGrpc(broker.ports.client, "client")).rejects.toThrow("names no enabled user");
     expect(await health()).toBe(200);
   });
@@ -123,7 +123,9 @@ describe.skipIf(!canMakeCertificates("certificates of users"))("optional certifi
   });
 
   it("name no user on a listener that trusts a public authority", async () => {
-    await expect(overGrpc(broker.ports.external, "user-adm")).rejects.toThrow("requires a log-in");
+    await expect(overGrpc(broker.ports.external, "user-adm")).rejects.toThrow(
+      "requires authentication",
+    );
     await expect(overKafka(broker.ports["kafka.external"], "user-adm")).rejects.toThrow();
   });
 

@@ -166,7 +166,7 @@ describe.skipIf(!canMakeCertificates("peer links over TLS"))("TcpPeerLink over T
       expect(socket.isSessionReused()).toBe(isResumed);
       expect(decodeHandshake(answer)).toMatchObject({
         // Not who this broker is: the other side is a stranger.
-        handshake: { type: "refusal", reason: "certificate refused: none was shown" },
+        handshake: { type: "refusal", reason: "certificate refused: no certificate was presented" },
       });
       expect(answer.toString()).not.toContain("directoryId");
       socket.destroy();

@@ -133,6 +133,6 @@ describe.skipIf(!canMakeCertificates("refused handshakes"))("ports with TLS", ()
     dial("client", certificateOf("ours"));
     await expectLine("does not offer h2");
     dial("external", {});
-    await expectLine("something else than gRPC");
+    await expectLine("something other than gRPC");
   });
 });

@@ -140,10 +140,10 @@ it.skipIf(OLD === undefined)(
     console.log(
       `the released SDK ended after ${Math.round(performance.now() - startMs)} ms: ${end}`,
     );
-    expect(end).toMatch(/log-in|anonymous/);
+    expect(end).toMatch(/authentication|anonymous/);
     await using late = released.connect(options);
     await expect(late.producer().send({ topic, value: "late" })).rejects.toThrow(
-      "requires a log-in",
+      "requires authentication",
     );
     console.log(
       `a new client of it had failed after ${Math.round(performance.now() - startMs)} ms`,

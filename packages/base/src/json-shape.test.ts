@@ -21,11 +21,11 @@ describe("json shapes", () => {
   });
 
   it.each([
-    [{ type: "cat", name: "Tom", lives: 10 }, ".lives: expected a whole number from 0 to 9"],
-    [{ type: "cat", name: "Tom", lives: 0.5 }, ".lives: expected a whole number"],
-    [{ type: "dog", name: "Rex", tricks: ["sit", 3] }, ".tricks[1]: expected a text"],
+    [{ type: "cat", name: "Tom", lives: 10 }, ".lives: expected an integer from 0 to 9"],
+    [{ type: "cat", name: "Tom", lives: 0.5 }, ".lives: expected an integer"],
+    [{ type: "dog", name: "Rex", tricks: ["sit", 3] }, ".tricks[1]: expected a string"],
     [{ type: "dog", name: "Rex" }, ".tricks: expected a list"],
-    [{ type: "dog", name: "Rex", tricks: [], tag: null }, ".tag: expected a text"],
+    [{ type: "dog", name: "Rex", tricks: [], tag: null }, ".tag: expected a string"],
     [{ type: "toString" }, ".type: expected one of cat, dog"],
     [[], "expected an object"],
     [null, "expected an object"],

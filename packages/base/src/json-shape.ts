@@ -55,7 +55,7 @@ function own(object: Readonly<Record<string, unknown>>, key: string): unknown {
 }
 
 const text: Shape<string> = {
-  read: (value, path) => (typeof value === "string" ? value : fail(path, "a text")),
+  read: (value, path) => (typeof value === "string" ? value : fail(path, "a string")),
 };
 
 const flag: Shape<boolean> = {
@@ -69,7 +69,7 @@ function integer(
   return {
     read(value, path) {
       const fits = Number.isSafeInteger(value) && Number(value) >= min && Number(value) <= max;
-      return fits ? Number(value) : fail(path, `a whole number from ${min} to ${max}`);
+      return fits ? Number(value) : fail(path, `an integer from ${min} to ${max}`);
     },
   };
 }

@@ -227,10 +227,10 @@ export function nodeEnvironment(
 
 function endProcess(logger: Logger, reason: string, error: unknown): void {
   if (CodedError.is(error) && REFUSALS.has(error.code)) {
-    logger.error({ code: error.code, reason }, `the broker ends: ${error.message}`);
+    logger.error({ code: error.code, reason }, `the broker is exiting: ${error.message}`);
     process.exit(EXIT_REFUSED);
   }
-  logger.error({ error, reason }, "fatal error: the broker ends its process");
+  logger.error({ error, reason }, "fatal error: the broker is exiting");
   process.exit(EXIT_FATAL);
 }
 

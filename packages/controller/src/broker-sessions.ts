@@ -182,7 +182,7 @@ export class BrokerSessions {
     this.#options.replica.submit(command).catch((error: unknown) => {
       this.#options.logger.debug(
         { command: command.type, error },
-        "a command of the controller's own failed",
+        "an internal command of the controller failed",
       );
     });
   }

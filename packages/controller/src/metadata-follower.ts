@@ -113,7 +113,7 @@ export class MetadataFollower {
       await feed.add({ state, index, afterIndex, records: isWhole ? undefined : records });
       return "changed";
     } catch (error) {
-      logger.debug({ peer, error }, "a broker does not tell the metadata");
+      logger.debug({ peer, error }, "a broker did not return the metadata");
       return "failed";
     }
   }

@@ -87,7 +87,7 @@ async function entryOf(registry: Registry, query: SchemaQuery): Promise<Entry> {
   if ("problem" in answer) throw new (answer.isUnknown ? Error : RegistryDown)(answer.problem);
   const entry = decodeJson(answer.body, ENTRY);
   if (entry.ok) return entry.value;
-  throw new RegistryDown(`the schema registry's answer is no schema: ${entry.reason}`);
+  throw new RegistryDown(`the schema registry's answer is not a schema: ${entry.reason}`);
 }
 
 const REASON_CHARACTERS_MAX = 300;

@@ -103,8 +103,8 @@ describe("Avro", () => {
   it.each<[unknown, string, string]>([
     [record("R", { amount: "int" }), '{"amont":1}', "no field amont; did you mean amount?"],
     [record("R", { a: record("S", { b: "int" }) }), '{"a":{}}', "a.b is missing"],
-    ["int", "2147483648", "a whole number of 32 bits"],
-    ["long", "1.5", "a whole number of 64 bits"],
+    ["int", "2147483648", "an integer of 32 bits"],
+    ["long", "1.5", "an integer of 64 bits"],
     [["string", "long"], "1", 'must be {"string":…} or {"long":…}'],
     [{ type: "bytes", ...decimal }, "1.005", "2 after the point"],
     [{ type: "fixed", name: "F", size: 2 }, '"AA=="', "2 bytes in base64"],

@@ -26,7 +26,7 @@ export class SchemaWriter {
     try {
       const schema = await loadSchema(registry, query);
       if (message !== undefined && schema.type !== "PROTOBUF") {
-        throw new Error(`schema ${schema.id} is no Protobuf, and has no messages`);
+        throw new Error(`schema ${schema.id} is not a Protobuf schema, and has no messages`);
       }
       return new SchemaWriter(schema.id, ofType(ENCODERS, schema.type)(schema, message));
     } catch (cause) {

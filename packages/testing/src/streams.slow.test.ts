@@ -237,7 +237,7 @@ describe("a key index", { timeout: 60_000 }, () => {
     const inTransaction = producer.transaction((tx) =>
       tx.send({ topic: "grown", key: "a", value: 3 }),
     );
-    await expect(inTransaction).rejects.toThrow("takes no transactions");
+    await expect(inTransaction).rejects.toThrow("does not accept transactions");
     const partition = (homeOf("a") + 1) % 3;
     const outcomes = await Promise.allSettled([
       producer.send({ topic: "grown", partition, key: "a", value: 4 }),

@@ -177,7 +177,7 @@ it.skipIf(!isPossible)(
     await eventually("the right is gone", async () => {
       return (await strata(`plan live ${bySasl}`).ended).text.includes("are hidden too");
     });
-    await expectEnd(`finish live ${bySasl}`, 0, /hides its ACLs, and so also any groups/);
+    await expectEnd(`finish live ${bySasl}`, 0, /hides its ACLs, and therefore also any groups/);
     const { config } = await admin.describeTopic("codecs");
     expect(config.find(({ name }) => name === "retention.ms")?.value).toBe(String(48 * 3_600_000));
     expect(await old.tell("groups")).toBe(PROTOCOLS.join(" "));

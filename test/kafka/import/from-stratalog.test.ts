@@ -148,7 +148,7 @@ it("a wrong command line, or a wrong address, says so and creates nothing", asyn
     code: 4,
   });
   const intoItself = await strata(`import kafka run * --brokers ${source.addresses[0]}`);
-  expect(intoItself.stderr).toContain("the very cluster");
+  expect(intoItself.stderr).toContain("are the same cluster");
   const { stderr } = await strata("import kafka run x --from-user me");
   expect(stderr).toContain("STRATALOG_FROM_PASSWORD");
 });
@@ -226,7 +226,7 @@ it("a follower deletes what the source deletes, but nothing of an opened topic",
   await old.admin().createTopic({ name: topic, partitions: 1 });
   await send(topic, 4);
   const follower = runKafkaImport(importOf(topic, { follows: true }));
-  const ended = expect(follower).rejects.toThrow("takes producers");
+  const ended = expect(follower).rejects.toThrow("accepts producers");
   await caughtUp(topic);
   await old.admin().deleteRecords(topic, { before: { offset: 1 } });
   await expect.poll(() => contents(log, topic)).toContain("earliest 1");
@@ -290,8 +290,8 @@ it("a source that was made anew is refused", async () => {
   await old.admin().deleteTopic(topic);
   await old.admin().createTopic({ name: topic, partitions: 1 });
   await send(topic, 1);
-  await expect(runKafkaImport(importOf(topic))).rejects.toThrow("made it anew");
-  await expect(finishKafkaImport(importOf(topic))).rejects.toThrow("made it anew");
+  await expect(runKafkaImport(importOf(topic))).rejects.toThrow("recreated it");
+  await expect(finishKafkaImport(importOf(topic))).rejects.toThrow("recreated it");
   expect((await planKafkaImport(importOf(topic))).obstacles).toHaveLength(1);
 });
 

@@ -152,7 +152,7 @@ async function exchange(
 
 function codesIn(json: string): readonly string[] {
   // This failure has the code of a missing log-in, but only the method itself can give it.
-  if (json.includes("knows no such log-in")) return ["NO_SUCH_LOG_IN"];
+  if (json.includes("knows no such authentication attempt")) return ["NO_SUCH_LOG_IN"];
   return [...json.matchAll(/"code":"(\w*)"/g)].map(([, code]) => code || "NO_CODE");
 }
 

@@ -43,7 +43,7 @@ export function refuseLockout(
   const losesLast = (isOne: (user: User) => boolean): boolean =>
     hasUser(before, isOne) && !hasUser(after, isOne);
   if (losesLast(isAdministrator) || losesLast((user) => isUsableAdministrator(user, actor))) {
-    const why = "that would leave no administrator who can log in: make another one first";
+    const why = "that would leave no administrator who can authenticate: create another one first";
     return refuse("LAST_ADMINISTRATOR", why);
   }
   const leavesOpen = before.mode === "open" && after.mode !== "open";
@@ -51,7 +51,7 @@ export function refuseLockout(
   if (!leavesOpen || actor === undefined || isAdministrator(userOf(after, actor))) return undefined;
   if (hasUser(after, (user) => isUsableAdministrator(user, actor))) return undefined;
   const remedy = "run `strata access init` with a password, or with that user's certificate";
-  return refuse("INVALID_REQUEST", `no administrator could log in: ${remedy}`);
+  return refuse("INVALID_REQUEST", `no administrator could authenticate: ${remedy}`);
 }
 
 /** The cluster knows of a certificate or an issuer's token only when the actor has just used it. */
@@ -75,5 +75,8 @@ export function refuseSize({ users }: AccessState): Refusal | undefined {
   let count = 0;
   for (const { grants, tokens } of users.values()) count += grants.length + tokens.length;
   if (count <= grantsAndTokens) return undefined;
-  return refuse("INVALID_REQUEST", `a cluster has at most ${grantsAndTokens} rights and tokens`);
+  return refuse(
+    "INVALID_REQUEST",
+    `a cluster has at most ${grantsAndTokens} permissions and tokens`,
+  );
 }

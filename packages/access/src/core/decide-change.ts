@@ -31,7 +31,7 @@ export function decideAccessChange(
   random: Random,
 ): Decision<AccessRecord, { readonly revision: number }> {
   if (actor !== undefined && !mayChange(state, actor, change)) {
-    return refuse("ACCESS_DENIED", "only an administrator who has logged in can do that");
+    return refuse("ACCESS_DENIED", "only an authenticated administrator can do that");
   }
   const ofUser = userRecordFor(state, change);
   if (ofUser !== undefined && "code" in ofUser) return ofUser;

@@ -46,11 +46,11 @@ const PATTERNS: Readonly<Record<Resource, RegExp>> = {
 /** Why a grant could never allow anything; undefined when it is valid. */
 export function checkGrant({ right, resource, pattern }: Grant): string | undefined {
   if (!RIGHTS_ON[resource].includes(right)) {
-    return `the rights on a ${resource} are ${RIGHTS_ON[resource].join(", ")}, not ${right}`;
+    return `the permissions on a ${resource} are ${RIGHTS_ON[resource].join(", ")}, not ${right}`;
   }
   if (holdsToken(pattern)) return "a token was given in place of a name";
   if (PATTERNS[resource].test(pattern)) return undefined;
-  if (resource === "cluster") return "a right on the cluster takes no name";
+  if (resource === "cluster") return "a permission on the cluster takes no name";
   const shown = JSON.stringify(pattern.slice(0, 60));
   return `${shown} matches no ${resource}: give a name, a prefix with * at its end, or * alone`;
 }

@@ -64,8 +64,9 @@ export function isAdministrator(user: User | undefined): boolean {
  */
 export function checkUserName(name: string): string | undefined {
   if (holdsToken(name)) return "a token was given in place of a user's name";
-  if (name === "default") return '"default" names the default quota, so no user can have it';
-  if (name === "*" || name === UNKNOWN_USER) return `"${name}" stands for no single user`;
+  if (name === "default")
+    return `"default" is reserved for the default quota, and cannot be a user's name`;
+  if (name === "*" || name === UNKNOWN_USER) return `"${name}" does not identify a single user`;
   if (/^[^\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]{1,255}$/u.test(name) && name === name.trim())
     return undefined;
   return "a user's name has 1 to 255 characters, none of them invisible, and no space at its ends";
@@ -86,7 +87,7 @@ export function commonNameHint(name: string): string | undefined {
 export function checkUser({ name, verifiers, tokens, grants }: User): string | undefined {
   const { grantsPerUser, tokensPerUser } = ACCESS_LIMITS;
   if (grants.length > grantsPerUser)
-    return `a user has at most ${grantsPerUser} rights: use prefixes`;
+    return `a user has at most ${grantsPerUser} permissions: use prefixes`;
   if (tokens.length > tokensPerUser)
     return `a user has at most ${tokensPerUser} tokens: revoke one`;
   if (tokens.some(({ label }) => !/^\P{Cc}{0,100}$/u.test(label))) {
@@ -94,7 +95,7 @@ export function checkUser({ name, verifiers, tokens, grants }: User): string | u
   }
   if (tokens.some(({ label }) => holdsToken(label))) return "a label must not contain a token";
   if (name === ANONYMOUS_USER) {
-    if (verifiers.length + tokens.length > 0) return `${name} can have no password or token`;
+    if (verifiers.length + tokens.length > 0) return `${name} cannot have a password or token`;
     if (grants.some(isAdministration)) return `${name} cannot be an administrator`;
   }
   const problems = [

@@ -25,7 +25,10 @@ export class PlainPasswords {
     if (isKnown()) return true;
     const ofPeer = this.#waiting.filter((address) => address === peer);
     if (this.#waiting.length >= WAITING_MAX || ofPeer.length >= WAITING_PER_ADDRESS_MAX) {
-      throw new CodedError("THROTTLED", "too many clients log in by PLAIN at once; try again");
+      throw new CodedError(
+        "THROTTLED",
+        "too many clients are authenticating with PLAIN at once; try again",
+      );
     }
     this.#waiting.push(peer);
     const check = this.#lastCheck.then(async () => {

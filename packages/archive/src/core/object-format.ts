@@ -91,7 +91,11 @@ export function decodeHead(
     head.partition === place.partition &&
     head.firstOffset === object.firstOffset &&
     head.blocks.at(-1)?.endOffset === object.endOffset;
-  if (!matchesName) throw damagedObject(object.name, "it has the records of another place");
+  if (!matchesName)
+    throw damagedObject(
+      object.name,
+      "it contains the records of another partition or offset range",
+    );
   let position = sealedBytesOf(bytes);
   const blocks = head.blocks.map((row) => {
     position += row.sizeBytes;

@@ -81,9 +81,9 @@ export class ArchiveLeader {
     const foreign = await findDivergentObject(this.#context);
     if (foreign !== undefined) {
       throw new Error(
-        `the archive has records that this partition lacks, in ${foreign.name}. If the brokers ` +
-          "were put back from copies of their disks, stop them and run strata cluster recover " +
-          "with --from and --new-id",
+        `the archive has records that this partition lacks, in ${foreign.name}. If the ` +
+          "brokers were restored from copies of their disks, stop them and run strata cluster " +
+          "recover with --from and --new-id",
       );
     }
     this.#isChecked = true;
@@ -110,10 +110,7 @@ export class ArchiveLeader {
     // An outage of the store is logged by the bucket, once for all partitions.
     if (trouble !== undefined && !this.#loggedTrouble && bucket.isVerified) {
       const fields = { partition: replica.name, reason: trouble };
-      bucket.options.logger.warn(
-        fields,
-        "the archive of a partition is held up; it is tried again",
-      );
+      bucket.options.logger.warn(fields, "archiving of a partition failed; retrying");
     }
     this.#loggedTrouble = trouble !== undefined;
   }

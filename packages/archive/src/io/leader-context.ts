@@ -33,5 +33,5 @@ export function proposeToArchive({ replication }: PartContext["state"], command:
 export function proposeOrThrow({ replica, signal }: LeaderContext, command: ArchiveCommand): void {
   signal.throwIfAborted();
   if (proposeToArchive(replica, command)) return;
-  throw new CodedError("THROTTLED", `${replica.name} takes no command at the moment`);
+  throw new CodedError("THROTTLED", `${replica.name} cannot accept a command at the moment`);
 }

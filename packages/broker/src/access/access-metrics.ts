@@ -11,7 +11,7 @@ export function addAccessMetrics(
 ): void {
   metrics.addLabelledGauge({
     name: "access_mode",
-    help: "1 for the mode that this broker applies: open, report or enforce.",
+    help: "1 for the access control mode that this broker applies: open, report or enforce.",
     labels: ["mode"],
     read: () =>
       ACCESS_MODES.map((mode) => ({
@@ -21,7 +21,9 @@ export function addAccessMetrics(
   });
   metrics.addLabelledCounter({
     name: "access_events",
-    help: "Audited events: denied, reported (enforce would deny), log-in-failed, changed.",
+    help:
+      "Audited events by kind: denied, reported (would be denied in mode enforce), " +
+      "log-in-failed, changed.",
     labels: ["event"],
     read: () =>
       Object.entries(audit.counts).map(([event, value]) => ({ labels: { event }, value })),
@@ -33,12 +35,14 @@ export function addAccessMetrics(
   });
   metrics.addGauge({
     name: "access_slowed_users",
-    help: "Users that a quota slows on this broker.",
+    help: "Users that are being throttled by a quota on this broker.",
     read: () => quotas.usage().filter(({ isSlowed }) => isSlowed).length,
   });
   metrics.addGauge({
     name: "access_age_seconds",
-    help: "Time since the controller confirmed this broker's users and rights, or since its start.",
+    help:
+      "Time since the controller confirmed this broker's users and permissions, or since its " +
+      "start.",
     read: () => access.ageMs / 1_000,
   });
   metrics.addGauge({

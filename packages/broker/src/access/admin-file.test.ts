@@ -32,7 +32,7 @@ it.each(["utf8", "utf16le"] as const)("is read as Windows saves it, in %s", asyn
 it.each([
   [{ mode: "open" }, "one of report, enforce"],
   [{ recovery: true }, "no such field"],
-  [{ name: "anonymous" }, "can have no password"],
+  [{ name: "anonymous" }, "cannot have a password"],
   [{ verifiers: [] }, "no verifier"],
   [{ verifiers: [...verifiers, ...verifiers] }, "two verifiers"],
   [{ verifiers: [{ ...verifiers[0], storedKey: "cut" }] }, "have 32 bytes"],

@@ -31,7 +31,7 @@ export function readAdminFile(
   const invalid = (why: string): CodedError =>
     new CodedError(
       "INVALID_CONFIG",
-      `access.admin.file ${path} is not as \`strata user hash\` prints it: ${why}`,
+      `access.admin.file ${path} is not in the format that \`strata user hash\` prints: ${why}`,
     );
   const decoded = decodeJson(
     encodeUtf8(environment.readTextFile(path, "access.admin.file")),
@@ -39,7 +39,8 @@ export function readAdminFile(
   );
   if (!decoded.ok) throw invalid(decoded.reason);
   const { name, verifiers, mode = "enforce", recover = false } = decoded.value;
-  if (verifiers.length === 0) throw invalid("it has no verifier, so its user could not log in");
+  if (verifiers.length === 0)
+    throw invalid("it has no verifier, so its user could not authenticate");
   if (new Set(verifiers.map(({ mechanism }) => mechanism)).size < verifiers.length) {
     throw invalid("it has two verifiers for one mechanism");
   }

@@ -59,8 +59,8 @@ export class AdminSetup {
     }
     if (file.mode === "enforce" && node.view.image.access.mode === "report") {
       this.#warn(
-        "asks for mode enforce, but the cluster is in mode report so that its clients go on: " +
-          "give them rights, then run `strata access mode enforce`",
+        "asks for mode enforce, but the cluster is in mode report so that its clients keep " +
+          "working: give them permissions, then run `strata access mode enforce`",
       );
     }
   }
@@ -70,7 +70,9 @@ export class AdminSetup {
     if (!node.voters.includes(self)) {
       return this.#warn(`recovers only on a voter of the controller: ${node.voters.join(", ")}`);
     }
-    this.#warn('restores its administrator at every start: take "recover" out once you can log in');
+    this.#warn(
+      'restores its administrator at every start: remove "recover" once you can authenticate',
+    );
     while (!this.#options.isStopped()) {
       const change = restoredAdministrator(node.view.image, file);
       const failure = change && (await this.#submit(change));

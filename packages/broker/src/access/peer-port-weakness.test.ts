@@ -41,9 +41,9 @@ const MUTUAL = [EXPOSED, ...tls("peer", "ours")];
 
 it.each([
   ["on loopback", "sound", []],
-  ["behind a forwarder", "no certificate", ["peer.advertised.host=192.0.2.7"]],
-  ["without TLS", "no certificate", [EXPOSED]],
-  ["that only encrypts", "no certificate", [EXPOSED, ...tls("peer", "ours", "none")]],
+  ["behind a forwarder", "not require a certificate", ["peer.advertised.host=192.0.2.7"]],
+  ["without TLS", "not require a certificate", [EXPOSED]],
+  ["that only encrypts", "not require a certificate", [EXPOSED, ...tls("peer", "ours", "none")]],
   ["with its own authority", "sound", [...MUTUAL, ...tls("client", "theirs")]],
   ["beside clients without certificates", "sound", [...MUTUAL, ...tls("client", "ours", "none")]],
   ["with a shared authority", "of listeners.http", [...MUTUAL, ...tls("http", "both", "optional")]],

@@ -19,22 +19,22 @@ export function peerPortWeakness(
   // Another advertised host means that something forwards connections to the loopback address.
   if (isLoopback(host) && isLoopback(advertisedHost)) return undefined;
   if (tls?.clientAuth !== "required") {
-    return "the peer port asks for no certificate, so any client could pose as a broker";
+    return "the peer port does not require a certificate, so any client could pose as a broker";
   }
   if (tls.brokerNames !== undefined) return undefined;
   const authoritiesOf = ({ caFile }: TlsConfig): string =>
     caFile === undefined ? "" : environment.readTextFile(caFile, "a TLS file");
   try {
     const ofBrokers = authoritiesOf(tls);
-    if (hasPublicAuthority(ofBrokers)) return `the peer port trusts public authorities ${UNNAMED}`;
+    if (hasPublicAuthority(ofBrokers)) return `the peer port trusts public CAs ${UNNAMED}`;
     // The port refuses a certificate that is for clients alone, but many are for servers too.
     for (const [name, listener] of Object.entries(others)) {
       if (listener?.tls === undefined || listener.tls.clientAuth === "none") continue;
       if (!shareAuthority(ofBrokers, authoritiesOf(listener.tls))) continue;
-      return `the peer port trusts an authority of listeners.${name} ${UNNAMED}`;
+      return `the peer port trusts a CA of listeners.${name} ${UNNAMED}`;
     }
     return undefined;
   } catch (error) {
-    return `the authorities of the peer port cannot be checked (${CodedError.from(error).message})`;
+    return `the CA certificates of the peer port cannot be checked (${CodedError.from(error).message})`;
   }
 }

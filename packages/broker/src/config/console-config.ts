@@ -59,7 +59,7 @@ export function consoleWarnings({ "console.hosts": names = "" }: SettingValues):
     .split(",")
     .map((name) => name.trim())
     .filter((name) => !/^(?:\[[\da-f:.]+\]|[\w.-]*)$/i.test(name))
-    .map((name) => `${rule}, so "${name}" matches no request`);
+    .map((name) => `${rule}, so "${name}" will never match a request`);
 }
 
 /** Where browsers reach the console; undefined when it is off or its address is not known. */

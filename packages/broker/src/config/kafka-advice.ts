@@ -33,8 +33,11 @@ const COUNTERPARTS = new Map<string, string>([
   ["min.insync.replicas", "nothing: a write always needs a majority"],
   ["unclean.leader.election.enable", "nothing: a leader always has all committed records"],
   ["process.roles", "nothing: every broker can be the controller"],
-  ["sasl.enabled.mechanisms", "nothing: users and rights are made by `strata access init`"],
-  ["authorizer.class.name", "nothing: users and rights are made by `strata access init`"],
+  [
+    "sasl.enabled.mechanisms",
+    "nothing: users and permissions are set up with `strata access init`",
+  ],
+  ["authorizer.class.name", "nothing: users and permissions are set up with `strata access init`"],
   ["sasl.oauthbearer.jwks.endpoint.url", "access.oauth.jwks.url"],
   ["sasl.oauthbearer.expected.issuer", "access.oauth.issuer"],
   ["sasl.oauthbearer.expected.audience", "access.oauth.audience"],

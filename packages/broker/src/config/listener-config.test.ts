@@ -23,7 +23,7 @@ it("puts the broker's id into advertised hosts, and adds it to a base port", () 
 it.each([
   [["peer.advertised.host=log-{ID}"], "must be one host name"],
   [["external.advertised.base.port=100"], "needs listeners.external.port"],
-  [["external.port=1", "external.advertised.base.port=65532"], "65536, which is no port"],
+  [["external.port=1", "external.advertised.base.port=65532"], "65536, which is not a valid port"],
   [["kafka.port=1", "kafka.advertised.base.port=1", "kafka.advertised.port=1"], "set either"],
 ])("refuses %j", (settings, reason) => {
   expect(() => listeners(...settings)).toThrow(reason);

@@ -95,8 +95,8 @@ export function listenerProblems(values: SettingValues): string[] {
   if (values.insecure) return problems;
   const exposed = exposedListeners(listenersOf(values)).map(
     ({ name, host }) =>
-      `listeners.${name}.host ${host} is reachable from outside and has no TLS; ` +
-      "use 127.0.0.1, configure its certificate, or say insecure: true",
+      `listeners.${name}.host ${host} is reachable from outside and has no TLS; use ` +
+      "127.0.0.1, configure its certificate, or set insecure: true",
   );
   return [...problems, ...exposed];
 }
@@ -109,7 +109,9 @@ function basePortProblems(values: SettingValues, listener: OptionalListener): st
     return [`set either ${prefix}.port or ${prefix}.base.port`];
   }
   const port = base + values["node.id"];
-  return port > PORT_MAX ? [`${prefix}.base.port and node.id give ${port}, which is no port`] : [];
+  return port > PORT_MAX
+    ? [`${prefix}.base.port and node.id give ${port}, which is not a valid port`]
+    : [];
 }
 
 /** Listeners that are reachable from the network without encryption. */

@@ -103,7 +103,7 @@ function repeatedKeys(ofFile: readonly GivenValue[]): string[] {
     .filter(({ key }, at) => keys.indexOf(key) < at && keys.lastIndexOf(key) === at)
     .map(({ key, value, written, origin }) => {
       const last = mayHoldKeys(key) ? "" : `: ${String(written ?? value)}`;
-      return `${origin} has ${key} more than once; the last value holds${last}`;
+      return `${origin} has ${key} more than once; the last value is used${last}`;
     });
 }
 

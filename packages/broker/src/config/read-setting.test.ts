@@ -87,7 +87,7 @@ it("a choice may have capitals, and other texts keep theirs", () => {
 it("a setting that a file has twice gets a warning, and one that a flag overrides gets none", () => {
   expect(load("node.id: 5\nlog: { level: warn }\nlog.level: error")).toMatchObject({
     logLevel: "error",
-    warnings: ["broker.yaml has log.level more than once; the last value holds: error"],
+    warnings: ["broker.yaml has log.level more than once; the last value is used: error"],
   });
 });
 
@@ -118,7 +118,9 @@ describe("a host", () => {
 
   it("of the console gets a warning when it has a port", () => {
     const { warnings } = load("console.hosts: a.example, b.example:8080, [::2]");
-    expect(warnings).toEqual([expect.stringContaining('"b.example:8080" matches no request')]);
+    expect(warnings).toEqual([
+      expect.stringContaining('"b.example:8080" will never match a request'),
+    ]);
   });
 });
 

@@ -40,9 +40,12 @@ export function readSetting(
     return { value: asNumber, warning };
   }
   if (!holdsVariable) return { value };
-  if (!isPath) return { value, warning: `${subject} and is taken as it stands; ${advice}` };
+  if (!isPath) return { value, warning: `${subject} and is used literally; ${advice}` };
   if (!exists(throughLastVariable(value))) return { problem: `${subject}; ${advice}` };
-  return { value, warning: `${subject}, and a path of this very name stays in use; ${advice}` };
+  return {
+    value,
+    warning: `${subject}, and an existing path with exactly this name stays in use; ${advice}`,
+  };
 }
 
 /** A text keeps its characters, which a number would round, and a choice may have capitals. */

@@ -115,7 +115,7 @@ export class DiskBallast {
         };
       }
       if (this.#isStopped) {
-        throw new CodedError("CLOSED", "the broker stops, and its disk is full");
+        throw new CodedError("CLOSED", "the broker stops while its disk is full");
       }
       if (isFirst && this.#wakes.size === 0) {
         const facts = { freeBytes, bytes };

@@ -18,15 +18,19 @@ export function addBrokerGauges(
     metrics.addGauge({ name, help, read });
   const counter = (name: string, help: string, read: () => number): void =>
     metrics.addCounter({ name, help, read });
-  gauge("raft_groups", "Raft groups with a replica here.", () => raftHost.stats().groupCount);
-  gauge("raft_leaders", "Raft groups led from here.", () => raftHost.stats().leaderCount);
-  counter("raft_leader_changes", "Changes of a group's leader to a later term.", () => {
+  gauge(
+    "raft_groups",
+    "Raft groups that have a replica on this broker.",
+    () => raftHost.stats().groupCount,
+  );
+  gauge("raft_leaders", "Raft groups that this broker leads.", () => raftHost.stats().leaderCount);
+  counter("raft_leader_changes", "Leader changes of the Raft groups on this broker.", () => {
     return leaders.changeCount;
   });
-  counter("raft_campaigns", "Elections started by a replica here.", () => {
+  counter("raft_campaigns", "Elections started by a replica on this broker.", () => {
     return raftHost.stats().campaignCount;
   });
-  counter("raft_elected", "Elections won by a replica here.", () => {
+  counter("raft_elected", "Elections won by a replica on this broker.", () => {
     return raftHost.stats().electedCount;
   });
   gauge("raft_uncommitted_bytes", "Bytes proposed and not yet applied.", () => {
@@ -39,28 +43,40 @@ export function addBrokerGauges(
       return raftHost.stats().stallCount;
     },
   );
-  counter("wal_syncs", "Syncs of the write-ahead log.", () => logs.stats().walSyncs);
+  counter("wal_syncs", "Number of fsyncs of the write-ahead log.", () => logs.stats().walSyncs);
   counter("wal_bytes", "Bytes written to the write-ahead log.", () => logs.stats().walBytes);
-  counter("wal_bypassed_bytes", "Bytes of records written to their segments only.", () => {
-    return logs.stats().walBypassedBytes;
-  });
-  counter("wal_sync_seconds", "Time spent in syncs of the write-ahead log.", () => {
+  counter(
+    "wal_bypassed_bytes",
+    "Bytes of records written directly to their segments, bypassing the write-ahead log.",
+    () => {
+      return logs.stats().walBypassedBytes;
+    },
+  );
+  counter("wal_sync_seconds", "Time spent in fsyncs of the write-ahead log.", () => {
     return logs.stats().sumSyncMs / 1_000;
   });
-  gauge("wal_sync_last_seconds", "Time of the last sync of the write-ahead log.", () => {
+  gauge("wal_sync_last_seconds", "Duration of the last fsync of the write-ahead log.", () => {
     return logs.stats().lastSyncMs / 1_000;
   });
-  gauge("wal_sync_max_seconds", "Longest sync of the write-ahead log since the start.", () => {
-    return logs.stats().maxSyncMs / 1_000;
-  });
+  gauge(
+    "wal_sync_max_seconds",
+    "Longest fsync of the write-ahead log since the broker started.",
+    () => {
+      return logs.stats().maxSyncMs / 1_000;
+    },
+  );
   gauge(
     "tail_cache_bytes",
-    "Bytes of the newest records in memory.",
+    "Bytes of recent records cached in memory.",
     () => logs.stats().tailCacheBytes,
   );
-  gauge("pinned_bytes", "Bytes of records in memory that are in no segment yet.", () => {
-    return logs.stats().pinnedBytes;
-  });
+  gauge(
+    "pinned_bytes",
+    "Bytes of records in memory that have not been written to a segment yet.",
+    () => {
+      return logs.stats().pinnedBytes;
+    },
+  );
   gauge("damaged_replicas", "Replicas that stay closed because their files are damaged.", () => {
     return replicas.damaged.size;
   });

@@ -26,17 +26,17 @@ export function hostIndexes(parts: JoinedParts): ReplicaIndexes {
     [...indexes.open].reduce((total, { status }) => total + (status ? of(status) : 0), 0);
   metrics.addGauge({
     name: "index_disk_bytes",
-    help: "Size of the files of the indexes of keys and message ids here.",
+    help: "Disk space of this broker's indexes of keys and message ids.",
     read: sum(({ diskBytes }) => diskBytes),
   });
   metrics.addGauge({
     name: "index_memory_bytes",
-    help: "Memory of the indexes here: their newest entries, and the filters of their files.",
+    help: "Memory of this broker's indexes: their newest entries and their Bloom filters.",
     read: sum(({ memoryBytes }) => memoryBytes),
   });
   metrics.addGauge({
     name: "index_backlog_records",
-    help: "Committed offsets that the indexes here have not reached. High while one is built.",
+    help: "Committed offsets that this broker has not indexed yet. High while an index is being built.",
     read: sum(({ highWatermark, indexedOffset }) => highWatermark - indexedOffset),
   });
   return indexes;

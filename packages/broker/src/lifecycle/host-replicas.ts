@@ -175,7 +175,7 @@ function addGauges(
   });
   metrics.addGauge({
     name: "peers_connected",
-    help: "Connected other brokers.",
+    help: "Other brokers that this broker is connected to.",
     read: () => peers.hub.peersUp().size,
   });
   metrics.addGauge({
@@ -186,7 +186,7 @@ function addGauges(
   const replication = { brokerId, metadata: controller.node.view, replicas };
   metrics.addGauge({
     name: "under_replicated_partitions",
-    help: "Partitions led from here with a replica that is not in sync.",
+    help: "Partitions that this broker leads and that have a replica which is not in sync.",
     read: () => underReplicatedCount(replication),
   });
 }

@@ -44,7 +44,10 @@ export function moveLeaderships(
   const stopHandOverMs = config.limits.shutdownTimeoutMs * HAND_OVER_SHARE;
   stops.add("leaderships", async () => {
     const { stillLed } = await moves.handOver(stopHandOverMs, (broker) => moves.isLive(broker));
-    logger.info({ stillLed }, "leaderships were handed over where another replica could take them");
+    logger.info(
+      { stillLed },
+      "leadership was handed over for the partitions that another replica could take",
+    );
   });
   watchDisk(parts, moves);
   if (config.leaderRebalance.isEnabled) returnLeaderships(parts, moves, drain);

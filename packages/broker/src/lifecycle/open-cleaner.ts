@@ -30,17 +30,19 @@ function addMetrics(metrics: BrokerMetrics, running: RunningCleaner): void {
     [...cleaner.replicas.values()].reduce((total, { log }) => total + of(log.status()), 0);
   metrics.addGauge({
     name: "compaction_backlog_bytes",
-    help: "Bytes of compacted topics here that no pass has covered, with the active segments.",
+    help:
+      "Bytes of compacted topics on this broker that are not compacted yet, including active " +
+      "segments.",
     read: () => sum(({ dirtyBytes }) => dirtyBytes),
   });
   metrics.addGauge({
     name: "compaction_failing_logs",
-    help: "Logs here whose compaction has failed at least twice in a row.",
+    help: "Logs on this broker whose compaction has failed at least twice in a row.",
     read: () => cleaner.failingCount,
   });
   metrics.addGauge({
     name: "compaction_progress_ratio",
-    help: "Share of its segments that the running round of compaction has read; 0 between rounds.",
+    help: "Fraction of its segments that the running round of compaction has read; 0 between rounds.",
     read: () => sum(({ progress }) => progress ?? 0),
   });
   metrics.addCounter({
@@ -60,7 +62,7 @@ function addMetrics(metrics: BrokerMetrics, running: RunningCleaner): void {
   });
   metrics.addCounter({
     name: "compaction_throttled_seconds",
-    help: "Time that compaction waited for its budget.",
+    help: "Time that compaction has spent throttled.",
     read: () => running.throttledMs() / 1_000,
   });
 }

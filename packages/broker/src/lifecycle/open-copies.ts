@@ -29,14 +29,14 @@ export function openCopies(
   stops.add("copies", () => copies.stop());
   metrics.addLabelledCounter({
     name: "repair_bytes",
-    help: "Bytes of segments copied for new replicas: in to this broker, out from it.",
+    help: "Bytes of segments copied for new replicas, to this broker (in) or from it (out).",
     labels: ["direction"],
     read: () =>
       Object.entries(copies.bytes).map(([direction, value]) => ({ labels: { direction }, value })),
   });
   metrics.addLabelledCounter({
     name: "repair_throttled_seconds",
-    help: "Time that incoming copies waited for their budget, by producers, disk, loop or limit.",
+    help: "Time that incoming copies have spent throttled, by cause: producers, disk, loop or limit.",
     labels: ["by"],
     read: () =>
       Object.entries(copies.throttledMs).map(([by, ms]) => ({ labels: { by }, value: ms / 1_000 })),

@@ -31,17 +31,19 @@ export function openRepairs(
 function addRepairGauges({ metrics }: JoinedParts, repairs: RunningRepairs): void {
   metrics.addGauge({
     name: "replicas_missing",
-    help: "Replicas that are away, damaged or still to be made. Only the controller counts them.",
+    help:
+      "Replicas that are unreachable, damaged or not created yet. Only the controller reports " +
+      "this.",
     read: () => repairs.missingCount(),
   });
   metrics.addGauge({
     name: "repair_bytes_left",
-    help: "Bytes that all repairs and moves have yet to copy. Only the controller counts them.",
+    help: "Bytes that all repairs and moves still have to copy. Only the controller reports this.",
     read: () => repairs.describe()?.bytesLeft ?? 0,
   });
   metrics.addLabelledGauge({
     name: "repairs",
-    help: "Changes of replicas that are moving, waiting or blocked. Only the controller counts them.",
+    help: "Replica changes that are moving, waiting or blocked. Only the controller reports this.",
     labels: ["state"],
     read: () => {
       const counts = repairs.describe()?.counts ?? { moving: 0, waiting: 0, blocked: 0 };

@@ -24,29 +24,30 @@ export function addPartitionGauges(metrics: BrokerMetrics, parts: PartitionGauge
   const { replicas } = parts;
   metrics.addGauge({
     name: "partitions",
-    help: "Partitions with a replica here.",
+    help: "Partitions that have a replica on this broker.",
     read: () => countOf(replicas, () => true),
   });
   metrics.addGauge({
     name: "partitions_led",
-    help: "Partitions led from here.",
+    help: "Partitions that this broker leads.",
     read: () => countOf(replicas, (group) => group.role === "leader"),
   });
   metrics.addGauge({
     name: "partitions_off_preferred",
-    help: "Partitions led from here although another broker is the preferred leader.",
+    help: "Partitions that this broker leads although another broker is the preferred leader.",
     read: () => countOf(replicas, (group, isPreferred) => group.role === "leader" && !isPreferred),
   });
   metrics.addGauge({
     name: "partitions_leaderless",
-    help: "Partitions with a replica here that knows no leader.",
+    help: "Partitions whose replica on this broker knows no leader.",
     read: () => countOf(replicas, (group) => (group.leader ?? 0) === 0),
   });
   metrics.addLabelledGauge({
     name: "group_lag_records",
     help:
-      `Records that a group coordinated here has left of a topic, of the ${LAGS_MAX} furthest ` +
-      "behind; partitions without a replica here do not count.",
+      `Consumer lag in records, by group and topic, for the ${LAGS_MAX} largest lags of the ` +
+      "groups that this broker coordinates. Only partitions with a replica on this broker " +
+      "count.",
     labels: ["group", "topic"],
     read: () =>
       groupLags(parts).map(({ group, topic, records }) => ({

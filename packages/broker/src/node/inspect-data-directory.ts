@@ -181,7 +181,7 @@ function inUse(directory: string): CodedError {
  */
 async function refuseOpenDirectory(directory: string): Promise<void> {
   const isLocked = await hasListedLock(join(directory, "kv", "LOCK")).catch((cause: unknown) => {
-    throw new CodedError("DIRECTORY_UNUSABLE", `${directory} is no broker's data directory`, {
+    throw new CodedError("DIRECTORY_UNUSABLE", `${directory} is not a broker's data directory`, {
       cause,
     });
   });

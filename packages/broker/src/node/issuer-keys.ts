@@ -98,7 +98,7 @@ export class IssuerKeys {
   #take(text: string): void {
     const checked = decodeJson(encodeUtf8(text), keySetShape);
     if (!checked.ok) {
-      const message = `access.oauth.jwks names no JSON Web Key Set: ${checked.reason}`;
+      const message = `access.oauth.jwks does not point to a JSON Web Key Set: ${checked.reason}`;
       throw new CodedError("INVALID_CONFIG", message);
     }
     // The checked value has lost the fields that the shape does not name.

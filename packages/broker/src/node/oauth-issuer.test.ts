@@ -195,7 +195,7 @@ it("reads keys from a file, which must be usable at the start", async () => {
   const config = configOf("issuer=issuer", "audience=log", `jwks.file=${path}`);
   const open = () => new OAuthIssuer(config, new ManualTime(), silentLogger);
   await writeFile(path, JSON.stringify(first.published));
-  expect(open).toThrow("no JSON Web Key Set");
+  expect(open).toThrow("does not point to a JSON Web Key Set");
   await writeFile(path, `\uFEFF${JSON.stringify({ keys: [first.published] })}`);
   expect(await open().verify(await first.sign())).toEqual(ADM);
 });

@@ -39,10 +39,13 @@ export class OAuthIssuer implements TokenIssuer {
     // The expiry is required, and gets no tolerance: calls are refused from that moment on.
     const expiresMs = Math.floor((claims.exp ?? 0) * 1_000);
     if (expiresMs <= this.#clock.wallMs())
-      return this.#refuse("its claim exp is past or missing", claims);
+      return this.#refuse("its claim exp is missing or in the past", claims);
     const user = claimAt(claims, userClaim);
     if (typeof user === "string") return { user, expiresMs };
-    return this.#refuse(`its claim ${userClaim} is no text; see access.oauth.user.claim`, claims);
+    return this.#refuse(
+      `its claim ${userClaim} is not a string; see access.oauth.user.claim`,
+      claims,
+    );
   }
 
   /** The claims of a token that the issuer has signed, and whose times are valid. */

@@ -27,7 +27,9 @@ it("say once that a file is missing or wrong, and once that it is back", async (
   const rules = { clientAuth: "none", advertisedHost: undefined } as const;
   const config = { certFile, keyFile, caFile: undefined, ...rules };
   const files = new TlsFiles({ config, purposes: [], clock: time, timers: time, logger });
-  expect(said.splice(0)).toEqual(["others will refuse this broker's certificate"]);
+  expect(said.splice(0)).toEqual([
+    "other brokers and clients will refuse this broker's certificate",
+  ]);
   const stop = files.onChange(() => said.push("changed"));
   time.advance(60_000);
   expect(said).toEqual([]);
@@ -36,7 +38,7 @@ it("say once that a file is missing or wrong, and once that it is back", async (
   expect(said.splice(0)).toEqual(["TLS files are not usable; the old ones stay"]);
   await rename(`${certFile}.old`, certFile);
   time.advance(60_000);
-  expect(said.splice(0)).toEqual(["TLS files are usable again, and as they were"]);
+  expect(said.splice(0)).toEqual(["TLS files are usable again, and unchanged"]);
   await writeFile(certFile, "no certificate");
   time.advance(60_000);
   expect(said.splice(0)).toEqual(["TLS files are not usable; the old ones stay"]);

@@ -112,7 +112,10 @@ export class TlsFiles {
     const use = { purposes: this.#purposes, host, wallMs: this.#clock.wallMs() };
     const problems = certificateProblems(String(this.#current.cert), use);
     if (problems.length === 0) return;
-    this.#logger.warn({ certFile, problems }, "others will refuse this broker's certificate");
+    this.#logger.warn(
+      { certFile, problems },
+      "other brokers and clients will refuse this broker's certificate",
+    );
   }
 
   /**
@@ -135,7 +138,10 @@ export class TlsFiles {
       const { message } = CodedError.from(error);
       this.#problem = message;
       if (message === before) return;
-      this.#logger.warn({ err: error, certFile }, "TLS files are not usable; the old ones stay");
+      this.#logger.warn(
+        { err: error, certFile },
+        "TLS files are not usable; the old ones stay in use",
+      );
       return;
     }
     this.#problem = undefined;
@@ -145,7 +151,7 @@ export class TlsFiles {
       this.#warnOfProblems();
       for (const callback of this.#callbacks) callback();
     } else if (before !== undefined) {
-      this.#logger.info({ certFile }, "TLS files are usable again, and as they were");
+      this.#logger.info({ certFile }, "TLS files are usable again, and unchanged");
     }
   }
 }

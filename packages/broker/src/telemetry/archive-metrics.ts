@@ -19,27 +19,44 @@ export function addArchiveMetrics(
     });
   const sum = (figure: (status: ArchiveStatus) => number | boolean) => (): number =>
     led().reduce((total, status) => total + Number(figure(status)), 0);
-  const here = "of the partitions led from here";
-  counter("uploaded_bytes", "Bytes written to the store.", () => bucket?.counts.uploadedBytes);
-  counter("downloaded_bytes", "Bytes read from the store.", () => bucket?.counts.downloadedBytes);
+  const here = "of the partitions that this broker leads";
+  counter(
+    "uploaded_bytes",
+    "Bytes written to the object store.",
+    () => bucket?.counts.uploadedBytes,
+  );
+  counter(
+    "downloaded_bytes",
+    "Bytes read from the object store.",
+    () => bucket?.counts.downloadedBytes,
+  );
   gauge("cache_bytes", "Bytes of archived records in memory.", () => bucket?.cache.usedBytes ?? 0);
-  gauge("store_failing", "1 while this broker has a store, and cannot use it.", () => {
-    return Number(archive.trouble !== undefined);
-  });
+  gauge(
+    "store_failing",
+    "1 while this broker has an object store configured and cannot use it.",
+    () => {
+      return Number(archive.trouble !== undefined);
+    },
+  );
   const stored = sum(({ sizeBytes }) => sizeBytes ?? 0);
-  gauge("stored_bytes", `Bytes in the store, ${here}.`, stored);
+  gauge("stored_bytes", `Bytes in the object store, ${here}.`, stored);
   const pending = sum(({ pendingBytes }) => pendingBytes);
-  gauge("pending_bytes", `Bytes that are not in the store yet, ${here}.`, pending);
-  gauge("oldest_pending_seconds", `Age of the oldest record not in the store, ${here}.`, () => {
-    return led().reduce((oldest, { pendingMs }) => Math.max(oldest, pendingMs), 0) / 1_000;
-  });
-  const late = "Partitions led from here whose uploads are a minute behind their interval.";
+  gauge("pending_bytes", `Bytes that are not in the object store yet, ${here}.`, pending);
+  gauge(
+    "oldest_pending_seconds",
+    `Age of the oldest record not in the object store, ${here}.`,
+    () => {
+      return led().reduce((oldest, { pendingMs }) => Math.max(oldest, pendingMs), 0) / 1_000;
+    },
+  );
+  const late = "Partitions that this broker leads whose uploads are more than a minute overdue.";
   gauge(
     "overdue_partitions",
     late,
     sum(({ isOverdue }) => isOverdue),
   );
-  const troubled = "Partitions led from here that cannot upload, delete or read an object.";
+  const troubled =
+    "Partitions that this broker leads and that cannot upload, delete or read an object.";
   gauge(
     "troubled_partitions",
     troubled,

@@ -67,7 +67,7 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
         buckets: LATENCY_BUCKETS,
         registers,
       });
-    this.#calls = counter("grpc_calls", "Unary calls answered.", ["method", "code"]);
+    this.#calls = counter("grpc_calls", "Unary calls that were answered.", ["method", "code"]);
     this.#callSeconds = seconds("grpc_call", "Time to answer a unary call.", ["method"]);
     this.#streamsOpen = new Gauge({
       name: "stratalog_grpc_streams_open",
@@ -83,7 +83,7 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
     );
     this.#batchesIn = counter("produce_batches", "Record batches appended and answered.");
     this.#bytesIn = counter("produce_bytes", "Bytes of record batches appended and answered.");
-    this.#produceSeconds = seconds("produce", "Time from a batch's arrival to its answer.");
+    this.#produceSeconds = seconds("produce", "Time from a batch's arrival to its response.");
     this.#produceErrors = counter("produce_errors", "Record batches that failed.", ["code"]);
     this.#batchesOut = counter("fetch_batches", "Record batches sent to consumers.");
     this.#bytesOut = counter("fetch_bytes", "Bytes of record batches sent to consumers.");
@@ -210,7 +210,7 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
   }
 
   watchCallMemory(read: { readonly bytes: () => number; readonly stalled: () => number }): void {
-    const help = "Memory that calls hold for clients: incomplete requests, unread answers.";
+    const help = "Memory that calls hold for clients: incomplete requests and unread responses.";
     this.addGauge({ name: "client_calls_bytes", help, read: read.bytes });
     const stalled = "Calls ended because their clients were too slow.";
     this.addCounter({ name: "client_calls_stalled", help: stalled, read: read.stalled });
@@ -224,7 +224,8 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
       this.#listeners.reduce((total, listener) => total + listener[key](), 0);
     const help = "Open client connections.";
     this.addGauge({ name: "client_connections", help, read: () => sum("open") });
-    const refused = "Refused client connections: above the limit, or no HTTP/2 in time.";
+    const refused =
+      "Refused client connections: over the limit, or the HTTP/2 handshake timed out.";
     const readRefused = (): number => sum("refused");
     this.addCounter({ name: "client_connections_refused", help: refused, read: readRefused });
   }

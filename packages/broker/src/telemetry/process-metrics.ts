@@ -27,7 +27,7 @@ export function addProcessMetrics(
   });
   metrics.addCounter({
     name: "process_cpu_seconds",
-    help: "Processor time of the process.",
+    help: "CPU time of the process.",
     read: () => {
       const { user, system } = process.cpuUsage();
       return (user + system) / MICROSECONDS_PER_SECOND;
@@ -35,7 +35,7 @@ export function addProcessMetrics(
   });
   metrics.addGauge({
     name: "process_start_time_seconds",
-    help: "When the process began, in seconds since 1970.",
+    help: "When the process started, in seconds since 1970.",
     read: () => performance.timeOrigin / MILLISECONDS_PER_SECOND,
   });
   metrics.addLabelledGauge({

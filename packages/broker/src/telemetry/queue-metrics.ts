@@ -34,8 +34,8 @@ export class QueueMetrics {
     metrics.addLabelledGauge({
       name: "queue_jobs",
       help:
-        "Jobs by state in the partitions led from here. The gauges of queues show those at a bound " +
-        `and those with the oldest jobs, ${QUEUES_MAX} in all.`,
+        "Jobs by state in the partitions that this broker leads. Queue gauges cover at most " +
+        `${QUEUES_MAX} queues: those at a limit and those with the oldest jobs.`,
       labels: ["queue", "topic", "state"],
       read: () =>
         mostPressing(sources.led()).flatMap(({ labels, counts }) =>
@@ -44,7 +44,9 @@ export class QueueMetrics {
     });
     metrics.addLabelledGauge({
       name: "queue_oldest_job_seconds",
-      help: "How long the oldest job has waited for a worker, in the partitions led from here.",
+      help:
+        "How long the oldest job has waited for a worker, in the partitions that this broker " +
+        "leads.",
       labels: ["queue", "topic"],
       read: () =>
         mostPressing(sources.led()).map(({ labels, oldestMs }) => ({
@@ -54,7 +56,9 @@ export class QueueMetrics {
     });
     metrics.addLabelledGauge({
       name: "queue_at_bound",
-      help: "1 while a partition led from here is at a bound: entries, look-ahead, locks or hold.",
+      help:
+        "1 while a partition that this broker leads is at a limit: entries, look-ahead, locks " +
+        "or hold.",
       labels: ["queue", "topic", "bound"],
       read: () =>
         mostPressing(sources.led()).flatMap(({ labels, bounds }) =>

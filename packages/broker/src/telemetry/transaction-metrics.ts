@@ -17,12 +17,16 @@ export function addTransactionMetrics(metrics: BrokerMetrics, sources: Transacti
     sources.partitions().flatMap((each) => (each.isLeader && each.bounds.oldestOpen) || []);
   metrics.addGauge({
     name: "transactions_open",
-    help: "Transactions coordinated here that are open, or have not ended in all partitions.",
+    help:
+      "Transactions that this broker coordinates and that are open, or have not ended in all " +
+      "partitions.",
     read: () => [...sources.active()].length,
   });
   metrics.addGauge({
     name: "transactions_oldest_open_seconds",
-    help: "Age of the oldest transaction that is coordinated here or holds a partition led from here.",
+    help:
+      "Age of the oldest open transaction that this broker coordinates or that blocks a " +
+      "partition which it leads.",
     read() {
       const nowMs = sources.clock.wallMs();
       // Partitions count too, since a coordinator without a leader reports nothing.
@@ -37,19 +41,21 @@ export function addTransactionMetrics(metrics: BrokerMetrics, sources: Transacti
     name: "transactions_decided",
     help:
       "Transactions committed or aborted by their producer, or aborted by their timeout, an " +
-      "operator, or a new start of their producer (fenced).",
+      "operator, or a restart of their producer (fenced).",
     labels: ["reason"],
     read: () =>
       Array.from(sources.decidedCounts, ([reason, value]) => ({ labels: { reason }, value })),
   });
   metrics.addGauge({
     name: "transactions_held_partitions",
-    help: "Partitions led from here whose readers wait for an open transaction.",
+    help: "Partitions that this broker leads whose readers wait for an open transaction.",
     read: () => holders().length,
   });
   metrics.addGauge({
     name: "transactions_aborted_ranges",
-    help: "Aborted transactions that the replicas here keep in memory until their records are gone.",
+    help:
+      "Aborted transactions that this broker's replicas track in memory until their records " +
+      "are deleted.",
     read: () =>
       sources.partitions().reduce((sum, each) => sum + each.describe().abortedTransactionCount, 0),
   });

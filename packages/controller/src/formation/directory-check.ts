@@ -57,6 +57,6 @@ export class DirectoryCheck {
       return refuseDirectory(image, id, directoryId as DirectoryId);
     }
     if (directoryId === successor?.directoryId) return undefined;
-    return `data directory ${directoryId} of broker ${id} was replaced and cannot take part again`;
+    return `data directory ${directoryId} of broker ${id} was replaced and cannot rejoin the cluster`;
   }
 }

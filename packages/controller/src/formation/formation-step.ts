@@ -42,7 +42,9 @@ export function nextFormationStep(
   }
   // All seeds may have lost their directories while their cluster lives on other brokers.
   if (callers.length > 0) {
-    const why = `broker ${callers.join(", ")} of an existing cluster dials this one and does not admit it`;
+    const why =
+      `broker ${callers.join(", ")} of an existing cluster connects to this one but does not ` +
+      "admit it";
     return { type: "wait", why };
   }
   const missing = seedIds.filter((id) => id !== self.brokerId && !others.has(id));
@@ -52,8 +54,8 @@ export function nextFormationStep(
   for (const status of others.values()) {
     if (status.seeds.join() === self.seeds.join()) continue;
     const why =
-      `broker ${status.brokerId} has seeds ${status.seeds.join(", ")}, ` +
-      `this one ${self.seeds.join(", ")}: give all the same list`;
+      `broker ${status.brokerId} has seeds ${status.seeds.join(", ")}, this one ` +
+      `${self.seeds.join(", ")}: give all brokers the same list`;
     return { type: "wait", why };
   }
   const lowest = Math.min(...seedIds);

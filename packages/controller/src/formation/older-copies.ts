@@ -14,9 +14,9 @@ interface LastHello {
 /** What both sides of a refused connection say about an older copy. */
 export function olderCopyRefusal(id: BrokerId): string {
   return (
-    `the data directory of broker ${id} is an older copy of itself: the cluster counts on what it ` +
-    "stored later; start the broker with its newest directory, or with an empty one after " +
-    `\`strata cluster replace ${id}\``
+    `the data directory of broker ${id} is an older copy of itself: the cluster relies on ` +
+    "data that it stored later; start the broker with its newest directory, or with an empty " +
+    `one after \`strata cluster replace ${id}\``
   );
 }
 

@@ -55,7 +55,7 @@ describe("the feature level rises by itself", () => {
     await pass(cluster, 23 * HOUR_MS);
     expect(brokers.map(level)).toEqual([1, 1, 1]);
     expect(new Set(cluster.warnings)).toEqual(
-      new Set([expect.stringContaining("begins by itself in a day")]),
+      new Set([expect.stringContaining("takes effect automatically in a day")]),
     );
     await pass(cluster, LAST_HOUR_MS);
     expect(brokers.map(level)).toEqual([2, 2, 2]);

@@ -74,7 +74,7 @@ export class BrokerUpgrade implements ClusterUpgrade {
       return this.describe();
     }
     if ((options.without ?? []).length > 0) {
-      throw new CodedError("INVALID_REQUEST", `only "finish" can go without a broker`);
+      throw new CodedError("INVALID_REQUEST", 'only "finish" can leave out a broker');
     }
     const known = await exchangeNotes(this.#options);
     // The latest decision wins, so this one must be dated after the last even if clocks differ.
@@ -88,8 +88,8 @@ export class BrokerUpgrade implements ClusterUpgrade {
     if (notes.answeredCount > 0) return this.#viewOf(notes);
     throw new CodedError(
       "UNSUPPORTED_VERSION",
-      `none of the brokers ${this.#options.voters().join(", ")}, which vote on the controller, can ` +
-        "remember this: start the new release on one of them first",
+      `none of the brokers ${this.#options.voters().join(", ")}, which vote on the ` +
+        "controller, can store this request: start the new release on one of them first",
     );
   }
 
@@ -137,7 +137,7 @@ export class BrokerUpgrade implements ClusterUpgrade {
     if (registration.isFenced) return [registration.incarnation];
     throw new CodedError(
       "INVALID_REQUEST",
-      `broker ${id} runs; stop it, and wait until it is fenced`,
+      `broker ${id} is running; stop it, and wait until it is fenced`,
     );
   }
 
@@ -176,7 +176,7 @@ function whyNot(
   if (featureLevels !== undefined && featureLevels.max >= level) return undefined;
   const why =
     featureLevels === undefined
-      ? `broker ${id} has not told yet what its release supports: start it`
+      ? `broker ${id} has not yet reported what its release supports: start it`
       : `broker ${id} runs a release that knows level ${featureLevels.max}: start the new one on it`;
   const isRunning = image.brokers.get(id)?.isFenced === false;
   return isRunning ? why : `${why}, or add --without ${id} if it is lost`;

@@ -62,7 +62,8 @@ export async function startUpgrade(
 function warnOfRise(view: ClusterView, logger: Logger): void {
   view.onChange((image, previous) => {
     if (previous.clusterId === undefined || image.featureLevel === previous.featureLevel) return;
-    const message = "the feature level has risen: the release before does not start here any more";
+    const message =
+      "the feature level has risen: a downgrade to the previous release is no longer possible";
     logger.warn({ level: image.featureLevel }, message);
   });
 }

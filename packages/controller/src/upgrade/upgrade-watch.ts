@@ -33,7 +33,7 @@ export class UpgradeWatch {
     const sinceMs = note.readySinceMs(level);
     const nowMs = clock.wallMs();
     if (state === "blocked" && (note.readyLevel ?? 0) >= nextLevel) {
-      logger.info({ level }, "a broker runs the release before again: the feature level stays");
+      logger.info({ level }, "a broker runs the previous release again: the feature level stays");
       this.#set(undefined);
     }
     // The day begins when all brokers are ready and no start is noted yet. A start in the future is
@@ -42,8 +42,9 @@ export class UpgradeWatch {
     this.#set({ level, sinceMs: nowMs });
     logger.warn(
       { level, risesAt: new Date(nowMs + WAY_BACK_MS).toISOString() },
-      "every broker supports the next feature level, which begins by itself in a day; from then on " +
-        "the release before does not start any more; `strata cluster upgrade hold` prevents that",
+      "every broker supports the next feature level, which takes effect automatically in a " +
+        "day; after that a downgrade to the previous release is no longer possible; `strata " +
+        "cluster upgrade hold` prevents that",
     );
   }
 

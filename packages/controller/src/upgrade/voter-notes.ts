@@ -98,7 +98,7 @@ async function askVoters(
       const answer = await UPGRADE_NOTE.ask(calls, voter, request, { timeoutMs: TIMEOUT_MS });
       return { voter, ...answer };
     } catch (error) {
-      logger.debug({ voter, error }, "a voter does not tell its note of the upgrade");
+      logger.debug({ voter, error }, "a voter did not return its note of the upgrade");
       return undefined;
     }
   };

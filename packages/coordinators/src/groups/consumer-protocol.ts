@@ -27,7 +27,7 @@ class ClientBytes {
     const length = this.int16();
     const start = this.#at;
     this.#at += length;
-    if (length < 0 || this.#at > this.#bytes.length) throw new RangeError("a text is cut off");
+    if (length < 0 || this.#at > this.#bytes.length) throw new RangeError("a string is truncated");
     return this.#bytes.toString("utf8", start, this.#at);
   }
 

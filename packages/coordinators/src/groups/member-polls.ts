@@ -86,7 +86,7 @@ export class MemberPolls {
     const memberId = poll.memberId as MemberId;
     const { assignor = "uniform", topicPattern = "" } = poll;
     if ((this.#replica.classic.find(groupId)?.memberCount ?? 0) > 0) {
-      return refused("GROUP_NOT_FOUND", `the members of group ${groupId} are classic ones`);
+      return refused("GROUP_NOT_FOUND", `the members of group ${groupId} use the classic protocol`);
     }
     if (assignor !== "uniform" && assignor !== "range") {
       return refused("UNSUPPORTED_ASSIGNOR", `${assignor} is not uniform or range`);
@@ -96,7 +96,7 @@ export class MemberPolls {
       return refused("INVALID_REQUEST", "a member that joins names its topics");
     }
     if (typeof poll.step === "number" && poll.step < 0) {
-      return refused("INVALID_REQUEST", `${poll.step} is no member epoch`);
+      return refused("INVALID_REQUEST", `${poll.step} is not a valid member epoch`);
     }
     const problem = isPattern ? checkTopicPattern(topicPattern) : undefined;
     if (problem !== undefined) return refused("INVALID_REGULAR_EXPRESSION", problem);

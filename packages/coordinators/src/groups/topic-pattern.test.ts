@@ -9,9 +9,9 @@ it("a pattern matches whole names", () => {
 
 it("only what ends in time is a pattern", () => {
   expect(checkTopicPattern("\\pL+[0-9]{2}")).toBeUndefined();
-  expect(checkTopicPattern("(a")).toContain("syntax of RE2");
-  expect(checkTopicPattern("(?=a)a")).toContain("syntax of RE2");
-  expect(checkTopicPattern("((a{100}){100}){100}")).toContain("syntax of RE2");
+  expect(checkTopicPattern("(a")).toContain("RE2 syntax");
+  expect(checkTopicPattern("(?=a)a")).toContain("RE2 syntax");
+  expect(checkTopicPattern("((a{100}){100}){100}")).toContain("RE2 syntax");
   expect(checkTopicPattern("a".repeat(TOPIC_PATTERN_LENGTH_MAX + 1))).toContain(
     "at most 1000 characters",
   );

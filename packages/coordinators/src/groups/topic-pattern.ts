@@ -27,7 +27,7 @@ export function checkTopicPattern(text: string): string | undefined {
   } catch (error) {
     // The compiler throws only for its input.
     const reason = error instanceof Error ? error.message.slice(0, 200) : "";
-    return `${text.slice(0, 100)} is no regular expression in the syntax of RE2: ${reason}`;
+    return `${text.slice(0, 100)} is not a regular expression in RE2 syntax: ${reason}`;
   }
 }
 

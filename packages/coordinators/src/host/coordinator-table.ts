@@ -35,7 +35,7 @@ export class CoordinatorTable<Settings> {
   kindOf(topic: string | undefined): CoordinatorKind<Settings> {
     const kind = this.#kinds.get(topic);
     if (kind !== undefined) return kind;
-    const message = `this release has no coordinator for topic ${topic}; run the release that made it`;
+    const message = `this release has no coordinator for topic ${topic}; run the release that created it`;
     throw new CodedError("UNSUPPORTED_VERSION", message);
   }
 

@@ -38,7 +38,10 @@ export class CoordinatorTopic {
       if (image !== undefined) return image;
       const leftMs = deadlineMs - clock.monotonicMs();
       if (leftMs <= 0) {
-        throw new CodedError("COORDINATOR_NOT_AVAILABLE", `${this.#wanted.title} is not made yet`);
+        throw new CodedError(
+          "COORDINATOR_NOT_AVAILABLE",
+          `${this.#wanted.title} has not been created yet`,
+        );
       }
       // Concurrent callers share one creation.
       this.#creation ??= this.#create(leftMs).finally(() => {

@@ -115,7 +115,7 @@ export class BrokerDirectory implements IdentityStore {
       throw unusable(path, error);
     });
     if (bytes === undefined) {
-      throw new CodedError("DIRECTORY_UNUSABLE", `${path} is no broker's data directory`);
+      throw new CodedError("DIRECTORY_UNUSABLE", `${path} is not a broker's data directory`);
     }
     const { brokerId } = decodeMeta(bytes, options).identity;
     return BrokerDirectory.open({ ...options, brokerId });

@@ -35,7 +35,10 @@ export function downloadFor(
   );
   const bytes = own.reduce((sum, { archived }) => sum + (archived?.downloadBytes ?? 0), 0);
   if (source === undefined && (bytes > 0 || own.some(({ backup }) => backup !== undefined))) {
-    throw new CodedError("INVALID_REQUEST", "the plan takes from the archive: give --from too");
+    throw new CodedError(
+      "INVALID_REQUEST",
+      "the plan needs records from the archive: give --from too",
+    );
   }
   return new ArchiveDownload(source, bytes, Math.floor(local[0]?.clock.wallMs() ?? 0));
 }

@@ -150,7 +150,7 @@ function checkSurveys(surveys: readonly DirectorySurvey[], image: MetadataImage)
   }
   for (const { brokerId, directoryId } of surveys) {
     if (refuseDirectory(image, brokerId, directoryId as DirectoryId) === undefined) continue;
-    const message = `the cluster does not count on this data directory of broker ${brokerId} any more: leave it out`;
+    const message = `the cluster does not use this data directory of broker ${brokerId} any more: leave it out`;
     throw new CodedError("DIRECTORY_UNUSABLE", message);
   }
   return first.clusterId as ClusterId;

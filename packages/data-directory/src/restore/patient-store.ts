@@ -24,13 +24,14 @@ export function patientStore(
       return await retry(attempt, { ...RETRIES, timers, shouldRetry });
     } catch (error) {
       if (signal?.aborted === true)
-        throw new CodedError("ABORTED", "interrupted: repeat the command to go on");
+        throw new CodedError("ABORTED", "interrupted: repeat the command to continue");
       if (!(error instanceof StoreFailure)) throw error;
       const code = PASSING.has(error.trouble) ? "REQUEST_TIMED_OUT" : "INVALID_CONFIG";
       throw new CodedError(code, error.message, { cause: error });
     }
   };
-  const refuse = () => Promise.reject(new Error("a restore or recovery changes no object"));
+  const refuse = () =>
+    Promise.reject(new Error("a restore or recovery must not change any object"));
   return {
     url: store.url,
     get: (name, range) => patiently(() => store.get(name, range, signal)),

@@ -107,7 +107,7 @@ async function begunRestore(directory: BrokerDirectory, options: ClusterRestore)
 function withWayOut(error: unknown, path: string): unknown {
   if (!CodedError.is(error) || error.code !== "STORAGE_DAMAGED") return error;
   const message =
-    `${error.message}. Repeat the command. If that fails alike, move a damaged object out of the ` +
-    `store and empty ${path}: the next plan ends before it`;
+    `${error.message}. Repeat the command. If it fails in the same way, move a damaged object ` +
+    `out of the store and empty ${path}: the next plan ends before it`;
   return new CodedError(error.code, message, { cause: error });
 }

@@ -80,7 +80,7 @@ export class ConsoleApi {
   async calls(body: Uint8Array): Promise<string> {
     const { calls, inOrder, lock } = decoded(body, CALLS);
     if (calls.length > CONSOLE_CALLS_MAX) {
-      throw invalidRequest(`a request may have ${CONSOLE_CALLS_MAX} calls`);
+      throw invalidRequest(`a request may have at most ${CONSOLE_CALLS_MAX} calls`);
     }
     if (calls.some(decodesRecords)) {
       throw invalidRequest("records are read from api/v1/batches");
@@ -111,7 +111,8 @@ export class ConsoleApi {
   async logIn(body: Uint8Array): Promise<string> {
     const step = decoded(body, LOG_IN);
     const method = consoleMethod(step.method);
-    if (method.effect !== "log-in") throw invalidRequest(`${method.name} is no step of a log-in`);
+    if (method.effect !== "log-in")
+      throw invalidRequest(`${method.name} is not an authentication step`);
     const call = { method, request: encoded(method, step.request), timeoutMs: TIMEOUT_MS };
     return JSON.stringify(await this.#target(undefined, call));
   }
@@ -158,7 +159,8 @@ export class ConsoleApi {
   async #call(call: Call): Promise<unknown> {
     const { broker, timeoutMs = TIMEOUT_MS } = call;
     const method = consoleMethod(call.method);
-    if (method.effect === "log-in") throw invalidRequest("a log-in goes to api/v1/log-in");
+    if (method.effect === "log-in")
+      throw invalidRequest("authentication requests go to api/v1/log-in");
     if (this.#isReadOnly && method.effect === "change") {
       throw invalidRequest("this console is read-only");
     }
@@ -191,7 +193,7 @@ function checkValueCount(body: Uint8Array): void {
   for (const mark of Buffer.from("{[,")) {
     for (let at = bytes.indexOf(mark); at >= 0; at = bytes.indexOf(mark, at + 1)) {
       if (++count > JSON_VALUES_MAX)
-        throw invalidRequest(`a request may have ${JSON_VALUES_MAX} values`);
+        throw invalidRequest(`a request may have at most ${JSON_VALUES_MAX} values`);
     }
   }
 }

@@ -91,7 +91,7 @@ export class ConsoleSite implements Site {
     const bodyBytes = Number(request.headers["content-length"]);
     if (Number.isNaN(bodyBytes))
       return refused(411, "a call needs a content-length, which a proxy must pass on");
-    if (bodyBytes > bytesMax) return refused(413, `a call may have ${bytesMax} bytes`);
+    if (bodyBytes > bytesMax) return refused(413, `a call may have at most ${bytesMax} bytes`);
     const target = await this.#options.admit(request, operation);
     // Clients that have not logged in must not use up the memory of those that have.
     if (isPublic) return await this.#call(path, request, target);

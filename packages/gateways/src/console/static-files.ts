@@ -36,7 +36,7 @@ export class StaticFiles {
 
   async answer(path: string, request: IncomingHttpHeaders): Promise<Page> {
     if (!isPathOf(FILES, path)) {
-      return plain(404, "no such page; the console is at /, so a proxy must take its prefix off");
+      return plain(404, "no such page; the console is at /, so a proxy must strip its prefix");
     }
     const file = FILES[path];
     const { bytes, gzipped, etag } = this.#loaded.get(file.name) ?? (await this.#load(file.name));

@@ -139,7 +139,10 @@ function limitRequests(decoder: CallDecoder, guard: CallGuard): void {
     isRefused = true;
     decoder.readPartialMessage = [];
     guard.setRequestBytes(0);
-    throw new CodedError("THROTTLED", "requests that are not whole yet take all room; send less");
+    throw new CodedError(
+      "THROTTLED",
+      "incomplete requests have used up the buffer; send less at once",
+    );
   };
 }
 

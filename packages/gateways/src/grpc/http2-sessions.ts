@@ -59,7 +59,7 @@ export class Http2Sessions {
       if (code !== "ERR_HTTP2_ERROR") return;
       counter.refuse(
         address,
-        "the client sent something else than gRPC, such as TLS or Kafka's protocol",
+        "the client sent something other than gRPC, such as TLS or Kafka's protocol",
       );
     });
     // The client acknowledged our settings, so it speaks HTTP/2.

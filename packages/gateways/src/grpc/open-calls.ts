@@ -51,7 +51,7 @@ export interface OpenCall {
 
 /** The error for a stream on a connection at its maximum age. */
 function agedError(): CodedError {
-  const message = "the connection has reached its age; the next call opens another one";
+  const message = "the connection has reached its maximum age; the next call opens another one";
   return new CodedError("BROKER_NOT_AVAILABLE", message);
 }
 

@@ -55,14 +55,19 @@ it("a malformed request is refused before it reaches the coordinator", async () 
     partitions: [{ topic, partitions: [partition] }],
   });
   for (const [method, request, says, code = "INVALID_REQUEST"] of [
-    ["initTransactions", {}, "is no transactional id"],
+    ["initTransactions", {}, "is not a valid transactional id"],
     ["initTransactions", { transactionalId: "x".repeat(250) }, "1 to 249 characters"],
     ["describeTransaction", { transactionalId: "a\nb" }, "no control characters"],
     ["initTransactions", { ...id, previous: { epoch: 32_768 } }, "epoch is 32768"],
     ["addToTransaction", { partitions: orders }, "writer is missing"],
     ["addToTransaction", { writer }, "at least one partition or group"],
     ["addToTransaction", { writer, partitions: many }, "partitions has 10001 items"],
-    ["addToTransaction", { writer, groupIds: [""] }, "is no group name", "INVALID_GROUP_ID"],
+    [
+      "addToTransaction",
+      { writer, groupIds: [""] },
+      "is not a valid group name",
+      "INVALID_GROUP_ID",
+    ],
     ["addToTransaction", add("none"), "no topic none", "UNKNOWN_TOPIC_OR_PARTITION"],
     ["addToTransaction", add("orders", 2), "not 2", "UNKNOWN_TOPIC_OR_PARTITION"],
     ["commitTransactionOffsets", { writer }, "commit is missing"],

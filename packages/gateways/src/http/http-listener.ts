@@ -163,7 +163,7 @@ export class HttpListener {
       // Browsers open connections that they may never use.
       if (socket.bytesRead > 0) log("a request did not arrive in time");
     } else if (code.startsWith("HPE_")) {
-      log(`the client sent something else than HTTP/1, such as TLS or gRPC (${code})`);
+      log(`the client sent something other than HTTP/1, such as TLS or gRPC (${code})`);
     }
     socket.destroy();
   }

@@ -106,7 +106,7 @@ export class KafkaConnection {
     this.#splitter = new FrameSplitter({
       limit: () =>
         this.#logIn.isRequired && LOG_IN_BYTES_MAX < environment.requestBytesMax
-          ? { maxBytes: LOG_IN_BYTES_MAX, name: "the limit before a log-in" }
+          ? { maxBytes: LOG_IN_BYTES_MAX, name: "the limit before authentication" }
           : { maxBytes: environment.requestBytesMax, name: "socket.request.max.bytes" },
       onFrame: (frame) => this.#receive(frame),
     });
@@ -156,7 +156,7 @@ export class KafkaConnection {
       this.#refuse(`it sent ${problem}`);
     } else if (!hasRoom && this.isIdle) {
       // With requests in flight the connection pauses instead: their answers make room.
-      this.#refuse("requests that are not whole yet take all room");
+      this.#refuse("incomplete requests have used up the buffer");
     } else {
       this.#pump();
     }

@@ -185,5 +185,5 @@ export class LocalConnection {
 }
 
 function stopping(): CodedError {
-  return new CodedError("BROKER_NOT_AVAILABLE", "the broker is not there or stopping");
+  return new CodedError("BROKER_NOT_AVAILABLE", "the broker is down or stopping");
 }

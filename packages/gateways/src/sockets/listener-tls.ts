@@ -79,7 +79,7 @@ function handshakeFailure(
     ERR_SSL_WRONG_VERSION_NUMBER: "the client does not use TLS",
     ERR_SSL_HTTP_REQUEST: "the client uses http in place of https",
     ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE: "the port needs a client certificate",
-    ECONNRESET: "the client left; it may not trust the broker's certificate",
+    ECONNRESET: "the client disconnected; it may not trust the broker's certificate",
   };
   // The message of an error of OpenSSL begins with a number that differs from thread to thread.
   return `the TLS handshake failed: ${causes[error.code ?? ""] ?? error.reason ?? error.message}`;

@@ -58,5 +58,5 @@ it("gives no new checksum to a damaged batch", () => {
 it("refuses the formats of before Kafka 0.11", () => {
   const batch = sourceBatch(0, ["a=1"]);
   batch[16] = 1;
-  expect(() => read([batch])).toThrow("before Kafka 0.11");
+  expect(() => read([batch])).toThrow("older than Kafka 0.11");
 });

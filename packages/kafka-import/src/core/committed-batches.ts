@@ -74,7 +74,7 @@ function* wholeBatches({ label, records }: CommittedFetch) {
     const place = `${label} of the source at offset ${baseOffsetOf(records, position)}`;
     if (magicOf(records, position) < BATCH_MAGIC) {
       const advice = "delete these records there, or copy the topic with MirrorMaker";
-      const message = `${place} has the format of before Kafka 0.11: ${advice}`;
+      const message = `${place} has a record format older than Kafka 0.11: ${advice}`;
       throw importError("UNSUPPORTED_VERSION", message);
     }
     const batch = records.subarray(position, Math.max(position, end));

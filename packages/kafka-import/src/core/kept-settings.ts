@@ -65,7 +65,8 @@ function decideSetting(
   if (name === SOURCE_SETTING) return { isKept: false };
   if (isDefault && !ALWAYS_KEPT.has(name)) return { isKept: false };
   if (rule === undefined) return leftOut("there is no such setting here");
-  if (name in ARCHIVE_TOPIC_CONFIG) return leftOut("the archive is a choice of this cluster");
+  if (name in ARCHIVE_TOPIC_CONFIG)
+    return leftOut("tiered storage is configured separately in this cluster");
   if (SET_AFTERWARDS.has(name)) return leftOut("set it once the import has finished");
   if (name.endsWith(".throttled.replicas")) return leftOut("it names brokers of the source");
   const problem =

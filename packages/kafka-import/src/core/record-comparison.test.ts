@@ -32,7 +32,7 @@ it.each([
   ["at offset 3 of t/0 is missing", [at(0, ["a=1"]), at(4, ["b=1"])]],
   ["at offset 3 of t/0 differs", [at(0, ["a=1"]), at(3, ["b=2"])]],
   ["at offset 3 of t/0 differs", [at(0, ["a=1"]), at(3, ["c=1"])]],
-  ["at offset 1 of t/0 is no committed record", [at(0, ["a=1", "x=1"]), at(3, ["b=1"])]],
+  ["at offset 1 of t/0 is not a committed record", [at(0, ["a=1", "x=1"]), at(3, ["b=1"])]],
 ])("finds that the record %s", (problem, stored) => {
   expect(() => compare([at(0, ["a=1"]), at(3, ["b=1"])], stored)).toThrow(problem);
 });

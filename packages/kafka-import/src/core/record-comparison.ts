@@ -127,7 +127,7 @@ export class RecordComparison {
 
   #takeSurplus({ offset, key, value }: RecordView): void {
     const { isCompacted, keyBudget } = this.#options;
-    if (!isCompacted) this.#fail(offset, "is no committed record of the source");
+    if (!isCompacted) this.#fail(offset, "is not a committed record of the source");
     this.surplusCount++;
     if (key === null || value === null) return;
     if (keyBudget.left === 0) {

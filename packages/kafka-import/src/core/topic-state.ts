@@ -30,7 +30,10 @@ export function isImportingFrom(target: TargetTopic, clusterId: string): boolean
 
 /** Returns the note for a topic that is being imported, but that the source no longer lists. */
 export function missingTopicNote(name: string): string {
-  return `the source has deleted topic ${name}, or hides it from its user: it stays closed here`;
+  return (
+    `the source has deleted topic ${name}, or hides it from its user: it stays closed to ` +
+    "producers here"
+  );
 }
 
 /** A setting's value; empty when the topic has none. */
@@ -48,7 +51,7 @@ export function targetState(target: TargetTopic | undefined, identity: string): 
 
 /** Explains why a topic in this state cannot be imported into, or returns undefined if it can. */
 export function obstacleOf(state: TargetState): string | undefined {
-  if (state === "open") return "exists here and takes producers: exclude it, or delete it here";
+  if (state === "open") return "exists here and accepts producers: exclude it, or delete it here";
   if (state !== "foreign") return undefined;
-  return "was begun from another cluster, or the source has made it anew: delete it here";
+  return "was being imported from another cluster, or the source has recreated it: delete it here";
 }

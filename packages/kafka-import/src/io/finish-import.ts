@@ -83,7 +83,7 @@ export function finishKafkaImport(options: FinishImportOptions): Promise<Finishe
     await inParallel(copies.topics, (topic) => noteChangedSettings(session, topic));
     await inParallel(snapshot.groups, (group) => copyGroup(session, group));
     await inParallel(copies.topics, (topic) => open(session, topic));
-    await checkNoActivity("the topics are open here, and lack what came last");
+    await checkNoActivity("the topics are open here, and lack the latest changes");
     const groups = snapshot.groups.map(({ groupId, offsets }) => {
       return { groupId, offsetCount: offsets.length };
     });
@@ -119,7 +119,7 @@ async function openTopics(session: ImportSession): Promise<readonly string[]> {
       (place) => (ends[place.partition] ?? -1) < (ranges.get(labelOf(place))?.endOffset ?? 0),
     );
     if (behind === undefined) return [name];
-    const problem = `topic ${name} takes producers here, but ${labelOf(behind)} ends below`;
+    const problem = `topic ${name} accepts producers here, but ${labelOf(behind)} ends below`;
     throw importError(
       "TOPIC_ALREADY_EXISTS",
       `${problem} its source: exclude it, or delete it here`,
@@ -142,7 +142,7 @@ async function noteHiddenResources(session: ImportSession): Promise<void> {
   // Kafka requires the same permission for listing ACLs as for listing all groups.
   if ((await session.acls()) !== undefined) return;
   const hidden = "groups that its user may not describe";
-  options.note(`the source hides its ACLs, and so also any ${hidden}: those are not copied`);
+  options.note(`the source hides its ACLs, and therefore also any ${hidden}: those are not copied`);
 }
 
 /** Reports settings that differ now. Either side may have been changed on purpose, so both stay. */

@@ -82,7 +82,7 @@ export class ImportSession {
       checkSelection(view, options);
       const { clusterId } = await options.client.admin().describeCluster({ signal });
       if (clusterId === view.clusterId) {
-        throw importError("INVALID_CONFIG", "the source is the very cluster to import into");
+        throw importError("INVALID_CONFIG", "the source and the target are the same cluster");
       }
       return await step(new ImportSession(options, source, view));
     } finally {
@@ -121,7 +121,7 @@ export class ImportSession {
       throw importError("UNKNOWN_TOPIC_OR_PARTITION", `the source no longer has topic ${name}`);
     }
     if (topic.topicId === topicId) return topic;
-    const message = `the source has made topic ${name} anew: delete it here, and import it again`;
+    const message = `the source has recreated topic ${name}: delete it here, and import it again`;
     throw importError("TOPIC_ALREADY_EXISTS", message);
   }
 
@@ -179,7 +179,7 @@ function withAdvice(error: CodedError, { tls, logIn }: SourceOptions): CodedErro
   if (!error.retriable || /ECONNREFUSED|ENOTFOUND|EAI_AGAIN/.test(error.message)) return error;
   const hints = [
     tls === undefined ? "TLS (--from-tls)" : "no TLS, or a certificate (--from-tls-cert)",
-    ...(logIn === undefined ? ["a log-in (--from-user)"] : []),
+    ...(logIn === undefined ? ["authentication (--from-user)"] : []),
   ];
-  return importError(error.code, `${error.message}; it may want ${hints.join(", or ")}`, error);
+  return importError(error.code, `${error.message}; it may need ${hints.join(", or ")}`, error);
 }

@@ -132,7 +132,7 @@ export class PartitionCopy implements PartitionRead {
       }
       if (batch.length > BATCH_BYTES_MAX) {
         const what = `the batch at offset ${baseOffset} of ${labelOf(this)}`;
-        const message = `${what} has ${batch.length} bytes; a topic here holds ${BATCH_BYTES_MAX}`;
+        const message = `${what} has ${batch.length} bytes; a topic here accepts at most ${BATCH_BYTES_MAX}`;
         throw importError("MESSAGE_TOO_LARGE", message);
       }
       batches.push(batch);

@@ -69,7 +69,7 @@ export class SourceCluster {
   ): Promise<ResponseOf<A>> {
     const address = this.#addresses.get(brokerId);
     if (address === undefined) {
-      throw importError("BROKER_NOT_AVAILABLE", `broker ${brokerId} of the source is away`);
+      throw importError("BROKER_NOT_AVAILABLE", `broker ${brokerId} of the source is unreachable`);
     }
     return await (await this.#connect(address)).call(api, request, versions);
   }
@@ -142,7 +142,7 @@ function addressOf(text: string): KafkaAddress {
   const [, bracketed, plain, digits] = /^(?:\[(.+)\]|([^\s:/]+)):(\d+)$/.exec(text.trim()) ?? [];
   const [host, port] = [bracketed ?? plain, Number(digits)];
   if (host !== undefined && port >= 1 && port <= 65_535) return { host, port };
-  throw importError("INVALID_CONFIG", `"${text}" is no host:port of the source`);
+  throw importError("INVALID_CONFIG", `"${text}" is not a valid host:port for the source`);
 }
 
 function socketTlsOf(tls: true | ClientTls): SocketTls {
@@ -153,7 +153,9 @@ function socketTlsOf(tls: true | ClientTls): SocketTls {
   if ((cert === undefined) !== (key === undefined)) refuse("give both a certificate and its key");
   // Node ignores input that is not a PEM certificate, and would then trust no broker.
   if (ca !== undefined && !Buffer.from(ca).includes("CERTIFICATE-----")) {
-    refuse("the authorities are not in PEM; `keytool -list -rfc` prints those of a trust store");
+    refuse(
+      "the CA certificates are not in PEM; `keytool -list -rfc` prints those of a trust store",
+    );
   }
   try {
     const secureContext = createSecureContext({

@@ -58,7 +58,7 @@ export class SourceConnection {
     // Every broker answers version 0.
     const greeting = { clientSoftwareName: "", clientSoftwareVersion: "" };
     const { errorCode, apiKeys } = await connection.#exchange(apiVersionsApi, 0, greeting);
-    checkErrorCode(errorCode, "to tell its versions");
+    checkErrorCode(errorCode, "to list its API versions");
     connection.#served = apiKeys;
     if (logIn !== undefined) await connection.#logIn(logIn);
     return connection;
@@ -99,7 +99,7 @@ export class SourceConnection {
       return api.readResponse(reader, apiVersion) as ResponseOf<A>;
     } catch (error) {
       if (!(error instanceof MalformedMessage)) throw error;
-      const answer = `the answer of the source at ${this.#socket.label} to ${api.name}`;
+      const answer = `the response of the source at ${this.#socket.label} to ${api.name}`;
       const failure = importError("BROKER_NOT_AVAILABLE", `${answer} is wrong: ${error.message}`);
       this.#socket.close(failure);
       throw failure;
@@ -112,7 +112,8 @@ export class SourceConnection {
     };
     const { errorCode, mechanisms } = await this.call(saslHandshakeApi, { mechanism }, { min: 1 });
     if (errorCode !== KAFKA_ERRORS.NONE) {
-      const offered = mechanisms.length === 0 ? "no log-in on this port" : mechanisms.join(", ");
+      const offered =
+        mechanisms.length === 0 ? "no authentication on this port" : mechanisms.join(", ");
       refuse(`does not offer ${mechanism}; it offers ${offered}`);
     }
     const step = async (message: string): Promise<string> => {

@@ -67,7 +67,7 @@ async function offsetsOf(
   brokerId: number,
   groupId: string,
 ): Promise<SourceGroup["offsets"]> {
-  const what = `to tell the offsets of group ${groupId}`;
+  const what = `to report the offsets of group ${groupId}`;
   const request = { groupId, topics: null, requireStable: true };
   const answer = await source.call(brokerId, offsetFetchApi, request, ONE_GROUP);
   checkErrorCode(answer.errorCode, what);

@@ -50,14 +50,14 @@ export async function sourceRanges(
       for (const { name: topic, partitions: found } of answer.topics) {
         for (const { partitionIndex: partition, errorCode, offset } of found) {
           const label = labelOf({ topic, partition });
-          checkErrorCode(errorCode, `to tell the offsets of ${label}`);
+          checkErrorCode(errorCode, `to report the offsets of ${label}`);
           offsets.set(label, offset);
         }
       }
       return (label: string): number => {
         const offset = offsets.get(label) ?? -1;
         if (offset >= 0) return offset;
-        throw importError("OFFSET_NOT_AVAILABLE", `the source tells no offset of ${label}`);
+        throw importError("OFFSET_NOT_AVAILABLE", `the source reports no offset of ${label}`);
       };
     };
     // Asking in this order keeps start <= stable <= end, even while the partition grows.
@@ -84,7 +84,7 @@ export async function sourceSettings(
   const request = { resources: [{ ...resource, configurationKeys: null }] };
   const { results } = await source.call(leaderId, describeConfigsApi, request);
   return results.flatMap(({ errorCode, configs }) => {
-    checkErrorCode(errorCode, `to tell the settings of ${topic.name} (DescribeConfigs)`);
+    checkErrorCode(errorCode, `to report the settings of ${topic.name} (DescribeConfigs)`);
     return configs.flatMap(({ name, value, configSource }) =>
       value === null ? [] : [{ name, value, origin: ORIGINS[configSource] ?? "broker" }],
     );
@@ -100,7 +100,7 @@ export async function sourceSizes(
   const asking = atLeaders(partitions, async (leaderId, byTopic) => {
     const topics = byTopic.map(([topic, some]) => ({ topic, partitions: numbersOf(some) }));
     const { errorCode, results } = await source.call(leaderId, describeLogDirsApi, { topics });
-    checkErrorCode(errorCode, "to tell its sizes");
+    checkErrorCode(errorCode, "to report its sizes");
     for (const { name, partitions: replicas } of results.flatMap((each) => each.topics)) {
       for (const { partitionSize, isFutureKey } of replicas) {
         if (!isFutureKey) sizes.set(name, (sizes.get(name) ?? 0) + partitionSize);

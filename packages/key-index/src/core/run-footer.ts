@@ -79,7 +79,8 @@ export function decodeRunFooter(bytes: Uint8Array): RunFooter {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const factsAt = 4 * blockCount + filterBytes;
   const decoding = decodeJson(bytes.subarray(factsAt, -RUN_TRAILER_BYTES), factsShape);
-  if (!decoding.ok) throw new IndexDamage("the footer has a form that this release does not know");
+  if (!decoding.ok)
+    throw new IndexDamage("the footer has a format that this release does not know");
   const { version: _, seed, ...facts } = decoding.value;
   return {
     facts: { ...facts, seed: [seed[0] ?? 0, seed[1] ?? 0] },

@@ -62,7 +62,10 @@ export class AppendCheck {
       }
     }
     if (seen.size < ids.size) {
-      throw new CodedError("MESSAGE_ID_CONFLICT", "two records of a batch have one message id");
+      throw new CodedError(
+        "MESSAGE_ID_CONFLICT",
+        "two records of a batch have the same message id",
+      );
     }
     const key = request.expected === undefined ? undefined : onlyKey(keys, request.batch);
     this.#key = key;

@@ -176,7 +176,7 @@ export class IndexPart implements KeyedPart, PartitionKeys {
       .then(() => this.#open())
       .catch((error: unknown) => {
         const fields = { partition: state.name, reason: CodedError.from(error).message };
-        logger.warn(fields, "the key index could not be opened; it is tried again");
+        logger.warn(fields, "the key index could not be opened; retrying");
       })
       .then(() => {
         if (this.#reopening === reopening) this.#reopening = undefined;

@@ -101,7 +101,10 @@ export class KeyedAppends {
     const hasKeys = rules.settings.keys !== "off";
     if (index === undefined && !hasKeys) return { request };
     if (hasKeys && belongsToTransaction(batch, 0)) {
-      throw new CodedError("INVALID_REQUEST", `${name} has a key index, and takes no transactions`);
+      throw new CodedError(
+        "INVALID_REQUEST",
+        `${name} has a key index, and does not accept transactions`,
+      );
     }
     return andThen(postingsOf(batch, rules, this.#options.inflate), (postings) => {
       if (postings === undefined) {

@@ -233,7 +233,8 @@ export class ReplicaIndex implements FollowerHost {
     } catch (error) {
       const { state, logger } = this.#context;
       const fields = { partition: state.name, reason: CodedError.from(error).message };
-      if (this.store.broken === undefined) logger.warn(fields, "the key index could not go on");
+      if (this.store.broken === undefined)
+        logger.warn(fields, "the key index could not be updated");
       return false;
     }
   }
@@ -251,5 +252,5 @@ function firstInWindow({ state }: PartContext, settings: IndexSettings, nowMs: n
 
 function logDamage({ state, logger }: PartContext, path: string, { message }: IndexDamage): void {
   const fields = { partition: state.name, path, reason: message };
-  logger.warn(fields, "a file of the key index is damaged, and is made again from the log");
+  logger.warn(fields, "a file of the key index is damaged, and is being rebuilt from the log");
 }

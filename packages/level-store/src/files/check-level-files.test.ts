@@ -125,7 +125,7 @@ describe("a store whose files are damaged", () => {
     const bytes = await readFile(join(copy, name));
     await writeFile(join(copy, name), bytes.subarray(0, 100));
     const store = await LevelKeyValueStore.open(copy);
-    expect(store.suspicions).toEqual([`${join(copy, name)} at byte 0: a record is not all there`]);
+    expect(store.suspicions).toEqual([`${join(copy, name)} at byte 0: a record is incomplete`]);
     await store.close();
   });
 });

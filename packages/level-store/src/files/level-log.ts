@@ -49,7 +49,7 @@ export function readLevelLog(bytes: Uint8Array): LevelLog {
     const length = (bytes[position + 4] ?? 0) + (bytes[position + 5] ?? 0) * 256;
     const end = position + HEADER_BYTES + length;
     if (end > blockEndAfter(position)) return flawed("a record reaches beyond its block");
-    if (end > bytes.length) return flawed("a record is not all there");
+    if (end > bytes.length) return flawed("a record is incomplete");
     const crc = crc32c(bytes, position + 6, end);
     if (crc !== unmaskedCrc(uint32At(bytes, position))) {
       return flawed("a record fails its checksum");
@@ -69,7 +69,7 @@ export function readLevelLog(bytes: Uint8Array): LevelLog {
     }
     position = end;
   }
-  if (pieces.length > 0) return flawed("the last record is not all there");
+  if (pieces.length > 0) return flawed("the last record is incomplete");
   return { records, flaw: undefined };
 }
 

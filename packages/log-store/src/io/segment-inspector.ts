@@ -80,7 +80,7 @@ export class SegmentInspector {
       }
       const isOurs = found?.identity === facts.identity && found.group === group;
       if (!isOurs || found.replicaEpoch !== replicaEpoch) {
-        this.#problem(path, 0, "its header does not hold or is another segment's");
+        this.#problem(path, 0, "its header is invalid or belongs to another segment");
       }
       let next = { index: facts.baseIndex, offset: facts.baseOffset };
       let windowBytes = WINDOW_BYTES;

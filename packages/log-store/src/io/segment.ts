@@ -132,7 +132,7 @@ export class Segment {
           header?.group === this.#context.group &&
           header.baseIndex === this.#facts.baseIndex &&
           header.identity === this.#facts.identity;
-        if (!isOurs) throw this.#damaged("its header does not hold or is another segment's");
+        if (!isOurs) throw this.#damaged("its header is invalid or belongs to another segment");
         return sizeBytes;
       });
     } catch (error) {

@@ -96,7 +96,7 @@ export async function restoreSetAside(
 ): Promise<void> {
   const { problems, sizeBytes } = await readSetAside(fileSystem, log);
   if (problems.length > 0 || sizeBytes === 0) {
-    throw new CodedError("STORAGE_DAMAGED", `${log.folder} is no whole log any more`);
+    throw new CodedError("STORAGE_DAMAGED", `${log.folder} is no longer a complete log`);
   }
   await copy.discard();
   await copy.expect(sizeBytes);
@@ -140,7 +140,7 @@ class SetAsideReader implements SetAsideContent {
     const fileBytes = await handle.sizeBytes();
     const segment = decodeSegmentHeader(await readAt(handle, 0, SEGMENT_HEADER_BYTES));
     if (segment === undefined || segment === "later") {
-      const message = segment === "later" ? "a later release wrote it" : "its header does not hold";
+      const message = segment === "later" ? "a later release wrote it" : "its header is invalid";
       this.problems.push({ path, position: 0, message });
       return;
     }

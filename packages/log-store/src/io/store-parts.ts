@@ -82,7 +82,7 @@ export function createStoreParts(options: LogStoreOptions): OpenStoreParts {
     // has every change.
     if (isRefusedAtStop(error)) return;
     parts.isBroken = true;
-    logger.error({ error }, "storage failed; the process must end");
+    logger.error({ error }, "storage failed; the process must exit");
     settings.onFatal(error instanceof Error ? error : new Error(String(error)));
   };
   const parts: OpenStoreParts = {

@@ -354,5 +354,5 @@ export class WalWriter {
 }
 
 function givenUp(): CodedError {
-  return new CodedError("CLOSED", "the log store closes, and its disk is full");
+  return new CodedError("CLOSED", "the log store closes while its disk is full");
 }

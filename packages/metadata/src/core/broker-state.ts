@@ -55,8 +55,8 @@ export function refuseDirectory(
       return `broker ${broker} was decommissioned; it can join again with an empty data directory`;
     }
     return (
-      `data directory ${directory} of broker ${broker} was replaced and cannot take part again; ` +
-      "start the broker with its new directory, or with an empty one"
+      `data directory ${directory} of broker ${broker} was replaced and cannot rejoin the ` +
+      "cluster; start the broker with its new directory, or with an empty one"
     );
   }
   const known = image.brokers.get(broker)?.directoryId;

@@ -90,5 +90,5 @@ export const partitionImageShape = shape.exact({
 export const textMapShape: Shape<Readonly<Record<string, string>>> = shape.converted(
   shape.map(shape.text),
   (map) => Object.fromEntries(map),
-  "names and texts",
+  "names and strings",
 );

@@ -70,7 +70,7 @@ export function checkQueueNumber(
   if (value === undefined || (Number.isInteger(value) && value >= min && value <= max)) {
     return undefined;
   }
-  return `${name} must be a whole number from ${min} to ${max}, not ${value}`;
+  return `${name} must be an integer from ${min} to ${max}, not ${value}`;
 }
 
 /** Why one of the given settings is out of its range; undefined when none is. */

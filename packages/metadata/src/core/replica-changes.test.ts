@@ -162,7 +162,7 @@ describe("a broker", () => {
     const model = withOrders();
     const { directoryId } = model.image.brokers.get(brokerId(3))!;
     expect(() => model.register(3)).toThrow(/strata cluster replace 3/);
-    expect(() => model.run(replace(3))).toThrow(/runs with its data directory/);
+    expect(() => model.run(replace(3))).toThrow(/is running with its data directory/);
     model.fence(3);
     model.run(replace(3));
     expect(() => model.fence(3, false)).toThrow(/no registration/);

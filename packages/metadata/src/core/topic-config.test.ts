@@ -81,7 +81,7 @@ describe("topic configuration", () => {
   it.each(["1e3", "0x10", "5 5", "", "1.5", "99999999999999999999", "NaN", "--1"])(
     "refuses %j as a number",
     (value) => {
-      expect(checkTopicSetting("retention.ms", value)).toContain("whole number");
+      expect(checkTopicSetting("retention.ms", value)).toContain("an integer");
     },
   );
 

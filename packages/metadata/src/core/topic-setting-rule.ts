@@ -79,7 +79,7 @@ export function allowedValues(rule: TopicSettingRule): string {
   switch (rule.kind) {
     case "number": {
       const { min, max } = rule.accepted ?? rule;
-      const what = rule.type === "double" ? "a number" : "a whole number";
+      const what = rule.type === "double" ? "a number" : "an integer";
       if (min === Number.MIN_SAFE_INTEGER) return what;
       const range = max === Number.MAX_SAFE_INTEGER ? `${min} up` : `${min} to ${max}`;
       const orUnlimited = rule.unlimited === undefined ? "" : ` or ${rule.unlimited}`;
@@ -92,7 +92,7 @@ export function allowedValues(rule: TopicSettingRule): string {
     case "version":
       return "a version of Kafka";
     case "text":
-      return `a text of at most ${TEXT_LENGTH_MAX} characters`;
+      return `a string of at most ${TEXT_LENGTH_MAX} characters`;
   }
 }
 

@@ -17,6 +17,7 @@ export function checkObjectName(name: string): void {
   if (isObjectName(name)) return;
   throw new StoreFailure(
     "other",
-    `${JSON.stringify(name)} is no name of an object: use letters, digits, ".", "_" and "-" between slashes.`,
+    `${JSON.stringify(name)} is not a valid object name: use letters, digits, ".", "_" and ` +
+      '"-" between slashes.',
   );
 }

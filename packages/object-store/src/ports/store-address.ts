@@ -54,7 +54,7 @@ export function parseStoreUrl(url: string): DirectoryAddress | S3Location | UrlP
     const path = fileURLToPath(url);
     return { kind: "directory", url: pathToFileURL(path).href, path };
   } catch {
-    return { problem: 'is no path of this machine; a "%" is written %25' };
+    return { problem: 'is not a path on this machine; a "%" is written %25' };
   }
 }
 

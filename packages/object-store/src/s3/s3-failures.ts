@@ -31,7 +31,7 @@ const BY_CODE: ReadonlyMap<string | undefined, Diagnosis> = new Map([
   ["QuotaExceeded", FULL],
   ["XMinioAdminBucketQuotaExceeded", FULL],
   ["RequestTimeout", ["slow", "check the network to the store"]],
-  ["BadDigest", ["other", "bytes changed on their way, so check the network and its proxies"]],
+  ["BadDigest", ["other", "bytes changed in transit, so check the network and its proxies"]],
   [
     "InvalidObjectState",
     ["other", "restore frozen objects, and remove the bucket's lifecycle rule"],

@@ -32,7 +32,7 @@ it("reads a file of variables or one of Amazon's profiles, again after each chan
 it.each([
   ["hidden:hidden", "must set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"],
   ["AWS_ACCESS_KEY_ID=hidden\nAWS_ACCESS_KEY_ID=hidden", "twice"],
-  ["AWS_ACCESS_KEY_ID=hidden€\nAWS_SECRET_ACCESS_KEY=hidden", "that no key has"],
+  ["AWS_ACCESS_KEY_ID=hidden€\nAWS_SECRET_ACCESS_KEY=hidden", "that is not allowed in a key"],
 ])("refuses %j without quoting it", async (text, message) => {
   const failure = await (await keysFile()).read(text).catch((error: unknown) => error);
   expect(failure).toMatchObject({ trouble: "refused", message: expect.stringContaining(message) });
@@ -56,6 +56,6 @@ it("asks one provider for each request, and does not quote its errors", async ()
   }));
   expect(await keys()).toMatchObject({ accessKeyId: "a" });
   await expect(keys()).rejects.toThrow(
-    /^AWS gave no keys \(RangeError\): check the role[ a-z]+\.$/,
+    /^AWS returned no keys \(RangeError\): check the role[ a-z]+\.$/,
   );
 });

@@ -57,7 +57,10 @@ function keysIn(values: Variables, where: string): S3Keys {
     const value = values[name]?.trim() ?? "";
     // An error about an invalid header would quote it.
     if (/^[ -~]*$/.test(value)) return value;
-    throw new StoreFailure("refused", `${where} has a character in ${name} that no key has.`);
+    throw new StoreFailure(
+      "refused",
+      `${where} has a character in ${name} that is not allowed in a key.`,
+    );
   });
   if (accessKeyId === "" || secretAccessKey === "") {
     throw new StoreFailure("refused", `${where} must set ${NAMES[0]} and ${NAMES[1]}.`);
@@ -84,7 +87,7 @@ export function keysOfRole(load: () => ProviderPackage): () => Promise<S3Keys> {
       return await provide();
     } catch (error) {
       const kind = error instanceof Error ? error.name : "no reason";
-      const message = `AWS gave no keys (${kind}): check the role of this machine or pod.`;
+      const message = `AWS returned no keys (${kind}): check the role of this machine or pod.`;
       throw new StoreFailure("refused", message);
     }
   };

@@ -109,7 +109,7 @@ export class S3ObjectStore implements ObjectStore {
       }
       if (!page.isTruncated) break;
       if (page.continuationToken === undefined) {
-        throw failureOfProtocol(this.#address, "cut a listing without a way to go on");
+        throw failureOfProtocol(this.#address, "truncated a listing without a way to continue it");
       }
       query = { ...query, "continuation-token": page.continuationToken };
     }

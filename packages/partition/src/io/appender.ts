@@ -284,7 +284,10 @@ export class Appender {
       case "busy":
         throw new CodedError("THROTTLED", "the broker's disk is behind; retry a little later");
       case "full":
-        throw new CodedError("STORAGE_FULL", "the broker's disk is full: it takes no more records");
+        throw new CodedError(
+          "STORAGE_FULL",
+          "the broker's disk is full: it accepts no more records",
+        );
     }
   }
 

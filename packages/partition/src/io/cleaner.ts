@@ -146,7 +146,7 @@ export class Cleaner {
         const retryMs = time.clock.monotonicMs() + pauses * backoffMs;
         this.#failed.set(cleaned.log, { pauses, retryMs });
         this.counts.failures++;
-        logger.warn({ group, error }, "a log could not be compacted; it is tried again later");
+        logger.warn({ group, error }, "a log could not be compacted; retrying later");
       }
     }
   }

@@ -46,7 +46,10 @@ export async function importRecords(context: ImportContext, request: RecordImpor
     if (entry.kind === "data") patchLeaderEpoch(entry.payload, 0, term);
     while (pressure() !== "none" || !replication.propose(entry).ok) {
       if (pressure() === "full") {
-        throw new CodedError("STORAGE_FULL", "the broker's disk is full: it takes no more records");
+        throw new CodedError(
+          "STORAGE_FULL",
+          "the broker's disk is full: it accepts no more records",
+        );
       }
       await wait();
       checkEnd();

@@ -171,7 +171,7 @@ export class Reader {
     if (!this.#state.replication.isLeaderReady) {
       // This applies to the log start too: the command that raised it may be committed but not yet
       // applied here.
-      const message = `the new leader of ${this.#state.name} cannot confirm its bounds yet; retry`;
+      const message = `the new leader of ${this.#state.name} cannot confirm its start and end offsets yet; retry`;
       throw new CodedError("OFFSET_NOT_AVAILABLE", message);
     }
     if (target === "earliest") return this.#listed({ offset: this.#state.startOffset });

@@ -160,7 +160,7 @@ export class Dispatcher {
     const lock = this.#draft.state.locks.get(token);
     const held = this.#heldUnder(token);
     if (lock === undefined) return;
-    const message = `${lock.worker} neither answered nor renewed its lock within ${lock.lockMs} ms`;
+    const message = `${lock.worker} neither settled its jobs nor renewed its lock within ${lock.lockMs} ms`;
     this.#draft.count("expired", lock.jobCount);
     const [{ start }, { attempts }] = [lock, this.#draft.definition];
     const isCrash = start !== undefined;
@@ -177,7 +177,7 @@ export class Dispatcher {
 
   giveBack(worker: string, action: "retry" | "release", nowMs: number): void {
     const name = truncateUtf8(worker, WORKER_BYTES_MAX);
-    const failure = { code: "", message: `${name} left without an answer` };
+    const failure = { code: "", message: `${name} left without settling its jobs` };
     const tokens = [...this.#draft.state.locks].filter(([, lock]) => lock.worker === name);
     for (const [token] of tokens)
       this.#applySettlement(this.#heldUnder(token), { action, failure }, nowMs);

@@ -12,7 +12,7 @@ export function checkStorable(
     if (value === undefined || (Number.isSafeInteger(value) && value >= least)) continue;
     throw new CodedError(
       "INVALID_REQUEST",
-      `${name} must be a whole number from ${least}, not ${value}`,
+      `${name} must be an integer from ${least}, not ${value}`,
     );
   }
 }

@@ -103,7 +103,9 @@ export class Operations {
     // The command follows the record in the log, so the record need not be committed yet.
     const isAhead = offset >= scannedTo && offset < log.nextOffset && !cancelled.has(offset);
     if (isAhead && cancelled.size >= CANCELLED_AHEAD_MAX) {
-      const message = `${cancelled.size} jobs of ${name} are cancelled beyond the queue's bound`;
+      const message =
+        `${cancelled.size} jobs of ${name} are cancelled but not scanned yet, because the ` +
+        "queue is at a limit";
       throw new CodedError("THROTTLED", `${message}; cancel this one when earlier jobs are done`);
     }
     const isCancelled = isAhead || (run !== undefined && run.state !== "locked");

@@ -28,8 +28,8 @@ export function queueFull(
   const jobState = shownState(stored);
   const cause =
     offset >= state.stableOffset
-      ? `behind an open transaction at offset ${state.stableOffset}; have it ended, abort it`
-      : `for its ${jobState} job at offset ${offset}; have that job done, cancel it`;
+      ? `behind an open transaction at offset ${state.stableOffset}; let it end, abort it`
+      : `for its ${jobState} job at offset ${offset}; finish that job, cancel it`;
   return new CodedError(
     "QUEUE_FULL",
     `queue ${queue} keeps ${formatBytes(bytes)} of ${state.name} from deletion ${cause}, ` +

@@ -88,7 +88,7 @@ export class Scanner {
       if (this.#isClosed) return;
       const { name: queue } = this.#draft.definition;
       const fields = { partition: state.name, queue, reason: CodedError.from(error).message };
-      logger.warn(fields, "a queue could not read its records, and tries again");
+      logger.warn(fields, "a queue could not read its records; retrying");
       deadlines.add(FAILED_PAUSE_MS, () => this.#resume());
     }
   }

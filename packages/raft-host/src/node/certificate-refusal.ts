@@ -6,15 +6,15 @@ const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
 
 /** Either the root CA is not trusted, or the certificate's file lacks an intermediate CA. */
 const UNKNOWN_AUTHORITY =
-  "its authority is not in the tls.ca.file of the broker that checks it, or its own file lacks an " +
-  "authority between the two";
+  "its CA is not in the tls.ca.file of the broker that checks it, or its own file lacks an " +
+  "intermediate CA certificate";
 
 /** Advice for the certificate codes of Node. Codes that are not listed explain themselves. */
 const ADVICE: Readonly<Record<string, string>> = {
-  INVALID_PURPOSE: "brokers dial each other: it needs the purposes serverAuth and clientAuth",
+  INVALID_PURPOSE: "brokers connect to each other: it needs the purposes serverAuth and clientAuth",
   CERT_HAS_EXPIRED: "it has expired, or a clock is wrong",
   CERT_NOT_YET_VALID: "it is not valid yet, or a clock is wrong",
-  INVALID_CA: "what signed it is no authority by its basicConstraints",
+  INVALID_CA: "its issuer is not a CA according to its basicConstraints",
   SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN_AUTHORITY,
   DEPTH_ZERO_SELF_SIGNED_CERT: UNKNOWN_AUTHORITY,
   UNABLE_TO_GET_ISSUER_CERT: UNKNOWN_AUTHORITY,
@@ -29,7 +29,7 @@ export function certificateRefusal(
 ): string | undefined {
   const certificate = socket.getPeerX509Certificate();
   // Checked first: a resumed session without a certificate counts as authorized.
-  if (certificate === undefined) return refused("none was shown");
+  if (certificate === undefined) return refused("no certificate was presented");
   if (!socket.authorized)
     return refused(explainCertificateError(String(socket.authorizationError)));
   // TLS has checked only the purpose clientAuth, which the certificates of clients have too. A

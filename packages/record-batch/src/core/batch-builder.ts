@@ -112,7 +112,7 @@ export class BatchBuilder {
     assert(!this.#isBuilt, "append after build");
     const timestamp = record.timestampMs;
     if (!isTimestampMs(timestamp)) {
-      throw new RangeError(`timestampMs ${timestamp} is not a whole number of milliseconds`);
+      throw new RangeError(`timestampMs ${timestamp} is not an integer number of milliseconds`);
     }
     const isFirst = this.#recordCount === 0;
     const timestampDelta = isFirst ? 0 : timestamp - this.#baseTimestamp;

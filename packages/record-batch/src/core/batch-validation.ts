@@ -55,7 +55,7 @@ export function validateBatch(bytes: Uint8Array, rules: BatchRules): BatchValida
   const position = rules.position ?? 0;
   const sizeBytes = bytes.length - position;
   if (sizeBytes < BATCH_HEADER_BYTES) {
-    return batchFailure("CORRUPT_BATCH", `a batch of ${sizeBytes} bytes has no whole header`);
+    return batchFailure("CORRUPT_BATCH", `a batch of ${sizeBytes} bytes has an incomplete header`);
   }
   if (sizeBytes > rules.maxBytes) {
     return batchFailure(

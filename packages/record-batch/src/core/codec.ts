@@ -88,7 +88,7 @@ export function openBatchWith(bytes: Uint8Array, options: BatchReadOptions): Ope
   const position = options.position ?? 0;
   const start = recordsStart(position);
   if (start > bytes.length) {
-    return batchFailure("CORRUPT_BATCH", `a batch at ${position} has no whole header`);
+    return batchFailure("CORRUPT_BATCH", `a batch at ${position} has an incomplete header`);
   }
   const end = position + totalBytesOf(bytes, position);
   if (end < start || end > bytes.length) {

@@ -79,7 +79,7 @@ export async function loadWasmZstd(): Promise<Codec | undefined> {
 }
 
 function noFrame(): Decompressed {
-  return batchFailure("CORRUPT_BATCH", "the compressed records are no zstd frame");
+  return batchFailure("CORRUPT_BATCH", "the compressed records are not a zstd frame");
 }
 
 function wasmDecompress(module: WasmModule, all: Uint8Array, maxBytes: number): Decompressed {

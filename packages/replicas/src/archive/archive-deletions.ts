@@ -31,7 +31,7 @@ export class ArchiveDeletions {
 
   get trouble(): string | undefined {
     const { trouble } = this.#task;
-    return trouble && `what was deleted cannot be removed from the archive: ${trouble}`;
+    return trouble && `deleted data cannot be removed from the archive: ${trouble}`;
   }
 
   /** For every second. `oldestBackupMs` is the time since which the cluster has its own backups. */

@@ -169,7 +169,10 @@ export class BrokerArchive implements ReplicaArchives {
     // The reserve is not the log's to use.
     const isShort = freeBytes - reserveBytes < FREE_SHARE_MIN * (totalBytes - reserveBytes);
     if (isShort && !this.#isDiskShort) {
-      this.#options.logger.info({ freeBytes }, "the disk runs short: archived records leave it");
+      this.#options.logger.info(
+        { freeBytes },
+        "the disk is nearly full: archived records are being removed from it",
+      );
     }
     this.#isDiskShort = isShort;
   }

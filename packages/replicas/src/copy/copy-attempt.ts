@@ -122,7 +122,7 @@ export class CopyAttempt {
     try {
       await this.#pull(source, extents);
       if (copy.nextIndex > nextIndex) return;
-      throw new CodedError("CORRUPT_BATCH", `broker ${source} offered no whole frame`);
+      throw new CodedError("CORRUPT_BATCH", `broker ${source} offered no complete frame`);
     } catch (error) {
       // Any progress clears the source's earlier failures.
       const earlier = copy.nextIndex > nextIndex ? 0 : (this.#failures.get(source) ?? 0);

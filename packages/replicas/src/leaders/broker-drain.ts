@@ -72,7 +72,7 @@ export class BrokerDrain implements Drains {
     this.#endsMs = clock.monotonicMs() + durationMs;
     this.#pauseRounds = 0;
     if (durationMs > 0) {
-      logger.info({ durationMs }, "this broker is drained: it gives its leaderships away");
+      logger.info({ durationMs }, "this broker is drained: it hands its leaderships over");
     }
     if (durationMs > 0 || wasDrained) this.#round();
     return this.describe();

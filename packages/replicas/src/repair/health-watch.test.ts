@@ -47,7 +47,7 @@ describe("a broker", () => {
   it("is lost after repair.after.ms, also when it came back for moments", () => {
     const { pass, verdict } = watchOf(4);
     pass(6, [3]);
-    expect(verdict(3)).toBe("broker 3 is away; repaired in 9 min");
+    expect(verdict(3)).toBe("broker 3 is down; repaired in 9 min");
     pass(0.5, []);
     expect(verdict(3)).toBe("well");
     pass(9, [3]);

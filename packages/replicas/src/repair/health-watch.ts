@@ -37,7 +37,8 @@ const BEHIND_AFTER_MS = 2_000;
 const SUSPECT_MS = 60 * MINUTE_MS;
 const NOT_AUTOMATIC = "repair.after.ms is -1; `strata cluster repairs --now` replaces it";
 const BRAKED =
-  "so many are away that it looks like a network fault; `strata cluster repairs --now` goes on";
+  "so many brokers are down that it looks like a network fault; `strata cluster repairs " +
+  "--now` repairs anyway";
 
 /**
  * Judges brokers and replicas by the brokers' reports. A broker that sends no report is "away".
@@ -125,7 +126,7 @@ export class HealthWatch implements ClusterHealth {
     const { brokerId } = replica;
     if (isRetiredReplica(this.#image, replica)) return { kind: "retired", delay: undefined };
     if (!this.#reports.has(brokerId)) {
-      const delay = this.#delay(`broker ${brokerId} is away`, this.lostInMs(brokerId));
+      const delay = this.#delay(`broker ${brokerId} is down`, this.lostInMs(brokerId));
       return { kind: "away", delay };
     }
     if (this.#kinds.size === 0) return undefined;

@@ -122,7 +122,10 @@ function progressOf(
     hasMajority(health, group, voters),
   );
   if (canElect) return { state: "moving", detail: "starting" };
-  return { state: "blocked", detail: "the group has no leader: too many of its replicas are out" };
+  return {
+    state: "blocked",
+    detail: "the group has no leader: too many of its replicas are unavailable",
+  };
 }
 
 function brokerViews(

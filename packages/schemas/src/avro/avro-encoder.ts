@@ -154,7 +154,7 @@ function wholeOf(value: unknown, bits: number, place: Place): bigint {
   const isExact = typeof value === "string" || Number.isSafeInteger(value);
   const whole = isExact && WHOLE.test(text) ? BigInt(text) : undefined;
   if (whole !== undefined && BigInt.asIntN(bits, whole) === whole) return whole;
-  throw misfit(place, `a whole number of ${bits} bits`);
+  throw misfit(place, `an integer of ${bits} bits`);
 }
 
 function realOf(value: unknown, place: Place): number {

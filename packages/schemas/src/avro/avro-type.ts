@@ -56,7 +56,7 @@ class TypeParser {
       const isTagged = branches.filter(({ kind }) => kind !== "null").length > 1;
       return { kind: "union", name: "union", branches, isTagged };
     }
-    if (!isJsonObject(json)) throw new Error(`${JSON.stringify(json)} is no type of Avro`);
+    if (!isJsonObject(json)) throw new Error(`${JSON.stringify(json)} is not an Avro type`);
     switch (json["type"]) {
       case "array":
         return { kind: "array", name: "array", items: inner(json["items"]) };

@@ -20,7 +20,7 @@ it("asks only for schemas, below its address, with its credentials", async () =>
 
 it.each<[string, RequestListener]>([
   ["fails with HTTP status 302", (_, answer) => answer.writeHead(302, { location: "/x" }).end()],
-  ["refuses the log-in with HTTP status 401", (_, answer) => answer.writeHead(401).end()],
+  ["refuses the credentials with HTTP status 401", (_, answer) => answer.writeHead(401).end()],
   ["schema 7 has more than 1048576 bytes", (_, answer) => answer.write(Buffer.alloc(2 ** 21))],
   ["does not answer (ECONNRESET)", ({ socket }) => socket.destroy()],
 ])("says: %s", async (problem, listener) => {

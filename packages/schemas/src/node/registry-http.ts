@@ -86,7 +86,7 @@ async function answerOf(response: IncomingMessage, query: SchemaQuery): Promise<
   if (status !== 200) {
     response.destroy();
     if (status === 404) return unknown(query);
-    const what = status === 401 || status === 403 ? "refuses the log-in" : "fails";
+    const what = status === 401 || status === 403 ? "refuses the credentials" : "fails";
     return { problem: `the schema registry ${what} with HTTP status ${status}`, isUnknown: false };
   }
   const chunks: Uint8Array[] = [];

@@ -64,7 +64,7 @@ function contentOf(reader: PayloadReader, wireType: WireType): Uint8Array {
   if (wireType === WireType.Bit64) return reader.take(8);
   if (wireType === WireType.Bit32) return reader.take(4);
   if (wireType === WireType.LengthDelimited) return reader.take(Number(reader.varint()));
-  if (wireType !== WireType.Varint) throw new Error("it has a group, or is no Protobuf");
+  if (wireType !== WireType.Varint) throw new Error("it has a group, or is not Protobuf");
   reader.varint();
   return NO_BYTES;
 }

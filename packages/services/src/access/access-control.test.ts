@@ -183,7 +183,7 @@ describe("anonymous clients", () => {
     const { access, secured } = await setUp();
     await secured.user("anonymous", { quota: { fetch: 1 } });
     access.admit(ANONYMOUS, "connect");
-    expect(() => access.admit(ANONYMOUS, "findBrokers")).toThrow("requires a log-in");
+    expect(() => access.admit(ANONYMOUS, "findBrokers")).toThrow("requires authentication");
     await secured.user("anonymous", { granted: grantsOf("read topic public") });
     access.admit(ANONYMOUS, "fetch");
     expect(access.allows(ANONYMOUS, "fetch", "public")).toBe(true);

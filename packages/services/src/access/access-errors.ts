@@ -63,9 +63,9 @@ export function accessDenied({ user }: Principal, operation: Operation, name: st
 /** For a client that has no valid user, or has lost it. */
 export function notLoggedIn({ credential }: Principal): CodedError {
   const messages = {
-    none: "this cluster requires a log-in: give a user and password, a token or a certificate",
+    none: "this cluster requires authentication: give a user and password, a token or a certificate",
     certificate: "the client certificate names no enabled user of this cluster",
-    password: "the log-in has ended: its user was disabled or deleted, or has a new password",
+    password: "the session has ended: its user was disabled or deleted, or has a new password",
     token: "the token was revoked, or its user was disabled or deleted",
     issuer: "the token names no enabled user of this cluster",
   };

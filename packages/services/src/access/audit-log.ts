@@ -38,7 +38,7 @@ const LINES_PER_SECOND = 50;
 const MESSAGES: Readonly<Record<RefusalEvent, string>> = {
   denied: "access denied",
   reported: "access would be denied in mode enforce",
-  "log-in-failed": "a log-in failed",
+  "log-in-failed": "authentication failed",
 };
 
 /**
@@ -117,7 +117,10 @@ export class AuditLog {
 
   /** Logs that a quota has begun to slow a user. */
   slowed(principal: Principal, quota: string): void {
-    this.#logger.info({ event: "slowed", ...callerOf(principal), quota }, "a quota slows a user");
+    this.#logger.info(
+      { event: "slowed", ...callerOf(principal), quota },
+      "a user is throttled by a quota",
+    );
   }
 }
 

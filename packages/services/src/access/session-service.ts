@@ -51,7 +51,7 @@ export class SessionService {
     const pending = this.#pending.get(exchangeId);
     this.#pending.delete(exchangeId);
     if (pending === undefined || clock.monotonicMs() - pending.startMs > PENDING_MS_MAX) {
-      const message = "this broker knows no such log-in; begin again";
+      const message = "this broker knows no such authentication attempt; start again";
       throw new CodedError("AUTHENTICATION_FAILED", message, { details: { isExpired: true } });
     }
     const { principal, serverFinal } = await pending.logIn.finish(clientFinal);

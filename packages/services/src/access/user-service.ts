@@ -112,7 +112,7 @@ export class UserService {
     this.#authorize(change, call);
     const weakness = this.#options.host.peerPortWeakness();
     if (mode === "enforce" && weakness !== undefined && !trustsPeerNetwork) {
-      const remedy = "mend that, or give --trust-peer-network if only brokers can reach that port";
+      const remedy = "fix that, or give --trust-peer-network if only brokers can reach that port";
       throw new CodedError("INVALID_CONFIG", `${weakness}: ${remedy}`);
     }
     await this.#commit(change, call);

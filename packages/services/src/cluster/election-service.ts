@@ -106,7 +106,7 @@ export class ElectionService {
       if (this.#isPreferredLeading(partition)) return [partition.group, { type: "elected" }];
       const reason =
         partition.wanted === undefined
-          ? `broker ${partition.replicas[0]?.brokerId} is away, drained, full or behind`
+          ? `broker ${partition.replicas[0]?.brokerId} is down, drained, full or behind`
           : "the partition is moving, and gets its preferred leader at the end of that";
       return [partition.group, { type: "not-possible", reason }];
     });

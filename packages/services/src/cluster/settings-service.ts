@@ -153,7 +153,7 @@ export class SettingsService {
     const fixed = Object.keys(set).find((setting) => !storedSettingRule("broker", setting));
     if (fixed !== undefined) {
       const message =
-        `${fixed} cannot be set: but for throttles, a broker takes its settings from its ` +
+        `${fixed} cannot be set: except for throttles, a broker takes its settings from its ` +
         "configuration file and environment, at its start";
       throw new CodedError("INVALID_REQUEST", message);
     }
@@ -191,7 +191,10 @@ function differenceOf({ owner, edits, replacesAll }: SettingsChange): Difference
     if (kind === "reset") continue;
     if (value === null) throw new CodedError("INVALID_REQUEST", `${name} has no value`);
     if (kind !== "set") {
-      throw new CodedError("INVALID_CONFIG", `${name} is no list, to which a value can be added`);
+      throw new CodedError(
+        "INVALID_CONFIG",
+        `${name} is not a list, so no value can be added to it`,
+      );
     }
     set.set(name, value.trim());
   }

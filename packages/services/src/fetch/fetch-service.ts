@@ -144,7 +144,7 @@ function recordsOf(result: FetchResult, request: RecordsFetch): FetchedRecords {
     const nextOffset = endOffsetOf(batch, 0);
     throw new CodedError(
       "CORRUPT_BATCH",
-      `the records at offset ${request.offset} are malformed; go on at offset ${nextOffset}`,
+      `the records at offset ${request.offset} are malformed; continue at offset ${nextOffset}`,
       { details: { offset: request.offset, nextOffset } },
     );
   }

@@ -68,7 +68,7 @@ export class RecodedReads {
     this.#waitingCount++;
     const turn = this.#lastTurn.then(async () => {
       this.#waitingCount--;
-      if (request.signal.aborted) throw new CodedError("ABORTED", "the client has gone");
+      if (request.signal.aborted) throw new CodedError("ABORTED", "the client has disconnected");
       return this.#recodeAll(await replica.read(request), request);
     });
     this.#lastTurn = turn.catch(() => {});

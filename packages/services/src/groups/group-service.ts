@@ -24,7 +24,7 @@ export function checkGroupId(groupId: string): void {
   const shown = JSON.stringify(groupId.slice(0, 60));
   throw new CodedError(
     "INVALID_GROUP_ID",
-    `${shown} is no group name: use 1 to 249 characters, and no control characters`,
+    `${shown} is not a valid group name: use 1 to 249 characters, and no control characters`,
   );
 }
 

@@ -129,7 +129,7 @@ export class ProduceService {
     const { topic, batches } = range;
     const replica = this.#finder.find(range, "importRecords", principal);
     if (!this.#configOf(topic).isImporting) {
-      const message = `topic ${topic} takes no import: it lacks the setting import.source`;
+      const message = `topic ${topic} does not accept an import: it lacks the setting import.source`;
       throw new CodedError("INVALID_REQUEST", message, { details: { topic } });
     }
     const bytes = batches.reduce((sum, { length }) => sum + length, 0);
@@ -194,7 +194,7 @@ export class ProduceService {
 
 /** The subcode makes the SDK ask again: this broker may be the last to hear that it has finished. */
 function stillImporting(topic: string): CodedError {
-  const message = `topic ${topic} is being imported, and takes producers after strata import kafka finish`;
+  const message = `topic ${topic} is being imported, and accepts producers after strata import kafka finish`;
   const details = { topic, subcode: SUBCODE.settingMissing };
   return new CodedError("INVALID_REQUEST", message, { details });
 }

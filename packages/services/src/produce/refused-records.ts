@@ -22,7 +22,7 @@ export class RefusedRecords extends CodedError {
     const reasons = [
       keylessCount > 0 && "is compacted, so each record needs a key",
       untimelyCount > 0 &&
-        `takes timestamps from ${times?.earliestMs} to ${times?.latestMs} now, by its ` +
+        `accepts timestamps from ${times?.earliestMs} to ${times?.latestMs} now, by its ` +
           "message.timestamp.before.max.ms and message.timestamp.after.max.ms",
     ];
     super("INVALID_REQUEST", `topic ${topic} ${reasons.filter(Boolean).join(", and ")}`, {

@@ -119,7 +119,7 @@ export class QueuePartitions {
     const known = leaders.leaderOf(group);
     if (known === undefined) throw refusal("LEADER_NOT_AVAILABLE", "has no leader");
     const timeoutMs = Math.floor(this.#deadlineMs - clock.monotonicMs());
-    if (timeoutMs <= 0) throw refusal("REQUEST_TIMED_OUT", "was not asked: the time is over");
+    if (timeoutMs <= 0) throw refusal("REQUEST_TIMED_OUT", "was not asked: the call timed out");
     const queues = queueLeaders.queuesAt(known.leader, group, { timeoutMs });
     return question(queues, { ...known, partition });
   }

@@ -72,7 +72,7 @@ export function checkWhole(
 ): void {
   if (value === undefined || (Number.isInteger(value) && value >= min && value <= max)) return;
   const range = max === Number.MAX_SAFE_INTEGER ? `${min} up` : `${min} to ${max}`;
-  throw invalid(`${name} must be a whole number from ${range}, not ${value}`);
+  throw invalid(`${name} must be an integer from ${range}, not ${value}`);
 }
 
 /** Throws INVALID_REQUEST for a name that a lock cannot keep. */

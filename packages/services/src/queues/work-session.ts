@@ -247,5 +247,5 @@ function isSameLayout(a: QueueLayout, b: QueueLayout | undefined): boolean {
 }
 
 function tooMany(what: string, max: number): CodedError {
-  return new CodedError("INVALID_REQUEST", `a stream may have ${max} unanswered ${what}`);
+  return new CodedError("INVALID_REQUEST", `a stream may have at most ${max} unanswered ${what}`);
 }

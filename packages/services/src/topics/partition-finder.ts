@@ -170,7 +170,7 @@ function unknownPartition(metadata: ClusterMetadata, topic: string, partition: n
   const known = topicByName(metadata.image, topic);
   if (known === undefined) return unknownTopic(metadata, topic);
   if (known.kind !== "clients") {
-    return new CodedError("INVALID_TOPIC", `topic ${topic} is the cluster's own`);
+    return new CodedError("INVALID_TOPIC", `topic ${topic} is internal`);
   }
   if (!metadata.isCurrent) return notHeardOfYet(topic);
   return partitionOutOfRange(known, partition);

@@ -160,7 +160,7 @@ function editedValue({ name, kind, value }: SettingEdit, config: TopicConfigOver
   if (kind === "set") return value;
   const rule = topicSettingRule(name);
   if (rule?.type !== "list") {
-    throw new CodedError("INVALID_CONFIG", `${name} is no list, to which a value can be added`);
+    throw new CodedError("INVALID_CONFIG", `${name} is not a list, so no value can be added to it`);
   }
   const before = listOf(config[name] ?? String(rule.default));
   const given = listOf(value);

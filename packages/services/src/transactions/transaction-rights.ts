@@ -74,6 +74,6 @@ function boundId(id: string, { user }: Principal): string {
   const shown = JSON.stringify(id.slice(0, 60));
   throw new CodedError(
     "INVALID_REQUEST",
-    `${shown} is no transactional id: use 1 to 249 characters, and no control characters`,
+    `${shown} is not a valid transactional id: use 1 to 249 characters, and no control characters`,
   );
 }

@@ -86,7 +86,7 @@ export class TransactionService {
     try {
       access.demand(principal, "produce", name.topic);
       if (isInternal(existingTopic(metadata, name.topic))) {
-        return new CodedError("INVALID_TOPIC", `topic ${name.topic} is the cluster's own`);
+        return new CodedError("INVALID_TOPIC", `topic ${name.topic} is internal`);
       }
       existingPartition(metadata, name);
       return undefined;

@@ -114,6 +114,6 @@ export class TransactionSettlement {
   #logStuck(about: { group?: number }, { message: reason }: CodedError): void {
     const { transactionalId, phase } = this.producer;
     const fields = { transactionalId, phase, ...about, reason };
-    this.#options.logger.warn(fields, "a decided transaction cannot end yet; it is tried again");
+    this.#options.logger.warn(fields, "a decided transaction cannot end yet; retrying");
   }
 }

@@ -48,7 +48,7 @@ export function streamMethods({
       const nowMs = clock.wallMs();
       const events = request.events.map(({ id, ...event }) => {
         if (encodeUtf8(id).length > MESSAGE_ID_BYTES_MAX) {
-          throw invalidRequest(`a message id may have ${MESSAGE_ID_BYTES_MAX} bytes`);
+          throw invalidRequest(`a message id may have at most ${MESSAGE_ID_BYTES_MAX} bytes`);
         }
         return { ...recordFromWire({ ...event, key, offset: 0 }, nowMs), id };
       });

@@ -51,10 +51,10 @@ const OPERATIONS: Readonly<Record<Resource, { readonly [R in Right]?: readonly n
 const ADVICE: Readonly<Record<Resource, string>> = {
   topic:
     "a topic takes Read, Write, Describe, DescribeConfigs or All; Create, Delete, Alter and " +
-    "AlterConfigs are one right here, so give all four together",
+    "AlterConfigs are one permission here, so give all four together",
   group:
-    "a group takes Read, Describe, DescribeConfigs, Delete or All; AlterConfigs is one right " +
-    "with Delete here, so give both together",
+    "a group takes Read, Describe, DescribeConfigs, Delete or All; AlterConfigs is one " +
+    "permission with Delete here, so give both together",
   transaction: "a transactional id takes Write, Describe or All",
   cluster:
     "the cluster takes Describe, DescribeConfigs, IdempotentWrite, or All, which makes an " +
@@ -142,7 +142,8 @@ function aclOn(user: string, { resource, pattern }: Grant, operation: number): A
 export function userOfPrincipal(principal: string): string {
   if (!principal.startsWith(USER_PREFIX)) refuse("a principal is User:NAME");
   const name = userNameFromWire(principal.slice(USER_PREFIX.length));
-  const problem = name === "*" ? "rights are given to one user at a time" : checkUserName(name);
+  const problem =
+    name === "*" ? "permissions are given to one user at a time" : checkUserName(name);
   return problem === undefined ? name : refuse(problem);
 }
 
@@ -153,12 +154,12 @@ export function userOfPrincipal(principal: string): string {
  */
 export function grantsOfAcl(acl: Acl, alsoHas: (operation: number) => boolean): readonly Grant[] {
   if (acl.permissionType !== ACL_ALLOW) {
-    refuse("there are no rules that deny: what is not allowed is refused");
+    refuse("deny rules are not supported: whatever is not allowed is refused");
   }
-  if (acl.host !== "*") refuse("rights hold for every host: give the host *");
+  if (acl.host !== "*") refuse("permissions apply to every host: give the host *");
   const resource =
     RESOURCES.find((one) => ACL_RESOURCE[one] === acl.resourceType) ??
-    refuse("only topics, groups, transactional ids and the cluster have rights");
+    refuse("only topics, groups, transactional ids and the cluster have permissions");
   const pattern = patternOf(acl, resource);
   const problem = checkGrant({ right: "describe", resource, pattern });
   if (problem !== undefined) refuse(problem);

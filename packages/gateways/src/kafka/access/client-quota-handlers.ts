@@ -102,7 +102,7 @@ function quotaChangeOf({ ops }: Entry): Quota {
       );
     if (rate in change) refuse(`${key} is changed twice`);
     if (!remove && !(Number.isSafeInteger(value) && value > 0)) {
-      refuse(`${key} is a whole number above 0`);
+      refuse(`${key} is an integer above 0`);
     }
     change[rate] = remove ? 0 : value;
   }

@@ -38,7 +38,10 @@ export const incrementalAlterConfigsHandler = kafkaHandler(
       const edits = resource.configs.map(({ name, value, configOperation }) => {
         const kind = EDITS[configOperation];
         if (kind !== undefined) return { name, value, kind };
-        throw new CodedError("INVALID_REQUEST", `there is no change ${configOperation}`);
+        throw new CodedError(
+          "INVALID_REQUEST",
+          `there is no configuration operation ${configOperation}`,
+        );
       });
       return resource.resourceType === RESOURCE.topic
         ? topicConfig.edit({ name: resource.resourceName, edits, isDryRun }, call)

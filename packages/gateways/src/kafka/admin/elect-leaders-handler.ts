@@ -68,7 +68,7 @@ async function elect(
     const outcomes = elections.electAny(names, call);
     return outcomes.map((one) => toWire(one, KAFKA_ERRORS.ELIGIBLE_LEADERS_NOT_AVAILABLE));
   }
-  throw new CodedError("INVALID_REQUEST", `there is no election of type ${electionType}`);
+  throw new CodedError("INVALID_REQUEST", `there is no election type ${electionType}`);
 }
 
 /** `outcomeAt` takes the position of a partition among those of all topics. */

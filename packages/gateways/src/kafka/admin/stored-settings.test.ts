@@ -58,7 +58,7 @@ it("a group has the broker's settings until it gets its own, also before it exis
 
 it.each([
   [group(), { [SESSION]: "5000" }, INVALID_CONFIG, "must be larger than"],
-  [group(), { [SESSION]: "soon" }, INVALID_CONFIG, "a whole number"],
+  [group(), { [SESSION]: "soon" }, INVALID_CONFIG, "an integer"],
   [group(), { "streams.num.standby.replicas": "1" }, INVALID_CONFIG, "has no setting"],
   [group(""), { [SESSION]: "9000" }, INVALID_REQUEST, "name"],
   [broker(), { [RATE]: "5", "num.partitions": "5" }, INVALID_REQUEST, "configuration file"],

@@ -80,7 +80,7 @@ export class ConnectionLogIn {
   admit(operation: Operation): void {
     if (NEEDS[operation].isPublic) return;
     if (this.#settled === undefined && this.#exchange !== undefined) {
-      throw new CodedError("AUTHENTICATION_FAILED", "the log-in is not finished");
+      throw new CodedError("AUTHENTICATION_FAILED", "authentication is not finished");
     }
     this.#surroundings.services.access.admit(this.#principal, operation);
     if (this.#settled === undefined) this.#settle(this.#principal);
@@ -91,16 +91,16 @@ export class ConnectionLogIn {
     mechanism: string,
     { isBare }: { readonly isBare: boolean },
   ): Required<SaslFailure> | undefined {
-    if (this.#exchange !== undefined) return outOfOrder("a log-in has begun already");
+    if (this.#exchange !== undefined) return outOfOrder("authentication has already begun");
     if (this.#settled !== undefined && !hasLoggedIn(this.#principal)) {
-      return outOfOrder("a log-in must come before other requests");
+      return outOfOrder("authentication must come before other requests");
     }
     const step = this.#mechanisms.get(mechanism);
     if (step === undefined) {
       const reason =
         mechanism === "PLAIN"
           ? "PLAIN needs TLS; use SCRAM on this port"
-          : `the mechanism is none of ${this.mechanisms.join(", ")}`;
+          : `the mechanism is not one of ${this.mechanisms.join(", ")}`;
       return { error: "UNSUPPORTED_SASL_MECHANISM", reason };
     }
     this.#exchange = { step, isBare };

@@ -51,7 +51,7 @@ function bearer(logIns: LogIns, origin: ClientOrigin): SaslStep {
       readBearerMessage(message) ?? fail("the message of OAUTHBEARER is malformed");
     const principal = await logIns.byToken(token, origin);
     if (actingAs !== "" && unescapeSaslName(actingAs) !== principal.user) {
-      fail("the token is that of another user");
+      fail("the token belongs to another user");
     }
     return { reply: "", principal };
   };

@@ -85,7 +85,9 @@ it("steps in the wrong order end the connection", async () => {
 it("a request without a log-in closes the connection, with one line in the log", async () => {
   await using port = await startSecuredKafkaPort();
   await expect((await port.connect()).call(metadataApi, 9, ALL_TOPICS)).rejects.toThrow("closed");
-  expect(port.warnings).toMatchObject([{ reason: expect.stringContaining("requires a log-in") }]);
+  expect(port.warnings).toMatchObject([
+    { reason: expect.stringContaining("requires authentication") },
+  ]);
 });
 
 it("a large request is read only after the log-in", async () => {

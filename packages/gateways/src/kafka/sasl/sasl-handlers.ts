@@ -63,5 +63,5 @@ export function encodeBareMessage(write: ResponseWriter): readonly Uint8Array[] 
 }
 
 function closeFor({ reason }: SaslFailure, call: KafkaCall): void {
-  call.closeAfterAnswer(`its log-in failed: ${reason}`);
+  call.closeAfterAnswer(`its authentication failed: ${reason}`);
 }

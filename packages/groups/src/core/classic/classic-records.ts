@@ -9,7 +9,7 @@ import type { Base64, ClassicGeneration, ClassicMember } from "./classic-generat
 
 const groupId = shape.converted(shape.text, (value) => value as GroupId, "a group id");
 const memberId = shape.converted(shape.text, (value) => value as MemberId, "a member id");
-const bytes = shape.converted(shape.text, (value) => value as Base64, "Base64 text");
+const bytes = shape.converted(shape.text, (value) => value as Base64, "a Base64 string");
 
 const memberShape = shape.exact({
   memberId,

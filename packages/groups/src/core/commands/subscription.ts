@@ -13,7 +13,10 @@ const MEMBER_ID = /^[!-~]{1,255}$/;
 export function refuseSubscription(subscription: Subscription): Refusal | undefined {
   const { memberId, topics, prefixes = [], sessionTimeoutMs, rebalanceTimeoutMs } = subscription;
   if (!MEMBER_ID.test(memberId)) {
-    return refuse("INVALID_REQUEST", "a member id has 1 to 255 letters, digits or signs");
+    return refuse(
+      "INVALID_REQUEST",
+      "a member id has 1 to 255 letters, digits or punctuation marks",
+    );
   }
   const wanted = topics.length + prefixes.length;
   if (wanted > TOPICS_PER_MEMBER_MAX) {

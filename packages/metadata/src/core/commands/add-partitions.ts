@@ -49,7 +49,8 @@ export function handleAddPartitions(
   if (wantsKeyIndex(topic.config)) {
     return refuse(
       "INVALID_PARTITIONS",
-      `topic ${name} has a key index, and more partitions would move its keys away from their records`,
+      `topic ${name} has a key index, and more partitions would move its keys to other ` +
+        "partitions than their records",
       { partitionCount: previousPartitionCount },
     );
   }

@@ -62,8 +62,9 @@ function refuseEarlySettings({ featureLevel }: MetadataImage): Refusal | undefin
   if (featureLevel >= LEVEL.storedSettings) return undefined;
   return refuse(
     "UNSUPPORTED_VERSION",
-    `settings of groups and throttles exist from feature level ${LEVEL.storedSettings} on, and ` +
-      `the cluster is at ${featureLevel}: run \`strata cluster upgrade finish\` first. Until then ` +
-      "the brokers' group.consumer.session.timeout.ms and repair.bytes.per.second hold",
+    `settings of groups and throttles exist from feature level ${LEVEL.storedSettings} on, ` +
+      `and the cluster is at ${featureLevel}: run \`strata cluster upgrade finish\` first. ` +
+      "Until then the brokers' group.consumer.session.timeout.ms and repair.bytes.per.second " +
+      "apply",
   );
 }

@@ -31,7 +31,7 @@ export function handleAlterTopicConfig(
   if ((topic.queues?.length ?? 0) > 0 && hasCleanupPolicy(config, "compact")) {
     return refuse(
       "INVALID_CONFIG",
-      `topic ${topic.name} has a queue, whose jobs compaction could remove before their turn; ` +
+      `topic ${topic.name} has a queue, whose jobs compaction could remove before they run; ` +
         "delete its queues first",
       { name: "cleanup.policy" },
     );

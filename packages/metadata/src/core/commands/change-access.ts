@@ -9,8 +9,8 @@ export function refuseEarlyAccess({ featureLevel }: MetadataImage): Refusal | un
   if (featureLevel >= LEVEL.accessControl) return undefined;
   return refuse(
     "UNSUPPORTED_VERSION",
-    `users and rights exist from feature level ${LEVEL.accessControl} on, and the cluster is at ` +
-      `${featureLevel}: run \`strata cluster upgrade finish\` first`,
+    `users and permissions exist from feature level ${LEVEL.accessControl} on, and the ` +
+      `cluster is at ${featureLevel}: run \`strata cluster upgrade finish\` first`,
   );
 }
 
@@ -40,8 +40,8 @@ export function handleChangeAccess(
   if (hasTransactionRight && image.featureLevel < LEVEL.transactions) {
     return refuse(
       "UNSUPPORTED_VERSION",
-      `rights on transactions exist from feature level ${LEVEL.transactions} on, and the cluster ` +
-        `is at ${image.featureLevel}: run \`strata cluster upgrade finish\` first`,
+      `permissions on transactions exist from feature level ${LEVEL.transactions} on, and the ` +
+        `cluster is at ${image.featureLevel}: run \`strata cluster upgrade finish\` first`,
     );
   }
   const records = decision.records.map((record) => ({ type: "access-changed" as const, record }));

@@ -106,7 +106,7 @@ export function handleReplaceBroker(
   // A repeated command: the directory is retired already.
   if (awaitsDirectory(image, brokerId)) return accept([], {});
   if (!broker.isFenced) {
-    const message = `broker ${brokerId} runs with its data directory; stop it, and wait until it is fenced`;
+    const message = `broker ${brokerId} is running with its data directory; stop it, and wait until it is fenced`;
     return refuse("INVALID_REQUEST", message);
   }
   const loss = acceptsLoss ? undefined : refuseLoss(image, brokerId);

@@ -112,7 +112,7 @@ describe("a queue", () => {
     }
     expect(queuesNamed(cluster.image, "mail")).toHaveLength(2);
     expect(cluster.orders().queues?.[2]).toMatchObject({ backoffMs: 0, holdsRecords: false });
-    expect(cluster.create("idle")).toContain("a share group made it by joining");
+    expect(cluster.create("idle")).toContain("a share group created it by joining");
     const { topicId } = cluster.orders();
     cluster.run({ type: "alter-queue", topicId, number: 3, changes: { holdsRecords: true } });
     expect(cluster.orders().queues?.[2]).toMatchObject({ name: "idle", holdsRecords: true });

@@ -106,15 +106,16 @@ function refuseName(image: MetadataImage, command: CreateQueue): Refusal | undef
     here === undefined
       ? `queue ${name} exists already, on another topic`
       : here.queue.origin === "joined"
-        ? `queue ${name} exists already: a share group made it by joining. Change its settings ` +
-          "(holdsRecords makes retention wait for it), or delete it and create it again"
+        ? `queue ${name} exists already: a share group created it by joining. Change its ` +
+          "settings (holdsRecords makes retention wait for it), or delete it and create it " +
+          "again"
         : `queue ${name} exists already`;
   return refuse("QUEUE_ALREADY_EXISTS", message, { queue: name });
 }
 
 function refuseTopic({ name, config, queues = [] }: TopicImage): Refusal | undefined {
   if (hasCleanupPolicy(config, "compact")) {
-    const message = `topic ${name} is compacted, so a job could vanish before its turn; use another`;
+    const message = `topic ${name} is compacted, so a job could be removed before it runs; use another topic`;
     return refuse("INVALID_CONFIG", message, { topic: name });
   }
   if (queues.length < QUEUES_PER_TOPIC_MAX) return undefined;

@@ -139,8 +139,8 @@ function refuseCollision(image: MetadataImage, name: string): Refusal | undefine
   if (existing === undefined) return undefined;
   return refuse(
     "INVALID_TOPIC",
-    `topic ${name} differs from topic ${existing} only in "." and "_", which metrics take for ` +
-      "the same; choose another name",
+    `topic ${name} differs from topic ${existing} only in "." and "_", which metrics cannot ` +
+      "tell apart; choose another name",
     { topic: name, existing },
   );
 }
@@ -202,7 +202,9 @@ export function refuseConfig(
     );
   }
   if (isImporting(config) && wantsKeyIndex(config)) {
-    const message = "an import does not check where keys lie: set index.keys after it has finished";
+    const message =
+      "an import does not check which partition each key is in: set index.keys after it has " +
+      "finished";
     return refuse("INVALID_CONFIG", message, { name: "index.keys" });
   }
   const impossible = checkReplicaMinimum(config, replicationFactor) ?? checkCompactionLags(config);

@@ -24,11 +24,10 @@ export function handleDeleteTopic(
   if ("code" in topic) return topic;
   const { name, topicId } = topic;
   if (command.topicId !== undefined && command.topicId !== topicId) {
-    return refuse(
-      "UNKNOWN_TOPIC_OR_PARTITION",
-      `topic ${name} has another identity now: ${topicId}`,
-      { topic: name, topicId },
-    );
+    return refuse("UNKNOWN_TOPIC_OR_PARTITION", `topic ${name} has another id now: ${topicId}`, {
+      topic: name,
+      topicId,
+    });
   }
   return accept([{ type: "topic-deleted", topicId }, ...noteDeletedArchive(topic)], { topicId });
 }

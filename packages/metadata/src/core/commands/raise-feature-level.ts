@@ -32,7 +32,7 @@ export function handleRaiseFeatureLevel(
   const isReady = new Set(ready);
   for (const { brokerId, incarnation } of image.brokers.values()) {
     if (isReady.has(incarnation)) continue;
-    const message = `broker ${brokerId} has not said that it runs at feature level ${level}`;
+    const message = `broker ${brokerId} has not reported that it runs at feature level ${level}`;
     return refuse("UNSUPPORTED_VERSION", message);
   }
   const migration = level === LEVEL.replicaChanges ? markGrowingTopics(image) : [];

@@ -185,7 +185,7 @@ function noTarget(loads: BrokerLoads, placed: PlacedGroup, others: readonly Brok
   }
   const absent = possible.find((id) => !loads.isAvailable(id));
   if (absent !== undefined) {
-    return { state: "waiting", detail: `broker ${absent} can take it, and is away or drained` };
+    return { state: "waiting", detail: `broker ${absent} can take it, and is down or drained` };
   }
   const rooms = possible
     .slice(0, LISTED_MAX)

@@ -69,7 +69,7 @@ export function planRepairs(
   const healthy = groups.filter((placed) => !faulty.has(placed));
   for (const change of balance(loads, healthy)) {
     if (unready === undefined) schedule(change);
-    else pending.push(waitingChange(change, `broker ${unready} is away, drained or just started`));
+    else pending.push(waitingChange(change, `broker ${unready} is down, drained or just started`));
   }
   return { changes, pending };
 }

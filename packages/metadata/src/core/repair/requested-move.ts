@@ -60,7 +60,7 @@ function refuseTarget(loads: BrokerLoads, placed: PlacedGroup, id: BrokerId): Re
   if (brokerStateOf(loads.image, id).status !== "in") {
     return refuse("INVALID_REQUEST", `broker ${id} is being decommissioned`);
   }
-  if (!loads.isAvailable(id)) return refuse("INVALID_REQUEST", `broker ${id} is away or drained`);
+  if (!loads.isAvailable(id)) return refuse("INVALID_REQUEST", `broker ${id} is down or drained`);
   if (loads.hasRoom(id, placed)) return undefined;
   return refuse(
     "INVALID_REQUEST",

@@ -106,7 +106,7 @@ export class LogStart implements Part<number> {
     const state = this.#state;
     checkLeader(state, undefined);
     if (!state.replication.isLeaderReady) {
-      const message = `the new leader of ${state.name} cannot confirm its bounds yet; retry`;
+      const message = `the new leader of ${state.name} cannot confirm its start and end offsets yet; retry`;
       throw new CodedError("OFFSET_NOT_AVAILABLE", message);
     }
     const { highWatermark } = state;
@@ -176,7 +176,7 @@ export class LogStart implements Part<number> {
         details: { offset, firstNeededOffset },
       });
     }
-    throw new CodedError("THROTTLED", `${name} takes no command at the moment; retry soon`);
+    throw new CodedError("THROTTLED", `${name} cannot accept a command at the moment; retry soon`);
   }
 
   #waitUntilMoved(offset: number, timeoutMs: number): Promise<void> {

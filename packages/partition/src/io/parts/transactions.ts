@@ -190,7 +190,10 @@ export class Transactions implements KeyedPart {
     const { firstOffset } = present(this.#table.find(producerId), "the open transaction");
     const payload = encodeTransactionEnd({ producerId, firstOffset, outcome });
     if (!replication.propose({ kind: "command", payload, span: 0 }).ok) {
-      throw new CodedError("LEADER_NOT_AVAILABLE", `${name} takes no command at the moment; retry`);
+      throw new CodedError(
+        "LEADER_NOT_AVAILABLE",
+        `${name} cannot accept a command at the moment; retry`,
+      );
     }
     const ended = deferred<void>();
     this.#ending.set(producerId, ended);

@@ -95,7 +95,7 @@ export class TickSource {
     if (elapsedMs >= stallMs) {
       this.#stallCount++;
       this.#owedMs = 0;
-      logger.warn({ elapsedMs: Math.round(elapsedMs) }, "the event loop stood still");
+      logger.warn({ elapsedMs: Math.round(elapsedMs) }, "the event loop stalled");
       // Never skips two ticks in a row: a host that is always slow would otherwise never tick.
       this.#isAfterStall = !this.#isAfterStall;
       if (!this.#isAfterStall) onTick();

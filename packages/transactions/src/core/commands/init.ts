@@ -35,7 +35,7 @@ export function init(
   }
   if (isDecided(known)) return done([], { mustWait: true });
   if (known.phase === "open") {
-    if (isResuming) return invalidState(known, "its producer has gone on with a later epoch");
+    if (isResuming) return invalidState(known, "its producer has continued with a later epoch");
     // The epoch rises with the abort. Otherwise the running instance could take the next
     // transaction for the rest of this one, and commit half of its work.
     const mayResume = previous !== undefined;
@@ -66,7 +66,9 @@ function initNew(
   if (state.producers.size >= limits.idsMax) {
     const oldest = longestIdle(state);
     if (oldest === undefined || nowMs - oldest.sinceMs < limits.crowdedRetentionMs) {
-      const message = `the coordinator of ${transactionalId} has ${state.producers.size} transactional ids in use; use ids again, and close unnamed producers`;
+      const message =
+        `the coordinator of ${transactionalId} has ${state.producers.size} transactional ids ` +
+        "in use; reuse ids, and close unnamed producers";
       return refuse("TRANSACTION_LIMIT", message, { transactionalId });
     }
     room.push({ type: "forgotten", transactionalId: oldest.transactionalId });

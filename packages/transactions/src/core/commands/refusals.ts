@@ -41,10 +41,10 @@ function interrupted(producer: TransactionalProducer, instance: Instance): Refus
   const ending = endings.find((each) => isSameInstance(each, instance));
   const causes: Partial<Record<string, string>> = {
     timeout: `it was open for longer than its timeout of ${timeoutMs} ms`,
-    operator: "an operator asked for that",
+    operator: "an operator requested it",
   };
   const cause = causes[ending?.reason ?? ""];
-  const message = `the transaction of ${transactionalId} was aborted: ${cause ?? "its producer began anew"}`;
+  const message = `the transaction of ${transactionalId} was aborted: ${cause ?? "its producer restarted"}`;
   const details = cause === undefined || ending === undefined ? {} : { reason: ending.reason };
   return refuse("TRANSACTION_ABORTED", message, { transactionalId, ...details });
 }
