@@ -25,7 +25,7 @@ const { scripts } = manifest as { readonly scripts: Readonly<Record<string, stri
 
 /** Commands that this test cannot check by name: those of other programs, and pipes into ours. */
 const FOREIGN =
-  /^(?:npm install|docker (?:compose|build|push)|helm|kubectl|kafka-[\w-]+|kcat|grpcurl|echo|printf) /;
+  /^(?:npm install|docker (?:compose|build|push)|helm|kubectl|kafka-[\w-]+|kcat|grpcurl|openssl|echo|printf) /;
 
 /** What is wrong with a command, or undefined. */
 function problemOf({ page, command, where }: ToldCommand): string | undefined {
@@ -121,10 +121,13 @@ function hasParts(name: string): boolean {
 }
 
 describe("the guide to operations", () => {
-  const pages = OPERATIONS_PAGES.map((page) => readFileSync(join(repositoryRoot, page), "utf8"));
+  const others = ["production", "monitoring", "securing", "authentication", "tiered-storage"];
+  const pages = [...OPERATIONS_PAGES, ...others.map((name) => `docs/operations/${name}.md`)].map(
+    (page) => readFileSync(join(repositoryRoot, page), "utf8"),
+  );
   const guide = pages.join("\n");
 
-  it("has alarms on metrics that a broker exports", async () => {
+  it("names only metrics that a broker exports", async () => {
     // METRICS.md is held to the exported names by test/metrics.
     const path = join(repositoryRoot, "packages/broker/METRICS.md");
     const exported = new Set((await readFile(path, "utf8")).match(/stratalog_\w+/g));
@@ -139,7 +142,8 @@ describe("the guide to operations", () => {
     const known = new Set([...rows].map(([, name]) => name));
     const named = [...guide.matchAll(/`([a-z]+(?:\.[a-z]+)+)`/g)]
       .map(([, name = ""]) => name)
-      .filter((name) => !/\.(?:md|json|yaml|ts)$/.test(name));
+      .filter((name) => !/\.(?:md|json|yaml|ts|crt|token)$/.test(name))
+      .filter((name) => !["ca.key", "tls.key", "ops.password", "consumer.run"].includes(name));
     expect(named.length).toBeGreaterThan(3);
     expect(named.filter((name) => !known.has(name))).toEqual([]);
   });

@@ -1,32 +1,31 @@
-import { readFile } from "node:fs/promises";
-import { join } from "node:path";
 import { expect, it } from "vitest";
-import { repositoryRoot } from "../kit/skips.ts";
+import { textOf } from "../kit/repository/told-commands.ts";
 import { alertRules } from "./alert-rules.ts";
 
-/** The table of alarms in the guide to operations: name and condition of each. */
-async function toldAlarms(): Promise<readonly { name: string; when: string }[]> {
-  const guide = await readFile(join(repositoryRoot, "docs/operations/running.md"), "utf8");
-  const [, table = ""] = /^\| alarm \|.*\n\| ---.*\n((?:\|.*\n)+)/m.exec(guide) ?? [];
-  return table
-    .trim()
-    .split("\n")
-    .map((row) => {
-      const [name = "", when = ""] = row.slice(2).split(" | ");
-      return { name, when };
-    });
+/** The guide's section on each alert begins with the summary in bold, and then the condition. */
+function documentedAlerts(): readonly { alert: string; summary: string; when: string }[] {
+  const guide = textOf("docs/operations/monitoring.md");
+  return [...guide.matchAll(/^### (Stratalog\w+)\n\n\*\*(.+?)\.\*\* ([^]+?)\n\n/gm)].map(
+    ([, alert = "", summary = "", when = ""]) => ({
+      alert,
+      summary,
+      when: when.replaceAll("\n", " "),
+    }),
+  );
 }
 
-it("there is a rule for every alarm of the guide, on the same metrics and for as long", async () => {
+it("the guide describes every alert with its summary, metrics and duration", async () => {
   const rules = await alertRules();
-  const told = await toldAlarms();
-  expect(told.length).toBeGreaterThan(8);
-  expect(rules.map(({ annotations }) => annotations.summary)).toEqual(told.map(({ name }) => name));
-  for (const [index, { name, when }] of told.entries()) {
+  const documented = documentedAlerts();
+  expect(documented.length).toBeGreaterThan(8);
+  expect(rules.map(({ alert, annotations }) => [alert, annotations.summary])).toEqual(
+    documented.map(({ alert, summary }) => [alert, summary]),
+  );
+  for (const [index, { alert, when }] of documented.entries()) {
     const rule = rules[index];
     for (const metric of when.match(/stratalog_\w+/g) ?? []) expect(rule?.expr).toContain(metric);
-    const [, count, unit] = / for (\d+) (min|s)\b/.exec(when) ?? [];
-    const lasting = count === undefined ? undefined : `${count}${unit === "min" ? "m" : "s"}`;
-    expect([name, rule?.for]).toEqual([name, lasting]);
+    const [, count, unit] = / for (\d+) (m|s)(?:inute|econd)/.exec(when) ?? [];
+    const lasting = count === undefined ? undefined : `${count}${unit}`;
+    expect([alert, rule?.for]).toEqual([alert, lasting]);
   }
 });

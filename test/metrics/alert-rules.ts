@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { repositoryRoot } from "../kit/skips.ts";
 
-/** A rule by which Prometheus raises an alarm. */
+/** A rule by which Prometheus raises an alert. */
 export interface AlertRule {
   readonly alert: string;
   readonly expr: string;

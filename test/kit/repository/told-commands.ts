@@ -11,14 +11,22 @@ export interface ToldCommand {
   readonly where: "block" | "sentence";
 }
 
-/** The guide to operations, in the order in which its commands build on each other. */
-export const OPERATIONS_PAGES = ["running", "securing", "changing", "recovering"].map(
-  (name) => `docs/operations/${name}.md`,
-);
+/**
+ * The pages about operations whose commands work on a plain development cluster, in the order in
+ * which they build on each other. Those about security and tiered storage have tests of their own.
+ */
+export const OPERATIONS_PAGES = [
+  "running",
+  "sizing",
+  "changing",
+  "upgrading",
+  "recovering",
+  "backup-and-restore",
+].map((name) => `docs/operations/${name}.md`);
 
 const SHELLS = new Set(["sh", "console", "bash", "shell", "powershell"]);
 const PROGRAMS = "npm|npx|node|strata|docker|docker-compose|git|helm|kubectl|kcat|grpcurl";
-const LINE = new RegExp(`^(?:[A-Z_]+=\\S+ )*(?:${PROGRAMS}|echo|printf|kafka-\\w+)\\b`);
+const LINE = new RegExp(`^(?:[A-Z_]+=\\S+ )*(?:${PROGRAMS}|echo|printf|openssl|kafka-\\w+)\\b`);
 /** A sentence names a command, with a program that is run and something to do. */
 const INLINE = new RegExp(`(?<!\`)\`((?:[A-Z_]+=\\S+ )*(?:${PROGRAMS}) [^\`\\n]+)\`(?!\`)`, "g");
 
