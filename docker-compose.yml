@@ -1,12 +1,17 @@
-# Three brokers on this machine:
+# A development cluster of three brokers on this machine:
 #   docker compose up -d --build --wait
-# Clients on the host use 127.0.0.1:9105,127.0.0.1:9115,127.0.0.1:9125; clients in a container of the
-# network use broker-1:9095,broker-2:9095,broker-3:9095. Kafka's clients use localhost:9092 on the host and
-# broker-1:9092 in a container. Nothing is encrypted: ports are published on 127.0.0.1 only.
-# The console is at http://127.0.0.1:9654.
-# cluster/compose.tls.yml encrypts everything.
+#
+# From the host:
+#   SDK and strata   127.0.0.1:9105,127.0.0.1:9115,127.0.0.1:9125
+#   Kafka clients    localhost:9092
+#   web console      http://127.0.0.1:9654
+# From a container in the same network:
+#   SDK and strata   broker-1:9095,broker-2:9095,broker-3:9095
+#   Kafka clients    broker-1:9092
+#
+# Nothing is encrypted, so the ports are published on 127.0.0.1 only. cluster/compose.tls.yml adds TLS.
 x-environment: &environment
-  # For the command line in these containers: docker compose exec broker-1 strata cluster status
+  # Lets strata find the cluster: docker compose exec broker-1 strata cluster status
   STRATALOG_BROKERS: broker-1:9095,broker-2:9095,broker-3:9095
   STRATALOG_SEEDS: 1@broker-1:9093,2@broker-2:9093,3@broker-3:9093
   STRATALOG_INSECURE: "true"
@@ -22,15 +27,15 @@ x-environment: &environment
   STRATALOG_LISTENERS_KAFKA_EXTERNAL_ADVERTISED_HOST: 127.0.0.1
   STRATALOG_LISTENERS_PEER_HOST: 0.0.0.0
   STRATALOG_LISTENERS_PEER_PORT: "9093"
-  # /readyz and /metrics, for Prometheus in this network (cluster/compose.metrics.yml); published for the console.
+  # Serves health checks, the console, and metrics for cluster/compose.metrics.yml.
   STRATALOG_LISTENERS_HTTP_HOST: 0.0.0.0
   STRATALOG_LISTENERS_HTTP_PORT: "9644"
   STRATALOG_CONSOLE_MODE: "on"
 
 x-broker: &broker
   image: ${STRATALOG_IMAGE:-stratalog:dev}
-  # For --wait: done when the broker serves and has caught up, so that the next one may be restarted.
-  # The image's own check is about the process alone.
+  # With this check, --wait returns once the broker has caught up, so it is safe to restart the next
+  # one. The image's own check only tests that the process is alive.
   healthcheck:
     test: ["CMD", "node", "/app/health.mjs", "/readyz?replicas=caught-up"]
   init: true
@@ -40,7 +45,7 @@ x-broker: &broker
 services:
   broker-1:
     <<: *broker
-    # The others take what it builds: some engines fail when one image is built three times at once.
+    # Only this service builds the image, because some engines fail to build it three times at once.
     build:
       context: .
       dockerfile: cluster/Dockerfile

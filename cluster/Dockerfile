@@ -1,10 +1,10 @@
-# One image for brokers and for the command line. Nothing in it is of a particular machine: the base
-# image, where it comes from and the package registry are arguments of the build.
+# One image for the broker and the command line. Build arguments choose the base image, the
+# registry that it comes from, and the npm registry.
 ARG REGISTRY=""
 ARG BASE_IMAGE=node:24-bookworm-slim
 
 FROM ${REGISTRY}${BASE_IMAGE} AS build
-# Empty: the package manager's own default.
+# If empty, the package manager uses its default registry.
 ARG NPM_REGISTRY=""
 WORKDIR /src
 COPY . .

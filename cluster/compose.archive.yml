@@ -1,7 +1,7 @@
-# An S3 server, SeaweedFS, in which the brokers archive every new topic:
+# Adds an S3 server (SeaweedFS), and enables tiered storage for every new topic:
 #   docker compose -f docker-compose.yml -f cluster/compose.archive.yml up -d --build --wait
-# It is for trying the archive: its keys stand here, and its volume is on the same machine as the brokers'.
-# Only containers of this network reach it.
+# Use it only to try tiered storage out: the keys are in this file, and the data is on the same
+# machine as the brokers. Only containers in this network can reach the server.
 x-keys: &keys
   AWS_ACCESS_KEY_ID: stratalog
   AWS_SECRET_ACCESS_KEY: only-for-this-machine
@@ -19,7 +19,7 @@ services:
   s3:
     image: ${STRATALOG_S3_IMAGE:-chrislusf/seaweedfs:4.18}
     restart: unless-stopped
-    # Its other ports ask for no keys, so they stay on the container's loopback.
+    # Only the S3 port requires keys, so the other ports stay on the container's loopback.
     command:
       - server
       - -ip=127.0.0.1
@@ -30,7 +30,7 @@ services:
       - -s3.ip.bind=0.0.0.0
       - -s3.port.iceberg=0
     environment: *keys
-    # Brokers never create their bucket. It is a folder of the filer, and the first check makes it.
+    # Brokers never create their bucket, so the first health check does, as a folder in the filer.
     healthcheck:
       test:
         - CMD-SHELL

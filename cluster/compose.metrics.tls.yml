@@ -1,4 +1,5 @@
-# After compose.tls.yml and compose.metrics.yml: Prometheus shows the clients' certificate.
+# Makes Prometheus scrape over TLS with the client certificate. Use it after compose.tls.yml and
+# compose.metrics.yml.
 services:
   prometheus:
     volumes:

@@ -1,6 +1,6 @@
-# Prometheus with the alarms of docs/operations/running.md, and Grafana with the dashboard, beside the brokers:
+# Adds Prometheus with the alerts of docs/operations/monitoring.md, and Grafana with the dashboard:
 #   docker compose -f docker-compose.yml -f cluster/compose.metrics.yml up -d
-# Both are published on 127.0.0.1 only, since whoever reaches them needs no password to look.
+# Neither asks for a password, so both are published on 127.0.0.1 only.
 services:
   prometheus:
     image: ${STRATALOG_PROMETHEUS_IMAGE:-prom/prometheus:v2.53.0}

@@ -1,12 +1,12 @@
-# Encrypts everything between clients and brokers and among brokers; clients show a certificate too.
+# Adds mutual TLS to all ports, so clients have to present a certificate too:
 #   node cluster/make-certs.mjs cluster/certs
 #   docker compose -f docker-compose.yml -f cluster/compose.tls.yml up -d --build --wait
-# Clients then say what they trust and who they are:
+# Clients then pass the CA certificate, and their own certificate and key:
 #   strata cluster status --brokers 127.0.0.1:9105 --tls-ca cluster/certs/ca.crt \
 #     --tls-cert cluster/certs/client.crt --tls-key cluster/certs/client.key
 x-tls: &tls
   environment:
-    # Nothing is open without TLS, /readyz and /metrics neither.
+    # Every port requires TLS, including the one for /readyz and /metrics.
     STRATALOG_INSECURE: "false"
     STRATALOG_LISTENERS_CLIENT_TLS_CERT_FILE: /certs/broker.crt
     STRATALOG_LISTENERS_CLIENT_TLS_KEY_FILE: /certs/broker.key
@@ -28,13 +28,14 @@ x-tls: &tls
     STRATALOG_LISTENERS_PEER_TLS_KEY_FILE: /certs/broker.key
     STRATALOG_LISTENERS_PEER_TLS_CA_FILE: /certs/ca.crt
     STRATALOG_LISTENERS_PEER_TLS_CLIENT_AUTH: required
-    # Clients have the same authority. With certificates of your own, name the brokers' here.
+    # The same CA signs client certificates, so the peer port accepts only these names. If you use
+    # your own certificates, list the brokers' names here.
     STRATALOG_LISTENERS_PEER_TLS_BROKER_NAMES: stratalog-broker,broker-1,broker-2,broker-3
     STRATALOG_LISTENERS_HTTP_TLS_CERT_FILE: /certs/broker.crt
     STRATALOG_LISTENERS_HTTP_TLS_KEY_FILE: /certs/broker.key
     STRATALOG_LISTENERS_HTTP_TLS_CA_FILE: /certs/ca.crt
     STRATALOG_LISTENERS_HTTP_TLS_CLIENT_AUTH: required
-    # A browser has no certificate: `strata console`, with the flags above, serves the console.
+    # Browsers have no client certificate. Run `strata console` with the flags above instead.
     STRATALOG_CONSOLE_MODE: "off"
     STRATALOG_TLS_CA: /certs/ca.crt
     STRATALOG_TLS_CERT: /certs/client.crt

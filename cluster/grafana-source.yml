@@ -6,5 +6,5 @@ datasources:
     url: http://prometheus:9090
     isDefault: true
     jsonData:
-      # As often as prometheus.yml asks the brokers.
+      # Matches scrape_interval in prometheus.yml.
       timeInterval: 10s

@@ -1,7 +1,8 @@
-// The image's health check: done with 0 when the broker in this container answers that it is well.
+// The image's health check: exits with code 0 if the broker in this container returns status 200.
 //   node health.mjs [PATH]
-// The usual path says whether the process lives. A supervisor such as Swarm replaces what fails, and a
-// broker that waits for others must be left alone; /readyz is for those who wait for it.
+// The default path, /healthz, only tests that the process is alive. A supervisor such as Swarm
+// replaces unhealthy containers, and must not replace a broker that is just waiting for the others.
+// To wait until the broker is ready, pass /readyz.
 import { readFileSync } from "node:fs";
 import { get } from "node:http";
 import { get as getTls } from "node:https";
@@ -13,24 +14,24 @@ const certificate = process.env[`${LISTENER}_TLS_CERT_FILE`];
 const [path = "/healthz"] = process.argv.slice(2);
 const address = { host: "127.0.0.1", port, path, timeout: 2000 };
 
-/** The broker's own certificate, for a port that asks for one. */
+/** Presents the broker's own certificate, in case the port requires a client certificate. */
 function tls() {
   return {
     cert: readFileSync(certificate),
     key: readFileSync(process.env[`${LISTENER}_TLS_KEY_FILE`]),
-    // This is the process beside it. Its certificate names the hosts by which others reach it.
+    // The broker is in this container, and its certificate need not name 127.0.0.1.
     rejectUnauthorized: false,
   };
 }
 
 function fail(error) {
-  process.stdout.write(`no answer from port ${port}: ${error.message}\n`);
+  process.stdout.write(`no response from port ${port}: ${error.message}\n`);
   process.exitCode = 1;
 }
 
 try {
   const request = certificate === undefined ? get(address) : getTls({ ...address, ...tls() });
-  request.on("timeout", () => request.destroy(new Error("it takes too long")));
+  request.on("timeout", () => request.destroy(new Error("timed out")));
   request.on("error", fail);
   request.on("response", (answer) => {
     answer.pipe(process.stdout);

@@ -1,12 +1,13 @@
 #!/usr/bin/env node
-// Certificates for development, made by openssl:
+// Creates certificates for development, using openssl:
 //   node cluster/make-certs.mjs DIRECTORY [--host NAME-OR-ADDRESS]... [--days N] [--replace]
 //   node cluster/make-certs.mjs DIRECTORY --user NAME... [--days N] [--replace]
-// An authority (ca.crt, ca.key), one certificate for all brokers (broker.crt, broker.key), valid for
-// the hosts, and one for clients (client.crt, client.key). An authority that is there is used again, so
-// a second run with --replace renews the others under it. Not for production: keys are not encrypted
-// and are readable by all, so that a container's user can read them.
-// With --user it makes only user-NAME.crt and user-NAME.key, by which a client is that user.
+// Creates a CA (ca.crt, ca.key), one certificate for all brokers that is valid for the given hosts
+// (broker.crt, broker.key), and one for clients (client.crt, client.key). An existing CA is reused,
+// so a second run with --replace renews the other certificates. With --user, it creates only
+// user-NAME.crt and user-NAME.key, which authenticate a client as that user.
+// Not for production: the keys are not encrypted, and all but the CA's are readable by everyone, so
+// that the user in a container can read them.
 import { execFileSync } from "node:child_process";
 import {
   chmodSync,
@@ -59,7 +60,7 @@ function readArguments() {
 const { values, positionals } = readArguments();
 const [directory] = positionals;
 if (directory === undefined || positionals.length !== 1) fail("name one directory");
-if (!/^[1-9]\d{0,3}$/.test(values.days)) fail("--days must be a whole number from 1 to 9999");
+if (!/^[1-9]\d{0,3}$/.test(values.days)) fail("--days must be an integer from 1 to 9999");
 for (const host of values.host) {
   if (isIP(host) === 0 && !/^[a-zA-Z0-9*]([a-zA-Z0-9.-]{0,251}[a-zA-Z0-9])?$/.test(host)) {
     fail(`"${host}" is neither a host name nor an address`);
@@ -86,8 +87,8 @@ for (const name of isForUsers ? values.user.map((user) => `user-${user}`) : ["br
 mkdirSync(directory, { recursive: true });
 
 /**
- * The whole configuration of a request. Version 1.1.1 adds the extensions of the system's own to those
- * of the command, and none may be there twice (RFC 5280, 4.2).
+ * A complete OpenSSL configuration. With the system's configuration, OpenSSL 1.1.1 would add that
+ * file's extensions to ours, and no extension may appear twice (RFC 5280, 4.2).
  */
 function configuration(extensions) {
   const sections = [
@@ -99,7 +100,7 @@ function configuration(extensions) {
   return `${[...sections, "[extensions]", ...extensions].join("\n")}\n`;
 }
 
-/** Works in a directory of its own beside the files, which is gone afterwards. */
+/** Runs a task in a temporary directory next to the output files, and removes it afterwards. */
 function workBeside(task) {
   const work = mkdtempSync(file(".new-"));
   try {
@@ -153,7 +154,7 @@ if (isForUsers) {
 } else {
   issue("broker", `/CN=${BROKER_NAME}`, [
     ...common,
-    // Brokers dial each other: each is a client of the others too.
+    // Brokers connect to each other, so each is also a client.
     "extendedKeyUsage=serverAuth,clientAuth",
     `subjectAltName=${names.join(",")}`,
   ]);

@@ -1,4 +1,4 @@
-# The same as prometheus.yml for brokers that compose.tls.yml encrypts; compose.metrics.tls.yml runs it.
+# Like prometheus.yml, but for brokers with compose.tls.yml. Used by compose.metrics.tls.yml.
 global:
   scrape_interval: 10s
   evaluation_interval: 10s

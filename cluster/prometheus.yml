@@ -1,4 +1,4 @@
-# Prometheus for the brokers of docker-compose.yml; compose.metrics.yml runs it.
+# Scrapes the brokers of docker-compose.yml. Used by compose.metrics.yml.
 global:
   scrape_interval: 10s
   evaluation_interval: 10s

@@ -1,45 +1,47 @@
-# docs/operations/kubernetes.md explains these. NAME is the release's name, with "-stratalog" after it unless it has that word.
+# docs/operations/kubernetes.md explains these values. In the comments, NAME is the release's name,
+# followed by "-stratalog" unless it already contains that word.
 
-# Brokers, numbered from 1. Lowering it decommissions the highest ones before their pods go.
+# The number of brokers. Their ids start at 1. If you lower it, the brokers with the highest ids are
+# decommissioned before their pods are removed.
 replicas: 3
 
 image:
-  # Required: no image is published. Build cluster/Dockerfile and push it to a registry of yours.
+  # Required, because no image is published. Build cluster/Dockerfile and push it to your registry.
   repository: ""
-  # Empty: the chart's appVersion.
+  # Defaults to the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
-  # Names of Secrets.
+  # Names of image pull Secrets.
   pullSecrets: []
 
 # Kubernetes does not let an upgrade change these.
 storage:
   size: 100Gi
-  # Empty: the cluster's default class.
+  # Defaults to the cluster's default storage class.
   className: ""
 
-# A limit of the processor would hold up heartbeats and syncs along with everything else.
+# There is no CPU limit, because throttling would also delay heartbeats and fsyncs.
 resources:
   requests: { cpu: 1, memory: 1Gi }
   limits: { memory: 4Gi }
 
 tls:
-  # false: nothing is encrypted, and whoever reaches the peer port can join as a broker.
+  # If false, nothing is encrypted, and anyone who can reach the peer port can join as a broker.
   enabled: true
-  # A Secret with tls.crt, tls.key and ca.crt. Empty: NAME-tls.
+  # A Secret with tls.crt, tls.key and ca.crt. Defaults to NAME-tls.
   secretName: ""
-  # Whether clients may (optional) or must (required) show a certificate of ca.crt.
+  # Whether clients may (optional) or must (required) present a certificate signed by ca.crt.
   clientAuth: none
 
 admin:
-  # false: the cluster begins without users, open to all who reach it.
+  # If false, the cluster starts without users, and anyone who can reach it can do everything.
   enabled: true
   name: admin
-  # A Secret with the key "password". Empty: NAME-admin.
+  # A Secret with the key "password". Defaults to NAME-admin.
   secretName: ""
 
 kafka:
-  # Opens the ports for Kafka's clients.
+  # Opens the ports for Kafka clients.
   enabled: true
 
 # Access from outside of Kubernetes, through one Service for each broker.
@@ -47,53 +49,57 @@ external:
   enabled: false
   # NodePort or LoadBalancer.
   type: NodePort
-  # The host that clients are told; {id} stands for the broker's id. Empty, with NodePort: the address of the broker's node.
+  # The host that clients are told to connect to; {id} stands for the broker's id. With NodePort, it
+  # defaults to the address of the broker's node.
   host: ""
-  # With NodePort, a broker has these ports plus its id.
+  # With NodePort, a broker's ports are these numbers plus its id.
   basePort: 30100
   kafkaBasePort: 30200
-  # Of each Service; {id} stands for the broker's id.
+  # Annotations for each Service; {id} stands for the broker's id.
   annotations: {}
-  # With LoadBalancer, the networks that may connect. Empty: all.
+  # With LoadBalancer, the networks that may connect. If empty, all may.
   sourceRanges: []
 
+# Tiered storage.
 archive:
-  # s3://bucket/prefix. Empty: no archive.
+  # s3://bucket/prefix. If empty, tiered storage is off.
   url: ""
-  # Empty: Amazon's.
+  # Defaults to Amazon S3.
   endpoint: ""
   region: ""
-  # Whether new topics are archived unless they say otherwise.
+  # Whether new topics use tiered storage by default.
   default: false
   # A Secret whose key "keys" has the lines AWS_ACCESS_KEY_ID=... and AWS_SECRET_ACCESS_KEY=...
   secretName: ""
-  # A Secret with the ca.crt of the endpoint. Empty: the system's authorities.
+  # A Secret with the endpoint's ca.crt. Defaults to the system's CA certificates.
   caSecretName: ""
 
 serviceMonitor:
   enabled: false
   interval: 30s
   labels: {}
-  # A Secret whose key "token" is of a user that may describe the cluster. Required with admin.enabled.
+  # A Secret whose key "token" holds the token of a user that may describe the cluster. Required
+  # with admin.enabled.
   tokenSecretName: ""
 
-# The Job that decommissions brokers before their pods go.
+# The Job that decommissions brokers before their pods are removed.
 resizeHook:
   enabled: true
 
 placement:
   # required: a node runs at most one broker. preferred: brokers share a node when they have to.
   nodes: required
-  # required: a broker waits rather than making zones uneven; its nodes must have zones.
+  # required: a pod stays pending rather than make the zones uneven, and nodes must have zone labels.
+  # preferred: pods are spread over zones where possible.
   zones: preferred
 
-# Further settings of the brokers, by their dotted names: `retention.ms: 604800000`.
+# Further broker settings, by their dotted names, such as `retention.ms: 604800000`.
 config: {}
 
 clusterDomain: cluster.local
-# How long DNS may answer with the old address of a pod. No pod is ready sooner.
+# How long DNS may return the old address of a pod. No pod is ready sooner.
 dnsCacheSeconds: 30
-# An existing account. Empty: the namespace's default one. Its token is not mounted.
+# An existing service account. Defaults to the namespace's default account. Its token is not mounted.
 serviceAccountName: ""
 priorityClassName: ""
 nodeSelector: {}

@@ -59,7 +59,7 @@ describe("the health check", () => {
   it("is done with 0 beside a broker that is ready, and says why it is not", async () => {
     const [port = 0] = await freePorts(1);
     const settings = { "listeners.http.port": port };
-    expect(await check(settings)).toMatch(/^1 no answer from port \d+: .*ECONNREFUSED/);
+    expect(await check(settings)).toMatch(/^1 no response from port \d+: .*ECONNREFUSED/);
     await using _ = await startTestCluster({ settings });
     expect(await check(settings, "/readyz")).toBe('0 {"ready":true,"reasons":[]}');
   });

@@ -38,7 +38,7 @@ securityContext:
 {{- toJson $secrets -}}
 {{- end }}
 
-{{/* Whole folders: a file that is mounted by subPath never gets a Secret's new content. */}}
+{{/* Mounts whole folders, because a file mounted with subPath is not updated when its Secret changes. */}}
 {{- define "stratalog.secretMounts" -}}
 {{- range $volume, $_ := . -}}
 - { name: {{ $volume }}, mountPath: /etc/stratalog/{{ $volume }}, readOnly: true }

@@ -55,11 +55,11 @@ listeners.{{ $name }}.tls.cert.file: /etc/stratalog/tls/tls.crt
 listeners.{{ $name }}.tls.key.file: /etc/stratalog/tls/tls.key
 {{- if eq $name "peer" }}
 listeners.peer.tls.ca.file: /etc/stratalog/tls/ca.crt
-{{- /* The authority may sign for the whole Kubernetes cluster. Only this certificate is a broker's. */}}
+{{- /* The CA may sign for the whole Kubernetes cluster, so only this name identifies a broker. */}}
 listeners.peer.tls.broker.names: "*.{{ include "stratalog.domain" $ }}"
 {{- else if ne $.Values.tls.clientAuth "none" }}
 listeners.{{ $name }}.tls.ca.file: /etc/stratalog/tls/ca.crt
-{{- /* The kubelet's probes show no certificate. */}}
+{{- /* The kubelet's probes present no certificate. */}}
 listeners.{{ $name }}.tls.client.auth: {{ ternary "optional" $.Values.tls.clientAuth (eq $name "http") }}
 {{- end }}
 {{- end }}
@@ -94,7 +94,7 @@ remote.storage.ca.file: /etc/stratalog/archive-ca/ca.crt
 {{- define "stratalog.settings" -}}
 {{- $own := include "stratalog.ownSettings" . | fromYaml -}}
 {{- with $own.Error }}{{ fail . }}{{ end -}}
-{{- /* The hosts are free, so that "::" can be bound where pods have IPv6. */ -}}
+{{- /* Users may override the hosts, so that "::" can be bound where pods have IPv6. */ -}}
 {{- range $key, $_ := .Values.config -}}
   {{- $isOwn := or (hasKey $own $key) (has $key (list "node.id" "machine" "rack" "rejoin.key")) -}}
   {{- if and $isOwn (ne (toString (get $own $key)) "0.0.0.0") -}}

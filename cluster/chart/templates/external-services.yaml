@@ -15,14 +15,15 @@ metadata:
   annotations: {{ toJson $external.annotations | replace "{id}" (toString $id) }}
 spec:
   type: {{ $external.type }}
-  # A broker can lead before it is ready, and until it has stopped.
+  # A broker may lead partitions before it is ready and while it stops, so it must stay reachable.
   publishNotReadyAddresses: true
   {{- if eq $external.type "LoadBalancer" }}
   {{- with $external.sourceRanges }}
   loadBalancerSourceRanges: {{ toJson . }}
   {{- end }}
   {{- end }}
-  # Local keeps the addresses of clients, by which brokers limit connections. A host of your own may lead to any node.
+  # Local preserves client addresses, which brokers use to limit connections. It does not suit a
+  # custom host, which may point to any node.
   externalTrafficPolicy: {{ ternary "Cluster" "Local" (and (eq $external.type "NodePort") (not (empty $external.host))) }}
   selector:
     {{- include "stratalog.brokers" $ | nindent 4 }}

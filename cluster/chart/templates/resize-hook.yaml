@@ -3,11 +3,11 @@
 {{- $secrets := include "stratalog.secrets" . | fromJson }}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- /*
-An upgrade that changes no size must not need a running cluster: it may be the one that mends it. `helm template` sees no
-StatefulSet, and a rollback uses the hooks of an earlier revision, so both always have the hook.
+An upgrade that keeps the size must work without a running cluster, because it may be the fix for a broken one.
+`helm template` sees no StatefulSet, and a rollback uses the hooks of an earlier revision, so both always include the hook.
 */}}
 {{- $mayShrink := or (not $live) (gt (dig "spec" "replicas" 0 $live | int) (int .Values.replicas)) }}
-{{- /* A Job that is left over shows a shrink that Helm gave up. The cluster goes on with it until it is told otherwise. */}}
+{{- /* A leftover Job means that Helm gave up on a shrink, which the cluster continues until it is cancelled. */}}
 {{- $isDue := or $mayShrink (not (empty (lookup "batch/v1" "Job" .Release.Namespace (print $name "-resize")))) }}
 apiVersion: batch/v1
 kind: Job

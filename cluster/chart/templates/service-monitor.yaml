@@ -7,7 +7,7 @@ metadata:
   namespace: {{ $.Release.Namespace | quote }}
   labels: {{- merge (include "stratalog.labels" $ | fromYaml) .labels | toYaml | nindent 4 }}
 spec:
-  # Gives job="stratalog", which the alarms of cluster/alerts.yml ask for.
+  # Sets job="stratalog", which the rules in cluster/alerts.yml expect.
   jobLabel: app.kubernetes.io/name
   selector:
     matchLabels: {{- include "stratalog.brokers" $ | nindent 6 }}

@@ -1,6 +1,7 @@
 {{- $name := include "stratalog.name" . }}
 {{- $ports := include "stratalog.listeners" . | fromJson }}
-# The names of the pods. Brokers need each other to become ready, and a stopping one hands its leaderships over.
+# Gives each pod its DNS name, even while it is not ready: brokers need each other to become ready,
+# and a stopping broker has to hand its partitions over.
 apiVersion: v1
 kind: Service
 metadata:
@@ -17,7 +18,7 @@ spec:
     - { name: peer, port: {{ $ports.peer }} }
     - { name: http, port: {{ $ports.http }} }
 ---
-# Where clients begin. They then connect to each broker by its own name.
+# The address that clients connect to first. They then connect to each broker by its own name.
 apiVersion: v1
 kind: Service
 metadata:

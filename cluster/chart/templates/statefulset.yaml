@@ -14,9 +14,9 @@ spec:
   serviceName: {{ $name }}-brokers
   replicas: {{ .Values.replicas }}
   ordinals: { start: 1 }
-  # No broker of a new cluster is ready before all seeds run.
+  # No broker of a new cluster becomes ready until all seeds are running.
   podManagementPolicy: Parallel
-  # A pod that was scaled away without a decommission still has records that count.
+  # A pod that was scaled away without a decommission still holds records that the cluster needs.
   persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
   selector:
     matchLabels: {{- include "stratalog.brokers" . | nindent 6 }}
@@ -81,11 +81,12 @@ spec:
             failureThreshold: 6
           readinessProbe:
             httpGet: { path: "/readyz?replicas=caught-up", port: http, scheme: {{ $scheme }} }
-            # A new pod has a new address. The next broker must not hand it leaderships while a client is told the old one.
+            # A new pod has a new address. The next broker must not hand partitions over to it
+            # while DNS still gives clients the old address.
             initialDelaySeconds: {{ .Values.dnsCacheSeconds }}
             periodSeconds: 2
             timeoutSeconds: 5
-          # Time for the Services to stop sending new clients here.
+          # Gives the Services time to stop sending new clients here.
           lifecycle:
             preStop: { sleep: { seconds: 3 } }
           resources: {{ toJson .Values.resources }}
