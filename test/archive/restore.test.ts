@@ -160,8 +160,8 @@ test("a cluster comes back from its archive: beside itself, for good, and once m
   );
   const { stdout, stderr } = await restore(second!, "--json", "--execute");
   const { formerClusterId, clusterId, partitions } = JSON.parse(stdout);
-  expect(stderr).toContain("come back empty: last, scratch");
-  expect(stderr).toContain("may be torn");
+  expect(stderr).toContain("are restored empty: last, scratch");
+  expect(stderr).toContain("may be incomplete");
   const downloaded = partitions.filter((one) => one.downloadBytes > 0).map((one) => one.topic);
   expect(downloaded).toEqual(["carts", "payments", "prices"]);
   {

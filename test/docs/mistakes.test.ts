@@ -107,7 +107,7 @@ const MISTAKES: readonly (() => Mistake)[] = [
     what: "addresses with a blank between them",
     args: ["profile", "add", "local", "--brokers", "a:1 b:2"],
     code: 2,
-    says: /"a:1 b:2" is no host:port; write commas between several/,
+    says: /"a:1 b:2" is not a host:port address\. Separate several addresses with commas/,
     asks: false,
   }),
   () => ({
@@ -120,7 +120,7 @@ const MISTAKES: readonly (() => Mistake)[] = [
     what: "more partitions than a topic may have",
     args: ["topic", "create", "a", "-p", "20000"],
     code: 2,
-    says: /whole number from 1 to 2000/,
+    says: /integer from 1 to 2000/,
   }),
   () => ({
     what: "a topic that is there",
@@ -203,7 +203,7 @@ const MISTAKES: readonly (() => Mistake)[] = [
     what: "a number of brokers that cannot be",
     args: ["dev", "--brokers", "0"],
     code: 2,
-    says: /whole number from 1 to 9/,
+    says: /integer from 1 to 9/,
     asks: false,
   }),
 ];

@@ -49,7 +49,7 @@ describe("strata dev", () => {
 
     dev.child.kill("SIGINT");
     expect((await dev.finished).code).toBe(0);
-    expect(dev.stderr).toContain("Broker 2 was started by hand and runs on");
+    expect(dev.stderr).toContain("Broker 2 was started by hand and is still running");
     byHand.child.kill("SIGINT");
     expect((await byHand.finished).code).toBe(0);
   });

@@ -52,7 +52,7 @@ describe("strata dev", () => {
     expect(pids).toHaveLength(3);
     const second = await strata(["dev", "--data", folder]);
     expect(second.code).toBe(0);
-    expect(second.stderr).toContain("A cluster runs over");
+    expect(second.stderr).toContain("A cluster is running in");
     expect(brokerPids(second)).toEqual(pids);
     const tour = await strata(["dev", "--data", folder, "--tour", "--exit"]);
     expect(tour.code).toBe(1);
@@ -103,7 +103,7 @@ describe.skipIf(!runs)("the tour with --events", () => {
     const events = join(data!, "repo-history", "kafkajs.jsonl");
     const flags = ["--data", folder, "--tour", "--exit", "--events", events];
     const { code, stdout, stderr } = await strata(["dev", ...flags]);
-    expect(stdout, stderr).toMatch(/All \d+ comparisons held/);
+    expect(stdout, stderr).toMatch(/All \d+ checks passed/);
     expect(code).toBe(0);
     const trees = (await readdir(folder)).filter((name) => name.startsWith("tree-at-"));
     expect(trees).toHaveLength(4);

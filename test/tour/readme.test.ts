@@ -30,7 +30,7 @@ describe("npm start", () => {
     const data = join(reader.folder, "tour");
     const run = new RunningProgram("npm", ["start", "--", "--exit", "--data", data]);
     const { code, stdout } = await run.finished;
-    expect(stdout).toMatch(/All \d+ comparisons held/);
+    expect(stdout).toMatch(/All \d+ checks passed/);
     expect(code).toBe(0);
     expect(await readdir(data)).toContainEqual(expect.stringMatching(/^tree-at-/));
   });

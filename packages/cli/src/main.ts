@@ -12,7 +12,8 @@ const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 const FORCED_MS = 2_000;
 /** As a name, a token would be printed, logged and stored. */
 const TOKEN_AS_ARGUMENT =
-  "error: no argument takes a token: log in by --token-file FILE or STRATALOG_TOKEN, and revoke by the id that `strata token list` shows";
+  "error: do not pass a token as an argument: authenticate with --token-file FILE or " +
+  "STRATALOG_TOKEN, and revoke a token by the id that `strata token list` shows";
 
 /** Runs one command line and resolves to its exit code. */
 export async function main(args: readonly string[]): Promise<number> {

@@ -29,25 +29,25 @@ const VERSION = "0.4.0";
 
 const AFTER_HELP = `
 Examples:
-  strata dev                                    a cluster on this machine, until Ctrl-C
+  strata dev                                    run a local cluster until Ctrl-C
   strata topic create orders --partitions 12
   echo hello | strata produce orders
   strata consume orders --from start
 
-Data goes to standard output, messages go to standard error. --brokers or
---profile selects the cluster; the default is the profile in use, else the cluster
-that \`strata dev\` runs over .stratalog in this directory or a parent, else
-127.0.0.1:9105.
+Data goes to standard output, and messages go to standard error.
 
-Every flag has an environment variable: STRATA, the command and the flag, as in
-STRATA_TOPIC_CREATE_PARTITIONS. Connection flags have one for all commands:
-STRATALOG_BROKERS, STRATALOG_PROFILE, STRATALOG_TLS, STRATALOG_TLS_CA and so on.
-STRATALOG_USER with STRATALOG_PASSWORD, or STRATALOG_TOKEN, logs in.
-The variable of a repeatable flag has one value a line.
+Select a cluster with --brokers or --profile. Without them, strata uses the default profile, then a
+running "strata dev" cluster in .stratalog in this directory or a parent, then 127.0.0.1:9105.
 
-Exit codes: 0 done, 1 failed, 2 wrong command line, 3 not found, 4 no broker
-answered, 5 not logged in or not allowed, 6 exists or in use, 10 not healthy,
-130 interrupted.`;
+You can set any flag with an environment variable made of STRATA, the command and the flag, such as
+STRATA_TOPIC_CREATE_PARTITIONS. For a repeatable flag, put one value on each line. Connection flags
+have one variable for all commands: STRATALOG_BROKERS, STRATALOG_PROFILE, STRATALOG_TLS,
+STRATALOG_TLS_CA and so on. To authenticate, set STRATALOG_USER and STRATALOG_PASSWORD, or
+STRATALOG_TOKEN.
+
+Exit codes: 0 success, 1 failure, 2 invalid command line, 3 not found, 4 no broker responded, 5
+authentication failed or permission denied, 6 already exists or in use, 10 unhealthy, 130
+interrupted.`;
 
 /** The tree of commands. A command imports its code when it runs, so that help is quick. */
 export function createProgram(context: CliContext): Command {

@@ -100,7 +100,7 @@ it.skipIf(!isPossible)(
       read.set(protocol, await old.tell(`consume ${old.address} ${protocol} 50`));
 
     const plan =
-      /paid .* open +new[^]*compression.type=zstd[^]*starts anew[^]*deny User:guest Read on topic paid/;
+      /paid .* open +new[^]*compression.type=zstd[^]*retention restarts[^]*deny User:guest Read on topic paid/;
     await expectEnd(`plan * ${bySasl}`, 0, plan);
     await expectEnd(
       `plan live ${bySasl} --from-mechanism SCRAM-SHA-256`,
@@ -175,7 +175,7 @@ it.skipIf(!isPossible)(
     }
     await old.tell("narrow");
     await eventually("the right is gone", async () => {
-      return (await strata(`plan live ${bySasl}`).ended).text.includes("are hidden too");
+      return (await strata(`plan live ${bySasl}`).ended).text.includes("are also hidden");
     });
     await expectEnd(`finish live ${bySasl}`, 0, /hides its ACLs, and therefore also any groups/);
     const { config } = await admin.describeTopic("codecs");

@@ -112,7 +112,7 @@ it("plan, run and finish move a topic with its offsets, settings and group", asy
   const plan = await strata("import kafka plan *");
   expect(plan.stdout).toContain("1 topic, 3 partitions");
   expect(plan.stdout).toMatch(/orders +3 +16 .* delete +recent +new/);
-  expect(plan.stdout).toMatch(/compression.type=lz4: no effect[^]*starts anew[^]*billing/);
+  expect(plan.stdout).toMatch(/compression.type=lz4: no effect[^]*retention restarts[^]*billing/);
   expect(await log.admin().listTopics()).toEqual([]);
 
   expect((await strata("import kafka run --topics ord*")).stdout).toContain("of 1 topic");
@@ -132,7 +132,7 @@ it("plan, run and finish move a topic with its offsets, settings and group", asy
   expect((await producer.send({ topic, partition: 0, value: "new" })).offset).toBe(23n);
 
   await log.admin().commitOffsets("billing", [{ topic, partition: 0, offset: 24n }]);
-  expect((await strata("import kafka finish orders")).stderr).toContain("was open already");
+  expect((await strata("import kafka finish orders")).stderr).toContain("was already open");
   expect((await log.admin().describeGroup("billing")).offsets).toMatchObject([{ offset: 24n }]);
   expect(await strata("import kafka run orders")).toMatchObject({ code: 6 });
   expect(await strata("import kafka plan orders")).toMatchObject({ code: 6 });

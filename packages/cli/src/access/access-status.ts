@@ -9,8 +9,8 @@ import { unlessDenied } from "./unless-denied.ts";
 
 const MODES: Readonly<Record<AccessMode, string>> = {
   open: "mode open: every client may do everything",
-  report: "mode report: rights are checked and recorded, but not enforced",
-  enforce: "mode enforce: clients may do what they were granted",
+  report: "mode report: permissions are checked and recorded, but not enforced",
+  enforce: "mode enforce: clients need permission for what they do",
 };
 
 const TITLES = {
@@ -20,7 +20,8 @@ const TITLES = {
 };
 
 const OLDER_BROKERS =
-  "strata: refusals by brokers before 0.3.0 stay in this list after their right was granted";
+  "strata: brokers older than 0.3.0 keep listing a denied request after its permission is " +
+  "granted";
 
 /** Runs `strata access mode`. */
 export async function setMode(
@@ -41,7 +42,10 @@ export async function showAccess(options: FormatOptions, context: CliContext): P
     const lines = [MODES[own.mode], `you are ${who}`];
     const users = await unlessDenied(access.listUsers({ signal: context.signal }));
     if (users === undefined) {
-      return printResult(context, options, own, [...lines, "only administrators see refusals"]);
+      return printResult(context, options, own, [
+        ...lines,
+        "only administrators can see denied requests",
+      ]);
     }
     const activity = await access.describeActivity({ signal: context.signal });
     const byName = new Map(users.map((user) => [user.name, user]));
@@ -49,7 +53,10 @@ export async function showAccess(options: FormatOptions, context: CliContext): P
       (each) => !isGrantedSince(each, byName.get(each.user)),
     );
     if (own.mode === "report" && refusals.every(({ event }) => event !== "reported")) {
-      lines.push("mode enforce would refuse nothing that the brokers have seen since their start");
+      lines.push(
+        "mode enforce would refuse none of the requests that the brokers have seen since " +
+          "they started",
+      );
     }
     const json = { ...own, refusals, silentBrokers: activity.silentBrokers };
     printResult(context, options, json, [...lines, ...tablesOf(refusals)]);

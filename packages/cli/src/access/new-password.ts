@@ -34,8 +34,8 @@ export async function newPassword(
 async function askTwice(name: string): Promise<string> {
   const password = await askSecret(`New password of ${name}: `);
   if (password === "")
-    throw new CodedError("INVALID_REQUEST", "no password was typed at a terminal");
-  if (password === (await askSecret("The same again: "))) return password;
+    throw new CodedError("INVALID_REQUEST", "no password was entered at a terminal");
+  if (password === (await askSecret("Repeat the password: "))) return password;
   throw new CodedError("INVALID_REQUEST", "the two passwords differ; nothing was changed");
 }
 

@@ -24,11 +24,13 @@ it.each<[string, BufferEncoding]>([
 });
 
 it("an unusable file is refused without its path or content", async () => {
-  await expect(readSecret(saved("\n"), "--flag")).rejects.toThrow(/^the file of --flag is empty$/);
+  await expect(readSecret(saved("\n"), "--flag")).rejects.toThrow(
+    /^the file given to --flag is empty$/,
+  );
   await expect(readSecret(saved("a\nb"), "--flag")).rejects.toThrow("more than one line");
   await expect(readSecret(saved("päss", "latin1"), "--flag")).rejects.toThrow("not UTF-8");
   await expect(readSecret(join(folder, "s3cret"), "--flag")).rejects.toThrow(
-    /^the file of --flag does not exist$/,
+    /^the file given to --flag does not exist$/,
   );
 });
 

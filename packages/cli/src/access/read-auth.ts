@@ -34,7 +34,10 @@ export async function readAuth(
   const insecure = flags.authInsecure ?? profile.authInsecure ?? false;
   if (!isByToken(first)) return { ...(await readUser(sources)), insecure };
   if (isByPassword(first)) {
-    throw new CodedError("INVALID_CONFIG", "log in with a user or with a token, not with both");
+    throw new CodedError(
+      "INVALID_CONFIG",
+      "authenticate with a user or with a token, not with both",
+    );
   }
   const { token = "", tokenFile } = first;
   if (tokenFile === undefined) return { token, insecure };
@@ -49,8 +52,7 @@ async function readUser(
 ): Promise<{ readonly user: string; readonly password: string }> {
   const user = sources.find((source) => source.user !== undefined)?.user;
   if (user === undefined) {
-    const message =
-      "a password to log in with needs --user; one to set goes in --new-password-file";
+    const message = "a password needs --user; to set a new password, use --new-password-file";
     throw new CodedError("INVALID_CONFIG", message);
   }
   // A password that stands beside another user's name is not this user's.

@@ -94,7 +94,7 @@ export async function runRevoke(
     context,
     options,
     { user, revoked },
-    lines.length > 0 ? lines : [`${user} had no rights`],
+    lines.length > 0 ? lines : [`${user} had no permissions`],
   );
   if (revoked.some(({ wasGranted }) => !wasGranted)) context.setExitCode(EXIT.notFound);
 }
@@ -118,7 +118,7 @@ export async function runCheck(
     : `no: ${user} ${isEnabled ? `lacks ${grantText(need)}` : "is disabled"}`;
   printResult(context, options, { user, isEnabled, isAllowed, allowedBy, mode }, [line]);
   if (isAllowed) return;
-  if (mode !== "enforce") context.output.note(`strata: mode ${mode} does not enforce rights`);
+  if (mode !== "enforce") context.output.note(`strata: mode ${mode} does not enforce permissions`);
   context.setExitCode(EXIT.denied);
 }
 

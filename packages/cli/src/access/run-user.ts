@@ -39,10 +39,11 @@ export async function createUser(
   await storePassword(options, context, {
     name,
     store: (access, password) => access.createUser({ name, password }, { signal: context.signal }),
-    doneText: `created ${name}, without rights`,
+    doneText: `created ${name}, without permissions`,
   });
   const hint = commonNameHint(name);
-  if (hint !== undefined) context.output.note(`No certificate logs in under this name: ${hint}`);
+  if (hint !== undefined)
+    context.output.note(`No certificate can authenticate under this name: ${hint}`);
 }
 
 /** Runs `strata user passwd`. */
@@ -111,7 +112,7 @@ export async function describeUser(
   printResult(context, options, user, [
     `${user.name}: ${stateOf(user)}, ${password}, ${formatCounted(tokens.length, "token")}`,
     `own quota: ${quotaText(quota)}`,
-    grants.length > 0 ? "rights:" : "rights: none",
+    grants.length > 0 ? "rights:" : "permissions: none",
     ...grants.map((grant) => `  ${grantText(grant)}`),
   ]);
 }

@@ -13,7 +13,7 @@ const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
  */
 export async function readSecret(path: string, flag: string): Promise<string> {
   const refuse = (problem: string): never => {
-    throw new CodedError("INVALID_CONFIG", `the file of ${flag} ${problem}`);
+    throw new CodedError("INVALID_CONFIG", `the file given to ${flag} ${problem}`);
   };
   const bytes = await readFile(path).catch(({ code }: NodeJS.ErrnoException) =>
     refuse(code === "ENOENT" ? "does not exist" : `cannot be read: ${code}`),

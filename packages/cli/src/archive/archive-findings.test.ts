@@ -48,7 +48,7 @@ it("a broker without a store holds up no rolling restart, until a topic is archi
 it("a slow store and paused uploads are warnings", () => {
   expect(findings([store(1, { answerMs: 4_000 })], { isPaused: true })).toEqual({
     problems: [],
-    warnings: [expect.stringContaining("slow, 4.0 s"), expect.stringContaining("t0 are paused")],
+    warnings: [expect.stringContaining("waited 4.0 s"), expect.stringContaining("t0 are paused")],
   });
 });
 

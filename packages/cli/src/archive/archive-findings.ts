@@ -49,7 +49,10 @@ export function archiveFindings(
 
 function slowLine(slow: readonly BrokerStore[]): string {
   const time = formatDuration(Math.max(...slow.map(({ answerMs }) => answerMs)));
-  return `the archive is slow, ${time} for an answer to ${brokersText(slow)}: check the store and the network`;
+  return (
+    `the archive is slow: ${brokersText(slow)} waited ${time} for a response; check the ` +
+    "store and the network"
+  );
 }
 
 function troubleLines(partitions: readonly NamedArchive[]): readonly string[] {
@@ -57,14 +60,14 @@ function troubleLines(partitions: readonly NamedArchive[]): readonly string[] {
   const lines = groups.slice(0, TROUBLES_MAX).map(([why, some]) => {
     const isOfObject = /the archive has no object|the archive's object/.test(why);
     const advice = isOfObject
-      ? `; \`strata archive verify ${some[0]?.topic} --deep\` tells what to do`
+      ? `; \`strata archive verify ${some[0]?.topic} --deep\` shows what to do`
       : "";
     return `${namesOf(some)}: ${why}${advice}`;
   });
   const rest = groups.slice(TROUBLES_MAX).flatMap(([, some]) => some);
   return rest.length === 0
     ? lines
-    : [...lines, `also in trouble: ${namesOf(rest)}; \`strata topic describe\` tells why`];
+    : [...lines, `also affected: ${namesOf(rest)}; \`strata topic describe\` shows why`];
 }
 
 function overdueLines(
@@ -77,7 +80,8 @@ function overdueLines(
   const advice =
     isExplained || overdue.every(({ trouble }) => trouble !== undefined)
       ? "they stay on the disks"
-      : "the store takes less than the producers send, or `strata transaction list` shows what holds them";
+      : "the store is slower than the producers, or an open transaction blocks the uploads " +
+        "(see `strata transaction list`)";
   const waiting = `${formatBytes(pendingBytes)} wait, for up to ${formatSpan(pendingMs)}`;
   return [`uploads of ${namesOf(overdue)} are overdue: ${waiting}; ${advice}`];
 }

@@ -58,8 +58,9 @@ export function endingNotice(topic: string, partitions: readonly PartitionArchiv
   }
   const count = partitions.reduce((sum, each) => sum + each.endOffset - each.startOffset, 0n);
   return (
-    `Turning the archive off deletes the ${count.toLocaleString("en-US")} archived offsets of ` +
-    `${topic}${size} for good, from the disks too.\nOnly what is not archived yet stays.`
+    `Turning the archive off deletes the ${count.toLocaleString("en-US")} archived offsets ` +
+    `of ${topic}${size} permanently, including their local copies.\nOnly what is not ` +
+    "archived yet stays."
   );
 }
 
@@ -73,18 +74,19 @@ export function remedyLines(
   const { topic, partition } = first;
   const ofRecords = faults.filter(({ isMark }) => !isMark);
   const [from, end] = [ofRecords[0]?.fromOffset, ofRecords.at(-1)?.endOffset];
-  const lines = ["Put the objects back, if the store keeps versions or has a copy."];
+  const lines = ["If the store is versioned or has a copy, put the objects back."];
   if (ofRecords.length < faults.length) {
     lines.push(
-      "Only a restore needs the mark. Delete a damaged one; the next leader writes it again,",
-      "for example after `strata cluster drain` of the present one.",
+      "The mark is needed only for a restore. Delete a damaged mark, and the next leader " +
+        "rewrites it,",
+      "for example after you run `strata cluster drain` on the current leader.",
     );
   }
   if (from === undefined || end === undefined) return lines;
   if (archive?.isWhole === true) {
     return [
       ...lines,
-      "Or upload the topic anew; the disks have all its records:",
+      "Or upload the topic again, because the disks still have all its records:",
       `  strata topic alter ${topic} --set ${ENABLE}=false --set remote.log.delete.on.disable=true`,
       `  strata topic alter ${topic} --set ${ENABLE}=true --reset remote.log.delete.on.disable`,
     ];
@@ -95,7 +97,7 @@ export function remedyLines(
   }
   return [
     ...lines,
-    `Or give up ALL records of the partition below offset ${end}, so that readers get past:`,
+    `Or give up ALL records of the partition below offset ${end}, so that readers can continue:`,
     `  strata topic delete-records ${topic} --partition ${partition} --before ${end} --yes`,
   ];
 }

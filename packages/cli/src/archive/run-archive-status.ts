@@ -12,7 +12,8 @@ import { formatCounted, formatDuration } from "../output/figures.ts";
 import { archiveFindings } from "./archive-findings.ts";
 import { FIGURE_HEADINGS, figureCells, partitionFacts } from "./archive-text.ts";
 
-export const NO_TOPICS = "no topic is archived; remote.storage.enable=true archives one";
+export const NO_TOPICS =
+  "no topic is archived; set remote.storage.enable=true on a topic to archive it";
 
 /** Runs `strata archive status` and resolves to its exit code. */
 export async function runArchiveStatus(
@@ -26,7 +27,7 @@ export async function runArchiveStatus(
   );
   const [first] = described.topics;
   if (topic !== undefined && first === undefined) {
-    const message = `topic ${topic} has no archive; remote.storage.enable=true gives it one`;
+    const message = `topic ${topic} has no archive; set remote.storage.enable=true to archive it`;
     throw new CodedError("INVALID_REQUEST", message);
   }
   const found = archiveFindings(described);
@@ -35,7 +36,10 @@ export async function runArchiveStatus(
   const hasStore = described.brokers.some(({ url }) => url !== undefined);
   if (options.output === "json" || hasStore || first !== undefined) {
     await printFacts(context, options, { json, ...brokerTable(described) });
-  } else output.line("the cluster has no archive; remote.storage.url on every broker gives it one");
+  } else
+    output.line(
+      "the cluster has no archive; set remote.storage.url on every broker to enable tiered storage",
+    );
   if (options.output === "table") {
     if (first !== undefined) {
       output.line("");

@@ -3,13 +3,13 @@ import { expect, it } from "vitest";
 import { diskFailure } from "./disk-failure.ts";
 
 it.each([
-  [new Error("dataSync /d/meta.json: EIO"), "the disk fails"],
-  [new Error("write /d/wal/1.wal: ENOSPC"), "make room"],
+  [new Error("dataSync /d/meta.json: EIO"), "the disk is failing"],
+  [new Error("write /d/wal/1.wal: ENOSPC"), "free some space"],
   [
     new CodedError("DIRECTORY_UNUSABLE", "cannot open /d/kv", {
       cause: new Error("IO error: /d/kv/LOG: No space left on device"),
     }),
-    "make room",
+    "free some space",
   ],
 ])("says what to do about %s", (error, advice) => {
   const { code, message } = diskFailure(error) ?? {};

@@ -4,11 +4,11 @@ import { CodedError } from "@stratalog/base";
 const ADVICE: readonly (readonly [RegExp, string])[] = [
   [
     /\b(?:ENOSPC|EDQUOT)\b|No space left on device|quota exceeded/,
-    "the disk is full: make room on it, then start the broker again",
+    "the disk is full: free some space, then start the broker again",
   ],
   [
     /\bEIO\b|Input\/output error/,
-    "the disk fails: the system's log says more; replace it, or start the broker again",
+    "the disk is failing: check the system log, then replace the disk or start the broker again",
   ],
 ];
 

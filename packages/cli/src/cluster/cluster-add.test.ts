@@ -33,7 +33,7 @@ describe("the settings of a new broker", () => {
   });
 
   it.each([
-    [1, "log-4", "there is a broker 1: take 3"],
+    [1, "log-4", "broker 1 already exists: use id 3"],
     [4, "localhost", "could not reach each other"],
   ])("are refused for %i on %s", (id, host, why) => {
     expect(() => newBrokerSettings(clusterOn("log-1"), { id, host })).toThrow(why);

@@ -18,16 +18,16 @@ export async function runAdd(id: number, options: AddOptions, context: CliContex
   if (options.output === "json") output.line(JSON.stringify(settings, undefined, 2));
   else output.line(`# Broker ${id} of cluster ${cluster.clusterId}\n${settingsYaml(settings)}`);
   if (!isLoopback(options.host)) {
-    output.note("Add the settings that the other brokers share, those for TLS among them.");
+    output.note("Add the settings that the other brokers share, including those for TLS.");
   }
   if (cluster.removedBrokers?.includes(id) === true) {
     output.note(
-      `Broker ${id} was decommissioned. It needs an empty data directory, and is refused if it ` +
-        "left below feature level 3.",
+      `Broker ${id} was decommissioned. It needs an empty data directory, and cannot rejoin ` +
+        "if it left below feature level 3.",
     );
   }
   if (options.rack === undefined && cluster.brokers.some(({ rack }) => rack !== "")) {
-    output.note("The other brokers have racks: --rack gives this one its own.");
+    output.note("The other brokers have racks. Use --rack to set one for this broker.");
   }
   output.note("Start the broker with this file: strata broker --config FILE");
 }
@@ -51,7 +51,8 @@ export function newBrokerSettings(
   );
   if (seeds.length === 0) {
     const message =
-      "this broker runs the first release, which does not tell its seeds: upgrade the cluster first";
+      "this broker runs the first release, which does not report its seeds: upgrade the " +
+      "cluster first";
     throw new CodedError("UNSUPPORTED_VERSION", message);
   }
   const apart = seeds.find((seed) => isLoopback(seed.host) !== isLoopback(host));
@@ -92,7 +93,9 @@ function checkUnused(
   const members = brokers.map(({ brokerId }) => brokerId);
   if (!members.includes(id)) return;
   const free = Math.max(...members, ...removedBrokers) + 1;
-  const message = `there is a broker ${id}: take ${free}, or run \`strata cluster replace ${id}\` if its disk is gone`;
+  const message =
+    `broker ${id} already exists: use id ${free}, or run \`strata cluster replace ${id}\` ` +
+    "if its disk is lost";
   throw new CodedError("INVALID_REQUEST", message, { details: { isTaken: true } });
 }
 

@@ -48,7 +48,7 @@ function loadText(
 /** The end to wait for: the brokers are gone. "superseded": the decommission was cancelled. */
 function removal(admin: Admin, ids: readonly number[], call: ChangeCall): Goal {
   return {
-    text: `${brokerNames(ids)} left the cluster for good and may be switched off`,
+    text: `${brokerNames(ids)} left the cluster and can be shut down`,
     includes: ({ from, to }) => ids.some((id) => from.includes(id) || to.includes(id)),
     check: async () => {
       const { brokers } = await admin.describeCluster({ signal: call.signal });

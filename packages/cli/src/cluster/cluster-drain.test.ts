@@ -14,12 +14,12 @@ describe("strata cluster drain", () => {
     expect(drainText(drained)).toEqual([
       "broker 2 is drained until 2027-01-05T08:00:00.000Z: it leads nothing",
     ]);
-    expect(drainText({ ...drained, untilMs: undefined })[0]).toContain("return to it");
+    expect(drainText({ ...drained, untilMs: undefined })[0]).toContain("returns to it");
   });
 
   it("names what cannot move, and why", () => {
     const [first, why] = drainText({ ...drained, leaderCount: 4, stuckCount: 3, stuck: ["a/0"] });
     expect(first).toMatch(/still leads 4 partitions$/);
-    expect(why).toMatch(/^no other replica is in sync .*: a\/0 and 2 more$/);
+    expect(why).toMatch(/^no other in-sync replica .*: a\/0 and 2 more$/);
   });
 });

@@ -57,12 +57,12 @@ async function watch(
 export function drainText(drain: DrainDescription): readonly string[] {
   const { brokerId, untilMs, leaderCount, stuckCount, stuck } = drain;
   if (untilMs === undefined) {
-    return [`broker ${brokerId} is not drained; its leaderships return to it by themselves`];
+    return [`broker ${brokerId} is not drained; leadership returns to it automatically`];
   }
   const until = `broker ${brokerId} is drained until ${new Date(untilMs).toISOString()}`;
   if (leaderCount === 0) return [`${until}: it leads nothing`];
   const rest = stuckCount > stuck.length ? ` and ${stuckCount - stuck.length} more` : "";
-  const why = "no other replica is in sync on a broker that may lead";
+  const why = "no other in-sync replica is on a broker that can lead";
   return [
     `${until}, and still leads ${partitions(leaderCount)}`,
     ...(stuckCount === 0 ? [] : [`${why}: ${stuck.join(", ")}${rest}`]),

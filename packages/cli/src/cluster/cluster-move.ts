@@ -63,7 +63,9 @@ export function brokersAfter(
   const holds = (id: number): boolean => before.includes(id);
   if (to.every(holds) && !from.some(holds)) return before;
   if (from.every(holds) && !to.some(holds)) return before.map((id) => to[from.indexOf(id)] ?? id);
-  const message = `${topic}/${partition} is on ${brokerNames(before)}: --from takes some of these, --to others`;
+  const message =
+    `${topic}/${partition} is on ${brokerNames(before)}: --from must name some of these ` +
+    "brokers, and --to must name others";
   throw new CodedError("INVALID_REQUEST", message);
 }
 

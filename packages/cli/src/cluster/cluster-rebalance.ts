@@ -11,7 +11,7 @@ export async function beginRebalance(admin: Admin, call: ChangeCall): Promise<Ac
   const plan = async (): Promise<readonly Repair[]> =>
     (await admin.rebalance({ ...call, validateOnly: true })).repairs.filter(isBalancing);
   const goal: Goal = {
-    text: "no move would make the brokers more even",
+    text: "the brokers are already balanced; no move is needed",
     includes: isBalancing,
     check: async (left) => (left.length === 0 && (await plan()).length === 0 ? "done" : "pending"),
   };

@@ -93,7 +93,8 @@ function notesOf(report: RecoveryReport, isDryRun: boolean): readonly string[] {
   const { clusterId, survivingBrokers, lostBrokers, rebuiltTopics, logs } = report;
   if (!report.isNeeded) {
     return [
-      "no majority is lost, and nothing was changed: start the brokers, which repair the rest",
+      "no majority is lost, and nothing was changed: start the brokers, and they will " +
+        "repair the rest",
       ...(report.isArchiveUnseen ? ["the archive was not compared with the logs: add --from"] : []),
     ];
   }
@@ -104,7 +105,7 @@ function notesOf(report: RecoveryReport, isDryRun: boolean): readonly string[] {
       rebuiltTopics,
     ],
     [
-      "damaged copies, which `strata log export` reads as far as they hold",
+      "damaged copies, whose intact records `strata log export` can read",
       damaged.map(({ name }) => name),
     ],
     [
@@ -112,17 +113,17 @@ function notesOf(report: RecoveryReport, isDryRun: boolean): readonly string[] {
       logs.filter((log) => log.isSetAside).map(({ name }) => name),
     ],
     [
-      "the archive may have more of these, which stays there unused unless you add --from",
+      "the archive may have more records of these, which are not used unless you add --from",
       logs.filter((log) => log.mayHaveMoreInArchive).map(({ name }) => name),
     ],
     [
-      "archived records that no reader will find any more",
+      "archived records that will no longer be readable",
       logs.flatMap(({ name, leftInArchiveBelow: below }) =>
         below === undefined ? [] : `${name} below offset ${below}`,
       ),
     ],
     [`brokers of the new cluster ${clusterId}`, survivingBrokers],
-    ["brokers whose data directories can never take part again", lostBrokers],
+    ["brokers whose data directories can never rejoin", lostBrokers],
   ] as const;
   return [
     ...lists.flatMap(([what, names]) => (names.length > 0 ? `${what}: ${names.join(", ")}` : [])),

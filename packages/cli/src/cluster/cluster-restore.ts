@@ -13,7 +13,8 @@ import { useStore } from "./use-store.ts";
 
 /** What a plan says of a cluster that has had transactions. */
 export const TORN_TRANSACTIONS =
-  "the last transactions may be torn: check for commits that count in some partitions or groups only";
+  "the last transactions may be incomplete: check for commits that took effect in only some " +
+  "partitions or groups";
 
 /** Runs `strata cluster restore`. */
 export async function runRestore(
@@ -48,13 +49,13 @@ export async function runRestore(
 /** What is wrong with the part of a partition that the archive gives back. */
 export function faultsOf(name: string, range: ArchivedRange): readonly string[] {
   const { missingFromOffset: from, missingToOffset: to = 0, isInconsistent, isGuessed } = range;
-  const missing = `${name}: an object is missing, so offsets ${from} to ${to - 1} do not come back`;
+  const missing = `${name}: an object is missing, so offsets ${from} to ${to - 1} cannot be restored`;
   const inconsistent =
-    `${name} is compacted and its archive is incomplete: keys may be missing, or have values ` +
-    "that never held together";
+    `${name} is compacted and its archive is incomplete: keys may be missing, or have ` +
+    "values from different points in time";
   const guessed =
-    `${name}: its mark is lost or damaged, so its offsets follow from the names of the objects: ` +
-    "deleted records may come back";
+    `${name}: its mark is lost or damaged, so its offsets are derived from the object ` +
+    "names: deleted records may reappear";
   return [
     from !== undefined && missing,
     isInconsistent && inconsistent,
@@ -69,7 +70,7 @@ export function timeText(timeMs: number): string {
 function timeOf(text: string): number {
   const timeMs = parseTime(text, machineTime.clock.wallMs());
   if (timeMs !== undefined) return timeMs;
-  const message = `--metadata-at ${text} is no time: write it like -2h or 2027-01-05T08:00:00Z`;
+  const message = `--metadata-at ${text} is not a time: write it like -2h or 2027-01-05T08:00:00Z`;
   throw new CodedError("INVALID_REQUEST", message);
 }
 
@@ -79,19 +80,21 @@ function notesOf(report: RestoreReport): readonly string[] {
   const backupsMs = groups.flatMap(({ backupAtMs }) => backupAtMs ?? []);
   const withoutBackup = groups.filter(({ backupAtMs }) => backupAtMs === undefined);
   const notes = [
-    `topics, queues, users and rights of cluster ${formerClusterId} as of ${timeText(report.metadataAtMs)}`,
+    `topics, queues, users and permissions of cluster ${formerClusterId} as of ` +
+      `${timeText(report.metadataAtMs)}`,
     report.damagedBackups.length > 0 &&
-      `newer backups that are damaged, and left out: ${report.damagedBackups.join(", ")}`,
+      `newer backups that are damaged and were skipped: ${report.damagedBackups.join(", ")}`,
     backupsMs.length > 0 &&
       `offsets of groups as last changed by ${timeText(Math.max(...backupsMs))}: later records are read again`,
     withoutBackup.length > 0 &&
       `no backup, so their groups lose their offsets: ${withoutBackup.map(({ name }) => name).join(", ")}`,
-    emptyTopics.length > 0 && `not archived, so they come back empty: ${emptyTopics.join(", ")}`,
+    emptyTopics.length > 0 && `not archived, so they are restored empty: ${emptyTopics.join(", ")}`,
     ...partitions.flatMap((one) => faultsOf(`${one.topic}/${one.partition}`, one)),
     report.mayTearTransactions && TORN_TRANSACTIONS,
     report.isTakenOver
       ? `a take-over: the new cluster deletes objects of ${earlier}, which must never run again`
-      : `a rehearsal: the new cluster deletes no object of ${earlier} before \`strata cluster take-over\``,
+      : `a test restore: the new cluster deletes no object of ${earlier} until you run ` +
+        "`strata cluster take-over`",
     report.isExecuted
       ? `done: start broker ${brokerId} of the new cluster ${clusterId} with this archive and without seeds`
       : "nothing was changed: add --execute",

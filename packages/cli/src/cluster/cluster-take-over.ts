@@ -6,7 +6,7 @@ export async function takeOver(admin: Admin, call: ChangeCall): Promise<Accepted
   const clusterIds = await admin.takeOverArchive(call);
   const text =
     clusterIds.length === 0
-      ? "nothing to take over: this cluster is no rehearsal"
+      ? "nothing to take over: this cluster is not a test restore"
       : `this cluster may delete the objects of ${clusterIds.join(", ")}, which must never run again`;
   return { text, facts: { clusterIds } };
 }

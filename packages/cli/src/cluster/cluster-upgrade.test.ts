@@ -21,13 +21,19 @@ const text = (changes: Partial<UpgradeDescription>): string =>
 
 describe("strata cluster upgrade", () => {
   it("says until when there is a way back", () => {
-    expect(text({})).toMatch(/level 1; level 2 begins by itself in 5 h 0 min, at 2027-01-05T12:59/);
-    expect(text({})).toContain("can still be started");
+    expect(text({})).toMatch(
+      /level 1; level 2 begins automatically in 5 h 0 min, at 2027-01-05T12:59/,
+    );
+    expect(text({})).toContain("you can roll back");
   });
 
   it("names the level that the wait ends at", () => {
-    expect(text({ brokers: [broker(1, 3), broker(2, 3)] })).toContain("level 3 begins by itself");
-    expect(text({ brokers: [broker(1, 3), broker(2, 2)] })).toContain("level 2 begins by itself");
+    expect(text({ brokers: [broker(1, 3), broker(2, 3)] })).toContain(
+      "level 3 begins automatically",
+    );
+    expect(text({ brokers: [broker(1, 3), broker(2, 2)] })).toContain(
+      "level 2 begins automatically",
+    );
   });
 
   it("names the brokers that the next level waits for", () => {

@@ -44,7 +44,10 @@ export function upgradeText(upgrade: UpgradeDescription, nowMs: number): readonl
   const finish = "`strata cluster upgrade finish`";
   const level = `feature level ${featureLevel}`;
   const hold = isHeld
-    ? [`level ${next} is held: \`strata cluster upgrade resume\` lets it begin by itself again`]
+    ? [
+        `level ${next} is held: \`strata cluster upgrade resume\` lets it begin ` +
+          "automatically again",
+      ]
     : [];
   if (unready.length === brokers.length) {
     return [`${level}, the highest that the brokers support`, ...hold];
@@ -64,9 +67,9 @@ export function upgradeText(upgrade: UpgradeDescription, nowMs: number): readonl
     ];
   }
   return [
-    `${level}; level ${next} begins by itself in ${formatWait(risesAtMs - nowMs)}, at ` +
+    `${level}; level ${next} begins automatically in ${formatWait(risesAtMs - nowMs)}, at ` +
       new Date(risesAtMs).toISOString(),
-    `until then the release before can still be started; ${finish} begins it now`,
+    `until then you can roll back to the previous release; ${finish} begins it now`,
   ];
 }
 

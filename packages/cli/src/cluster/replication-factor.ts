@@ -31,6 +31,8 @@ export async function alterReplicationFactor(
     `the replication factor of ${topic} ${change} for ${formatCounted(partitions.length, "partition")}`,
   ];
   if (after < 3)
-    lines.push("with fewer than 3 replicas a partition stops while one of its brokers is away");
+    lines.push(
+      "with fewer than 3 replicas, a partition is unavailable while one of its brokers is down",
+    );
   return { text: lines.join("\n"), facts: { topic, before, after }, goal };
 }

@@ -30,7 +30,7 @@ interface ChangeEnd {
   readonly repairs: readonly Repair[];
 }
 
-const GOES_ON = "the cluster goes on with it; `strata cluster repairs` shows how far it is";
+const GOES_ON = "the change continues in the cluster; `strata cluster repairs` shows its progress";
 const ENDS = {
   done: { exitCode: EXIT.ok, text: undefined },
   "dry-run": { exitCode: EXIT.ok, text: "dry run: nothing was changed" },
@@ -38,7 +38,7 @@ const ENDS = {
   interrupted: { exitCode: EXIT.interrupted, text: GOES_ON },
   blocked: {
     exitCode: EXIT.unhealthy,
-    text: "the rest is blocked, and goes on by itself once the reason is gone:",
+    text: "the remaining moves are blocked, and resume automatically once the cause is fixed:",
   },
   superseded: {
     exitCode: EXIT.conflict,
@@ -63,7 +63,7 @@ export async function runChange(
       if (validateOnly) return { state: "dry-run", repairs: [] };
       if (goal === undefined) return { state: "done", repairs: [] };
       if (!options.wait) return { state: "started", repairs: [] };
-      output.note("Ctrl-C ends the waiting, not the work.");
+      output.note("Ctrl-C stops waiting, but the change continues.");
       return awaitGoal(goal, { ...machineTime, admin, output, signal });
     };
     const { state, repairs } = await finish();

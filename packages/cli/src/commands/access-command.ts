@@ -15,27 +15,38 @@ type Thing = Omit<Required<UserGrant>, "right">;
 
 /** The flags of `grant` and `revoke`, with the right that each stands for. */
 const RIGHT_FLAGS = [
-  ["--read <topic>", "read", "topic", "read its records"],
-  ["--write <topic>", "write", "topic", "append records"],
-  ["--describe <topic>", "describe", "topic", "see its partitions, offsets and settings"],
-  ["--manage <topic>", "manage", "topic", "create, alter and delete it"],
-  ["--group <group>", "read", "group", "join it and commit offsets"],
-  ["--describe-group <group>", "describe", "group", "see its members and lag"],
-  ["--manage-group <group>", "manage", "group", "delete it"],
-  ["--transaction <id>", "write", "transaction", "use this transactional id, and abort it"],
-  ["--describe-transaction <id>", "describe", "transaction", "see its state and partitions"],
-  ["--describe-cluster", "describe", "cluster", "see status, health and repairs"],
-  ["--admin", "manage", "cluster", "do everything"],
+  ["--read <topic>", "read", "topic", "read the topic's records"],
+  ["--write <topic>", "write", "topic", "append records to the topic"],
+  ["--describe <topic>", "describe", "topic", "see the topic's partitions, offsets and settings"],
+  ["--manage <topic>", "manage", "topic", "create, alter and delete the topic"],
+  ["--group <group>", "read", "group", "join the group and commit offsets"],
+  ["--describe-group <group>", "describe", "group", "see the group's members and lag"],
+  ["--manage-group <group>", "manage", "group", "delete the group"],
+  [
+    "--transaction <id>",
+    "write",
+    "transaction",
+    "use this transactional id, and abort its transactions",
+  ],
+  [
+    "--describe-transaction <id>",
+    "describe",
+    "transaction",
+    "see the transactional id's state and partitions",
+  ],
+  ["--describe-cluster", "describe", "cluster", "see the cluster's status, health and repairs"],
+  ["--admin", "manage", "cluster", "administer the whole cluster"],
 ] as const;
 
-const PATTERNS = "A topic, group or id is a name, 'prefix*' or '*'. Each flag may be given again.";
+const PATTERNS =
+  "Give each topic, group or id as a name, 'prefix*' or '*'. You can repeat each flag.";
 
 /** Adds `strata access`. */
 export function addAccessCommand(program: Command, context: CliContext): void {
   const access = program
     .command("access")
-    .summary("turn access control on; grant and revoke rights")
-    .description("Turns access control on, and says who may do what.")
+    .summary("enable access control; grant and revoke permissions")
+    .description("Enables access control and manages the permissions of users.")
     .addHelpText(
       "after",
       examples([
@@ -54,10 +65,10 @@ function addModes(access: Command, context: CliContext): void {
   addSubcommand(
     access,
     "status",
-    "Shows the mode, and what the brokers refuse or would refuse.",
+    "Shows the access mode, and the requests that the brokers denied or would deny.",
     examples(
       ["access status", "access status -o json"],
-      "Only administrators see refusals. Each broker counts since its start.",
+      "Only administrators can see denied requests. A broker's counts reset when it restarts.",
     ),
   ).action(async (options: FormatOptions) => {
     const { showAccess } = await import("../access/access-status.ts");
@@ -66,12 +77,12 @@ function addModes(access: Command, context: CliContext): void {
   const init = addSubcommand(
     access,
     "init",
-    "Creates the first administrator, and goes to mode report.",
+    "Creates the first administrator and switches to report mode.",
     examples(
       ["access init --admin ops > ops.password", "access init --admin ops --ask"],
       "A generated password is printed once. Running clients are not affected.",
     ),
-  ).requiredOption("--admin <name>", "name of the new user");
+  ).requiredOption("--admin <name>", "name of the administrator");
   withNewCredential(init).action(
     async (options: NewPasswordOptions & { readonly admin: string }) => {
       const { initAccess } = await import("../access/run-user.ts");
@@ -81,14 +92,15 @@ function addModes(access: Command, context: CliContext): void {
   addSubcommand(
     access,
     "mode",
-    "Sets the mode.",
+    "Sets the access mode.",
     examples(
       ["access mode enforce --user ops", "access mode report --user ops"],
-      "open allows everything. report does too, and records what enforce would refuse.",
+      "Open mode allows everything. Report mode also allows everything, but records the " +
+        "requests that\nenforce mode would deny.",
     ),
   )
     .addArgument(new Argument("<mode>", "the new mode").choices(["open", "report", "enforce"]))
-    .option("--trust-peer-network", "only brokers can reach the peer port")
+    .option("--trust-peer-network", "confirm that only brokers can reach the peer port")
     .action(async (mode: AccessMode, options: FormatOptions) => {
       const { setMode } = await import("../access/access-status.ts");
       await setMode(mode, options, context);
@@ -99,7 +111,7 @@ function addRights(access: Command, context: CliContext): void {
   const grant = addSubcommand(
     access,
     "grant <user>",
-    "Gives rights to a user, and shows what they match now.",
+    "Grants permissions to a user, and shows the existing resources that they match.",
     examples(
       [
         "access grant shop --write orders",
@@ -118,14 +130,16 @@ function addRights(access: Command, context: CliContext): void {
   const revoke = addSubcommand(
     access,
     "revoke <user>",
-    "Takes rights away, as they were granted.",
+    "Revokes permissions from a user. Name them exactly as they were granted.",
     examples(
       ["access revoke shop --write orders", "access revoke shop --all"],
-      `${PATTERNS}\nExit code 3 when the user has no such grant.`,
+      `${PATTERNS}\nExits with code 3 if the user has no such grant.`,
     ),
   );
   const revoked = addRightFlags(revoke);
-  revoke.addOption(new Option("--all", "all its rights").helpGroup("Rights:"));
+  revoke.addOption(
+    new Option("--all", "revoke all of the user's permissions").helpGroup("Permissions:"),
+  );
   revoke.action(async (user: string, options: FormatOptions & { readonly all?: boolean }) => {
     const { runRevoke } = await import("../access/run-rights.ts");
     await runRevoke(user, options.all === true ? "all" : revoked(), options, context);
@@ -135,7 +149,7 @@ function addRights(access: Command, context: CliContext): void {
 /** Returns a function that gives the rights on the parsed command line, which must have one. */
 function addRightFlags(command: Command): () => readonly Required<UserGrant>[] {
   const flags = RIGHT_FLAGS.map(([flag, right, resource, meaning]) => {
-    const option = new Option(flag, meaning).helpGroup("Rights:");
+    const option = new Option(flag, meaning).helpGroup("Permissions:");
     command.addOption(resource === "cluster" ? option : option.argParser(collect));
     return { key: option.attributeName(), right, resource };
   });
@@ -145,7 +159,7 @@ function addRightFlags(command: Command): () => readonly Required<UserGrant>[] {
       const given = values[key] ?? [];
       return (given === true ? [""] : given).map((pattern) => ({ right, resource, pattern }));
     });
-    if (grants.length === 0) command.error("error: name a right, such as --read orders");
+    if (grants.length === 0) command.error("error: name a permission, such as --read orders");
     return grants;
   };
 }
@@ -154,19 +168,24 @@ function addCheck(access: Command, context: CliContext): void {
   addSubcommand(
     access,
     "check",
-    "Says whether mode enforce allows something, and by which grant.",
+    "Checks whether enforce mode would allow an operation, and shows the grant that allows it.",
     examples(
       [
         "access check shop write orders",
         "access check billing read group:billing",
         "access check ops manage cluster",
       ],
-      "Exit code 5 when it does not.",
+      "Exits with code 5 if the operation is not allowed.",
     ),
   )
     .argument("<user>", "name of the user")
     .addArgument(
-      new Argument("<right>", "what it wants").choices(["describe", "read", "write", "manage"]),
+      new Argument("<right>", "the permission to check").choices([
+        "describe",
+        "read",
+        "write",
+        "manage",
+      ]),
     )
     .argument("<thing>", "a topic, topic:NAME, group:NAME, transaction:ID or cluster", parseThing)
     .action(

@@ -30,14 +30,15 @@ export function addSubcommand(
 /** Adds the flags that give a new password. */
 export function withNewPassword(command: Command): Command {
   return command
-    .option("--new-password-file <file>", "take the new password from this file")
-    .addOption(
-      new Option("--ask", "type the new password at the terminal").conflicts("newPasswordFile"),
-    );
+    .option("--new-password-file <file>", "read the new password from this file")
+    .addOption(new Option("--ask", "prompt for the new password").conflicts("newPasswordFile"));
 }
 
 /** Adds those flags, and the one for a user without a password. */
 export function withNewCredential(command: Command): Command {
-  const none = new Option("--certificate", "no password: it logs in by certificate or token");
+  const none = new Option(
+    "--certificate",
+    "set no password; the user authenticates with a certificate or token",
+  );
   return withNewPassword(command).addOption(none.conflicts(["newPasswordFile", "ask"]));
 }

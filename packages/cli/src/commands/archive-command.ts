@@ -17,35 +17,42 @@ Examples:
   strata archive status
   strata archive status orders -o json
 
-With a topic it shows each partition. "Local" is the size of one replica. The exit code is 10 when
-something needs an operator.`;
+If you name a topic, the command lists its partitions. "Local" is the size of one replica on disk.
+Exits with code 10 if a problem needs your attention.`;
 
 const VERIFY_EXAMPLES = `
 Examples:
   strata archive verify
   strata archive verify orders --deep
 
-The brokers do the work, and change nothing. Without --deep they only list the objects, so they find
-a missing one and no damaged one. The exit code is 10 for a missing or damaged object, and 4 when a
-partition could not be checked.`;
+The brokers run the check and change nothing. Without --deep they only list the objects, which finds
+missing objects but not damaged ones. Exits with code 10 if an object is missing or damaged, and
+with code 4 if a partition could not be checked.`;
 
 /** Adds `strata archive`. */
 export function addArchiveCommand(program: Command, context: CliContext): void {
   const archive = program
     .command("archive")
-    .summary("show and check the history in the object store")
-    .description("Shows and checks the records that topics keep in the object store.")
+    .summary("inspect and verify tiered storage")
+    .description(
+      "Inspects and verifies the archive: the records that topics keep in tiered storage.",
+    )
     .addHelpText("after", EXAMPLES);
   withFormatOptions(archive.command("status [topic]"))
-    .description("Shows whether the brokers can use the store, what is in it, and what waits.")
+    .description(
+      "Shows whether the brokers can reach the object store, what is archived, and what is " +
+        "waiting for upload.",
+    )
     .addHelpText("after", STATUS_EXAMPLES)
     .action(async (topic: string | undefined, options: FormatOptions) => {
       const { runArchiveStatus } = await import("../archive/run-archive-status.ts");
       context.setExitCode(await runArchiveStatus(topic, options, context));
     });
   withFormatOptions(archive.command("verify [topic]"))
-    .description("Checks that the store has every archived record of a topic, or of all.")
-    .option("--deep", "also download every object, and compare its checksums")
+    .description(
+      "Checks that the object store has every archived record of one topic, or of all topics.",
+    )
+    .option("--deep", "also download every object and verify its checksums")
     .addHelpText("after", VERIFY_EXAMPLES)
     .action(async (topic: string | undefined, options: ArchiveVerifyOptions) => {
       const { runArchiveVerify } = await import("../archive/run-archive-verify.ts");

@@ -12,10 +12,13 @@ export interface AuthOptions {
 /** Adds the flags for a log-in. */
 export function withAuthOptions(command: Command): Command {
   const options = [
-    new Option("--user <name>", "log in as this user"),
-    new Option("--password-file <file>", "its password; a terminal asks without it"),
-    new Option("--token-file <file>", "log in with this token"),
-    new Option("--auth-insecure", "log in without TLS, also beyond loopback"),
+    new Option("--user <name>", "authenticate as this user"),
+    new Option(
+      "--password-file <file>",
+      "read the password from this file instead of prompting for it",
+    ),
+    new Option("--token-file <file>", "authenticate with the token in this file"),
+    new Option("--auth-insecure", "allow authentication without TLS to hosts other than loopback"),
   ];
   for (const option of options) command.addOption(option.helpGroup(CLUSTER_GROUP));
   return command;

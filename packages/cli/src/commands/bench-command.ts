@@ -31,9 +31,10 @@ export interface BenchLatencyOptions extends BenchTopicOptions {
 export function addBenchCommand(program: Command, context: CliContext): void {
   const bench = program
     .command("bench")
-    .summary("measure a cluster with real load")
+    .summary("measure throughput and latency")
     .description(
-      "Measures a cluster from this machine with real load, which affects its other clients.",
+      "Measures a cluster by generating real load from this machine. The load affects the " +
+        "cluster's other clients.",
     )
     .addHelpText(
       "after",
@@ -53,16 +54,26 @@ Without --topic the command creates a topic and deletes it afterwards.`;
 
 function withTopicOptions(command: Command): Command {
   return withFormatOptions(command)
-    .option("--topic <name>", "write to this topic, and keep it")
-    .option("--partitions <count>", "partitions of a new topic", wholeNumber(1, 1_000), 12)
-    .option("--size <bytes>", "bytes of a value", wholeNumber(16, 1_000_000), 1024);
+    .option("--topic <name>", "write to this topic and keep it afterwards")
+    .option(
+      "--partitions <count>",
+      "number of partitions, if the topic is created",
+      wholeNumber(1, 1_000),
+      12,
+    )
+    .option("--size <bytes>", "size of each record's value", wholeNumber(16, 1_000_000), 1024);
 }
 
 function addProduce(bench: Command, context: CliContext): void {
-  const compression = new Option("--compression <codec>", "codec of batches");
+  const compression = new Option("--compression <codec>", "compression codec for batches");
   withTopicOptions(bench.command("produce"))
-    .description("Sends records as fast as they are acknowledged.")
-    .option("--records <count>", "how many", wholeNumber(1, 1_000_000_000), 200_000)
+    .description("Measures write throughput by sending records as fast as they are acknowledged.")
+    .option(
+      "--records <count>",
+      "number of records to send",
+      wholeNumber(1, 1_000_000_000),
+      200_000,
+    )
     .addOption(compression.choices(["none", "gzip", "lz4", "zstd"]).default("none"))
     .addHelpText(
       "after",
@@ -81,8 +92,8 @@ ${TOPIC_HELP}`,
 
 function addConsume(bench: Command, context: CliContext): void {
   withFormatOptions(bench.command("consume <topic>"))
-    .description("Reads a topic from its start to its end, without a group.")
-    .option("--max <count>", "end after this many records", wholeNumber(1, 1_000_000_000))
+    .description("Measures read throughput by reading a whole topic without a consumer group.")
+    .option("--max <count>", "stop after this many records", wholeNumber(1, 1_000_000_000))
     .addHelpText(
       "after",
       `
@@ -98,9 +109,12 @@ Examples:
 
 function addLatency(bench: Command, context: CliContext): void {
   withTopicOptions(bench.command("latency"))
-    .description("Sends at a steady rate and measures the latency of acknowledgement and delivery.")
-    .option("--rate <count>", "records a second", wholeNumber(1, 100_000), 1_000)
-    .option("--seconds <count>", "how long", wholeNumber(1, 3_600), 10)
+    .description(
+      "Sends records at a steady rate, and measures the time until they are acknowledged " +
+        "and delivered.",
+    )
+    .option("--rate <count>", "records per second", wholeNumber(1, 100_000), 1_000)
+    .option("--seconds <count>", "duration of the test", wholeNumber(1, 3_600), 10)
     .addHelpText(
       "after",
       `
@@ -108,7 +122,7 @@ Examples:
   strata bench latency
   strata bench latency --rate 5000 --seconds 60 --size 200 -o json
 
-Latency counts from the time at which a record was due, even when it was sent late.
+Latency is measured from the time a record was due to be sent, even if it was sent late.
 ${TOPIC_HELP}`,
     )
     .action(async (options: BenchLatencyOptions) => {

@@ -8,9 +8,9 @@ Examples:
   strata broker --config broker-1.yaml --set log.level=debug
   STRATALOG_NODE_ID=1 STRATALOG_DATA_DIR=./data strata broker
   strata broker --config broker-1.yaml --check
-  strata broker --settings                every setting with its default, as a table
+  strata broker --settings                list all settings and their defaults
 
-Flags override STRATALOG_* variables, which override the file, which overrides defaults.`;
+Flags override STRATALOG_* environment variables, which override the file.`;
 
 /** Options of `strata broker`. */
 export interface BrokerCommandOptions {
@@ -28,10 +28,16 @@ export function addBrokerCommand(program: Command, context: CliContext): void {
     .summary("run one broker")
     .description("Runs one broker in this process until Ctrl-C or SIGTERM.")
     .option("--config <file>", "YAML file with the broker's settings")
-    .option("--set <key=value>", "a setting; may be given again", collect, [])
-    .option("--insecure", "allow listeners beyond loopback without TLS (insecure=true)")
-    .option("--check", "only check the settings; exit code 0 when they are valid")
-    .option("--settings", "print the reference of all settings and end")
+    .option("--set <key=value>", "override a setting (repeatable)", collect, [])
+    .option(
+      "--insecure",
+      "allow listeners without TLS on addresses other than loopback (insecure=true)",
+    )
+    .option(
+      "--check",
+      "validate the settings without starting; exits with code 0 if they are valid",
+    )
+    .option("--settings", "print a table of all settings and exit")
     .addHelpText("after", EXAMPLES)
     .action(async (options: BrokerCommandOptions) => {
       context.outliveTerminal();

@@ -8,8 +8,8 @@ export interface ChangeOptions extends FormatOptions {
 }
 
 /** The end of the help of these commands. */
-export const WAITING_HELP = `Ctrl-C ends only the waiting; the same command waits again.
-Exit code 10 when the change cannot go on without you, 6 when another change has replaced it.`;
+export const WAITING_HELP = `Ctrl-C stops waiting but does not cancel the change. Run the same command to wait again. Exits with
+code 10 if the change is blocked, and with code 6 if another change replaced it.`;
 
 /** Adds `--dry-run`, `--no-wait`, the connection flags and `-o`. */
 export function withChangeOptions(command: Command): Command {

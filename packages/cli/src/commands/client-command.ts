@@ -22,8 +22,8 @@ export interface FormatOptions extends ConnectionOptions {
 /** Adds `--brokers`, `--profile` and the flags for TLS and log-in. */
 export function withClusterOption(command: Command): Command {
   const options = [
-    new Option("--brokers <list>", "brokers to ask, host:port with commas between"),
-    new Option("--profile <name>", "cluster to ask, by its name in `strata profile list`"),
+    new Option("--brokers <list>", "broker addresses, as a comma-separated list of host:port"),
+    new Option("--profile <name>", "connect with this profile (see `strata profile list`)"),
   ];
   for (const option of options) command.addOption(option.helpGroup(CLUSTER_GROUP));
   return withAuthOptions(withTlsOptions(command));
@@ -32,7 +32,7 @@ export function withClusterOption(command: Command): Command {
 /** Adds `-o` and its short form `--json`. */
 export function withOutputOption(command: Command): Command {
   const format = new Option("-o, --output <format>", "output format");
-  const json = new Option("--json", "the same as -o json").implies({ output: "json" });
+  const json = new Option("--json", "same as -o json").implies({ output: "json" });
   return command.addOption(format.choices(["table", "json"]).default("table")).addOption(json);
 }
 
@@ -85,7 +85,7 @@ export const DRY_RUN_NOTE = "dry run: nothing was changed";
 
 /** The flag `--dry-run`. */
 export function dryRunOption(): Option {
-  return new Option("--dry-run", "say what would happen, and change nothing");
+  return new Option("--dry-run", "show what would happen without changing anything");
 }
 
 /** A subcommand that deletes an object after `--yes`, or checks the deletion with `--dry-run`. */

@@ -227,7 +227,7 @@ describe("strata stream", () => {
     });
     expect(await run("stream read orders a --backwards --from 3 --max 2")).toMatchObject({
       out: "a3\na2\n",
-      err: expect.stringContaining("--from 0 reads on"),
+      err: expect.stringContaining("--from 0 continues"),
     });
     const last = JSON.parse((await run("stream last orders a --json")).out);
     expect(last).toMatchObject({ key: "a", value: "4", offset: "4" });
@@ -312,7 +312,7 @@ describe("strata topic", () => {
     expect(err).toContain("key index: ready");
     expect((await run("topic describe grown")).out).toContain("key index: ready");
     const stray = await runOn("a:1", "produce grown --key-separator : --partition 1");
-    expect(stray.err).toMatch(/WRONG_PARTITION.*leave out --partition/);
+    expect(stray.err).toMatch(/WRONG_PARTITION.*omit --partition/);
   });
 
   it("names the misplaced key of an index that fails", async () => {

@@ -18,8 +18,10 @@ export interface ClusterHealthOptions extends FormatOptions {
 export function addClusterCommand(program: Command, context: CliContext): void {
   const cluster = program
     .command("cluster")
-    .summary("show, grow, shrink, repair and upgrade the cluster")
-    .description("Shows the cluster, and directs its growth, repairs, maintenance and upgrades.")
+    .summary("inspect, resize, repair and upgrade the cluster")
+    .description(
+      "Shows the state of the cluster, and manages its size, repairs, maintenance and upgrades.",
+    )
     .addHelpText(
       "after",
       `
@@ -32,7 +34,7 @@ Examples:
   strata cluster upgrade`,
     );
   withFormatOptions(cluster.command("status"))
-    .description("Shows the brokers with their partitions and the lag of their replicas.")
+    .description("Shows each broker with its partitions and replication lag.")
     .addHelpText(
       "after",
       `
@@ -40,19 +42,19 @@ Examples:
   strata cluster status
   strata cluster status --brokers 127.0.0.1:9105,127.0.0.1:9115 -o json
 
-"leads" and "holds" include internal partitions. "behind" is the number of batches that a broker has
-not replicated yet, "moving" the number of replicas that come or go, "level" the highest feature level
-of its release.`,
+"leads" and "holds" count partitions, including internal ones. "behind" is the number of batches
+that the broker has not replicated yet. "moving" is the number of replicas moving to or from the
+broker. "level" is the highest feature level that its release supports.`,
     )
     .action(async (options: FormatOptions) => {
       const { showStatus } = await import("../cluster/cluster-status.ts");
       await showStatus(options, context);
     });
   withFormatOptions(cluster.command("health"))
-    .description("Lists the problems of the cluster; exit code 10 when there are any.")
+    .description("Lists the cluster's problems, and exits with code 10 if there are any.")
     .option(
       "--wait <seconds>",
-      "wait up to this long for a healthy cluster",
+      "wait up to this long for the cluster to become healthy",
       wholeNumber(0, 3_600),
       0,
     )
@@ -63,9 +65,9 @@ Examples:
   strata cluster health
   strata cluster health --wait 60 && ./deploy.sh
 
-Healthy: there is a controller, no broker is fenced, every partition has a leader, all replicas are
-in sync, none is damaged or lost, no disk is full, compaction and the archive work, and no repair is
-blocked. Other moves are no problem.`,
+A healthy cluster has a controller, a leader for every partition, and all replicas in sync. No
+broker is fenced, no replica is damaged or lost, no disk is full and no repair is blocked.
+Compaction and tiered storage work. Replica moves that are not repairs do not count as problems.`,
     )
     .action(async (options: ClusterHealthOptions) => {
       const { checkHealth } = await import("../cluster/cluster-health.ts");
@@ -84,15 +86,14 @@ function addBroker(text: string, previous: readonly number[] = []): readonly num
 }
 
 function addUpgrade(cluster: Command, context: CliContext): void {
-  const action = new Argument("[action]", "change it; without an action it is only shown");
+  const action = new Argument("[action]", "the change to make; omit it to show the current state");
   withFormatOptions(cluster.command("upgrade"))
-    .description("Shows the feature level and what each broker supports, or changes its rise.")
-    .addArgument(action.choices(["finish", "hold", "resume"]))
-    .option(
-      "--without <broker>",
-      "finish although this broker is lost; may be given again",
-      addBroker,
+    .description(
+      "Shows the cluster's feature level and the levels that each broker supports, or " +
+        "controls when the level is raised.",
     )
+    .addArgument(action.choices(["finish", "hold", "resume"]))
+    .option("--without <broker>", "finish even though this broker is lost (repeatable)", addBroker)
     .addHelpText(
       "after",
       `
@@ -102,9 +103,9 @@ Examples:
   strata cluster upgrade finish
   strata cluster upgrade finish --without 3
 
-The level rises by itself once every broker has run the new release for a day. Until then each
-broker can go back to the release before. "finish" raises the level now, "hold" keeps it until
-"finish" or "resume".`,
+The level is raised automatically once every broker has run the new release for a day. Until then
+you can roll any broker back to the previous release. "finish" raises the level now. "hold" keeps
+the current level until you run "finish" or "resume".`,
     )
     .action(async (chosen: UpgradeAction | undefined, options: FormatOptions) => {
       const { runUpgrade } = await import("../cluster/cluster-upgrade.ts");

@@ -6,8 +6,8 @@ Examples:
   strata completion zsh > "\${fpath[1]}/_strata"
   strata completion fish > ~/.config/fish/completions/strata.fish
 
-Also for powershell. The one for bash needs the package bash-completion. The directory must exist;
-open a new shell afterwards. The script calls strata, so it always knows the current commands.`;
+PowerShell is supported too. Bash needs the bash-completion package. Create the directory first, and
+open a new shell afterwards. The script calls strata, so it stays current when you upgrade.`;
 
 /**
  * Adds `strata completion`, and the hidden `strata complete` that its scripts call. `createTree`
@@ -22,8 +22,8 @@ export function addCompletionCommand(program: Command, createTree: () => Command
   };
   program
     .command("completion <shell>")
-    .summary("print a completion script for a shell")
-    .description("Prints a script that completes command lines in bash, zsh, fish or powershell.")
+    .summary("print a shell completion script")
+    .description("Prints a completion script for bash, zsh, fish or powershell.")
     .addHelpText("after", EXAMPLES)
     .action((shell: string) => run(["completion", shell]));
   program

@@ -18,24 +18,32 @@ const EXAMPLES = `
 Examples:
   strata consume orders                                   new records, until Ctrl-C
   strata consume orders --from start --max 10 --json
-  strata consume orders --from -10                        ten of each partition, then new ones
+  strata consume orders --from -10                        last ten per partition, then new ones
   strata consume orders --from @-15m
-  strata consume orders --group billing --from start      shares the partitions, commits offsets
+  strata consume orders --group billing --from start      join a group and commit offsets
 
-An offset outside of a partition becomes its nearest end. In a group, --from applies to partitions
-without a committed offset, and is start or end. A record is committed after it was printed.
-Records of a transaction, and all that follow them, appear once it has ended; a longer wait names it.`;
+An offset outside a partition's range is moved to the nearest end. With --group, --from must be
+start or end, and applies only to partitions without a committed offset. Each record is committed
+after it is printed.
+
+Records in an open transaction, and all records after them, appear once the transaction ends. If
+that takes a while, the command tells you which transaction it is waiting for.`;
 
 /** Adds `strata consume`. */
 export function addConsumeCommand(program: Command, context: CliContext): void {
   withDecodingOptions(withClusterOption(program.command("consume <topic>")))
     .summary("print records as they arrive")
-    .description("Prints the records of a topic as they arrive, alone or as a member of a group.")
+    .description(
+      "Prints the records of a topic as they arrive, alone or as a member of a consumer group.",
+    )
     .option("--group <name>", "join this consumer group")
     .option("--from <where>", POSITION_HELP, "end")
-    .option("--max <count>", "end after this many records", wholeNumber(1, 1_000_000_000))
-    .option("--uncommitted", "also the records of open and aborted transactions")
-    .option("--json", "one JSON object a line: where, when, key, value, headers")
+    .option("--max <count>", "stop after this many records", wholeNumber(1, 1_000_000_000))
+    .option("--uncommitted", "include records of open and aborted transactions")
+    .option(
+      "--json",
+      "print one JSON object per record, with its position, time, key, value and headers",
+    )
     .addHelpText("after", EXAMPLES)
     .action(async (topic: string, options: ConsumeCommandOptions, command: Command) => {
       const { parseStart, runConsume } = await import("../records/run-consume.ts");

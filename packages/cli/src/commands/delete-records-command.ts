@@ -27,13 +27,14 @@ interface DeletionOptions extends FormatOptions, DryRunFlag {
 /** Adds `strata topic delete-records`. */
 export function addDeleteRecords(topic: Command, context: CliContext): void {
   withFormatOptions(topic.command("delete-records <topic>"))
-    .description("Deletes the oldest records of a topic, for good. The topic stays.")
+    .description("Permanently deletes the oldest records of a topic. The topic itself remains.")
     .requiredOption(
       "--before <where>",
-      "end, an offset, or @time (@2026-01-31T12:00, @-30d)",
+      "delete the records before this position: end, an offset, or @time " +
+        "(@2026-01-31T12:00, @-30d)",
       parseEnd,
     )
-    .option("--partition <number>", "only this one; may be given again", addPartition)
+    .option("--partition <number>", "only this partition (repeatable)", addPartition)
     .option("--yes", "confirm the deletion")
     .addOption(dryRunOption())
     .addHelpText(
@@ -61,7 +62,7 @@ Examples:
           ({ stableOffset }) => end.kind !== "offset" || end.offset > stableOffset,
         );
         for (const line of holdLines(held))
-          output.note(`strata: a deletion cannot pass this: ${line}`);
+          output.note(`strata: an open transaction blocks the deletion: ${line}`);
         return await client.admin().deleteRecords(name, { ...selection, before, dryRun });
       });
       await printFacts(context, options, {

@@ -19,7 +19,8 @@ import { type FormatOptions, printFacts, useClient, withFormatOptions } from "./
 export function addDescribeTopic(topic: Command, context: CliContext): void {
   withFormatOptions(topic.command("describe <topic>"))
     .description(
-      "Shows partitions, leaders, offsets, compaction, archive, configuration, key index and queues of a topic.",
+      "Shows a topic's partitions, leaders, offsets and settings, and the state of its " +
+        "compaction, archive, key index and queues.",
     )
     .addHelpText(
       "after",

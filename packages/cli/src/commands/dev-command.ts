@@ -5,38 +5,45 @@ import { collect, wholeNumber } from "./option-parsers.ts";
 
 const EXAMPLES = `
 Examples:
-  strata dev                              three brokers over ./.stratalog, until Ctrl-C
-  strata dev --brokers 1 --data ./mine    one broker over ./mine
-  strata dev --brokers 3 --data ./mine    the same cluster, grown to three
-  strata dev --archive ./history          new topics are archived in ./history
-  strata dev --tour                       the same as npm start: a tour of a minute, then it stays
-  strata dev --tour --exit                ends after the tour: 0 only if every comparison held
+  strata dev                              three brokers in ./.stratalog, until Ctrl-C
+  strata dev --brokers 1 --data ./mine    one broker in ./mine
+  strata dev --brokers 3 --data ./mine    grow that cluster to three brokers
+  strata dev --archive ./history          archive new topics in ./history
+  strata dev --tour                       take a one-minute tour, then keep running (npm start)
+  strata dev --tour --exit                exit after the tour, with code 0 if all checks passed
   strata dev --tour --exit --events kafka.jsonl.gz`;
 
 /** Adds `strata dev`. */
 export function addDevCommand(program: Command, context: CliContext): void {
   program
     .command("dev")
-    .summary("run a cluster on this machine")
+    .summary("run a development cluster on this machine")
     .description(
-      "Runs a cluster of broker processes on loopback, without TLS, until Ctrl-C. Its data is in " +
-        "one directory; the next start over the same directory resumes it.",
+      "Runs a development cluster on loopback, without TLS, until you press Ctrl-C. All " +
+        "data is kept in one directory, so starting again with the same directory resumes the " +
+        "cluster.",
     )
     .option(
       "--brokers <count>",
-      "brokers (default: 3); an existing cluster grows",
+      "number of brokers (default: 3); a higher number grows an existing cluster",
       wholeNumber(1, 9),
     )
     .option("--data <dir>", "data directory", DEV_DIRECTORY_NAME)
-    .option("--archive <dir>", "archive new topics in this directory; give it at every start")
-    .option("--set <key=value>", "a setting for every broker; may be given again", collect, [])
-    .option("--tour", "show what the cluster does, on real input, and check it")
-    .option("--exit", "end after the tour instead of staying")
-    .option("--events <file>", "file changes for the tour's last step: NAME.jsonl or NAME.jsonl.gz")
+    .option(
+      "--archive <dir>",
+      "use this directory as tiered storage for new topics; pass it on every start",
+    )
+    .option("--set <key=value>", "override a setting on every broker (repeatable)", collect, [])
+    .option("--tour", "run a guided demonstration and check its results")
+    .option("--exit", "exit after the tour instead of leaving the cluster running")
+    .option(
+      "--events <file>",
+      "file changes to use in the tour's last step: NAME.jsonl or NAME.jsonl.gz",
+    )
     .addHelpText("after", EXAMPLES)
     .action(async (options: DevCommandOptions, command: Command) => {
       if ((options.exit === true || options.events !== undefined) && options.tour !== true) {
-        command.error("error: --exit and --events belong to --tour");
+        command.error("error: --exit and --events need --tour");
       }
       const { runDev } = await import("../dev/run-dev.ts");
       context.setExitCode(await runDev(options, context));

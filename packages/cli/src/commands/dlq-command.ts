@@ -30,9 +30,10 @@ const COUNT_MAX = 1_000_000_000;
 /** Adds `strata dlq`. */
 export function addDlqCommand(program: Command, context: CliContext): void {
   const dlq = program.command("dlq");
-  dlq.summary("show dead letters, send them back");
+  dlq.summary("inspect and redrive dead-letter topics");
   dlq.description(
-    "Shows dead letters, which are records that a handler failed to process, and sends them back.",
+    "Works with dead-letter queues: topics that hold the records which a handler failed to " +
+      "process.",
   );
   dlq.addHelpText(
     "after",
@@ -50,7 +51,8 @@ Examples:
 function addList(dlq: Command, context: CliContext): void {
   withFormatOptions(dlq.command("list [topics...]"))
     .description(
-      "Lists dead-letter topics (those whose names end in .dlq, or those named), and queues with dead jobs.",
+      "Lists dead-letter topics, and queues that have dead jobs. By default it lists the " +
+        "topics whose names end in .dlq.",
     )
     .addHelpText(
       "after",
@@ -59,8 +61,8 @@ Examples:
   strata dlq list
   strata dlq list orders.dlq failed-payments -o json
 
-The dead letters of a queue stay in it: "strata queue peek --state dead" shows them, and
-"strata queue revive" sends them back.`,
+A queue keeps its own dead jobs. Use "strata queue peek --state dead" to see them, and "strata queue
+revive" to retry them.`,
     )
     .action(async (topics: readonly string[], options: DlqListOptions) => {
       const { runDlqList } = await import("../dlq/run-dlq.ts");
@@ -70,10 +72,10 @@ The dead letters of a queue stay in it: "strata queue peek --state dead" shows t
 
 function addShow(dlq: Command, context: CliContext): void {
   withDecodingOptions(withClusterOption(dlq.command("show <topic>")))
-    .description("Prints dead letters: the record, its origin and the failure.")
-    .option("--all", "also those that were redriven")
-    .option("--max <count>", "end after this many", wholeNumber(1, COUNT_MAX))
-    .option("--json", "one JSON object a line")
+    .description("Prints each dead letter with its origin and the error that caused it.")
+    .option("--all", "include dead letters that were already redriven")
+    .option("--max <count>", "stop after this many dead letters", wholeNumber(1, COUNT_MAX))
+    .option("--json", "print one JSON object per line")
     .addHelpText(
       "after",
       `
@@ -90,31 +92,32 @@ Examples:
 function addRedrive(dlq: Command, context: CliContext): void {
   withFormatOptions(dlq.command("redrive <topic>"))
     .description("Sends dead letters back to their original partitions, unchanged.")
-    .option("--dry-run", "only count them by original topic")
-    .option("--max <count>", "send no more than this many", wholeNumber(1, COUNT_MAX))
+    .option("--dry-run", "count the dead letters by original topic without sending them")
+    .option("--max <count>", "send at most this many dead letters", wholeNumber(1, COUNT_MAX))
     .addOption(
-      new Option("--indexed <action>", "for letters of a topic with a key index").choices([
-        "skip",
-        "append",
-      ]),
+      new Option(
+        "--indexed <action>",
+        "what to do with dead letters from a topic that has a key index",
+      ).choices(["skip", "append"]),
     )
     .addHelpText(
       "after",
       `
 Examples:
-  strata dlq redrive orders.dlq --dry-run                    what it would send
-  strata dlq redrive orders.dlq                              sends it
+  strata dlq redrive orders.dlq --dry-run                    preview
+  strata dlq redrive orders.dlq                              send them back
   strata dlq redrive orders.dlq --max 100 -o json
 
-Progress is committed for the group <topic>.redrive: an interrupted redrive continues where it
-stopped, and sends at most 100 records twice after a crash. It ends with the last record that the
-topic had at its start. The cluster deletes that group when no redrive has run for
-offsets.retention.ms, a week by default: the next one starts at the oldest dead letter again. Check
-with --dry-run first.
+The command commits its progress as the group <topic>.redrive, so an interrupted redrive resumes
+where it stopped. After a crash, at most 100 records are sent twice. Dead letters that arrive while
+the command runs are left for the next redrive.
 
-In a topic with a key index, a letter that is sent back is a second event of its key, so the redrive
-stops before such a letter. "--indexed skip" counts those letters as done without sending them, and
-"--indexed append" sends them all the same.`,
+If no redrive runs for offsets.retention.ms (a week by default), the cluster deletes that group, and
+the next redrive starts again from the oldest dead letter. Check with --dry-run first.
+
+In a topic with a key index, a redriven record would be stored as a second event of its key, so the
+command stops before such a record. "--indexed skip" marks these records as done without sending
+them. "--indexed append" sends them anyway.`,
     )
     .action(async (topic: string, options: DlqRedriveOptions) => {
       const { runDlqRedrive } = await import("../dlq/run-dlq.ts");

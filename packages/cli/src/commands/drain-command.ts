@@ -15,12 +15,17 @@ const DAY_MS = 24 * HOUR_MS;
 
 /** Adds `strata cluster drain`. */
 export function addDrain(cluster: Command, context: CliContext): void {
-  const time = new Option("--for <duration>", "how long, as in 30m or 2h; at most 24h");
+  const time = new Option(
+    "--for <duration>",
+    "how long to keep the broker drained, such as 30m or 2h (at most 24h)",
+  );
   withFormatOptions(cluster.command("drain"))
-    .description("Moves all leaderships away from a broker for maintenance, and keeps them away.")
-    .argument("<broker>", "number of the broker", brokerNumber)
+    .description(
+      "Moves partition leadership away from a broker and keeps it away during maintenance.",
+    )
+    .argument("<broker>", "id of the broker", brokerNumber)
     .addOption(time.argParser(duration(DAY_MS)).default(HOUR_MS, "1h"))
-    .addOption(new Option("--end", "end it now").conflicts("for"))
+    .addOption(new Option("--end", "end the drain now").conflicts("for"))
     .addHelpText(
       "after",
       `
@@ -29,9 +34,9 @@ Examples:
   strata cluster drain 2 --for 4h
   strata cluster drain 2 --end
 
-Ends by itself: when the time is over, and when the broker is restarted.
-Ctrl-C ends only the waiting.
-Exit code 10 when the broker still leads partitions that no other broker can lead.`,
+A drain ends automatically when its time is up or the broker restarts. Ctrl-C stops waiting but does
+not end the drain. Exits with code 10 if the broker still leads partitions that no other broker can
+lead.`,
     )
     .action(async (broker: number, options: DrainOptions) => {
       const { runDrain } = await import("../cluster/cluster-drain.ts");

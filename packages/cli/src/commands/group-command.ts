@@ -15,7 +15,7 @@ import { addResetOffsets } from "./reset-offsets-command.ts";
 /** Adds `strata group` with the alias `strata groups`. */
 export function addGroupCommand(program: Command, context: CliContext): void {
   const group = program.command("group").alias("groups");
-  group.summary("show consumer groups, delete them, reset their offsets");
+  group.summary("inspect and delete consumer groups; reset their offsets");
   group.description("Shows consumer groups, deletes them, and resets their offsets.");
   group.addHelpText(
     "after",
@@ -29,7 +29,8 @@ Examples:
   addDescribe(group, context);
   addDeletion(group, context, {
     what: "group",
-    description: "Deletes a group without members, and its committed offsets.",
+    description:
+      "Deletes a consumer group and its committed offsets. The group must have no members.",
     loss: "its committed offsets",
     example: "strata group delete billing",
     run: (client, name, call) => client.admin().deleteGroup(name, call),
@@ -39,7 +40,7 @@ Examples:
 
 function addList(group: Command, context: CliContext): void {
   withFormatOptions(group.command("list"))
-    .description("Lists groups.")
+    .description("Lists consumer groups.")
     .addHelpText(
       "after",
       `
@@ -66,7 +67,7 @@ Examples:
 
 function addDescribe(group: Command, context: CliContext): void {
   withFormatOptions(group.command("describe <group>"))
-    .description("Shows the members of a group, their partitions and the lag.")
+    .description("Shows a group's members, their partitions and the consumer lag.")
     .addHelpText(
       "after",
       `

@@ -38,9 +38,9 @@ export function addJobCommands(queue: Command, context: CliContext): void {
 
 function addPeek(queue: Command, context: CliContext): void {
   const peek = withJobFilter(withFormatOptions(queue.command("peek <queue>")), STATES)
-    .description("Lists jobs that are not done, with what each waits for. It locks none.")
-    .option("--max <count>", "list no more than this many", jobCount, 20)
-    .option("--after <address>", "continue a list after this job", jobAddress);
+    .description("Lists unfinished jobs and what each is waiting for, without locking them.")
+    .option("--max <count>", "list at most this many jobs", jobCount, 20)
+    .option("--after <address>", "continue listing after this job", jobAddress);
   withQueueTopic(peek)
     .addHelpText(
       "after",
@@ -50,8 +50,8 @@ Examples:
   strata queue peek mail --state retrying,dead --since -1h
   strata queue peek mail --job 0/17 -o json
 
-Jobs are listed by partition and offset, which is not the order in which they run. The table cuts
-keys and values short; JSON has them whole.`,
+Jobs are listed by partition and offset, which is not the order in which they run. The table
+truncates keys and values; -o json prints them in full.`,
     )
     .action(async (name: string, options: PeekCommandOptions) => {
       const { runPeek } = await import("../queue/run-jobs.ts");
@@ -61,10 +61,10 @@ keys and values short; JSON has them whole.`,
 
 function addRevive(queue: Command, context: CliContext): void {
   const revive = withJobFilter(withFormatOptions(queue.command("revive <queue>")), ["dead"])
-    .description("Makes dead jobs wait again, with all their attempts.")
-    .option("--max <count>", "no more than this many", jobCount)
-    .option("--all", "every dead job")
-    .option("--dry-run", "only count them");
+    .description("Returns dead jobs to the queue with a fresh set of attempts.")
+    .option("--max <count>", "revive at most this many jobs", jobCount)
+    .option("--all", "revive every dead job")
+    .option("--dry-run", "count the matching jobs without changing them");
   withQueueTopic(revive)
     .addHelpText(
       "after",
@@ -78,7 +78,7 @@ Examples:
       const { max, job, partition, code, since, until, all } = options;
       const isNarrowed = (max ?? job ?? partition ?? code ?? since ?? until) !== undefined;
       if (!isNarrowed && all !== true && options.dryRun !== true) {
-        command.error("error: say which jobs, by --max, --code, --since, --job, or --all");
+        command.error("error: select jobs with --max, --code, --since, --job or --all");
       }
       const { runSelection } = await import("../queue/run-jobs.ts");
       await runSelection("revive", name, options, context);
@@ -91,15 +91,20 @@ function addCancel(queue: Command, context: CliContext): void {
     jobAddress(text),
   ];
   withQueueTopic(withClusterOption(queue.command("cancel <queue>")))
-    .argument("<jobs...>", "addresses, as `add` and `peek` show them", addJob)
-    .description("Removes the named jobs, unless a worker holds them.")
+    .argument(
+      "<jobs...>",
+      "job addresses (partition/offset), as `queue add` and `queue peek` print them",
+      addJob,
+    )
+    .description("Removes the given jobs, unless a worker has locked them.")
     .addHelpText(
       "after",
       `
 Examples:
   strata queue cancel mail 0/17 2/5
 
-Exit code 6: a worker holds one of them. 3: one is done, or never was.`,
+Exits with code 6 if a worker has locked one of the jobs, and with code 3 if a job is already done
+or does not exist.`,
     )
     .action(async (name: string, jobs: readonly NamedJob[], options: QueueNameOptions) => {
       const { runCancel } = await import("../queue/run-jobs.ts");
@@ -110,9 +115,11 @@ Exit code 6: a worker holds one of them. 3: one is done, or never was.`,
 function addPurge(queue: Command, context: CliContext): void {
   const states = STATES.filter((state) => state !== "locked");
   const purge = withJobFilter(withFormatOptions(queue.command("purge <queue>")), states)
-    .description("Removes jobs for good, by default all that no worker holds.")
-    .option("--max <count>", "no more than this many", jobCount)
-    .option("--dry-run", "only count them")
+    .description(
+      "Permanently removes jobs. By default it removes every job that no worker has locked.",
+    )
+    .option("--max <count>", "remove at most this many jobs", jobCount)
+    .option("--dry-run", "count the matching jobs without changing them")
     .option("--yes", "confirm the removal");
   withQueueTopic(purge)
     .addHelpText(
@@ -122,7 +129,8 @@ Examples:
   strata queue purge mail --state dead --until -30d --dry-run
   strata queue purge mail --yes
 
-Their records count as done, and stay in the topic as long as those do.`,
+Purged jobs count as done. Their records stay in the topic for as long as those of other finished
+jobs.`,
     )
     .action(async (name: string, options: SelectionOptions, command: Command) => {
       if (options.yes !== true && options.dryRun !== true) {

@@ -20,7 +20,7 @@ export function addLogCommand(program: Command, context: CliContext): void {
   const log = program
     .command("log")
     .summary("read a stopped broker's data directory")
-    .description("Reads a stopped broker's data directory; changes nothing in it.")
+    .description("Reads the data directory of a stopped broker without changing it.")
     .addHelpText(
       "after",
       `
@@ -31,19 +31,20 @@ Examples:
     );
   addReport(log, context, {
     name: "inspect",
-    description: "Shows groups, segments, indexes and the write-ahead log.",
+    description: "Shows the directory's Raft groups, segments, indexes and write-ahead log.",
     load: async () => (await import("../log/run-log.ts")).runInspect,
   });
   addReport(log, context, {
     name: "verify",
-    description: "Checks every checksum and every invariant; exit code 1 when anything is wrong.",
+    description:
+      "Verifies every checksum and invariant, and exits with code 1 if anything is wrong.",
     load: async () => (await import("../log/run-log.ts")).runVerify,
   });
   log
     .command("export <directory>")
-    .description("Prints the records in the segments, one JSON object a line.")
-    .option("--topic <topic>", "only this topic; may be given again", collect)
-    .option("--set-aside", "only the old files of replicas that moved away or were replaced")
+    .description("Prints the records in the segments, one JSON object per line.")
+    .option("--topic <topic>", "only this topic (repeatable)", collect)
+    .option("--set-aside", "read only the files left by replicas that were moved or replaced")
     .addHelpText(
       "after",
       `
@@ -51,9 +52,11 @@ Examples:
   strata log export .stratalog/broker-1 > records.jsonl
   strata log export .stratalog/broker-1 --topic orders | strata produce orders-restored --json
 
-A partition that has moved away is read from its old files, as long as the broker keeps them.
-After a kill the newest records may be in the write-ahead log only, which is not printed: start and
-stop the broker first.`,
+A partition that has moved to another broker is read from its old files, for as long as this broker
+keeps them.
+
+After a crash, the newest records may be only in the write-ahead log, which is not exported. Start
+the broker and stop it cleanly first.`,
     )
     .action(async (directory: string, options: LogExportOptions) => {
       const { runExport } = await import("../log/run-log.ts");

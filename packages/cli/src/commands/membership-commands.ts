@@ -33,15 +33,19 @@ export function addMembershipCommands(cluster: Command, context: CliContext): vo
 
 function addAdd(cluster: Command, context: CliContext): void {
   withFormatOptions(cluster.command("add"))
-    .description("Prints the configuration of a new broker for this cluster.")
-    .argument("<broker>", "a number that no broker of the cluster has", brokerNumber)
-    .requiredOption("--host <host>", "where brokers and clients reach its machine", hostName)
+    .description("Prints a configuration file for a new broker of this cluster.")
+    .argument("<broker>", "an id that no broker in the cluster uses", brokerNumber)
+    .requiredOption(
+      "--host <host>",
+      "the host at which other brokers and clients reach the new broker",
+      hostName,
+    )
     .option(
       "--data <dir>",
-      "its data directory (default: /var/lib/stratalog; broker-N on loopback)",
+      "the broker's data directory (default: /var/lib/stratalog, or broker-N on loopback)",
     )
-    .option("--rack <name>", "its failure domain")
-    .option("--machine <name>", "its machine, where --host names only a container")
+    .option("--rack <name>", "the broker's rack or availability zone")
+    .option("--machine <name>", "the physical machine, if --host names a container")
     .addHelpText(
       "after",
       `
@@ -49,7 +53,8 @@ Examples:
   strata cluster add 4 --host log-4 --rack b > broker.yaml
   strata cluster add 4 --host 127.0.0.1 > broker-4.yaml
 
-Nothing changes until that broker starts. It then gets its share of the replicas by itself.`,
+The cluster does not change until you start the new broker. The broker then receives its share of
+the replicas automatically.`,
     )
     .action(async (broker: number, options: AddOptions) => {
       const { runAdd } = await import("../cluster/cluster-add.ts");
@@ -59,9 +64,13 @@ Nothing changes until that broker starts. It then gets its share of the replicas
 
 function addDecommission(cluster: Command, context: CliContext): void {
   withChangeOptions(cluster.command("decommission"))
-    .description("Moves all replicas away from brokers, and removes them.")
-    .argument("<brokers...>", "numbers of the brokers", addBrokers)
-    .addOption(new Option("--cancel", "let them stay").conflicts("dryRun"))
+    .description(
+      "Moves all replicas off the given brokers, and removes the brokers from the cluster.",
+    )
+    .argument("<brokers...>", "ids of the brokers", addBrokers)
+    .addOption(
+      new Option("--cancel", "cancel the decommission and keep the brokers").conflicts("dryRun"),
+    )
     .addHelpText(
       "after",
       `
@@ -70,7 +79,9 @@ Examples:
   strata cluster decommission 4 5
   strata cluster decommission 4 --cancel
 
-Also for a broker that is lost. Its number can join again, with an empty data directory.
+This also works for a broker that is permanently lost. Its id can join again later with an empty
+data directory.
+
 ${WAITING_HELP}`,
     )
     .action(async (brokers: readonly number[], options: DecommissionOptions) => {
@@ -84,8 +95,10 @@ ${WAITING_HELP}`,
 
 function addResize(cluster: Command, context: CliContext): void {
   withChangeOptions(cluster.command("resize"))
-    .description("Decommissions all brokers but those from 1 to a number.")
-    .argument("<size>", "how many brokers stay", brokerNumber)
+    .description(
+      "Shrinks the cluster by decommissioning every broker whose id is above the given size.",
+    )
+    .argument("<size>", "number of brokers to keep", brokerNumber)
     .addHelpText(
       "after",
       `
@@ -93,8 +106,9 @@ Examples:
   strata cluster resize 3 --dry-run
   strata cluster resize 3
 
-For brokers numbered from 1, such as the pods of a StatefulSet. It starts no broker, and cancels
-the decommission of those that stay.
+Use this when brokers are numbered from 1, like the pods of a StatefulSet. The command does not
+start brokers. If a broker that you keep is being decommissioned, it cancels that decommission.
+
 ${WAITING_HELP}`,
     )
     .action(async (size: number, options: ChangeOptions) => {
@@ -106,10 +120,15 @@ ${WAITING_HELP}`,
 
 function addReplace(cluster: Command, context: CliContext): void {
   withFormatOptions(cluster.command("replace"))
-    .description("Gives up the data directory of a broker, so that it may join with an empty one.")
-    .argument("<broker>", "number of the broker", brokerNumber)
-    .option("--dry-run", "say what would happen, and change nothing")
-    .option("--accept-loss", "also when partitions have no majority without that directory")
+    .description(
+      "Abandons a broker's data directory, so that the broker can rejoin with an empty one.",
+    )
+    .argument("<broker>", "id of the broker", brokerNumber)
+    .option("--dry-run", "show what would happen without changing anything")
+    .option(
+      "--accept-loss",
+      "proceed even if some partitions have no majority without that directory",
+    )
     .addHelpText(
       "after",
       `
@@ -117,7 +136,7 @@ Examples:
   strata cluster replace 3 --dry-run
   strata cluster replace 3 && strata cluster health --wait 3600
 
-This cannot be taken back: the old directory is refused from then on.`,
+You cannot undo this: the cluster refuses the old directory from then on.`,
     )
     .action(async (broker: number, options: ReplaceOptions) => {
       const { replace } = await import("../cluster/cluster-replace.ts");

@@ -8,7 +8,7 @@ export function wholeNumber(min: number, max: number): (text: string) => number 
   return (text) => {
     const value = Number(text);
     if (/^\d+$/.test(text) && value >= min && value <= max) return value;
-    throw new InvalidArgumentError(`It must be a whole number from ${min} to ${max}.`);
+    throw new InvalidArgumentError(`It must be an integer from ${min} to ${max}.`);
   };
 }
 
@@ -24,7 +24,7 @@ export function duration(maxMs: number, minMs = 1_000): (text: string) => number
     const durationMs = parseDuration(text);
     if (durationMs !== undefined && durationMs >= minMs && durationMs <= maxMs) return durationMs;
     const range = `from ${durationAsFlag(minMs)} to ${durationAsFlag(maxMs)}`;
-    throw new InvalidArgumentError(`Write it like 90s, 30m or 2h, ${range}.`);
+    throw new InvalidArgumentError(`It must be a duration such as 90s, 30m or 2h, ${range}.`);
   };
 }
 
@@ -35,7 +35,7 @@ export function byteRate(text: string): number {
   const power = prefix === undefined ? 0 : "KMG".indexOf(prefix.toUpperCase()) + 1;
   const bytes = Math.round(Number(count) * (binary === undefined ? 1_000 : 1_024) ** power);
   if (Number.isSafeInteger(bytes) && bytes > 0) return bytes;
-  throw new InvalidArgumentError("Write more than 0 bytes a second, like 500kB/s or 10MiB/s.");
+  throw new InvalidArgumentError("It must be a rate above 0, such as 500kB/s or 10MiB/s.");
 }
 
 /**
@@ -76,7 +76,9 @@ export function collectSetting(
 export function addressList(text: string): string {
   const wrong = text.split(",").find((address) => !/^\s*\S+:\d{1,5}\s*$/.test(address));
   if (wrong === undefined) return text;
-  throw new InvalidArgumentError(`"${wrong}" is no host:port; write commas between several.`);
+  throw new InvalidArgumentError(
+    `"${wrong}" is not a host:port address. Separate several addresses with commas.`,
+  );
 }
 
 /** Validates the name of a text encoding. */
@@ -124,5 +126,7 @@ export function topicPartition(text: string): {
 /** Validates a host name or an IP address. */
 export function hostName(text: string): string {
   if (/^(?:[\w.-]+|[\da-f]*:[\da-f]*:[\da-f:.]+)$/i.test(text) && text !== "0.0.0.0") return text;
-  throw new InvalidArgumentError("Write a name or an address that others reach, without a port.");
+  throw new InvalidArgumentError(
+    "Write a host name or address that other machines can reach, without a port.",
+  );
 }

@@ -39,27 +39,30 @@ Examples:
   strata produce payments --file payments.jsonl --key-field account --id-field id
   strata produce orders --file orders.jsonl --schema-registry http://localhost:8081 --value-schema orders-value
 
-Each line is one record, also an empty one; blank lines are skipped when lines need a key or are
-JSON. With exit code 0 every line is on the disks of a majority. A command that ends early prints
-how many lines are stored and which --lines of the same input are left, so keep the input in a file.
+Each line becomes one record, even an empty line. Blank lines are skipped only if lines must have a
+key or be JSON. Exit code 0 means that every record is on disk on a majority of its replicas. If the
+command stops early, it prints how many lines were stored and the --lines value that sends the rest,
+so keep your input in a file.
 
-With --json a record keeps the partition of its line. Records are placed by key, and the command
-says so, when their topic is known to have another number of partitions.
+With --json, each record goes to the partition named in its line. If the input is known to come from
+a topic with a different number of partitions, records are placed by key instead, and the command
+says so.
 
-With --csv each row becomes a JSON object of texts, named by the heading. The separator is that of
-the heading: comma, semicolon, tab or |. --lines counts a row as the line in which it begins.
+With --csv, each row becomes a JSON object of strings, with field names from the header row. The
+separator (comma, semicolon, tab or |) is detected from the header row. For --lines, a row's number
+is the line on which it starts.
 
-With --id-field or --id a record whose message id the topic has is not stored again, so a command
-can be repeated; the topic needs message.id.window.ms. --id ID gives line 1 the id ID, line 2 ID#2.
+--id-field and --id turn on deduplication: a record whose message id is already in the topic is not
+stored again, so you can safely repeat the command. The topic must set message.id.window.ms.
 
-A byte order mark determines the encoding of the input. Without one, and without --encoding, bytes
+A byte order mark determines the input's encoding. Without one, and without --encoding, the bytes
 are stored unchanged.`;
 
 /** Adds `strata produce`. */
 export function addProduceCommand(program: Command, context: CliContext): void {
   const produce = withClusterOption(program.command("produce <topic>"))
-    .summary("write lines or rows of CSV as records")
-    .description("Writes the lines of standard input, or of a file, as records.");
+    .summary("write lines or CSV rows to a topic")
+    .description("Writes each line of standard input, or of a file, to a topic as a record.");
   withInputOptions(produce)
     .addHelpText("after", EXAMPLES)
     .action(async (topic: string, options: ProduceCommandOptions) => {
@@ -70,18 +73,18 @@ export function addProduceCommand(program: Command, context: CliContext): void {
 
 /** Adds the options that say how input becomes records, and refuses those without an effect. */
 export function withInputOptions(command: Command): Command {
-  command.option("--file <file>", "read this instead of standard input");
+  command.option("--file <file>", "read this file instead of standard input");
   return withEncodingOptions(withCsvOptions(withIdOptions(withLineOptions(command))))
-    .option("--header <name=value>", "a header of each record; may be given again", collectPairs)
-    .option("--lines <list>", "only these lines, such as 3,7-9,12-", lineSet)
+    .option("--header <name=value>", "add a header to each record (repeatable)", collectPairs)
+    .option("--lines <list>", "send only these lines, such as 3,7-9,12-", lineSet)
     .option(
       "--encoding <name>",
-      "encoding of the input, such as windows-1252; binary: keep its bytes",
+      "encoding of the input, such as windows-1252; binary keeps the bytes unchanged",
       encodingName,
     )
     .option("--partition <number>", "write to this partition only", wholeNumber(0, 9999))
     .addOption(
-      new Option("--compression <codec>", "codec of batches")
+      new Option("--compression <codec>", "compression codec for batches")
         .choices(["none", "gzip", "lz4", "zstd"])
         .default("none"),
     )
@@ -93,66 +96,73 @@ export function withInputOptions(command: Command): Command {
 
 function withLineOptions(command: Command): Command {
   return command
-    .option("--key-field <name>", "this field of JSON lines (a.b is nested), or column, is the key")
+    .option(
+      "--key-field <name>",
+      "use this JSON field (a.b for a nested one) or CSV column as the key",
+    )
     .addOption(
-      new Option("--key-separator <text>", "lines are key, separator, value")
+      new Option("--key-separator <text>", "split each line into key and value at this separator")
         .argParser(keySeparator)
         .conflicts("keyField"),
     )
     .addOption(
-      new Option("--json", "lines are what --json of consume and replay prints").conflicts([
-        "keyField",
-        "keySeparator",
-      ]),
+      new Option(
+        "--json",
+        "read records in the format that consume --json and replay --json print",
+      ).conflicts(["keyField", "keySeparator"]),
     )
     .addOption(
       new Option(
         "--keep-partitions",
-        "with --json: each record goes to the partition of its line",
+        "with --json: send each record to the partition named in its line",
       ).conflicts(["partition", "repartition"]),
     )
     .addOption(
       new Option(
         "--repartition",
-        "with --json: each record goes to the partition of its key",
+        "with --json: choose each record's partition from its key",
       ).conflicts("partition"),
     )
     .addOption(
       new Option(
         "--null-marker <text>",
-        "keys, values and cells that are this text are null",
+        "store keys, values and cells that equal this string as null",
       ).conflicts("json"),
     );
 }
 
 function withIdOptions(command: Command): Command {
-  const field = new Option("--id-field <name>", "this field, or column, is the message id");
+  const field = new Option(
+    "--id-field <name>",
+    "use this JSON field or CSV column as the message id",
+  );
   return command
     .addOption(field.conflicts(["id", "json", "keySeparator"]))
-    .option("--id <text>", "the message id of line 1; line 2 gets <text>#2, and so on", messageId);
+    .option(
+      "--id <text>",
+      "use this as the message id of line 1; line 2 gets <text>#2, and so on",
+      messageId,
+    );
 }
 
 function withCsvOptions(command: Command): Command {
   return command
     .addOption(
-      new Option("--csv", "the input is CSV or TSV with a heading").conflicts([
-        "json",
-        "keySeparator",
-      ]),
+      new Option("--csv", "read CSV or TSV with a header row").conflicts(["json", "keySeparator"]),
     )
     .option(
       "--separator <character>",
-      "with --csv: what is between cells; tab is a tab",
+      "with --csv: the cell separator; write tab for a tab",
       cellSeparator,
     )
     .option(
       "--heading-line <number>",
-      "with --csv: skip the lines above this one",
+      "with --csv: the line number of the header row; earlier lines are skipped",
       wholeNumber(1, 1000),
     )
     .option(
       "--columns <names>",
-      "with --csv: the names for a file without a heading, as in id,name",
+      "with --csv: column names for a file without a header row, such as id,name",
     );
 }
 

@@ -10,8 +10,11 @@ import { withRegistryOptions } from "./schema-options.ts";
 export function addProfileCommand(program: Command, context: CliContext): void {
   const profile = program
     .command("profile")
-    .summary("name clusters, with their addresses and TLS files")
-    .description("Stores addresses, TLS options and log-ins of clusters by name.")
+    .summary("save connection settings under a name")
+    .description(
+      "Saves the addresses, TLS options and authentication options of clusters as named " +
+        "profiles.",
+    )
     .addHelpText(
       "after",
       `
@@ -30,7 +33,7 @@ Examples:
   addAdd(profile, context);
   profile
     .command("use [name]")
-    .description("Sets the default profile; without a name, removes the default.")
+    .description("Sets the default profile. Without a name, it clears the default.")
     .addHelpText("after", "\nExamples:\n  strata profile use production\n  strata profile use")
     .action(async (name: string | undefined) => {
       const { useProfile } = await import("../profile/run-profile.ts");
@@ -51,7 +54,7 @@ function addAdd(profile: Command, context: CliContext): void {
     .description("Adds or replaces a profile.")
     .requiredOption(
       "--brokers <list>",
-      "brokers to ask, host:port with commas between",
+      "broker addresses, as a comma-separated list of host:port",
       addressList,
     )
     .addHelpText(
@@ -61,8 +64,9 @@ Examples:
   strata profile add local --brokers 127.0.0.1:9105
   strata profile add production --brokers log-1:9095,log-2:9095 --tls-ca ca.pem
 
-Profiles are stored in stratalog/profiles.json under XDG_CONFIG_HOME, else ~/.config. They contain
-the paths of keys, certificates, passwords and tokens, not the files.`,
+Profiles are stored in stratalog/profiles.json under XDG_CONFIG_HOME, or under ~/.config if that is
+not set. A profile holds the paths of key, certificate, password and token files, not their
+contents.`,
     )
     .action(async (name: string, options: TlsOptionsWithBrokers) => {
       const { addProfile } = await import("../profile/run-profile.ts");

@@ -19,17 +19,24 @@ Examples:
   strata queue add reminders --file due.csv --csv --at 2027-01-31T09:00
   echo ping | strata queue add checks --delay 10m
 
-Each line is one job; "strata produce --help" explains the formats. A delay counts from when the
-line is read. A time without a zone is local.`;
+Each line becomes one job. See "strata produce --help" for the input formats. A delay starts when
+the line is read. A time without a time zone is local time.`;
 
 /** Adds `strata queue add`. */
 export function addQueueAdd(queue: Command, context: CliContext): void {
-  const at = new Option("--at <time>", "no worker gets the jobs before, as in 2027-01-31T09:00");
+  const at = new Option(
+    "--at <time>",
+    "do not run the jobs before this time, such as 2027-01-31T09:00",
+  );
   const add = withClusterOption(queue.command("add <queue>"))
-    .description("Adds the lines of standard input, or of a file, as jobs.")
-    .option("--delay <duration>", "the jobs wait this long, as in 10m", duration(YEAR_MS, 0))
+    .description("Adds each line of standard input, or of a file, to a queue as a job.")
+    .option("--delay <duration>", "delay the jobs by this long, such as 10m", duration(YEAR_MS, 0))
     .addOption(at.argParser(moment).conflicts("delay"))
-    .option("--priority <number>", "0 to 9; larger goes first; default 4", wholeNumber(0, 9));
+    .option(
+      "--priority <number>",
+      "priority from 0 to 9; higher runs first (default: 4)",
+      wholeNumber(0, 9),
+    );
   withQueueTopic(withInputOptions(add))
     .addHelpText("after", EXAMPLES)
     .action(async (name: string, options: QueueAddOptions) => {

@@ -30,8 +30,10 @@ const STARTS = {
 export function addQueueCommand(program: Command, context: CliContext): void {
   const queue = program
     .command("queue")
-    .summary("add jobs, work on them, see what they wait for")
-    .description("Manages queues, which hand out the records of a topic as jobs, one by one.")
+    .summary("manage job queues; add, run and inspect jobs")
+    .description(
+      "Manages queues. A queue delivers the records of a topic to workers as individual jobs.",
+    )
     .addHelpText(
       "after",
       `
@@ -52,9 +54,9 @@ Examples:
   const deletion = addDeletion<QueueNameOptions>(queue, context, {
     what: "queue",
     description:
-      "Deletes a queue. Its topic stays, with the records: a new queue on it runs them all again, " +
-      "unless it is created with --from end.",
-    loss: "what it knows of its jobs, dead ones too",
+      "Deletes a queue but keeps its topic and records. A new queue on that topic runs all " +
+      "of them again, unless you create it with --from end.",
+    loss: "the state of its jobs, including dead ones",
     example: "strata queue delete mail",
     run: (client, name, call, { topic }) => client.admin().deleteQueue({ name, topic }, call),
   });
@@ -73,14 +75,26 @@ interface SettingOptions {
 function withSettings(command: Command): Command {
   const wait = duration(YEAR_MS, 0);
   return command
-    .option("--attempts <count>", "attempts before a job is dead", wholeNumber(1, ATTEMPTS_MAX))
-    .option("--backoff <duration>", "wait after the first failure; it doubles", wait)
-    .option("--max-backoff <duration>", "longest wait between attempts", wait)
-    .option("--lock <duration>", "how long a dead worker keeps its jobs", duration(LOCK_MS_MAX))
-    .option("--hold-records", "retention waits for jobs that are not done")
-    .option("--no-hold-records", "retention deletes them too")
-    .option("--remove-done", "the topic drops the records that all of its queues have done")
-    .option("--no-remove-done", "it keeps them");
+    .option(
+      "--attempts <count>",
+      "number of attempts before a job is dead",
+      wholeNumber(1, ATTEMPTS_MAX),
+    )
+    .option(
+      "--backoff <duration>",
+      "delay after the first failure; it doubles with each further failure",
+      wait,
+    )
+    .option("--max-backoff <duration>", "maximum delay between attempts", wait)
+    .option(
+      "--lock <duration>",
+      "how long a job stays locked after its worker dies",
+      duration(LOCK_MS_MAX),
+    )
+    .option("--hold-records", "protect unfinished jobs from retention")
+    .option("--no-hold-records", "let retention delete unfinished jobs")
+    .option("--remove-done", "delete records once every queue on the topic has finished them")
+    .option("--no-remove-done", "keep the records of finished jobs");
 }
 
 function settingsOf(options: SettingOptions): QueueSettings {
@@ -98,17 +112,31 @@ interface CreateOptions extends QueueNameOptions, SettingOptions, DryRunFlag {
 }
 
 function addCreate(queue: Command, context: CliContext): void {
-  const from = new Option("--from <where>", "end: the records that the topic has are no jobs");
-  const order = new Option("--order-by <what>", "key: one job of a key at a time, in order");
+  const from = new Option(
+    "--from <where>",
+    "where the queue starts; end skips the topic's existing records",
+  );
+  const order = new Option(
+    "--order-by <what>",
+    "key runs the jobs of each key one at a time, in order",
+  );
   const create = withClusterOption(queue.command("create <queue>"))
-    .description("Creates a queue, and its topic when that is missing.")
-    .option("--topic <name>", "the topic whose records are the jobs; default: the queue's name")
-    .option("-p, --partitions <count>", "partitions of a new topic", partitionCount)
-    .option("-r, --replication-factor <count>", "replicas of each", replicaCount)
+    .description("Creates a queue, and also its topic if that does not exist.")
+    .option("--topic <name>", "the topic that stores the jobs (default: the queue's name)")
+    .option(
+      "-p, --partitions <count>",
+      "number of partitions, if the topic is created",
+      partitionCount,
+    )
+    .option(
+      "-r, --replication-factor <count>",
+      "number of replicas of each partition",
+      replicaCount,
+    )
     .addOption(from.choices(["start", "end", "earliest", "latest"]))
     .addOption(order.choices(["key", "none"]));
   withSettings(create)
-    .option("--if-not-exists", "succeed when the queue exists already, and leave it as it is")
+    .option("--if-not-exists", "succeed without changes if the queue already exists")
     .addOption(dryRunOption())
     .addHelpText(
       "after",
@@ -118,8 +146,8 @@ Examples:
   strata queue create webhooks --order-by key --attempts 20 --max-backoff 10m --remove-done
   strata queue create invoicing --topic orders --from end
 
-Defaults: --from start --order-by none --attempts 5 --backoff 1s --max-backoff 1h --lock 30s
---hold-records. Only the topic, --from and --order-by cannot be altered later.`,
+The defaults are --from start --order-by none --attempts 5 --backoff 1s --max-backoff 1h --lock 30s
+--hold-records. You can change everything later except --topic, --from and --order-by.`,
     )
     .action(async (name: string, options: CreateOptions) => {
       const { output, signal } = context;
@@ -157,16 +185,16 @@ async function noteOldRecords(
   const count = waiting + delayed + locked + retrying + dead;
   if (count === 0) return;
   output.note(
-    `strata: the queue starts with ${formatCounted(count, "job")}: the records that ${topic} already ` +
-      "has, whether or not an earlier queue has done them. To skip them, delete the queue and " +
-      "create it with --from end",
+    `strata: the queue starts with ${formatCounted(count, "job")}: the records that ` +
+      `${topic} already has, even if an earlier queue processed them. To skip them, delete ` +
+      "the queue and create it with --from end",
   );
 }
 
 function addList(queue: Command, context: CliContext): void {
   withFormatOptions(queue.command("list"))
     .description("Lists queues, with the number of their jobs in each state.")
-    .option("--topic <name>", "only the queues of this topic")
+    .option("--topic <name>", "only the queues on this topic")
     .addHelpText(
       "after",
       `
@@ -182,7 +210,10 @@ Examples:
 
 function addDescribe(queue: Command, context: CliContext): void {
   withQueueTopic(withFormatOptions(queue.command("describe <queue>")))
-    .description("Shows what a queue's jobs wait for, who holds them, and its settings.")
+    .description(
+      "Shows a queue's settings, what its jobs are waiting for, and which workers have " +
+        "locked them.",
+    )
     .addHelpText(
       "after",
       `
@@ -199,7 +230,9 @@ Examples:
 function addPause(queue: Command, context: CliContext): void {
   const { output, signal } = context;
   withQueueTopic(withClusterOption(queue.command("pause <queue>")))
-    .description("Hands out no jobs. Running ones go on, and new ones can be added.")
+    .description(
+      "Stops delivering jobs to workers. Running jobs continue, and you can still add jobs.",
+    )
     .addHelpText("after", "\nExamples:\n  strata queue pause mail")
     .action(async (name: string, options: QueueNameOptions) => {
       const { topic } = options;
@@ -207,7 +240,7 @@ function addPause(queue: Command, context: CliContext): void {
       output.line(`paused ${name}`);
     });
   withQueueTopic(withClusterOption(queue.command("resume <queue>")))
-    .description("Hands out the jobs of a paused queue again.")
+    .description("Resumes delivery of a paused queue's jobs.")
     .addHelpText("after", "\nExamples:\n  strata queue resume mail")
     .action(async (name: string, options: QueueNameOptions) => {
       const { topic } = options;
@@ -219,7 +252,9 @@ function addPause(queue: Command, context: CliContext): void {
 function addAlter(queue: Command, context: CliContext): void {
   type Options = FormatOptions & QueueNameOptions & SettingOptions & DryRunFlag;
   withQueueTopic(withSettings(withFormatOptions(queue.command("alter <queue>"))))
-    .description("Changes settings of a queue; the others and its jobs stay as they are.")
+    .description(
+      "Changes the given settings of a queue. Its other settings and its jobs are not affected.",
+    )
     .addOption(dryRunOption())
     .addHelpText(
       "after",

@@ -36,7 +36,10 @@ export const jobCount = wholeNumber(1, 1_000_000_000);
 
 /** Adds `--topic`, which tells queues of one name apart. */
 export function withQueueTopic(command: Command): Command {
-  return command.option("--topic <name>", "only for a share group of Kafka's with several topics");
+  return command.option(
+    "--topic <name>",
+    "the queue's topic; needed only for a Kafka share group that reads several topics",
+  );
 }
 
 /** Adds the options that select jobs; `--state` only when there is a choice. */
@@ -49,14 +52,28 @@ export function withJobFilter(command: Command, states: readonly JobState[]): Co
       throw new InvalidArgumentError(`Write ${states.join(", ")}, or several with commas.`);
     }),
   ];
-  if (states.length > 1) command.option("--state <list>", `of ${states.join(", ")}`, addStates);
-  const job = new Option("--job <address>", "only this job, as in 0/17");
+  if (states.length > 1)
+    command.option(
+      "--state <list>",
+      `only jobs in these states, separated by commas: ${states.join(", ")}`,
+      addStates,
+    );
+  const job = new Option("--job <address>", "only this job, such as 0/17");
   return command
     .addOption(job.argParser(jobAddress).conflicts("partition"))
-    .option("--partition <number>", "only jobs of this partition", wholeNumber(0, 9_999))
+    .option("--partition <number>", "only jobs in this partition", wholeNumber(0, 9_999))
     .option("--code <code>", "only jobs whose last error has this code")
-    .option("--since <time>", "only jobs in their state, or due, since then, as in -1h", moment)
-    .option("--until <time>", "the same, before then, as in 2026-01-31T12:00", moment);
+    .option(
+      "--since <time>",
+      "only jobs that entered their state, or are due, since this time, such as -1h",
+      moment,
+    )
+    .option(
+      "--until <time>",
+      "only jobs that entered their state, or are due, before this time, such as " +
+        "2026-01-31T12:00",
+      moment,
+    );
 }
 
 /** Parses `0/17`. */
@@ -71,7 +88,9 @@ export function moment(text: string): number {
   const plain = text.replace(/^@/, "");
   const timeMs = parseTime(plain, machineClock.wallMs());
   if (timeMs === undefined || timeMs < 0) {
-    throw new InvalidArgumentError("Write it like 2026-01-31T12:00, which is local, or -1h.");
+    throw new InvalidArgumentError(
+      "Write a local time such as 2026-01-31T12:00, or a relative one such as -1h.",
+    );
   }
   if (/^\d+$/.test(plain) && !isLikelyTime(timeMs)) {
     throw new InvalidArgumentError(`${unitText(timeMs)}.`);

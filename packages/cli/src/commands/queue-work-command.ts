@@ -25,29 +25,43 @@ Examples:
   strata queue work videos --concurrency 4 --timeout 10m -- python3 encode.py --fast
   strata queue work mail --max 1 -- sh -c 'echo "attempt $STRATA_JOB_ATTEMPT: $(cat)"'
 
-The command runs without a shell. It gets the job's value on standard input, and in its environment
-STRATA_JOB_KEY (STRATA_JOB_KEY_BASE64 for a key that is no text), STRATA_JOB_ATTEMPT,
-STRATA_JOB_TOKEN, STRATA_JOB_PRIORITY, STRATA_JOB_ADDRESS and STRATA_JOB_QUEUE. Its output is passed
-on line by line.
+Your command runs without a shell, and its output is forwarded line by line. It receives the job's
+value on standard input, and these environment variables: STRATA_JOB_KEY (or STRATA_JOB_KEY_BASE64
+for a binary key), STRATA_JOB_ATTEMPT, STRATA_JOB_TOKEN (the fencing token), STRATA_JOB_PRIORITY,
+STRATA_JOB_ADDRESS and STRATA_JOB_QUEUE.
 
-Exit code 0: the job is done. 65: it is dead at once. Any other: the attempt has failed, with a code
-such as EXIT_1, and the end of standard error as its message.
+If your command exits with code 0, the job is done. Code 65 marks the job dead without retries. Any
+other code fails the attempt, with an error code such as EXIT_1 and the end of standard error as the
+message.
 
-After --timeout, the command and what it has started get SIGTERM, and 5 s later SIGKILL. The same
-happens --drain after Ctrl-C; those jobs go back, and their attempts do not count.`;
+When --timeout expires, your command and its child processes receive SIGTERM, and SIGKILL 5 seconds
+later. The same happens when --drain expires after Ctrl-C, but those jobs return to the queue
+without using up an attempt.`;
 
 /** Adds `strata queue work`. */
 export function addQueueWork(queue: Command, context: CliContext): void {
-  const drain = new Option("--drain <duration>", "time for running commands after Ctrl-C");
+  const drain = new Option(
+    "--drain <duration>",
+    "how long running commands may continue after Ctrl-C",
+  );
   const work = withClusterOption(queue.command("work <queue> <command...>"))
     .usage("[options] <queue> -- <command...>")
     .description("Runs a command for each job, until Ctrl-C.")
-    .option("--concurrency <count>", "commands at a time", wholeNumber(1, CONCURRENCY_MAX), 1)
-    .option("--timeout <duration>", "ends a command after this long", duration(WAIT_MS_MAX, 1))
+    .option(
+      "--concurrency <count>",
+      "number of commands to run at the same time",
+      wholeNumber(1, CONCURRENCY_MAX),
+      1,
+    )
+    .option(
+      "--timeout <duration>",
+      "stop a command that runs longer than this",
+      duration(WAIT_MS_MAX, 1),
+    )
     .addOption(drain.argParser(duration(WAIT_MS_MAX, 0)).default(1_000, "1s"))
-    .option("--max <count>", "end after this many attempts", jobCount)
-    .option("--lock <duration>", "in place of the queue's", duration(LOCK_MS_MAX))
-    .option("--name <text>", "of this worker; default: its host and process id");
+    .option("--max <count>", "stop after this many attempts", jobCount)
+    .option("--lock <duration>", "override the queue's lock duration", duration(LOCK_MS_MAX))
+    .option("--name <text>", "name of this worker (default: its host name and process id)");
   withQueueTopic(work)
     .showHelpAfterError("(flags of the command to run go after --)")
     .addHelpText("after", EXAMPLES)

@@ -13,22 +13,30 @@ const load = () => import("../access/run-quota.ts");
 export function addQuotaCommand(program: Command, context: CliContext): void {
   const quota = program
     .command("quota")
-    .summary("limit what users take of each broker")
-    .description("Limits what users take of each broker. A user over a rate is slowed.")
+    .summary("set per-user rate and connection limits")
+    .description(
+      "Limits how much of each broker a user can use. A user who exceeds a rate is throttled.",
+    )
     .addHelpText("after", examples(["quota set shop --produce 10MB/s", "quota list"]));
   addSubcommand(
     quota,
     "set <user>",
-    "Sets limits of a user; its other limits stay.",
+    "Sets the given limits for a user. The user's other limits are not affected.",
     examples(
       ["quota set shop --produce 10MB/s --requests 500/s", "quota set default --fetch 50MiB/s"],
-      "The limits of `default` hold for each user who has none of its own.",
+      "The limits of the name `default` apply to every user who has no limit of their own.",
     ),
   )
-    .option("--produce <rate>", "bytes appended, as in 10MB/s", byteRate)
-    .option("--fetch <rate>", "bytes read", byteRate)
-    .option("--requests <rate>", "calls, as in 500/s", (text) => count(text.replace(/\/s$/, "")))
-    .option("--connections <count>", "open connections; a client takes up to 6", count)
+    .option("--produce <rate>", "maximum write rate, such as 10MB/s", byteRate)
+    .option("--fetch <rate>", "maximum read rate, such as 50MiB/s", byteRate)
+    .option("--requests <rate>", "maximum request rate, such as 500/s", (text) =>
+      count(text.replace(/\/s$/, "")),
+    )
+    .option(
+      "--connections <count>",
+      "maximum number of open connections; one client uses up to 6",
+      count,
+    )
     .action(async (user: string, options: FormatOptions & UserQuota, command: Command) => {
       const given = LIMITS.filter((limit) => limit in options);
       if (given.length === 0) command.error("error: name a limit, such as --produce 10MB/s");
@@ -38,7 +46,7 @@ export function addQuotaCommand(program: Command, context: CliContext): void {
   addSubcommand(
     quota,
     "list [user]",
-    "Lists limits, with the use on the busiest broker.",
+    "Lists the limits, with the current usage on the busiest broker.",
     examples(["quota list", "quota list shop -o json"]),
   ).action(async (user: string | undefined, options: FormatOptions) =>
     (await load()).listQuotas(user, options, context),
@@ -46,7 +54,7 @@ export function addQuotaCommand(program: Command, context: CliContext): void {
   const remove = addSubcommand(
     quota,
     "remove <user>",
-    "Removes the named limits of a user, or all.",
+    "Removes the given limits from a user, or all limits if you give none.",
     examples(["quota remove shop", "quota remove default --fetch"]),
   );
   for (const limit of LIMITS) remove.option(`--${limit}`, "remove this limit");

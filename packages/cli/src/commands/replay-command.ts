@@ -18,30 +18,38 @@ export interface ReplayCommandOptions extends ConnectionOptions {
 
 const EXAMPLES = `
 Examples:
-  strata replay orders                                        everything, then it ends
-  strata replay orders --from @-1h --json                     the last hour, one JSON object a line
+  strata replay orders                                        all records
+  strata replay orders --from @-1h --json                     the last hour, as JSON lines
   strata replay orders --from @2026-01-31T00:00:00Z --to @2026-02-01T00:00:00Z
-  strata replay orders --from -100                            the last hundred of each partition
+  strata replay orders --from -100                            the last 100 of each partition
   strata replay orders --partition 3 --from 100 --max 10
-  strata replay orders --key order-17 --key order-18          quick where the topic has a key index
+  strata replay orders --key order-17 --key order-18          fast if the topic has a key index
   strata replay orders --schema-registry http://localhost:8081    Avro and Protobuf as JSON
 
-The end of each partition is fixed when the replay starts. Order holds within a partition. An offset
-outside of a partition becomes its nearest end; with --partition it is an error. A replay waits for
-the transactions that are open before its end; --to stable ends before them.`;
+The replay stops at the end that each partition had when it started. Records are in order within
+each partition. An offset outside a partition's range is moved to the nearest end; with --partition
+it is an error.
+
+A replay waits for open transactions in its range to end. Use --to stable to stop before them
+instead.`;
 
 /** Adds `strata replay`. */
 export function addReplayCommand(program: Command, context: CliContext): void {
   withDecodingOptions(withClusterOption(program.command("replay <topic>")))
-    .summary("print the records of a topic, and end")
-    .description("Prints the records of a topic in a range, without a group, and ends.")
+    .summary("print a range of records and exit")
+    .description(
+      "Prints a range of a topic's records without joining a consumer group, then exits.",
+    )
     .option("--from <where>", POSITION_HELP, "start")
-    .option("--to <where>", "end, stable, an offset, or @time; exclusive", "end")
+    .option("--to <where>", "stop before this position: end, stable, an offset, or @time", "end")
     .option("--partition <number>", "only this partition", wholeNumber(0, 9999))
-    .option("--key <key>", "only records with this key; may be given again", collect)
-    .option("--max <count>", "end after this many records", wholeNumber(1, 1_000_000_000))
-    .option("--uncommitted", "also the records of open and aborted transactions")
-    .option("--json", "one JSON object a line: where, when, key, value, headers")
+    .option("--key <key>", "only records with this key (repeatable)", collect)
+    .option("--max <count>", "stop after this many records", wholeNumber(1, 1_000_000_000))
+    .option("--uncommitted", "include records of open and aborted transactions")
+    .option(
+      "--json",
+      "print one JSON object per record, with its position, time, key, value and headers",
+    )
     .addHelpText("after", EXAMPLES)
     .action(async (topic: string, options: ReplayCommandOptions, command: Command) => {
       const { parseReplay, runReplay } = await import("../records/run-replay.ts");

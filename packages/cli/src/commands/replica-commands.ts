@@ -27,14 +27,15 @@ export function addReplicaCommands(cluster: Command, context: CliContext): void 
 function addMove(cluster: Command, context: CliContext): void {
   withChangeOptions(cluster.command("move"))
     .description("Moves replicas of a partition to other brokers.")
-    .argument("<partition>", "topic and partition, as in orders/3", topicPartition)
-    .option("--from <brokers>", "brokers that lose their replica", addBrokers)
+    .argument("<partition>", "topic and partition, such as orders/3", topicPartition)
+    .option("--from <brokers>", "brokers to move replicas from", addBrokers)
     .option(
       "--to <brokers>",
-      "brokers that get them; without --from: all, the preferred leader first",
+      "brokers to move replicas to; without --from, the full list with the preferred leader " +
+        "first",
       addBrokers,
     )
-    .addOption(new Option("--cancel", "take the move back").conflicts(["from", "to", "dryRun"]))
+    .addOption(new Option("--cancel", "cancel the move").conflicts(["from", "to", "dryRun"]))
     .addHelpText(
       "after",
       `
@@ -43,7 +44,8 @@ Examples:
   strata cluster move orders/3 --to 4,1,3
   strata cluster move orders/3 --cancel
 
-Balancing leaves the partition where it was moved.
+Automatic rebalancing leaves a partition where you moved it.
+
 ${WAITING_HELP}`,
     )
     .action(async (place: TopicPartition, options: MoveOptions, command: Command) => {
@@ -65,7 +67,7 @@ ${WAITING_HELP}`,
 
 function addRebalance(cluster: Command, context: CliContext): void {
   withChangeOptions(cluster.command("rebalance"))
-    .description("Evens out replicas and preferred leaders among the brokers.")
+    .description("Spreads replicas and preferred leaders evenly across the brokers.")
     .addHelpText(
       "after",
       `
@@ -73,8 +75,9 @@ Examples:
   strata cluster rebalance --dry-run
   strata cluster rebalance
 
-The cluster does this by itself unless auto.replica.rebalance.enable is false.
-A dry run lists the next moves; changes of preferred leaders, which copy nothing, may follow.
+The cluster does this automatically unless auto.replica.rebalance.enable is false. A dry run lists
+the next replica moves. Changes of preferred leader, which copy no data, may follow them.
+
 ${WAITING_HELP}`,
     )
     .action(async (options: ChangeOptions) => {
@@ -86,9 +89,12 @@ ${WAITING_HELP}`,
 
 function addRepairs(cluster: Command, context: CliContext): void {
   withFormatOptions(cluster.command("repairs"))
-    .description("Shows which replicas move, which wait, and why.")
-    .option("--watch", "show the progress until nothing is left")
-    .option("--now", "replace what is away or damaged now, without waiting for repair.after.ms")
+    .description("Shows which replicas are moving or waiting to move, and why.")
+    .option("--watch", "show progress until all moves are complete")
+    .option(
+      "--now",
+      "replace unreachable or damaged replicas now, without waiting for repair.after.ms",
+    )
     .addHelpText(
       "after",
       `
@@ -97,7 +103,8 @@ Examples:
   strata cluster repairs --now --watch
   strata cluster repairs --json
 
-What waits begins by itself. What is blocked needs you: exit code 10.`,
+Waiting moves start automatically. Blocked moves need your attention, and make the command exit with
+code 10.`,
     )
     .action(async (options: RepairsOptions) => {
       const { runRepairs } = await import("../cluster/cluster-repairs.ts");

@@ -25,13 +25,13 @@ interface ResetOptions extends FormatOptions {
 
 const EXAMPLES = `
 Examples:
-  strata group reset-offsets billing --to start                     what it would do
-  strata group reset-offsets billing --to start --execute           does it
+  strata group reset-offsets billing --to start                     preview
+  strata group reset-offsets billing --to start --execute           apply
   strata group reset-offsets billing --to @2026-01-31T12:00 --topic orders --execute
   strata group reset-offsets billing --shift -100 --topic orders --partition 3 --execute
 
-The group must have no members. Without --topic the command resets every partition with a committed
-offset. An offset outside of a partition becomes its nearest end.`;
+The group must have no members. Without --topic, the command resets every partition that has a
+committed offset. An offset outside a partition's range is moved to the nearest end.`;
 
 /** Adds `strata group reset-offsets`. */
 export function addResetOffsets(group: Command, context: CliContext): void {
@@ -44,16 +44,20 @@ export function addResetOffsets(group: Command, context: CliContext): void {
       "start, end, an offset, or @time (@2026-01-31T12:00, @-1h)",
       parseTarget,
     )
-    .option("--shift <records>", "forward (10) or back (-10) from the committed offset", parseShift)
-    .option("--topic <topic>", "only this topic; may be given again", collect)
-    .option("--partition <number>", "only this one of the topic; may be given again", addPartition)
-    .option("--execute", "do it")
+    .option(
+      "--shift <records>",
+      "move forward (10) or back (-10) from the committed offset",
+      parseShift,
+    )
+    .option("--topic <topic>", "only this topic (repeatable)", collect)
+    .option("--partition <number>", "only this partition of the topic (repeatable)", addPartition)
+    .option("--execute", "apply the change")
     .addOption(dryRunOption().conflicts("execute"))
     .addHelpText("after", EXAMPLES)
     .action(async (name: string, options: ResetOptions, command: Command) => {
       const to = options.to === undefined ? options.shift : pointOf(options.to);
       if (to === undefined || (options.to !== undefined && options.shift !== undefined)) {
-        command.error("error: say where to, with either --to or --shift");
+        command.error("error: give the new position with either --to or --shift");
       }
       warnOfPositions(context.output, options.to);
       if (options.to?.kind === "time") {
@@ -110,5 +114,5 @@ function pointOf(target: Target): ResetPoint {
 
 function parseShift(text: string): ResetPoint {
   if (/^[+-]?\d{1,15}$/.test(text)) return { shift: Number(text) };
-  throw new InvalidArgumentError("It must be a whole number, such as 100 or -100.");
+  throw new InvalidArgumentError("It must be an integer, such as 100 or -100.");
 }

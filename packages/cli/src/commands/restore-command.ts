@@ -26,32 +26,44 @@ export interface TakeOverOptions extends FormatOptions {
 
 const EXAMPLES = `
 Examples:
-  strata cluster restore --from s3://backups/prod /var/lib/stratalog      what would come back
-  strata cluster restore --from s3://backups/prod /tmp/trial --execute    a rehearsal
+  strata cluster restore --from s3://backups/prod /var/lib/stratalog      preview
+  strata cluster restore --from s3://backups/prod /tmp/trial --execute    test restore
   strata cluster restore --config broker-1.yaml /var/lib/stratalog --take-over --execute
 
-The directory must be empty. Start one broker on it, without seeds; others then join empty.
-Without --take-over the new cluster deletes no object of the former one, which may keep running.
-An interrupted command is completed by running it again.`;
+The directory must be empty. After the restore, start one broker on it without seeds. Other brokers
+then join with empty directories. If the command is interrupted, run it again.
+
+Without --take-over this is a test restore: the new cluster never deletes objects of the original
+cluster, which can keep running.`;
 
 const TAKE_OVER_EXAMPLES = `
 Examples:
   strata cluster take-over --dry-run
   strata cluster take-over
 
-This cannot be taken back: retention and deletion then remove objects that the former cluster needs.`;
+You cannot undo this. Afterwards, retention and deletion remove objects that the original cluster
+needs.`;
 
 /** Adds `strata cluster restore` and `take-over`. */
 export function addRestore(cluster: Command, context: CliContext): void {
   withOutputOption(withStoreOptions(cluster.command("restore <directory>")))
     .description(
-      "Makes a new cluster from an archive. Without --execute it only shows what would come back.",
+      "Creates a new cluster from an archive, for disaster recovery. Without --execute it " +
+        "only shows what would be restored.",
     )
     .option("--cluster-id <id>", "the cluster to restore, if the archive has several")
-    .option("--metadata-at <time>", "topics, users and groups as of this time, such as -2h")
-    .option("--broker-id <id>", "the directory's broker (default: node.id, or 1)", brokerNumber)
-    .option("--take-over", "the former cluster is gone for good: its objects may be deleted")
-    .option("--execute", "do it")
+    .option("--metadata-at <time>", "restore topics, users and groups as of this time, such as -2h")
+    .option(
+      "--broker-id <id>",
+      "id of the broker that will use the directory (default: node.id, or 1)",
+      brokerNumber,
+    )
+    .option(
+      "--take-over",
+      "allow deleting the original cluster's objects; use it only if that cluster is " +
+        "permanently gone",
+    )
+    .option("--execute", "perform the restore")
     .addOption(dryRunOption().conflicts("execute"))
     .addHelpText("after", EXAMPLES)
     .action(async (directory: string, options: RestoreOptions) => {
@@ -59,7 +71,7 @@ export function addRestore(cluster: Command, context: CliContext): void {
       await runRestore(directory, options, context);
     });
   withFormatOptions(cluster.command("take-over"))
-    .description("Lets a restored cluster delete the archived objects of the former one.")
+    .description("Lets a restored cluster delete the archived objects of the original cluster.")
     .addOption(dryRunOption())
     .addHelpText("after", TAKE_OVER_EXAMPLES)
     .action(async (options: TakeOverOptions) => {

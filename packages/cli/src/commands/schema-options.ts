@@ -23,16 +23,19 @@ export interface SchemaOptions {
 /** Adds the flags that name a registry. */
 export function withRegistryOptions(command: Command): Command {
   return withGroup(command, [
-    new Option("--schema-registry <url>", "registry for Avro, Protobuf and JSON Schema"),
-    new Option("--schema-registry-auth-file <file>", "its user:password, or a token"),
-    new Option("--schema-registry-ca <file>", "authorities of its certificate, in PEM"),
+    new Option("--schema-registry <url>", "schema registry for Avro, Protobuf and JSON Schema"),
+    new Option(
+      "--schema-registry-auth-file <file>",
+      "file with user:password, or a token, for the registry",
+    ),
+    new Option("--schema-registry-ca <file>", "CA certificates for the registry, in PEM format"),
   ]);
 }
 
 /** Adds the flags of a command that prints records. */
 export function withDecodingOptions(command: Command): Command {
   return withGroup(withRegistryOptions(command), [
-    new Option("--no-schema-registry", "print the bytes, although the profile has a registry"),
+    new Option("--no-schema-registry", "print raw bytes even if the profile has a registry"),
   ]);
 }
 
@@ -41,9 +44,9 @@ export function withEncodingOptions(command: Command): Command {
   const options = ["value", "key"].flatMap((part) => [
     new Option(
       `--${part}-schema <schema>`,
-      `${part}s are JSON, stored by this schema: subject, subject@version or id`,
+      `read ${part}s as JSON and encode them with this schema: subject, subject@version or id`,
     ).argParser(schemaQuery),
-    new Option(`--${part}-message <name>`, "its Protobuf message; default: the first"),
+    new Option(`--${part}-message <name>`, "the Protobuf message to use (default: the first)"),
   ]);
   return withGroup(withRegistryOptions(command), options).hook("preAction", () => {
     const given = command.opts<SchemaOptions>();
@@ -69,5 +72,5 @@ function schemaQuery(text: string): SchemaQuery {
   if (number >= 1 && number <= NUMBER_MAX) {
     return subject === undefined ? { id: number } : { subject, version: number };
   }
-  throw new InvalidArgumentError("Write a subject, subject@version, or an id from 1.");
+  throw new InvalidArgumentError("Write a subject, subject@version, or a positive schema id.");
 }

@@ -33,7 +33,8 @@ export interface StreamAppendOptions extends FormatOptions {
   readonly header?: readonly (readonly [string, string])[];
 }
 
-const JSON_HELP = "one JSON object a line: where, when, key, value, headers";
+const JSON_HELP =
+  "print one JSON object per record, with its position, time, key, value and headers";
 
 const EXAMPLES = `
 Examples:
@@ -41,7 +42,7 @@ Examples:
   strata stream append orders order-17 '{"type":"Placed"}' --expect none
   strata stream read orders order-17
 
-A key's revision is the offset of its newest event, so revisions grow with gaps.`;
+A key's revision is the offset of its newest event, so revisions increase but are not consecutive.`;
 
 const READ_EXAMPLES = `
 Examples:
@@ -49,15 +50,16 @@ Examples:
   strata stream read orders order-17 --backwards --max 20
   strata stream read orders order-17 --from 4711 --json
 
-It prints everything that was acknowledged before, deletions included, as "strata replay" does. The
-key's revision goes to standard error; with --json each event has its own in "offset".`;
+Like "strata replay", the command prints every event acknowledged before it started, including
+deletions. The key's revision is printed on standard error. With --json, each event's revision is in
+its "offset" field.`;
 
 const LAST_EXAMPLES = `
 Examples:
   strata stream last orders order-17
-  strata stream last orders order-17 --json | jq -r .offset        its revision
+  strata stream last orders order-17 --json | jq -r .offset        print the revision
 
-Exit code 3 when the key has no events, or was deleted.`;
+Exits with code 3 if the key has no events or was deleted.`;
 
 const APPEND_EXAMPLES = `
 Examples:
@@ -65,12 +67,13 @@ Examples:
   strata stream append orders order-17 --expect 4711 < events.jsonl
   strata stream append orders order-17 '{"type":"Paid"}' --id payment-88
 
-Each argument is one event; without any, each line of the input that is not blank, or each JSON
-object if the input is indented. Broken JSON is refused, and so is other text for a key whose events
-are JSON.
+Each argument is one event. Without arguments, each non-blank input line is one event, or each JSON
+object if the input is pretty-printed. Malformed JSON is refused, and so is plain text for a key
+whose events are JSON.
 
-It prints the new revision. Exit code 6 when the key is not at the expected one. --expect needs
-index.keys=true on the topic, and --id needs message.id.window.ms.`;
+The command prints the new revision. --expect provides optimistic concurrency: if the key is not at
+the expected revision, the command exits with code 6. The topic needs index.keys=true for --expect,
+and message.id.window.ms for --id.`;
 
 /** Adds `strata stream`. */
 export function addStreamCommand(program: Command, context: CliContext): void {
@@ -86,10 +89,10 @@ export function addStreamCommand(program: Command, context: CliContext): void {
 
 function addRead(stream: Command, context: CliContext): void {
   withDecodingOptions(withClusterOption(stream.command("read <topic> <key>")))
-    .description("Prints the events of a key, and ends.")
-    .option("--backwards", "the newest event first")
-    .option("--from <revision>", "begin with this one", wholeNumber(0, Number.MAX_SAFE_INTEGER))
-    .option("--max <count>", "end after this many events", wholeNumber(1, 1_000_000_000))
+    .description("Prints the events of a key, then exits.")
+    .option("--backwards", "print the newest event first")
+    .option("--from <revision>", "start at this revision", wholeNumber(0, Number.MAX_SAFE_INTEGER))
+    .option("--max <count>", "stop after this many events", wholeNumber(1, 1_000_000_000))
     .option("--json", JSON_HELP)
     .addHelpText("after", READ_EXAMPLES)
     .action(async (topic: string, key: string, options: StreamReadOptions) => {
@@ -112,13 +115,22 @@ function addLast(stream: Command, context: CliContext): void {
 function addAppend(stream: Command, context: CliContext): void {
   const append = withFormatOptions(stream.command("append <topic> <key> [events...]"));
   append
-    .description("Appends events to a key, all or none.")
-    .option("--expect <revision>", "only at this revision, or none, some or any", expected, "any")
-    .option("--id <text>", "a message id; nothing is stored if the topic has it", messageId)
-    .option("--header <name=value>", "a header of each event; may be given again", collectPairs)
-    .option("--file <file>", "read this instead of standard input")
+    .description("Appends events to a key atomically: either all are stored or none.")
+    .option(
+      "--expect <revision>",
+      "append only if the key is at this revision; also none, some or any",
+      expected,
+      "any",
+    )
+    .option(
+      "--id <text>",
+      "message id for deduplication; nothing is stored if the topic already has it",
+      messageId,
+    )
+    .option("--header <name=value>", "add a header to each event (repeatable)", collectPairs)
+    .option("--file <file>", "read this file instead of standard input")
     .option("--encoding <name>", "encoding of the input, such as windows-1252", encodingName)
-    .option("--raw", "store each argument or line as it is, also if it is not JSON")
+    .option("--raw", "store each argument or line unchanged, even if it is not JSON")
     .addHelpText("after", APPEND_EXAMPLES)
     .action(async (topic: string, key: string, events: string[], options: StreamAppendOptions) => {
       if (events.length > 0 && (options.file ?? options.encoding) !== undefined) {

@@ -18,11 +18,11 @@ export const CLUSTER_GROUP = "Cluster:";
 /** Adds the TLS flags. */
 export function withTlsOptions(command: Command): Command {
   const options = [
-    new Option("--tls", "encrypt, trusting this machine's authorities"),
-    new Option("--tls-ca <file>", "encrypt, trusting these authorities"),
-    new Option("--tls-cert <file>", "own certificate"),
-    new Option("--tls-key <file>", "its private key"),
-    new Option("--tls-server-name <name>", "name in certificates"),
+    new Option("--tls", "use TLS and trust this machine's CA certificates"),
+    new Option("--tls-ca <file>", "use TLS and trust the CA certificates in this file"),
+    new Option("--tls-cert <file>", "client certificate, in PEM format"),
+    new Option("--tls-key <file>", "private key of the client certificate"),
+    new Option("--tls-server-name <name>", "host name to expect in the brokers' certificates"),
   ];
   for (const option of options) command.addOption(option.helpGroup(CLUSTER_GROUP));
   return command;

@@ -29,8 +29,8 @@ import { collect, collectSetting, partitionCount, replicaCount } from "./option-
 export function addTopicCommand(program: Command, context: CliContext): void {
   const topic = program
     .command("topic")
-    .summary("create, show and change topics")
-    .description("Creates, shows and changes topics.")
+    .summary("create, inspect, change and delete topics")
+    .description("Creates, inspects, changes and deletes topics.")
     .addHelpText(
       "after",
       `
@@ -44,7 +44,7 @@ Examples:
   addDescribeTopic(topic, context);
   addDeletion(topic, context, {
     what: "topic",
-    description: "Deletes a topic and all its records, for good. Its queues go too.",
+    description: "Permanently deletes a topic with all its records and queues.",
     loss: "all its records and queues",
     example: "strata topic delete clicks",
     run: async (client, name, { signal, dryRun }) => {
@@ -82,11 +82,15 @@ function addCreate(topic: Command, context: CliContext): void {
   withClusterOption(topic.command("create <topic>"))
     .description("Creates a topic.")
     .option("-p, --partitions <count>", "partitions", partitionCount)
-    .option("-r, --replication-factor <count>", "replicas of each", replicaCount)
-    .option("-c, --config <name=value>", "configuration; may be given again", collectSetting)
-    .option("--set <name=value>", "the same as --config", collectSetting)
-    .option("--archive", "keep its history in the object store: remote.storage.enable=true")
-    .option("--if-not-exists", "succeed when the topic exists already")
+    .option(
+      "-r, --replication-factor <count>",
+      "number of replicas of each partition",
+      replicaCount,
+    )
+    .option("-c, --config <name=value>", "set a topic setting (repeatable)", collectSetting)
+    .option("--set <name=value>", "same as --config", collectSetting)
+    .option("--archive", "enable tiered storage (remote.storage.enable=true)")
+    .option("--if-not-exists", "succeed if the topic already exists")
     .addOption(dryRunOption())
     .addHelpText(
       "after",
@@ -98,7 +102,7 @@ Examples:
   strata topic create history --archive -c local.retention.ms=86400000
   strata topic create accounts -c index.keys=true -c message.id.window.ms=604800000
 
-Configuration: segment.bytes, segment.ms, retention.ms, retention.bytes, max.message.bytes,
+Topic settings: segment.bytes, segment.ms, retention.ms, retention.bytes, max.message.bytes,
 cleanup.policy, min.compaction.lag.ms, max.compaction.lag.ms, delete.retention.ms,
 min.cleanable.dirty.ratio, message.timestamp.type, message.timestamp.before.max.ms,
 message.timestamp.after.max.ms, remove.done, hold.max.bytes, index.keys, message.id.window.ms,
@@ -139,8 +143,8 @@ remote.storage.enable, local.retention.ms, local.retention.bytes, remote.upload.
 function addList(topic: Command, context: CliContext): void {
   withFormatOptions(topic.command("list"))
     .description("Lists topics.")
-    .option("--prefix <text>", "only names that begin with this")
-    .option("--internal", "also internal topics")
+    .option("--prefix <text>", "only topics whose names start with this prefix")
+    .option("--internal", "include internal topics")
     .addHelpText(
       "after",
       `
@@ -174,8 +178,11 @@ Examples:
 
 function addAddPartitions(topic: Command, context: CliContext): void {
   withClusterOption(topic.command("add-partitions <topic>"))
-    .description("Grows a topic. Keys move to other partitions from then on; it cannot shrink.")
-    .requiredOption("--total <count>", "total number of partitions", partitionCount)
+    .description(
+      "Adds partitions to a topic. This changes which partition a key maps to, and you " +
+        "cannot undo it.",
+    )
+    .requiredOption("--total <count>", "the new total number of partitions", partitionCount)
     .addOption(dryRunOption())
     .addHelpText(
       "after",
@@ -207,11 +214,15 @@ interface AlterOptions extends ChangeOptions, SettingOptions {
 
 function addAlter(topic: Command, context: CliContext): void {
   withChangeOptions(topic.command("alter <topic>"))
-    .description("Changes configuration or the replication factor of a topic; the rest stays.")
-    .option("-r, --replication-factor <count>", "replicas of each", replicaCount)
-    .option("--set <name=value>", "sets; may be given again", collectSetting)
-    .option("-c, --config <name=value>", "the same as --set", collectSetting)
-    .option("--reset <name>", "back to the default; may be given again", collect, [])
+    .description("Changes the given settings of a topic, or its replication factor.")
+    .option(
+      "-r, --replication-factor <count>",
+      "number of replicas of each partition",
+      replicaCount,
+    )
+    .option("--set <name=value>", "set a topic setting (repeatable)", collectSetting)
+    .option("-c, --config <name=value>", "same as --set", collectSetting)
+    .option("--reset <name>", "reset a setting to its default (repeatable)", collect, [])
     .addHelpText(
       "after",
       `
@@ -222,11 +233,13 @@ Examples:
   strata topic alter orders --replication-factor 3
   strata topic alter __groups --replication-factor 5 --dry-run
 
-Retention never deletes the newest segment of a partition: "strata topic delete-records" empties a
-topic.
+Retention never deletes a partition's newest segment. To empty a topic, use "strata topic
+delete-records".
 
-With --replication-factor the command waits until every partition has its replicas. With
-index.keys=true it waits until the key index is ready; a misplaced key gives exit code 1.
+With --replication-factor, the command waits until every partition has its replicas. With
+index.keys=true, it waits until the key index is ready, and exits with code 1 if a key is in the
+wrong partition.
+
 ${WAITING_HELP}`,
     )
     .action(async (name: string, options: AlterOptions, command: Command) => {
@@ -235,7 +248,7 @@ ${WAITING_HELP}`,
       const hasSettings = set !== undefined || reset.length > 0;
       if (after !== undefined) {
         if (hasSettings)
-          command.error("error: change the replication factor in a command of its own");
+          command.error("error: change the replication factor in a separate command");
         const { alterReplicationFactor } = await import("../cluster/replication-factor.ts");
         const { runChange } = await import("../cluster/run-change.ts");
         return runChange(options, context, (admin, call) =>
@@ -276,7 +289,7 @@ async function alterSettings(
   if (dryRun === true) return output.note("nothing was changed");
   const changed = await alter();
   if (options.wait) {
-    output.note("building the key index; Ctrl-C ends only the waiting");
+    output.note("building the key index; Ctrl-C stops waiting, but the build continues");
     const parts = { describe, output, signal, clock: machineClock, timers: machineTimers };
     const code = await awaitKeyIndex(name, before, parts);
     if (code !== EXIT.ok) return context.setExitCode(code);

@@ -30,8 +30,9 @@ const ABORT_EXAMPLES = `
 Examples:
   strata transaction abort billing-1
 
-Its records and offsets never count, and readers that waited for it go on. Its producer gets an
-error, and may begin the next transaction. A commit that was decided already stays.`;
+The transaction's records and offsets are discarded, and readers that were waiting for it continue.
+Its producer receives an error and can then begin a new transaction. A commit that is already
+decided is not undone.`;
 
 /** Adds `strata transaction` with the alias `strata transactions`. */
 export function addTransactionCommand(program: Command, context: CliContext): void {
@@ -39,25 +40,25 @@ export function addTransactionCommand(program: Command, context: CliContext): vo
   const transaction = program
     .command("transaction")
     .alias("transactions")
-    .summary("show open transactions, abort them")
-    .description("Shows transactions, and aborts one that holds readers up.")
+    .summary("inspect and abort transactions")
+    .description("Shows transactions, and aborts one that is blocking readers.")
     .addHelpText("after", EXAMPLES);
   withFormatOptions(transaction.command("list"))
-    .description("Lists the transactions that have not ended, the oldest first.")
-    .option("--prefix <text>", "only ids that begin with this")
-    .option("--all", "also the ids that have no transaction at the moment")
+    .description("Lists unfinished transactions, oldest first.")
+    .option("--prefix <text>", "only ids that start with this prefix")
+    .option("--all", "include ids that have no transaction in progress")
     .addHelpText("after", LIST_EXAMPLES)
     .action(async (options: TransactionListOptions) => {
       await (await load()).runTransactionList(options, context);
     });
   withFormatOptions(transaction.command("describe <id>"))
-    .description("Shows a transactional id, and the partitions of its transaction.")
+    .description("Shows the state of a transactional id and the partitions in its transaction.")
     .addHelpText("after", DESCRIBE_EXAMPLES)
     .action(async (id: string, options: FormatOptions) => {
       await (await load()).runTransactionDescribe(id, options, context);
     });
   withFormatOptions(transaction.command("abort <id>"))
-    .description("Aborts the open transaction of an id now, as its timeout would.")
+    .description("Aborts the open transaction of a transactional id, as if it had timed out.")
     .addHelpText("after", ABORT_EXAMPLES)
     .action(async (id: string, options: FormatOptions) => {
       await (await load()).runTransactionAbort(id, options, context);

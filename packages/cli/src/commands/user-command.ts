@@ -10,7 +10,7 @@ import type { CliContext } from "./cli-context.ts";
 import type { FormatOptions } from "./client-command.ts";
 
 const load = () => import("../access/run-user.ts");
-const GENERATED = "Without a flag for it, a password is generated and printed once.";
+const GENERATED = "Unless a flag says otherwise, a password is generated and printed once.";
 
 /** Adds `strata user`. */
 export function addUserCommand(program: Command, context: CliContext): void {
@@ -29,14 +29,14 @@ export function addUserCommand(program: Command, context: CliContext): void {
   addSubcommand(
     user,
     "describe [name]",
-    "Shows a user and its rights; by default your own.",
+    "Shows a user (yourself by default) and their permissions.",
     examples(["user describe shop"]),
   ).action(async (name: string | undefined, options: FormatOptions) =>
     (await load()).describeUser(name, options, context),
   );
   for (const [verb, description] of [
-    ["disable", "Ends the connections of a user, and refuses its log-ins."],
-    ["enable", "Lets a disabled user log in again."],
+    ["disable", "Closes a user's connections and stops the user from authenticating."],
+    ["enable", "Lets a disabled user authenticate again."],
   ] as const) {
     addSubcommand(user, `${verb} <name>`, description, examples([`user ${verb} shop`])).action(
       async (name: string, options: FormatOptions) =>
@@ -46,7 +46,7 @@ export function addUserCommand(program: Command, context: CliContext): void {
   addSubcommand(
     user,
     "delete <name>",
-    "Deletes a user with its rights, tokens and quota.",
+    "Deletes a user with their permissions, tokens and quota.",
     examples(["user delete shop --yes"]),
   )
     .option("--yes", "confirm the deletion")
@@ -58,7 +58,7 @@ export function addUserCommand(program: Command, context: CliContext): void {
       ) => {
         if (options.yes !== true) {
           command.error(
-            `error: this deletes ${name} and its rights and tokens; confirm with --yes`,
+            `error: this deletes ${name} and its permissions and tokens; confirm with --yes`,
           );
         }
         await (await load()).changeUser("delete", name, options, context);
@@ -70,7 +70,7 @@ function addPasswordCommands(user: Command, context: CliContext): void {
   const create = addSubcommand(
     user,
     "create <name>",
-    "Creates a user without rights.",
+    "Creates a user with no permissions.",
     examples(["user create shop > shop.password", "user create billing --certificate"], GENERATED),
   );
   withNewCredential(create).action(async (name: string, options: NewPasswordOptions) =>
@@ -79,19 +79,21 @@ function addPasswordCommands(user: Command, context: CliContext): void {
   const passwd = addSubcommand(
     user,
     "passwd <name>",
-    "Sets a password, and ends the log-ins by the old one.",
+    "Sets a user's password, and ends the sessions that used the old one.",
     examples(["user passwd shop > new.password", "user passwd ops --ask --user ops"], GENERATED),
   );
   withNewPassword(passwd).action(async (name: string, options: NewPasswordOptions) =>
     (await load()).setPassword(name, options, context),
   );
   withNewPassword(user.command("hash <name>"))
-    .description("Prints the JSON for the broker setting access.admin.file. Needs no cluster.")
+    .description(
+      "Prints the JSON for the broker setting access.admin.file. It does not need a cluster.",
+    )
     .addHelpText(
       "after",
       examples(
         ["user hash ops --new-password-file ops.password > admin.json"],
-        "Without a flag for it, a password is generated and printed on standard error.",
+        "Unless you supply a password, one is generated and printed on standard error.",
       ),
     )
     .action(async (name: string, options: NewPasswordOptions) =>

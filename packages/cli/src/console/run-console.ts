@@ -53,7 +53,7 @@ export function runConsole(options: ConsoleCommandOptions, context: CliContext):
 function checkKey(authorization: string | undefined, key: string): void {
   const digest = (text = ""): Buffer => createHash("sha256").update(text).digest();
   if (timingSafeEqual(digest(authorization), digest(`Bearer ${key}`))) return;
-  throw refusal("this tab lacks the key of this console");
+  throw refusal("this tab does not have the console's key");
 }
 
 /** The detail makes the page point to the terminal, because a log-in of its own would not help. */

@@ -23,7 +23,8 @@ export async function writeBrokerConfigs(
       "listeners.http.port": broker.httpPort,
       "wal.file.bytes": WAL_FILE_BYTES,
     });
-    const head = "# Written by `strata dev` at every start; settings of your own go to its --set.";
+    const head =
+      "# `strata dev` rewrites this file at every start. Pass your own settings with --set.";
     await writeFile(directory.configPath(broker.id), `${head}\n${settings}\n`);
   }
 }

@@ -108,8 +108,8 @@ export class BrokerProcess {
     if (this.#end?.code === EXIT.conflict && tail.includes("DIRECTORY_IN_USE")) {
       throw new CodedError(
         "DIRECTORY_IN_USE",
-        `broker ${this.plan.id} runs already, started by hand: stop it with Ctrl-C in its ` +
-          "terminal, then start again",
+        `broker ${this.plan.id} is already running, started by hand: stop it with Ctrl-C in ` +
+          "its terminal, then start again",
       );
     }
     throw new CodedError(
@@ -128,7 +128,10 @@ export class BrokerProcess {
   async kill(): Promise<void> {
     if (this.isRunning) this.#child.kill("SIGKILL");
     if (await this.#endsWithin(KILL_MS_MAX)) return;
-    throw new CodedError("INTERNAL", `broker ${this.plan.id} (process ${this.pid}) does not die`);
+    throw new CodedError(
+      "INTERNAL",
+      `broker ${this.plan.id} (process ${this.pid}) could not be killed`,
+    );
   }
 
   /** Whether the process has ended because its broker is no member of the cluster any more. */

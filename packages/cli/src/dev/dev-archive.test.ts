@@ -11,7 +11,7 @@ it("--archive names a directory from here, whatever its characters", () => {
 
 it.each([
   ["", [], "needs a directory"],
-  ["s3://logs", [], "a URL goes to --set"],
+  ["s3://logs", [], "for a URL, use --set"],
   ["history", ["remote.storage.url=s3://logs"], "two stores"],
 ])("--archive %j with %j is refused", (archive, set, message) => {
   expect(() => archiveFlags({ data: "d", set, archive })).toThrow(message);

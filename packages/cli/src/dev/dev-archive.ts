@@ -12,7 +12,7 @@ export function archiveFlags({ archive, set }: DevCommandOptions): string[] {
     throw new CodedError("INVALID_CONFIG", message);
   }
   if (archive.includes("://")) {
-    const message = "--archive takes a directory; a URL goes to --set remote.storage.url=…";
+    const message = "--archive takes a directory; for a URL, use --set remote.storage.url=…";
     throw new CodedError("INVALID_CONFIG", message);
   }
   return [`remote.storage.url=${pathToFileURL(archive).href}`, "remote.storage.default=true"];

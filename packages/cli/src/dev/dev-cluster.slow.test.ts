@@ -140,7 +140,7 @@ describe("DevCluster", () => {
   it("says what to do about a broker that was started by hand and still runs", async () => {
     await expect(DevCluster.start(options(1, ["held=true"]))).rejects.toMatchObject({
       code: "DIRECTORY_IN_USE",
-      message: expect.stringMatching(/^broker 1 runs already.* Ctrl-C in its terminal/),
+      message: expect.stringMatching(/^broker 1 is already running.* Ctrl-C in its terminal/),
     });
   });
 
@@ -267,7 +267,7 @@ describe("withFreePorts", () => {
   it("are described when they differ from the default ones", () => {
     const brokers = [usualPorts(1), { ...usualPorts(2), clientPort: 40_001, httpPort: 40_002 }];
     expect(describeMovedPorts({ version: 1, brokers })).toBe(
-      "Other programs have the usual ports 9115 (now 40001), 9664 (now 40002).",
+      "Other programs are using the usual ports 9115 (now 40001), 9664 (now 40002).",
     );
     expect(describeMovedPorts({ version: 1, brokers: [usualPorts(1)] })).toBeUndefined();
   });

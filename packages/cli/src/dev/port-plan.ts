@@ -101,5 +101,5 @@ export function describeMovedPorts({ brokers }: ClusterPlan): string | undefined
   });
   if (moved.length === 0) return undefined;
   const ports = moved.length === 1 ? "port" : "ports";
-  return `Other programs have the usual ${ports} ${moved.join(", ")}.`;
+  return `Other programs are using the usual ${ports} ${moved.join(", ")}.`;
 }

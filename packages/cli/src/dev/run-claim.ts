@@ -63,7 +63,10 @@ export async function claimDirectory(directory: DevDirectory): Promise<void> {
     for (const { id, pid } of oldRun.brokers) await waitUntilGone(id, pid);
     await removeStaleRun(directory, oldRun);
   }
-  throw new CodedError("DIRECTORY_IN_USE", `${directory.path} was taken by another start just now`);
+  throw new CodedError(
+    "DIRECTORY_IN_USE",
+    `another \`strata dev\` has just started in ${directory.path}`,
+  );
 }
 
 /**
@@ -81,8 +84,8 @@ async function removeStaleRun(directory: DevDirectory, stale: ClusterRun): Promi
       if (rival < process.pid || machineClock.monotonicMs() > deadlineMs) {
         throw new CodedError(
           "DIRECTORY_IN_USE",
-          `another start is taking ${directory.path} (process ${rival}); ` +
-            `if that process is no \`strata dev\`, remove ${directory.takeoverPath(rival)}`,
+          `another start is taking ${directory.path} (process ${rival}); if that process is ` +
+            `not \`strata dev\`, remove ${directory.takeoverPath(rival)}`,
         );
       }
       await sleep(machineTimers, LEFTOVER_POLL_MS);
@@ -96,8 +99,8 @@ async function removeStaleRun(directory: DevDirectory, stale: ClusterRun): Promi
 function inUse(directory: DevDirectory, run: ClusterRun): CodedError {
   return new CodedError(
     "DIRECTORY_IN_USE",
-    `a cluster runs over ${directory.path} already (process ${run.supervisorPid}); ` +
-      "stop it, or choose another directory with --data",
+    `a cluster is already running in ${directory.path} (process ${run.supervisorPid}); stop ` +
+      "it, or choose another directory with --data",
   );
 }
 
@@ -107,7 +110,8 @@ async function waitUntilGone(id: number, pid: number): Promise<void> {
     if (machineClock.monotonicMs() > deadlineMs) {
       throw new CodedError(
         "DIRECTORY_IN_USE",
-        `broker ${id} of an earlier start still runs (process ${pid}): stop it, then start again`,
+        `broker ${id} from an earlier start is still running (process ${pid}): stop it, ` +
+          "then start again",
       );
     }
     await sleep(machineTimers, LEFTOVER_POLL_MS);

@@ -30,7 +30,9 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
   const running = await findRunning(directory).finally(noteWait(output, { text }, machineTimers));
   if (running !== undefined) {
     output.note(consoleLine(running.plan));
-    output.note(`A cluster runs over ${directory.path} (process ${running.run.supervisorPid}).`);
+    output.note(
+      `A cluster is running in ${directory.path} (process ${running.run.supervisorPid}).`,
+    );
     output.note(planTable(running.plan, (id) => running.run.brokers.find((b) => b.id === id)?.pid));
     printAddresses(output, directory, running.plan);
     // With `--exit` the exit code is the verdict of the tour, which did not run.
@@ -56,7 +58,7 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
       // Until the cluster is up, `DevCluster.start` reports the failure by rejecting.
       if (!isUp) return;
       output.note(
-        `broker ${id} stopped by itself${describeEnd(end)}; its log: ${directory.logPath(id)}`,
+        `broker ${id} stopped unexpectedly${describeEnd(end)}; its log: ${directory.logPath(id)}`,
       );
       const command = brokerCommandLine(directory, id, settings);
       output.note(`To start it again, in another terminal, in this directory:\n${command}`);
@@ -99,7 +101,10 @@ async function stopCluster(cluster: DevCluster, output: Output): Promise<void> {
   output.note("Stopping the brokers ...");
   await cluster.stop();
   for (const { id } of await cluster.startedByHand()) {
-    output.note(`Broker ${id} was started by hand and runs on: Ctrl-C in its terminal stops it.`);
+    output.note(
+      `Broker ${id} was started by hand and is still running. Press Ctrl-C in its terminal ` +
+        "to stop it.",
+    );
   }
 }
 

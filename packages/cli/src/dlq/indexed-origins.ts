@@ -53,8 +53,9 @@ export class IndexedOrigins {
 
 function wouldRepeatEvents(topic: string): CodedError {
   const message =
-    `${topic} has a key index, so each dead letter that is sent back would be stored as a second ` +
-    "event of its key. Handle those letters with a consumer of the dead-letter topic, and pass " +
-    "over them with --indexed skip; if nothing reads the topic as an event store, use --indexed append";
+    `${topic} has a key index, so each dead letter that is sent back would be stored as a ` +
+    "second event of its key. Handle those letters with a consumer of the dead-letter " +
+    "topic, and skip them with --indexed skip; if nothing reads the topic as an event " +
+    "store, use --indexed append";
   return new CodedError("INVALID_REQUEST", message, { details: { topic } });
 }

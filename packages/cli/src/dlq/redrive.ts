@@ -76,7 +76,7 @@ export async function redrive(client: Stratalog, options: RedriveOptions): Promi
 function stoppedHalfWay(error: unknown, doneCount: number): unknown {
   if (doneCount === 0) return error;
   const { code, message, details } = CodedError.from(error);
-  const text = `${formatCounted(doneCount, "record")} sent back; the same command goes on with the others`;
+  const text = `${formatCounted(doneCount, "record")} sent back; run the same command to send the rest`;
   return new CodedError(code, `${message}; ${text}`, { details, cause: error });
 }
 

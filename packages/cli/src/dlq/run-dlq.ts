@@ -121,17 +121,17 @@ export async function runDlqRedrive(
     headings: ["to", isDryRun ? "would be sent" : "sent"],
     rows,
   });
-  if (skippedCount > 0) output.note(`skipped ${skippedCount} records that are no dead letters`);
+  if (skippedCount > 0) output.note(`skipped ${skippedCount} records that are not dead letters`);
   if (indexedCount > 0) {
     output.note(`skipped ${formatCounted(indexedCount, "dead letter")} of topics with a key index`);
   }
   if (isDryRun) output.note("nothing was sent: this was a dry run");
   if (!signal.aborted) return EXIT.ok;
-  output.note("ended half-way: the same command goes on with the others");
+  output.note("stopped early: run the same command to send the rest");
   return EXIT.interrupted;
 }
 
 function noteHeldLetters({ output }: CliContext, { partitions }: DeadLetterTopic): void {
   for (const line of holdLines(partitions))
-    output.note(`strata: later letters are left out: ${line}`);
+    output.note(`strata: later dead letters are not included: ${line}`);
 }

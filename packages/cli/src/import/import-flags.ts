@@ -45,7 +45,7 @@ async function readLogIn(flags: ImportFlags): Promise<LogIn | undefined> {
   const variable = process.env["STRATALOG_FROM_PASSWORD"] || undefined;
   if (user === undefined) {
     if ((file ?? fromMechanism ?? variable) === undefined) return undefined;
-    throw new CodedError("INVALID_CONFIG", "a log-in at the source needs --from-user");
+    throw new CodedError("INVALID_CONFIG", "authentication at the source needs --from-user");
   }
   const password =
     file === undefined

@@ -38,7 +38,7 @@ async function copy(context: CliContext, flags: ImportFlags): Promise<void> {
   context.output.line(
     `copied ${records} of ${formatCounted(totals.topicCount, "topic")} in ${time}`,
   );
-  context.output.note("The topics take producers after `strata import kafka finish`.");
+  context.output.note("The topics accept producers after `strata import kafka finish`.");
 }
 
 async function finish(context: CliContext, flags: ImportFlags): Promise<void> {
@@ -62,7 +62,7 @@ async function finish(context: CliContext, flags: ImportFlags): Promise<void> {
     });
   }
   for (const name of openBefore) {
-    output.note(`${name} was open already: it is not proven, and no group is copied for it`);
+    output.note(`${name} was already open: it is not verified, and no group is copied for it`);
   }
   if (topics.length === 0) return;
   const copied = `${formatCounted(groups.length, "group")} copied`;
@@ -105,10 +105,13 @@ function progressShower(output: Output): (progress: ImportProgress) => void {
 }
 
 function awaitEnter(output: Output, signal: AbortSignal): Promise<void> {
-  output.note("All so far is proven. Stop the source's producers and consumers, then press Enter.");
+  output.note(
+    "Everything copied so far is verified. Stop the source's producers and consumers, then " +
+      "press Enter.",
+  );
   const lines = createInterface({ input: process.stdin, terminal: false, signal });
   return new Promise<void>((resolve, reject) => {
-    const message = "--prove-first waits for a line on standard input, which has ended";
+    const message = "--prove-first needs a line on standard input, but the input is closed";
     lines.once("line", () => resolve());
     lines.once("close", () => reject(new CodedError("INVALID_REQUEST", message)));
   }).finally(() => lines.close());

@@ -12,17 +12,19 @@ export function planText(plan: ImportPlan): string {
   const namesOf = (isOne: (topic: TopicPlan) => boolean): readonly string[] =>
     topics.filter(isOne).map(({ name }) => name);
   const sections = [
-    section("Settings that act otherwise here:", differenceLines(topics)),
+    section("Settings that behave differently here:", differenceLines(topics)),
     section(
-      "Retention by age starts anew: old records stay for a whole retention.ms after their import.",
+      "Time-based retention restarts: old records stay for a full retention.ms after their " +
+        "import.",
       listed(namesOf(({ expiresByAge }) => expiresByAge)),
     ),
     section(
-      "Of transactions, committed records are copied. Aborted ones and markers become holes.",
+      "Committed transactions are copied. Aborted records and transaction markers become " +
+        "offset gaps.",
       listed(namesOf(({ transactions }) => transactions !== "none")),
     ),
     section(
-      "Groups whose offsets finish copies; they must have no members by then:",
+      "Groups whose offsets the finish step copies (they must have no members by then):",
       groups.map(({ groupId, hasMembers }) => `${groupId}${hasMembers ? " (has members)" : ""}`),
     ),
     section("Share groups, which are not copied:", listed(shareGroupIds)),
@@ -46,7 +48,7 @@ function totalOf(topics: readonly TopicPlan[]): string {
   const partitionCount = sum((topic) => topic.partitionCount);
   const counts = `${formatCounted(topics.length, "topic")}, ${formatCounted(partitionCount, "partition")}`;
   if (topics.some(({ sizeBytes }) => sizeBytes === undefined)) {
-    return `${counts}; sizes need the right Describe on the source's cluster`;
+    return `${counts}; sizes need the Describe permission on the source cluster`;
   }
   const copiedBytes = sum(({ sizeBytes = 0 }) => sizeBytes);
   const storedBytes = sum(
@@ -72,7 +74,7 @@ function differenceLines(topics: readonly TopicPlan[]): readonly string[] {
 function aclSection({ acls }: ImportPlan): readonly string[] {
   const left = "Users, passwords, quotas and ACLs are not copied.";
   if (acls === undefined) {
-    const hidden = "Groups that it may not describe are hidden too, and are not copied.";
+    const hidden = "Groups that this user may not describe are also hidden, and are not copied.";
     return [`${left} The source's user may not list the ACLs.\n${hidden}`];
   }
   if (acls.count === 0) return [`${left} The source has no ACLs.`];
@@ -80,7 +82,7 @@ function aclSection({ acls }: ImportPlan): readonly string[] {
   const taken = `${left} Of the source's ACLs, kafka-acls can create ${formatCount(takenCount)} here.`;
   if (acls.unequal.length === 0) return [taken];
   const lines = acls.unequal.map(({ acl, reason }) => `${acl}: ${reason}`);
-  return section(`${taken} Without an equal:`, lines);
+  return section(`${taken} These have no equivalent:`, lines);
 }
 
 function section(heading: string, lines: readonly string[]): readonly string[] {

@@ -218,7 +218,7 @@ describe("strata log", () => {
     expect(both.lines).toHaveLength(7);
     const none = await strata("log", "export", directory, "--topic", "order");
     expect([none.exitCode, none.lines]).toEqual([3, []]);
-    expect(none.notes.join()).toContain("has nothing of topic order");
+    expect(none.notes.join()).toContain("has no data of topic order");
   });
 
   it("export prints the readable records of a damaged directory, and ends with 1", async () => {

@@ -99,8 +99,8 @@ export async function runExport(
   }
   for (const { topic, partition, offset } of report.undecided) {
     context.output.note(
-      `${topic}/${partition} has transactions without an end from offset ${offset} on; ` +
-        "their records were printed, and may have been aborted",
+      `${topic}/${partition} has unfinished transactions from offset ${offset} on; their ` +
+        "records were printed, and may have been aborted",
     );
   }
   printProblems(report, context);
@@ -111,7 +111,7 @@ export async function runExport(
   );
   const missing = wanted?.find((topic) => !known.has(topic));
   if (missing !== undefined) {
-    const message = `${directory} has nothing of topic ${missing}`;
+    const message = `${directory} has no data of topic ${missing}`;
     const details = { subcode: SUBCODE.topicNotStored };
     throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", message, { details });
   }

@@ -36,12 +36,12 @@ describe("errorLine", () => {
   it("takes its advice from the details, never from the words of the message", () => {
     const line = (code: ErrorCode, details: ErrorDetails): string =>
       errorLine(new CodedError(code, "its certificate is not trusted", { details }));
-    expect(line("BROKER_NOT_AVAILABLE", {})).toContain("(`strata dev` starts one;");
+    expect(line("BROKER_NOT_AVAILABLE", {})).toContain("(start a cluster with `strata dev`,");
     expect(line("BROKER_NOT_AVAILABLE", { subcode: "untrusted-certificate" })).toContain(
       "--tls-ca",
     );
-    expect(line("BROKER_NOT_AVAILABLE", { subcode: "hung-up" })).toContain("(--tls encrypts;");
-    expect(line("ACCESS_DENIED", { user: "anonymous" })).toContain("--token-file logs in");
+    expect(line("BROKER_NOT_AVAILABLE", { subcode: "hung-up" })).toContain("(add --tls if");
+    expect(line("ACCESS_DENIED", { user: "anonymous" })).toContain("with --user or --token-file");
     expect(line("ACCESS_DENIED", { user: "shop" })).toContain("`strata access grant`");
   });
 

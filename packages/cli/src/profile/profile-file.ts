@@ -58,7 +58,7 @@ export async function readProfiles(path: string): Promise<Profiles> {
   }
   throw new CodedError(
     "INVALID_CONFIG",
-    `${path} is not a list of profiles: ${decoded.reason}; mend or remove the file`,
+    `${path} is not a list of profiles: ${decoded.reason}; fix or remove the file`,
   );
 }
 
@@ -78,7 +78,7 @@ export async function writeProfiles(path: string, content: Profiles): Promise<vo
     await rename(draft, path);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    const message = `cannot write ${path}: ${reason}; XDG_CONFIG_HOME names another place`;
+    const message = `cannot write ${path}: ${reason}; set XDG_CONFIG_HOME to use another directory`;
     throw new CodedError("DIRECTORY_UNUSABLE", message, { cause: error });
   }
 }

@@ -44,7 +44,10 @@ export async function describeQueues(
   for (const { name, failures } of described) {
     if (failures.length === 0) continue;
     const numbers = failures.map(({ partition }) => partition).join(", ");
-    output.note(`strata: the counts of ${name} lack partition ${numbers}, which has not answered`);
+    output.note(
+      `strata: the counts of ${name} do not include partition ${numbers}, which has not ` +
+        "responded",
+    );
   }
   return described;
 }

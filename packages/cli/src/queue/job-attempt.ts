@@ -108,7 +108,7 @@ function variablesOf(job: Job, queue: string): Record<string, string | undefined
 }
 
 function timedOut(timeoutMs: number): Verdict {
-  const message = `the command has not ended within ${durationAsFlag(timeoutMs)}`;
+  const message = `the command did not exit within ${durationAsFlag(timeoutMs)}`;
   return { action: "retry", error: { code: "HANDLER_TIMED_OUT", message } };
 }
 
@@ -139,6 +139,8 @@ function verdictText(verdict: Verdict): string {
 function cannotRun(program: string, cause: unknown): CodedError {
   const reason = cause instanceof Error ? cause.message : String(cause);
   const why = reason.includes("ENOENT") ? "there is no such program" : reason;
-  const advice = /\s/.test(program) ? "; no shell reads the command, unless it is sh -c '...'" : "";
+  const advice = /\s/.test(program)
+    ? "; the command runs without a shell, so use sh -c '...' if you need one"
+    : "";
   return new CodedError("INVALID_REQUEST", `cannot run "${program}": ${why}${advice}`, { cause });
 }

@@ -40,6 +40,6 @@ it("names each bound with its partitions and a cure, lost jobs, and silent parti
       /"hold" reached in partition 0, 1\. .*0\/5, 1\/0 .*alter out --set hold.max.bytes/s,
     ),
     expect.stringMatching(/^3 jobs lost/),
-    expect.stringMatching(/^Partition 2 has not answered.*no leader$/),
+    expect.stringMatching(/^Partition 2 has not responded.*no leader$/),
   ]);
 });

@@ -58,18 +58,19 @@ function waitOf(job: QueuedJob, queue: QueueSummary, nowMs: number): string {
 function boundText(bound: QueueBound, { name, topic }: QueueSummary, oldest: string): string {
   const texts: Readonly<Record<QueueBound, string>> = {
     entries:
-      "It tracks as many jobs as it can, and looks at newer ones only when some have gone. " +
-      `Add workers, or remove dead jobs by \`strata queue purge ${name} --state dead\`.`,
+      "The queue is tracking as many jobs as it can, and reads newer ones only when some " +
+      `finish. Add workers, or remove dead jobs with \`strata queue purge ${name} --state ` +
+      "dead`.",
     "look-ahead":
-      "It looks no further for a free key. " +
-      `\`strata queue peek ${name} --state retrying,locked\` shows the jobs that hold keys: ` +
-      "have them done or cancel them, or add workers.",
+      "The queue has stopped looking ahead for a key that is not blocked. `strata queue " +
+      `peek ${name} --state retrying,locked\` shows the jobs that block keys. Finish or ` +
+      "cancel them, or add workers.",
     locks:
-      "Workers hold as many locks as it grants, so it hands out nothing until one ends. " +
-      "Let workers answer sooner, or add partitions.",
+      "Workers hold the maximum number of locks, so no job is delivered until a lock is " +
+      "released. Make workers finish sooner, or add partitions.",
     hold:
-      "It keeps hold.max.bytes from deletion, so producers get QUEUE_FULL. " +
-      `Have its oldest jobs done or cancel them, from ${oldest} on, or raise the bound by ` +
+      "Unfinished jobs keep hold.max.bytes from being deleted, so producers get QUEUE_FULL. " +
+      `Finish or cancel the oldest jobs, starting at ${oldest}, or raise the limit with ` +
       `\`strata topic alter ${topic} --set hold.max.bytes=...\`.`,
   };
   return texts[bound];
@@ -79,18 +80,21 @@ function boundText(bound: QueueBound, { name, topic }: QueueSummary, oldest: str
 export function queueWarnings(queue: QueueDescription): readonly string[] {
   const { bounds, partitions, failures } = queue;
   const lostCount = partitions.reduce((sum, each) => sum + each.lostCount, 0);
-  const lost = `${formatCounted(lostCount, "job")} lost: retention or delete-records came before a worker.`;
+  const lost =
+    `${formatCounted(lostCount, "job")} lost: retention or delete-records deleted them ` +
+    "before a worker ran them.";
   return [
     ...bounds.map((bound) => {
       const at = partitions.filter((each) => each.bounds.includes(bound));
       const numbers = at.map(({ partition }) => partition).join(", ");
       const oldest = at.map((each) => addressOf({ ...each, offset: each.doneOffset })).join(", ");
-      return `Bound "${bound}" reached in partition ${numbers}. ${boundText(bound, queue, oldest)}`;
+      return `Limit "${bound}" reached in partition ${numbers}. ${boundText(bound, queue, oldest)}`;
     }),
     ...(lostCount === 0 ? [] : [lost]),
     ...failures.map(
       ({ partition, error }) =>
-        `Partition ${partition} has not answered, and its jobs are not counted. ${error.code}: ${error.message}`,
+        `Partition ${partition} has not responded, and its jobs are not counted. ` +
+        `${error.code}: ${error.message}`,
     ),
   ];
 }

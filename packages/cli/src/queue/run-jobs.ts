@@ -42,7 +42,8 @@ export async function runPeek(
     ]),
   });
   const last = found.length > max ? jobs.at(-1) : undefined;
-  if (last !== undefined) output.note(`there are more: --after ${addressOf(last)} lists the next`);
+  if (last !== undefined)
+    output.note(`there are more: --after ${addressOf(last)} lists the next page`);
 }
 
 /** Runs `strata queue revive` or `strata queue purge`. */
@@ -77,7 +78,8 @@ export async function runCancel(
     for (const job of jobs) {
       const outcome = await queue.cancel(job, { signal });
       outcomes.add(outcome);
-      const why = outcome === "locked" ? "a worker holds it" : "it is done, or never was";
+      const why =
+        outcome === "locked" ? "a worker has locked it" : "it is already done or does not exist";
       if (outcome === "cancelled") output.line(`cancelled ${addressOf(job)}`);
       else output.note(`strata: ${addressOf(job)} is not cancelled: ${why}`);
     }

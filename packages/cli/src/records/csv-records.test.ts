@@ -109,12 +109,12 @@ it.each<[string, unknown, CsvFormat?]>([
 it("keeps the blanks of cells, and says so", async () => {
   const { keys, notes } = await read("name, id\nAnn, 7\n", { keyField: "id" });
   expect(keys).toEqual([" 7"]);
-  expect(notes.join()).toMatch(/cells keep such blanks.*the key " 7" is stored with its blanks/);
+  expect(notes.join()).toMatch(/spaces are kept in cells.*the key " 7" is stored with its spaces/);
 });
 
 it("says which line it took for the heading", async () => {
   expect((await read("Ann,Oslo\nBo,Bergen\n")).notes).toEqual([
-    'line 1 is the heading; the columns are "Ann", "Oslo"',
+    'line 1 is the header row; the columns are "Ann", "Oslo"',
   ]);
 });
 
@@ -122,8 +122,8 @@ it.each<[string | Uint8Array, string]>([
   ['Dahl,"open\nEk,2\n', "has a quote that is never closed"],
   ['Dahl,"5" nail"\n', "has text after a closing quote"],
   ['Dahl,5" nail\n', "has a quote within a cell"],
-  ["Dahl,1,5\n", "has 3 cells where the heading has 2"],
-  ["Dahl\n", "has 1 cell where the heading has 2"],
+  ["Dahl,1,5\n", "has 3 cells where the header row has 2"],
+  ["Dahl\n", "has 1 cell where the header row has 2"],
   [",1\n", 'has an empty "name"'],
   [Buffer.from("Möller,1\n", "latin1"), "is not UTF-8"],
 ])("stops at the row %j, after those before it", async (row, why) => {
@@ -134,9 +134,9 @@ it.each<[string | Uint8Array, string]>([
 });
 
 it.each<[string, string, CsvFormat?]>([
-  ["name;price, net\nnail;2,50\n", "say which with --separator"],
-  [`Customers\n${between(";")}`, "--heading-line skips a title"],
-  [`Customers,\n${TABLE}`, "--heading-line skips a title"],
+  ["name;price, net\nnail;2,50\n", "choose one with --separator"],
+  [`Customers\n${between(";")}`, "--heading-line to skip a title"],
+  [`Customers,\n${TABLE}`, "--heading-line to skip a title"],
   ["a,,b\n1,2,3\n", "column 2, which has no name"],
   ["a,a\n1,2\n", 'two columns are named "a"'],
   [TABLE, 'did you mean "name"?', { keyField: "nme" }],

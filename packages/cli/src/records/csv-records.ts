@@ -7,7 +7,7 @@ import { NOT_UTF8 } from "./json-line.ts";
 import { idInField } from "./record-id.ts";
 
 const NAMES_SHOWN_LENGTH = 200;
-const TITLE_HINT = "--heading-line skips a title, and --separator names what is between cells";
+const TITLE_HINT = "use --heading-line to skip a title, or --separator to set the cell separator";
 
 /** How the rows of a table become records. */
 export interface CsvFormat extends CsvLayout {
@@ -47,7 +47,7 @@ export async function* readCsv(
     if (known !== undefined) return entry(() => known.recordOf(row));
     const found = new Columns(given ?? textsOf(row), format, warn);
     // A file without a heading would lose its first row unseen.
-    warn("heading", () => `line ${line} is the heading; the columns are ${found.list}`);
+    warn("heading", () => `line ${line} is the header row; the columns are ${found.list}`);
     columns = found;
     return entry(() => undefined);
   };
@@ -77,11 +77,16 @@ class Columns {
     this.#nullMarker = nullMarker;
     this.#warn = warn;
     if (columns === undefined && names.length > 1 && written[1]?.startsWith(" ") === true) {
-      warn("blanks", () => "the heading has a blank after its separator; cells keep such blanks");
+      warn(
+        "blanks",
+        () => "the header row has a space after its separator; such spaces are kept in cells",
+      );
     }
     const twice = names.find((name, index) => name !== "" && names.indexOf(name) < index);
     if (twice !== undefined) {
-      const hint = "--columns gives other names, with --heading-line in place of a heading";
+      const hint =
+        "set other names with --columns, and add --heading-line to replace an existing " +
+        "header row";
       throw new CodedError("INVALID_REQUEST", `two columns are named "${twice}"; ${hint}`);
     }
     this.#keyIndex = keyField === undefined ? undefined : this.#indexOf(keyField.trim());
@@ -100,11 +105,11 @@ class Columns {
     const names = this.#names;
     const cells = textsOf(row);
     if (cells.length < names.length || !cells.slice(names.length).every(isBlankCell)) {
-      const counts = `has ${formatCounted(cells.length, "cell")} where the heading has ${names.length}`;
+      const counts = `has ${formatCounted(cells.length, "cell")} where the header row has ${names.length}`;
       throw badLine(line, `${counts}; ${TITLE_HINT}`);
     }
     if (names.length > 1 && names.every((name, index) => cells[index]?.trim() === name)) {
-      this.#warn("heading again", () => `line ${line} repeats the heading and is skipped`);
+      this.#warn("heading again", () => `line ${line} repeats the header row and is skipped`);
       return undefined;
     }
     const members: string[] = [];
@@ -135,7 +140,7 @@ class Columns {
     if (cell === this.#nullMarker) return null;
     if (!isBlankCell(cell)) {
       if (cell !== cell.trim()) {
-        this.#warn("key blanks", () => `line ${line}: the key "${cell}" is stored with its blanks`);
+        this.#warn("key blanks", () => `line ${line}: the key "${cell}" is stored with its spaces`);
       }
       return encodeUtf8(cell);
     }

@@ -4,7 +4,8 @@ import { LINE_END, namedSeparator, rowsOf, SAMPLE_ROWS, separatorOf } from "./cs
 
 const ROW_BYTES_MAX = 64 * 1024 * 1024;
 const SAMPLE_BYTES_MAX = 1024 * 1024;
-const QUOTES = 'a cell with a quote in it stands in quotes and doubles it: "5"" nail"';
+const QUOTES =
+  'a cell that contains a quote must be quoted, with the inner quote doubled: "5"" nail"';
 const CAUSES: Readonly<Record<string, string>> = {
   CSV_QUOTE_NOT_CLOSED: "has a quote that is never closed",
   CSV_INVALID_CLOSING_QUOTE: `has text after a closing quote; ${QUOTES}`,

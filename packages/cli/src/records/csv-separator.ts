@@ -41,6 +41,6 @@ export function separatorOf(rows: readonly string[]): string {
   const choices = found.map((separator) => `"${separator}"`).join(" or ");
   throw new CodedError(
     "INVALID_REQUEST",
-    `the cells may be separated by ${choices}; say which with --separator`,
+    `the cells may be separated by ${choices}; choose one with --separator`,
   );
 }

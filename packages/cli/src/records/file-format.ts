@@ -3,7 +3,8 @@ import { namedSeparator, rowsOf, SEPARATORS } from "./csv-separator.ts";
 
 /** What `textFormatOf` says of JSON as an editor saves it. */
 export const INDENTED_JSON =
-  "JSON over several lines; `jq -c .` puts each value on one, `jq -c '.[]'` each item";
+  "JSON over several lines; use `jq -c .` for one value per line, or `jq -c '.[]'` for " +
+  "one item per line";
 
 const SAVE_AS_CSV = "save it as CSV, which --csv reads";
 const CONVERT = "convert it to lines of JSON first";
@@ -40,7 +41,7 @@ export function textFormatOf(start: Uint8Array, file = ""): string | undefined {
   // The commas and quotes of JSON, also after a key, are no cells.
   if (/^[^\n"]*[[{]/.test(text)) return undefined;
   const isTable = /\.[ct]sv$/i.test(file) || namedSeparator(text) !== undefined || hasColumns(text);
-  return isTable ? "CSV or TSV; --csv reads its heading and quotes" : undefined;
+  return isTable ? "CSV or TSV; use --csv to read its header row and quotes" : undefined;
 }
 
 /** Whether rows have equally many cells, under a heading or with quotes. `key,value` has neither. */

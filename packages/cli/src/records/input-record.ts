@@ -39,6 +39,6 @@ export function warningOnce(note: (text: string) => void): WarnOnce {
   return (kind, text) => {
     if (kinds.has(kind) || kinds.size > KINDS_MAX) return;
     kinds.add(kind);
-    note(kinds.size > KINDS_MAX ? "further warnings about the input are left out" : text());
+    note(kinds.size > KINDS_MAX ? "further warnings about the input are not shown" : text());
   };
 }

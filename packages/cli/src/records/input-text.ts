@@ -63,7 +63,7 @@ function decoderOf(encoding: string): (chunk?: Uint8Array) => Uint8Array {
     try {
       return encodeUtf8(decoder.decode(chunk, { stream: chunk !== undefined }));
     } catch (error) {
-      const message = `the input is not all ${encoding}; --encoding names another encoding`;
+      const message = `the input is not valid ${encoding}; set its encoding with --encoding`;
       throw new CodedError("INVALID_REQUEST", message, { cause: error });
     }
   };

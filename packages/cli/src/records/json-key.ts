@@ -39,7 +39,7 @@ export function keyOfJson(
   }
   if (typeof value === "string" || typeof value === "boolean") return encodeUtf8(String(value));
   if (typeof value !== "number") {
-    throw badLine(number, `has a "${field}" that is neither text nor number`);
+    throw badLine(number, `has a "${field}" that is neither a string nor a number`);
   }
   const bytes = Buffer.from(json.buffer, json.byteOffset, json.length);
   // Most keys are plain whole numbers, which need no second reading.

@@ -35,7 +35,7 @@ const bytes: Shape<Uint8Array | null> = {
       BASE64.test(base64) &&
       base64.replace(/=+$/, "").length % 4 !== 1;
     if (isBase64) return Buffer.from(base64, "base64");
-    throw new ShapeError(`${path}: expected a text, null, or {"base64": "..."}`);
+    throw new ShapeError(`${path}: expected a string, null, or {"base64": "..."}`);
   },
 };
 const optionalBytes = shape.optional(bytes);
@@ -100,7 +100,8 @@ function readRecord(json: unknown, number: number, warn: WarnOnce): ReturnType<t
   try {
     return LINE.read(json, "");
   } catch (error) {
-    if (error instanceof ShapeError) throw badLine(number, `is no record: ${error.message}`);
+    if (error instanceof ShapeError)
+      throw badLine(number, `is not a valid record: ${error.message}`);
     throw error;
   }
 }
@@ -114,7 +115,8 @@ function originOf(json: unknown, number: number, warn: WarnOnce): InputRecord["o
   warn(
     "partition",
     () =>
-      `line ${number} has a "partition" that is no whole number from 0, and is placed by its key`,
+      `line ${number} has a "partition" that is not a non-negative integer, so it is placed ` +
+      "by its key",
   );
   return undefined;
 }

@@ -43,7 +43,7 @@ export async function* readInput(
     if (format === undefined) return;
     if (!takesAnyLine) throw new CodedError("INVALID_REQUEST", `${name} is ${format}`);
     isBinary = true;
-    note(`${name} is cut at each line feed, but it is ${format}`);
+    note(`${name} is split at each line feed, but it is ${format}`);
   });
   if (csv === true) {
     const { readCsv } = await import("./csv-records.ts");
@@ -109,7 +109,7 @@ async function* withStart(chunks: Chunks, look: (start: Uint8Array) => void): Ch
 /** The bytes of the input. Errors: INVALID_REQUEST when the file cannot be read. */
 async function* bytesOf(path: string | undefined, context: CliContext): Chunks {
   if (path === undefined && process.stdin.isTTY) {
-    context.output.note("Reading lines from the terminal; Ctrl-D ends them.");
+    context.output.note("Reading lines from the terminal. Press Ctrl-D to finish.");
   }
   const stream = path === undefined ? process.stdin : createReadStream(path);
   // Ends a read that waits for the keyboard at Ctrl-C.

@@ -39,7 +39,7 @@ it("warns when the input may come from a smaller topic", async () => {
 it("says once that records of missing partitions move", async () => {
   const { chosen, notes } = await place([3, 4]);
   expect(chosen).toEqual([undefined, undefined]);
-  expect(notes).toEqual([expect.stringMatching(/^line 1 is of partition 3, .* move/)]);
+  expect(notes).toEqual([expect.stringMatching(/^line 1 belongs to partition 3, .* move/)]);
 });
 
 it("follows its flags", async () => {
@@ -50,6 +50,6 @@ it("follows its flags", async () => {
   expect(await place([0, 7], { partition: 2 })).toEqual({ chosen: [2, 2], notes: [] });
   expect(await place([0, 1], { keepPartitions: true }, 2)).toEqual({ chosen: [0, 1], notes: [] });
   await expect(place([0, 3], { keepPartitions: true })).rejects.toThrow(
-    "line 2 of the input is of partition 3",
+    "line 2 of the input belongs to partition 3",
   );
 });

@@ -61,11 +61,12 @@ export class RecordPlacement {
     const { partition } = origin;
     const count = this.#partitionCount;
     if (partition >= count && this.#options.keepPartitions === true) {
-      throw badLine(line, `is of partition ${partition}, and ${this.#size}`);
+      throw badLine(line, `belongs to partition ${partition}, and ${this.#size}`);
     }
     if (partition >= count && this.#highestSeen < count) {
       this.#ports.note(
-        `line ${line} is of partition ${partition}, and ${this.#size}: such records move to the partitions of their keys`,
+        `line ${line} belongs to partition ${partition}, and ${this.#size}: such records ` +
+          "move to the partitions of their keys",
       );
     }
     if (partition >= count || layout === "unknown") {
@@ -82,9 +83,10 @@ export class RecordPlacement {
   end(): void {
     if (this.#offKeyCount === 0 || this.#highestSeen + 1 === this.#partitionCount) return;
     this.#ports.note(
-      `${formatCounted(this.#offKeyCount, "record")} kept a partition other than that of the key. ` +
-        `The input goes up to partition ${this.#highestSeen}, and ${this.#size}: if it comes from ` +
-        "a topic with another number, send it to an empty topic with --repartition",
+      `${formatCounted(this.#offKeyCount, "record")} kept a partition other than that of ` +
+        `the key. The input goes up to partition ${this.#highestSeen}, and ${this.#size}: if ` +
+        "it comes from a topic with a different number of partitions, send it to an empty " +
+        "topic with --repartition",
     );
   }
 

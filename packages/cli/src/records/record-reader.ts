@@ -85,8 +85,8 @@ function warnOfForeignText(line: Uint8Array, number: number, warn: WarnOnce): vo
     warn(
       "encoding",
       () =>
-        `line ${number} is not UTF-8 and is stored as it is; --encoding windows-1252, or what it ` +
-        "is, converts the input",
+        `line ${number} is not UTF-8 and is stored as it is; to convert the input, name its ` +
+        "encoding, such as --encoding windows-1252",
     );
   }
   if (line.includes(CARRIAGE_RETURN)) {

@@ -109,7 +109,7 @@ describe("parseLineRecord", () => {
     ['[{"id":1}]', { keyField: "id" }, "line 7 of the input is a list"],
     ["{}", { keyField: "id" }, 'has no field "id"'],
     ["{}", { keyField: "constructor" }, 'has no field "constructor"'],
-    ['{"id":null}', { keyField: "id" }, "neither text nor number"],
+    ['{"id":null}', { keyField: "id" }, "neither a string nor a number"],
   ])("refuses %s with its number", (line, format, expected) => {
     expect(() => parse(line, format)).toThrow(expected);
   });
@@ -202,19 +202,19 @@ describe("parseJsonRecord", () => {
     const printed = '{"topic":"t","partition":0,"offset":"1","timestamp":1767225600000,"value":""}';
     expect(warningsOf([printed, '{"value":"","timestamp":1767225600,"partition":"2"}'])).toEqual([
       expect.stringMatching(/^line 2: the timestamp 1767225600 is read as milliseconds.* 1970/),
-      expect.stringContaining('line 2 has a "partition" that is no whole number'),
+      expect.stringContaining('line 2 has a "partition" that is not a non-negative integer'),
     ]);
   });
 
   it.each([
     ["plain", "is not JSON"],
     ["[]", "is a list"],
-    ['{"key":5,"value":""}', '.key: expected a text, null, or {"base64": "..."}'],
+    ['{"key":5,"value":""}', '.key: expected a string, null, or {"base64": "..."}'],
     ['{"key":"k","amount":1}', 'has no field "value"; null deletes its key'],
     ['{"key":"k","payload":"v","headers":["h","x"]}', 'has no field "value"; rename "payload"'],
-    ['{"value":{"base64":"QUJDR"}}', ".value: expected a text"],
-    ['{"value":{"amount":5}}', ".value: expected a text"],
-    ['{"value":{"base64":"a b"}}', ".value: expected a text"],
+    ['{"value":{"base64":"QUJDR"}}', ".value: expected a string"],
+    ['{"value":{"amount":5}}', ".value: expected a string"],
+    ['{"value":{"base64":"a b"}}', ".value: expected a string"],
   ])("refuses %s", (line, expected) => {
     expect(() => parseJsonRecord(bytes(line), 7, quiet)).toThrow(/^line 7 of the input /);
     expect(() => parseJsonRecord(bytes(line), 7, quiet)).toThrow(expected);

@@ -20,7 +20,10 @@ export function parseStart(options: ConsumeCommandOptions): TopicPosition | stri
   const start = parsePosition(options.from, machineClock.wallMs());
   if (start === undefined) return `--from ${options.from}: write ${POSITION_HELP}`;
   if (options.group !== undefined && start.kind !== "earliest" && start.kind !== "latest") {
-    return `--from ${options.from}: a group begins at its committed offsets, else start or end`;
+    return (
+      `--from ${options.from}: a group starts at its committed offsets, so --from must be ` +
+      "start or end"
+    );
   }
   return start;
 }
@@ -70,7 +73,7 @@ export async function runConsume(
 
 function waitText(topic: string, start: TopicPosition): string {
   if (start.kind !== "latest") return `Waiting for records of ${topic}.`;
-  return `Waiting for new records of ${topic}; --from start prints those that it has.`;
+  return `Waiting for new records of ${topic}; --from start prints the existing ones.`;
 }
 
 function inGroup(group: string, topic: string, start: TopicPosition): ConsumerOptions {

@@ -28,7 +28,7 @@ it("names the lines that are left after a failure, and a second run sends them",
   try {
     await writeFile(file, `one\ntwo\n${"x".repeat(2 << 20)}\nfour\n`);
     await expect(runProduce("orders", options, context)).rejects.toThrow(
-      /^line 3 of the input: .*; 3 records stored; --lines 3,5- goes on with the others$/,
+      /^line 3 of the input: .*; 3 records stored; --lines 3,5- sends the rest$/,
     );
     await writeFile(file, "one\ntwo\nthree\nfour\n");
     const lines = LineSet.parse("3,5-") ?? LineSet.all;
@@ -89,7 +89,7 @@ it("goes on after a bad row of CSV by the lines in which rows begin", async () =
   const { produce, stored } = await shop(1);
   const flags = { csv: true, keyField: "id" };
   await expect(produce('id,note\r\na,"x\r\ny"\r\nb\r\nc,z', flags)).rejects.toThrow(
-    /^line 4 of the input has 1 cell .*; 1 record stored; --lines 4- goes on/,
+    /^line 4 of the input has 1 cell .*; 1 record stored; --lines 4- sends the rest/,
   );
   await produce('id,note\r\na,"x\r\ny"\r\nb,\r\nc,z', { ...flags, lines: LineSet.parse("4-")! });
   expect(await stored()).toEqual(["a@0", "b@0", "c@0"]);

@@ -28,9 +28,7 @@ function sent(count: number, errors: Readonly<Record<number, CodedError>> = {}):
 describe("SentLines", () => {
   it("names the lines after the last one that was sent", () => {
     const lines = sent(2);
-    expect(lines.describe(LineSet.all, 3)).toBe(
-      "2 records stored; --lines 3- goes on with the others",
-    );
+    expect(lines.describe(LineSet.all, 3)).toBe("2 records stored; --lines 3- sends the rest");
   });
 
   it("names the line that the producer refuses, at once or later", async () => {
@@ -54,7 +52,7 @@ describe("SentLines", () => {
     const lines = sent(8, { 3: TOO_LARGE, 5: UNSURE });
     expect(lines.failure?.message).toBe("line 3 of the input: too large");
     expect(lines.describe(LineSet.all, 9)).toBe(
-      "6 records stored; --lines 3,5,9- goes on with the others and may store up to 1 twice",
+      "6 records stored; --lines 3,5,9- sends the rest and may store up to 1 twice",
     );
   });
 

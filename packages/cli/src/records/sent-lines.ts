@@ -92,7 +92,7 @@ export class SentLines {
     const rest = isExact ? missing : wanted.rest([], Math.min(...this.#failedLines));
     const twice = this.#unsureCount + (isExact ? 0 : this.#storedCount);
     return (
-      `${stored}; --lines ${rest.toString()} goes on with the others` +
+      `${stored}; --lines ${rest.toString()} sends the rest` +
       (twice > 0 ? ` and may store up to ${formatCount(twice)} twice` : "")
     );
   }

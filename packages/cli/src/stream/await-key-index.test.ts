@@ -34,7 +34,7 @@ describe("the wait for a key index", () => {
     ["passes over an earlier failure", [failed, failed, building, ready], 0, /ready/],
     ["ends at the same failure again", [failed, failed], 1, /the key "a"/],
     ["ends when another turns it off", [off, building, off], 6, /turned it off/],
-    ["ends at Ctrl-C", [off, building], 130, /goes on/],
+    ["ends at Ctrl-C", [off, building], 130, /continues/],
   ])("%s", async (_claim, states, code, text) => {
     expect(await wait(states)).toEqual({ code, said: expect.stringMatching(text) });
   });

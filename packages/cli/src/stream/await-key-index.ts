@@ -32,7 +32,7 @@ export async function awaitKeyIndex(
   const { output } = parts;
   const index = await endOfBuild(before, parts);
   if (index === undefined) {
-    output.note("the build goes on; the same command waits again");
+    output.note("the build continues; run the same command to wait again");
     return EXIT.interrupted;
   }
   output.note(`key index: ${indexText(index)}`);
@@ -42,8 +42,8 @@ export async function awaitKeyIndex(
     return EXIT.conflict;
   }
   output.note(
-    `${topic} has no index, and refuses nothing. To place its keys anew, copy it:\n` +
-      `  strata replay ${topic} --json | strata produce NEW --json --repartition`,
+    `${topic} has no key index and works as before. To repartition its keys, copy it:\n  ` +
+      `strata replay ${topic} --json | strata produce NEW --json --repartition`,
   );
   return EXIT.error;
 }

@@ -1,7 +1,7 @@
 import { formatBytes } from "@stratalog/base";
 import type { KeyIndexDescription } from "@stratalog/client";
 
-const PLACING_ALIKE = `The SDK and Kafka's Java client place keys alike. Other producers need a setting:
+const PLACING_ALIKE = `The SDK and Kafka's Java client partition keys in the same way. Other producers need a setting:
   librdkafka           partitioner=murmur2_random
   sarama 1.50+         config.Producer.Partitioner = sarama.NewMurmur2Partitioner
   kafka-go             Balancer: kafka.Murmur2Balancer{}
@@ -17,7 +17,7 @@ export function indexNotice(topic: string): string {
   return `With a key index ${topic} refuses:
   transactions
   more partitions
-  keys in another partition than the SDK's
+  keys in a different partition than the SDK would choose
 ${PLACING_ALIKE}`;
 }
 

@@ -37,7 +37,10 @@ export async function runStreamAppend(
     return EXIT.interrupted;
   }
   if (parts.length === 0) {
-    throw new CodedError("INVALID_REQUEST", "there is no event: give arguments, or lines as input");
+    throw new CodedError(
+      "INVALID_REQUEST",
+      "there is no event: pass events as arguments or as input lines",
+    );
   }
   const isRaw = options.raw === true || options.encoding === BINARY;
   const { events, doubt }: InputEvents = isRaw
@@ -78,7 +81,9 @@ async function readLines({ file, encoding }: StreamAppendOptions, context: CliCo
     }
     if (lines.length > BATCH_RECORDS_MAX || sizeBytes > INPUT_BYTES_MAX) {
       const bounds = `${formatCounted(BATCH_RECORDS_MAX, "line")} or ${formatBytes(INPUT_BYTES_MAX)}`;
-      const message = `an append is one batch, and the input has over ${bounds}; \`strata produce\` takes any number`;
+      const message =
+        `an append is one batch, and the input has over ${bounds}; \`strata produce\` has ` +
+        "no such limit";
       throw new CodedError("INVALID_REQUEST", message);
     }
   }

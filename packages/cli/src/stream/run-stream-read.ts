@@ -35,7 +35,7 @@ export async function runStreamRead(
         leftCount -= page.records.length;
         from = page.next;
       } while (from !== undefined && leftCount > 0);
-      if (from !== undefined) notes.rest = `; --from ${from} reads on`;
+      if (from !== undefined) notes.rest = `; --from ${from} continues from there`;
     }
     // The pages end at `max` by themselves, and then note where the next read begins.
     await printRecords(records(), { ...options, max: Infinity }, context);

@@ -19,7 +19,7 @@ export function printClosing(output: Output, cluster: DevCluster, plan: TourPlan
   // Not indented: a here-document ends at a line with END alone. And not a file: lint would find it
   // in the repository.
   const text = `
-The cluster stays. Its data and logs are in ${directory.path}
+The cluster is still running. Its data and logs are in ${directory.path}
 See its records, groups and brokers at http://${LOOPBACK}:${cluster.plan.brokers[0]?.httpPort}/
 In another terminal, in this directory:
 

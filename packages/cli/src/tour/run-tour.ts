@@ -142,7 +142,7 @@ function summarize(tour: TourContext): void {
   const total = report.heldCount + report.failedCount;
   const verdict =
     report.failedCount === 0
-      ? `All ${formatCount(total)} comparisons held.`
-      : `${report.failedCount} of ${total} comparisons did NOT hold.`;
+      ? `All ${formatCount(total)} checks passed.`
+      : `${report.failedCount} of ${total} checks FAILED.`;
   report.print(`${verdict} The tour took ${formatDuration(machineClock.monotonicMs() - startMs)}.`);
 }

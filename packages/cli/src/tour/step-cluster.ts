@@ -10,7 +10,7 @@ import { type TourContext, until } from "./tour-context.ts";
 export async function stepCluster(context: TourContext): Promise<void> {
   const { log, cluster, plan, report, startMs } = context;
   const count = cluster.brokerIds.length;
-  report.step(`${count} brokers, each a process of its own, form a cluster`);
+  report.step(`${count} brokers, each in its own process, form a cluster`);
   await until(context, { what: `${count} live brokers`, timeoutMs: 20_000 }, async () => {
     const { brokers } = await log.admin().describeCluster();
     return brokers.filter(({ isFenced }) => !isFenced).length === count ? true : undefined;

@@ -13,7 +13,7 @@ const CATCH_UP_MS_MAX = 60_000;
  */
 export async function stepGroup(context: TourContext): Promise<TourMember> {
   const { acks, deliveries, report } = context;
-  report.step("a consumer group of two; one leaves, its partitions move");
+  report.step("two consumers share a group; when one leaves, the other takes over its partitions");
   const staying = new TourMember(context, "anna");
   const leaving = new TourMember(context, "bert");
   const both = await until(context, { what: "both members", timeoutMs: REBALANCE_MS_MAX }, () =>

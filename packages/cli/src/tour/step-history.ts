@@ -53,7 +53,7 @@ async function compareFold(context: TourContext, fold: FileTreeFold): Promise<vo
     return;
   }
   const what = `${formatCount(fold.tree.size)} files after ${formatCount(fold.endSeq)} changes`;
-  report.check(`${what} are as ${mark.source} has them`, treeDifferences(mark.tree, actual));
+  report.check(`${what} match ${mark.source}`, treeDifferences(mark.tree, actual));
   report.print(`the fold: ${path}`);
 }
 

@@ -48,7 +48,7 @@ export async function stepKill(context: TourContext): Promise<number> {
     `${formatDuration(gap.durationMs)} (partition ${gap.partition})`,
   );
   const notRecovered = recoveredMs === undefined ? ["a partition accepted no more records"] : [];
-  report.check("every partition takes writes again with one broker dead", notRecovered);
+  report.check("every partition accepts writes again with one broker dead", notRecovered);
   return victim.id;
 }
 

@@ -16,7 +16,7 @@ export async function stepOrders(context: TourContext): Promise<void> {
   });
   const durationMs = machineClock.monotonicMs() - startMs;
   report.figure(
-    "records acknowledged, each on the disks of a majority",
+    "records acknowledged, each on disk on a majority of brokers",
     formatRate(acks.count - before, durationMs),
   );
   report.print(`${formatCount(generator.orders.size)} orders in ${formatDuration(durationMs)}`);

@@ -52,7 +52,7 @@ export async function stepQueue(context: TourContext): Promise<void> {
     report.print(`${record?.text()} is dead after ${failedCount} attempts: ${error?.message}`);
   }
   report.check(
-    "the refund went first, the reminder not early, and each good job ran once",
+    "the refund ran first, the reminder waited for its time, and each good job ran once",
     runDifferences(runs, { receipts, dueMs }),
   );
 }

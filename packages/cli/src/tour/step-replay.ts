@@ -24,7 +24,7 @@ const TIME_FRACTION = 0.75;
  */
 export async function stepReplay(context: TourContext): Promise<void> {
   const { acks, generator, report } = context;
-  report.step("replay from offset 0 and from a time, against the generator's own state");
+  report.step("replay from offset 0 and from a time, and compare with what was sent");
   const startMs = machineClock.monotonicMs();
   const whole = await replayOrders(context, undefined);
   const rate = formatRate(whole.fold.eventCount, machineClock.monotonicMs() - startMs);
@@ -37,10 +37,10 @@ export async function stepReplay(context: TourContext): Promise<void> {
     ({ orderId, expected, actual }) =>
       `${orderId}: expected ${JSON.stringify(expected)}, replayed ${JSON.stringify(actual)}`,
   );
-  report.check(`all ${formatCount(generator.orders.size)} orders are as the generator has them`, [
-    ...whole.fold.faults,
-    ...differences,
-  ]);
+  report.check(
+    `all ${formatCount(generator.orders.size)} orders match the state that the generator expects`,
+    [...whole.fold.faults, ...differences],
+  );
   await replayFromTime(context, whole);
 }
 

@@ -16,7 +16,7 @@ export async function stepRestart(
   member: TourMember,
 ): Promise<void> {
   const { acks, cluster, report } = context;
-  report.step(`broker ${id} starts again over its data and catches up`);
+  report.step(`broker ${id} restarts with its data and catches up`);
   const startMs = machineClock.monotonicMs();
   await cluster.restart(id);
   report.print(`ready after ${formatDuration(machineClock.monotonicMs() - startMs)}`);
@@ -44,7 +44,8 @@ export async function checkGroup({
   const committed = offsets.reduce((sum, { offset }) => sum + offset, 0n);
   const lag = BigInt(acks.count) - committed;
   report.check(
-    `the group read on through it all: ${formatCount(acks.count)} records, none skipped, all committed`,
+    `the group kept reading throughout: ${formatCount(acks.count)} records, none skipped, ` +
+      "all committed",
     [...deliveries.skipped, ...(lag === 0n ? [] : [`${lag} records are not committed`])],
   );
 }

@@ -50,9 +50,13 @@ export async function untilGroupHasAll(context: TourContext, member: TourMember)
     const counts = `${deliveries.distinctCount} of ${acks.count} records, at ${deliveries.positions}`;
     return `${counts}; ${owned.join("; ")}`;
   };
-  await until(context, { what: "the group to read all", timeoutMs: READ_MS_MAX, state }, () => {
-    member.throwFailure();
-    report.progress(`${formatCount(deliveries.distinctCount)} records read by the group`);
-    return deliveries.distinctCount >= acks.count ? true : undefined;
-  });
+  await until(
+    context,
+    { what: "the group to read every record", timeoutMs: READ_MS_MAX, state },
+    () => {
+      member.throwFailure();
+      report.progress(`${formatCount(deliveries.distinctCount)} records read by the group`);
+      return deliveries.distinctCount >= acks.count ? true : undefined;
+    },
+  );
 }

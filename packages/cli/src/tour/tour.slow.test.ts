@@ -118,7 +118,7 @@ describe("the tour", () => {
       history: history(tree.replace("-7", "-8")),
     };
     expect(await failures(stepHistory, { plan })).toEqual([
-      "  NOT 40 files after 50 changes are as it has them",
+      "  NOT 40 files after 50 changes match it",
     ]);
   });
 
@@ -159,7 +159,9 @@ describe("the tour", () => {
       await producer.send({ topic: plan.ordersTopic, key, value, partition });
       break;
     }
-    const isWrong = expect.stringMatching(/NOT all .* orders are as the generator has them$/);
+    const isWrong = expect.stringMatching(
+      /NOT all .* orders match the state that the generator expects$/,
+    );
     expect(await failures(stepReplay)).toEqual(expect.arrayContaining([isMisplaced, isWrong]));
   });
 });
