@@ -36,6 +36,18 @@ function pathOf(command: Command): string {
   return command.parent === null ? command.name() : `${pathOf(command.parent)} ${command.name()}`;
 }
 
+function hasFlag(command: Command, flag: string): boolean {
+  return command.options.some(({ long }) => long === flag);
+}
+
+/** Judges by the command's name and description, and by flags that confirm a change. */
+function previewsOrDeletes(command: Command): boolean {
+  const words = `${command.name()} ${command.description()}`;
+  const verbs =
+    /^(?:\S+ )?(?:permanently )?(?:delete|remove|revoke|abort|abandon|decommission|plan)/i;
+  return verbs.test(words) || hasFlag(command, "--yes") || hasFlag(command, "--execute");
+}
+
 describe("the command line", () => {
   it.each(everyCommand(program().root).map(pathOf))(
     "%s explains itself with examples",
@@ -54,6 +66,29 @@ describe("the command line", () => {
     const without = program().root.commands.filter((command) => command.summary() === "");
     // `complete` is hidden: only the scripts of completion call it.
     expect(without.map((command) => command.name())).toEqual(["complete"]);
+  });
+
+  it("lists each command under the heading of a group", () => {
+    const help = program().root.helpInformation();
+    expect(help).toMatch(/^Topics and records:\n {2}topic /m);
+    expect(help).not.toMatch(/^Commands:/m);
+  });
+
+  it("takes --dry-run in every command that previews or deletes", () => {
+    const commands = everyCommand(program().root).filter(previewsOrDeletes);
+    expect(commands.length).toBeGreaterThan(18);
+    expect(commands.filter((command) => !hasFlag(command, "--dry-run")).map(pathOf)).toEqual([]);
+  });
+
+  it.each(
+    everyCommand(program().root)
+      .filter((command) => hasFlag(command, "--execute"))
+      .map(pathOf),
+  )("%s refuses --dry-run together with --execute", async (path) => {
+    const args = [...path.split(" ").slice(1), "a", "--dry-run", "--execute"];
+    await expect(program().root.parseAsync(args, { from: "user" })).rejects.toMatchObject({
+      code: "commander.conflictingOption",
+    });
   });
 
   it.each([

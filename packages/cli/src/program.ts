@@ -27,6 +27,28 @@ import { addUserCommand } from "./commands/user-command.ts";
 
 const VERSION = "0.4.0";
 
+/** The commands in the order of the help, under its headings. */
+const COMMAND_GROUPS = {
+  "Run Stratalog": [addDevCommand, addBrokerCommand, addConsoleCommand],
+  "Topics and records": [
+    addTopicCommand,
+    addProduceCommand,
+    addConsumeCommand,
+    addReplayCommand,
+    addStreamCommand,
+  ],
+  "Consumers and queues": [addGroupCommand, addQueueCommand, addDlqCommand, addTransactionCommand],
+  Operations: [
+    addClusterCommand,
+    addArchiveCommand,
+    addImportCommand,
+    addBenchCommand,
+    addLogCommand,
+  ],
+  "Access control": [addAccessCommand, addUserCommand, addTokenCommand, addQuotaCommand],
+  "Command-line setup": [addProfileCommand],
+};
+
 const AFTER_HELP = `
 Examples:
   strata dev                                    run a local cluster until Ctrl-C
@@ -65,28 +87,12 @@ function createTree(context: CliContext): Command {
     .configureHelp({ optionDescription: plainDescription })
     .configureOutput({ outputError: (text, write) => write(withoutValue(text)) })
     .exitOverride();
-  addDevCommand(program, context);
-  addBrokerCommand(program, context);
-  addTopicCommand(program, context);
-  addProduceCommand(program, context);
-  addConsumeCommand(program, context);
-  addReplayCommand(program, context);
-  addStreamCommand(program, context);
-  addGroupCommand(program, context);
-  addTransactionCommand(program, context);
-  addQueueCommand(program, context);
-  addDlqCommand(program, context);
-  addConsoleCommand(program, context);
-  addClusterCommand(program, context);
-  addArchiveCommand(program, context);
-  addImportCommand(program, context);
-  addAccessCommand(program, context);
-  addUserCommand(program, context);
-  addTokenCommand(program, context);
-  addQuotaCommand(program, context);
-  addBenchCommand(program, context);
-  addLogCommand(program, context);
-  addProfileCommand(program, context);
+  for (const [heading, commands] of Object.entries(COMMAND_GROUPS)) {
+    program.commandsGroup(`${heading}:`);
+    for (const add of commands) add(program, context);
+  }
+  // Commands that are added from here on, such as `completion`, join the last group.
+  program.helpCommand(true);
   return program;
 }
 

@@ -1,9 +1,14 @@
-// What the commands for users, rights, tokens and quotas share.
+// What the commands for users, permissions, tokens and quotas share.
 import { ANONYMOUS_USER } from "@stratalog/access";
 import { CodedError } from "@stratalog/base";
 import type { AccessActivity, AccessAdmin, UserDescription } from "@stratalog/client";
 import type { CliContext } from "../commands/cli-context.ts";
-import { type FormatOptions, useClient } from "../commands/client-command.ts";
+import {
+  DRY_RUN_NOTE,
+  type DryRunFlag,
+  type FormatOptions,
+  useClient,
+} from "../commands/client-command.ts";
 
 /** Runs an action on the cluster's access control. */
 export function useAccess<T>(
@@ -22,6 +27,18 @@ export function printResult(
 ): void {
   if (options.output === "json") output.line(JSON.stringify(json, undefined, 2));
   else for (const line of lines) output.line(line);
+}
+
+/** Prints the result of a change. A dry run is marked as such, in JSON by `dryRun: true`. */
+export function printChange(
+  context: CliContext,
+  options: FormatOptions & DryRunFlag,
+  json: object,
+  lines: readonly string[],
+): void {
+  const { dryRun } = options;
+  printResult(context, options, { ...json, dryRun }, lines);
+  if (dryRun === true) context.output.note(DRY_RUN_NOTE);
 }
 
 /** Describes a user. The cluster has `anonymous` only once it got a right or a quota. */

@@ -1,9 +1,9 @@
 import { formatBytes } from "@stratalog/base";
 import type { UserQuota, UsageOnBroker } from "@stratalog/client";
 import type { CliContext } from "../commands/cli-context.ts";
-import { type FormatOptions, printFacts } from "../commands/client-command.ts";
+import { type DryRunFlag, type FormatOptions, printFacts } from "../commands/client-command.ts";
 import { formatCount } from "../output/figures.ts";
-import { findUser, noteSilent, printResult, useAccess } from "./access-run.ts";
+import { findUser, noteSilent, printChange, useAccess } from "./access-run.ts";
 
 const LIMITS = ["produce", "fetch", "requests", "connections"] as const;
 /** Stands in place of a user for the limits of users without their own. */
@@ -13,19 +13,20 @@ const DEFAULT = "default";
 export async function changeQuota(
   user: string,
   change: UserQuota,
-  options: FormatOptions,
+  options: FormatOptions & DryRunFlag,
   context: CliContext,
 ): Promise<void> {
+  const { dryRun = false } = options;
   const quota = await useAccess(options, async (access) => {
     // Read first, because the new limits may hinder this command.
     const { defaultQuota } = await access.describe({ signal: context.signal });
     const before = user === DEFAULT ? defaultQuota : (await findUser(access, user, context)).quota;
-    await access.setQuota(user, change, { signal: context.signal });
+    await access.setQuota(user, change, { signal: context.signal, dryRun });
     const own = Object.entries({ ...before, ...change }).filter(([, max]) => max > 0);
     return { ...(user !== DEFAULT && defaultQuota), ...Object.fromEntries(own) };
   });
-  printResult(context, options, { user, quota }, [
-    `limits of ${user} on each broker: ${quotaText(quota)}`,
+  printChange(context, options, { user, quota }, [
+    `limits of ${user} on each broker${dryRun ? " would be" : ""}: ${quotaText(quota)}`,
   ]);
 }
 

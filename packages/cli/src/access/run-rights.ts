@@ -2,10 +2,10 @@ import { checkGrant, type Grant, GrantIndex, grantText, type Resource } from "@s
 import { CodedError } from "@stratalog/base";
 import type { Admin } from "@stratalog/client";
 import type { CliContext } from "../commands/cli-context.ts";
-import { type FormatOptions, useClient } from "../commands/client-command.ts";
+import { type DryRunFlag, type FormatOptions, useClient } from "../commands/client-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
-import { findUser, printResult, useAccess } from "./access-run.ts";
+import { findUser, printChange, printResult, useAccess } from "./access-run.ts";
 
 const NAMES_SHOWN = 5;
 
@@ -66,13 +66,14 @@ function matchesText({ resource }: Grant, names: readonly string[] | undefined):
 export async function runRevoke(
   user: string,
   wanted: readonly Grant[] | "all",
-  options: FormatOptions,
+  options: FormatOptions & DryRunFlag,
   context: CliContext,
 ): Promise<void> {
+  const { dryRun = false } = options;
   const before = await useAccess(options, async (access) => {
     // Read first: an administrator may be revoking its own right to read this.
     const { grants } = await findUser(access, user, context);
-    await access.revoke(user, wanted, { signal: context.signal });
+    await access.revoke(user, wanted, { signal: context.signal, dryRun });
     return grants;
   });
   const named = wanted === "all" ? before : wanted;
@@ -84,13 +85,13 @@ export async function runRevoke(
   }));
   const lines = revoked.flatMap((grant) => [
     grant.wasGranted
-      ? `revoked ${grantText(grant)} from ${user}`
+      ? `${dryRun ? "would revoke" : "revoked"} ${grantText(grant)} from ${user}`
       : `nothing revoked: ${user} has no grant of ${grantText(grant)}`,
     ...grant.stillAllowedBy.map(
       (other) => `  still allowed${covers(other, grant) ? "" : " in part"} by ${grantText(other)}`,
     ),
   ]);
-  printResult(
+  printChange(
     context,
     options,
     { user, revoked },

@@ -1,8 +1,8 @@
 import { CodedError, machineClock } from "@stratalog/base";
 import type { CliContext } from "../commands/cli-context.ts";
-import { type FormatOptions, printFacts } from "../commands/client-command.ts";
+import { type DryRunFlag, type FormatOptions, printFacts } from "../commands/client-command.ts";
 import type { TokenOptions } from "../commands/token-command.ts";
-import { printResult, timeText, useAccess } from "./access-run.ts";
+import { printChange, printResult, timeText, useAccess } from "./access-run.ts";
 import { unlessDenied } from "./unless-denied.ts";
 
 /** Runs `strata token create`. The token is alone on standard output, so `>` can save it. */
@@ -60,11 +60,14 @@ export async function listTokens(
 /** Runs `strata token revoke`. */
 export async function revokeToken(
   id: string,
-  options: FormatOptions,
+  options: FormatOptions & DryRunFlag,
   context: CliContext,
 ): Promise<void> {
-  await useAccess(options, (access) => access.revokeToken(id, { signal: context.signal }));
-  printResult(context, options, { id, state: "revoked" }, [`revoked token ${id}`]);
+  const { dryRun = false } = options;
+  await useAccess(options, (access) => access.revokeToken(id, { signal: context.signal, dryRun }));
+  printChange(context, options, { id, state: dryRun ? "dry-run" : "revoked" }, [
+    `${dryRun ? "would revoke" : "revoked"} token ${id}`,
+  ]);
 }
 
 function expiryText(expiresMs: number | undefined): string {

@@ -11,9 +11,9 @@ import { CodedError } from "@stratalog/base";
 import type { UserDescription } from "@stratalog/client";
 import type { NewPasswordOptions } from "../commands/access-subcommand.ts";
 import type { CliContext } from "../commands/cli-context.ts";
-import { type FormatOptions, printFacts } from "../commands/client-command.ts";
+import { type DryRunFlag, type FormatOptions, printFacts } from "../commands/client-command.ts";
 import { formatCounted } from "../output/figures.ts";
-import { findUser, printResult, useAccess } from "./access-run.ts";
+import { findUser, printChange, printResult, useAccess } from "./access-run.ts";
 import { newPassword, storePassword } from "./new-password.ts";
 import { quotaText } from "./run-quota.ts";
 
@@ -77,11 +77,15 @@ export async function hashUser(
 export async function changeUser(
   verb: "disable" | "enable" | "delete",
   name: string,
-  options: FormatOptions,
+  options: FormatOptions & DryRunFlag,
   context: CliContext,
 ): Promise<void> {
-  await useAccess(options, (access) => access[`${verb}User`](name, { signal: context.signal }));
-  printResult(context, options, { name, state: `${verb}d` }, [`${verb}d ${name}`]);
+  const { dryRun = false } = options;
+  const call = { signal: context.signal, dryRun };
+  await useAccess(options, (access) => access[`${verb}User`](name, call));
+  printChange(context, options, { name, state: dryRun ? "dry-run" : `${verb}d` }, [
+    dryRun ? `would ${verb} ${name}` : `${verb}d ${name}`,
+  ]);
 }
 
 /** Runs `strata user list`. */

@@ -42,7 +42,7 @@ export function addImportCommand(program: Command, context: CliContext): void {
   step(
     "plan",
     "Shows what would be copied and what cannot be preserved, without changing anything.",
-  );
+  ).option("--dry-run", "accepted for consistency; a plan never changes anything");
   step(
     "run",
     "Creates the topics and copies their records. If it is interrupted, run it again to resume.",

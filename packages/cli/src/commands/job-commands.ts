@@ -1,7 +1,12 @@
 import type { JobState } from "@stratalog/client";
 import type { Command } from "commander";
 import type { CliContext } from "./cli-context.ts";
-import { type FormatOptions, withClusterOption, withFormatOptions } from "./client-command.ts";
+import {
+  dryRunOption,
+  type FormatOptions,
+  withClusterOption,
+  withFormatOptions,
+} from "./client-command.ts";
 import {
   type NamedJob,
   jobAddress,
@@ -97,6 +102,7 @@ function addCancel(queue: Command, context: CliContext): void {
       addJob,
     )
     .description("Removes the given jobs, unless a worker has locked them.")
+    .addOption(dryRunOption())
     .addHelpText(
       "after",
       `

@@ -1,6 +1,11 @@
 import type { Command } from "commander";
 import { withAuthOptions } from "./auth-options.ts";
-import { type FormatOptions, withOutputOption } from "./client-command.ts";
+import {
+  type DryRunFlag,
+  dryRunOption,
+  type FormatOptions,
+  withOutputOption,
+} from "./client-command.ts";
 import type { CliContext } from "./cli-context.ts";
 import { addressList } from "./option-parsers.ts";
 import { withTlsOptions } from "./tls-options.ts";
@@ -43,9 +48,10 @@ Examples:
     .command("remove <name>")
     .description("Removes a profile.")
     .addHelpText("after", "\nExamples:\n  strata profile remove staging")
-    .action(async (name: string) => {
+    .addOption(dryRunOption())
+    .action(async (name: string, options: DryRunFlag) => {
       const { removeProfile } = await import("../profile/run-profile.ts");
-      await removeProfile(name, context);
+      await removeProfile(name, options, context);
     });
 }
 

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import type { CliContext } from "./cli-context.ts";
-import { type FormatOptions, withFormatOptions } from "./client-command.ts";
+import { dryRunOption, type FormatOptions, withFormatOptions } from "./client-command.ts";
 
 /** Options of `strata transaction list`. */
 export interface TransactionListOptions extends FormatOptions {
@@ -59,6 +59,7 @@ export function addTransactionCommand(program: Command, context: CliContext): vo
     });
   withFormatOptions(transaction.command("abort <id>"))
     .description("Aborts the open transaction of a transactional id, as if it had timed out.")
+    .addOption(dryRunOption())
     .addHelpText("after", ABORT_EXAMPLES)
     .action(async (id: string, options: FormatOptions) => {
       await (await load()).runTransactionAbort(id, options, context);

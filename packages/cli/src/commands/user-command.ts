@@ -7,7 +7,7 @@ import {
   withNewPassword,
 } from "./access-subcommand.ts";
 import type { CliContext } from "./cli-context.ts";
-import type { FormatOptions } from "./client-command.ts";
+import { type DryRunFlag, dryRunOption, type FormatOptions } from "./client-command.ts";
 
 const load = () => import("../access/run-user.ts");
 const GENERATED = "Unless a flag says otherwise, a password is generated and printed once.";
@@ -50,13 +50,14 @@ export function addUserCommand(program: Command, context: CliContext): void {
     examples(["user delete shop --yes"]),
   )
     .option("--yes", "confirm the deletion")
+    .addOption(dryRunOption())
     .action(
       async (
         name: string,
-        options: FormatOptions & { readonly yes?: boolean },
+        options: FormatOptions & DryRunFlag & { readonly yes?: boolean },
         command: Command,
       ) => {
-        if (options.yes !== true) {
+        if (options.yes !== true && options.dryRun !== true) {
           command.error(
             `error: this deletes ${name} and its permissions and tokens; confirm with --yes`,
           );

@@ -1,7 +1,12 @@
 import { resolve } from "node:path";
 import { readSecret } from "../access/secret-input.ts";
 import type { AuthOptions } from "../commands/auth-options.ts";
-import { type FormatOptions, printFacts } from "../commands/client-command.ts";
+import {
+  DRY_RUN_NOTE,
+  type DryRunFlag,
+  type FormatOptions,
+  printFacts,
+} from "../commands/client-command.ts";
 import type { CliContext } from "../commands/cli-context.ts";
 import type { RegistryOptions } from "../commands/schema-options.ts";
 import type { TlsOptions } from "../commands/tls-options.ts";
@@ -88,11 +93,20 @@ export async function useProfile(name: string | undefined, context: CliContext):
 }
 
 /** Removes a profile. */
-export async function removeProfile(name: string, context: CliContext): Promise<void> {
+export async function removeProfile(
+  name: string,
+  options: DryRunFlag,
+  context: CliContext,
+): Promise<void> {
   const path = profilePath(process.env);
   const content = await readProfiles(path);
   // Throws for an unknown name.
   profileNamed(content, name);
+  if (options.dryRun === true) {
+    context.output.line(`would remove profile ${name}`);
+    context.output.note(DRY_RUN_NOTE);
+    return;
+  }
   const profiles = new Map(content.profiles);
   profiles.delete(name);
   const current = content.current === name ? undefined : content.current;

@@ -1,7 +1,12 @@
 import { machineClock } from "@stratalog/base";
 import type { JobFilter, QueuedJob } from "@stratalog/client";
 import type { CliContext } from "../commands/cli-context.ts";
-import { printFacts, useClient } from "../commands/client-command.ts";
+import {
+  DRY_RUN_NOTE,
+  type DryRunFlag,
+  printFacts,
+  useClient,
+} from "../commands/client-command.ts";
 import type { PeekCommandOptions, SelectionOptions } from "../commands/job-commands.ts";
 import type { NamedJob, JobFilterOptions, QueueNameOptions } from "../commands/queue-options.ts";
 import { EXIT } from "../output/exit-codes.ts";
@@ -69,21 +74,24 @@ export async function runSelection(
 export async function runCancel(
   name: string,
   jobs: readonly NamedJob[],
-  options: QueueNameOptions,
+  options: QueueNameOptions & DryRunFlag,
   { output, signal }: CliContext,
 ): Promise<number> {
+  const { dryRun = false } = options;
+  const verb = dryRun ? "would cancel" : "cancelled";
   const outcomes = new Set<string>();
   await useClient(options, async (client) => {
     const queue = client.queue({ name, topic: options.topic });
     for (const job of jobs) {
-      const outcome = await queue.cancel(job, { signal });
+      const outcome = await queue.cancel(job, { signal, dryRun });
       outcomes.add(outcome);
       const why =
         outcome === "locked" ? "a worker has locked it" : "it is already done or does not exist";
-      if (outcome === "cancelled") output.line(`cancelled ${addressOf(job)}`);
+      if (outcome === "cancelled") output.line(`${verb} ${addressOf(job)}`);
       else output.note(`strata: ${addressOf(job)} is not cancelled: ${why}`);
     }
   });
+  if (dryRun) output.note(DRY_RUN_NOTE);
   if (outcomes.has("locked")) return EXIT.conflict;
   return outcomes.has("not-found") ? EXIT.notFound : EXIT.ok;
 }

@@ -1,8 +1,13 @@
 import { groupBy } from "@stratalog/base";
 import type { TransactionDescription, TransactionSummary } from "@stratalog/client";
-import { printResult } from "../access/access-run.ts";
+import { printChange, printResult } from "../access/access-run.ts";
 import type { CliContext } from "../commands/cli-context.ts";
-import { type FormatOptions, printFacts, useClient } from "../commands/client-command.ts";
+import {
+  type DryRunFlag,
+  type FormatOptions,
+  printFacts,
+  useClient,
+} from "../commands/client-command.ts";
 import type { TransactionListOptions } from "../commands/transaction-command.ts";
 import { formatDuration, formatSpan } from "../output/figures.ts";
 import { formatTable } from "../output/table.ts";
@@ -52,16 +57,17 @@ export async function runTransactionDescribe(
 /** Runs `strata transaction abort`. */
 export async function runTransactionAbort(
   transactionalId: string,
-  options: FormatOptions,
+  options: FormatOptions & DryRunFlag,
   context: CliContext,
 ): Promise<void> {
+  const { dryRun = false } = options;
   const aborted = await useClient(options, (client) =>
-    client.admin().abortTransaction(transactionalId, { signal: context.signal }),
+    client.admin().abortTransaction(transactionalId, { signal: context.signal, dryRun }),
   );
   const line = aborted
-    ? `aborted the transaction of ${transactionalId}`
+    ? `${dryRun ? "would abort" : "aborted"} the transaction of ${transactionalId}`
     : `nothing aborted: ${transactionalId} has no open transaction`;
-  printResult(context, options, { transactionalId, aborted }, [line]);
+  printChange(context, options, { transactionalId, aborted }, [line]);
 }
 
 function descriptionLines(described: TransactionDescription): readonly string[] {
