@@ -157,7 +157,7 @@ const MISTAKES: readonly (() => Mistake)[] = [
     what: "a setting of a broker with a wrong value",
     args: broker("segment.bytes=12"),
     code: 1,
-    says: /segment\.bytes is "12".*whole number from 1048576/,
+    says: /segment\.bytes is "12".*integer from 1048576/,
     asks: false,
   }),
   () => ({

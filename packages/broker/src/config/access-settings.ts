@@ -5,27 +5,39 @@ const optionalText = (meaning: string) => nonEmptyText().optional().describe(mea
 /** The settings of access control. Users, rights and the mode are metadata, not settings. */
 export const accessSettings = {
   "access.admin.file": optionalText(
-    "The first administrator of a cluster that never had users, as `strata user hash` prints it.",
+    "A file that defines the first administrator, as printed by `strata user hash`. It " +
+      "applies only to a cluster that has never had users.",
   ),
   "access.admin.password.file": optionalText(
-    "In place of access.admin.file: a file with the password of the first administrator.",
+    "A file with the first administrator's password, as an alternative to access.admin.file.",
   ),
-  "access.admin.name": optionalText("The user of access.admin.password.file. Unset: admin."),
-  "access.oauth.issuer": optionalText("Accepts OAuth tokens (JWT) whose claim `iss` is this."),
-  "access.oauth.audience": optionalText("The audience for which those tokens must be meant."),
+  "access.admin.name": optionalText(
+    "The user name that goes with access.admin.password.file. Defaults to admin.",
+  ),
+  "access.oauth.issuer": optionalText(
+    "Enables OAuth authentication, and accepts tokens (JWTs) whose `iss` claim has this value.",
+  ),
+  "access.oauth.audience": optionalText("The audience that OAuth tokens must be issued for."),
   "access.oauth.audience.claim": nonEmptyText()
     .default("aud")
-    .describe("The claim that is the audience, or a list with it; `client_id` for Amazon Cognito."),
+    .describe(
+      "The claim that holds the audience, or a list that includes it. Use `client_id` for " +
+        "Amazon Cognito.",
+    ),
   "access.oauth.jwks.url": optionalText(
-    "Where the issuer publishes its keys: https, or http on loopback.",
+    "The URL of the issuer's public keys (JWKS). It must use https, or http on loopback.",
   ),
   "access.oauth.jwks.ca.file": optionalText(
-    "Authorities that sign the certificate of that URL, PEM. Unset: those that Node trusts.",
+    "The CA certificates that verify the JWKS URL, as a PEM file. Defaults to those that " +
+      "Node trusts.",
   ),
-  "access.oauth.jwks.file": optionalText("The issuer's keys as a file, in place of the URL."),
+  "access.oauth.jwks.file": optionalText(
+    "A file with the issuer's public keys, as an alternative to the URL.",
+  ),
   "access.oauth.user.claim": nonEmptyText()
     .default("sub")
     .describe(
-      "The claim that names the user, who must exist in the cluster. Dots lead into nested claims.",
+      "The claim that holds the user name. The user must exist in the cluster. Use dots for " +
+        "a nested claim.",
     ),
 };

@@ -9,48 +9,60 @@ export const archiveSettings = {
   "remote.storage.url": nonEmptyText()
     .optional()
     .describe(
-      "Store of the archive, the same for all brokers: s3://bucket/prefix, or file:///path of a " +
-        "directory that they share. Bucket or directory must exist. Unset: no archive.",
+      "Enables tiered storage, and says where the archive is: s3://bucket/prefix, or " +
+        "file:///path for a directory that all brokers share. Use the same value on every " +
+        "broker. The bucket or directory must already exist.",
     ),
   "remote.storage.default": z
     .preprocess(parseScalar, z.boolean())
     .default(false)
-    .describe("Whether new topics are archived unless they set remote.storage.enable."),
+    .describe(
+      "Whether new topics use tiered storage by default. A topic can override this with " +
+        "remote.storage.enable.",
+    ),
   "remote.storage.endpoint": nonEmptyText()
     .optional()
-    .describe("Address of the S3 store, such as https://s3.example.com. Unset: Amazon's."),
+    .describe(
+      "The URL of an S3-compatible store, such as https://s3.example.com. Defaults to Amazon S3.",
+    ),
   "remote.storage.region": nonEmptyText()
     .optional()
-    .describe("Region of the bucket. Unset: us-east-1, which most other stores accept."),
+    .describe(
+      "The bucket's region. Defaults to us-east-1, which most S3-compatible stores accept.",
+    ),
   "remote.storage.path.style": z
     .preprocess(parseScalar, z.boolean())
     .optional()
     .describe(
-      "Whether requests name the bucket in the path and not in the host. Unset: true with an " +
-        "endpoint, and for a bucket whose name is no label of a host name.",
+      "Whether requests put the bucket name in the URL's path instead of its host. Defaults " +
+        "to true if an endpoint is set, or if the bucket name is not a valid DNS label.",
     ),
   "remote.storage.ca.file": nonEmptyText()
     .optional()
-    .describe("Authorities of the endpoint's certificate, PEM. Unset: those of the system."),
+    .describe(
+      "The CA certificates that verify the endpoint, as a PEM file. Defaults to the system's.",
+    ),
   "remote.storage.keys.file": nonEmptyText()
     .optional()
     .describe(
-      "File with the lines AWS_ACCESS_KEY_ID=…, AWS_SECRET_ACCESS_KEY=… and perhaps " +
-        "AWS_SESSION_TOKEN=…; a change needs no restart. Unset: variables of these names.",
+      "A file with the lines AWS_ACCESS_KEY_ID=…, AWS_SECRET_ACCESS_KEY=… and optionally " +
+        "AWS_SESSION_TOKEN=…. You can change it without a restart. Defaults to the " +
+        "environment variables with those names.",
     ),
   "remote.storage.credentials": z
     .enum(["keys", "aws"])
     .default("keys")
     .describe(
-      "keys: from that file or those variables. aws: from Amazon's default chain, which has the " +
-        "roles of machines and pods; install @aws-sdk/credential-provider-node beside the broker.",
+      "Where the credentials come from. keys uses remote.storage.keys.file or the " +
+        "environment. aws uses the AWS default provider chain, which includes instance and " +
+        "pod roles; it needs @aws-sdk/credential-provider-node installed next to the broker.",
     ),
   "remote.storage.cache.bytes": whole(16 * MIB, 1024 * 1024 * MIB)
     .default(256 * MIB)
-    .describe("Memory for what readers get from the archive."),
+    .describe("The memory for caching records read from the archive."),
   "remote.delete.delay.ms": whole(0, Number.MAX_SAFE_INTEGER)
     .default(7 * DAY_MS)
-    .describe("Time for which the archive of a deleted topic is kept."),
+    .describe("How long the archive of a deleted topic is kept."),
 };
 
 /** Whether a message must not quote this setting: people put keys into such addresses. */

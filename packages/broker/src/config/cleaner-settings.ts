@@ -6,20 +6,21 @@ const KIB = 1024;
 export const cleanerSettings = {
   "log.cleaner.backoff.ms": whole(10, 86_400_000)
     .default(15_000)
-    .describe("Pause between two searches for logs that are due for compaction."),
+    .describe("How long to wait between checks for logs that need compaction."),
   "log.cleaner.dedupe.buffer.size": whole(KIB, KIB ** 3)
     .default(128 * KIB ** 2)
     .describe(
-      "Memory for keys while a log is compacted. A key takes its length and 12 to 23 bytes. " +
-        "With more changed keys than fit, the log is read in several rounds.",
+      "The memory for keys during compaction. Each key needs its own length plus 12 to 23 " +
+        "bytes. If the changed keys do not fit, compaction reads the log in several passes.",
     ),
   "log.cleaner.io.max.bytes.per.second": whole(KIB, KIB ** 4)
     .default(KIB ** 4)
-    .describe("Upper bound of what compaction reads and writes."),
+    .describe("The maximum rate at which compaction reads and writes."),
   "log.cleaner.busy.percent": whole(1, 100)
     .default(90)
     .describe(
-      "Share of the time in which compaction works while producers write to this broker. It " +
-        "takes a quarter of that while they are held up, and all the time when there are none.",
+      "The percentage of time that compaction may run while producers are writing to this " +
+        "broker. It drops to a quarter of this while producers are delayed. Without " +
+        "producers, compaction runs continuously.",
     ),
 };

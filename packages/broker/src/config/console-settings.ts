@@ -7,26 +7,35 @@ export const consoleSettings = {
     .enum(["auto", "on", "read-only", "off"])
     .default("auto")
     .describe(
-      "The web console on the HTTP port. auto: on if that port is bound to loopback, or has " +
-        "TLS while the cluster enforces access; off if clients must show a certificate and " +
-        "browsers need not.",
+      "Whether to serve the web console on the HTTP port. auto serves it if that port " +
+        "listens on loopback, or if it has TLS and the cluster enforces access control. auto " +
+        "never serves it if clients must present a certificate but browsers need not.",
     ),
   "console.url": nonEmptyText()
     .optional()
-    .describe("Address at which browsers reach this console. Unset: the bound host and port."),
+    .describe(
+      "The URL at which browsers reach this console. Defaults to the HTTP listener's host " +
+        "and port.",
+    ),
   "console.hosts": nonEmptyText()
     .optional()
     .describe(
-      "Host names, with commas between, under which the console is served besides loopback, " +
-        "the bound host and that of console.url.",
+      "Extra host names under which the console is served, separated by commas. Loopback, " +
+        "the listener's host and the host of console.url are always allowed.",
     ),
   "console.schema.registry.url": nonEmptyText()
     .optional()
-    .describe("Schema registry by which the console decodes Avro and Protobuf. Unset: none."),
+    .describe("The schema registry that the console uses to decode Avro and Protobuf."),
   "console.schema.registry.auth.file": nonEmptyText()
     .optional()
-    .describe("File with user:password, or a bearer token, for that registry. Read at the start."),
+    .describe(
+      "A file with user:password, or a bearer token, for the schema registry. It is read at " +
+        "startup.",
+    ),
   "console.schema.registry.ca.file": nonEmptyText()
     .optional()
-    .describe("Authorities of that registry's certificate, in PEM. Unset: those that Node trusts."),
+    .describe(
+      "The CA certificates that verify the schema registry, as a PEM file. Defaults to " +
+        "those that Node trusts.",
+    ),
 };

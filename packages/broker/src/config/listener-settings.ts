@@ -11,7 +11,10 @@ export function minTlsVersion() {
   return z
     .enum(["TLSv1.2", "TLSv1.3"])
     .default("TLSv1.2")
-    .describe("With TLS: the oldest version that clients may use. Other ports need TLSv1.3.");
+    .describe(
+      "The oldest TLS version that clients may use on this port. Ports other than the Kafka " +
+        "ports always require TLSv1.3.",
+    );
 }
 
 /** Whether clients of the listener may, or must, show a certificate. */
@@ -19,7 +22,10 @@ export function clientAuth() {
   return z
     .enum(["none", "optional", "required"])
     .default("none")
-    .describe("With TLS: whether clients may, or must, show a certificate. It names their user.");
+    .describe(
+      "Whether TLS clients may or must present a certificate (mutual TLS). The certificate " +
+        "identifies their user.",
+    );
 }
 
 /** Which certificates open the peer port. */
@@ -27,7 +33,7 @@ export const peerCertificateSettings = {
   "listeners.peer.tls.client.auth": z
     .enum(["none", "required"])
     .default("required")
-    .describe("With TLS: whether other brokers must show a certificate."),
+    .describe("Whether other brokers must present a certificate when TLS is enabled."),
   "listeners.peer.tls.broker.names": z
     .preprocess(
       (value) => (Array.isArray(value) ? value.join() : value),
@@ -35,8 +41,9 @@ export const peerCertificateSettings = {
     )
     .optional()
     .describe(
-      "Common names or DNS names of the brokers' certificates, with commas between them. Set it " +
-        "when their authority signs for others too. Unset: any name.",
+      "The common names or DNS names allowed in brokers' certificates, separated by commas. " +
+        "Set this if the same CA also signs other certificates. By default any name is " +
+        "allowed.",
     ),
 };
 
@@ -71,17 +78,22 @@ export function optionalListener<Name extends string>(
     port: optionalPort().describe(meaning.port),
     host: loopback().describe(meaning.bind),
     "advertised.host": optionalText().describe(
-      `Host that ${clients} connect to; {id} stands for node.id. Unset: the bound host.`,
+      `The host that ${clients} are told to connect to. {id} is replaced by node.id. ` +
+        "Defaults to the listener's host.",
     ),
     "advertised.port": advertisedPort().describe(
-      `Port that ${clients} connect to. Unset: the bound port.`,
+      `The port that ${clients} are told to connect to. Defaults to the listener's port.`,
     ),
     "advertised.base.port": optionalPort().describe(
-      "In place of advertised.port: that port is this plus node.id.",
+      "An alternative to advertised.port: the advertised port is this number plus node.id.",
     ),
-    "tls.cert.file": optionalText().describe("Certificate chain, PEM; enables TLS."),
-    "tls.key.file": optionalText().describe("Private key of the certificate, PEM."),
-    "tls.ca.file": optionalText().describe("Authorities that sign clients' certificates, PEM."),
+    "tls.cert.file": optionalText().describe(
+      "The certificate chain, as a PEM file. Setting it enables TLS.",
+    ),
+    "tls.key.file": optionalText().describe("The certificate's private key, as a PEM file."),
+    "tls.ca.file": optionalText().describe(
+      "The CA certificates that verify client certificates, as a PEM file.",
+    ),
     "tls.client.auth": clientAuth(),
   };
   const named = Object.entries(settings).map(([key, type]) => [`listeners.${name}.${key}`, type]);

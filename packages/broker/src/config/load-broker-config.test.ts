@@ -145,8 +145,8 @@ describe("loadBrokerConfig", () => {
 
   it.each([
     ["raft.heartbeat.ms=fast", 'raft.heartbeat.ms is "fast" (flag --set raft.heartbeat.ms)'],
-    ["node.id=0", "a whole number from 1 to 65535"],
-    ["node.id=1.5", "a whole number from 1 to 65535"],
+    ["node.id=0", "an integer from 1 to 65535"],
+    ["node.id=1.5", "an integer from 1 to 65535"],
     ["insecure=maybe", "true or false"],
     ["log.level=loud", "one of debug, info, warn, error, silent"],
     ["seeds=1@nowhere", "a list of id@host:port"],
@@ -158,14 +158,14 @@ describe("loadBrokerConfig", () => {
     [`peer.message.max.bytes=${TOPIC_CONFIG["max.message.bytes"].max}`, "from 17825792 to"],
     ["connection.max.bytes=1048576", "at least socket.request.max.bytes"],
     ["connections.max.bytes=1048576", "at least connection.max.bytes"],
-    ["num.partitions=2001", "a whole number from 1 to 2000"],
-    ["retention.ms=0", "a whole number from 1 to 3155760000000 or -1"],
-    ["max.connections.per.ip=0", "a whole number from 1 to 100000"],
+    ["num.partitions=2001", "an integer from 1 to 2000"],
+    ["retention.ms=0", "an integer from 1 to 3155760000000 or -1"],
+    ["max.connections.per.ip=0", "an integer from 1 to 100000"],
     ["listeners.client.tls.cert.file=a", "belong together"],
     ["listeners.client.tls.ca.file=a", "needs listeners.client.tls.cert.file"],
     ["listeners.external.advertised.host=a", "needs listeners.external.port"],
     ["node.id=6000", "set listeners.client.port"],
-    ["data.dir=", "a text"],
+    ["data.dir=", "a string"],
   ])("refuses %s and says what is allowed", (flag, expected) => {
     expect(refusal({ flags: [...required, flag] })).toContain(expected);
   });

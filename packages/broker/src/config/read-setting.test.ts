@@ -37,7 +37,7 @@ describe("a variable that nothing has expanded", () => {
       rack: "${ZONE}",
       warnings: [expect.stringContaining("STRATALOG_RACK")],
     });
-    expect(() => load("num.partitions: ${COUNT}")).toThrow(/whole number.*not expanded/);
+    expect(() => load("num.partitions: ${COUNT}")).toThrow(/integer.*not expanded/);
   });
 
   it.each(["/v/a~b", "/v/~b", "/v/100%", "//host/c$/log"])("is not seen in %s", (path) => {

@@ -6,9 +6,9 @@ import { brokerSettings, type SettingName } from "./settings.ts";
  * The rule of a setting, derived from the schema so that messages and reference always match it.
  */
 export interface SettingRule {
-  /** For messages: "a whole number from 1 to 65535". */
+  /** For messages: "an integer from 1 to 65535". */
   readonly allowed: string;
-  /** Whether the value is a text, although it may look like a number. */
+  /** Whether the value is a string, although it may look like a number. */
   readonly isText: boolean;
   /** The words among which the value is chosen; empty for other settings. */
   readonly choices: readonly string[];
@@ -21,11 +21,11 @@ function allowedText(json: z.core.JSONSchema.JSONSchema): string {
   if (json.anyOf !== undefined) return json.anyOf.map((one) => allowedText(one)).join(" or ");
   if (json.const !== undefined) return String(json.const);
   if (json.enum !== undefined) return `one of ${json.enum.join(", ")}`;
-  if (json.type === "integer") return `a whole number from ${json.minimum} to ${json.maximum}`;
+  if (json.type === "integer") return `an integer from ${json.minimum} to ${json.maximum}`;
   if (json.type === "boolean") return "true or false";
   if (json.type === "array") return "a list of id@host:port";
   assert(json.type === "string", () => `no wording for settings of type ${String(json.type)}`);
-  return "a text";
+  return "a string";
 }
 
 /** Derives the rule of one setting. */

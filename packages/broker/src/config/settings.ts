@@ -25,8 +25,8 @@ const DAY_MS = 86_400 * SECOND_MS;
 const SAFE_MAX = Number.MAX_SAFE_INTEGER;
 
 /**
- * The broker's defaults for topics take their bounds from the topic settings. A default outside
- * those bounds would make the creation of a topic fail.
+ * The broker's defaults for topics take their limits from the topic settings. A default outside
+ * those limits would make the creation of a topic fail.
  */
 const {
   "segment.bytes": segmentBytes,
@@ -44,312 +44,349 @@ const seed = z.string().refine((item) => parseSeed(item) !== undefined);
  * `log.retention.ms`.
  *
  * `loadBrokerConfig` reads them. A released name must never change. After editing a setting, run
- * `npm run docs:configuration` to rewrite the reference table.
+ * `npm run docs` to rewrite the reference.
  */
 export const brokerSettings = z.object({
-  "node.id": whole(1, 65_535).describe("Id of this broker, unique in its cluster."),
-  "data.dir": nonEmptyText().describe("Data directory of this broker. Brokers cannot share one."),
+  "node.id": whole(1, 65_535).describe("The broker's id. It must be unique in the cluster."),
+  "data.dir": nonEmptyText().describe(
+    "The directory where the broker stores its data. Each broker needs its own.",
+  ),
   seeds: z
     .preprocess(parseList, z.array(seed).max(1_000))
     .default([])
     .describe(
-      "Brokers to ask for the cluster, as id@host:port of their peer listeners; one that runs is " +
-        "enough. Brokers that form a new cluster all have the same list, with themselves in it. " +
-        "Empty: a new cluster is this broker alone.",
+      "The brokers to contact to find the cluster, as id@host:port of their peer listeners. " +
+        "To join a cluster, one running seed is enough. To form a new cluster, give every " +
+        "broker the same list, including itself. If the list is empty, the broker forms a " +
+        "cluster alone.",
     ),
   rack: nonEmptyText()
     .optional()
-    .describe("Failure domain. Replicas of a partition are placed on different racks if possible."),
+    .describe(
+      "The broker's rack or availability zone. Replicas of a partition are placed on " +
+        "different racks where possible.",
+    ),
   machine: nonEmptyText()
     .optional()
     .describe(
-      "Name of the machine, where brokers share one under different hosts, as containers do. " +
-        "Replicas of a partition are placed on different machines if possible. Unset: the " +
-        "advertised host of the peer listener. Needs feature level 3.",
+      "The physical machine. Set it when brokers with different host names share a machine, " +
+        "as containers do. Replicas of a partition are placed on different machines where " +
+        "possible. Defaults to the peer listener's advertised host. Needs feature level 3.",
     ),
   "rejoin.key": nonEmptyText()
     .optional()
     .describe(
-      "A decommissioned broker that starts with another key than it had as a member empties its " +
-        "data directory and joins again. For a text that a mere restart keeps, such as the UID of " +
-        "a pod. Needs feature level 3.",
+      "Lets a decommissioned broker rejoin. If it starts with a different key than it had " +
+        "as a member, it empties its data directory and joins again. Use a value that " +
+        "survives an ordinary restart, such as a pod's UID. Needs feature level 3.",
     ),
   insecure: z
     .preprocess(parseScalar, z.boolean())
     .default(false)
     .describe(
-      "Allows listeners beyond loopback without TLS; the broker logs a warning every minute.",
+      "Allows listeners without TLS on addresses other than loopback. The broker then logs " +
+        "a warning every minute.",
     ),
   "log.level": z
     .enum(["debug", "info", "warn", "error", "silent"])
     .default("info")
-    .describe("Least important level that is logged."),
+    .describe("The lowest severity that the broker logs."),
 
   "listeners.client.host": nonEmptyText()
     .default("127.0.0.1")
-    .describe("Address to bind for clients (gRPC)."),
+    .describe("The address on which to listen for clients (gRPC)."),
   "listeners.client.port": port()
     .optional()
-    .describe("Unset: 9095 + 10 * node.id; 0: any free port."),
+    .describe("The port for clients. Defaults to 9095 + 10 * node.id. 0 picks a free port."),
   "listeners.client.advertised.host": nonEmptyText()
     .optional()
-    .describe("Host that clients connect to; {id} stands for node.id. Unset: the bound host."),
+    .describe(
+      "The host that clients are told to connect to. {id} is replaced by node.id. Defaults " +
+        "to the listener's host.",
+    ),
   "listeners.client.advertised.port": advertisedPort().describe(
-    "Port that clients connect to. Unset: the bound port.",
+    "The port that clients are told to connect to. Defaults to the listener's port.",
   ),
   "listeners.client.tls.cert.file": nonEmptyText()
     .optional()
-    .describe("Certificate chain, PEM; enables TLS."),
+    .describe("The certificate chain, as a PEM file. Setting it enables TLS."),
   "listeners.client.tls.key.file": nonEmptyText()
     .optional()
-    .describe("Private key of the certificate, PEM."),
+    .describe("The certificate's private key, as a PEM file."),
   "listeners.client.tls.ca.file": nonEmptyText()
     .optional()
-    .describe("Authorities that sign clients' certificates, PEM."),
+    .describe("The CA certificates that verify client certificates, as a PEM file."),
   "listeners.client.tls.client.auth": clientAuth(),
   ...optionalListener("external", {
-    port: "Second port, for clients that reach the broker by another address. Unset: closed.",
-    bind: "Address to bind for the external port.",
+    port:
+      "A second client port, for clients that reach the broker at a different address. It " +
+      "is closed unless you set it.",
+    bind: "The address on which the external port listens.",
     clients: "clients of the external port",
   }),
   ...optionalListener("kafka", {
-    port: "Port for Kafka's clients; 9092 is what they expect. Unset: closed.",
-    bind: "Address to bind for Kafka's clients.",
-    clients: "Kafka's clients",
+    port: "The port for Kafka clients, which usually expect 9092. It is closed unless you set it.",
+    bind: "The address on which to listen for Kafka clients.",
+    clients: "Kafka clients",
   }),
   "listeners.kafka.tls.min.version": minTlsVersion(),
   ...optionalListener("kafka.external", {
-    port: "Second port for Kafka's clients, which reach the broker by another address. Unset: closed.",
-    bind: "Address to bind for the second port for Kafka's clients.",
+    port:
+      "A second port for Kafka clients that reach the broker at a different address. It is " +
+      "closed unless you set it.",
+    bind: "The address on which the second Kafka port listens.",
     clients: "clients of this port",
   }),
   "listeners.kafka.external.tls.min.version": minTlsVersion(),
   "auto.create.topics.enable": z
     .preprocess(parseScalar, z.boolean())
     .default(true)
-    .describe("Whether a topic is created when a Kafka client asks for it by name."),
+    .describe("Whether to create a missing topic when a Kafka client asks for it by name."),
   "listeners.peer.host": nonEmptyText()
     .default("127.0.0.1")
-    .describe("Address to bind for other brokers (TCP)."),
+    .describe("The address on which to listen for other brokers (TCP)."),
   "listeners.peer.port": port()
     .optional()
-    .describe("Unset: 9093 + 10 * node.id; 0: any free port."),
+    .describe("The port for other brokers. Defaults to 9093 + 10 * node.id. 0 picks a free port."),
   "listeners.peer.advertised.host": nonEmptyText()
     .optional()
     .describe(
-      "Host that other brokers connect to; {id} stands for node.id. Unset: the bound host.",
+      "The host that other brokers are told to connect to. {id} is replaced by node.id. " +
+        "Defaults to the listener's host.",
     ),
   "listeners.peer.advertised.port": advertisedPort().describe(
-    "Port that other brokers connect to. Unset: the bound port.",
+    "The port that other brokers are told to connect to. Defaults to the listener's port.",
   ),
   "listeners.peer.tls.cert.file": nonEmptyText()
     .optional()
-    .describe("Certificate chain, PEM; enables TLS."),
+    .describe("The certificate chain, as a PEM file. Setting it enables TLS."),
   "listeners.peer.tls.key.file": nonEmptyText()
     .optional()
-    .describe("Private key of the certificate, PEM."),
+    .describe("The certificate's private key, as a PEM file."),
   "listeners.peer.tls.ca.file": nonEmptyText()
     .optional()
-    .describe("Authorities that sign the brokers' certificates, PEM."),
+    .describe("The CA certificates that verify other brokers' certificates, as a PEM file."),
   ...peerCertificateSettings,
   "listeners.http.host": nonEmptyText()
     .default("127.0.0.1")
-    .describe("Address to bind for the console, /healthz, /readyz and /metrics."),
+    .describe("The address on which to serve the console, /healthz, /readyz and /metrics."),
   "listeners.http.port": port()
     .optional()
-    .describe("Unset: 9644 + 10 * node.id; 0: any free port."),
+    .describe("The HTTP port. Defaults to 9644 + 10 * node.id. 0 picks a free port."),
   "listeners.http.tls.cert.file": nonEmptyText()
     .optional()
-    .describe("Certificate chain, PEM; enables TLS."),
+    .describe("The certificate chain, as a PEM file. Setting it enables TLS."),
   "listeners.http.tls.key.file": nonEmptyText()
     .optional()
-    .describe("Private key of the certificate, PEM."),
+    .describe("The certificate's private key, as a PEM file."),
   "listeners.http.tls.ca.file": nonEmptyText()
     .optional()
-    .describe("Authorities that sign clients' certificates, PEM."),
+    .describe("The CA certificates that verify client certificates, as a PEM file."),
   "listeners.http.tls.client.auth": clientAuth(),
   ...consoleSettings,
 
   "raft.heartbeat.ms": whole(10, 60_000)
     .default(150)
-    .describe("Interval of a Raft leader's heartbeats."),
+    .describe("How often a Raft leader sends heartbeats."),
   "raft.election.ms": whole(50, 600_000)
     .default(1500)
     .describe(
-      "Time without a heartbeat after which a follower starts an election, the followers of a " +
-        "partition one after the other; at least 3 heartbeats.",
+      "How long a follower waits without a heartbeat before it starts an election. The " +
+        "followers of a partition start one after another. It must be at least 3 heartbeat " +
+        "intervals.",
     ),
 
   "wal.file.bytes": whole(MIB, 4 * GIB)
     .default(64 * MIB)
-    .describe("Size of one write-ahead log file."),
+    .describe("The size of each write-ahead log file."),
   "wal.bypass.bytes": whole(0, GIB)
     .default(48 * KIB)
     .describe(
-      "Bytes of one partition in one commit from which they are written once, to its segment, " +
-        "at the price of a sync of their own. 0: all records pass the write-ahead log.",
+      "When one commit has at least this many bytes for a partition, they skip the " +
+        "write-ahead log and go straight to the segment. They are then written only once, but " +
+        "need their own fsync. 0 sends all records through the write-ahead log.",
     ),
   "wal.checkpoint.interval.ms": whole(100, DAY_MS)
     .default(30 * SECOND_MS)
-    .describe("Longest time between checkpoints while there are writes."),
+    .describe("The maximum time between checkpoints while there are writes."),
   "tail.cache.bytes": whole(4 * MIB, 64 * GIB)
     .default(64 * MIB)
     .describe(
-      "Memory for the newest records of all partitions, including those not yet in a segment.",
+      "The memory for caching the newest records of all partitions, including records not " +
+        "yet written to a segment.",
     ),
   "segment.flush.bytes": whole(4 * KIB, GIB)
     .default(64 * KIB)
-    .describe("Size at which new records of a partition are written to its segment."),
+    .describe("A partition's new records are written to its segment once they reach this size."),
   "segment.flush.ms": whole(1, 60_000)
     .default(1_000)
     .describe(
-      "Time before new records are written to their segment. With more than 256 busy partitions " +
-        "they take turns, which takes longer.",
+      "How long new records wait before they are written to their segment. With more than " +
+        "256 busy partitions, the partitions take turns and the wait is longer.",
     ),
   "index.interval.bytes": whole(256, GIB)
     .default(4096)
-    .describe("Bytes of records between two entries of a segment's index."),
+    .describe("The number of record bytes between two entries of a segment's index."),
   "disk.reserve.bytes": whole(0, TIB)
     .default(256 * MIB)
     .describe(
-      "Free bytes of the data directory's disk below which producers are refused. The reserve " +
-        "is for votes, truncation, retention and checkpoints. At most half of the disk, and best " +
-        "16 times max.message.bytes or more; 0: no reserve.",
+      "The broker refuses writes from producers when its disk has less free space than " +
+        "this. The reserve keeps elections, truncation, retention and checkpoints working. It " +
+        "is capped at half of the disk, and should be at least 16 times max.message.bytes. 0 " +
+        "disables it.",
     ),
 
   "num.partitions": whole(1, PARTITIONS_PER_TOPIC_MAX)
     .default(1)
-    .describe("Partitions of a new topic, unless its creator sets them."),
+    .describe("The default number of partitions for a new topic."),
   "default.replication.factor": whole(1, 7)
     .optional()
     .describe(
-      "Replicas of a new topic, unless its creator sets them. Unset: 1 in a cluster of fewer " +
-        "than three brokers, else 3.",
+      "The default number of replicas for a new topic. Defaults to 3, or to 1 in a cluster " +
+        "with fewer than three brokers.",
     ),
   "segment.bytes": whole(MIB, segmentBytes.max)
     .default(GIB)
-    .describe("Size at which a new segment begins."),
+    .describe("The size at which a partition starts a new segment file."),
   "segment.ms": whole(segmentMs.min, segmentMs.max)
     .default(7 * DAY_MS)
-    .describe("Age at which a new segment begins."),
+    .describe("The age at which a partition starts a new segment file."),
   "retention.ms": wholeOrUnlimited(1, retentionMs.max)
     .default(-1)
     .describe(
-      "Age at which records are deleted, except in a partition's newest segment; -1: no limit.",
+      "Records older than this are deleted, except in a partition's newest segment. -1 " +
+        "means no limit.",
     ),
   "retention.bytes": wholeOrUnlimited(1, retentionBytes.max)
     .default(-1)
-    .describe("Size of a partition above which its oldest records are deleted; -1: no limit."),
+    .describe(
+      "When a partition grows beyond this size, its oldest records are deleted. -1 means no " +
+        "limit.",
+    ),
   "max.message.bytes": whole(messageBytes.min, messageBytes.max)
     .default(MIB)
-    .describe("Largest record batch."),
+    .describe("The maximum size of a record batch."),
 
   "broker.heartbeat.interval.ms": whole(50, 60_000)
     .default(2 * SECOND_MS)
-    .describe("Interval of a broker's heartbeats to the controller."),
+    .describe("How often a broker sends heartbeats to the controller."),
   "broker.session.timeout.ms": whole(200, 600_000)
     .default(9 * SECOND_MS)
-    .describe("Time without a heartbeat after which the controller fences a broker."),
+    .describe(
+      "How long the controller waits without a heartbeat before it fences a broker, " +
+        "treating it as down.",
+    ),
 
   "auto.leader.rebalance.enable": z
     .preprocess(parseScalar, z.boolean())
     .default(true)
     .describe(
-      "Whether this broker gives leaderships back to the preferred leader of a partition, the " +
-        "first of its replicas.",
+      "Whether this broker hands leadership back to each partition's preferred leader, " +
+        "which is the first of its replicas.",
     ),
   "leader.rebalance.delay.ms": whole(0, DAY_MS)
     .default(30 * SECOND_MS)
     .describe(
-      "How long a broker must be up before it gets its leaderships back, longer when it was lost " +
-        "repeatedly, and before it gets replicas for balance.",
+      "How long a broker must be up before leadership returns to it, and before rebalancing " +
+        "gives it replicas. Leadership returns later to a broker that has failed repeatedly.",
     ),
   "auto.replica.rebalance.enable": z
     .preprocess(parseScalar, z.boolean())
     .default(true)
     .describe(
-      "Whether the controller spreads replicas over machines and racks, and evens out replicas " +
-        "and preferred leaders, so that a new broker fills up.",
+      "Whether the controller automatically spreads replicas across machines and racks, and " +
+        "balances replicas and preferred leaders. This is how a new broker gets its share.",
     ),
   ...cleanerSettings,
   "repair.after.ms": wholeOrUnlimited(SECOND_MS, 365 * DAY_MS)
     .default(900 * SECOND_MS)
     .describe(
-      "How long a broker may be away, or a replica behind without gaining, before the " +
-        "controller replaces its replicas. Damaged ones are replaced at once. -1: both only on " +
-        "command.",
+      "How long a broker may be down, or a replica may lag without catching up, before the " +
+        "controller replaces the affected replicas. Damaged replicas are replaced " +
+        "immediately. With -1, replicas are replaced only when you ask for it.",
     ),
   "repair.concurrent.moves": whole(1, 64)
     .default(2)
     .describe(
-      "Replicas that the controller lets move to one broker, and from one, at a time. Those " +
-        "below 1 MiB count an eighth.",
+      "How many replicas may move to one broker, and from one broker, at the same time. A " +
+        "replica smaller than 1 MiB counts as one eighth.",
     ),
   "repair.bytes.per.second": whole(KIB, TIB)
     .default(GIB)
     .describe(
-      "Upper bound of all copies of replicas into this broker together. Beside producers they take " +
-        "a 128th of it or 8 MiB/s, whichever is more, and less while producers suffer. A copy ends " +
-        "only if this is above what its partition grows by.",
+      "The maximum total rate at which replicas are copied to this broker. While producers " +
+        "are writing, copies use 1/128 of this rate or 8 MiB/s, whichever is higher, and less " +
+        "if they slow the producers down. A copy can finish only if this rate is higher than " +
+        "its partition's write rate.",
     ),
   "repair.keep.files.ms": whole(0, 365 * DAY_MS)
     .default(3_600 * SECOND_MS)
     .describe(
-      "How long a broker keeps the files of a replica that has moved away or was replaced, " +
-        "unless it needs the room.",
+      "How long a broker keeps the files of a replica that was moved or replaced. It " +
+        "deletes them sooner if it needs the space.",
     ),
 
   "groups.topic.num.partitions": whole(1, 256)
     .default(8)
     .describe(
-      "Partitions of the internal topics of consumer groups and of transactions; fixed at their creation.",
+      "The number of partitions in the internal topics for consumer groups and " +
+        "transactions. It has no effect once those topics exist.",
     ),
   "group.heartbeat.interval.ms": whole(100, 60_000)
     .default(5 * SECOND_MS)
-    .describe("Interval of group members' heartbeats."),
+    .describe("How often the members of a consumer group send heartbeats."),
   "group.consumer.session.timeout.ms": whole(SECOND_MS, 1_800_000)
     .default(45 * SECOND_MS)
     .describe(
-      "Time without a heartbeat after which a Kafka client with group.protocol=consumer is " +
-        "removed from its group, unless the group has its own consumer.session.timeout.ms.",
+      "How long a Kafka client with group.protocol=consumer may go without a heartbeat " +
+        "before it is removed from its group. A group can override this with " +
+        "consumer.session.timeout.ms.",
     ),
   "group.consumer.heartbeat.interval.ms": whole(100, 60_000)
     .optional()
     .describe(
-      "Interval of those clients' heartbeats, unless the group has its own. Default: " +
-        "group.heartbeat.interval.ms, or a third of a session that is no longer than that.",
+      "How often Kafka clients with group.protocol=consumer send heartbeats, unless their " +
+        "group overrides it. Defaults to group.heartbeat.interval.ms, or to a third of the " +
+        "session timeout if that timeout is no longer than the interval.",
     ),
   "group.min.session.timeout.ms": whole(1, DAY_MS)
     .default(6 * SECOND_MS)
-    .describe("Least session.timeout.ms of Kafka's clients with the classic protocol."),
+    .describe(
+      "The lowest session.timeout.ms that a Kafka client may use with the classic group " +
+        "protocol.",
+    ),
   "group.max.session.timeout.ms": whole(1, DAY_MS)
     .default(1_800 * SECOND_MS)
-    .describe("Largest session.timeout.ms of Kafka's clients with the classic protocol."),
+    .describe(
+      "The highest session.timeout.ms that a Kafka client may use with the classic group " +
+        "protocol.",
+    ),
   "group.reconnect.ms": whole(100, 1_800_000)
     .default(10 * SECOND_MS)
     .describe(
-      "Time in which a member must return after its connection was closed, before others get " +
-        "its partitions. Members with a static name, and all members after a change of the " +
-        "coordinator, have their session timeout.",
+      "How long a group member has to reconnect after its connection closes, before its " +
+        "partitions go to other members. Static members get their session timeout instead, " +
+        "and so do all members after the coordinator changes.",
     ),
   "group.initial.rebalance.delay.ms": whole(0, 300_000)
     .default(3 * SECOND_MS)
     .describe(
-      "How long an empty group waits for more members after the first one, when its members " +
-        "assign the partitions themselves, as most Kafka clients do.",
+      "How long an empty group waits for more members after the first one joins. It applies " +
+        "when the members assign partitions themselves, as most Kafka clients do.",
     ),
   "offsets.retention.ms": whole(60 * SECOND_MS, SAFE_MAX)
     .default(7 * DAY_MS)
     .describe(
-      "Time for which a group and its offsets are kept after its last member or commit, and " +
-        "offsets of topics that the group no longer reads.",
+      "How long a group and its committed offsets are kept after its last member leaves or " +
+        "its last commit. It also applies to the offsets of topics that the group no longer " +
+        "reads.",
     ),
 
   "transaction.max.timeout.ms": whole(SECOND_MS, 7 * DAY_MS)
     .default(3_600 * SECOND_MS)
     .describe(
-      "Longest timeout that a transactional producer may ask for. An open transaction holds up " +
-        "the readers of its partitions for that long.",
+      "The maximum timeout that a transactional producer may request. An open transaction " +
+        "can block the readers of its partitions for this long.",
     ),
 
   ...archiveSettings,
@@ -357,7 +394,7 @@ export const brokerSettings = z.object({
   ...limitSettings,
   "shutdown.timeout.ms": whole(100, 600_000)
     .default(10 * SECOND_MS)
-    .describe("Longest duration of a graceful stop."),
+    .describe("The maximum time for a graceful shutdown."),
 });
 
 /** Checked values of all settings by name. */

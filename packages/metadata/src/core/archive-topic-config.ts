@@ -7,10 +7,15 @@ const ARCHIVED_SEGMENT_BYTES = 64 * 1024 * 1024;
 /** The settings of a topic's archive. All but the interval have Kafka's names. */
 export const ARCHIVE_TOPIC_CONFIG = {
   "remote.storage.enable": flag(
-    "Uploads the records to the cluster's archive. The default of `segment.bytes` is then 64 MiB.",
+    "Enables tiered storage, which uploads the topic's records to the cluster's archive. " +
+      "`segment.bytes` then defaults to 64 MiB.",
   ),
-  "local.retention.ms": local("Milliseconds that archived records stay on the disks too"),
-  "local.retention.bytes": local("Bytes per partition that stay on the disks of archived records"),
+  "local.retention.ms": local(
+    "How long archived records also stay on the brokers' disks, in milliseconds",
+  ),
+  "local.retention.bytes": local(
+    "How many bytes of archived records each partition also keeps on disk",
+  ),
   "remote.upload.interval.ms": {
     kind: "number",
     type: "long",
@@ -18,12 +23,16 @@ export const ARCHIVE_TOPIC_CONFIG = {
     min: 1_000,
     max: 86_400_000,
     isUnlisted: true,
-    meaning: "Milliseconds within which a record is in the archive: the most that a restore loses.",
+    meaning:
+      "The time within which a record is uploaded to the archive, in milliseconds. It is " +
+      "the most that a restore can lose.",
   },
-  "remote.log.copy.disable": flag("Pauses the uploads. New records stay on the disks meanwhile."),
+  "remote.log.copy.disable": flag(
+    "Pauses uploads. New records stay on the brokers' disks in the meantime.",
+  ),
   "remote.log.delete.on.disable": flag(
-    "Allows `remote.storage.enable=false`, which deletes all archived records, from the disks " +
-      "too. A compacted or indexed topic loses only its backup.",
+    "Allows you to set `remote.storage.enable=false`, which deletes all archived records, " +
+      "including their local copies. A compacted or indexed topic loses only its backup.",
   ),
 } as const satisfies Record<string, TopicSettingRule>;
 
@@ -63,7 +72,9 @@ function flag(meaning: string) {
 }
 
 function local(what: string) {
-  const meaning = `${what}; below 0 all stay. Compacted and indexed topics always stay whole.`;
+  const meaning =
+    `${what}. A negative value keeps them all. Compacted and indexed topics always keep a ` +
+    "full local copy.";
   const range = { min: AS_RETENTION, max: Number.MAX_SAFE_INTEGER };
   return { kind: "number", type: "long", default: AS_RETENTION, ...range, meaning } as const;
 }

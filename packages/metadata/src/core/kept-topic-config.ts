@@ -3,9 +3,9 @@ import { LONG_MAX, type TopicSettingRule } from "./topic-setting-rule.ts";
 const INTEGER_MAX = 2_147_483_647;
 const SAFE_MAX = Number.MAX_SAFE_INTEGER;
 
-const AS_PRODUCED = "Unused: batches are kept as the producer compressed them.";
-const THROTTLED = "Replicas whose copies keep to the throttles of `kafka-reassign-partitions`.";
-const SYNCED = "Unused: a record is synced to disk before it is acknowledged.";
+const AS_PRODUCED = "No effect: batches are stored as the producer compressed them.";
+const THROTTLED = "The replicas that the throttles of `kafka-reassign-partitions` apply to.";
+const SYNCED = "No effect: a record is written to disk with fsync before it is acknowledged.";
 
 /**
  * Kafka's topic settings that are only kept: no partition acts on them, and only copies read the
@@ -20,7 +20,7 @@ export const KEPT_TOPIC_CONFIG: Readonly<Record<string, TopicSettingRule>> = {
     "long",
     60_000,
     { min: 0 },
-    "Unused: files go when none reads them.",
+    "No effect: files are deleted once nothing is reading them.",
   ),
   "flush.messages": number("long", LONG_MAX, { min: 1 }, SYNCED),
   "flush.ms": number("long", LONG_MAX, { min: 0 }, SYNCED),
@@ -29,14 +29,14 @@ export const KEPT_TOPIC_CONFIG: Readonly<Record<string, TopicSettingRule>> = {
     "integer",
     4_096,
     { min: 0 },
-    "Unused: the broker's setting of this name decides.",
+    "No effect: the broker setting with this name applies instead.",
   ),
   "internal.segment.bytes": {
     ...number(
       "integer",
       1_073_741_824,
       { min: -INTEGER_MAX - 1 },
-      "Unused: for Kafka's own tests.",
+      "No effect: Kafka uses it in its own tests.",
     ),
     isUnlisted: true,
   },
@@ -46,33 +46,34 @@ export const KEPT_TOPIC_CONFIG: Readonly<Record<string, TopicSettingRule>> = {
     type: "boolean",
     default: "true",
     choices: ["true", "false"],
-    meaning: "Unused, of Kafka 3: no client gets the formats of before Kafka 0.11.",
+    meaning: "No effect (Kafka 3): clients never receive formats older than Kafka 0.11.",
     isUnlisted: true,
   },
   "message.format.version": {
     kind: "version",
     type: "text",
     default: "3.0-IV1",
-    meaning: "Unused, of Kafka 3: all batches have the format of Kafka 0.11 and later.",
+    meaning: "No effect (Kafka 3): all batches use the format of Kafka 0.11 and later.",
     isUnlisted: true,
   },
   "min.insync.replicas": number(
     "integer",
     1,
     { min: 1 },
-    "Unused: a majority of the replicas has every acknowledged record. More than that " +
-      "majority is refused; 2 is taken for a single replica too, which then suffices, as in Kafka 4.",
+    "No effect: every acknowledged record is on a majority of the replicas. A value above " +
+      "that majority is refused. As in Kafka 4, 2 is also accepted for a topic with one " +
+      "replica, and that replica is then enough.",
   ),
-  preallocate: flag("Unused: segments grow as they are written."),
+  preallocate: flag("No effect: segments grow as they are written."),
   "segment.index.bytes": number(
     "integer",
     10_485_760,
     { min: 4 },
-    "Unused: indexes grow with their segment.",
+    "No effect: an index grows with its segment.",
   ),
-  "segment.jitter.ms": number("long", 0, { min: 0 }, "Unused: segments end at `segment.ms`."),
+  "segment.jitter.ms": number("long", 0, { min: 0 }, "No effect: segments end at `segment.ms`."),
   "unclean.leader.election.enable": flag(
-    "Unused: only a replica with every acknowledged record can lead.",
+    "No effect: only a replica that has every acknowledged record can become leader.",
   ),
 };
 

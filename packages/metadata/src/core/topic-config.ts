@@ -64,7 +64,7 @@ export const TOPIC_CONFIG = {
     max: YEARS_100_MS,
     accepted: { min: 0, max: Number.MAX_SAFE_INTEGER },
     unlimited: -1,
-    meaning: "Milliseconds that records are kept; -1 keeps them for ever.",
+    meaning: "How long records are kept, in milliseconds. -1 keeps them forever.",
   },
   "retention.bytes": {
     kind: "number",
@@ -74,7 +74,7 @@ export const TOPIC_CONFIG = {
     max: Number.MAX_SAFE_INTEGER,
     accepted: { min: Number.MIN_SAFE_INTEGER, max: Number.MAX_SAFE_INTEGER },
     unlimited: -1,
-    meaning: "Bytes per partition that are kept; below 0 there is no limit.",
+    meaning: "How many bytes each partition keeps. A negative value means no limit.",
   },
   "segment.bytes": {
     kind: "number",
@@ -83,7 +83,9 @@ export const TOPIC_CONFIG = {
     min: 16_384,
     max: INTEGER_MAX,
     accepted: { min: 14, max: INTEGER_MAX },
-    meaning: "Size at which a partition begins another segment file. Less than 16384 acts as that.",
+    meaning:
+      "The size at which a partition starts a new segment file. Values below 16384 are " +
+      "treated as 16384.",
   },
   "segment.ms": {
     kind: "number",
@@ -93,8 +95,8 @@ export const TOPIC_CONFIG = {
     max: YEARS_100_MS,
     accepted: { min: 1, max: Number.MAX_SAFE_INTEGER },
     meaning:
-      "Age in milliseconds at which a partition begins another segment file. Less than 1000 " +
-      "acts as that.",
+      "The age at which a partition starts a new segment file, in milliseconds. Values " +
+      "below 1000 are treated as 1000.",
   },
   "max.message.bytes": {
     kind: "number",
@@ -104,7 +106,8 @@ export const TOPIC_CONFIG = {
     max: 16 * MIB,
     accepted: { min: 0, max: INTEGER_MAX },
     meaning:
-      "Largest record batch that is accepted, after compression. More than 16777216 acts as that.",
+      "The maximum size of a record batch after compression. Values above 16777216 are " +
+      "treated as 16777216.",
   },
   "compression.type": {
     kind: "choice",
@@ -112,8 +115,8 @@ export const TOPIC_CONFIG = {
     default: "producer",
     choices: ["producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"],
     meaning:
-      "Batches are kept as the producer compressed them, whichever is set. Readers get the same " +
-      "records.",
+      "Batches are stored as the producer compressed them, whatever the value. Readers " +
+      "receive the same records either way.",
   },
   "cleanup.policy": {
     kind: "choice",
@@ -121,9 +124,9 @@ export const TOPIC_CONFIG = {
     default: "delete",
     choices: ["delete", "compact"],
     meaning:
-      "delete: old segments go by age or size, when a retention is set. compact: the last record " +
-      "of each key stays, and retention does not apply. compact,delete: both remove records. " +
-      "Empty: neither does.",
+      "delete removes old segments by age or size, if a retention is set. compact keeps the " +
+      "last record of each key and ignores retention. compact,delete does both, and an " +
+      "empty value does neither.",
   },
   "min.compaction.lag.ms": {
     kind: "number",
@@ -131,7 +134,7 @@ export const TOPIC_CONFIG = {
     default: 0,
     min: 0,
     max: Number.MAX_SAFE_INTEGER,
-    meaning: "Age in milliseconds below which a record is not compacted.",
+    meaning: "Records younger than this many milliseconds are not compacted.",
   },
   "max.compaction.lag.ms": {
     kind: "number",
@@ -139,7 +142,7 @@ export const TOPIC_CONFIG = {
     default: LONG_MAX,
     min: 1,
     max: Number.MAX_SAFE_INTEGER,
-    meaning: "Age in milliseconds at which an uncompacted record starts a compaction.",
+    meaning: "An uncompacted record that reaches this age, in milliseconds, triggers a compaction.",
   },
   "delete.retention.ms": {
     kind: "number",
@@ -147,7 +150,7 @@ export const TOPIC_CONFIG = {
     default: 86_400_000,
     min: 0,
     max: Number.MAX_SAFE_INTEGER,
-    meaning: "Milliseconds that a tombstone stays after its first compaction.",
+    meaning: "How long a tombstone is kept after its first compaction, in milliseconds.",
   },
   "min.cleanable.dirty.ratio": {
     kind: "number",
@@ -155,7 +158,7 @@ export const TOPIC_CONFIG = {
     default: 0.5,
     min: 0,
     max: 1,
-    meaning: "Share of uncompacted bytes from which a partition is compacted.",
+    meaning: "A partition is compacted once this fraction of its bytes is uncompacted.",
   },
   "message.timestamp.type": {
     kind: "choice",
@@ -163,19 +166,22 @@ export const TOPIC_CONFIG = {
     default: "CreateTime",
     choices: ["CreateTime", "LogAppendTime"],
     meaning:
-      "CreateTime: records carry the producer's time. LogAppendTime: new records get the time at " +
-      "which the leader appended them.",
+      "With CreateTime, records keep the producer's timestamp. With LogAppendTime, new " +
+      "records get the time at which the leader appended them.",
   },
   "message.timestamp.before.max.ms": timestampBound(
-    "With CreateTime, a record this many milliseconds behind the broker's clock is the oldest " +
-      "that is accepted.",
+    "With CreateTime, how far a record's timestamp may be behind the broker's clock, in " +
+      "milliseconds.",
   ),
   "message.timestamp.after.max.ms": timestampBound(
-    "With CreateTime, a record this many milliseconds ahead of the broker's clock is the latest " +
-      "that is accepted.",
+    "With CreateTime, how far a record's timestamp may be ahead of the broker's clock, in " +
+      "milliseconds.",
   ),
   "message.timestamp.difference.max.ms": {
-    ...timestampBound("Of Kafka 3: stands in for each of the two bounds above that is not set."),
+    ...timestampBound(
+      "Kafka 3's fallback for message.timestamp.before.max.ms and " +
+        "message.timestamp.after.max.ms, used for whichever of them is not set.",
+    ),
     isUnlisted: true,
   },
   "remove.done": {
@@ -185,8 +191,8 @@ export const TOPIC_CONFIG = {
     choices: ["true", "false"],
     isUnlisted: true,
     meaning:
-      "Deletes the records that every queue which holds records has done. Without such a queue " +
-      "it deletes nothing.",
+      "Deletes records once every queue that holds records on this topic has finished them. " +
+      "If there is no such queue, it deletes nothing.",
   },
   "hold.max.bytes": {
     kind: "number",
@@ -197,8 +203,8 @@ export const TOPIC_CONFIG = {
     unlimited: -1,
     isUnlisted: true,
     meaning:
-      "Bytes per partition that may stay only because a queue still needs them. Beyond it " +
-      "producers get QUEUE_FULL; -1: no limit.",
+      "How many bytes each partition may keep only because a queue still needs them. Beyond " +
+      "this, producers get QUEUE_FULL. -1 means no limit.",
   },
   "index.keys": {
     kind: "choice",
@@ -207,8 +213,9 @@ export const TOPIC_CONFIG = {
     choices: ["true", "false"],
     isUnlisted: true,
     meaning:
-      "Keeps an index for reads by key and conditional appends. The topic then refuses " +
-      "transactions, more partitions, and keys in another partition than murmur2 gives.",
+      "Maintains a key index, for reads by key and optimistic concurrency. The topic then " +
+      "refuses transactions, additional partitions, and records that are not in their key's " +
+      "murmur2 partition.",
   },
   "message.id.window.ms": {
     kind: "number",
@@ -218,8 +225,8 @@ export const TOPIC_CONFIG = {
     max: YEARS_100_MS,
     isUnlisted: true,
     meaning:
-      "Milliseconds for which a message id is not stored again, and its record is not removed. " +
-      "0: records with an id are refused.",
+      "The deduplication window, in milliseconds. During it, a message id is not stored " +
+      "again and its record is not removed. With 0, records that have an id are refused.",
   },
   "import.source": {
     kind: "text",
@@ -227,8 +234,8 @@ export const TOPIC_CONFIG = {
     default: "",
     isUnlisted: true,
     meaning:
-      "Set by `strata import` while it fills a new topic. Producers are refused meanwhile, and " +
-      "retention and compaction rest.",
+      "Set by `strata import` while it fills a new topic. In the meantime producers are " +
+      "refused, and retention and compaction are paused.",
   },
 } as const satisfies Record<string, TopicSettingRule>;
 
