@@ -3,7 +3,7 @@
 // A `ts` block is compiled as a module of its own. It may use the names that given/every-page.ts
 // exports, and those of its page's file: given/guides/queues.ts for docs/guides/queues.md, and
 // given/packages/client.ts for packages/client/README.md. A page's name hides a common one, and a
-// block may declare any of them anew. A `typescript` block is a file of examples/, or a part of one.
+// block may redeclare any of them. A `typescript` block is a file of examples/, or a part of one.
 import { execFile } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
