@@ -6,6 +6,7 @@ import { checkComments } from "./rules/comments-rule.ts";
 import { checkCores } from "./rules/core-rule.ts";
 import { checkDocuments } from "./rules/documents-rule.ts";
 import { checkDoors } from "./rules/doors-rule.ts";
+import { checkIndex } from "./rules/index-rule.ts";
 import { checkKit } from "./rules/kit-rule.ts";
 import { checkLayers } from "./rules/layers-rule.ts";
 import { checkLinks } from "./rules/links-rule.ts";
@@ -78,6 +79,10 @@ describe("the repository", () => {
 
   it("has no link to a missing file or heading", () => {
     expect(report(checkLinks(tree, (path) => existsSync(join(root, path))))).toBe("");
+  });
+
+  it("lists every page of the manual in its index", () => {
+    expect(report(checkIndex(tree))).toBe("");
   });
 
   it("documents its packages and its dependencies", () => {
