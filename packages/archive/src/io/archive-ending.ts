@@ -4,7 +4,7 @@ import { restorePointsPrefix } from "../core/restore-points.ts";
 import { type ArchivePlace, partitionFolder } from "../core/object-name.ts";
 import type { Bucket } from "./bucket.ts";
 import { RetriedTask } from "./retried-task.ts";
-import { proposeToArchive } from "./leader-context.ts";
+import { proposeToArchive } from "./archive-context.ts";
 import { removeObjects } from "./remove-objects.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { type UploadBacklog, bytesBetween } from "../core/backlog.ts";
 import { obsoleteEndOf } from "../core/archive-state.ts";
 import { RetriedTask } from "./retried-task.ts";
-import type { LeaderContext } from "./leader-context.ts";
+import type { ArchiveContext } from "./archive-context.ts";
 import { findDivergentObject } from "./divergent-object.ts";
 import { Rebaser } from "./rebaser.ts";
 import { Sweeper } from "./sweeper.ts";
@@ -15,7 +15,7 @@ const INTERVAL_SHARE = 0.9;
  * divergent history, and then uploads new records and deletes obsolete objects.
  */
 export class ArchiveLeader {
-  readonly #context: LeaderContext;
+  readonly #context: ArchiveContext;
   readonly #backlog: UploadBacklog;
   readonly #isDiskShort: () => boolean;
   readonly #check: RetriedTask;
@@ -25,7 +25,7 @@ export class ArchiveLeader {
   #isChecked = false;
   #loggedTrouble = false;
 
-  constructor(context: LeaderContext, backlog: UploadBacklog, isDiskShort: () => boolean) {
+  constructor(context: ArchiveContext, backlog: UploadBacklog, isDiskShort: () => boolean) {
     this.#context = context;
     this.#backlog = backlog;
     this.#isDiskShort = isDiskShort;

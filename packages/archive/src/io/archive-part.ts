@@ -19,7 +19,7 @@ import {
   isArchiveCommand,
   withDeletion,
 } from "../core/archive-state.ts";
-import { proposeToArchive } from "./leader-context.ts";
+import { proposeToArchive } from "./archive-context.ts";
 import { EndedGenerations } from "./ended-generations.ts";
 import { type ArchiveOptions, RunningArchive } from "./running-archive.ts";
 

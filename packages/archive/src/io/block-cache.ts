@@ -5,7 +5,7 @@ import type { ArchivedBlock } from "../core/archived-block.ts";
 const UNREAD_MS = 30_000;
 /** How long a partly read block is protected from eviction while it waits for the next read. */
 const READING_MS = 1_000;
-/** A block that nobody has read for this time is dropped. */
+/** A block that has not been read for this time is dropped. */
 const IDLE_MS = 120_000;
 /** Read-ahead pauses while this many downloads are running. */
 const AHEAD_DOWNLOADS_MAX = 16;

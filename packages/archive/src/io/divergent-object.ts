@@ -1,5 +1,5 @@
 import { partitionFolder, type StoredObject } from "../core/object-name.ts";
-import type { LeaderContext } from "./leader-context.ts";
+import type { ArchiveContext } from "./archive-context.ts";
 import { crcEndingAt } from "./make-object.ts";
 
 const CHECKED_OBJECTS = 16;
@@ -11,7 +11,7 @@ const CHECKED_OBJECTS = 16;
  * histories.
  */
 export async function findDivergentObject(
-  context: LeaderContext,
+  context: ArchiveContext,
 ): Promise<StoredObject | undefined> {
   const { replica, bucket, stored } = context;
   const { endOffset, completeOffset } = context.state();

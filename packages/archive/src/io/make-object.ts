@@ -5,7 +5,7 @@ import { writtenByMs } from "../core/backlog.ts";
 import { ObjectBuilder } from "../core/object-format.ts";
 import type { ObjectFacts } from "../core/object-name.ts";
 import { newestTimeIn } from "./archived-times.ts";
-import type { LeaderContext } from "./leader-context.ts";
+import type { ArchiveContext } from "./archive-context.ts";
 
 /** An object that has been built in memory and is ready for upload. */
 export interface MadeObject {
@@ -21,7 +21,7 @@ export interface MadeObject {
  * records were deleted meanwhile.
  */
 export async function makeObject(
-  context: LeaderContext,
+  context: ArchiveContext,
   before: ArchiveTip,
   limitOffset: number,
 ): Promise<MadeObject | undefined> {

@@ -2,7 +2,7 @@ import { type ArchiveTip, clusterPrefixAt } from "../core/archive-state.ts";
 import { baseFolder } from "../core/restore-points.ts";
 import { objectName } from "../core/object-name.ts";
 import { RetriedTask } from "./retried-task.ts";
-import { type LeaderContext, proposeOrThrow } from "./leader-context.ts";
+import { type ArchiveContext, proposeOrThrow } from "./archive-context.ts";
 import { makeObject } from "./make-object.ts";
 
 /**
@@ -14,11 +14,11 @@ export class Rebaser {
   readonly task: RetriedTask;
   /** This term's attempts below this number are over. Their folders can go, except the base's. */
   firstOpenAttempt = 0;
-  readonly #context: LeaderContext;
+  readonly #context: ArchiveContext;
   readonly #term: number;
   #isProposed = false;
 
-  constructor(context: LeaderContext) {
+  constructor(context: ArchiveContext) {
     this.#context = context;
     this.#term = context.replica.replication.term;
     this.task = new RetriedTask(context.bucket.options);

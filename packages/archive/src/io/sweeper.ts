@@ -9,7 +9,7 @@ import { parseObjectName, partitionFolder } from "../core/object-name.ts";
 import { OldestObjects } from "../core/oldest-objects.ts";
 import { sealJson } from "../core/sealed-json.ts";
 import { RetriedTask } from "./retried-task.ts";
-import type { LeaderContext } from "./leader-context.ts";
+import type { ArchiveContext } from "./archive-context.ts";
 import { removeObjects } from "./remove-objects.ts";
 
 const LISTED_OBJECTS = 1_000;
@@ -29,14 +29,14 @@ export class Sweeper {
    */
   hasRestorePoint = false;
   oldest: OldestObjects | undefined;
-  readonly #context: LeaderContext;
+  readonly #context: ArchiveContext;
   readonly #term: number;
   /** Identifies the state that the last sweep covered. A change causes a new sweep. */
   #swept: string | undefined;
   #resweepAtMs = Infinity;
   #listAtMs = 0;
 
-  constructor(context: LeaderContext) {
+  constructor(context: ArchiveContext) {
     this.#context = context;
     this.#term = context.replica.replication.term;
     this.task = new RetriedTask(context.bucket.options);

@@ -2,7 +2,7 @@ import { deferred } from "@stratalog/base";
 import type { ArchiveTip } from "../core/archive-state.ts";
 import { objectName, partitionFolder } from "../core/object-name.ts";
 import { RetriedTask } from "./retried-task.ts";
-import { type LeaderContext, proposeOrThrow } from "./leader-context.ts";
+import { type ArchiveContext, proposeOrThrow } from "./archive-context.ts";
 import { type MadeObject, makeObject } from "./make-object.ts";
 
 /**
@@ -20,14 +20,14 @@ interface Run {
  */
 export class Uploader {
   readonly task: RetriedTask;
-  readonly #context: LeaderContext;
+  readonly #context: ArchiveContext;
   readonly #isDue: (fromOffset: number) => boolean;
   #proposedTip: ArchiveTip | undefined;
   #run: Run | undefined;
   #isMaking = false;
 
   /** `isDue` tells whether the records from an offset on are to be uploaded now. */
-  constructor(context: LeaderContext, isDue: (fromOffset: number) => boolean) {
+  constructor(context: ArchiveContext, isDue: (fromOffset: number) => boolean) {
     this.#context = context;
     this.#isDue = isDue;
     this.task = new RetriedTask(context.bucket.options);

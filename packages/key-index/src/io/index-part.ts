@@ -133,7 +133,7 @@ export class IndexPart implements KeyedPart, PartitionKeys {
     const replica = present(this.#replica, "the replica of an index");
     const { offset: endOffset } = await replica.listOffset("latest");
     const index = await (this.#reopening ?? this.#index);
-    // The index is only told of commits at the end of the event-loop iteration, so update it now.
+    // The index only learns of commits at the end of the event-loop iteration, so update it now.
     index?.wake();
     const hasKeys = this.#settings.keys !== "off";
     if (!hasKeys || index === undefined || index.follower.committedOffset < endOffset) {

@@ -59,7 +59,7 @@ export class CommandStream {
 
   /**
    * Resolves when all changes so far are applied, and a majority has confirmed that this replica
-   * was still the leader after the call. Only then may a client be told what the leader has decided
+   * was still the leader after the call. Only then may a client learn what the leader has decided
    * or read.
    */
   confirmed(): Promise<void> {

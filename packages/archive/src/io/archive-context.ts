@@ -11,7 +11,7 @@ import type { Bucket } from "./bucket.ts";
 import type { StoredPartition } from "./stored-partition.ts";
 
 /** What a leader's archive tasks share during one Raft term and one generation. */
-export interface LeaderContext {
+export interface ArchiveContext {
   readonly replica: PartContext["state"];
   readonly bucket: Bucket;
   readonly stored: StoredPartition;
@@ -30,7 +30,7 @@ export function proposeToArchive({ replication }: PartContext["state"], command:
 }
 
 /** Throws unless the command is proposed in the context's term. */
-export function proposeOrThrow({ replica, signal }: LeaderContext, command: ArchiveCommand): void {
+export function proposeOrThrow({ replica, signal }: ArchiveContext, command: ArchiveCommand): void {
   signal.throwIfAborted();
   if (proposeToArchive(replica, command)) return;
   throw new CodedError("THROTTLED", `${replica.name} cannot accept a command at the moment`);
