@@ -90,7 +90,7 @@ describe("a topic", () => {
     expect(left * 1_000).toBeLessThan(150_000 + 2 * 65_536);
     const late = await consumeOne();
     expect(late.code).toBe(0);
-    expect(late.stderr).toMatch(/offset 1 of bounded.0 .* reading goes on at its first record/);
+    expect(late.stderr).toMatch(/offset 1 of bounded.0 .* reading continues at its first record/);
     await cluster.broker(1).kill();
     await cluster.broker(1).start();
     expect(Number(await earliest())).toBe(first);

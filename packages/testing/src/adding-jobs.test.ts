@@ -70,7 +70,7 @@ describe("the last argument of add", { timeout: 60_000 }, () => {
   it.each([
     [{ delay: 5_000 }, 'write "delayMs"'],
     [{ startAfter: new Date() }, 'write "at"'],
-    [{ jobId: "order-1" }, 'give the job itself "id"'],
+    [{ jobId: "order-1" }, 'set "id" on the job itself'],
     [{ dryRun: true }, "no dry run"],
     [{ priority: 100 }, "0 to 9"],
   ])("refuses %o, which it cannot honour", async (options: object, advice) => {

@@ -11,7 +11,7 @@ it("warns of each option that a test cluster or its client ignores", async () =>
   expect(written.mock.calls.map(([line]) => line)).toEqual([
     expect.stringContaining('no option "broker": it is ignored; write "brokers"'),
     expect.stringContaining('write settings: { "num.partitions"'),
-    expect.stringContaining('clock is "fake"; it may be "real" or "virtual"'),
+    expect.stringContaining('clock is "fake"; it must be "real" or "virtual"'),
     expect.stringContaining('cluster.connect has no option "brokers"'),
   ]);
 }, 60_000);

@@ -53,7 +53,7 @@ export function checkClusterOptions(options: TestClusterOptions): void {
     if (value === undefined || rule?.accepts(value) === true) continue;
     if (rule === undefined)
       warn(`startTestCluster has no option "${name}": it is ignored${adviceFor(name)}`);
-    else warn(`startTestCluster: ${name} is ${JSON.stringify(value)}; it may be ${rule.allowed}`);
+    else warn(`startTestCluster: ${name} is ${JSON.stringify(value)}; it must be ${rule.allowed}`);
   }
 }
 

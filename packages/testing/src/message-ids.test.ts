@@ -126,7 +126,7 @@ describe("a message id", { timeout: 60_000 }, () => {
     expect(taken).toMatchObject({ status: "fulfilled" });
     await log.admin().alterConfig("plain", { set: { "message.id.window.ms": "60000" } });
     await producer.send({ topic: "plain", value: 3, id: "x" });
-    await expect(producer.send({ topic: "plain", value: 4, id: "" })).rejects.toThrow("id: give");
+    await expect(producer.send({ topic: "plain", value: 4, id: "" })).rejects.toThrow("id: pass");
     await log.admin().alterConfig("plain", { reset: ["message.id.window.ms"] });
     await expect(producer.send({ topic: "plain", value: 5, id: "y" })).rejects.toThrow(
       "message.id.window.ms",

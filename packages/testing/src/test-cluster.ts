@@ -118,7 +118,7 @@ export class TestCluster implements AsyncDisposable {
    */
   async advance(durationMs: number): Promise<void> {
     if (!(this.#time instanceof VirtualTime)) {
-      throw new RangeError('only a cluster with `clock: "virtual"` can be moved in time');
+      throw new RangeError('only a cluster with `clock: "virtual"` can advance its time');
     }
     await this.#time.advance(durationMs);
   }
@@ -179,7 +179,7 @@ export class TestCluster implements AsyncDisposable {
 
   #take(id: number): RunningBroker {
     const running = this.#running.get(id);
-    if (running === undefined) throw new RangeError(`broker ${id} does not run`);
+    if (running === undefined) throw new RangeError(`broker ${id} is not running`);
     this.#running.delete(id);
     return running;
   }
@@ -187,7 +187,7 @@ export class TestCluster implements AsyncDisposable {
   async #start(id: number): Promise<void> {
     const flags = this.#flags[id - 1];
     if (flags === undefined) throw new RangeError(`there is no broker ${id}`);
-    if (this.#running.has(id)) throw new RangeError(`broker ${id} runs already`);
+    if (this.#running.has(id)) throw new RangeError(`broker ${id} is already running`);
     await this.#stopping.get(id);
     const usual = this.#ports.get(id);
     // A broker keeps its ports, which clients and browsers know.

@@ -364,7 +364,7 @@ describe("a transaction", { timeout: 60_000 }, () => {
 
     await using automatic = log.consumer(reading);
     await expect(producer.transaction((tx) => tx.commitOffsets(automatic))).rejects.toThrow(
-      'give it commit: "manual"',
+      'create it with commit: "manual"',
     );
   });
 });

@@ -231,7 +231,7 @@ describe("transform", { timeout: 90_000 }, () => {
       throw new CodedError(code, "planted");
     };
     await line.feed(20);
-    await until(() => expect(client.logged.join()).toMatch("reads records again"));
+    await until(() => expect(client.logged.join()).toMatch("is reprocessing records"));
     await line.expectExact();
     await consumer.close();
     await running;

@@ -61,7 +61,9 @@ export class VirtualTime implements Time {
    */
   async advance(durationMs: number): Promise<void> {
     if (!(durationMs >= 0 && durationMs <= ADVANCE_MS_MAX)) {
-      throw new RangeError(`time goes on by 0 to ${ADVANCE_MS_MAX} ms, not by ${durationMs}`);
+      throw new RangeError(
+        `the clock can advance by 0 to ${ADVANCE_MS_MAX} ms, not by ${durationMs}`,
+      );
     }
     // Brokers first hear what is on its way, such as the end of a worker's connection.
     if (this.#skipTasks.size > 0) await sleep(machineTime.timers, LISTEN_MS);

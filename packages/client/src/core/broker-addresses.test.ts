@@ -29,7 +29,7 @@ test("refuses a list of nothing", () => {
 });
 
 test.each([
-  ["http://a:1", /without ":\/\/"/],
+  ["http://a:1", /without a scheme/],
   ["::1:9105", /in brackets/],
   ["a", /write "host:port"/],
   ["a:", /write "host:port"/],

@@ -39,7 +39,7 @@ export function brokerAddresses(
     }
   }
   if (addresses.size > 0) return { addresses: [...addresses], warnings };
-  const [problem = 'brokers is empty: name at least one, "host:port"'] = warnings;
+  const [problem = 'brokers is empty: pass at least one "host:port" address'] = warnings;
   throw new CodedError("INVALID_CONFIG", problem);
 }
 
@@ -49,7 +49,7 @@ function isAddress(text: string): boolean {
 }
 
 function adviceFor(address: string): string {
-  if (address.includes("://")) return 'write "host:port", without "://" and what is before it';
+  if (address.includes("://")) return 'write "host:port", without a scheme such as "http://"';
   const isBareIpv6 = /^[\da-f:.]*:[\da-f:.]*:[\da-f.]+$/i.test(address);
   return isBareIpv6 ? 'write an IPv6 address in brackets, "[::1]:9105"' : 'write "host:port"';
 }

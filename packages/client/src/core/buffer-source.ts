@@ -23,8 +23,12 @@ function bytesAt(buffer: ArrayBufferLike, start?: number, length?: number): Uint
     return new Uint8Array(buffer, start, length);
   } catch (error) {
     // A buffer that was transferred, for example to another thread, is empty here.
-    throw new CodedError("SERDE_FAILED", "the buffer was transferred: its bytes are gone", {
-      cause: error,
-    });
+    throw new CodedError(
+      "SERDE_FAILED",
+      "the buffer is detached, because it was transferred to another thread",
+      {
+        cause: error,
+      },
+    );
   }
 }

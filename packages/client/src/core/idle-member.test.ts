@@ -38,17 +38,17 @@ const two = [{ topic: "orders", partitions: [0, 1] }];
 describe("a member without partitions waits", () => {
   it("for a member that ended without closing, with the time left", () => {
     const gone = member("a", { clientAddress: "", owned: one, target: one, expiresInMs: 7_200 });
-    const text = "member a (shop) ended without closing; its partitions are free in 8 s";
+    const text = "member a (shop) exited without closing; its partitions will be reassigned in 8 s";
     expect(whyIdle(groupOf(self, gone), "me")).toEqual({ isWait: true, text });
     const older = { ...gone, expiresInMs: 0 };
-    expect(whyIdle(groupOf(self, older), "me").text).toMatch(/free when its session times out$/);
+    expect(whyIdle(groupOf(self, older), "me").text).toMatch(/reassigned when its session times out$/);
   });
 
   it("for a member that still has to give partitions up", () => {
     const busy = member("a", { owned: two, target: one });
     expect(whyIdle(groupOf(busy, self), "me")).toMatchObject({
       isWait: true,
-      text: expect.stringContaining("member a (shop at 10.0.0.1:5) has to give") as string,
+      text: expect.stringContaining("member a (shop at 10.0.0.1:5) must hand over") as string,
     });
   });
 

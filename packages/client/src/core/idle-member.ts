@@ -18,16 +18,16 @@ export function whyIdle(group: DescribeGroupResponse, memberId: string): IdleRea
     const until = seconds > 0 ? `in ${seconds} s` : "when its session times out";
     return {
       isWait: true,
-      text: `${nameOf(gone)} ended without closing; its partitions are free ${until}`,
+      text: `${nameOf(gone)} exited without closing; its partitions will be reassigned ${until}`,
     };
   }
   // `target` lists the partitions that a member should own once the rebalance is over.
   const busy = owners.find((member) => countOf(member.owned) > countOf(member.target));
   if (busy !== undefined) {
-    const text = `${nameOf(busy)} has to give partitions up, and is still busy with a record`;
+    const text = `${nameOf(busy)} must hand over partitions, but is still busy with a record`;
     return { isWait: true, text };
   }
-  if (owners.length === 0) return { isWait: true, text: "none of its topics is there yet" };
+  if (owners.length === 0) return { isWait: true, text: "none of its topics exists yet" };
   return { isWait: false, text: "other members own all of them, and this one is on standby" };
 }
 

@@ -26,9 +26,13 @@ function stringify(value: unknown, bigints: "as text" | "refused"): string | und
     } catch {
       // The first error is reported below.
     }
-    throw new CodedError("SERDE_FAILED", `the value has no JSON form: ${String(error)}`, {
-      cause: error,
-    });
+    throw new CodedError(
+      "SERDE_FAILED",
+      `the value cannot be serialized as JSON: ${String(error)}`,
+      {
+        cause: error,
+      },
+    );
   }
 }
 
@@ -86,6 +90,6 @@ function describe(value: unknown): string {
   return `a value of type ${typeof value === "object" ? nameOf(value) : typeof value}`;
 }
 
-function noJson(what: string, cure = "convert it, or name a serde"): CodedError {
-  return new CodedError("SERDE_FAILED", `${what} has no JSON form: ${cure}`);
+function noJson(what: string, cure = "convert it, or use a custom serde"): CodedError {
+  return new CodedError("SERDE_FAILED", `${what} cannot be serialized as JSON: ${cure}`);
 }

@@ -79,7 +79,8 @@ export class MetadataCache {
         throw new CodedError(
           "CLUSTER_ID_MISMATCH",
           `broker ${response.brokerId} belongs to cluster ${response.clusterId}, the others to ` +
-            `${this.clusterId}: name brokers of one cluster; for a recreated one, make a new client`,
+            `${this.clusterId}: list the brokers of one cluster only, ` +
+            "or create a new client if the cluster was recreated",
         );
       }
       this.clusterId = response.clusterId;

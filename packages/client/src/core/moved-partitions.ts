@@ -101,7 +101,8 @@ export function movedError(partition: TopicPartition): CodedError {
   return new CodedError(
     "FENCED_MEMBER_EPOCH",
     `${partitionName(partition)} has moved since records of it were read and not committed, so ` +
-      "their results could be stored twice: drop the gathered records and make a new consumer. " +
+      "their results could be stored twice: " +
+      "drop the collected records and create a new consumer. " +
       'To avoid this, drop the records of a partition in consumer.on("revoked")',
     { details: { topic: partition.topic, partition: partition.partition } },
   );

@@ -23,6 +23,6 @@ export function fromPublicOffset(offset: bigint | number, what = "offset"): numb
   if (Number.isSafeInteger(value)) return value;
   throw new CodedError(
     "INVALID_REQUEST",
-    `${what} ${String(offset)} is not a whole number from 0 to 2^53 - 1`,
+    `${what} ${String(offset)} is not an integer from 0 to 2^53 - 1`,
   );
 }

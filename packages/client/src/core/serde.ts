@@ -63,7 +63,7 @@ export const string: Serde<string> = {
   serialize: (value) => value,
   deserialize(value) {
     const text = decodeUtf8Strict(value);
-    if (text === undefined) throw new CodedError("SERDE_FAILED", "the bytes are no UTF-8 text");
+    if (text === undefined) throw new CodedError("SERDE_FAILED", "the bytes are not valid UTF-8");
     return text;
   },
 };
@@ -108,7 +108,7 @@ export function parseJson(text: string): unknown {
 function validated<T>(schema: StandardSchema<T>, value: unknown): T {
   const result = schema["~standard"].validate(value);
   if (typeof result !== "object" || result === null || "then" in result) {
-    throw new CodedError("SERDE_FAILED", "the validator must answer synchronously");
+    throw new CodedError("SERDE_FAILED", "the validator must be synchronous");
   }
   if ("issues" in result && Array.isArray(result.issues) && result.issues.length > 0) {
     const first: unknown = result.issues[0];
@@ -116,7 +116,7 @@ function validated<T>(schema: StandardSchema<T>, value: unknown): T {
       typeof first === "object" && first !== null && "message" in first
         ? String(first.message)
         : "invalid";
-    throw new CodedError("SERDE_FAILED", `the validator refused the value: ${message}`);
+    throw new CodedError("SERDE_FAILED", `the validator rejected the value: ${message}`);
   }
   // A result without issues has the output in `value`, by the Standard Schema.
   return ("value" in result ? result.value : undefined) as T;

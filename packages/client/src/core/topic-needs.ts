@@ -25,7 +25,7 @@ export function unmetNeed(topic: KnownTopic, { partition = 0, idWindow }: TopicN
   if (!hasPartition(topic, partition)) return unknownPartition(topic, partition);
   const advice =
     idWindow === true && !topic.hasIdWindow
-      ? "does not remember message ids: set message.id.window.ms on it"
+      ? "does not have deduplication turned on: set message.id.window.ms on it"
       : "has no key index: set index.keys=true on it";
   return new CodedError("INVALID_REQUEST", `topic ${topic.name} ${advice}`, {
     details: { topic: topic.name, subcode: SUBCODE.settingMissing },

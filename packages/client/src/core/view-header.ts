@@ -29,7 +29,8 @@ export function decodeViewHeader(bytes: Uint8Array, name: string): ViewHeader {
   if (!decoded.ok) {
     throw new CodedError(
       "STORAGE_DAMAGED",
-      `the snapshot of view ${name} cannot be read (${decoded.reason}): clear it to fold again`,
+      `the snapshot of view ${name} cannot be read (${decoded.reason}): ` +
+        "clear the snapshot to rebuild the view",
       { details: { name } },
     );
   }

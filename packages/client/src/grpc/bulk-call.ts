@@ -122,7 +122,9 @@ export class BulkCall<Request, Response> implements OutgoingStream<Request> {
     if (headers["grpc-status"] !== undefined) this.#receiveStatus(headers);
     else if (headers[":status"] !== constants.HTTP_STATUS_OK) {
       const httpStatus = headers[":status"] ?? 0;
-      const what = `${this.#options.address} answered with HTTP status ${httpStatus}, as no broker does`;
+      const what =
+        `${this.#options.address} responded with HTTP status ${httpStatus}, ` +
+        "so the response did not come from a broker";
       this.#finish(this.#callError(STATUS_OF_HTTP[httpStatus] ?? Status.UNKNOWN, what));
       this.cancel();
     }

@@ -191,7 +191,7 @@ export class BulkChannel<Request, Response> {
     const keepaliveMs = this.#keepaliveMs;
     logger.warn(
       { address, keepaliveMs },
-      "the connection was cut for too many pings; it now sends fewer",
+      "the connection was closed because of too many pings; the client now sends fewer",
     );
   }
 

@@ -57,13 +57,13 @@ const NO_NAME = "brokers.invalid";
 export function channelSecurity(tls: true | ClientTls): SecurityOf {
   const { ca, cert, key, serverName } = tls === true ? {} : tls;
   if ((cert === undefined) !== (key === undefined)) {
-    throw new CodedError("INVALID_CONFIG", "tls.cert and tls.key belong together: set both");
+    throw new CodedError("INVALID_CONFIG", "tls.cert and tls.key must be set together");
   }
   // Node skips what is no certificate, and the client would then trust no broker.
   if (ca !== undefined && !Buffer.from(ca).includes("CERTIFICATE-----")) {
     throw new CodedError(
       "INVALID_CONFIG",
-      "tls.ca has no certificate: give the contents of a PEM file",
+      "tls.ca has no certificate: pass the contents of a PEM file, not its path",
     );
   }
   let secureContext: SecureContext;

@@ -71,7 +71,7 @@ export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
     clientId: { kind: aName },
     requestTimeoutMs: { kind: numberFrom(1, 300_000) },
     logger: {
-      kind: objectWith("a logger, as pino's", "warn"),
+      kind: objectWith("a logger with a warn method", "warn"),
       otherWords: ["logCreator"],
     },
     now: { kind: aFunction },
@@ -154,7 +154,7 @@ function withAuth(
   const objectionTo = (address: string): string | undefined =>
     allowsAnyHost || LOOPBACK.test(hostOf(address))
       ? undefined
-      : `a log-in at ${address} would send its token unencrypted: set tls, or auth.insecure`;
+      : `authenticating to ${address} would send the token unencrypted: set tls, or auth.insecure`;
   const objection = brokers.map(objectionTo).find(Boolean);
   if (objection !== undefined) {
     const details = { subcode: SUBCODE.unencryptedLogIn };

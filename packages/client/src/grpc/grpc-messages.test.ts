@@ -28,5 +28,5 @@ test.each([
   ["a compressed message", framed(Buffer.of(1), 1)],
   ["a message of over 16 MiB", framed(Buffer.of(), 0, 16 * 1024 * 1024 + 1)],
 ])("%s is refused by its prefix", (_name, bytes) => {
-  expect(() => new GrpcMessages(() => {}).push(bytes)).toThrow("an answer of");
+  expect(() => new GrpcMessages(() => {}).push(bytes)).toThrow("a response of");
 });

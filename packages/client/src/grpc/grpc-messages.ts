@@ -40,7 +40,10 @@ export class GrpcMessages {
   #allocate(): Buffer {
     const sizeBytes = this.#prefix.readUInt32BE(1);
     if (this.#prefix[0] !== 0 || sizeBytes > MESSAGE_BYTES_MAX) {
-      throw new CodedError("INTERNAL", `an answer of ${sizeBytes} bytes, or a compressed one`);
+      throw new CodedError(
+        "INTERNAL",
+        `a response of ${sizeBytes} bytes is too large, or is compressed`,
+      );
     }
     return Buffer.allocUnsafe(sizeBytes);
   }

@@ -123,7 +123,10 @@ async function takeAnswers<Question extends LeaderQuestion>(
     const answer = answers[at];
     const { topic, partition } = asked.question;
     if (answer === undefined || (answer.error === null && !(answer.offset >= 0))) {
-      const error = new CodedError("INTERNAL", `${work.connection.address} left a question open`);
+      const error = new CodedError(
+        "INTERNAL",
+        `${work.connection.address} did not respond to every part of the request`,
+      );
       failures.push({ asked, error });
     } else if (answer.error !== null) {
       failures.push({ asked, error: fromWireError(answer.error) });

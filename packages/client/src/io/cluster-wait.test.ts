@@ -47,7 +47,7 @@ describe("a call that waits", () => {
     answer = () => new Promise(() => {});
     void cluster.callAny({ ...READ, effect: "change" });
     await time.advanceAsync(2_000);
-    expect(said).toEqual(["waiting: no answer to getMetadata yet"]);
+    expect(said).toEqual(["waiting: no response to getMetadata yet"]);
   });
 
   it("leaves it to its error when nobody was ever reached: that comes soon", async () => {

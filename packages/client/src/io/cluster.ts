@@ -126,8 +126,8 @@ export class Cluster {
     const address = this.cache.address(brokerId);
     if (address === undefined) return;
     if (reason !== undefined) {
-      const what = `no answer yet from broker ${brokerId} at ${address} (${brief(reason)})`;
-      this.waits.note(`broker ${brokerId}`, `${what}: does this machine reach that address?`);
+      const what = `no response yet from broker ${brokerId} at ${address} (${brief(reason)})`;
+      this.waits.note(`broker ${brokerId}`, `${what}: can this machine reach that address?`);
     }
     this.#failedMs.set(address, this.environment.clock.monotonicMs());
     if (this.#lastGood === address) this.#lastGood = undefined;
@@ -250,7 +250,7 @@ export class Cluster {
       if (!this.#wasReached && error !== undefined) return;
       // Unreachable brokers are one cause, for all methods.
       const isUnreachable = error?.code === "BROKER_NOT_AVAILABLE";
-      const what = error?.message ?? `no answer to ${String(call.method)} yet`;
+      const what = error?.message ?? `no response to ${String(call.method)} yet`;
       this.waits.note(isUnreachable ? "brokers" : String(call.method), what, startMs);
     };
     const noteTimer = timers.after(WAIT_LOGGED_MS, noteWait);

@@ -13,7 +13,7 @@ export function offsetSpecOf(
 ): OffsetSpec {
   if (place === "earliest" || place === "latest") return place;
   if (!PLACE.accepts(place)) {
-    throw new CodedError("INVALID_REQUEST", `offsets are asked for by ${PLACE.allowed}`);
+    throw new CodedError("INVALID_REQUEST", `the position to look up must be ${PLACE.allowed}`);
   }
   return { timestampMs: fromPublicTime(place.timestamp) };
 }
@@ -59,6 +59,6 @@ function checkTime(timestampMs: number): void {
   if (Number.isFinite(timestampMs)) return;
   throw new CodedError(
     "INVALID_REQUEST",
-    `timestamp ${timestampMs}: give milliseconds since 1970, or a Date`,
+    `timestamp ${timestampMs}: pass milliseconds since 1970, or a Date`,
   );
 }

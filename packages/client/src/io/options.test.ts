@@ -90,20 +90,20 @@ describe("an option that does not exist", () => {
 
 describe("an option of the wrong kind", () => {
   test.each<[keyof Calls, unknown, string]>([
-    ["connect", undefined, "give an object with options"],
-    ["connect", { brokers: "127.0.0.1:1" }, 'it may be a list of "host:port"'],
-    ["connect", { brokers, requestTimeoutMs: "30 s" }, "it may be 1 to 300000"],
-    ["producer", { maxInFlight: "6" }, 'maxInFlight is "6"; it may be 1 to 5'],
-    ["consumer", { ...group, commit: false }, 'it may be "before"'],
-    ["producer", { acks: -1 }, 'it may be "all" or "leader" or "none"'],
-    ["producer", { maxInFlight: 6 }, "it may be 1 to 5"],
-    ["consumer", { ...group, fromBeginning: "yes" }, "it may be true or false"],
-    ["consumer", { group: "billing", topics: "orders" }, "it may be a list of names"],
+    ["connect", undefined, "expected an options object"],
+    ["connect", { brokers: "127.0.0.1:1" }, 'it must be a list of "host:port"'],
+    ["connect", { brokers, requestTimeoutMs: "30 s" }, "it must be a number from 1 to 300000"],
+    ["producer", { maxInFlight: "6" }, 'maxInFlight is "6"; it must be a number from 1 to 5'],
+    ["consumer", { ...group, commit: false }, 'it must be "before"'],
+    ["producer", { acks: -1 }, 'it must be "all" or "leader" or "none"'],
+    ["producer", { maxInFlight: 6 }, "it must be a number from 1 to 5"],
+    ["consumer", { ...group, fromBeginning: "yes" }, "it must be true or false"],
+    ["consumer", { group: "billing", topics: "orders" }, "it must be a list of names"],
     ["consumer", { topics: ["orders"] }, "a consumer needs group and topics, or assign"],
     ["run", {}, "handler is missing"],
-    ["replay", { topic: "orders", from: "latest" }, 'it may be "earliest" or { offset }'],
-    ["replay", { topic: "orders", from: 0 }, 'it may be "earliest" or { offset }'],
-    ["createTopic", "orders", "give an object with options"],
+    ["replay", { topic: "orders", from: "latest" }, 'it must be "earliest" or { offset }'],
+    ["replay", { topic: "orders", from: 0 }, 'it must be "earliest" or { offset }'],
+    ["createTopic", "orders", "expected an options object"],
     ["createTopic", { name: "orders", config: { "retention.ms": null } }, "has no value"],
   ])("of %s is refused with what it may be: %o", async (call, options, says) => {
     const refusal = await refusalOf(call, options);
@@ -139,7 +139,7 @@ describe("an option in another form with one meaning", () => {
   ])("is converted, with a warning: %$", (set, given, meant) => {
     const { options, warnings } = checkOptions(set, given);
     expect(options).toStrictEqual(meant);
-    expect(warnings.map(({ text }) => text)).toEqual([expect.stringMatching(/taken as/)]);
+    expect(warnings.map(({ text }) => text)).toEqual([expect.stringMatching(/treated as/)]);
   });
 
   test.each<[OptionSet, object]>([

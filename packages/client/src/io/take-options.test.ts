@@ -39,7 +39,7 @@ describe("an option that is newer than the check of its call", () => {
   });
 
   test("refuses a value without a meaning", () => {
-    expect(() => take(set, { from: "soon" })).toThrow('it may be "earliest"');
+    expect(() => take(set, { from: "soon" })).toThrow('it must be "earliest"');
   });
 });
 
@@ -105,6 +105,6 @@ describe("a dry run", () => {
 
   test("wins when the two names disagree, and needs a clear value", () => {
     expect(isDryRun({ dryRun: false, validateOnly: true })).toBe(true);
-    expect(() => take(DELETE, { dryRun: "maybe" })).toThrow("it may be true or false");
+    expect(() => take(DELETE, { dryRun: "maybe" })).toThrow("it must be true or false");
   });
 });

@@ -117,7 +117,7 @@ function checkName(name: string): void {
   if (name !== "" && !name.includes(AFTER_NAME) && !name.includes(AFTER_ALL_KEYS)) return;
   throw new CodedError(
     "INVALID_REQUEST",
-    "the name of a view is a text without control characters",
+    "the name of a view must be a string without control characters",
   );
 }
 
@@ -135,7 +135,7 @@ function checked(value: Uint8Array, name: string): Uint8Array {
   if (value.length >= CRC_BYTES && view.getUint32(0) === crc32c(bytes)) return bytes;
   throw new CodedError(
     "STORAGE_DAMAGED",
-    `a value of the snapshot of ${name} fails its checksum: clear it to fold again`,
+    `a value of the snapshot of ${name} fails its checksum: clear the snapshot to rebuild the view`,
     { details: { name } },
   );
 }

@@ -104,7 +104,7 @@ export function checkOptions<Options>(set: OptionSet, options: Options): Checked
   const { rules } = set;
   if (typeof options !== "object" || options === null || Array.isArray(options)) {
     if (set.isLenient === true) return withoutOptions(set, options);
-    throw refusal(set, `give an object with options, not ${shown(options)}`);
+    throw refusal(set, `expected an options object, but got ${shown(options)}`);
   }
   if (set.isLenient === true && isSignal(options)) return withoutOptions(set, options);
   const warnings: OptionWarning[] = [];
@@ -119,7 +119,7 @@ export function checkOptions<Options>(set: OptionSet, options: Options): Checked
   });
   for (const [name, { isRequired, kind }] of Object.entries(rules)) {
     if (isRequired !== true || isGiven(options, name)) continue;
-    throw refusal(set, `${name} is missing; it may be ${kind.allowed}`);
+    throw refusal(set, `${name} is missing; it must be ${kind.allowed}`);
   }
   // The given object is kept where possible: a copy would lack the methods of its class.
   const isSame = taken.every(([, value], at) => value !== null && Object.is(value, given[at]?.[1]));
@@ -212,15 +212,18 @@ function takeValue(
   let taken = value;
   if (value !== null && !kind.accepts(value)) {
     const given = rule.isSecret === true ? `of type ${typeof value}` : shown(value);
-    const problem = `${name} is ${given}; it may be ${kind.allowed}`;
+    const problem = `${name} is ${given}; it must be ${kind.allowed}`;
     taken = rule.isSecret === true ? undefined : kind.convert?.(value);
     if (taken === undefined || (taken !== null && !kind.accepts(taken))) {
       if (set.isLenient !== true || rule.isNew === true) throw refusal(set, problem);
       warnings.push({ option: name, text: `${set.owner}: ${problem}` });
       return value;
     }
-    const outcome = taken === null ? "left out" : shown(taken);
-    warnings.push({ option: name, text: `${set.owner}: ${problem}, and is taken as ${outcome}` });
+    const outcome = taken === null ? "unset" : shown(taken);
+    warnings.push({
+      option: name,
+      text: `${set.owner}: ${problem}, so it is treated as ${outcome}`,
+    });
   }
   if (parts === undefined || typeof taken !== "object" || taken === null) return taken;
   const inner = checkOptions(parts, taken);

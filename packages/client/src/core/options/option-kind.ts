@@ -11,7 +11,7 @@ export interface OptionKind {
 }
 
 export const aText: OptionKind = {
-  allowed: "text",
+  allowed: "a string",
   accepts: (value) => typeof value === "string",
 };
 
@@ -38,7 +38,9 @@ export const aFunction: OptionKind = {
 /** A number in a range, both ends included. */
 export function numberFrom(min: number, max = Number.POSITIVE_INFINITY): OptionKind {
   return {
-    allowed: Number.isFinite(max) ? `${min} to ${max} (a number)` : `${min} or more (a number)`,
+    allowed: Number.isFinite(max)
+      ? `a number from ${min} to ${max}`
+      : `a number of at least ${min}`,
     accepts: (value) => typeof value === "number" && value >= min && value <= max,
     convert(value) {
       if (value === false || (typeof value === "string" && value.trim() === "")) return null;
@@ -52,7 +54,7 @@ export function wholeNumberFrom(min: number, max = Number.POSITIVE_INFINITY): Op
   const kind = numberFrom(min, max);
   return {
     ...kind,
-    allowed: kind.allowed.replace("a number", "a whole number"),
+    allowed: kind.allowed.replace("a number", "an integer"),
     accepts: (value) => kind.accepts(value) && Number.isSafeInteger(value),
   };
 }

@@ -23,7 +23,7 @@ import type {
 
 /** The wire would turn a fraction or NaN into 0, which removes a limit. */
 const count: OptionKind = {
-  allowed: "a whole number, 0 or more",
+  allowed: "an integer of at least 0",
   accepts: (value) => Number.isSafeInteger(value) && Number(value) >= 0,
 };
 const grantList = listOf(objectWith("a grant"), "a list of { right, resource, pattern }");
@@ -68,13 +68,13 @@ export const QUOTA_OPTIONS: OptionSetOf<UserQuota & DryRunOptions> = {
 /** Throws INVALID_REQUEST for anything but a list. The broker checks each grant. */
 export function checkedGrants(grants: readonly UserGrant[]): readonly UserGrant[] {
   if (grantList.accepts(grants)) return grants;
-  throw new CodedError("INVALID_REQUEST", `give rights as ${grantList.allowed}`);
+  throw new CodedError("INVALID_REQUEST", `pass permissions as ${grantList.allowed}`);
 }
 
 /** What the cluster stores of a password. */
 export async function passwordToWire(password: string): Promise<readonly PasswordVerifier[]> {
   if (typeof password === "string" && password !== "") return await verifiersOf(password);
-  throw new CodedError("INVALID_REQUEST", "a password is text of at least one character");
+  throw new CodedError("INVALID_REQUEST", "a password must be a non-empty string");
 }
 
 /** The limits that are set. */

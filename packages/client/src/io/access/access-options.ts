@@ -17,7 +17,7 @@ export const ACCESS_OPTIONS = {
   deleteUser: changeCall("deleteUser"),
   grant: changeCall("grant"),
   revoke: changeCall("revoke"),
-  createToken: finalCall("createToken", "revokeToken takes a token back"),
+  createToken: finalCall("createToken", "use revokeToken to undo it"),
   revokeToken: changeCall("revokeToken"),
   setQuota: changeCall("setQuota"),
 } as const satisfies Record<string, OptionSet>;

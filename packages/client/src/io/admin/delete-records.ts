@@ -30,7 +30,7 @@ export async function deleteRecords(
 ): Promise<readonly PartitionOffset[]> {
   const { before, partition: only } = options;
   if (!END.accepts(before)) {
-    throw new CodedError("INVALID_REQUEST", `records are deleted before ${END.allowed}`);
+    throw new CodedError("INVALID_REQUEST", `before must be ${END.allowed}`);
   }
   const known = await cluster.topic(topic, signal);
   const partitions =

@@ -68,7 +68,7 @@ export async function describeTopicArchive(
 export function explainedRefusal(cause: CodedError): CodedError {
   if (cause.code !== "UNSUPPORTED_VERSION") return cause;
   const message =
-    "the archive exists from feature level 3 on: upgrade every broker, then run " +
+    "tiered storage needs feature level 3: upgrade every broker, then run " +
     "`strata cluster upgrade finish`";
   return new CodedError(cause.code, message, { cause });
 }

@@ -13,7 +13,7 @@ import type { RepairsDescription } from "./repair-types.ts";
 
 /** The public form of a described topic; INTERNAL when the broker sent none. */
 export function topicDescription(topic: WireTopic | null): TopicDescription {
-  if (topic === null) throw new CodedError("INTERNAL", "the broker's answer has no topic");
+  if (topic === null) throw new CodedError("INTERNAL", "the broker's response has no topic");
   return {
     name: topic.name,
     topicId: topic.topicId,
@@ -73,7 +73,7 @@ export function groupDescription(group: DescribeGroupResponse): GroupDescription
 
 /** The public form of the controller's repairs; INTERNAL when the broker sent none. */
 export function repairsDescription({ repairs: view }: DescribeRepairsResponse): RepairsDescription {
-  if (view === null) throw new CodedError("INTERNAL", "the broker's answer has no repairs");
+  if (view === null) throw new CodedError("INTERNAL", "the broker's response has no repairs");
   return {
     repairs: view.repairs.map(({ fromIds: from, toIds: to, ...repair }) => ({
       ...repair,

@@ -28,7 +28,7 @@ export async function changeDrain(
   const request = { brokerId, durationMs };
   if (!isDryRun) return await callBroker(cluster, target, "changeDrain", request);
   if (!(durationMs >= 0 && durationMs <= DURATION_MS_MAX)) {
-    const message = `durationMs: a broker is drained for 0 to ${DURATION_MS_MAX} ms`;
+    const message = `durationMs must be from 0 to ${DURATION_MS_MAX}`;
     throw new CodedError("INVALID_REQUEST", message);
   }
   return await callBroker(cluster, target, "describeDrain", { brokerId });
@@ -72,7 +72,7 @@ function descriptionOf(
   brokerId: number,
   drain: MethodResponse<"AdminService", "describeDrain">["drain"],
 ): DrainDescription {
-  if (drain === null) throw new CodedError("INTERNAL", "the broker's answer has no drain");
+  if (drain === null) throw new CodedError("INTERNAL", "the broker's response has no drain");
   const { untilMs, leaderCount, stuckCount, stuck } = drain;
   return { brokerId, untilMs, leaderCount, stuckCount, stuck };
 }

@@ -83,7 +83,7 @@ export async function commitOffsets(
     return;
   }
   if (offsets.length === 0 || offsets.length > COMMITTED_OFFSETS_MAX) {
-    throw new CodedError("INVALID_REQUEST", `give 1 to ${COMMITTED_OFFSETS_MAX} offsets`);
+    throw new CodedError("INVALID_REQUEST", `pass 1 to ${COMMITTED_OFFSETS_MAX} offsets`);
   }
   const group = await groupIfAny(cluster, groupId, signal);
   await cluster.refresh([...new Set(offsets.map(({ topic }) => topic))], signal);

@@ -114,13 +114,13 @@ export function refuseMembers(group: GroupDescription | undefined, groupId: stri
 
 function ruleOf(to: ResetPoint): ResetRule {
   if (!RESET_PLACE.accepts(to)) {
-    throw new CodedError("INVALID_REQUEST", `to: it may be ${RESET_PLACE.allowed}`);
+    throw new CodedError("INVALID_REQUEST", `to: it must be ${RESET_PLACE.allowed}`);
   }
   if (typeof to === "string") return to;
   if ("timestamp" in to) return { timestampMs: fromPublicTime(to.timestamp) };
   const value = "offset" in to ? Number(to.offset) : to.shift;
   if (Number.isSafeInteger(value)) return to;
-  throw new CodedError("INVALID_REQUEST", `to: ${String(value)} is no whole number`);
+  throw new CodedError("INVALID_REQUEST", `to: ${String(value)} is not an integer`);
 }
 
 async function wantedPartitions(
@@ -129,7 +129,10 @@ async function wantedPartitions(
   { topics, partitions, signal }: ResetRequest,
 ): Promise<readonly TopicPartition[]> {
   if (partitions !== undefined && topics?.length !== 1) {
-    throw new CodedError("INVALID_REQUEST", "partitions go with exactly one topic: name it");
+    throw new CodedError(
+      "INVALID_REQUEST",
+      "partitions can only be selected together with exactly one topic",
+    );
   }
   if (topics === undefined) {
     const known = (group?.offsets ?? []).map(({ topic, partition }) => ({ topic, partition }));

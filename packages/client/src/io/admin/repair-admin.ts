@@ -196,7 +196,7 @@ export class RepairAdmin {
       if (method === "takeOverArchive") throw cause;
       // A broker of the first release only says that it lacks the method.
       const message =
-        "replicas can change from feature level 2 on: upgrade every broker, then run " +
+        "moving replicas needs feature level 2: upgrade every broker, then run " +
         "`strata cluster upgrade finish`";
       throw new CodedError(cause.code, message, { cause });
     }
@@ -205,11 +205,11 @@ export class RepairAdmin {
 
 function brokerList(ids: readonly number[]): readonly number[] {
   if (Array.isArray(ids)) return ids.map((id: number) => wholeNumber("a broker's id", id));
-  throw new CodedError("INVALID_REQUEST", "give the brokers as a list of their ids");
+  throw new CodedError("INVALID_REQUEST", "pass the brokers as a list of their ids");
 }
 
 /** Protobuf would turn 2.5 into broker 2, and a missing number into partition 0. */
 function wholeNumber(name: string, value: number): number {
   if (Number.isInteger(value) && value >= 0 && value <= UINT32_MAX) return value;
-  throw new CodedError("INVALID_REQUEST", `${name} must be a whole number, not ${value}`);
+  throw new CodedError("INVALID_REQUEST", `${name} must be an integer, not ${value}`);
 }

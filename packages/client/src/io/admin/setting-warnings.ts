@@ -35,7 +35,9 @@ export function warnOfErasedStreams(
   warnOnce(
     logger,
     { topic: name },
-    `topic ${name} has a key index and removeDone (remove.done): once its queues have done an ` +
-      "event, the event is deleted from its stream for good. Turn removeDone off to keep the events",
+    `topic ${name} has a key index and removeDone (remove.done): ` +
+      "once its queues have finished an " +
+      "event, the event is permanently deleted from its stream. Turn removeDone off to " +
+      "keep the events",
   );
 }

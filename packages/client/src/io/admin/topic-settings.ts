@@ -21,7 +21,7 @@ export function settingEntries(
   return Object.entries(config ?? {}).map(([name, value]: [string, unknown]) => {
     if (typeof value === "string") return { name, value };
     if (typeof value === "number" || typeof value === "boolean") return { name, value: `${value}` };
-    throw new CodedError("INVALID_REQUEST", `config: ${name} has no value; give text`);
+    throw new CodedError("INVALID_REQUEST", `config: ${name} has no value; pass a string`);
   });
 }
 
@@ -36,7 +36,7 @@ export function newTopicSettings(topic: NewTopic): readonly SettingEntry[] {
       throw new CodedError(
         "INVALID_CONFIG",
         `createTopic: ${option} means "${name}": "${value}", but config sets it to ` +
-          `"${given.value}"; give only one of the two`,
+          `"${given.value}"; set only one of the two`,
       );
     }
   }

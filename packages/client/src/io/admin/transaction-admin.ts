@@ -156,7 +156,7 @@ export class TransactionAdmin extends QueueAdmin {
 function explainRefusal(cause: unknown): never {
   if (!CodedError.is(cause) || cause.code !== "UNSUPPORTED_VERSION") throw cause;
   const message =
-    "transactions exist from feature level 3 on: upgrade every broker, then run " +
+    "transactions need feature level 3: upgrade every broker, then run " +
     "`strata cluster upgrade finish`";
   throw new CodedError(cause.code, message, { cause });
 }

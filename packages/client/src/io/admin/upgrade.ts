@@ -32,7 +32,7 @@ export async function changeUpgrade(
 ): Promise<UpgradeDescription> {
   if (!Object.hasOwn(ACTIONS, action)) {
     const names = Object.keys(ACTIONS).join(", ");
-    throw new CodedError("INVALID_REQUEST", `${String(action)} is none of ${names}`);
+    throw new CodedError("INVALID_REQUEST", `${String(action)} is not one of ${names}`);
   }
   const { connection } = await findCapableBroker(cluster, options);
   const limits = { timeoutMs: cluster.options.requestTimeoutMs, signal: options.signal };
@@ -77,7 +77,7 @@ async function findCapableBroker(
 function descriptionOf(
   upgrade: MethodResponse<"AdminService", "describeUpgrade">["upgrade"],
 ): UpgradeDescription {
-  if (upgrade === null) throw new CodedError("INTERNAL", "the broker's answer has no upgrade");
+  if (upgrade === null) throw new CodedError("INTERNAL", "the broker's response has no upgrade");
   const { featureLevel, held, risesAtMs, brokers, silentVoterIds } = upgrade;
   return {
     featureLevel,

@@ -138,7 +138,7 @@ describe("a log-in", () => {
     [{ username: "adm", password: "s3cret" }, 'write "user"'],
     [{ ...adm, token: "s3cret" }, "or a token"],
     [{ token: undefined }, "or a token"],
-    [{ token: "s3cret\nmore" }, "one word"],
+    [{ token: "s3cret\nmore" }, "without spaces"],
     [{ token: () => Promise.reject(new TypeError("s3cret")) }, "threw TypeError"],
   ])("by %o at a broker without users fails without the secret: %s", async (auth, says) => {
     const cluster = await FakeCluster.start();

@@ -96,7 +96,7 @@ function tokenLogIn({ token: source }: TokenAuth, clock: Clock): LogIn {
         if (CodedError.from(thrown).code !== "THROTTLED") throw thrown;
       });
     if (answer?.credential === "none" || answer?.credential === "certificate") {
-      const message = "the token is not one of this cluster: those begin with slt_";
+      const message = "the token was not issued by this cluster, whose tokens begin with slt_";
       throw new CodedError("AUTHENTICATION_FAILED", message);
     }
     const leftMs = expiryOfJwt(token) - clock.wallMs();
@@ -120,7 +120,10 @@ async function readToken(
   const token = typeof given === "string" ? given.trim() : "";
   // The gRPC library would quote an invalid header in its error.
   if (/^[!-~]+$/.test(token)) return token;
-  throw new CodedError("AUTHENTICATION_FAILED", "a token is one word of printable ASCII");
+  throw new CodedError(
+    "AUTHENTICATION_FAILED",
+    "a token must consist of printable ASCII characters without spaces",
+  );
 }
 
 /** The claim `exp` in milliseconds since 1970; Infinity for a token without one. */

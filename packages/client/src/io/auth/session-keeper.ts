@@ -109,7 +109,7 @@ export class SessionKeeper {
   async #within<T>(work: Promise<T>, { scope }: LogInPlace, limits: CallLimits): Promise<T> {
     const late = deferred<never>();
     const timer = this.#options.timers.after(limits.timeoutMs, () => {
-      late.reject(new CodedError("BROKER_NOT_AVAILABLE", "the log-in did not finish in time"));
+      late.reject(new CodedError("BROKER_NOT_AVAILABLE", "authentication did not finish in time"));
     });
     try {
       return await scope.race(Promise.race([work, late.promise]), limits.signal);

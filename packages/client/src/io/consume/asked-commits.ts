@@ -63,7 +63,8 @@ export class AskedCommits {
     if (settings.commit !== "manual") {
       throw new CodedError(
         "INVALID_REQUEST",
-        'this consumer also commits by itself, outside of transactions: give it commit: "manual"',
+        "this consumer also commits by itself, outside of transactions: " +
+          'create it with commit: "manual"',
       );
     }
     const offsets = what === undefined ? this.#readOffsets() : this.#offsetsOf(what);
@@ -108,7 +109,7 @@ export class AskedCommits {
   #committer(): Committer {
     const { committer } = this.#parts;
     if (committer !== undefined) return committer;
-    throw new CodedError("INVALID_REQUEST", "a consumer without a group has nowhere to commit");
+    throw new CodedError("INVALID_REQUEST", "a consumer without a group cannot commit offsets");
   }
 
   /** Whether `next` would undo a commit of the mode "before", which commits whole batches ahead. */

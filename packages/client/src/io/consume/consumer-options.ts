@@ -174,7 +174,7 @@ export const CONSUMER_OPTIONS: OptionSetOf<GroupConsumerOptions> = {
   rules: {
     group: { kind: aName, otherWords: ["groupId", "consumerGroup"] },
     topics: { kind: listOf(aText, "a list of names"), otherWords: ["topic", "subscribe"] },
-    topicPrefixes: { kind: listOf(aText, "a list of texts") },
+    topicPrefixes: { kind: listOf(aText, "a list of strings") },
     assign: {
       kind: listOf(objectWith("a partition"), "a list of { topic, partition, offset }"),
       otherWords: ["assignments"],
@@ -202,7 +202,7 @@ export const CONSUMER_OPTIONS: OptionSetOf<GroupConsumerOptions> = {
     commitIntervalMs: { kind: numberFrom(10, 3_600_000), otherWords: ["autoCommitInterval"] },
   },
   refusesDryRun: true,
-  elsewhere: { eachMessage: 'give "handler" to consumer.run' },
+  elsewhere: { eachMessage: 'pass "handler" to consumer.run' },
   harmless: { autoCommit: true, enableAutoCommit: true, clientId: "any" },
 };
 
@@ -244,7 +244,10 @@ export function consumerSettings<Key, Value>(
   }
   const isFromBeginning = fromBeginning === true;
   if (isFromBeginning && (options.autoOffsetReset ?? "earliest") !== "earliest") {
-    throw new CodedError("INVALID_CONFIG", "fromBeginning and autoOffsetReset contradict");
+    throw new CodedError(
+      "INVALID_CONFIG",
+      "fromBeginning and autoOffsetReset contradict each other: set only one",
+    );
   }
   const why = whyFromIsIgnored(options);
   if (why !== undefined) {

@@ -273,8 +273,11 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   claimOffsets(what: OffsetsToCommit | undefined): OffsetClaim {
     this.#scope.check();
     if (this.#run === undefined) return this.#commits.claim(what);
-    const advice = "read by a loop, or use consumer.transform in place of run";
-    throw new CodedError("INVALID_REQUEST", `a transaction cannot commit for a run: ${advice}`);
+    const advice = "use a for await loop, or consumer.transform instead of run";
+    throw new CodedError(
+      "INVALID_REQUEST",
+      `a transaction cannot commit the offsets of consumer.run: ${advice}`,
+    );
   }
 
   /** Continues reading an assigned partition at the given offset. */
@@ -398,7 +401,10 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
 
   #checkNoRun(): void {
     if (this.#run === undefined) return;
-    throw new TypeError("a run reads this consumer: wait for its end, or make two consumers");
+    throw new TypeError(
+      "this consumer is already running a handler: wait until that run ends, " +
+        "or create a second consumer",
+    );
   }
 
   #close(timeoutMs: number | undefined, awaitsLoop: boolean): Closing {

@@ -57,7 +57,9 @@ export class CurrentDelivery implements PartitionReader {
   /** Starts a delivery of the records before `end`. */
   begin(position: PartitionPosition, end: number): void {
     if (this.#position !== undefined) {
-      throw new TypeError("two loops read one consumer: read by one, or make two consumers");
+      throw new TypeError(
+        "two loops are reading one consumer: use a single loop, or create a second consumer",
+      );
     }
     this.#position = position;
     this.#end = end;

@@ -102,7 +102,7 @@ export class GroupMembership {
         }
         this.#cluster.environment.logger.warn(
           { error: error.message },
-          `new partitions are assigned later: ${error.message}`,
+          `the assignment of new partitions is delayed: ${error.message}`,
         );
         if (isOutdated) continue;
         const waitMs = backoffMs(RETRY_BACKOFF, attempt, this.#cluster.environment.random);

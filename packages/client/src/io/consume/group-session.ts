@@ -154,7 +154,7 @@ export class GroupSession {
       throw new CodedError("COORDINATOR_NOT_AVAILABLE", "the member is not in its group right now");
     }
     if (this.#commits.size >= COMMITS_MAX) {
-      throw new CodedError("THROTTLED", `${COMMITS_MAX} commits are on their way`);
+      throw new CodedError("THROTTLED", `${COMMITS_MAX} commits are already pending: await them`);
     }
     const correlation = ++this.#correlation;
     const done = deferred<void>();
@@ -337,7 +337,8 @@ export class GroupSession {
     this.#lose(
       new CodedError(
         "COORDINATOR_NOT_AVAILABLE",
-        `no coordinator of ${this.#groupId} for ${this.#settings.sessionTimeoutMs} ms`,
+        `group ${this.#groupId} has had no reachable coordinator for ` +
+          `${this.#settings.sessionTimeoutMs} ms`,
       ),
     );
   }

@@ -90,8 +90,8 @@ describe("a run", () => {
   test("is the only reader while it runs", async () => {
     const consumer = orders.member();
     const running = consumer.run({ handler: () => {} });
-    expect(() => consumer.run({ handler: () => {} })).toThrow("a run reads this consumer");
-    await expect(consumer[Symbol.asyncIterator]().next()).rejects.toThrow("a run reads");
+    expect(() => consumer.run({ handler: () => {} })).toThrow("this consumer is already running");
+    await expect(consumer[Symbol.asyncIterator]().next()).rejects.toThrow("already running");
     await consumer.close();
     await running;
   });

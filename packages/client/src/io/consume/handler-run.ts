@@ -138,7 +138,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     this.#warnOfRunningHandlers(lanes, drainMs);
     for (const lane of lanes.filter(({ isDiscarded }) => !isDiscarded)) {
       lane.abort(
-        new CodedError("ABORTED", `the consumer gives ${partitionName(lane.position)} up`),
+        new CodedError("ABORTED", `the consumer is giving up ${partitionName(lane.position)}`),
       );
       lane.window.abandon();
       lane.passDoneRecords();
@@ -156,7 +156,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
 
   lose(key: string): void {
     const lane = this.#lanes.get(key);
-    lane?.abort(new CodedError("ABORTED", `the consumer does not have ${key} any more`));
+    lane?.abort(new CodedError("ABORTED", `${key} is no longer assigned to this consumer`));
     this.drop(key);
   }
 
@@ -201,7 +201,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       if (lane === undefined || lane.window.isDoneUpTo(offset - 1)) continue;
       throw new CodedError(
         "INVALID_REQUEST",
-        `${topic}/${partition} is done up to ${lane.window.doneTo}; offset ${offset} would pass ` +
+        `${topic}/${partition} is done up to ${lane.window.doneTo}; offset ${offset} would skip ` +
           "records whose handlers have not finished",
       );
     }

@@ -87,7 +87,8 @@ export class OffsetClaims {
       committer.cluster.environment.logger,
       { group: committer.groupId },
       `a partition of group ${committer.groupId} has moved with records that were read and not ` +
-        "committed. If the loop gathers records over several turns, their results are stored " +
+        "committed. If the loop collects records over several iterations, " +
+        "their results are stored " +
         'twice: name their offsets in tx.commitOffsets, and drop them in consumer.on("revoked")',
     );
   }
@@ -131,7 +132,7 @@ export class OffsetClaims {
     throw new CodedError(
       "INVALID_TRANSACTION_STATE",
       `the transaction that ended with OUTCOME_UNKNOWN did commit ${partitionName(first.position)} ` +
-        `up to offset ${first.offset}: do not repeat it, and go on with the next record`,
+        `up to offset ${first.offset}: do not repeat it, and continue with the next record`,
       { details: { alreadyCommitted: true } },
     );
   }

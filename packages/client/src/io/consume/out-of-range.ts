@@ -33,7 +33,7 @@ export async function resetFeed(feed: Feed, error: CodedError, parts: ResetParts
     if (isMember && isRecreated) await scope.sleep(REASSIGNMENT_MS);
     if (!isWanted()) return;
     const place = reset === "earliest" ? "its first record" : "its end";
-    const message = `${error.message}${reset === "none" ? "" : `; reading goes on at ${place}`}`;
+    const message = `${error.message}${reset === "none" ? "" : `; reading continues at ${place}`}`;
     cluster.environment.logger.warn({ topic, partition, reset }, message);
     const offset = await resetOffset(cluster, feed, {
       isUncommitted: settings.isUncommitted,

@@ -319,7 +319,7 @@ export class PartitionOwner {
     await commitPastHoles(this.#table, committer, this.#scope.signal).catch((thrown: unknown) => {
       // The application did not ask for this commit, and only the group's lag depends on it.
       const error = CodedError.from(thrown).message;
-      this.#cluster.environment.logger.debug({ error }, "holes were not committed");
+      this.#cluster.environment.logger.debug({ error }, "offset gaps were not committed");
     });
   }
 
@@ -349,7 +349,9 @@ export class PartitionOwner {
     this.#member = undefined;
     this.#starting = undefined;
     this.#tickTimer?.cancel();
-    this.#lose(`one record has been in hand for ${this.#settings.maxPollIntervalMs} ms`);
+    this.#lose(
+      `one record took longer than maxPollIntervalMs, ${this.#settings.maxPollIntervalMs} ms`,
+    );
     this.#options.wake();
     this.#leavingAsStuck = member?.leave(LEAVE_TIMEOUT_MS);
   }

@@ -173,12 +173,12 @@ export class PartitionTable {
   #row(partition: TopicPartition): Row {
     const row = this.#rows.get(partitionName(partition));
     if (row !== undefined) return row;
-    throw new RangeError(`this consumer does not have ${partitionName(partition)} now`);
+    throw new RangeError(`${partitionName(partition)} is not assigned to this consumer`);
   }
 }
 
 /** The error for work on a partition that the consumer has lost. */
 export function goneError(partition: TopicPartition, code: ErrorCode = "ABORTED"): CodedError {
   const key = partitionName(partition);
-  return new CodedError(code, `this consumer does not have ${key} any more`);
+  return new CodedError(code, `${key} is no longer assigned to this consumer`);
 }

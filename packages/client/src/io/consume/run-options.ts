@@ -169,8 +169,8 @@ export const RUN_OPTIONS: OptionSetOf<RunOptions> = {
   refusesDryRun: true,
   elsewhere: {
     eachBatch: "iterate consumer.batches()",
-    autoCommit: 'give "commit" to the consumer',
-    autoCommitInterval: 'give "commitIntervalMs" to the consumer',
+    autoCommit: 'set "commit" in log.consumer',
+    autoCommitInterval: 'set "commitIntervalMs" in log.consumer',
   },
   harmless: { autoCommit: true },
 };

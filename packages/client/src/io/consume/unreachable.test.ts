@@ -78,7 +78,7 @@ describe("a consumer that gets nothing", () => {
     const consumer = log.consumer({ assign: [{ topic: "orders", partition: 1, offset: 0 }] });
     const reading = take(consumer, 1);
     await second.stop();
-    const line = `no answer yet from broker 2 at ${second.address}`;
+    const line = `no response yet from broker 2 at ${second.address}`;
     await until(() => warnings.some((warning) => warning.includes(line)));
     await consumer.close({ timeoutMs: 300 });
     await reading;

@@ -38,5 +38,5 @@ function holdOf(feed: Feed): string {
   const whose = transactionalId || `producer ${producerId}`;
   const since = openedAtMs === undefined ? "" : ` since ${new Date(openedAtMs).toISOString()}`;
   const place = `${partitionName(feed)} at offset ${feed.stableOffset}`;
-  return `a transaction of ${whose} is open${since}, and holds up ${place}`;
+  return `a transaction of ${whose} is open${since}, and blocks ${place}`;
 }

@@ -172,7 +172,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
 
   async #beginRebuild(): Promise<void> {
     const { topic } = this.#options;
-    const message = `the view has missed expired tombstones of ${topic}, and is folded again`;
+    const message = `the view has missed expired tombstones of ${topic}, so it is being rebuilt`;
     this.#cluster.environment.logger.warn({ topic }, message);
     await this.#snapshots.clear();
     this.#folded = new Folded();
@@ -197,7 +197,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
         throw new CodedError(
           "OFFSET_OUT_OF_RANGE",
           `the view has ${topic}/${partition} up to ${wantedStart} and cannot go back to ` +
-            `${wantedEnd}: give the earlier one a name of its own`,
+            `${wantedEnd}: use a different name for the view of the earlier state`,
           { details: { topic, partition, offset: wantedStart, endOffset: wantedEnd } },
         );
       }
@@ -271,9 +271,13 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
     const bytes = record.keyBytes;
     if (bytes !== null) return viewKeyOf(bytes, decodeUtf8Strict(bytes));
     const where = `${record.topic}/${record.partition} at ${record.position}`;
-    throw new CodedError("INVALID_REQUEST", `the record of ${where} has no key: give keyOf`, {
-      details: { topic: record.topic, partition: record.partition, offset: record.position },
-    });
+    throw new CodedError(
+      "INVALID_REQUEST",
+      `the record of ${where} has no key: pass a keyOf function`,
+      {
+        details: { topic: record.topic, partition: record.partition, offset: record.position },
+      },
+    );
   }
 
   #isSnapshotDue(): boolean {
@@ -290,7 +294,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
     if (known === this.#topicId) return;
     throw new CodedError(
       "UNKNOWN_TOPIC_OR_PARTITION",
-      `topic ${topic} was deleted and created again: make a new view of it`,
+      `topic ${topic} was deleted and created again: create a new view of it`,
       { details: { topic } },
     );
   }
@@ -303,7 +307,7 @@ function checkUncompacted(bounds: ReplayPartition): void {
   throw new CodedError(
     "OFFSET_OUT_OF_RANGE",
     `${topic}/${partition} is compacted up to ${agreedCleanOffset}, so its state at ${wantedEnd} ` +
-      "is gone: fold to the end",
+      "is gone: read to the end instead",
     { details: { topic, partition, offset: wantedEnd } },
   );
 }

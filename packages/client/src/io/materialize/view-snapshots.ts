@@ -94,6 +94,9 @@ export class ViewSnapshots<State> {
     const bytes = this.#serde.serialize(state);
     if (typeof bytes === "string") return encodeUtf8(bytes);
     if (bytes !== null) return bytes;
-    throw new CodedError("SERDE_FAILED", `the state of ${key} has no stored form`);
+    throw new CodedError(
+      "SERDE_FAILED",
+      `the state of ${key} was serialized as null, so it cannot be saved`,
+    );
   }
 }

@@ -40,7 +40,7 @@ export class AdmissionQueue {
     if (this.#waitingCount < WAITING_MAX) return;
     throw new CodedError(
       "BUFFER_FULL",
-      `${this.#waitingCount} records wait already: await what enqueue and send return`,
+      `${this.#waitingCount} records are already waiting: await what enqueue and send return`,
     );
   }
 

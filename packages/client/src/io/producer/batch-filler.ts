@@ -82,7 +82,7 @@ export class BatchFiller {
     if (!hasIdWindow || input.keepsIdHeader || !hasOnlyIdHeader(input)) return input;
     const text =
       `a record for ${name} has the header ${MESSAGE_ID_HEADER} but no id, so the header is left ` +
-      'out: give "id" to store the record once, or keepIdHeader: true if it is a copy';
+      'out: set "id" to deduplicate the record, or keepIdHeader: true if it is a copy';
     warnOnce(this.#cluster.environment.logger, { topic: name }, text);
     return {
       ...input,

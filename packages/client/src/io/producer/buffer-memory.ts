@@ -68,11 +68,11 @@ export class BufferMemory {
   waitForRoom(signal?: AbortSignal, dueMs = this.dueMs()): Promise<void> {
     if (this.#scope.isClosed) return Promise.reject(this.#scope.closedError());
     if (this.#waiting.size >= WAITERS_MAX) {
-      return Promise.reject(this.#full("too many sends wait for it"));
+      return Promise.reject(this.#full("too many sends are waiting for room"));
     }
     const { clock, timers } = this.#environment;
     const remainingMs = dueMs - clock.monotonicMs();
-    const why = `it stayed so for ${this.#maxBlockMs} ms`;
+    const why = `the buffer stayed full for ${this.#maxBlockMs} ms`;
     if (remainingMs <= 0) return Promise.reject(this.#full(why));
     const room = deferred<void>();
     const expire = (): void => {
@@ -96,7 +96,8 @@ export class BufferMemory {
   #full(why: string): CodedError {
     return new CodedError(
       "BUFFER_FULL",
-      `${this.#usedBytes} bytes of records wait to be stored and ${why}: send slower, or raise ` +
+      `${this.#usedBytes} bytes of records are waiting to be stored, and ${why}: ` +
+        "send more slowly, or raise " +
         "maxBufferBytes",
     );
   }

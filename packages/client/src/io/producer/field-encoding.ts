@@ -75,5 +75,5 @@ function serdeFailure(error: unknown): CodedError {
 }
 
 function noBytes(): CodedError {
-  return new CodedError("SERDE_FAILED", "the serializer gave neither bytes, nor text, nor null");
+  return new CodedError("SERDE_FAILED", "the serializer must return bytes, a string or null");
 }

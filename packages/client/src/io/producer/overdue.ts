@@ -11,7 +11,7 @@ export function overdueError(
   const { lastError, mayBeStored } = batch;
   const { topic, partition } = queue;
   const why = lastError === undefined ? "" : `: ${lastError.message}`;
-  const outcome = mayBeStored ? ". It may be stored all the same" : "";
+  const outcome = mayBeStored ? ". It may still have been stored" : "";
   const code = mayBeStored || lastError === undefined ? "REQUEST_TIMED_OUT" : lastError.code;
   return new CodedError(
     code,

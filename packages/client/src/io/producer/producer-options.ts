@@ -163,7 +163,7 @@ export function sendSettings(options: Omit<ProducerOptions, "key" | "value">): S
   if (isIdempotent && acks !== "all") {
     throw new CodedError(
       "INVALID_CONFIG",
-      `an idempotent producer needs acks "all", not "${acks}": leave one of the two out`,
+      `an idempotent producer needs acks "all", not "${acks}": remove one of the two options`,
     );
   }
   const compression = options.compression ?? "none";

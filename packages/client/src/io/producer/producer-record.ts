@@ -179,14 +179,15 @@ function checkSize(key: Uint8Array | null, value: Uint8Array | null): void {
   if (sizeBytes <= BATCH_BYTES_MAX - OVERHEAD_BYTES) return;
   throw new CodedError(
     "MESSAGE_TOO_LARGE",
-    `a record of ${sizeBytes} bytes; no batch is larger than ${BATCH_BYTES_MAX}`,
+    `a record of ${sizeBytes} bytes does not fit into a batch, ` +
+      `which holds at most ${BATCH_BYTES_MAX}`,
   );
 }
 
 /** Throws INVALID_REQUEST unless `records` is a list; a caller may have named it `messages`. */
 export function checkRecords(records: unknown): void {
   if (Array.isArray(records)) return;
-  throw new CodedError("INVALID_REQUEST", "records is missing: give a list of records");
+  throw new CodedError("INVALID_REQUEST", "records is missing: pass a list of records");
 }
 
 /** The records, with the partition of their batch where they name none. */
@@ -254,7 +255,7 @@ function encodeId(id: unknown): Uint8Array {
   const isNumber = typeof id === "bigint" || Number.isSafeInteger(id);
   const bytes = typeof id === "string" || isNumber ? encodeUtf8(String(id)) : undefined;
   if (bytes !== undefined && bytes.length > 0 && bytes.length <= MESSAGE_ID_BYTES_MAX) return bytes;
-  const message = `id: give a text of 1 to ${MESSAGE_ID_BYTES_MAX} bytes`;
+  const message = `id: pass a string of 1 to ${MESSAGE_ID_BYTES_MAX} bytes`;
   throw new CodedError("INVALID_REQUEST", message);
 }
 
@@ -263,7 +264,7 @@ function timestampOf(timestamp: number | Date): number {
   if (isTimestampMs(timestampMs)) return timestampMs;
   throw new CodedError(
     "INVALID_REQUEST",
-    `timestamp ${String(timestamp)}: give whole milliseconds since 1970, or a Date`,
+    `timestamp ${String(timestamp)}: pass an integer of milliseconds since 1970, or a Date`,
   );
 }
 
@@ -278,7 +279,7 @@ export function headerList(
 
 function checkHeaders(headers: HeadersInput): void {
   if (typeof headers !== "object" || hidesHeaders(headers)) {
-    throw new CodedError("INVALID_REQUEST", "headers: give an object, or a list of { key, value }");
+    throw new CodedError("INVALID_REQUEST", "headers: pass an object, or a list of { key, value }");
   }
 }
 
@@ -293,7 +294,7 @@ function encodeHeader(key: string, value: HeaderValue): RecordHeader {
   if (typeof key === "string" && bytes !== undefined) return { key, value: bytes };
   throw new CodedError(
     "INVALID_REQUEST",
-    `header ${String(key)} is ${typeof value}: give text, bytes or null`,
+    `header ${String(key)} is ${typeof value}: pass a string, bytes or null`,
   );
 }
 

@@ -34,7 +34,7 @@ const FIELDS_WITH_ID: OptionSet = {
     value: { kind: checkedLater("anything"), otherWords: ["payload", "data"] },
     headers: { kind: checkedLater("an object or a list") },
     timestamp: { kind: checkedLater("milliseconds or a Date") },
-    id: { kind: checkedLater("a text") },
+    id: { kind: checkedLater("a string") },
     partition: { kind: checkedLater("a number") },
     keepIdHeader: { kind: flag, isNew: true },
   },
@@ -44,8 +44,8 @@ const FIELDS_WITH_ID: OptionSet = {
   // Records are often spread from objects that have a priority of their own.
   hints: { priority: FOR_JOBS },
   elsewhere: {
-    messages: "send one record, or many by sendBatch({ topic, records })",
-    records: "send many by sendBatch",
+    messages: "send one record, or several with sendBatch({ topic, records })",
+    records: "use sendBatch to send several records",
   },
 };
 
@@ -80,10 +80,12 @@ function checkAll(record: Fields, check: FieldCheck): void {
   if (record.value === undefined) checkDeletion(record, warnings[0]?.option, check);
   for (const { text } of warnings) check.warn(text);
   if (record.key === undefined && "key" in record) {
-    check.warn("a record's key is undefined, so it has none: leave it out, or give null");
+    check.warn(
+      "a record's key is undefined, so it is sent without a key: leave the key out, or pass null",
+    );
   }
   if (record.id === undefined && "id" in record) {
-    check.warn("a record's id is undefined, so it is stored however often it is sent");
+    check.warn("a record's id is undefined, so the record is not deduplicated");
   }
 }
 
@@ -91,10 +93,12 @@ function checkAll(record: Fields, check: FieldCheck): void {
 function checkDeletion(record: Fields, unknownField: string | undefined, check: FieldCheck): void {
   if ("value" in record || unknownField !== undefined) {
     const beside = unknownField === undefined ? "" : `, only "${unknownField}"`;
-    const message = `the record has no value${beside}: null stands for a deletion`;
+    const message = `the record has no value${beside}: set value, or pass null for a tombstone`;
     throw new CodedError("INVALID_REQUEST", message);
   }
-  check.warn("a record has no value, so it is a deletion: write value: null");
+  check.warn(
+    "a record has no value, so it is sent as a tombstone: write value: null if you mean that",
+  );
 }
 
 function fieldsOf({ id }: Fields): OptionSet {

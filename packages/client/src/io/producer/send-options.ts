@@ -70,7 +70,7 @@ export const BATCH_FIELDS: OptionSetOf<SendBatch<unknown, unknown>> = {
   refusesDryRun: true,
   refused: REFUSED_BESIDE_RECORDS,
   harmless: NO_TIMING,
-  hints: { ...HINTS, signal: "it belongs into the second argument" },
+  hints: { ...HINTS, signal: "it belongs in the second argument" },
 };
 
 /** The rules of the first argument of `append`. */

@@ -196,7 +196,7 @@ export class Sender {
     }
     queue.noteThrottle(stream.throttledUntilMs, nowMs);
     if (nowMs < stream.throttledUntilMs) {
-      this.#cluster.waits.note("quota", "the user's quota slows this producer");
+      this.#cluster.waits.note("quota", "the user's quota is throttling this producer");
       this.#alarms.wakeAfter(queue, stream.throttledUntilMs - nowMs);
       return;
     }

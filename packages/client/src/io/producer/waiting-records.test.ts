@@ -45,7 +45,7 @@ test("share the search for their topic, unless they need different things of it"
   const lost = producer.send({ ...place, partition: 4, value: "b" });
   const withId = producer.send({ ...place, id: "1", value: "c" });
   await expect(lost).rejects.toMatchObject({ code: "UNKNOWN_TOPIC_OR_PARTITION" });
-  await expect(withId).rejects.toThrow("does not remember message ids");
+  await expect(withId).rejects.toThrow("does not have deduplication turned on");
   expect((await Promise.all(sends)).at(-1)?.offset).toBe(1_999n);
   expect(search.mock.calls.length).toBeLessThan(1_000);
   search.mockRestore();
@@ -134,7 +134,7 @@ test("cost nothing when they are refused because so many wait", async () => {
   for (let n = 0; n < 100_000; n++) void producer.enqueue(record);
   const { signal } = new AbortController();
   const listen = vi.spyOn(signal, "addEventListener");
-  expect(() => producer.enqueue(record, { signal })).toThrow("100000 records wait already");
+  expect(() => producer.enqueue(record, { signal })).toThrow("100000 records are already waiting");
   expect(listen).not.toHaveBeenCalled();
   await expect(producer.flush()).rejects.toMatchObject({ code: "BROKER_NOT_AVAILABLE" });
 });

@@ -21,15 +21,15 @@ const JOB_WORDS: Readonly<Record<string, readonly string[]>> = {
   headers: ["headers"],
   timestamp: ["timestamp"],
 };
-const NO_CONDITION = "a job is added without a condition; give it an id to add it once";
+const NO_CONDITION = "jobs cannot be added conditionally; give the job an id to deduplicate it";
 const NO_SIGNAL: WaitOptions = {};
-const OF_THE_QUEUE = "it is a setting of the queue: give it to createQueue or alterQueue";
+const OF_THE_QUEUE = "it is a setting of the queue: pass it to createQueue or alterQueue";
 
 /** `timingHeaders` checks these values. */
 const TIMING_RULES = {
-  delayMs: { kind: checkedLater("0 or more (a number)"), isNew: true },
+  delayMs: { kind: checkedLater("a number of at least 0"), isNew: true },
   at: { kind: checkedLater("a Date, milliseconds since 1970, or ISO 8601"), isNew: true },
-  priority: { kind: checkedLater("0 to 9 (a whole number)"), isNew: true },
+  priority: { kind: checkedLater("an integer from 0 to 9"), isNew: true },
 };
 
 const JOB_DEFAULTS = { ...TIMING_RULES, partition: { kind: checkedLater("a number") } };
@@ -37,7 +37,7 @@ const JOB_DEFAULTS = { ...TIMING_RULES, partition: { kind: checkedLater("a numbe
 function addOptions(owner: string): OptionSetOf<AddJobOptions> {
   const base = changeOptions(owner);
   const advice = Object.entries(JOB_WORDS).flatMap(([field, words]) => {
-    const text = field in TIMING_RULES ? `write "${field}"` : `give the job itself "${field}"`;
+    const text = field in TIMING_RULES ? `write "${field}"` : `set "${field}" on the job itself`;
     return words.map((word) => [word, text] as const);
   });
   return {

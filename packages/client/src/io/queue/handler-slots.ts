@@ -163,7 +163,7 @@ export class HandlerSlots implements JobTaker {
     // A handler that only passes on why its signal aborted has nothing to add to that warning.
     const isAborted = abortReason !== undefined && errorChain(error).includes(abortReason);
     if (isAborted || outcome.action === "release") return;
-    const failed = job.outcome.action === "fail" ? "has failed for good" : "has failed";
+    const failed = job.outcome.action === "fail" ? "has failed permanently" : "has failed";
     const what = isSettled ? "was already settled when its handler threw" : failed;
     this.supply.failures.note(job, what, error);
   }

@@ -126,7 +126,7 @@ export function wireFilter(filter: JobFilter): Input<WireFilter> {
 /** A job's place for the wire. Throws INVALID_REQUEST. */
 export function wirePlace(place: JobPlace): WirePlace {
   if (typeof place !== "object" || place === null || !PARTITION.accepts(place.partition)) {
-    throw invalid("name the job by { partition, offset }, as add returns it");
+    throw invalid("identify the job by { partition, offset }, as add returns it");
   }
   return { partition: place.partition, offset: fromPublicOffset(place.offset) };
 }
@@ -135,7 +135,7 @@ function timeOf(name: string, time: Date | number | undefined): number | undefin
   if (time === undefined) return undefined;
   const timeMs = Math.ceil(fromPublicTime(time));
   if (Number.isSafeInteger(timeMs) && timeMs >= 0) return timeMs;
-  throw invalid(`${name} is ${String(time)}; it may be a Date, or milliseconds since 1970`);
+  throw invalid(`${name} is ${String(time)}; it must be a Date, or milliseconds since 1970`);
 }
 
 function invalid(message: string): CodedError {

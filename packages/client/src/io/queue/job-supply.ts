@@ -315,8 +315,7 @@ export class JobSupply implements Settler {
     if (surplus.length > 0) this.#taker.onSurplus();
     this.#reports.tick();
     if (++this.#tickCount % GIVE_UP_TICKS === 0) {
-      const message =
-        "no leader has confirmed the job's outcome in time; the worker goes on trying";
+      const message = "no leader has confirmed the job's outcome in time; the worker keeps trying";
       const timedOut = (): CodedError => new CodedError("REQUEST_TIMED_OUT", message);
       this.#reports.giveUp(nowMs - options.requestTimeoutMs, timedOut);
     }

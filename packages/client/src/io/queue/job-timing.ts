@@ -28,12 +28,12 @@ const SECONDS = { min: 1e9, max: 1e10 };
 export function timingHeaders(timing: JobTiming, nowMs: number): Record<string, string> {
   const { delayMs, at, priority } = timing;
   const headers: Record<string, string> = {};
-  if (isGiven(delayMs) && isGiven(at)) throw invalid("give delayMs or at, not both");
+  if (isGiven(delayMs) && isGiven(at)) throw invalid("pass delayMs or at, not both");
   if (isGiven(at)) headers[DUE_HEADER] = String(dueAt(at));
   if (isGiven(delayMs) && delayMs !== 0) headers[DUE_HEADER] = String(dueAfter(delayMs, nowMs));
   if (!isGiven(priority)) return headers;
   if (!Number.isInteger(priority) || priority < 0 || priority > PRIORITY_MAX) {
-    throw invalid(`priority is ${shown(priority)}; it may be a whole number from 0 to 9`);
+    throw invalid(`priority is ${shown(priority)}; it must be an integer from 0 to 9`);
   }
   headers[PRIORITY_HEADER] = String(priority);
   return headers;
@@ -46,7 +46,7 @@ export function checkTimingHeader(name: string, value: string | Uint8Array | nul
   const bytes = typeof value === "string" ? encodeUtf8(value) : value;
   if (bytes instanceof Uint8Array && parse(bytes) !== undefined) return;
   const option = name === DUE_HEADER ? "at or delayMs" : "priority";
-  throw invalid(`the header ${name} cannot be read: give the job ${option} instead`);
+  throw invalid(`the header ${name} cannot be read: set ${option} on the job instead`);
 }
 
 function dueAfter(delayMs: number, nowMs: number): number {
@@ -54,7 +54,8 @@ function dueAfter(delayMs: number, nowMs: number): number {
     return Math.ceil(nowMs + delayMs);
   }
   throw invalid(
-    `delayMs is ${shown(delayMs)}; it may be 0 or more (a number), up to the year 2500`,
+    `delayMs is ${shown(delayMs)}; it must be a number of at least 0, ` +
+      "and must not reach beyond the year 2500",
   );
 }
 
@@ -62,12 +63,12 @@ function dueAt(at: Date | number | string): number {
   const dueMs = typeof at === "string" ? parseDueMs(encodeUtf8(at)) : at.valueOf();
   if (typeof dueMs !== "number" || !(dueMs >= 0 && dueMs <= DUE_MS_MAX)) {
     throw invalid(
-      `at is ${shown(at)}; it may be a Date, milliseconds since 1970, or ISO 8601 with a zone, ` +
+      `at is ${shown(at)}; it must be a Date, milliseconds since 1970, or ISO 8601 with a zone, ` +
         "up to the year 2500",
     );
   }
   if (typeof at !== "object" && dueMs >= SECONDS.min && dueMs < SECONDS.max) {
-    throw invalid(`at is ${shown(at)}, which looks like seconds: give milliseconds since 1970`);
+    throw invalid(`at is ${shown(at)}, which looks like seconds: pass milliseconds since 1970`);
   }
   return Math.ceil(dueMs);
 }

@@ -99,7 +99,7 @@ export class LeaderLinks {
       const leads = leaderIds.has(link.brokerId);
       isInDoubt ||= silentMs >= DOUBT_MS;
       if (silentMs >= (leads ? SILENT_MS_MAX : 2 * DOUBT_MS)) {
-        link.end(new CodedError("REQUEST_TIMED_OUT", `no answer for ${silentMs} ms`));
+        link.end(new CodedError("REQUEST_TIMED_OUT", `no response for ${silentMs} ms`));
       } else if (!leads && link.isIdle) {
         this.#links.delete(link.brokerId);
         link.end();

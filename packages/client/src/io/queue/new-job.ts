@@ -30,7 +30,9 @@ const JOB_FIELDS: OptionSetOf<NewJob> = {
   owner: "a job",
   code: "INVALID_REQUEST",
   refusesDryRun: true,
-  refused: conditionWords("a job is added without a condition; give it an id to add it once"),
+  refused: conditionWords(
+    "jobs cannot be added conditionally; give the job an id to deduplicate it",
+  ),
   rules: {
     key: ANY,
     value: { ...ANY, otherWords: ["payload", "data", "body"] },

@@ -83,7 +83,7 @@ export function withRetrySettings<Settings extends QueueSettings>(settings: Sett
   const valueOf = (name: keyof QueueRetryOptions): number | undefined => {
     const [outer, inner] = [settings[name], retry[name]];
     if (outer === undefined || inner === undefined || outer === inner) return inner ?? outer;
-    const message = `${name} is ${outer}, but retry.${name} is ${inner}; give only one of the two`;
+    const message = `${name} is ${outer}, but retry.${name} is ${inner}; set only one of the two`;
     throw new CodedError("INVALID_CONFIG", message);
   };
   return {

@@ -74,13 +74,13 @@ export async function findQueue(
 export function nameFields(name: QueueName): { queue: string; topic: string | undefined } {
   const { name: queue, topic } = typeof name === "object" && name !== null ? name : { name };
   if (typeof queue === "string" && queue !== "") return { queue, topic };
-  throw new CodedError("INVALID_REQUEST", "give the name of a queue, or { name, topic }");
+  throw new CodedError("INVALID_REQUEST", "pass the name of a queue, or { name, topic }");
 }
 
 /** A part of an answer that brokers always send. */
 export function requiredPart<Part>(part: Part | null): Part {
   if (part !== null) return part;
-  throw new CodedError("INTERNAL", "a broker's answer about a queue is incomplete");
+  throw new CodedError("INTERNAL", "a broker's response about a queue is incomplete");
 }
 
 /** Why a partition has not answered. */

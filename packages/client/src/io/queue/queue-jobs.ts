@@ -157,7 +157,7 @@ export class QueueJobs<Key, Value> {
     if (failures[0] === undefined) return { count };
     const cause = errorOf(failures[0]);
     const partitions = failures.map(({ partition }) => partition).join(", ");
-    const message = `${call} has reached ${count} jobs, but not partition ${partitions}`;
+    const message = `${call} changed ${count} jobs, but failed in partition ${partitions}`;
     throw new CodedError(cause.code, `${message}: ${cause.message}`, {
       cause,
       details: { count },

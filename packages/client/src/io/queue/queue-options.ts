@@ -21,7 +21,7 @@ export interface QueueOptions<Key = Uint8Array, Value = Uint8Array> {
 
 const NOT_FOR_JOBS = ["key", "value", "transactionalId", "transactionTimeoutMs"] as const;
 const SERDE = objectWith("a serde", "serialize", "deserialize");
-const OF_THE_QUEUE = "it is a setting of the queue: give it to createQueue or alterQueue";
+const OF_THE_QUEUE = "it is a setting of the queue: pass it to createQueue or alterQueue";
 
 /** The rules of the options. */
 export const QUEUE_OPTIONS: OptionSetOf<QueueOptions> = {
@@ -43,11 +43,11 @@ export const QUEUE_OPTIONS: OptionSetOf<QueueOptions> = {
     ),
     attempts: OF_THE_QUEUE,
     lockMs: OF_THE_QUEUE,
-    concurrency: "give it to work",
+    concurrency: "pass it to queue.work",
   },
   hints: {
     retry: OF_THE_QUEUE,
     orderBy: OF_THE_QUEUE,
-    defaultJobOptions: "give delayMs, at and priority to add",
+    defaultJobOptions: "pass delayMs, at and priority to queue.add",
   },
 };

@@ -125,7 +125,7 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
     options: AddJobOptions = {},
   ): Promise<readonly SendResult[]> {
     this.#scope.check();
-    if (!Array.isArray(jobs)) throw new CodedError("INVALID_REQUEST", "give a list of jobs");
+    if (!Array.isArray(jobs)) throw new CodedError("INVALID_REQUEST", "pass a list of jobs");
     const { clock, logger } = this.#cluster.environment;
     const nowMs = clock.wallMs();
     const taken = takeAddOptions(ADD_BATCH_OPTIONS, options, jobs, logger);

@@ -79,6 +79,6 @@ export function delayOf(
   }
   throw new CodedError(
     "INVALID_REQUEST",
-    `${call}: delayMs is ${String(delayMs)}; it may be 0 to ${DELAY_MS_MAX} (a number)`,
+    `${call}: delayMs is ${String(delayMs)}; it must be a number from 0 to ${DELAY_MS_MAX}`,
   );
 }

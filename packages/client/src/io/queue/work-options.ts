@@ -72,15 +72,15 @@ const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 /** The range of a lock's time. */
 export const LOCK_MS = wholeNumberFrom(1_000, 43_200_000);
 
-const OF_THE_QUEUE = "it is a setting of the queue: give it to createQueue or alterQueue";
+const OF_THE_QUEUE = "it is a setting of the queue: pass it to createQueue or alterQueue";
 const HINTS = {
   attempts: OF_THE_QUEUE,
   backoffMs: OF_THE_QUEUE,
   maxBackoffMs: OF_THE_QUEUE,
   retry: OF_THE_QUEUE,
   removeDone: OF_THE_QUEUE,
-  removeOnComplete: "give removeDone to createQueue or alterQueue",
-  from: "it is a setting of the queue: give it to createQueue",
+  removeOnComplete: "pass removeDone to createQueue or alterQueue",
+  from: "it is a setting of the queue: pass it to createQueue",
 };
 
 /** The rules of a loop's options. */
@@ -112,8 +112,8 @@ export const WORK_OPTIONS: OptionSetOf<WorkOptions> = {
   elsewhere: {
     attempts: OF_THE_QUEUE,
     backoffMs: OF_THE_QUEUE,
-    orderBy: "it is a setting of the queue: give it to createQueue",
-    retry: "give attempts and backoffMs to createQueue or alterQueue",
+    orderBy: "it is a setting of the queue: pass it to createQueue",
+    retry: "pass attempts and backoffMs to createQueue or alterQueue",
     deadLetter: "dead jobs stay in the queue; see peek and revive",
   },
 };

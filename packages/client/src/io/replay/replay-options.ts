@@ -80,7 +80,7 @@ export const REPLAY_OPTIONS: OptionSetOf<ReplayOptions> = {
   rules: {
     topic: { kind: aText, isRequired: true, otherWords: ["topics"] },
     partitions: { kind: listOf(numberFrom(0), "a list of numbers"), otherWords: ["partition"] },
-    keys: { kind: listOf(either(aText, objectWith("bytes")), "a list of texts or bytes") },
+    keys: { kind: listOf(either(aText, objectWith("bytes")), "a list of strings or bytes") },
     from: {
       kind: placeOf(["earliest"], PLACE_FIELDS),
       otherWords: ["start", "fromBeginning", "fromOffset", "fromTimestamp", "offset", "timestamp"],

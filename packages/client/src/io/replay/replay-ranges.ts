@@ -101,7 +101,7 @@ async function resolvePoint(
   if (point === "earliest" || point === "end") return named;
   if (point === "stable") return await resolve(point);
   if (!REPLAY_END.accepts(point)) {
-    throw new CodedError("INVALID_REQUEST", `to: it may be ${REPLAY_END.allowed}`);
+    throw new CodedError("INVALID_REQUEST", `to: it must be ${REPLAY_END.allowed}`);
   }
   if ("offset" in point) {
     const offset = fromPublicOffset(point.offset);

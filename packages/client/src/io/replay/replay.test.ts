@@ -193,7 +193,9 @@ describe("a replay", () => {
 
   test("refuses a buffer for which no broker would send enough", () => {
     const asked = { topic: "orders", bufferBytes: 512 * 1024 * 1024 };
-    expect(() => log.replay(asked)).toThrow(/bufferBytes is 536870912; it may be 1024 to 67108864/);
+    expect(() => log.replay(asked)).toThrow(
+      /bufferBytes is 536870912; it must be a number from 1024 to 67108864/,
+    );
   });
 
   test("ends with the caller's signal", async () => {

@@ -196,7 +196,8 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
     const { topic } = this.#options;
     throw new CodedError(
       "REQUEST_TIMED_OUT",
-      `the replay of ${topic} got nothing for ${requestTimeoutMs} ms: are its brokers running?`,
+      `the replay of ${topic} received nothing for ${requestTimeoutMs} ms: ` +
+        "are its brokers running?",
       { details: { topic } },
     );
   }

@@ -32,7 +32,7 @@ function idsOf(count: number, { id, ids }: Pick<AppendOptions<never>, "id" | "id
     return Array.from({ length: count }, (_none, at) => (at === count - 1 ? id : undefined));
   }
   if (id !== undefined || ids.length !== count || ids.some((one) => one === undefined)) {
-    throw new CodedError("INVALID_REQUEST", "append: give one id, or ids with one for each event");
+    throw new CodedError("INVALID_REQUEST", "append: pass one id, or ids with one for each event");
   }
   if (new Set(ids).size === count) return ids;
   throw new CodedError("MESSAGE_ID_CONFLICT", "two events of an append have the same id");
@@ -44,6 +44,6 @@ function revisionOf(options: Pick<AppendOptions<never>, "expected">): AppendCond
   if (expected === "any" || !("expected" in options)) return undefined;
   // A revision that got lost on its way here must not turn the check off.
   if (expected !== undefined && expected !== null) return fromPublicOffset(expected, "expected");
-  const advice = 'give a revision, "none", "some" or "any"';
+  const advice = 'pass a revision, "none", "some" or "any"';
   throw new CodedError("INVALID_REQUEST", `expected is ${String(expected)}: ${advice}`);
 }

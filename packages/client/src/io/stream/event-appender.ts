@@ -41,7 +41,7 @@ export class EventAppender<Event> {
   ): Promise<Appended<Event>> {
     if (!Array.isArray(events) || events.length === 0 || events.includes(null)) {
       const advice =
-        "give a list of at least one event, none of them null; `delete` ends an entity";
+        "pass a list of at least one event, none of them null; use `delete` to delete an entity";
       throw new CodedError("INVALID_REQUEST", `append: ${advice}`);
     }
     if (events.includes(undefined)) {

@@ -44,7 +44,7 @@ export function streamKey(key: string | Uint8Array): Uint8Array {
   if (ArrayBuffer.isView(key)) return key;
   throw new CodedError(
     "INVALID_REQUEST",
-    `the key of a stream is text or bytes, not ${typeof key}`,
+    `the key of a stream must be a string or bytes, not ${typeof key}`,
   );
 }
 

@@ -34,8 +34,8 @@ export const STREAM_OPTIONS: OptionSetOf<StreamOptions> = {
     producer: { kind: objectWith("an object") },
   },
   refusesDryRun: true,
-  refused: conditionWords('give "expected" to each append'),
-  elsewhere: { key: "give the key to each call, as text or bytes" },
+  refused: conditionWords('pass "expected" to each append'),
+  elsewhere: { key: "pass the key to each call, as a string or bytes" },
 };
 
 /** The rules of `read`, with the names that other event stores use. */
@@ -62,7 +62,7 @@ export const LAST_OPTIONS: OptionSetOf<Pick<ReadOptions, "from" | "signal">> = {
 };
 
 const WRITE_RULES = {
-  id: { kind: checkedLater("a text"), otherWords: ["messageId", "idempotencyKey"] },
+  id: { kind: checkedLater("a string"), otherWords: ["messageId", "idempotencyKey"] },
   headers: { kind: checkedLater("headers, or a function"), otherWords: ["metadata"] },
   signal: { kind: signal },
 };
@@ -92,7 +92,7 @@ export const APPEND_OPTIONS: OptionSetOf<AppendOptions<unknown>> = {
       kind: checkedLater('a revision, "none", "some" or "any"'),
       otherWords: OTHER_EXPECTED_WORDS,
     },
-    ids: { kind: listOf(checkedLater("a text"), "a list of texts") },
+    ids: { kind: listOf(checkedLater("a string"), "a list of strings") },
     ...WRITE_RULES,
   },
   refusesDryRun: true,
@@ -147,7 +147,7 @@ export const FOLLOW_OPTIONS: OptionSetOf<FollowOptions> = {
   owner: "follow",
   code: "INVALID_REQUEST",
   rules: {
-    keys: { kind: listOf(either(aText, objectWith("bytes")), "a list of texts or bytes") },
+    keys: { kind: listOf(either(aText, objectWith("bytes")), "a list of strings or bytes") },
     prefix: { kind: aText },
     from: { kind: placeOf(["earliest", "latest"], ["offset", "offsets", "timestamp"]) },
     signal: { kind: signal },

@@ -142,7 +142,7 @@ class Update<Event, State> {
   async #decide(): Promise<readonly Event[]> {
     const events = (await this.#command.decide(this.#entity.state)) ?? [];
     if (Array.isArray(events)) return events as readonly Event[];
-    throw new CodedError("INVALID_REQUEST", "decide returns a list of events, or nothing");
+    throw new CodedError("INVALID_REQUEST", "decide must return a list of events, or nothing");
   }
 
   /** Folds the events after the known revision. */

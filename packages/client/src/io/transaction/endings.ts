@@ -5,7 +5,7 @@ export function abortedBy(cause: CodedError): CodedError {
   if (cause.code === "TRANSACTION_ABORTED" || cause.code === "PRODUCER_FENCED") return cause;
   return new CodedError(
     "TRANSACTION_ABORTED",
-    `the transaction was aborted, and nothing of it counts: ${cause.message}`,
+    `the transaction was aborted, so its writes were discarded: ${cause.message}`,
     { cause, details: cause.details },
   );
 }

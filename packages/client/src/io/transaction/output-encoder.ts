@@ -60,7 +60,7 @@ function checked(record: unknown): ProducerRecord {
   if (typeof (record as Partial<ProducerRecord> | undefined)?.topic === "string") {
     return record as ProducerRecord;
   }
-  const message = "a handler of transform returns records with a topic, or nothing";
+  const message = "a handler of transform must return records with a topic, or nothing";
   throw new CodedError("INVALID_REQUEST", message);
 }
 

@@ -133,7 +133,10 @@ export class TransactionRunner {
     step: (turn: Turn) => Promise<T>,
   ): Promise<T> {
     if (this.#waitingCount >= WAITING_MAX) {
-      throw new CodedError("BUFFER_FULL", `${WAITING_MAX} transactions wait already: await them`);
+      throw new CodedError(
+        "BUFFER_FULL",
+        `${WAITING_MAX} transactions are already waiting: await them`,
+      );
     }
     const before = this.#last;
     const done = deferred<void>();

@@ -127,5 +127,8 @@ export class Transaction<Key = unknown, Value = unknown> {
 }
 
 function notGiven(method: string, maker: string): CodedError {
-  return new CodedError("INVALID_REQUEST", `the first argument of ${method} is made by ${maker}`);
+  return new CodedError(
+    "INVALID_REQUEST",
+    `the first argument of ${method} must come from ${maker}`,
+  );
 }

@@ -277,7 +277,7 @@ export class Transform implements ResultSink {
     } else if (this.#outputs?.refusal === undefined && !passes(error)) {
       throw error;
     }
-    logger.warn({ code: error.code }, `transform reads records again: ${error.message}`);
+    logger.warn({ code: error.code }, `transform is reprocessing records: ${error.message}`);
     this.#commitsAlone ||= this.#wasBlocked;
     this.#limitBytes = Math.max(TRANSACTION_BYTES.min, this.#limitBytes / 4);
     this.#rewind(handlers);

@@ -202,7 +202,7 @@ export class WriterSession {
       if (!isUnknownMethod(CodedError.from(thrown))) throw thrown;
       throw new CodedError(
         "UNSUPPORTED_VERSION",
-        "a broker is of a release without transactions: upgrade all brokers, then the cluster " +
+        "a broker runs a release without transactions: upgrade all brokers, then the cluster " +
           "to feature level 3",
       );
     }
