@@ -57,7 +57,7 @@ export function addQuotaCommand(program: Command, context: CliContext): void {
     "Removes the given limits from a user, or all limits if you give none.",
     examples(["quota remove shop", "quota remove default --fetch"]),
   );
-  for (const limit of LIMITS) remove.option(`--${limit}`, "remove this limit");
+  for (const limit of LIMITS) remove.option(`--${limit}`, `remove the ${limit} limit`);
   remove.addOption(dryRunOption());
   remove.action(async (user: string, options: FormatOptions) => {
     const given = LIMITS.filter((limit) => limit in options);

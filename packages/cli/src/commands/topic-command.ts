@@ -81,7 +81,7 @@ interface CreateOptions extends ConnectionOptions, SettingOptions, DryRunFlag {
 function addCreate(topic: Command, context: CliContext): void {
   withClusterOption(topic.command("create <topic>"))
     .description("Creates a topic.")
-    .option("-p, --partitions <count>", "partitions", partitionCount)
+    .option("-p, --partitions <count>", "number of partitions", partitionCount)
     .option(
       "-r, --replication-factor <count>",
       "number of replicas of each partition",

@@ -37,7 +37,7 @@ it("names each bound with its partitions and a cure, lost jobs, and silent parti
   expect(queueWarnings(described as unknown as QueueDescription)).toEqual([
     expect.stringMatching(/"entries" reached in partition 1\. .*purge mail --state dead/s),
     expect.stringMatching(
-      /"hold" reached in partition 0, 1\. .*0\/5, 1\/0 .*alter out --set hold.max.bytes/s,
+      /"hold" reached in partition 0, 1\. .*0\/5, 1\/0, .*alter out --set hold.max.bytes/s,
     ),
     expect.stringMatching(/^3 jobs lost/),
     expect.stringMatching(/^Partition 2 has not responded.*no leader$/),

@@ -113,6 +113,6 @@ describe("lines with any bytes", () => {
 
   it("are refused when they do not match --encoding", async () => {
     const saved = Buffer.from([0x82, 0x0a]);
-    await expect(read(saved, { encoding: "shift_jis" })).rejects.toThrow("not all shift_jis");
+    await expect(read(saved, { encoding: "shift_jis" })).rejects.toThrow("not valid shift_jis");
   });
 });
