@@ -5,6 +5,7 @@ packages:
   - bench
   - examples
   - scripts
+  - scripts/docs
 
 # Linked in the root's node_modules: our own packages, so that those that users install need not name the ones inside of
 # them; and the tools, which the root's manifest leaves out because npm installs what it names with every `npm install` of
@@ -85,8 +86,15 @@ catalog:
   rolldown-plugin-dts: 0.20.0
   rxjs: 7.8.2
   tsx: 4.23.15
+  typedoc: 0.28.20
+  typedoc-plugin-markdown: 4.14.1
   typescript: 7.0.2
   vitest: 4.1.12
   yaml: 2.9.1
   zod: 4.6.7
+
+# typedoc reads declarations through the compiler's JavaScript API, which TypeScript 7 does not have.
+catalogs:
+  typedoc:
+    typescript: 6.0.3
 

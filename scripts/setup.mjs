@@ -71,7 +71,7 @@ function packageFolders() {
   const packages = readdirSync(join(root, "packages"), { withFileTypes: true })
     .filter((entry) => entry.isDirectory())
     .map((entry) => join(root, "packages", entry.name));
-  const others = ["test", "lab", "bench", "examples", "scripts"];
+  const others = ["test", "lab", "bench", "examples", "scripts", "scripts/docs"];
   return [...packages, ...others.map((name) => join(root, name))];
 }
 

@@ -15,7 +15,10 @@ const BOUNDS = /(?:^|\.)(?:max|inflight|handshake|idle|keepalive|stalled|reserve
 
 describe("the page about limits", () => {
   it("is what the schema and the tests say", async () => {
-    await expect(limitsPage()).toMatchFileSnapshot(join(repositoryRoot, "docs/reference/limits.md"));
+    await expect(limitsPage()).toMatchFileSnapshot(
+      join(repositoryRoot, "docs/reference/limits.md"),
+      "stale: run `npm run docs`",
+    );
   });
 
   it("has every setting that bounds something, and none that does not exist", () => {

@@ -97,7 +97,7 @@ describe("the metrics of a broker", () => {
 
   it("are written down in METRICS.md, all of them and no others", async () => {
     const path = join(repositoryRoot, "packages/broker/METRICS.md");
-    await expect(metricsPage(families)).toMatchFileSnapshot(path);
+    await expect(metricsPage(families)).toMatchFileSnapshot(path, "stale: run `npm run docs`");
   });
 });
 

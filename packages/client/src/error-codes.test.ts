@@ -66,7 +66,7 @@ const names = (text: string, code: string): boolean => text.includes(`"${code}"`
 
 describe("the catalogue of errors", () => {
   it("is the page that users read", async () => {
-    await expect(page()).toMatchFileSnapshot("../ERRORS.md");
+    await expect(page()).toMatchFileSnapshot("../ERRORS.md", "stale: run `npm run docs`");
   });
 
   it("has only codes that are made by the product and produced by a test", () => {

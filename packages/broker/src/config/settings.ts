@@ -71,14 +71,14 @@ export const brokerSettings = z.object({
     .describe(
       "The physical machine. Set it when brokers with different host names share a machine, " +
         "as containers do. Replicas of a partition are placed on different machines where " +
-        "possible. Defaults to the peer listener's advertised host. Needs feature level 3.",
+        "possible. Defaults to the peer listener's advertised host.",
     ),
   "rejoin.key": nonEmptyText()
     .optional()
     .describe(
       "Lets a decommissioned broker rejoin. If it starts with a different key than it had " +
         "as a member, it empties its data directory and joins again. Use a value that " +
-        "survives an ordinary restart, such as a pod's UID. Needs feature level 3.",
+        "survives an ordinary restart, such as a pod's UID.",
     ),
   insecure: z
     .preprocess(parseScalar, z.boolean())

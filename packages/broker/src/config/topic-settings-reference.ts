@@ -5,6 +5,7 @@ import {
   TOPIC_CONFIG,
   topicSettingRule,
 } from "@stratalog/metadata";
+import { readableAmount } from "./readable-amount.ts";
 
 /** Reference of the settings of topics as Markdown. */
 export function topicSettingsReference(): string {
@@ -12,13 +13,15 @@ export function topicSettingsReference(): string {
   const withoutEffect = ALL_TOPIC_SETTINGS.filter((name) => !names.includes(name));
   return `## Settings of topics
 
-\`strata topic create --config\`, \`strata topic alter --set\` and Kafka's tools set them. What Kafka 3 or 4.1 takes is taken, but for a
-\`min.insync.replicas\` above both 2 and the majority, which would promise something false.
-A value that release 0.2.0 refused needs [feature level](../operations/changing.md#feature-levels) 3.
+Set these on a topic with \`strata topic create --config\`, \`strata topic alter --set\` or Kafka's tools. Stratalog
+accepts every value that Kafka 3 or 4.1 accepts, with one exception. It refuses a \`min.insync.replicas\` above both 2
+and the majority of the replicas, because it could not keep that promise.
 
 ${table(names)}
 
-Kafka's tools also set and read the following ones. They are checked and stored, and most change nothing.
+### Settings accepted for compatibility with Kafka
+
+Kafka's tools also set and read these settings. Stratalog validates and stores them, but most have no effect.
 
 ${table(withoutEffect)}`;
 }
@@ -27,8 +30,11 @@ function table(names: readonly string[]): string {
   const rows = names.map((name) => {
     const rule = topicSettingRule(name);
     const fallback = name === "min.insync.replicas" ? "the majority" : rule?.default;
-    return `| \`${name}\` | ${rule && allowedValues(rule)} | ${fallback} | ${rule?.meaning} |`;
+    return `| \`${name}\` | ${rule?.meaning} | ${fallback}${readableAmount(name, fallback)} | ${rule && allowedValues(rule)} |`;
   });
-  const head = ["| setting | allowed | default | meaning |", "| --- | --- | --- | --- |"];
+  const head = [
+    "| setting | description | default | allowed values |",
+    "| --- | --- | --- | --- |",
+  ];
   return [...head, ...rows].join("\n");
 }

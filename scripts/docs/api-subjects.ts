@@ -1,0 +1,106 @@
+/** A page of the API reference. */
+export interface ApiSubject {
+  /** The page's file name without `.md`. */
+  readonly name: string;
+  readonly title: string;
+  readonly summary: string;
+  /** Its guide, relative to docs/. */
+  readonly guide: string;
+  /** Matches "path#Name" of its declarations, with the path relative to packages/. */
+  readonly declarations: RegExp;
+}
+
+/** The pages in reading order. A declaration goes to the first page that matches it. */
+export const API_SUBJECTS: readonly ApiSubject[] = [
+  {
+    name: "client",
+    title: "Client",
+    summary: "Connecting to a cluster, authentication, TLS and telemetry.",
+    guide: "guides/connecting.md",
+    declarations: /^client\/src\/(?:grpc\/|ports\/|io\/(?:auth\/|stratalog|telemetry))/,
+  },
+  {
+    name: "producing",
+    title: "Producing",
+    summary: "Producers, the records that they send, and their results.",
+    guide: "guides/producing.md",
+    declarations: /\/io\/producer\/|\/send-result|^record-batch\/|#Acks$/,
+  },
+  {
+    name: "consuming",
+    title: "Consuming",
+    summary: "Consumers, consumer groups, record handlers and dead-letter queues.",
+    guide: "guides/consuming.md",
+    declarations: /\/io\/consume\/|\/core\/(?:consumed-|dead-letter|topic-partition)/,
+  },
+  {
+    name: "replaying",
+    title: "Replaying",
+    summary: "Replays, materialized views and their snapshot stores.",
+    guide: "guides/replaying.md",
+    declarations: /^client\/src\/(?:io\/(?:replay|materialize)|level)\//,
+  },
+  {
+    name: "queues",
+    title: "Queues",
+    summary: "Job queues, jobs and workers.",
+    guide: "guides/queues.md",
+    declarations: /\/queue\//,
+  },
+  {
+    name: "transactions",
+    title: "Transactions",
+    summary: "Transactions and exactly-once processing.",
+    guide: "guides/transactions.md",
+    declarations: /\/transaction\//,
+  },
+  {
+    name: "streams",
+    title: "Event streams",
+    summary: "The events of one key, with optimistic concurrency.",
+    guide: "guides/event-sourcing.md",
+    declarations: /\/stream\//,
+  },
+  {
+    name: "serdes",
+    title: "Serdes",
+    summary: "Serializers and deserializers for keys and values.",
+    guide: "guides/serdes.md",
+    declarations: /\/core\/(?:serde|per-record)/,
+  },
+  {
+    name: "access",
+    title: "Access control",
+    summary: "Users, permissions, tokens and quotas.",
+    guide: "operations/access-control.md",
+    declarations: /\/io\/access\/|^access\//,
+  },
+  {
+    name: "admin",
+    title: "Administration",
+    summary: "The `Admin` class, which manages topics, groups, queues and the cluster.",
+    guide: "guides/administration.md",
+    declarations: /#Admin$/,
+  },
+  {
+    name: "admin-types",
+    title: "Administration types",
+    summary: "The options and results of the `Admin` methods.",
+    guide: "guides/administration.md",
+    declarations: /\/io\/admin\/|\/core\/(?:offset-reset|options\/)/,
+  },
+  {
+    name: "errors",
+    title: "Errors",
+    summary: "The error classes and their codes.",
+    guide: "operations/troubleshooting.md",
+    declarations: /error[\w-]*\.ts#/,
+  },
+  {
+    name: "testing",
+    title: "Testing",
+    summary: "The in-process test cluster of `@stratalog/testing`.",
+    guide: "guides/testing.md",
+    declarations: /^testing\//,
+  },
+];
