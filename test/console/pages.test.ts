@@ -590,7 +590,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     const single = await log.admin().describeTopic("single");
     const lost = single.partitions.find(({ leader }) => leader === 2)?.partition;
     await cluster.killBroker(2);
-    await tab.sees(/Broker [13] was elected[^]*Broker 2 stopped answering/);
+    await tab.sees(/Broker [13] was elected[^]*Broker 2 stopped responding/);
     await tab.sees(/1 broker down\s+1 partition without a leader/);
     await expect.poll(differences).toEqual([]);
     expect(await cells("mapped", "2: Down")).toHaveLength(12);

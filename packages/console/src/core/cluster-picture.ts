@@ -151,7 +151,7 @@ export function clusterEvents(
     void events.push({ atMs: now.atMs, tone, text });
   for (const { brokerId, isUp } of now.brokers) {
     if (before.brokers.find((old) => old.brokerId === brokerId)?.isUp === isUp) continue;
-    note(isUp ? "good" : "bad", `Broker ${brokerId} ${isUp ? "is up" : "stopped answering"}`);
+    note(isUp ? "good" : "bad", `Broker ${brokerId} ${isUp ? "is up" : "stopped responding"}`);
   }
   if (now.controllerId !== undefined && now.controllerId !== before.controllerId) {
     note("plain", `Broker ${now.controllerId} became the controller`);
