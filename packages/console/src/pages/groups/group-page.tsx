@@ -88,9 +88,7 @@ export function GroupPage({ groupId }: { groupId: string }) {
       {progress && (
         <>
           {!may("describeTopic", "*") && (
-            <Callout tone="plain">
-              The lag covers only the topics that you have permission to see.
-            </Callout>
+            <Callout tone="plain">The lag covers only the topics that you may see.</Callout>
           )}
           <HeldReaders
             topics={progress.topics}
