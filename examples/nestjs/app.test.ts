@@ -2,7 +2,7 @@ import { setTimeout } from "node:timers/promises";
 import { startTestCluster } from "@stratalog/testing";
 import { expect, test } from "vitest";
 import { startApp } from "./app.ts";
-import { Mailer, OrdersService } from "./orders.module.ts";
+import { Mailer, OrdersService } from "./orders-module.ts";
 
 test("an order gets its receipt, and the shutdown waits for the mail", async () => {
   await using cluster = await startTestCluster();

@@ -1,7 +1,7 @@
 import { type INestApplicationContext, Module } from "@nestjs/common";
 import { NestFactory } from "@nestjs/core";
-import { OrdersModule } from "./orders.module.ts";
-import { StratalogModule } from "./stratalog.module.ts";
+import { OrdersModule } from "./orders-module.ts";
+import { StratalogModule } from "./stratalog-module.ts";
 
 /** Starts the application. An application with controllers uses `NestFactory.create` instead. */
 export async function startApp(brokers: readonly string[]): Promise<INestApplicationContext> {

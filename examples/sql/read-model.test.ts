@@ -50,7 +50,7 @@ async function runUntilTotalIs(cents: number, database: Database = db): Promise<
   await expect.poll(total).toBe(cents);
 }
 
-test("continues after a restart, also across the gap that an aborted transaction leaves", async () => {
+test("continues after a restart, also across the gap of an aborted transaction", async () => {
   const producer = log.producer();
   await producer.send(payment(1));
   await runUntilTotalIs(1);

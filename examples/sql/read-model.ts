@@ -37,7 +37,7 @@ export function applyPayment(db: Database, record: ConsumedRecord<Uint8Array, Pa
   });
 }
 
-/** Keeps the read model up to date until the client is closed. Run it in any number of processes. */
+/** Updates the read model until the client is closed. Run it in any number of processes. */
 export async function runReadModel(log: Stratalog, db: Database): Promise<void> {
   await using consumer = log.consumer({
     group: "customer-totals",
