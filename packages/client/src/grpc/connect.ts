@@ -87,6 +87,7 @@ export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
       parts: AUTH_OPTIONS,
     },
   },
+  hints: { sasl: 'write "auth"' },
   harmless: { ssl: false, logCreator: "any" },
 };
 

@@ -82,6 +82,18 @@ describe("an option that does not exist", () => {
     ]);
   });
 
+  test("and is kafkajs's name for one is a warning with the right name", () => {
+    const said: string[] = [];
+    const logger = { ...silentLogger, warn: (_: object, text: string) => void said.push(text) };
+    const connecting = { brokers, logger, tls: true, sasl: {} };
+    const options = { ...group, readUncommitted: true };
+    connect(connecting).consumer(options);
+    expect(said).toEqual([
+      'connect has no option "sasl": it is ignored; write "auth"',
+      'consumer has no option "readUncommitted": it is ignored; write "uncommitted"',
+    ]);
+  });
+
   test("does no harm beside the right one", async () => {
     const options = { ...group, groupId: "billing" };
     expect(await refusalOf("consumer", options)).toBe("is taken");

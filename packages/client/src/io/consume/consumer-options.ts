@@ -203,6 +203,7 @@ export const CONSUMER_OPTIONS: OptionSetOf<GroupConsumerOptions> = {
   },
   refusesDryRun: true,
   elsewhere: { eachMessage: 'pass "handler" to consumer.run' },
+  hints: { readUncommitted: 'write "uncommitted"' },
   harmless: { autoCommit: true, enableAutoCommit: true, clientId: "any" },
 };
 
