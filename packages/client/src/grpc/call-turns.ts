@@ -77,9 +77,7 @@ export class CallTurns {
         const leftMs = dueMs - this.#clock.monotonicMs();
         if (leftMs > 0) timer = this.#timers.after(leftMs, watch);
         else
-          end(
-            new CodedError("REQUEST_TIMED_OUT", "no response in time", { outcomeUnknown: false }),
-          );
+          end(new CodedError("REQUEST_TIMED_OUT", "no answer in time", { outcomeUnknown: false }));
       };
       const waiting: Waiting = { go: end };
       const forget = signal && onAbort(signal, () => end(abortedError(signal)));
