@@ -112,7 +112,9 @@ export function optionsPage(): string {
     ];
     return [`## ${call}`, "", ...head, ...rowsOf(set, source, "")].join("\n");
   });
-  const introduction = readFileSync(join(import.meta.dirname, "options-introduction.md"), "utf8");
+  const text = readFileSync(join(import.meta.dirname, "options-introduction.md"), "utf8");
+  // Its links work where it is stored, and must work in the page's folder too.
+  const introduction = text.replaceAll("(../../../docs/reference/", "(");
   return `${introduction}
 ${chapters.join("\n\n")}
 

@@ -12,6 +12,8 @@ export const LONG_FILES: Readonly<Record<string, string>> = {
   "packages/broker/src/broker.ts": "the order in which a broker starts reads best in one place",
   "packages/client/src/io/admin/admin.ts":
     "the documented methods of one public class; the work is in the files that it calls",
+  "packages/client/src/io/consume/consumer.ts":
+    "the documented methods of one public class; the work is in the parts that it delegates to",
   "packages/partition/src/io/partition-replica.ts":
     "one replica's face to Raft and to the services; the work is in the parts that it delegates to",
   "packages/protocol/src/gen/descriptor-set.ts": "generated: all .proto files as one text",

@@ -1,5 +1,6 @@
 import type { DryRunOptions } from "../../core/options/dry-run.ts";
 
+export type * from "./maintenance-types.ts";
 export type * from "./topic-change-types.ts";
 
 /** One partition of a topic. */
@@ -376,40 +377,6 @@ export interface AdminCallOptions {
   readonly signal?: AbortSignal;
 }
 
-/** The state of a cluster upgrade. */
-export interface UpgradeDescription {
-  /** The cluster's feature level, which decides the formats that brokers store and send. */
-  readonly featureLevel: number;
-  /** True if the feature level only rises when an operator finishes the upgrade. */
-  readonly isHeld: boolean;
-  /**
-   * When the feature level rises automatically, in milliseconds since 1970. It is undefined while
-   * the upgrade is held or waiting for a broker.
-   */
-  readonly risesAtMs: number | undefined;
-  /** The levels that each broker supports, sorted by broker id. */
-  readonly brokers: readonly BrokerFeatureLevels[];
-  /**
-   * The controller voters that have not yet confirmed that every broker supports the next level. It
-   * is empty once a majority has confirmed, and while some broker does not support the level.
-   */
-  readonly silentVoters: readonly number[];
-}
-
-/** The feature levels that one broker's release supports. */
-export interface BrokerFeatureLevels {
-  /** The id of the broker. */
-  readonly brokerId: number;
-  /** The supported range. It is undefined until the responding broker has heard from this one. */
-  readonly featureLevels: { readonly min: number; readonly max: number } | undefined;
-}
-
-/**
- * "finish" raises the feature level now. "hold" keeps the current level until "finish" or "resume".
- * "resume" lets the level rise automatically again.
- */
-export type UpgradeAction = "finish" | "hold" | "resume";
-
 /** Options of `changeUpgrade`. */
 export interface ChangeUpgradeOptions extends AdminCallOptions {
   /**
@@ -417,18 +384,4 @@ export interface ChangeUpgradeOptions extends AdminCallOptions {
    * can only return with the new release. Default: none.
    */
   readonly without?: readonly number[];
-}
-
-/** The progress of draining a broker for maintenance. */
-export interface DrainDescription {
-  /** The id of the broker. */
-  readonly brokerId: number;
-  /** When the drain ends, in milliseconds since 1970, or undefined if the broker is not drained. */
-  readonly untilMs: number | undefined;
-  /** How many partitions the broker still leads. Being the controller counts as one. */
-  readonly leaderCount: number;
-  /** How many of those no other broker can take over right now. */
-  readonly stuckCount: number;
-  /** The names of the first 100 stuck partitions, such as "orders/0" or "controller". */
-  readonly stuck: readonly string[];
 }
