@@ -3,32 +3,34 @@
 import type { UnaryMethod } from "../method.ts";
 
 /**
- * Log-ins, users, rights, tokens and quotas. A call of any service names its user by the metadata
- * `authorization: Bearer TOKEN`, or else by the connection's certificate. A connection serves one
- * user. Outside mode open, calls about other users need an administrator.
+ * Authentication, users, permissions, tokens and quotas. A call to any service identifies its user
+ * by the metadata `authorization: Bearer TOKEN`, or else by the connection's certificate. A
+ * connection serves one user. Except in mode open, calls about other users need an administrator.
  */
 export interface AccessService {
-  /** Sends the first message of SCRAM (RFC 5802). Needs no log-in. */
+  /** Sends the first message of SCRAM (RFC 5802). Needs no authentication. */
   readonly beginLogIn: UnaryMethod<BeginLogInRequest, BeginLogInResponse>;
-  /** Sends the proof to the same broker, and gets a token for all brokers. Needs no log-in. */
+  /**
+   * Sends the proof to the same broker, and gets a token for all brokers. Needs no authentication.
+   */
   readonly finishLogIn: UnaryMethod<FinishLogInRequest, FinishLogInResponse>;
   /** Returns the mode, and who the caller is. */
   readonly describeAccess: UnaryMethod<DescribeAccessRequest, DescribeAccessResponse>;
-  /** Returns which users the answering broker has refused or slowed. */
+  /** Returns the users that this broker has recently refused or throttled. */
   readonly describeAccessActivity: UnaryMethod<DescribeAccessActivityRequest, DescribeAccessActivityResponse>;
-  /** Makes the first administrator of an open cluster, and goes to mode report. */
+  /** Creates the first administrator of an open cluster, and switches to mode report. */
   readonly initAccess: UnaryMethod<InitAccessRequest, AccessChanged>;
-  /** Sets the mode. Mode enforce always needs an administrator who has logged in. */
+  /** Sets the mode. Switching to enforce always needs an authenticated administrator. */
   readonly setAccessMode: UnaryMethod<SetAccessModeRequest, AccessChanged>;
   /** Returns a page of users. */
   readonly listUsers: UnaryMethod<ListUsersRequest, ListUsersResponse>;
   /** Returns one user. Users may describe themselves. */
   readonly describeUser: UnaryMethod<DescribeUserRequest, DescribeUserResponse>;
-  /** Creates or changes a user. Users who logged in by password may set a new one. */
+  /** Creates or changes a user. Users who authenticated with a password may set a new one. */
   readonly changeUser: UnaryMethod<ChangeUserRequest, AccessChanged>;
-  /** Deletes a user with its rights, tokens and quota. */
+  /** Deletes a user with its permissions, tokens and quota. */
   readonly deleteUser: UnaryMethod<DeleteUserRequest, AccessChanged>;
-  /** Makes a token. Users who logged in by password may make their own. */
+  /** Creates a token. Users who authenticated with a password may create their own. */
   readonly createToken: UnaryMethod<CreateTokenRequest, CreateTokenResponse>;
   /** Revokes a token. Users may revoke their own. */
   readonly revokeToken: UnaryMethod<RevokeTokenRequest, AccessChanged>;
@@ -41,11 +43,11 @@ export interface AccessService {
   readonly validateAccessChange: UnaryMethod<ValidateAccessChangeRequest, AccessChanged>;
 }
 
-/** The change is committed, and the brokers in reach have it. */
+/** The change is committed, and every reachable broker has it. */
 export interface AccessChanged {
 }
 
-/** The start of a log-in by password. */
+/** Starts authentication with a password. */
 export interface BeginLogInRequest {
   /** "SCRAM-SHA-256" or "SCRAM-SHA-512". */
   readonly mechanism: string;
@@ -53,9 +55,9 @@ export interface BeginLogInRequest {
   readonly clientFirst: string;
 }
 
-/** The challenge. A name without a user gets one too. */
+/** The SCRAM challenge. An unknown user name gets one too, so that names cannot be probed. */
 export interface BeginLogInResponse {
-  /** Names this log-in in FinishLogIn, once and within a minute. */
+  /** Identifies this exchange in FinishLogIn. It can be used once, within a minute. */
   readonly exchangeId: string;
   /** SCRAM's server-first-message. */
   readonly serverFirst: string;
@@ -75,7 +77,7 @@ export interface FinishLogInResponse {
   readonly serverFinal: string;
   /** The token for later calls. */
   readonly token: string;
-  /** Time for which the token opens calls. Streams outlast it. */
+  /** How long the token can be used to start calls. Streams that are open then continue. */
   readonly lifetimeMs: number;
 }
 
@@ -87,9 +89,9 @@ export interface DescribeAccessRequest {
 export interface DescribeAccessResponse {
   /** "open", "report" or "enforce". */
   readonly mode: string;
-  /** The caller's user; "anonymous" without a log-in. */
+  /** The caller's user, or "anonymous" if the caller has not authenticated. */
   readonly user: string;
-  /** How the caller proved it: "none", "certificate", "password", "token" or "issuer". */
+  /** How the caller authenticated: "none", "certificate", "password", "token" or "issuer". */
   readonly credential: string;
   /** The limits of users who have none of their own. */
   readonly defaultQuota: QuotaLimits | null;
@@ -109,11 +111,13 @@ export interface DescribeAccessActivityResponse {
 
 /** The refusals of one user for one reason. */
 export interface AccessRefusal {
-  /** "denied", "log-in-failed", or "reported": mode enforce would have denied it. */
+  /**
+   * "denied", "log-in-failed", or "reported", which means that mode enforce would have denied it.
+   */
   readonly event: string;
   /** Name of the user; "(unknown)" for a name without one. */
   readonly user: string;
-  /** What was missing, for people, such as "read on topic payroll". */
+  /** What was missing, for display, such as "read on topic payroll". */
   readonly needs: string;
   /** IP address of the latest client. */
   readonly peer: string;
@@ -122,12 +126,16 @@ export interface AccessRefusal {
   /** Number of refusals. */
   readonly count: number;
   /**
-   * The right that was missing, as in a grant. Absent when none was, and from brokers before 0.3.0.
+   * The permission that was missing, as in a grant. Absent when none was, and from brokers before
+   * 0.3.0.
    */
   readonly right?: string;
-  /** The kind of resource that the right was missing on, as in a grant. */
+  /** The kind of resource that the permission was missing on, as in a grant. */
   readonly resource?: string;
-  /** Name of the resource. Absent for the cluster, and when the right on any name would do. */
+  /**
+   * Name of the resource. Absent for the cluster, and when the permission on any name would
+   * suffice.
+   */
   readonly name?: string;
   /** True when the client had no valid user. Absent otherwise, and from brokers before 0.3.0. */
   readonly needsLogIn?: boolean;
@@ -137,9 +145,9 @@ export interface AccessRefusal {
 export interface UserUsage {
   /** Name of the user. */
   readonly user: string;
-  /** Open connections, and those rates of the last seconds that have a limit. */
+  /** Open connections, and the recent rates for which the user has a limit. */
   readonly used: QuotaLimits | null;
-  /** True when a quota has slowed the user within the last minute. */
+  /** True when a quota has throttled the user within the last minute. */
   readonly slowed: boolean;
 }
 
@@ -149,13 +157,13 @@ export interface QuotaLimits {
   readonly produce?: number;
   /** Bytes of record batches read per second. */
   readonly fetch?: number;
-  /** Calls per second, without heartbeats, commits and log-ins. */
+  /** Calls per second, not counting heartbeats, commits and authentication. */
   readonly requests?: number;
   /** Open connections. */
   readonly connections?: number;
 }
 
-/** One right of a user. */
+/** One permission of a user. */
 export interface AccessGrant {
   /** "describe", "read", "write" or "manage". */
   readonly right: string;
@@ -169,9 +177,9 @@ export interface AccessGrant {
 export interface PasswordVerifier {
   /** "SCRAM-SHA-256" or "SCRAM-SHA-512". */
   readonly mechanism: string;
-  /** 1 to 128 bytes in base64. Names without a user show 24. */
+  /** 1 to 128 bytes in base64. The challenge for an unknown user has 24. */
   readonly salt: string;
-  /** Rounds of PBKDF2, 4,096 to 16,384. Names without a user show 16,384. */
+  /** Rounds of PBKDF2, 4,096 to 16,384. The challenge for an unknown user has 16,384. */
   readonly iterations: number;
   /** StoredKey in base64. */
   readonly storedKey: string;
@@ -191,7 +199,7 @@ export interface InitAccessRequest {
 export interface SetAccessModeRequest {
   /** "open", "report" or "enforce". */
   readonly mode: string;
-  /** Allows enforce although the peer port does not tell brokers from clients. Default false. */
+  /** Allows mode enforce even if the peer port cannot tell brokers from clients. Default false. */
   readonly trustPeerNetwork: boolean;
 }
 
@@ -203,7 +211,7 @@ export interface ListUsersRequest {
 
 /** Users, sorted by name. */
 export interface ListUsersResponse {
-  /** As many as have about 5,000 rights and tokens together. */
+  /** One page of users, with about 5,000 permissions and tokens in total. */
   readonly users: readonly UserEntry[];
   /** True when more users follow. */
   readonly more: boolean;
@@ -249,7 +257,7 @@ export interface TokenEntry {
   readonly expiresMs?: number;
 }
 
-/** Changes of one user, made together or not at all. Revoking goes before granting. */
+/** Changes to one user, which are applied atomically. Revocations are applied before grants. */
 export interface ChangeUserRequest {
   /** Name of the user. */
   readonly name: string;
@@ -257,13 +265,13 @@ export interface ChangeUserRequest {
   readonly create: boolean;
   /** Absent: unchanged. */
   readonly enabled?: boolean;
-  /** If there are any, they replace the password, and log-ins by the old one end. */
+  /** If there are any, they replace the password, and sessions that used the old one end. */
   readonly verifiers: readonly PasswordVerifier[];
-  /** Takes all rights away. */
+  /** Revokes all permissions. */
   readonly revokeAll: boolean;
-  /** Rights to take away, as they were granted. */
+  /** Permissions to revoke, written exactly as they were granted. */
   readonly revoked: readonly AccessGrant[];
-  /** Rights to add. */
+  /** Permissions to add. */
   readonly granted: readonly AccessGrant[];
   /** Absent: unchanged. */
   readonly quota: QuotaLimits | null;

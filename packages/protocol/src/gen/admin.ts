@@ -8,13 +8,13 @@ import type { AlterReplicationFactorRequest, AlterReplicationFactorResponse, Can
 
 /**
  * Changes and describes the cluster. Any broker answers and forwards changes to the controller. A
- * successful answer means that the controller's quorum has committed the change.
+ * successful response means that the controller's quorum has committed the change.
  */
 export interface AdminService {
   /**
-   * Creates a topic: TOPIC_ALREADY_EXISTS, INVALID_TOPIC, INVALID_PARTITIONS,
-   * INVALID_REPLICATION_FACTOR or INVALID_CONFIG tell why it is refused. Its partitions elect their
-   * leaders shortly after.
+   * Creates a topic. Fails with TOPIC_ALREADY_EXISTS, INVALID_TOPIC, INVALID_PARTITIONS,
+   * INVALID_REPLICATION_FACTOR or INVALID_CONFIG. The partitions elect their leaders shortly
+   * afterwards.
    */
   readonly createTopic: UnaryMethod<CreateTopicRequest, CreateTopicResponse>;
   /** Deletes a topic and its records. */
@@ -36,8 +36,8 @@ export interface AdminService {
    */
   readonly validateTopicChange: UnaryMethod<ValidateTopicChangeRequest, ValidateTopicChangeResponse>;
   /**
-   * Deletes the first records of partitions, for good and on all replicas. Each is deleted or fails
-   * by itself. Only the leader of a partition can do it: ask as for ListOffsets.
+   * Permanently deletes the oldest records of partitions, on all replicas. Each partition succeeds
+   * or fails separately. Send it to the partitions' leader, as with ListOffsets.
    */
   readonly deleteRecords: UnaryMethod<DeleteRecordsRequest, DeleteRecordsResponse>;
   /** Describes the cluster and its brokers. */
@@ -53,23 +53,25 @@ export interface AdminService {
    */
   readonly describeReplication: UnaryMethod<DescribeReplicationRequest, DescribeReplicationResponse>;
   /**
-   * Tells the cluster's feature level, which decides what is stored and sent, and what the next level
-   * waits for. The first release does not have this method: ask a broker of a later one.
+   * Returns the cluster's feature level, which decides what is stored and sent, and what the next
+   * level is waiting for. The first release does not have this method, so ask a broker of a later
+   * one.
    */
   readonly describeUpgrade: UnaryMethod<DescribeUpgradeRequest, DescribeUpgradeResponse>;
   /**
-   * Raises the feature level now, or decides whether it may rise by itself. UNSUPPORTED_VERSION while
-   * a broker does not support it.
+   * Raises the feature level now, or sets whether it may rise automatically. Fails with
+   * UNSUPPORTED_VERSION while a broker does not support the level.
    */
   readonly changeUpgrade: UnaryMethod<ChangeUpgradeRequest, ChangeUpgradeResponse>;
   /**
-   * Leaderships of a broker that is, or is not, drained for maintenance. Only the broker itself answers:
-   * connect to its own address.
+   * Returns whether a broker is drained for maintenance, and what it still leads. Send it to that
+   * broker's own address.
    */
   readonly describeDrain: UnaryMethod<DescribeDrainRequest, DescribeDrainResponse>;
   /**
-   * Drains a broker for some time, or ends that: while it is drained, it gives all leaderships away and
-   * gets none back. A restart ends it too. Only the broker itself answers.
+   * Drains a broker for some time, or ends the drain. A drained broker hands over all its
+   * leaderships and gets no new ones. A restart also ends the drain. Send it to that broker's own
+   * address.
    */
   readonly changeDrain: UnaryMethod<ChangeDrainRequest, ChangeDrainResponse>;
   /**
@@ -80,11 +82,12 @@ export interface AdminService {
   /** Checks some of a partition's objects in the store. Only its leader answers. */
   readonly verifyArchive: UnaryMethod<VerifyArchiveRequest, VerifyArchiveResponse>;
   /**
-   * Which replicas move, which wait, and why. This method and the next seven answer
-   * UNSUPPORTED_VERSION below feature level 2. Those that change replicas answer before these have moved.
+   * Returns which replicas are moving or waiting, and why. This method and the next seven fail with
+   * UNSUPPORTED_VERSION below feature level 2. Those that change replicas respond before the
+   * replicas have moved.
    */
   readonly describeRepairs: UnaryMethod<DescribeRepairsRequest, DescribeRepairsResponse>;
-  /** Replaces the replicas that are away or damaged now, without waiting for repair.after.ms. */
+  /** Replaces the replicas that are down or damaged now, without waiting for repair.after.ms. */
   readonly repairNow: UnaryMethod<RepairNowRequest, RepairNowResponse>;
   /** Evens out replicas and preferred leaders, also when automatic balancing is off. */
   readonly rebalance: UnaryMethod<RebalanceRequest, RebalanceResponse>;
@@ -96,11 +99,13 @@ export interface AdminService {
   /** Takes the move of a partition back. */
   readonly cancelMove: UnaryMethod<CancelMoveRequest, CancelMoveResponse>;
   /**
-   * Moves all replicas away from brokers and then removes them for good. INVALID_REPLICATION_FACTOR when
-   * too few brokers would be left.
+   * Moves all replicas away from brokers and then removes them permanently.
+   * INVALID_REPLICATION_FACTOR when too few brokers would be left.
    */
   readonly decommissionBrokers: UnaryMethod<DecommissionBrokersRequest, DecommissionBrokersResponse>;
-  /** Gives up the data directory of a broker for good, so that it may join with an empty one. */
+  /**
+   * Permanently abandons a broker's data directory, so that the broker can join with an empty one.
+   */
   readonly replaceBroker: UnaryMethod<ReplaceBrokerRequest, ReplaceBrokerResponse>;
   /**
    * Lets a restored cluster delete the archived objects of the clusters that it was restored from, which must
@@ -118,13 +123,13 @@ export interface AdminService {
   readonly initProducerId: UnaryMethod<InitProducerIdRequest, InitProducerIdResponse>;
 }
 
-/** One configuration entry, in text form. */
+/** One configuration entry, as a string. */
 export interface ConfigEntry {
   /** Name, for example "retention.ms". */
   readonly name: string;
-  /** Value as text, for example "-1". At most 1,024 bytes. */
+  /** Value as a string, for example "-1". At most 1,024 bytes. */
   readonly value: string;
-  /** In answers: the source of the value. Ignored in requests. */
+  /** In responses: the source of the value. Ignored in requests. */
   readonly source: ConfigSource;
 }
 
@@ -137,8 +142,8 @@ export type ConfigSource =
 /** A topic to create. */
 export interface CreateTopicRequest {
   /**
-   * Name: 1 to 249 of letters, digits, ".", "_" and "-"; not "." or ".."; not reserved for the
-   * cluster, as "__groups" is; not the name of another topic but for "." in place of "_".
+   * Name: 1 to 249 letters, digits, ".", "_" and "-". It must not be "." or "..", be reserved like
+   * "__groups", or differ from another topic's name only by "." in place of "_".
    */
   readonly name: string;
   /**
@@ -165,11 +170,11 @@ export interface CreateTopicResponse {
 
 /** A topic to delete. */
 export interface DeleteTopicRequest {
-  /** Name of the topic; the cluster's own topics are refused. */
+  /** Name of the topic; internal topics are refused. */
   readonly name: string;
   /**
-   * Id of the topic, a UUID in text form; UNKNOWN_TOPIC_OR_PARTITION when the topic of that name
-   * has another id. Empty: not checked.
+   * Id of the topic, a UUID string; UNKNOWN_TOPIC_OR_PARTITION when the topic of that name has
+   * another id. Empty: not checked.
    */
   readonly topicId: string;
 }
@@ -222,9 +227,9 @@ export interface DescribeTopicResponse {
 export interface TopicDescription {
   /** Name of the topic. */
   readonly name: string;
-  /** Id, a UUID in text form; empty for a topic that was only checked. */
+  /** Id, a UUID string; empty for a topic that was only checked. */
   readonly topicId: string;
-  /** True for the cluster's own topics. */
+  /** True for internal topics. */
   readonly internal: boolean;
   /** Replicas per partition. */
   readonly replicationFactor: number;
@@ -284,9 +289,9 @@ export interface ListTopicsRequest {
   readonly includeInternal: boolean;
   /** Only names that begin with this. Default empty: all. */
   readonly prefix: string;
-  /** Topics per answer. 0: the default of 1,000. At most 1,000. */
+  /** Topics per response. 0: the default of 1,000. At most 1,000. */
   readonly pageSize: number;
-  /** Continues after the last answer: its next_page_token. Empty: from the beginning. */
+  /** Continues after the last response: its next_page_token. Empty: from the beginning. */
   readonly pageToken: string;
 }
 
@@ -302,9 +307,9 @@ export interface ListTopicsResponse {
 export interface TopicSummary {
   /** Name of the topic. */
   readonly name: string;
-  /** Identity, a UUID in text form. */
+  /** Identity, a UUID string. */
   readonly topicId: string;
-  /** True for the cluster's own topics. */
+  /** True for internal topics. */
   readonly internal: boolean;
   /** Number of partitions. */
   readonly partitionCount: number;
@@ -327,7 +332,7 @@ export interface AddPartitionsRequest {
 export interface AddPartitionsResponse {
   /** The topic. */
   readonly topic: TopicDescription | null;
-  /** Warning for people that keys map to other partitions. Never empty. */
+  /** Warning for display that keys map to other partitions. Never empty. */
   readonly warning: string;
 }
 
@@ -350,25 +355,25 @@ export interface AlterTopicConfigResponse {
 /** Asks for the cluster. */
 export interface DescribeClusterRequest {
   /**
-   * Milliseconds to wait for an election after election_mark. Default 0: answer immediately. At most
-   * 30,000. The first release does not wait.
+   * Milliseconds to wait for an election later than election_mark. Default 0: respond immediately.
+   * At most 30,000. The first release does not wait.
    */
   readonly maxWaitMs: number;
-  /** From the same broker's last answer. 0: there was none, so answer immediately. */
+  /** The value from the same broker's last response. With 0 the broker responds immediately. */
   readonly electionMark: number;
 }
 
 /** The cluster. */
 export interface DescribeClusterResponse {
-  /** Identity of the cluster, a UUID in text form. */
+  /** Identity of the cluster, a UUID string. */
   readonly clusterId: string;
   /** Number of the broker that is the controller; absent while there is none. */
   readonly controllerId?: number;
   /** All registered brokers, by number. */
   readonly brokers: readonly BrokerDescription[];
-  /** Number of topics, without the cluster's own. */
+  /** Number of topics, without internal ones. */
   readonly topicCount: number;
-  /** Number of partitions, without those of the cluster's own topics. */
+  /** Number of partitions, without those of internal topics. */
   readonly partitionCount: number;
   /** Number of the broker that answers. */
   readonly answeringBrokerId: number;
@@ -383,7 +388,7 @@ export interface DescribeClusterResponse {
   readonly machineRisks: readonly MachineRisk[];
 }
 
-/** A machine that has at least half of the replicas of groups with three or more. */
+/** A machine that hosts at least half of the replicas of some Raft groups with three or more. */
 export interface MachineRisk {
   /** Name of the machine. */
   readonly machine: string;
@@ -464,11 +469,11 @@ export interface DescribeBrokerResponse {
 export interface BrokerConfigEntry {
   /** Name, for example "raft.election.ms". */
   readonly name: string;
-  /** Value as text; empty when it is not set. */
+  /** Value as a string; empty when it is not set. */
   readonly value: string;
   /** The file, variable or flag that sets it; empty for the default. */
   readonly origin: string;
-  /** What it means, for people. */
+  /** What it means, for display. */
   readonly meaning: string;
   /**
    * Kind of the origin: "default", "file", "environment" or "flag". Empty from brokers before 0.3.0.
@@ -484,7 +489,7 @@ export interface DescribeReplicationRequest {
 export interface DescribeReplicationResponse {
   /** Number of the broker that answers. */
   readonly answeringBrokerId: number;
-  /** Partitions that it leads, without those of the cluster's own topics. */
+  /** Partitions that it leads, without those of internal topics. */
   readonly partitions: readonly LedPartition[];
   /** Number of replicas on this broker that stay closed because their files are damaged. */
   readonly damagedReplicaCount: number;
@@ -579,8 +584,8 @@ export interface UpgradeDescription {
   /** True when the next level begins only on command. */
   readonly held: boolean;
   /**
-   * When the next level begins by itself, in milliseconds since 1970; absent while it is held or waits
-   * for a broker.
+   * When the next level takes effect automatically, in milliseconds since 1970. Absent while it is
+   * held or waits for a broker.
    */
   readonly risesAtMs?: number;
   /** What each broker supports, by number. */
@@ -606,7 +611,7 @@ export interface BrokerUpgrade {
 
 /** Asks a broker about its leaderships. */
 export interface DescribeDrainRequest {
-  /** Number of the broker; INVALID_REQUEST when another one answers. */
+  /** Number of the broker; INVALID_REQUEST when another one responses. */
   readonly brokerId: number;
 }
 
@@ -618,9 +623,9 @@ export interface DescribeDrainResponse {
 
 /** Drains a broker, or ends that. */
 export interface ChangeDrainRequest {
-  /** Number of the broker; INVALID_REQUEST when another one answers. */
+  /** Number of the broker; INVALID_REQUEST when another one responses. */
   readonly brokerId: number;
-  /** How long it is drained from now on, at most 24 hours. 0: not any more. */
+  /** How long to drain it from now on, at most 24 hours. 0 ends the drain. */
   readonly durationMs: number;
 }
 
@@ -634,13 +639,11 @@ export interface ChangeDrainResponse {
 export interface DrainDescription {
   /** Until when it is drained, in milliseconds since 1970; absent when it is not. */
   readonly untilMs?: number;
-  /**
-   * Partitions that it leads, with those of the cluster's own topics. The controller counts as one.
-   */
+  /** Partitions that it leads, with those of internal topics. The controller counts as one. */
   readonly leaderCount: number;
   /**
-   * How many of them no other broker can lead now: none has a replica in sync, is up, has room on its
-   * disk and is not drained itself.
+   * How many of them no other broker can take over now. A successor must be up, have a replica in
+   * sync, have free disk space, and not be drained itself.
    */
   readonly stuckCount: number;
   /** The first of these, at most 100: "orders/0", or "controller". */
@@ -665,9 +668,9 @@ export interface TopicClient {
   readonly clientId: string;
   /** IP address, without a port. */
   readonly address: string;
-  /** Name of its software, for example "apache-kafka-java"; empty when it does not tell. */
+  /** Name of its software, for example "apache-kafka-java"; empty when it does not report one. */
   readonly softwareName: string;
-  /** Version of its software; empty when it does not tell. */
+  /** Version of its software; empty when it does not report one. */
   readonly softwareVersion: string;
 }
 

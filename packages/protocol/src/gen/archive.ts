@@ -1,7 +1,7 @@
 // Generated from proto/stratalog/v1/archive.proto by scripts/generate.ts.
 // Do not edit; a test compares.
 
-/** How far a partition is in the object store, as its leader sees it. */
+/** How much of a partition is in tiered storage, as its leader sees it. */
 export interface PartitionArchive {
   /** First offset of the partition. */
   readonly startOffset: number;
@@ -13,7 +13,7 @@ export interface PartitionArchive {
   readonly localBytes: number;
   /** Bytes in the store; absent until a new leader has listed its objects. */
   readonly archivedBytes?: number;
-  /** About so many committed bytes are not in the store yet. */
+  /** An estimate of the committed bytes that are not in the store yet. */
   readonly pendingBytes: number;
   /** For how long the oldest of them has waited, in milliseconds; 0 without any. */
   readonly pendingMs: number;
@@ -39,13 +39,13 @@ export interface DescribeArchiveRequest {
 export interface DescribeArchiveResponse {
   /** The store's URL, without keys; absent when this broker has none. */
   readonly url?: string;
-  /** True when the store has last answered with this cluster's id. */
+  /** True when the last probe found this cluster's id in the store. */
   readonly usable: boolean;
   /**
    * What is wrong with the store or with the cluster's backups, as a sentence; otherwise absent.
    */
   readonly trouble?: string;
-  /** Milliseconds that the store took for its last answer, or has taken for an open one. */
+  /** Milliseconds that the last probe of the store took, or has taken so far. */
   readonly answerMs: number;
   /** remote.delete.delay.ms of this broker; absent without a store. */
   readonly deleteDelayMs?: number;
@@ -105,11 +105,14 @@ export interface VerifyArchiveResponse {
 
 /** An object that is missing or damaged. */
 export interface ArchiveFault {
-  /** Its name below the store's URL. Of a missing one, what is known of the name's beginning. */
+  /** Its name relative to the store's URL. For a missing object, the known prefix of its name. */
   readonly object: string;
   /** True when it is missing, false when it is damaged. */
   readonly missing: boolean;
-  /** True for the mark, which has no records and tells a restore where the partition begins. */
+  /**
+   * True for the restore point, which has no records and tells a restore where the partition
+   * begins.
+   */
   readonly mark: boolean;
   /** First offset that cannot be read from the store. */
   readonly fromOffset: number;
@@ -121,7 +124,7 @@ export interface ArchiveFault {
 
 /** The end of a rehearsal. */
 export interface TakeOverArchiveRequest {
-  /** Only tells what would be taken over. Default false. */
+  /** Only reports what would be taken over. Default false. */
   readonly validateOnly: boolean;
 }
 

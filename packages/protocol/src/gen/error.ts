@@ -18,7 +18,9 @@ export interface WireError {
    * INTERNAL.
    */
   readonly code: string;
-  /** What happened and what to do, for people. At most 2,048 bytes; may change between versions. */
+  /**
+   * What happened and what to do, for display. At most 2,048 bytes; may change between versions.
+   */
   readonly message: string;
   /** Facts for programs, such as the valid range of an offset. At most 32 entries. */
   readonly details: readonly ErrorDetail[];
@@ -40,11 +42,11 @@ export interface ErrorDetail {
    * Name in lowerCamelCase, unique in its error, for example "logStartOffset". At most 64 bytes.
    */
   readonly key: string;
-  /** A name, an address, a short text. At most 1,024 bytes. */
+  /** A name, an address, a short string. At most 1,024 bytes. */
   readonly text?: string;
   /**
-   * A count, an offset, an epoch or a duration (unit in the key's name); whole numbers are exact
-   * up to 2^53.
+   * A count, an offset, an epoch or a duration (unit in the key's name); integers are exact up to
+   * 2^53.
    */
   readonly number?: number;
   /** A boolean. */

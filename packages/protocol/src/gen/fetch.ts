@@ -12,12 +12,12 @@ import type { WireRecord } from "./record.ts";
  */
 export interface FetchService {
   /**
-   * The fast way: the client names partitions and offsets and grants credit in bytes; the broker
-   * pushes whole RecordBatch v2 batches when they are committed. A failure of one partition ends
-   * only that subscription.
+   * The streaming API: the client names partitions and offsets and grants credit in bytes; the
+   * broker pushes whole RecordBatch v2 batches when they are committed. A failure of one partition
+   * ends only that subscription.
    */
   readonly consume: BidiMethod<ConsumeRequest, ConsumeResponse>;
-  /** The plain way: records of one partition, decoded, with an optional long poll. */
+  /** The unary API: records of one partition, decoded, with an optional long poll. */
   readonly fetch: UnaryMethod<FetchRequest, FetchResponse>;
   /** Finds offsets: the earliest, the latest, or the first at or after a time. */
   readonly listOffsets: UnaryMethod<ListOffsetsRequest, ListOffsetsResponse>;
@@ -58,13 +58,13 @@ export interface ConsumeOpen {
   /** Name of the client for the broker's log. At most 255 bytes. Default empty. */
   readonly clientId: string;
   /**
-   * Bytes of batches per message of the broker, soft: a single larger batch is sent whole. 0: the
-   * default of 524,288. 1,024 to 8,388,608.
+   * Soft limit on the bytes of batches in one message from the broker: a single larger batch is
+   * sent whole. 0: the default of 524,288. 1,024 to 8,388,608.
    */
   readonly maxMessageBytes: number;
   /**
-   * Bytes of batches of one partition per message, soft likewise. 0: the default of 524,288. 1,024
-   * to 8,388,608.
+   * Soft limit on the bytes of one partition's batches in one message. 0: the default of 524,288.
+   * 1,024 to 8,388,608.
    */
   readonly maxPartitionBytes: number;
   /**
@@ -118,8 +118,8 @@ export interface ConsumePartition {
    */
   readonly leaderEpoch?: number;
   /**
-   * Identity of the topic, a UUID in text form; UNKNOWN_TOPIC_OR_PARTITION when it differs. Empty:
-   * not checked.
+   * Identity of the topic, a UUID string; UNKNOWN_TOPIC_OR_PARTITION when it differs. Empty: not
+   * checked.
    */
   readonly topicId: string;
   /**
@@ -162,7 +162,8 @@ export interface ConsumeUnsubscribe {
 }
 
 /**
- * Grants credit. A stream starts without credit, so no batches are pushed before the first grant.
+ * Grants credit, which is how a consumer applies backpressure. A stream starts without credit, so
+ * no batches are pushed before the first grant.
  */
 export interface ConsumeCredit {
   /**
@@ -254,14 +255,14 @@ export interface FetchRequest {
    * valid range.
    */
   readonly offset: number;
-  /** Records at most. 0: the default of 500. At most 10,000. */
+  /** The most records to return. 0: the default of 500. At most 10,000. */
   readonly maxRecords: number;
   /**
-   * Bytes of batches to read at most, soft: at least one batch is read. 0: the default of
+   * Soft limit on the bytes of batches to read: at least one batch is read. 0: the default of
    * 1,048,576. At most 8,388,608.
    */
   readonly maxBytes: number;
-  /** Bytes that end the wait. 0: the default of 1. At most 8,388,608. */
+  /** The wait ends once this many bytes are available. 0: the default of 1. At most 8,388,608. */
   readonly minBytes: number;
   /**
    * Milliseconds to wait for min_bytes. Default 0: answer immediately. At most 300,000; an earlier
@@ -347,13 +348,13 @@ export interface Latest {
 export interface Stable {
 }
 
-/** The answers. */
+/** The responses. */
 export interface ListOffsetsResponse {
   /** One per query, in the same order. */
   readonly answers: readonly OffsetAnswer[];
 }
 
-/** The answer about one partition. */
+/** The response about one partition. */
 export interface OffsetAnswer {
   /** Name of the topic. */
   readonly topic: string;
@@ -371,8 +372,8 @@ export interface OffsetAnswer {
   /** Present when the query failed. */
   readonly error: WireError | null;
   /**
-   * No replica has a record that a later one below this offset supersedes; 0 without compaction.
-   * A client that begins to read now needs no tombstone below it.
+   * Every replica has compacted its log up to this offset; 0 without compaction. A client that
+   * begins to read now needs no tombstone below it.
    */
   readonly agreedCleanOffset: number;
   /** Present when the topic is compacted. */

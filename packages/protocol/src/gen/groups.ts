@@ -72,7 +72,7 @@ export interface GroupJoin {
    * member.
    */
   readonly groupId: string;
-  /** Id of the member: a UUID in text form that the client creates once per consumer. */
+  /** Id of the member: a UUID string that the client creates once per consumer. */
   readonly memberId: string;
   /**
    * 0: a new member. Otherwise the member's last epoch, to resume with the partitions that it owns.
@@ -183,16 +183,16 @@ export interface PartitionOffset {
   /** Number of the partition. */
   readonly partition: number;
   /**
-   * Offset of the next record to read, one past the last one done. -1 in answers: nothing
-   * committed.
+   * Offset of the next record to read, one past the last processed one. In responses, -1 means that
+   * nothing is committed.
    */
   readonly offset: number;
-  /** Leader epoch of the last record done; absent when unknown. */
+  /** Leader epoch of the last processed record; absent when unknown. */
   readonly leaderEpoch?: number;
-  /** Text stored with the offset. At most 4,096 bytes. Default empty. */
+  /** A string stored with the offset. At most 4,096 bytes. Default empty. */
   readonly metadata: string;
   /**
-   * In answers with offset -1: the partition or its topic was created after the group had
+   * In responses with offset -1: the partition or its topic was created after the group had
    * subscribed, or a Kafka client has reset the group to "earliest". Start at its earliest record,
    * regardless of the client's start setting; otherwise records are skipped. Ignored in requests.
    */

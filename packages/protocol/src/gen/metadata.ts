@@ -11,11 +11,11 @@ export interface MetadataService {
 
 /** Topics to describe. */
 export interface GetMetadataRequest {
-  /** Names of topics, at most 1,000. An unknown topic gets its own error in the answer. */
+  /** Names of topics, at most 1,000. An unknown topic gets its own error in the response. */
   readonly topics: readonly string[];
   /**
-   * Requests all topics instead of the named ones. Default false: without names the answer has only
-   * brokers.
+   * Requests all topics instead of the named ones. Default false: without names the response has
+   * only brokers.
    */
   readonly allTopics: boolean;
   /**
@@ -28,7 +28,7 @@ export interface GetMetadataRequest {
 /** The answering broker's view. */
 export interface GetMetadataResponse {
   /**
-   * Identity of the cluster, a UUID in text form. If it changes, the client is connected to another
+   * Identity of the cluster, a UUID string. If it changes, the client is connected to another
    * cluster.
    */
   readonly clusterId: string;
@@ -65,9 +65,9 @@ export interface BrokerMetadata {
 export interface TopicMetadata {
   /** Name of the topic. */
   readonly name: string;
-  /** Identity, a UUID in text form; empty when there is an error. */
+  /** Identity, a UUID string; empty when there is an error. */
   readonly topicId: string;
-  /** True for the cluster's own topics. */
+  /** True for internal topics. */
   readonly internal: boolean;
   /** The partitions, by number from 0 without gaps. */
   readonly partitions: readonly PartitionMetadata[];

@@ -10,15 +10,16 @@ import type { WireRecord } from "./record.ts";
  */
 export interface ProduceService {
   /**
-   * The fast way: whole RecordBatch v2 batches, as many in flight as the client likes. Every append
-   * gets exactly one result, matched by correlation, in any order across partitions and in order
-   * within one. When the broker's memory for batches in flight is full, it stops reading the
+   * The streaming API: whole RecordBatch v2 batches, as many in flight as the client likes. Every
+   * append gets exactly one result, matched by correlation, in any order across partitions and in
+   * order within one. When the broker's memory for batches in flight is full, it stops reading the
    * stream, and writes wait in HTTP/2 flow control. When the client ends its side, appends in
-   * flight still finish. When it cancels the stream, they may still be stored, but get no answers.
+   * flight still finish. When it cancels the stream, they may still be stored, but get no
+   * responses.
    */
   readonly produceStream: BidiMethod<ProduceStreamRequest, ProduceStreamResponse>;
   /**
-   * The plain way: structured records to one partition, as one uncompressed batch: all of them or
+   * The unary API: structured records to one partition, as one uncompressed batch: all of them or
    * none are appended. Not idempotent: a retry after REQUEST_TIMED_OUT or OUTCOME_UNKNOWN may store
    * the records twice, unless expected_offset is given.
    */
@@ -88,8 +89,8 @@ export interface BatchAppend {
    */
   readonly timeoutMs: number;
   /**
-   * Identity of the topic, a UUID in text form; a topic that was deleted and created again has
-   * another one, and the append fails with UNKNOWN_TOPIC_OR_PARTITION. Empty: not checked.
+   * Identity of the topic, a UUID string; a topic that was deleted and created again has another
+   * one, and the append fails with UNKNOWN_TOPIC_OR_PARTITION. Empty: not checked.
    */
   readonly topicId: string;
   /**
@@ -105,9 +106,9 @@ export interface BatchAppend {
 }
 
 /**
- * The condition of an append. A key's revision is the offset of its newest record. An append whose
- * condition is false fails with WRONG_EXPECTED_REVISION, and the detail actualRevision has a number
- * or "none".
+ * The condition of an append, for optimistic concurrency. A key's revision is the offset of its
+ * newest record. If the condition is false, the append fails with WRONG_EXPECTED_REVISION, and the
+ * detail actualRevision has a number or "none".
  */
 export interface ExpectedRevision {
   /** Which of the fields of this choice is set; absent: none. */
@@ -128,9 +129,9 @@ export interface ProduceStreamResponse {
   /** The results, at least one. */
   readonly results: readonly AppendResult[];
   /**
-   * The user is over its quota, and the broker reads nothing of this stream for this long. A client
-   * should keep its next batches back meanwhile. 0: no wait. During a pause and at its end, a
-   * message without results has the rest of the time.
+   * The user is over its quota, and the broker does not read this stream for this many
+   * milliseconds. A client should hold its next batches back meanwhile. 0: no wait. During a pause
+   * and at its end, a message without results reports the remaining time.
    */
   readonly throttleMs: number;
 }
@@ -198,7 +199,7 @@ export interface ProduceResponse {
   readonly logStartOffset: number;
 }
 
-/** A range of offsets of one partition. Those without a record become holes. */
+/** A range of offsets of one partition. Offsets without a record become offset gaps. */
 export interface ImportBatchesRequest {
   /** Name of the topic. */
   readonly topic: string;

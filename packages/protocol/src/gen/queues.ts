@@ -14,17 +14,17 @@ import type { WireRecord } from "./record.ts";
  */
 export interface QueueService {
   /**
-   * The plain way: locks jobs in the partitions that this broker leads, with an optional long poll.
+   * The unary API: locks jobs in the partitions that this broker leads, with an optional long poll.
    * NOT_LEADER when it leads none. A worker asks every broker that leads a partition.
    */
   readonly take: UnaryMethod<TakeRequest, TakeResponse>;
-  /** Says what became of jobs. It can be sent again after any failure. */
+  /** Reports the outcome of jobs. It is safe to send again after any failure. */
   readonly settle: UnaryMethod<SettleRequest, SettleResponse>;
   /** Lets locks last their whole time again. */
   readonly renew: UnaryMethod<RenewRequest, RenewResponse>;
   /**
-   * The fast way: the three calls above on one stream, with records as RecordBatch v2. The end of
-   * the stream ends no lock.
+   * The streaming API: the three calls above on one stream, with records as RecordBatch v2. The end
+   * of the stream ends no lock.
    */
   readonly work: BidiMethod<WorkRequest, WorkResponse>;
   /** Creates a queue, and its topic when that is missing. */
@@ -58,13 +58,13 @@ export interface TakeRequest {
   readonly queue: string;
   /** Its topic. Needed only for a name that share groups use on several topics. */
   readonly topic: string;
-  /** Name of the worker, for people. At most 128 bytes. Empty: "unnamed". */
+  /** Name of the worker, for display. At most 128 bytes. Empty: "unnamed". */
   readonly worker: string;
-  /** Jobs at most. 0: the default of 1. At most 10,000. */
+  /** The most jobs to return. 0: the default of 1. At most 10,000. */
   readonly maxJobs: number;
   /**
-   * Bytes of records at most, soft: one job comes whatever its size. 0: the default of 1,048,576.
-   * At most 8,388,608.
+   * Soft limit on the bytes of records: one job is returned whatever its size. 0: the default of
+   * 1,048,576. At most 8,388,608.
    */
   readonly maxBytes: number;
   /**
@@ -87,7 +87,7 @@ export interface TakenJob {
   /** Number of its partition. */
   readonly partition: number;
   /**
-   * Names the lock, which jobs of one answer may share. It is larger than that of every earlier
+   * Names the lock, which jobs of one response may share. It is larger than that of every earlier
    * lock in the partition, so it serves as a fencing token.
    */
   readonly token: number;
@@ -97,7 +97,7 @@ export interface TakenJob {
   readonly priority: number;
   /** Milliseconds that the lock lasts, also when another broker takes over. */
   readonly lockMs: number;
-  /** Milliseconds that the request waited. Count the lock from the time of asking plus this. */
+  /** Milliseconds that the request waited. The lock began this long after the request was sent. */
   readonly waitedMs: number;
   /** The record, with its offset. */
   readonly record: WireRecord | null;
@@ -112,7 +112,7 @@ export type JobAction =
   | "JOB_ACTION_RELEASE"
   | "JOB_ACTION_BEGIN";
 
-/** A worker's answer for jobs at consecutive offsets, under one lock. */
+/** The outcome of jobs at consecutive offsets, under one lock. */
 export interface JobSettlement {
   /** Token of the lock. */
   readonly token: number;
@@ -167,7 +167,7 @@ export interface SettleResponse {
 
 /** Jobs at consecutive offsets that a settlement did not change. */
 export interface RefusedJobs {
-  /** Place of the settlement in its request, from 0. */
+  /** Index of the settlement in its request, from 0. */
   readonly index: number;
   /** Offset of the first job. */
   readonly offset: number;
@@ -179,8 +179,8 @@ export interface RefusedJobs {
    */
   readonly finished: boolean;
   /**
-   * True: the lock expired before it had an answer for them, so no earlier try of this settlement
-   * has counted. False: it did not, or the leader no longer knows.
+   * True: the lock expired before these jobs were settled, so no earlier try of this settlement
+   * took effect. False: it did not, or the leader no longer knows.
    */
   readonly expired: boolean;
 }
@@ -282,8 +282,8 @@ export interface WorkResponse {
   /** Answers to asks. */
   readonly deliveries: readonly WorkDelivery[];
   /**
-   * An ask would probably get jobs. Said once while the stream has no open ask, so that a worker
-   * with one free hand can listen to many brokers.
+   * An ask would probably get jobs. This is sent once while the stream has no open ask, so that a
+   * worker with one free slot can watch many brokers.
    */
   readonly hasJobs: boolean;
 }
@@ -296,7 +296,7 @@ export interface WorkLayout {
   readonly partitions: readonly number[];
 }
 
-/** The answer to a report. */
+/** The response to a report. */
 export interface WorkReceipt {
   /** The report's id. */
   readonly id: number;
@@ -308,7 +308,7 @@ export interface WorkReceipt {
   readonly error: WireError | null;
 }
 
-/** The answer to an ask. */
+/** The response to an ask. */
 export interface WorkDelivery {
   /** The ask's id. */
   readonly id: number;
@@ -335,7 +335,7 @@ export interface LockedJobs {
   readonly batches: readonly Uint8Array[];
 }
 
-/** Jobs at consecutive offsets that are alike. */
+/** Jobs at consecutive offsets with the same properties. */
 export interface JobRange {
   /** Offset of the first job. */
   readonly offset: number;
@@ -366,7 +366,7 @@ export interface QueueChanges {
   readonly paused?: boolean;
   /** Whether retention waits for the records that the queue needs. Default true. */
   readonly holdsRecords?: boolean;
-  /** Sets remove.done of the topic: it drops what all of its queues have done. */
+  /** Sets the topic's remove.done, which deletes the records that all its queues have finished. */
   readonly removeDone?: boolean;
 }
 
@@ -380,11 +380,11 @@ export interface QueueDescription {
   readonly queueId: string;
   /** Number of the topic's partitions. */
   readonly partitionCount: number;
-  /** True when the join of a Kafka share group has made it. */
+  /** True when it was created by a Kafka share group joining. */
   readonly joined: boolean;
   /** True when it began at the topic's end, and not at its first record. */
   readonly fromLatest: boolean;
-  /** One job of a key is out at a time, in the order of the log. */
+  /** Hands out one job per key at a time, in the order of the log. */
   readonly orderedByKey: boolean;
   /** As in QueueChanges. */
   readonly lockMs: number;
@@ -412,9 +412,9 @@ export interface CreateQueueRequest {
   readonly partitionCount: number;
   /** For a topic that is created with the queue, as in CreateTopicRequest. */
   readonly replicationFactor: number;
-  /** Passes over the records that the topic has now. Default false. */
+  /** Skips the records that the topic has now. Default false. */
   readonly fromLatest: boolean;
-  /** One job of a key is out at a time, in the order of the log. It cannot be changed later. */
+  /** Hands out one job per key at a time, in the order of the log. It cannot be changed later. */
   readonly orderedByKey: boolean;
   /** Its other settings. */
   readonly settings: QueueChanges | null;
@@ -520,7 +520,7 @@ export interface QueuePartition {
   readonly endOffset: number;
   /** Jobs whose records were deleted before they were done. */
   readonly lostCount: number;
-  /** Bounds that it has reached: "entries", "look-ahead", "locks" or "hold". */
+  /** Limits that it has reached: "entries", "look-ahead", "locks" or "hold". */
   readonly bounds: readonly string[];
 }
 
@@ -532,10 +532,11 @@ export interface QueueFailure {
   readonly error: WireError | null;
 }
 
-/** Selects jobs. Every field that is given must fit. */
+/** Selects the jobs that match every given field. */
 export interface JobFilter {
   /**
-   * Of "waiting", "delayed", "locked", "retrying" and "dead". Empty: all that the call can mean.
+   * Any of "waiting", "delayed", "locked", "retrying" and "dead". Empty: all states that the call
+   * applies to.
    */
   readonly states: readonly string[];
   /** Number of a partition. */
@@ -548,7 +549,7 @@ export interface JobFilter {
   readonly code?: string;
   /** Lowest time_ms of QueuedJob. */
   readonly sinceMs?: number;
-  /** First time_ms of QueuedJob that no longer fits. */
+  /** Exclusive upper limit of QueuedJob's time_ms. */
   readonly untilMs?: number;
 }
 
@@ -568,7 +569,7 @@ export interface PeekJobsRequest {
   readonly topic: string;
   /** Absent: all. */
   readonly filter: JobFilter | null;
-  /** Jobs at most. 0: the default of 100. At most 1,000. */
+  /** The most jobs to return. 0: the default of 100. At most 1,000. */
   readonly maxJobs: number;
   /** Leaves out the records. Default false. */
   readonly withoutRecords: boolean;
@@ -631,7 +632,7 @@ export interface ReviveJobsRequest {
   readonly topic: string;
   /** Which of the dead jobs. */
   readonly filter: JobFilter | null;
-  /** Jobs at most, from 1. Absent: all that fit the filter. */
+  /** The most jobs to revive, from 1. Absent: all that match the filter. */
   readonly maxJobs?: number;
   /** Only counts them. Default false. */
   readonly dryRun: boolean;
@@ -653,7 +654,7 @@ export interface PurgeJobsRequest {
   readonly topic: string;
   /** Absent: all that are not locked. */
   readonly filter: JobFilter | null;
-  /** Jobs at most, from 1. Absent: all that fit the filter. */
+  /** The most jobs to remove, from 1. Absent: all that match the filter. */
   readonly maxJobs?: number;
   /** Only counts them. Default false. */
   readonly dryRun: boolean;

@@ -11,7 +11,7 @@ export interface WireHeader {
 
 /** One record in structured form, for clients without RecordBatch v2. */
 export interface WireRecord {
-  /** Offset in its partition. Set by the broker in answers; ignored in requests. */
+  /** Offset in its partition. Set by the broker in responses; ignored in requests. */
   readonly offset: number;
   /**
    * Milliseconds since 1970, by the producer's clock, 0 to 2^51. Absent in a request: the broker's
@@ -21,7 +21,7 @@ export interface WireRecord {
   /** Key; absent means null, which differs from empty. At most 64 KiB. */
   readonly key?: Uint8Array;
   /**
-   * Value; absent is null. Bounded by the topic's max.message.bytes together with the rest of its
+   * Value; absent is null. Limited by the topic's max.message.bytes together with the rest of its
    * batch.
    */
   readonly value?: Uint8Array;

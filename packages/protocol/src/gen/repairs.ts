@@ -11,7 +11,7 @@ export interface DescribeRepairsResponse {
   readonly repairs: RepairsDescription | null;
 }
 
-/** Ends the wait for replicas that are away or damaged now. */
+/** Ends the wait for replicas that are down or damaged now. */
 export interface RepairNowRequest {
 }
 
@@ -77,11 +77,11 @@ export interface DecommissionBrokersRequest {
 export interface DecommissionBrokersResponse {
 }
 
-/** A broker whose data directory is gone for good. */
+/** A broker whose data directory is gone permanently. */
 export interface ReplaceBrokerRequest {
   /** Number of the broker, which must be fenced. */
   readonly brokerId: number;
-  /** Also when a partition has no majority without that directory. Default false. */
+  /** Proceeds even if a partition has no majority without that directory. Default false. */
   readonly acceptLoss: boolean;
   /** Only checks whether it could be done. Default false. */
   readonly validateOnly: boolean;
@@ -93,7 +93,7 @@ export interface ReplaceBrokerResponse {
 
 /** A new replication factor. */
 export interface AlterReplicationFactorRequest {
-  /** Name of the topic, which may be one of the cluster's own. */
+  /** Name of the topic, which may be internal. */
   readonly name: string;
   /** Replicas per partition, 1 to the number of brokers. */
   readonly replicationFactor: number;
@@ -111,7 +111,7 @@ export interface RepairsDescription {
   readonly repairs: readonly Repair[];
   /** Number of all changes that are under way. */
   readonly movingCount: number;
-  /** Number of all changes that begin by themselves. */
+  /** Number of all changes that will begin automatically. */
   readonly waitingCount: number;
   /** Number of all changes that need an operator. */
   readonly blockedCount: number;
@@ -133,7 +133,7 @@ export interface Repair {
   readonly fromIds: readonly number[];
   /** Brokers that get one; empty until they are chosen. */
   readonly toIds: readonly number[];
-  /** For people: the step of a move, or why it waits or is blocked. */
+  /** For display: the step of a move, or why it waits or is blocked. */
   readonly detail: string;
   /** Bytes copied so far. */
   readonly copiedBytes: number;
@@ -147,9 +147,12 @@ export interface Repair {
 export interface BrokerRepairState {
   /** Number of the broker. */
   readonly brokerId: number;
-  /** "up", "away", or "lost": its replicas are being replaced. */
+  /**
+   * "up", "away" (down or unreachable), or "lost", which means that its replicas are being
+   * replaced.
+   */
   readonly state: string;
-  /** Time until a broker that is away counts as lost; absent when it never will. */
+  /** Time until a broker that is down counts as lost; absent when it never will. */
   readonly lostInMs?: number;
   /** Replicas that are placed on it, the controller's included. */
   readonly replicaCount: number;

@@ -10,7 +10,7 @@ import type { WireHeader, WireRecord } from "./record.ts";
  * calls fail with INDEX_NOT_READY. Since 0.3.0.
  */
 export interface StreamService {
-  /** Reads a key's records. The answer has everything that was acknowledged before the call. */
+  /** Reads a key's records. The response has everything that was acknowledged before the call. */
   readonly read: UnaryMethod<ReadStreamRequest, ReadStreamResponse>;
   /**
    * Appends events to a key: all of them or none. A retry after REQUEST_TIMED_OUT or OUTCOME_UNKNOWN
@@ -32,11 +32,11 @@ export interface ReadStreamRequest {
    * The first offset to look at, in the direction of the read. Absent: the oldest or the newest.
    */
   readonly fromOffset?: number;
-  /** Most records in the answer. 0: the default of 500. At most 10,000. */
+  /** Most records in the response. 0: the default of 500. At most 10,000. */
   readonly maxRecords: number;
   /**
-   * No further batch is read once the answer has this many bytes. 0: the default of 1 MiB. At most
-   * 8 MiB.
+   * No further batch is read once the response has this many bytes. 0: the default of 1 MiB. At
+   * most 8 MiB.
    */
   readonly maxBytes: number;
   /** Answers with `batches` in place of `records`. Default false. */
@@ -71,8 +71,8 @@ export interface ReadStreamResponse {
   /** End of the partition as this read saw it. */
   readonly endOffset: number;
   /**
-   * With find_deletion: the records of this answer below this offset are tombstones, or are followed
-   * by one, which may lie outside the answer. Absent from brokers before 0.4.0.
+   * With find_deletion: the records of this response below this offset are tombstones, or are
+   * followed by one, which may lie outside the response. Absent from brokers before 0.4.0.
    */
   readonly liveOffset?: number;
 }

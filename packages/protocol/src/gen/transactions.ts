@@ -57,9 +57,9 @@ export interface FindTransactionCoordinatorRequest {
 /** Starts an instance of a producer, or raises the epoch of a running one. */
 export interface InitTransactionsRequest {
   /**
-   * 1 to 249 characters, and no control characters. "unnamed-" with a UUID in lower case needs no
-   * right on transactions: it stands for the same text with "@" and the caller's user at its end,
-   * which no other user can write with.
+   * 1 to 249 characters, and no control characters. An id of the form "unnamed-" plus a lower-case
+   * UUID needs no permission on transactions. The broker appends "@" and the caller's user to it,
+   * so no other user can write with it.
    */
   readonly transactionalId: string;
   /**
@@ -68,8 +68,8 @@ export interface InitTransactionsRequest {
    */
   readonly timeoutMs: number;
   /**
-   * What the caller was so far, to go on after an abort or an unknown outcome. PRODUCER_FENCED if
-   * another instance has begun since. Absent: a new instance.
+   * The caller's identity so far, to continue after an abort or an unknown outcome. Fails with
+   * PRODUCER_FENCED if another instance has started since. Absent: a new instance.
    */
   readonly previous: ProducerInstance | null;
 }
@@ -103,7 +103,7 @@ export interface TransactionWriter {
   readonly number: number;
 }
 
-/** What takes part in a transaction; at least one partition or group. */
+/** The participants to add to a transaction; at least one partition or group. */
 export interface AddToTransactionRequest {
   /** The transaction. */
   readonly writer: TransactionWriter | null;
@@ -162,7 +162,7 @@ export interface ListTransactionsRequest {
   readonly prefix: string;
   /** Includes the ids that have no transaction at the moment. Default false. */
   readonly includeIdle: boolean;
-  /** Continues after the last answer: its next_page_token. Empty: from the beginning. */
+  /** Continues after the last response: its next_page_token. Empty: from the beginning. */
   readonly pageToken: string;
 }
 
