@@ -611,7 +611,7 @@ export interface BrokerUpgrade {
 
 /** Asks a broker about its leaderships. */
 export interface DescribeDrainRequest {
-  /** Number of the broker; INVALID_REQUEST when another one responses. */
+  /** Number of the broker; INVALID_REQUEST when another one receives it. */
   readonly brokerId: number;
 }
 
@@ -623,7 +623,7 @@ export interface DescribeDrainResponse {
 
 /** Drains a broker, or ends that. */
 export interface ChangeDrainRequest {
-  /** Number of the broker; INVALID_REQUEST when another one responses. */
+  /** Number of the broker; INVALID_REQUEST when another one receives it. */
   readonly brokerId: number;
   /** How long to drain it from now on, at most 24 hours. 0 ends the drain. */
   readonly durationMs: number;
