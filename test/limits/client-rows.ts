@@ -33,7 +33,7 @@ export const CLIENT_ROWS: readonly OtherLimit[] = [
   {
     what: "reads of one kind in flight to one broker, such as look-ups of a coordinator",
     bound: "100",
-    beyond: "they take turns, within `requestTimeoutMs`",
+    beyond: "they wait in line, for at most `requestTimeoutMs`",
     proof: {
       file: "packages/client/src/grpc/call-turns.test.ts",
       claim: "are all answered, although the last waits for many times its timeout",

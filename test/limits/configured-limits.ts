@@ -9,8 +9,8 @@ const here = (setting: string): ConfiguredLimit["proof"] => ({
 type Row = readonly [setting: string, beyond: string, file?: string, claim?: string];
 
 const ROWS: readonly Row[] = [
-  ["max.connections", "the connection is closed as it comes"],
-  ["max.connections.per.ip", "the connection is closed as it comes"],
+  ["max.connections", "new connections are closed at once"],
+  ["max.connections.per.ip", "new connections are closed at once"],
   ["connection.handshake.timeout.ms", "the connection is closed"],
   ["connections.max.idle.ms", "the connection is closed; clients open another when they need it"],
   [
@@ -26,20 +26,20 @@ const ROWS: readonly Row[] = [
   ["connection.max.header.bytes", "the call is refused"],
   [
     "connection.max.bytes",
-    "answers wait; requests in part are refused: THROTTLED",
+    "responses wait, and incomplete requests are refused with THROTTLED",
     "packages/gateways/src/grpc/limits.test.ts",
     "refuses requests in part above the bound of a connection, and lets go of them",
   ],
-  ["connections.max.bytes", "the same, and calls that stand still are ended after a second"],
+  ["connections.max.bytes", "the same, and stalled calls are ended after a second"],
   ["connection.stalled.timeout.ms", "the call is ended"],
-  ["socket.request.max.bytes", "the call is refused: RESOURCE_EXHAUSTED"],
+  ["socket.request.max.bytes", "the call is refused with RESOURCE_EXHAUSTED"],
   [
     "produce.inflight.max.bytes",
-    "produce streams are not read until answers have gone",
+    "produce streams are not read until responses have been sent (backpressure)",
     "packages/services/src/sessions.test.ts",
     "stops reading at its own bounds and at the broker's",
   ],
-  ["request.timeout.ms", "the request is answered with what there is, or ends: REQUEST_TIMED_OUT"],
+  ["request.timeout.ms", "the request returns what is available, or fails with REQUEST_TIMED_OUT"],
   ["metadata.max.topics", "INVALID_REQUEST"],
   [
     "transaction.max.timeout.ms",
@@ -53,7 +53,7 @@ const ROWS: readonly Row[] = [
     "packages/groups/src/core/classic/classic-group.test.ts",
     "session timeouts that Kafka would not take",
   ],
-  ["peer.max.handshakes", "the connection is closed as it comes"],
+  ["peer.max.handshakes", "new connections are closed at once"],
   ["peer.handshake.timeout.ms", "the connection is closed"],
   [
     "peer.message.max.bytes",
@@ -61,11 +61,11 @@ const ROWS: readonly Row[] = [
     "packages/raft-host/src/core/message-framing.test.ts",
     "refuse a length of zero or beyond the limit before anything is stored",
   ],
-  ["http.max.connections", "the connection is closed as it comes"],
+  ["http.max.connections", "new connections are closed at once"],
   ["max.message.bytes", "MESSAGE_TOO_LARGE"],
   [
     "disk.reserve.bytes",
-    "producers are refused until there is room: STORAGE_FULL",
+    "producers get STORAGE_FULL until there is room",
     "test/full-disk/full-disk.test.ts",
     "refuses producers",
   ],

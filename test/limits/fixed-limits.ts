@@ -134,7 +134,7 @@ export const FIXED_LIMITS: readonly FixedLimit[] = [
     ask: (count) => call("AdminService/ListTopics", { pageSize: count }),
   },
   {
-    what: "questions in one `ListOffsets`",
+    what: "queries in one `ListOffsets`",
     bound: 1_000,
     code: REQUEST,
     ask: (count) =>
@@ -150,7 +150,7 @@ export const FIXED_LIMITS: readonly FixedLimit[] = [
       }),
   },
   {
-    what: "records in one batch (50,000 below feature level 3)",
+    what: "records in one batch",
     bound: 1_000_000,
     code: "MESSAGE_TOO_LARGE",
     ask: produceBatch,
@@ -189,13 +189,13 @@ export const FIXED_LIMITS: readonly FixedLimit[] = [
     ask: (bytes) => record({ headers: [{ key: "h", value: Buffer.alloc(bytes) }] }),
   },
   {
-    what: "records in one answer of `Fetch`",
+    what: "records in one `Fetch` response",
     bound: 10_000,
     code: REQUEST,
     ask: (count) => fetch({ maxRecords: count }),
   },
   {
-    what: "bytes of one answer of `Fetch`",
+    what: "bytes of one `Fetch` response",
     bound: 8 * MIB,
     unit: "bytes",
     code: REQUEST,
@@ -230,13 +230,13 @@ export const FIXED_LIMITS: readonly FixedLimit[] = [
     ask: (count) => consume({ pause: { subscriptions: many(count, (n) => n) } }),
   },
   {
-    what: "topics and prefixes of a member",
+    what: "topics and prefixes of a group member",
     bound: 1_000,
     code: REQUEST,
     ask: (count) => join({ topics: many(count, (n) => `t${n}`) }),
   },
   {
-    what: "session of a member",
+    what: "session timeout of a group member",
     bound: 1_800_000,
     unit: "ms",
     code: REQUEST,
@@ -249,14 +249,14 @@ export const FIXED_LIMITS: readonly FixedLimit[] = [
     ask: (count) => commit(many(count, (partition) => ({ ...PLACE, partition, offset: 1 }))),
   },
   {
-    what: "text beside an offset",
+    what: "metadata of a committed offset",
     bound: 4_096,
     unit: "bytes",
     code: REQUEST,
     ask: (bytes) => commit([{ ...PLACE, offset: 1, metadata: "m".repeat(bytes) }]),
   },
   {
-    what: "text beside the offsets of one commit",
+    what: "metadata of all offsets in one commit",
     bound: 262_144,
     unit: "bytes",
     code: REQUEST,

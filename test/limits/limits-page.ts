@@ -14,41 +14,49 @@ export interface Setting {
 
 const INTRODUCTION = `# Limits
 
-What bounds clients and other brokers, and what happens beyond. A broker at a limit goes on serving
-all others. A test holds every row to its edge. Generated from the schema and those tests by
-\`npx vitest run test/limits/page.test.ts -u\`.
+This page lists the limits that a broker and the SDK enforce, and what happens when you exceed one.
+A broker that limits one client keeps serving all others. Every limit has a test that reaches it,
+and \`npm run docs\` generates this page from those tests and from the settings' schema.
 `;
 
-const CLIENT_NOTES = `The number of producers, queues and event streams of a client has no limit. Each worker, reader and
-group member has one HTTP/2 stream to every broker that it uses, and the client opens a further
-connection for every \`connection.max.streams\` of a kind. A thousand workers therefore take 8 of the
-connections that \`max.connections.per.ip\` allows. If a broker closes a connection for that limit,
-the client logs that it waits for the broker and keeps trying; the broker's log names the limit.
+const CLIENT_NOTES = `A client can have any number of producers, queues and event streams. Each worker, reader and group
+member keeps one HTTP/2 stream open to every broker that it uses. The client opens another
+connection whenever one kind of stream reaches \`connection.max.streams\`, so a thousand workers use 8
+of the connections that \`max.connections.per.ip\` allows. If a broker closes a connection because of
+that limit, the client logs that it is waiting and keeps trying. The broker's log names the limit.
 
-Memory is bounded for each part, and not for the client as a whole: \`maxBufferBytes\` for a
-producer, and \`bufferBytes\` for a reader. Lower them if many parts may have a backlog at once.
+Memory is limited for each producer by \`maxBufferBytes\`, and for each reader by \`bufferBytes\`. There
+is no limit for the client as a whole, so lower these options if many producers or readers may have
+a backlog at the same time.
 `;
 
 const NOTES = `## Many partitions
 
-A broker handles all partitions that get records at one moment in one turn of its event loop. A
-record to each of 10,000 idle partitions at once can stall it long enough to start elections:
-spread such writes over some seconds, or raise \`raft.election.ms\`.
-[Performance](performance.md#many-partitions-and-topics) has what many partitions cost.
+A broker handles all partitions that receive records at the same moment in one event-loop iteration.
+Writing to 10,000 idle partitions at once can stall it for long enough to start elections. Spread
+such writes over a few seconds, or raise \`raft.election.ms\`.
+[Performance](performance.md#many-partitions-and-topics) shows what many partitions cost.
 
-## Without a bound of its own
+## What has no limit of its own
 
-* A topic's [archive](../operations/tiered-storage.md): a broker's memory does not grow with it. What waits for the store is bounded by the disk.
-* Keys and headers in a batch: \`max.message.bytes\` bounds them together. A broker stores a batch
-  without reading its records, unless its topic is compacted or bounds timestamps, or its header
-  lacks the largest timestamp. A queue reads them after they are stored.
-* The size of a batch after decompression is bounded by its reader: the SDK stops at 64 MiB with
-  MESSAGE_TOO_LARGE, \`Fetch\` at 16 MiB. A topic that is compacted or bounds timestamps refuses
-  more than 64 MiB. For that, and for too many records, Kafka's clients get RECORD_LIST_TOO_LARGE,
-  because Java's would send the batch again after MESSAGE_TOO_LARGE.
-* Frames without a call (resets, settings, pings, what breaks HTTP/2's rules): Node's HTTP/2 bounds
-  them, without a setting.
+**Tiered storage.** A topic's [archive](../operations/tiered-storage.md) can have any size, and a
+broker's memory does not grow with it. Only the disk limits how many records can wait for upload.
+
+**Keys and headers in a batch.** \`max.message.bytes\` limits the batch as a whole. A broker stores a
+batch without reading its records, unless the topic is compacted or restricts timestamps, or the
+batch's header lacks the largest timestamp. A queue reads the records after they are stored.
+
+**The size of a batch after decompression.** Whoever reads the batch limits this. The SDK stops at
+64 MiB with MESSAGE_TOO_LARGE, and \`Fetch\` at 16 MiB. A topic that is compacted or restricts
+timestamps refuses more than 64 MiB. In that case, and for a batch with too many records, Kafka's
+clients get RECORD_LIST_TOO_LARGE, because the Java client would resend the batch after
+MESSAGE_TOO_LARGE.
+
+**HTTP/2 frames outside a call.** Node's HTTP/2 implementation limits resets, settings, pings and
+invalid frames. There is no setting for that.
 `;
+
+const HEADINGS = ["What", "Limit", "When it is exceeded"];
 
 /** Settings of a broker by name, read from their reference. */
 export function settings(): ReadonlyMap<string, Setting> {
@@ -94,28 +102,34 @@ export function limitsPage(): string {
   const queues = QUEUE_ROWS.map(({ what, bound, beyond }) => [what, bound, beyond]);
   const transactions = TRANSACTION_ROWS.map(({ what, bound, beyond }) => [what, bound, beyond]);
   return `${INTRODUCTION}
-## With a setting
+## Configurable limits
 
-The [configuration reference](settings.md) has the meaning and range of each.
+The [settings reference](settings.md) gives the meaning and the allowed range of each setting.
 
-${table(["setting", "default", "beyond it"], configured)}
+${table(["Setting", "Default", "When it is exceeded"], configured)}
 
-## Fixed
+## Fixed limits
 
-${table(["what", "most", "beyond it"], [...fixed, ...others])}
+${table(HEADINGS, [...fixed, ...others])}
 
 ## One client
 
-${table(["what", "most", "beyond it"], clients)}
+${table(HEADINGS, clients)}
 
 ${CLIENT_NOTES}
 ## Queues
 
-${table(["what", "most", "beyond it"], queues)}
+\`entries\`, \`look-ahead\`, \`locks\` and \`hold\` are the names that a queue's status uses for the
+limits that it has reached. An entry is a run of consecutive jobs in the same state, or a single job
+that has its own due time or has failed. At the limit on entries, jobs that are due are still handed
+out, unless failed jobs take up a further 5 %. Close to that limit, delayed jobs share entries,
+which makes room for as many jobs again.
+
+${table(HEADINGS, queues)}
 
 ## Transactions
 
-${table(["what", "most", "beyond it"], transactions)}
+${table(HEADINGS, transactions)}
 
 ${NOTES}`;
 }

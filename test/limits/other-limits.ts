@@ -9,7 +9,7 @@ const PAGES = "packages/gateways/src/http/http-listener.test.ts";
 /** Limits without a setting that one request cannot try. Each names the test that proves it. */
 export const OTHER_LIMITS: readonly OtherLimit[] = [
   {
-    what: "partitions of a topic, of a cluster",
+    what: "partitions of a topic, and of a cluster",
     bound: [PARTITIONS_PER_TOPIC_MAX, PARTITIONS_MAX]
       .map((n) => n.toLocaleString("en-US"))
       .join(" and "),
@@ -28,23 +28,23 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
   {
     what: "TLS handshakes at one time, on each port for clients",
     bound: "256",
-    beyond: "the connection is closed as it comes",
+    beyond: "new connections are closed at once",
     proof: {
       file: "packages/gateways/src/sockets/socket-acceptor.test.ts",
       claim: "turns one more away while HANDSHAKES_MAX have not ended",
     },
   },
   {
-    what: "deadline of a call without a stream",
+    what: "deadline of a unary call",
     bound: "300,000 ms",
-    beyond: "it is cut to that",
+    beyond: "the deadline is shortened to the limit",
     proof: {
       file: "packages/gateways/src/grpc/unary.test.ts",
       claim: "gives a call the time that its client names, up to CALL_TIMEOUT_MS_MAX",
     },
   },
   {
-    what: "state of the controller, or of one coordinator of groups, that a replica far behind can get",
+    what: "snapshot of the controller or of a group coordinator that is sent to a lagging replica",
     bound: "67,108,864 bytes",
     beyond: "the replica stays behind, and the leader logs it: delete unused topics or groups",
     proof: {
@@ -53,16 +53,16 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     },
   },
   {
-    what: "credit that a consume stream heaps up",
+    what: "unspent credit of a consume stream",
     bound: "67,108,864 bytes",
-    beyond: "more is not counted",
+    beyond: "further credit is ignored",
     proof: {
       file: "packages/services/src/sessions.test.ts",
       claim: "has bounds on subscriptions and credit",
     },
   },
   {
-    what: "reads that wait for the decompression of batches in codecs that their clients do not know",
+    what: "reads waiting for decompression because their client lacks the codec",
     bound: "1,000",
     beyond: "THROTTLED",
     proof: {
@@ -80,19 +80,19 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     },
   },
   {
-    what: "members of a group that assign its partitions themselves",
+    what: "members of a Kafka group that uses the classic protocol",
     bound: "1,000",
     beyond: "GROUP_MAX_SIZE_REACHED",
     proof: { file: CLASSIC, claim: "is refused in a full group" },
   },
   {
-    what: "bytes that they send each other through the coordinator, in each direction",
+    what: "bytes that a classic group's members exchange, in each direction",
     bound: "12,582,912",
     beyond: "GROUP_MAX_SIZE_REACHED",
     proof: { file: CLASSIC, claim: "may send each other so many bytes, and no more" },
   },
   {
-    what: "protocols that one of them offers",
+    what: "protocols that a member of a classic group offers",
     bound: "16",
     beyond: "INVALID_REQUEST",
     proof: {
@@ -119,7 +119,7 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     },
   },
   {
-    what: "topics of a share consumer, characters of its member id",
+    what: "topics of a share consumer, and characters of its member id",
     bound: "1,000 and 64",
     beyond: "INVALID_REQUEST",
     proof: {
@@ -146,7 +146,7 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     },
   },
   {
-    what: "headers of a request of a page",
+    what: "headers of a request to the HTTP port",
     bound: "32,768 bytes",
     beyond: "status 431",
     proof: {
@@ -155,19 +155,19 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     },
   },
   {
-    what: "time for a request of a page to come",
+    what: "time for a request to the HTTP port to arrive",
     bound: "5,000 ms",
     beyond: "the connection is closed",
     proof: { file: PAGES, claim: "gives a request its time to come, and no more" },
   },
   accessLimit("users of a cluster", "10,000"),
-  accessLimit("rights of a user", "1,000"),
+  accessLimit("permissions of a user", "1,000"),
   accessLimit("tokens of a user", "20"),
-  accessLimit("rights and tokens of all users", "100,000"),
+  accessLimit("permissions and tokens of all users", "100,000"),
   accessLimit(
-    "log-ins by password between their two calls, on one broker",
+    "unfinished password authentications on one broker",
     "10,000",
-    "the oldest must begin again: AUTHENTICATION_FAILED",
+    "the oldest gets AUTHENTICATION_FAILED and must start again",
   ),
 ];
 

@@ -29,9 +29,9 @@ function row(what: string, bound: number | string, beyond: string, proof: Proof)
 /** The limits of queues. Each names the test that proves it. */
 export const QUEUE_ROWS: readonly OtherLimit[] = [
   row("name of a queue", "249 characters", "INVALID_GROUP_ID", NAMES),
-  row("queues of a topic, with those of share groups", 16, "INVALID_REQUEST", NAMES),
+  row("queues of a topic, including those of share groups", 16, "INVALID_REQUEST", NAMES),
   row(
-    "time of a lock, between two renewals",
+    "duration of a lock between two renewals",
     "12 hours, and at least 1 s",
     "INVALID_CONFIG",
     RANGES,
@@ -47,7 +47,7 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
   row(
     "jobs in one take",
     TAKE_JOBS_MAX,
-    "the rest comes with the next",
+    "the rest comes with the next take",
     inWork("get at most 10,000 jobs at a time"),
   ),
   row("jobs in one page of a peek", 1_000, "the rest is on the next page", {
@@ -55,39 +55,39 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
     claim: "is listed in pages of up to 1,000 jobs, each job once",
   }),
   row(
-    "`entries` of a partition: a job with a time or a history of its own, or a run of neighbours that are alike",
+    "`entries` of a partition",
     QUEUE_LIMITS.entriesMax,
-    "new records wait in the log until jobs are done or removed; what is due is still handed out, unless failed jobs take 5 % more. Near the bound, as many delayed jobs again share entries",
+    "new records wait in the log until jobs are done or removed",
     inPart("the queue says so, and loses nothing"),
   ),
   row(
-    "`look-ahead`: waiting jobs of a partition among which a queue that is ordered by key finds a free key",
+    "`look-ahead`: waiting jobs per partition that an ordered queue searches for a free key",
     QUEUE_LIMITS.lookAheadMax,
-    "later jobs wait, whatever their key and priority, also those that have fallen due or were revived",
+    "later jobs wait whatever their key and priority, even if they are due or revived",
     inPart("says when one key fills its look-ahead, and goes on after a purge"),
   ),
   row(
     "`locks` of a partition; the jobs of one take share one",
     QUEUE_LIMITS.locksMax,
-    "nothing is handed out until one ends",
+    "no jobs are handed out until a lock ends",
     inCounts("a partition has up to locksMax locks, and hands out more when one ends"),
   ),
   row(
-    "`hold`: bytes of a partition that stay only for a queue",
+    "`hold`: bytes of a partition that a queue keeps from deletion",
     "the topic's `hold.max.bytes`, 10 GiB by default",
-    "QUEUE_FULL, which names the job. SDKs before 0.3.0 get INVALID_REQUEST, and Kafka's producers POLICY_VIOLATION",
+    "QUEUE_FULL, which names the job; Kafka's producers get POLICY_VIOLATION",
     inPart("outlast retention for a job, up to the hold's bound"),
   ),
   row(
     "code and message of a failure",
     `${CODE_BYTES_MAX} and ${MESSAGE_BYTES_MAX} bytes`,
-    "they are cut",
+    "they are truncated",
     inCounts("a failure keeps 64 bytes of its code and 200 of its message"),
   ),
   row(
     "failures of a partition that keep their message",
     FAILURES_MAX,
-    `older ones keep only their code, of ${CODES_MAX} different ones a queue, with its own three`,
+    `older ones keep only their code; a queue keeps ${CODES_MAX} codes, three of them built in`,
     inCounts("older failures than FAILURES_MAX lose their message"),
   ),
   row(

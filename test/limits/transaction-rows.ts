@@ -26,13 +26,14 @@ export const TRANSACTION_ROWS: readonly OtherLimit[] = [
   {
     what: "transactional ids of one partition of `__transactions`",
     bound: "20,000",
-    beyond: "the longest idle is forgotten; if all were used within ten minutes, TRANSACTION_LIMIT",
+    beyond:
+      "the id that has been idle longest is forgotten; if all were used within ten minutes, TRANSACTION_LIMIT",
     proof: inCore("are at most 20,000, of which the longest idle makes room after ten minutes"),
   },
   {
     what: "time for which an idle id is kept",
     bound: "7 days; an hour if it is unnamed",
-    beyond: "TRANSACTION_NOT_FOUND, until its producer begins again",
+    beyond: "TRANSACTION_NOT_FOUND, until its producer initialises again",
     proof: inCore("go when idle for an hour if unnamed, else for seven days"),
   },
   {
@@ -45,7 +46,7 @@ export const TRANSACTION_ROWS: readonly OtherLimit[] = [
   {
     what: "open transactions of a partition",
     bound: "10,000",
-    beyond: "TRANSACTION_LIMIT for the first batch of another",
+    beyond: "TRANSACTION_LIMIT for the first batch of a further transaction",
     proof: IN_PARTITION,
   },
   {

@@ -9,11 +9,15 @@ export interface MetricFamily {
 
 const INTRODUCTION = `# Metrics
 
-What a broker shows at \`/metrics\` of its port for operators (default 9644 + 10 * node.id), in
-Prometheus' text format. Names end with their unit; counters end with \`_total\`; histograms have
-\`_bucket\`, \`_sum\` and \`_count\`. Labels are methods, error codes, and the groups, queues and topics
-that are furthest behind: nothing is per partition or per client. \`cluster/grafana-dashboard.json\` shows
-them. A test writes this page (\`npx vitest run test/metrics -u\`) and holds the dashboard to it.
+A broker serves these metrics in Prometheus' text format at \`/metrics\` on its HTTP port, which is
+9644 + 10 * node.id by default. [Monitoring](../../docs/operations/monitoring.md) explains which
+ones to watch, and \`cluster/grafana-dashboard.json\` is a dashboard for them.
+
+Names end with their unit. Counters end with \`_total\`, and histograms have the series \`_bucket\`,
+\`_sum\` and \`_count\`. Labels name methods, error codes, and the groups, queues and topics that are
+furthest behind. No metric has a series per partition or per client.
+
+\`npm run docs\` generates this page from a running broker.
 `;
 
 /** The families of a page in Prometheus' text format. */
@@ -39,7 +43,7 @@ export function metricsPage(families: readonly MetricFamily[]): string {
   const rows = families
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
     .map(({ name, type, help }) => `| \`${name}\` | ${type} | ${help} |`);
-  const head = ["| metric | type | what |", "| --- | --- | --- |"];
+  const head = ["| Metric | Type | Meaning |", "| --- | --- | --- |"];
   return `${INTRODUCTION}\n${[...head, ...rows].join("\n")}\n`;
 }
 
