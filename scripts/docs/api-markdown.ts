@@ -9,6 +9,14 @@ const ORIGIN =
 /** Sections that repeat the signature above them, unless a doc comment describes their parts. */
 const SIGNATURE_PART = /^#+ (?:Parameters|Type Parameters|Returns)\n/;
 const SIGNATURE_HEADING = /^#+ (?:Get Signature|Call Signature|Constructor)\n\n/;
+/** The compiler spells out `ErrorCode`: in a signature, and in a table. */
+const ERROR_CODES = /\s*(?:\n +\| "[A-Z_]+"){20,}|((?:\\\| `"[A-Z_]+"` ){20,})/g;
+const ANY_PAGE = "any.md";
+
+/** A link to a declaration or member on any page, which `finishPages` resolves by its name. */
+export function linkByName(name: string): string {
+  return `[\`${name}\`](${ANY_PAGE}#name)`;
+}
 
 /** The pages by their file names. `markdownOf` gives typedoc's text for a subject. */
 export function finishPages(markdownOf: (subject: ApiSubject) => string): Record<string, string> {
@@ -22,10 +30,13 @@ export function finishPages(markdownOf: (subject: ApiSubject) => string): Record
     };
   });
   const pages = bodies.map(({ subject, file, body, anchors }) => {
-    const linked = body.replaceAll(LINK, (_link, label: string, target?: string) => {
-      const page = bodies.find((other) => other.file === (target ?? file));
-      const anchor = page?.anchors.get(label.replaceAll(/[`()]/g, ""));
-      return anchor === undefined ? label : `[${label}](${target ?? ""}#${anchor})`;
+    const linked = body.replaceAll(LINK, (_link, label: string, target: string = file) => {
+      const name = label.replaceAll(/[`()]/g, "");
+      const page = bodies.find(
+        (other) => (target === ANY_PAGE || other.file === target) && other.anchors.has(name),
+      );
+      if (page === undefined) return label;
+      return `[${label}](${page.file === file ? "" : page.file}#${page.anchors.get(name)})`;
     });
     const contents = [...anchors]
       .filter(([name]) => !name.includes("."))
@@ -70,6 +81,9 @@ function shorten(markdown: string): string {
   const sections = markdown
     .replaceAll(/<a id="[^"]*"><\/a> ?/g, "")
     .replaceAll(/(?<=Uint8Array)<ArrayBufferLike>|\\<`ArrayBufferLike`\\>/g, "")
+    .replaceAll(ERROR_CODES, (_codes, cell?: string) =>
+      cell === undefined ? " ErrorCode" : `${linkByName("ErrorCode")} `,
+    )
     .split(/^(?=#+ )/m)
     .slice(1)
     .map((section) => section.trimEnd());

@@ -12,7 +12,7 @@ import {
   type TypeDocOptions,
 } from "typedoc";
 import { load, type PluginOptions } from "typedoc-plugin-markdown";
-import { finishPages } from "./api-markdown.ts";
+import { finishPages, linkByName } from "./api-markdown.ts";
 import { API_SUBJECTS } from "./api-subjects.ts";
 
 const ENTRY_POINTS = ["client/src/index.ts", "client/src/level/index.ts", "testing/src/index.ts"];
@@ -80,6 +80,7 @@ export async function apiPages(root: string): Promise<Record<string, string>> {
     );
     const project = await app.convert();
     if (project === undefined) throw new Error("typedoc could not read the SDK");
+    linkComments(project);
     await app.generateOutputs(project);
     return finishPages(({ name }) => readFileSync(join(out, `${name}.md`), "utf8"));
   } finally {
@@ -111,5 +112,15 @@ function sortBySubject(project: ProjectReflection, packages: string): void {
       subject.module.addChild(child);
     }
     project.removeChild(entry);
+  }
+}
+
+/** Typedoc resolves `{@link Name}` only in a file that imports the name, so we resolve all. */
+function linkComments(project: ProjectReflection): void {
+  for (const { comment } of Object.values(project.reflections)) {
+    if (comment === undefined) continue;
+    comment.summary = comment.summary.map((part) =>
+      part.kind === "inline-tag" ? { kind: "text", text: linkByName(part.text.trim()) } : part,
+    );
   }
 }
