@@ -48,7 +48,7 @@ it("users of a cluster: 10,000", () => {
   );
 });
 
-it("rights of a user: 1,000", () => {
+it("permissions of a user: 1,000", () => {
   expectEdge(1_000, (count) => outcome([], granting(count)));
 });
 
@@ -59,13 +59,13 @@ it("tokens of a user: 20", () => {
   );
 });
 
-it("rights and tokens of all users: 100,000", () => {
+it("permissions and tokens of all users: 100,000", () => {
   const grants = many(1_000, grant);
   const users = many(100, (name) => ({ ...newUser(name, 1), grants }));
   expectEdge(100_000, (count) => outcome(users, granting(count - 100_000)));
 });
 
-it("log-ins by password between their two calls, on one broker: 10,000", async () => {
+it("unfinished password authentications on one broker: 10,000", async () => {
   const { sessions } = fakeAccessControl(FakeCluster.formed());
   const [oldest = "", next = ""] = many(
     10_001,
