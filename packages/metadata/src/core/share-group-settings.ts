@@ -31,7 +31,7 @@ export const SHARE_GROUP_RULES = {
     type: "text",
     default: "read_uncommitted",
     choices: ["read_committed", "read_uncommitted"],
-    meaning: "Both give the same records, because there are no transactions.",
+    meaning: "Has no effect: with either value, only committed records are delivered.",
   },
   "share.record.lock.duration.ms": {
     kind: "number",
