@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { CodedError, connect, type Producer, type Stratalog } from "@stratalog/client";
+import { CodedError, connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
@@ -17,7 +17,7 @@ let client: Stratalog;
 
 beforeAll(async () => {
   cluster = await ProcessCluster.start({ brokers: 1 });
-  client = connect({ brokers: cluster.addresses, requestTimeoutMs: 2_000 });
+  client = connect({ brokers: cluster.addresses });
 });
 
 afterAll(async () => {
@@ -47,63 +47,46 @@ async function growthDuring(durationMs: number): Promise<number> {
   return most;
 }
 
-/** Sends about 4,000 records of 1 KiB a second until `stop` aborts; returns their number. */
-async function sendSteadily(producer: Producer, topic: string, stop: AbortSignal): Promise<number> {
-  let count = 0;
-  const startMs = performance.now();
-  while (!stop.aborted) {
-    const due = Math.floor((performance.now() - startMs) * 4);
-    for (; count < due; count++) await producer.enqueue({ topic, value: VALUE });
-    await delay(5);
-  }
-  await producer.flush();
-  return count;
-}
-
 describe("the memory of a client", () => {
-  it.each(["loop", "run"])(
-    "stays small with a consumer ten times slower: %s",
-    async (how) => {
-      const topic = `slow-${how}`;
-      await client.admin().createTopic({ name: topic, partitions: 4 });
-      await using producer = client.producer();
-      await using consumer = client.consumer({
-        group: topic,
-        topics: [topic],
-        fromBeginning: true,
-        bufferBytes: MIB,
-      });
-      const stop = new AbortController();
-      let handled = 0;
-      const handle = async (): Promise<void> => {
-        handled++;
-        // 400 a second.
-        if (handled % 10 === 0) await delay(25);
-      };
-      const reading =
-        how === "run"
-          ? consumer.run({ handler: handle, concurrency: 1 })
-          : (async () => {
-              for await (const _ of consumer) await handle();
-            })();
-      const sending = sendSteadily(producer, topic, stop.signal);
-      await delay(1_000);
-      const growthBytes = await growthDuring(RUN_MS);
-      stop.abort();
-      const sent = await sending;
-      const lag = sent - handled;
-      await consumer.close();
-      await reading;
-      process.stdout.write(
-        `${how}: sent ${sent}, handled ${handled}, grew by ${(growthBytes / MIB).toFixed(1)} MiB\n`,
-      );
-      expect(sent).toBeGreaterThan(handled * 5);
-      // The rest is in the log: many times what the consumer may hold.
-      expect(lag * VALUE.length).toBeGreaterThan(12 * MIB);
-      expect(growthBytes).toBeLessThan(8 * MIB);
-    },
-    30_000,
-  );
+  it.each(["loop", "run"])("stays small with a consumer ten times slower: %s", async (how) => {
+    const topic = `slow-${how}`;
+    await client.admin().createTopic({ name: topic, partitions: 4 });
+    await using producer = client.producer();
+    await using consumer = client.consumer({
+      group: topic,
+      topics: [topic],
+      fromBeginning: true,
+      bufferBytes: MIB,
+    });
+    let allowed = 0;
+    let handled = 0;
+    const handle = async (): Promise<void> => {
+      while (handled >= allowed) await delay(5);
+      handled++;
+    };
+    // Memory is measured between rounds. What a producer buffers while the broker is slow, up to
+    // its own limit, would otherwise count as the consumer's.
+    const round = async (): Promise<number> => {
+      for (let sent = 0; sent < 1_000; sent++) await producer.enqueue({ topic, value: VALUE });
+      await producer.flush();
+      allowed += 100;
+      await expect.poll(() => handled).toBe(allowed);
+      return usedBytes();
+    };
+    const reading =
+      how === "run"
+        ? consumer.run({ handler: handle, concurrency: 1 })
+        : (async () => {
+            for await (const _ of consumer) await handle();
+          })();
+    const used: number[] = [];
+    while (used.length < 24) used.push(await round());
+    allowed = Infinity;
+    await consumer.close();
+    await reading;
+    // After the first four rounds the consumer falls behind by another 18 MB, which stay in the log.
+    expect(Math.max(...used.slice(4)) - used[3]!).toBeLessThan(8 * MIB);
+  });
 
   it("keeps nothing of batches that were refused", async () => {
     await client.admin().createTopic({ name: "refused" });
@@ -119,11 +102,13 @@ describe("the memory of a client", () => {
     await producer.close();
   });
 
-  it("stays small when every broker is gone, and closing takes no longer for it", async () => {
+  it("stays small when every broker is gone, and closes without one", async () => {
     const topic = "gone";
     await client.admin().createTopic({ name: topic, partitions: 4 });
     const maxBufferBytes = 4 * MIB;
-    const producer = client.producer({ maxBufferBytes, maxBlockMs: 300 });
+    // Longer than the test may take, so that a close that waited for the records would fail it.
+    const deliveryTimeoutMs = 3_600_000;
+    const producer = client.producer({ maxBufferBytes, maxBlockMs: 300, deliveryTimeoutMs });
     const consumer = client.consumer({ group: topic, topics: [topic], fromBeginning: true });
     await producer.send({ topic, value: VALUE });
     let handled = 0;
@@ -143,18 +128,16 @@ describe("the memory of a client", () => {
       }
     })();
     const growthBytes = await growthDuring(RUN_MS);
-    process.stdout.write(`no broker: grew by ${(growthBytes / MIB).toFixed(1)} MiB\n`);
     stop.abort();
     await sending;
     expect(refused).toBeGreaterThan(2);
     expect(producer.bufferedBytes).toBeLessThanOrEqual(maxBufferBytes + MIB);
     expect(growthBytes).toBeLessThan(3 * maxBufferBytes);
-    const startMs = performance.now();
-    await Promise.allSettled([
+    const [, closing] = await Promise.allSettled([
       consumer.close({ timeoutMs: 500 }),
       producer.close({ timeoutMs: 500 }),
       running,
     ]);
-    expect(performance.now() - startMs).toBeLessThan(4_500);
+    expect(closing.status).toBe("rejected");
   });
 });
