@@ -180,10 +180,8 @@ describe("a broker whose cluster has not formed", () => {
   });
 
   it("stops immediately and rejects `ready`", async () => {
-    const broker = await start(seeds);
-    const startMs = performance.now();
+    const broker = await start(seeds, "shutdown.timeout.ms=600000");
     await broker.stop();
-    expect(performance.now() - startMs).toBeLessThan(3_000);
     await expect(broker.ready).rejects.toMatchObject({ code: "CLOSED" });
   });
 });

@@ -10,6 +10,8 @@ export class FakeOrders {
   readonly cluster: FakeCluster;
   readonly group: FakeGroup;
   readonly log: Stratalog;
+  /** A client whose requests outlast any test, so that waiting for one of them fails the test. */
+  readonly patientLog: Stratalog;
 
   constructor(cluster: FakeCluster) {
     this.cluster = cluster;
@@ -17,6 +19,7 @@ export class FakeOrders {
     this.group = new FakeGroup(cluster);
     const brokers = cluster.addresses;
     this.log = connect({ brokers, requestTimeoutMs: 5_000, logger: silentLogger });
+    this.patientLog = connect({ brokers, requestTimeoutMs: 300_000, logger: silentLogger });
   }
 
   static async start(): Promise<FakeOrders> {
@@ -24,7 +27,9 @@ export class FakeOrders {
   }
 
   async stop(): Promise<void> {
-    await this.log.close({ timeoutMs: 500 }).catch(() => {});
+    await Promise.allSettled(
+      [this.log, this.patientLog].map((log) => log.close({ timeoutMs: 500 })),
+    );
     await this.cluster.stop();
   }
 
@@ -47,8 +52,8 @@ export class FakeOrders {
     await producer.close();
   }
 
-  member(options: object = {}): Consumer {
-    return this.log.consumer({
+  member(options: object = {}, log: Stratalog = this.log): Consumer {
+    return log.consumer({
       group: "billing",
       topics: ["orders"],
       fromBeginning: true,

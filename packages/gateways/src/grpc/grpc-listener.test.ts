@@ -190,15 +190,14 @@ describe("GrpcListener", () => {
     await settled(() => api.coordinator.received.length === 1);
     await settled(() => replica.describe().fetchWaiterCount === 1);
     await settled(() => api.services.produce.budget.usedBytes > 0);
-    const startMs = Date.now();
-    const stopped = api.listener.stop(4_000);
+    // The grace period outlasts the test: the stop must end as soon as the calls have.
+    const stopped = api.listener.stop(600_000);
     await expect(poll).rejects.toMatchObject({ code: "BROKER_NOT_AVAILABLE" });
     expect(results).toEqual([]);
     raft.commit();
     for (const end of await Promise.all(ends)) expect(end.message).toContain("stopping");
     expect(results).toMatchObject([{ correlation: 1, baseOffset: 0, error: null }]);
     await stopped;
-    expect(Date.now() - startMs).toBeLessThan(3_000);
     expect(api.coordinator.closedCount).toBe(1);
     await api[Symbol.asyncDispose]();
     const { closed } = dial(api.port);

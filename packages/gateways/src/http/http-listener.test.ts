@@ -118,7 +118,6 @@ describe("HttpListener", () => {
       socket.write(begun);
       await new Promise((resolve) => socket.once("close", resolve));
       expect(performance.now() - startMs).toBeGreaterThan(350);
-      expect(performance.now() - startMs).toBeLessThan(4_000);
     }
     expect((await fetch(url)).status).toBe(200);
   });

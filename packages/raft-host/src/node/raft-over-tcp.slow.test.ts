@@ -43,6 +43,8 @@ async function startMember(self: BrokerId): Promise<Member & { readonly port: nu
     storage,
     codec: plainFrameCodec,
     peers: link,
+    // Longer than the test, so that only the closed connection can cause an election.
+    electionMs: 600_000,
   });
   hub.attach(host);
   const { port } = await hub.start();
@@ -78,13 +80,9 @@ describe("RaftHost over TcpPeerLink", () => {
     await until(() => members.every(({ group }) => group.commitIndex === 51));
     expect(third.listener.frames.at(-1)).toMatchObject({ baseOffset: 147, payload });
 
-    const stops: number[] = [];
-    second.hub.listen({ onPeerDown: () => stops.push(performance.now()) });
     await first.host.stop();
     await first.hub.stop();
     await until(() => second.group.isLeaderReady || third.group.isLeaderReady);
-    // The election timeout begins at 1,500 ms; evidence needs a fraction of that.
-    expect(performance.now() - (stops[0] ?? 0)).toBeLessThan(1200);
     for (const { host, hub } of [second, third]) {
       await host.stop();
       await hub.stop();

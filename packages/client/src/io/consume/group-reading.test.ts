@@ -114,17 +114,15 @@ describe("a member of a group", () => {
 
   test("ends a commit when its signal aborts, also behind one that waits for the coordinator", async () => {
     await orders.fillEvenly(40);
-    const consumer = orders.member({ commitIntervalMs: 10 });
+    const consumer = orders.member({ commitIntervalMs: 10 }, orders.patientLog);
     await take(consumer, 5);
     orders.group.isGone = true;
     orders.group.breakStreams();
     consumer.pass();
     // Its periodic commit is in flight.
     await delay(50);
-    const startMs = performance.now();
     const commit = consumer.commit(undefined, { signal: AbortSignal.timeout(100) });
     await expect(commit).rejects.toMatchObject({ code: "ABORTED" });
-    expect(performance.now() - startMs).toBeLessThan(1_000);
     await consumer.close({ timeoutMs: 100 });
   });
 

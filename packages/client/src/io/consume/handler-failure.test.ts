@@ -227,11 +227,9 @@ describe("a handler that fails", () => {
     });
     await until(() => lastAttempt === 1);
     await delay(10);
-    const startMs = performance.now();
     end.abort();
     await expect(running).rejects.toMatchObject({ code: "ABORTED" });
     expect(lastAttempt).toBe(2);
-    expect(performance.now() - startMs).toBeLessThan(2_000);
   });
 
   test("ends the run when its copy cannot be stored: nothing is lost, and nothing is skipped", async () => {

@@ -1,3 +1,4 @@
+import { setTimeout as delay } from "node:timers/promises";
 // The producer against brokers that speak real gRPC on loopback and misbehave on request.
 import { randomBytes } from "node:crypto";
 import { compressionTypeOf, decodeBatch } from "@stratalog/record-batch";
@@ -374,9 +375,9 @@ describe("a producer", () => {
     await cluster.stop();
     const lost = producer.send({ topic: "orders", partition: 0, value: "y" });
     lost.catch(() => {});
-    const startMs = performance.now();
-    await producer.close({ timeoutMs: 300 });
-    expect(performance.now() - startMs).toBeLessThan(2_000);
+    // Timers fire in order, however busy the machine is: this one comes before the default timeout.
+    const late = delay(9_000, "late", { ref: false });
+    expect(await Promise.race([producer.close({ timeoutMs: 300 }), late])).toBeUndefined();
     await expect(lost).rejects.toMatchObject({ code: "CLOSED" });
     expect(() => producer.enqueue({ topic: "orders", value: "z" })).toThrow("closed");
   });
