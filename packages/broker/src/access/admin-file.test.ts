@@ -46,5 +46,5 @@ it.each([
 
 it("must exist, and is not quoted when it holds a password", async () => {
   await expect(read(undefined)).rejects.toThrow("cannot read access.admin.file");
-  await expect(read("secret")).rejects.toThrow(/prints it: not JSON$/);
+  await expect(read("secret")).rejects.toThrow(/prints: not JSON$/);
 });

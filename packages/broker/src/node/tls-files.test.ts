@@ -35,13 +35,13 @@ it("say once that a file is missing or wrong, and once that it is back", async (
   expect(said).toEqual([]);
   await rename(certFile, `${certFile}.old`);
   time.advance(60_000);
-  expect(said.splice(0)).toEqual(["TLS files are not usable; the old ones stay"]);
+  expect(said.splice(0)).toEqual(["TLS files are not usable; the old ones stay in use"]);
   await rename(`${certFile}.old`, certFile);
   time.advance(60_000);
   expect(said.splice(0)).toEqual(["TLS files are usable again, and unchanged"]);
   await writeFile(certFile, "no certificate");
   time.advance(60_000);
-  expect(said.splice(0)).toEqual(["TLS files are not usable; the old ones stay"]);
+  expect(said.splice(0)).toEqual(["TLS files are not usable; the old ones stay in use"]);
   expect(files.current.cert).toBe("");
   stop();
 });
