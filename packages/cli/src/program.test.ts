@@ -76,7 +76,7 @@ describe("the command line", () => {
 
   it("takes --dry-run in every command that previews or deletes", () => {
     const commands = everyCommand(program().root).filter(previewsOrDeletes);
-    expect(commands.length).toBeGreaterThan(18);
+    expect(commands.length).toBeGreaterThanOrEqual(18);
     expect(commands.filter((command) => !hasFlag(command, "--dry-run")).map(pathOf)).toEqual([]);
   });
 

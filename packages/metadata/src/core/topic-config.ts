@@ -84,8 +84,7 @@ export const TOPIC_CONFIG = {
     max: INTEGER_MAX,
     accepted: { min: 14, max: INTEGER_MAX },
     meaning:
-      "The size at which a partition starts a new segment file. Values below 16384 are " +
-      "treated as 16384.",
+      "The size at which a partition starts a new segment. Values below 16384 count as 16384.",
   },
   "segment.ms": {
     kind: "number",
@@ -96,7 +95,7 @@ export const TOPIC_CONFIG = {
     accepted: { min: 1, max: Number.MAX_SAFE_INTEGER },
     meaning:
       "The age at which a partition starts a new segment file, in milliseconds. Values " +
-      "below 1000 are treated as 1000.",
+      "below 1000 count as 1000.",
   },
   "max.message.bytes": {
     kind: "number",
@@ -105,9 +104,7 @@ export const TOPIC_CONFIG = {
     min: 1_024,
     max: 16 * MIB,
     accepted: { min: 0, max: INTEGER_MAX },
-    meaning:
-      "The maximum size of a record batch after compression. Values above 16777216 are " +
-      "treated as 16777216.",
+    meaning: "The maximum size of a batch after compression. Values above 16 MiB count as 16 MiB.",
   },
   "compression.type": {
     kind: "choice",
@@ -125,8 +122,7 @@ export const TOPIC_CONFIG = {
     choices: ["delete", "compact"],
     meaning:
       "delete removes old segments by age or size, if a retention is set. compact keeps the " +
-      "last record of each key and ignores retention. compact,delete does both, and an " +
-      "empty value does neither.",
+      "last record of each key and ignores retention. compact,delete does both; empty does neither.",
   },
   "min.compaction.lag.ms": {
     kind: "number",
@@ -214,8 +210,7 @@ export const TOPIC_CONFIG = {
     isUnlisted: true,
     meaning:
       "Maintains a key index, for reads by key and optimistic concurrency. The topic then " +
-      "refuses transactions, additional partitions, and records that are not in their key's " +
-      "murmur2 partition.",
+      "refuses transactions, more partitions, and records outside their key's murmur2 partition.",
   },
   "message.id.window.ms": {
     kind: "number",
