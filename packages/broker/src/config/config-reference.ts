@@ -11,7 +11,10 @@ function defaultText(defaultValue: unknown, isRequired: boolean): string {
   return Array.isArray(defaultValue) ? "empty" : JSON.stringify(defaultValue);
 }
 
-/** The page docs/reference/settings.md. */
+/**
+ * The page docs/reference/settings.md.
+ * @public Only scripts/docs calls it, and knip does not search that folder.
+ */
 export function configurationPage(): string {
   const essentials = PRODUCTION_SETTINGS.map(
     ([names, why]) => `| ${names.map((name) => `\`${name}\``).join(", ")} | ${why} |`,
