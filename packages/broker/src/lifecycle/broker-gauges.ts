@@ -18,11 +18,7 @@ export function addBrokerGauges(
     metrics.addGauge({ name, help, read });
   const counter = (name: string, help: string, read: () => number): void =>
     metrics.addCounter({ name, help, read });
-  gauge(
-    "raft_groups",
-    "Raft groups that have a replica on this broker.",
-    () => raftHost.stats().groupCount,
-  );
+  gauge("raft_groups", "Raft groups on this broker.", () => raftHost.stats().groupCount);
   gauge("raft_leaders", "Raft groups that this broker leads.", () => raftHost.stats().leaderCount);
   counter("raft_leader_changes", "Leader changes of the Raft groups on this broker.", () => {
     return leaders.changeCount;
@@ -45,38 +41,26 @@ export function addBrokerGauges(
   );
   counter("wal_syncs", "Number of fsyncs of the write-ahead log.", () => logs.stats().walSyncs);
   counter("wal_bytes", "Bytes written to the write-ahead log.", () => logs.stats().walBytes);
-  counter(
-    "wal_bypassed_bytes",
-    "Bytes of records written directly to their segments, bypassing the write-ahead log.",
-    () => {
-      return logs.stats().walBypassedBytes;
-    },
-  );
+  counter("wal_bypassed_bytes", "Bytes of records that bypassed the write-ahead log.", () => {
+    return logs.stats().walBypassedBytes;
+  });
   counter("wal_sync_seconds", "Time spent in fsyncs of the write-ahead log.", () => {
     return logs.stats().sumSyncMs / 1_000;
   });
   gauge("wal_sync_last_seconds", "Duration of the last fsync of the write-ahead log.", () => {
     return logs.stats().lastSyncMs / 1_000;
   });
-  gauge(
-    "wal_sync_max_seconds",
-    "Longest fsync of the write-ahead log since the broker started.",
-    () => {
-      return logs.stats().maxSyncMs / 1_000;
-    },
-  );
+  gauge("wal_sync_max_seconds", "Longest fsync of the write-ahead log so far.", () => {
+    return logs.stats().maxSyncMs / 1_000;
+  });
   gauge(
     "tail_cache_bytes",
     "Bytes of recent records cached in memory.",
     () => logs.stats().tailCacheBytes,
   );
-  gauge(
-    "pinned_bytes",
-    "Bytes of records in memory that have not been written to a segment yet.",
-    () => {
-      return logs.stats().pinnedBytes;
-    },
-  );
+  gauge("pinned_bytes", "Bytes of records in memory and not yet in a segment.", () => {
+    return logs.stats().pinnedBytes;
+  });
   gauge("damaged_replicas", "Replicas that stay closed because their files are damaged.", () => {
     return replicas.damaged.size;
   });
