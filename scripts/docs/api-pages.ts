@@ -98,7 +98,9 @@ function sortBySubject(project: ProjectReflection, packages: string): void {
     return { module, declarations };
   });
   for (const entry of entryModules) {
-    for (const child of [...(entry.children ?? [])]) {
+    // The loop moves children out of this list, so it works on a copy.
+    const children = entry.children?.slice() ?? [];
+    for (const child of children) {
       const file = relative(packages, project.getSymbolIdFromReflection(child)?.fileName ?? "");
       const place = `${file.replaceAll("\\", "/")}#${child.name}`;
       const subject = modules.find(({ declarations }) => declarations.test(place));

@@ -85,7 +85,10 @@ async function containerOf(cluster: ComposeCluster, service: string): Promise<st
 
 /** The commands of the guide's section on containers: without TLS, and with it. */
 async function toldCommands(): Promise<readonly (readonly string[])[]> {
-  const guide = await readFile(join(repositoryRoot, "docs/getting-started/installation.md"), "utf8");
+  const guide = await readFile(
+    join(repositoryRoot, "docs/getting-started/installation.md"),
+    "utf8",
+  );
   const [, chapter = ""] = guide.split("## In containers");
   return blocksOf(chapter).map(({ code }) => code.trim().split("\n"));
 }

@@ -100,7 +100,9 @@ it("a redrive ends before an open transaction, and before aborted letters", asyn
   const open = await openIn(topic, "later");
   const listed = await strata(`dlq list ${topic} --json`);
   expect(JSON.parse(listed.stdout)).toEqual([{ topic, records: "1", waiting: "1" }]);
-  expect(listed.stderr).toContain("later dead letters are not included: readers of mail.dlq/0 wait");
+  expect(listed.stderr).toContain(
+    "later dead letters are not included: readers of mail.dlq/0 wait",
+  );
   expect(await printed(`dlq show ${topic} --json`)).toMatch(/^.*no letter.*\n$/);
   expect(JSON.parse(await printed(`dlq redrive ${topic} --json`))).toMatchObject({ skipped: 1 });
   expect(await open.commit()).toBe("OK");

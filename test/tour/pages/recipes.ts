@@ -4,7 +4,7 @@ import type { ManualReader } from "../../kit/strata/manual-reader.ts";
 
 const PAGES = pages()
   .map(({ path }) => path)
-  .filter((path) => /^docs\/recipes\//.test(path));
+  .filter((path) => path.startsWith("docs/recipes/"));
 
 /** The recipes. */
 export function describeRecipes(reader: ManualReader): void {

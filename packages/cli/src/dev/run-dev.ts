@@ -29,12 +29,11 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
   const text = (): string => `Waiting for the brokers to start; their logs are ${logs}`;
   const running = await findRunning(directory).finally(noteWait(output, { text }, machineTimers));
   if (running !== undefined) {
-    output.note(consoleLine(running.plan));
-    output.note(
-      `A cluster is running in ${directory.path} (process ${running.run.supervisorPid}).`,
-    );
-    output.note(planTable(running.plan, (id) => running.run.brokers.find((b) => b.id === id)?.pid));
-    printAddresses(output, directory, running.plan);
+    const { plan, run } = running;
+    output.note(consoleLine(plan));
+    output.note(`A cluster is running in ${directory.path} (process ${run.supervisorPid}).`);
+    output.note(planTable(plan, (id) => run.brokers.find((broker) => broker.id === id)?.pid));
+    printAddresses(output, directory, plan);
     // With `--exit` the exit code is the verdict of the tour, which did not run.
     return options.exit === true ? EXIT.error : EXIT.ok;
   }
@@ -57,9 +56,8 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
     onUnexpectedEnd: (id, end) => {
       // Until the cluster is up, `DevCluster.start` reports the failure by rejecting.
       if (!isUp) return;
-      output.note(
-        `broker ${id} stopped unexpectedly${describeEnd(end)}; its log: ${directory.logPath(id)}`,
-      );
+      const path = directory.logPath(id);
+      output.note(`broker ${id} stopped unexpectedly${describeEnd(end)}; its log: ${path}`);
       const command = brokerCommandLine(directory, id, settings);
       output.note(`To start it again, in another terminal, in this directory:\n${command}`);
     },

@@ -41,7 +41,9 @@ describe("a member without partitions waits", () => {
     const text = "member a (shop) exited without closing; its partitions will be reassigned in 8 s";
     expect(whyIdle(groupOf(self, gone), "me")).toEqual({ isWait: true, text });
     const older = { ...gone, expiresInMs: 0 };
-    expect(whyIdle(groupOf(self, older), "me").text).toMatch(/reassigned when its session times out$/);
+    expect(whyIdle(groupOf(self, older), "me").text).toMatch(
+      /reassigned when its session times out$/,
+    );
   });
 
   it("for a member that still has to give partitions up", () => {

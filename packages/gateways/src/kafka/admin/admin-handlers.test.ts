@@ -128,7 +128,7 @@ describe("settings", () => {
         configSource: 1,
         configType: 5,
         synonyms: [{ name: "retention.ms", value: "5", source: 1 }],
-        documentation: expect.stringContaining("Milliseconds"),
+        documentation: expect.stringContaining("How long records are kept"),
       },
       {
         name: "segment.bytes",
