@@ -33,8 +33,12 @@ const PROGRAMS = {
   },
 };
 
-/** By need: the script that installs its programs from conda-forge, npm or PyPI. */
+/** By need: the script that installs its programs from a package registry. */
 const INSTALLERS = {
+  "kafka-clients": {
+    script: "install-kafka-clients.mjs",
+    advice: "run `node scripts/install-kafka-clients.mjs` to see why it fails",
+  },
   s3: { script: "install-seaweedfs.mjs", advice: "install micromamba, or SeaweedFS as `weed`" },
   kubernetes: { script: "install-kubernetes.mjs", advice: "install micromamba" },
   karapace: { script: "install-schema-clients.mjs", advice: "install python3-venv" },
@@ -67,13 +71,13 @@ export async function installFor(needs, say) {
   }
   const reasons = new Map();
   for (const need of needs) {
-    const reason = await whyUnmet(need);
+    const reason = await whyUnmet(need, say);
     if (reason !== undefined) reasons.set(need, reason);
   }
   return reasons;
 }
 
-async function whyUnmet(need) {
+async function whyUnmet(need, say) {
   const missing = missingFor(need);
   if (missing.length > 0) return `install ${missing.join(" ")}`;
   // Karapace is in no package registry.
@@ -82,6 +86,7 @@ async function whyUnmet(need) {
   }
   const { script, advice } = INSTALLERS[need] ?? {};
   if (script === undefined) return undefined;
+  say(`Preparing ${need}, which takes minutes the first time ...`);
   const options = { capture: true, timeoutMs: INSTALL_MS_MAX };
   const { code, output } = await runProgram([join(root, "scripts", script)], options);
   return code === 0 ? undefined : `${advice} (${output.trim().split("\n")[0]})`;

@@ -44,11 +44,11 @@ export async function builtJavaClients(
   return folders;
 }
 
-/** The program of test/kafka/clients/rust, which takes three minutes to build the first time. */
+/** The program of test/kafka/clients/rust, unoptimized so that librdkafka compiles sooner. */
 export async function builtRustClient(): Promise<string> {
   const directory = join(INSTALLED, "rust");
   const manifest = join(CLIENTS, "rust/Cargo.toml");
   const target = ["--manifest-path", manifest, "--target-dir", directory];
-  await run("cargo", ["build", "--quiet", "--release", "--locked", ...target]);
-  return join(directory, "release/kafka-client");
+  await run("cargo", ["build", "--quiet", "--locked", ...target]);
+  return join(directory, "debug/kafka-client");
 }
