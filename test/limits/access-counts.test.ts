@@ -71,6 +71,6 @@ it("unfinished password authentications on one broker: 10,000", async () => {
     10_001,
     () => sessions.begin("SCRAM-SHA-256", "n,,n=adm,r=nonce", ANONYMOUS).exchangeId,
   );
-  await expect(sessions.finish(oldest, "")).rejects.toThrow("begin again");
+  await expect(sessions.finish(oldest, "")).rejects.toThrow("start again");
   await expect(sessions.finish(next, "")).rejects.toThrow("password is wrong");
 });

@@ -64,7 +64,7 @@ describe.for(OLD)("a cluster of release $version", ({ old }) => {
       .toEqual([false, false, true]);
     await expect(admin.changeUpgrade("finish")).rejects.toThrow("add --without 3 if it is lost");
     await expect(admin.changeUpgrade("finish", { without: [2, 3] })).rejects.toThrow(
-      "broker 2 runs;",
+      "broker 2 is running;",
     );
     const operator = new Operator(cluster, admin);
     await operator.run("cluster upgrade finish --without 3");
