@@ -12,14 +12,13 @@ import { promisify } from "node:util";
 import { expect, it } from "vitest";
 import { readSourceTree } from "../kit/repository/source-tree.ts";
 import { pages } from "../kit/repository/told-commands.ts";
+import { TUTORIAL } from "./tutorial-steps.ts";
 import { repositoryRoot } from "../kit/skips.ts";
 
 const MANUAL =
   /^(?:docs\/(?:getting-started|guides|operations|recipes)\/|packages\/(?:client|testing)\/README)/;
 /** test/upgrade/released-types.test.ts compiles this example, with a user's compiler options. */
 const UPGRADE_ADVICE = "& { value?: Serde<V> }";
-/** Its programs import each other. own-project.test.ts compiles and runs them. */
-const TUTORIAL = "docs/getting-started/tutorial.md";
 const GIVEN = join(repositoryRoot, "test/docs/given");
 const IMPORTS = /^(?:\s*(?:\/\/.*\n|import\s[^;]*;))*/;
 
@@ -31,6 +30,7 @@ interface Example {
   readonly code: string;
 }
 
+// The tutorial's programs import each other, so own-project.test.ts compiles and runs them.
 const examples: readonly Example[] = pages()
   .filter(({ path }) => MANUAL.test(path) && path !== TUTORIAL)
   .flatMap(({ path: page, text }) =>

@@ -5,11 +5,10 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ManualReader } from "../kit/strata/manual-reader.ts";
 import { RunningProgram } from "../kit/strata/strata-process.ts";
-import { describeCommandLineGuide } from "./pages/command-line.ts";
 import { describeFeatureGuides } from "./pages/features.ts";
 import { describeFirstSteps } from "./pages/first-steps.ts";
 import { describeOperations } from "./pages/operations.ts";
-import { describeRecipes } from "./pages/recipes.ts";
+import { describeRunnablePages } from "./pages/runnable-pages.ts";
 import { describeSdkGuides } from "./pages/sdk.ts";
 import { describeTroubleshooting } from "./pages/troubleshooting.ts";
 
@@ -21,8 +20,8 @@ describeFirstSteps(reader);
 describeTroubleshooting(reader);
 describeFeatureGuides(reader);
 describeSdkGuides(reader);
-describeCommandLineGuide(reader);
-describeRecipes(reader);
+describeRunnablePages(reader, "docs/guides/command-line");
+describeRunnablePages(reader, "docs/recipes/");
 describeOperations(reader);
 
 describe("npm start", () => {

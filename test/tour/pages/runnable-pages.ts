@@ -2,13 +2,13 @@ import { describe, it } from "vitest";
 import { codeOf, commandsOf, pages } from "../../kit/repository/told-commands.ts";
 import type { ManualReader } from "../../kit/strata/manual-reader.ts";
 
-const PAGES = pages()
-  .map(({ path }) => path)
-  .filter((path) => /^docs\/guides\/command-line\.md$/.test(path));
-
-/** The guide to the command line. */
-export function describeCommandLineGuide(reader: ManualReader): void {
-  describe.each(PAGES)("%s", (page) => {
+/** The pages that start with `prefix`. Their programs and commands need no preparation. */
+export function describeRunnablePages(reader: ManualReader, prefix: string): void {
+  const paths = pages()
+    .map(({ path }) => path)
+    .filter((path) => path.startsWith(prefix))
+    .filter((path) => codeOf(path, "js").length + commandsOf(path).length > 0);
+  describe.each(paths)("%s", (page) => {
     it("shows programs and commands that work", async () => {
       for (const program of codeOf(page, "js")) await reader.runProgram(program);
       for (const command of commandsOf(page)) await reader.runCommand(command, reader.folder);
