@@ -46,7 +46,7 @@ broker's memory does not grow with it. Only the disk limits how many records can
 batch without reading its records, unless the topic is compacted or restricts timestamps, or the
 batch's header lacks the largest timestamp. A queue reads the records after they are stored.
 
-**The size of a batch after decompression.** Whoever reads the batch limits this. The SDK stops at
+**The size of a batch after decompression.** Each reader has its own limit. The SDK stops at
 64 MiB with MESSAGE_TOO_LARGE, and \`Fetch\` at 16 MiB. A topic that is compacted or restricts
 timestamps refuses more than 64 MiB. In that case, and for a batch with too many records, Kafka's
 clients get RECORD_LIST_TOO_LARGE, because the Java client would resend the batch after

@@ -164,7 +164,7 @@ export class RecordComparison {
   }
 }
 
-/** Hashes a key to 53 bits, so that tracking it takes the same memory whatever its size. */
+/** Hashes a key to 53 bits, so that a long key takes no more memory to track than a short one. */
 function hashOf(key: Uint8Array): number {
   return crc32c(key, 0, key.length) * 2 ** 21 + (murmur2(key) & (2 ** 21 - 1));
 }

@@ -63,7 +63,7 @@ export interface TakeRequest {
   /** The most jobs to return. 0: the default of 1. At most 10,000. */
   readonly maxJobs: number;
   /**
-   * Soft limit on the bytes of records: one job is returned whatever its size. 0: the default of
+   * Soft limit on the bytes of records: the first job may exceed it. 0: the default of
    * 1,048,576. At most 8,388,608.
    */
   readonly maxBytes: number;

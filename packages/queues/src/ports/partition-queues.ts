@@ -66,7 +66,7 @@ export interface TakeRequest {
    */
   readonly worker: string;
   readonly maxJobs: number;
-  /** The most bytes of records to return. The first job is returned whatever its size. */
+  /** The most bytes of records to return. The first job is returned even if it is larger. */
   readonly maxBytes: number;
   /** Default: the queue's. */
   readonly lockMs?: number | undefined;

@@ -269,7 +269,7 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
 
   /**
    * Waits until all records are stored and all transactions have ended, and closes the producer.
-   * Whatever remains after `timeoutMs` (default 10,000) fails. Rejects with the first failure of a
+   * Work left after `timeoutMs` (default 10,000) fails. Rejects with the first failure of a
    * record whose result was not awaited.
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
