@@ -18,7 +18,7 @@ export {
   decodeSurveys,
   encodeSurveys,
   localDirectory,
-  patientStore,
+  readOnlyStore,
   recoverCluster,
   type RecoveredLog,
   type RecoveryReport,

@@ -1,3 +1,4 @@
+import { setMaxListeners } from "node:events";
 import { CodedError, holdsToken, machineTimers } from "@stratalog/base";
 import { CommanderError } from "commander";
 import type { CliContext } from "./commands/cli-context.ts";
@@ -20,6 +21,8 @@ export async function main(args: readonly string[]): Promise<number> {
   const interrupt = new AbortController();
   const output = new ProcessOutput(() => interrupt.abort());
   const force = new AbortController();
+  // All parallel work of a command listens to these, and Node warns of a leak above ten listeners.
+  setMaxListeners(0, interrupt.signal, force.signal);
   // The first signal asks the command to finish; the second forces it to end.
   const onSignal = (): void => (interrupt.signal.aborted ? force : interrupt).abort();
   for (const signal of SIGNALS) process.on(signal, onSignal);

@@ -9,7 +9,7 @@ export {
 } from "./recover/recover-cluster.ts";
 export { endRecovery } from "./recover/recovery-note.ts";
 export type { RecoveredLog, RecoveryReport } from "./recover/recovery-report.ts";
-export { patientStore } from "./restore/patient-store.ts";
+export { readOnlyStore } from "./restore/read-only-store.ts";
 export { restoreCluster } from "./restore/restore-cluster.ts";
 export type { ArchivedRange, RestoreReport } from "./restore/restore-report.ts";
 export type { ArchiveProgress, ArchiveSource } from "./restore/survey-archive.ts";

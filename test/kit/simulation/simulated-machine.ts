@@ -16,7 +16,7 @@ import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { makeRun, type RunMaker } from "@stratalog/key-index";
 import { sieveOn } from "@stratalog/log-store";
 import type { MemoryFileSystem } from "@stratalog/log-store/testing";
-import type { ObjectStore } from "@stratalog/object-store";
+import { type ObjectStore, RetryingObjectStore } from "@stratalog/object-store";
 import { batchTasks } from "@stratalog/record-batch";
 import type { Services } from "@stratalog/services";
 import { type SimKernel, type SimNetwork, SimNode, SimPeerLink } from "@stratalog/simulator";
@@ -200,7 +200,8 @@ export class SimulatedMachine {
       }),
       openSieve: (fileSystem, keyBytes) => sieveOn(fileSystem, { keyBytes, seed: 0 }),
       openBatchRecoder: () => ({ ...batchTasks, stop: () => Promise.resolve() }),
-      openObjectStore: () => present(this.store, "the machine's object store"),
+      openObjectStore: () =>
+        new RetryingObjectStore(present(this.store, "the machine's object store"), node),
       readTextFile: (path) => present(this.textFiles.get(path), path),
       openTokenIssuer: () => ({ verify: () => Promise.resolve(undefined) }),
       measureProcess: ({ registry }) => {

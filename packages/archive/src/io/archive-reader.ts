@@ -2,12 +2,16 @@ import { CodedError, retry } from "@stratalog/base";
 import type { BatchRange, BatchRead } from "@stratalog/log-store";
 import type { ArchiveState } from "../core/archive-state.ts";
 import type { ArchivePlace } from "../core/object-name.ts";
+import { isDamage } from "../core/sealed-json.ts";
 import type { Bucket } from "./bucket.ts";
 import { Catalog } from "./catalog.ts";
 import { StoredPartition } from "./stored-partition.ts";
 
 const DELETED: BatchRead = { kind: "below-log-start" };
-/** A read fails only after the last of these attempts. */
+/**
+ * A missing or damaged object is looked up again, because the cached listing may be stale. Failed
+ * requests are not repeated here: the store has already retried them.
+ */
 const RETRIES = { maxAttempts: 3, backoff: { firstMs: 100, factor: 4 } };
 /** How long a failed download's error is kept for the session that requested it. */
 const FAILURE_KEPT_MS = 10_000;
@@ -95,7 +99,9 @@ export class ArchiveReader {
       ...RETRIES,
       timers: this.#bucket.options.timers,
       onFailure: () => this.#catalog.forget(),
-      errorAtLimit: (error) => this.#fail(offset, error),
+      shouldRetry: isDamage,
+    }).catch((error: unknown) => {
+      throw this.#fail(offset, error);
     });
     if (this.#lastFailure?.offset === offset) this.#lastFailure = undefined;
     return result;

@@ -1,7 +1,7 @@
 // The thread of `openThreadedStore`.
 import { parentPort, workerData } from "node:worker_threads";
 import { machineRandom, machineTime, present } from "@stratalog/base";
-import { type ObjectStore, type StoreAddress, StoreFailure } from "@stratalog/object-store";
+import { RetryingObjectStore, type StoreAddress, StoreFailure } from "@stratalog/object-store";
 import { DirectoryObjectStore, S3ObjectStore } from "@stratalog/object-store/adapters";
 import type { Numbered } from "./task-thread.ts";
 import type { StoreAnswer, StoreCall, StoreTask } from "./threaded-object-store.ts";
@@ -9,10 +9,12 @@ import type { StoreAnswer, StoreCall, StoreTask } from "./threaded-object-store.
 const port = present(parentPort, "this module is the start of a thread");
 // The cast is safe: `ThreadedObjectStore` passes the address.
 const address = workerData as StoreAddress;
-const store: ObjectStore =
+const ports = { ...machineTime, random: machineRandom };
+const adapter =
   address.kind === "s3"
-    ? new S3ObjectStore(address, { ...machineTime, variables: process.env })
-    : new DirectoryObjectStore(address, { ...machineTime, random: machineRandom });
+    ? new S3ObjectStore(address, { ...ports, variables: process.env })
+    : new DirectoryObjectStore(address, ports);
+const store = new RetryingObjectStore(adapter, ports);
 const running = new Map<number, AbortController>();
 
 async function perform(call: StoreCall, signal: AbortSignal): Promise<StoreAnswer> {

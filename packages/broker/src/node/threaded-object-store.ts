@@ -1,3 +1,4 @@
+import { setMaxListeners } from "node:events";
 import { CodedError, type Logger, machineTimers, present } from "@stratalog/base";
 import {
   type ByteRange,
@@ -59,7 +60,7 @@ export function openThreadedStore(address: StoreAddress, logger: Logger): Object
   return new ThreadedObjectStore(address, logger);
 }
 
-/** A directory or an S3 store, whose adapter runs in a thread from the first call on. */
+/** A directory or an S3 store, whose adapter and retries run in a thread from the first call on. */
 class ThreadedObjectStore implements ObjectStore {
   readonly url: string;
   readonly #thread: TaskThread<StoreTask, StoreAnswer>;
@@ -114,6 +115,8 @@ class ThreadedObjectStore implements ObjectStore {
     const callId = ++this.#lastCallId;
     // If the thread ends first, the call itself reports that.
     const abort = (): void => void this.#thread.run({ callId, call: "abort" }).catch(() => {});
+    // Parallel calls often share a signal, and Node warns of a leak above ten listeners.
+    if (signal !== undefined) setMaxListeners(0, signal);
     signal?.addEventListener("abort", abort);
     let answer: StoreAnswer;
     try {

@@ -1,11 +1,11 @@
-import { CodedError, formatBytes, machineTimers, silentLogger } from "@stratalog/base";
+import { CodedError, formatBytes, silentLogger } from "@stratalog/base";
 import {
   type ArchiveProgress,
   type ArchiveSource,
   type BrokerConfig,
   loadBrokerConfig,
   nodeEnvironment,
-  patientStore,
+  readOnlyStore,
   readConfigFile,
 } from "@stratalog/broker";
 import type { CliContext } from "../commands/cli-context.ts";
@@ -58,7 +58,7 @@ export async function useStore<T>(
   const store = nodeEnvironment(config, { logger: silentLogger }).openObjectStore(config.archive);
   const onProgress = (progress: ArchiveProgress): void => output.progress(progressText(progress));
   try {
-    return await action({ store: patientStore(store, machineTimers, signal), onProgress }, config);
+    return await action({ store: readOnlyStore(store, signal), onProgress }, config);
   } finally {
     await store.close();
   }

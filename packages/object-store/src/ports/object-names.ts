@@ -12,6 +12,15 @@ export function isObjectName(name: string): boolean {
   return name.split("/").every(isNameSegment);
 }
 
+/**
+ * For a foreign name such as `events/day=1/part`, returns a later name with only foreign names in
+ * between: `events/day=~`. It stays within printable ASCII, which all stores sort alike.
+ */
+export function endOfForeignNames(name: string): string | undefined {
+  const [stem] = /^[\w./-]*(?![\w./-])[ -~]/.exec(name) ?? [];
+  return stem !== undefined && `${stem}~` > name ? `${stem}~` : undefined;
+}
+
 /** Refuses a name that an adapter would change, or that would leave the store's prefix. */
 export function checkObjectName(name: string): void {
   if (isObjectName(name)) return;

@@ -1,6 +1,6 @@
 /**
- * Named objects that are written whole. Each call is one attempt with a deadline; it rejects with a
- * `StoreFailure`, or with the signal's reason. A `put` or `delete` that rejects may still take
+ * Named objects that are written whole. A call takes a limited time; it rejects with a
+ * `StoreFailure`, or with the signal's reason. A failed attempt to `put` or `delete` may still take
  * effect, also later.
  */
 export interface ObjectStore {

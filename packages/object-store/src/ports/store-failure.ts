@@ -3,11 +3,15 @@ export type StoreTrouble =
   | "unreachable"
   | "slow"
   | "overloaded"
+  /** The store or the network spoiled a valid request, as with status 500. */
+  | "faulty"
   | "refused"
   | "no-bucket"
   | "wrong-region"
   | "full"
   | "other";
+
+const TRANSIENT: readonly StoreTrouble[] = ["unreachable", "slow", "overloaded", "faulty"];
 
 /** A failed call of an object store. The message says what to check, and holds no secret. */
 export class StoreFailure extends Error {
@@ -17,5 +21,10 @@ export class StoreFailure extends Error {
   constructor(trouble: StoreTrouble, message: string) {
     super(message);
     this.trouble = trouble;
+  }
+
+  /** Whether the same call may succeed without an operator's help. */
+  get isTransient(): boolean {
+    return TRANSIENT.includes(this.trouble);
   }
 }

@@ -16,9 +16,17 @@ const REGION: Diagnosis = ["wrong-region", "check the region and the endpoint"];
 const FULL: Diagnosis = ["full", "make room in the store or raise the bucket's quota"];
 const OVERLOADED: Diagnosis = ["overloaded", "check the store's load and its limits of requests"];
 const GATEWAY: Diagnosis = ["unreachable", "check the store behind that proxy"];
+const TIMEOUT: Diagnosis = ["slow", "check the network to the store"];
+const INTERNAL: Diagnosis = ["faulty", "check the store's own log"];
+const CONFLICT: Diagnosis = ["faulty", "check for other programs that change the bucket"];
+const CORRUPTED: Diagnosis = [
+  "faulty",
+  "bytes changed in transit, so check the network and its proxies",
+];
 
 const BY_CODE: ReadonlyMap<string | undefined, Diagnosis> = new Map([
   ["NoSuchBucket", ["no-bucket", "create the bucket, or check its name"]],
+  ["AccessDenied", RIGHTS],
   ["InvalidAccessKeyId", KEYS],
   ["SignatureDoesNotMatch", KEYS],
   ["ExpiredToken", TOKEN],
@@ -30,8 +38,16 @@ const BY_CODE: ReadonlyMap<string | undefined, Diagnosis> = new Map([
   ["InvalidRegion", REGION],
   ["QuotaExceeded", FULL],
   ["XMinioAdminBucketQuotaExceeded", FULL],
-  ["RequestTimeout", ["slow", "check the network to the store"]],
-  ["BadDigest", ["other", "bytes changed in transit, so check the network and its proxies"]],
+  ["RequestTimeout", TIMEOUT],
+  ["BadDigest", CORRUPTED],
+  ["IncompleteBody", CORRUPTED],
+  ["OperationAborted", CONFLICT],
+  ["SlowDown", OVERLOADED],
+  ["ServiceUnavailable", OVERLOADED],
+  ["RequestLimitExceeded", OVERLOADED],
+  ["Throttling", OVERLOADED],
+  ["ThrottlingException", OVERLOADED],
+  ["KMS.ThrottlingException", OVERLOADED],
   [
     "InvalidObjectState",
     ["other", "restore frozen objects, and remove the bucket's lifecycle rule"],
@@ -39,17 +55,21 @@ const BY_CODE: ReadonlyMap<string | undefined, Diagnosis> = new Map([
 ]);
 
 const BY_STATUS: ReadonlyMap<number, Diagnosis> = new Map([
+  // S3 reports an error in the body if it has already sent the status.
+  [200, INTERNAL],
   [401, KEYS],
   [403, RIGHTS],
   [404, ["no-bucket", "check the bucket's name, the endpoint and the path style"]],
+  [408, TIMEOUT],
   [429, OVERLOADED],
+  [500, INTERNAL],
   [502, GATEWAY],
   [503, OVERLOADED],
   [504, GATEWAY],
   [507, FULL],
 ]);
 
-/** The failure that an unwanted status stands for. */
+/** The failure that an error response stands for. */
 export function failureOfAnswer(address: S3Address, answer: WholeResponse): StoreFailure {
   const { status, headers, body } = answer;
   const code = errorWord(body, "Code");
@@ -65,17 +85,27 @@ export function failureOfAnswer(address: S3Address, answer: WholeResponse): Stor
 /** The failure of a request that got no whole answer. */
 export function failureOfConnection(address: S3Address, error: unknown): StoreFailure {
   const code = systemCode(error) ?? "no reason";
-  let advice = "check the endpoint, the network, and that the store runs";
-  if (/CERT|SIGNATURE|ISSUER/.test(code)) advice = "check its certificate and the CA file";
-  else if (/^(?:EPROTO$|ERR_SSL|HPE_)/.test(code)) advice = "check the endpoint's scheme and port";
+  const [trouble, advice] = diagnosisOfConnection(code);
   const message = `The connection to ${placeOf(address)} failed (${code}): ${advice}.`;
-  return new StoreFailure("unreachable", message);
+  return new StoreFailure(trouble, message);
+}
+
+function diagnosisOfConnection(code: string): Diagnosis {
+  if (/CERT|SIGNATURE|ISSUER/.test(code))
+    return ["refused", "check its certificate and the CA file"];
+  if (/^(?:EPROTO$|ERR_SSL|HPE_)/.test(code))
+    return ["unreachable", "check the endpoint's scheme and port"];
+  return ["unreachable", "check the endpoint, the network, and that the store runs"];
 }
 
 /** The failure of an answer whose status is good and whose content is not. */
-export function failureOfProtocol(address: S3Address, what: string): StoreFailure {
+export function failureOfProtocol(
+  address: S3Address,
+  what: string,
+  trouble: StoreTrouble = "other",
+): StoreFailure {
   const advice = "check that the endpoint is an S3 store with ordinary buckets";
-  return new StoreFailure("other", `${placeOf(address)} ${what}: ${advice}.`);
+  return new StoreFailure(trouble, `${placeOf(address)} ${what}: ${advice}.`);
 }
 
 function placeOf({ url, endpoint }: S3Address): string {

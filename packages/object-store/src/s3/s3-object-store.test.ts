@@ -81,7 +81,14 @@ it.each([
   [404, "", "no-bucket", "the endpoint"],
   [503, "SlowDown", "overloaded", "503 SlowDown"],
   [507, "", "full", "make room"],
-  [500, "InternalError", "other", "the store's own log"],
+  [500, "InternalError", "faulty", "the store's own log"],
+  [501, "NotImplemented", "other", "the store's own log"],
+  [400, "RequestTimeout", "slow", "the network"],
+  [400, "BadDigest", "faulty", "in transit"],
+  [400, "ThrottlingException", "overloaded", "limits of requests"],
+  [200, "InternalError", "faulty", "200 InternalError"],
+  [200, "SlowDown", "overloaded", "200 SlowDown"],
+  [200, "AccessDenied", "refused", "200 AccessDenied"],
 ])("%i %s is the trouble %s after one request, and shows no key", async (...row) => {
   const [status, code, trouble, advice] = row;
   const { store, requests } = await storeThat((response, { headers }) => {
@@ -142,8 +149,16 @@ it("does not believe a web server that answers 200 to everything", async () => {
   await expect(store.list("")).rejects.toThrow("sent no listing");
 });
 
+it.each(["", listing(["p/a"]).slice(0, -5)])(
+  "the cut listing %j is worth a retry",
+  async (body) => {
+    const { store } = await storeThat((response) => response.end(body));
+    await expect(store.list("")).rejects.toMatchObject({ isTransient: true });
+  },
+);
+
 it("fills a listing from short pages, and leaves out names of other programs", async () => {
-  const pages = [listing(["p/", "p/a", "p/a b"], "x&amp;y"), listing([], "z"), listing(["p/b"])];
+  const pages = [listing(["p/", "p/A b", "p/a"], "x&amp;y"), listing([], "z"), listing(["p/b"])];
   const { store, requests } = await storeThat((response) => response.end(pages.shift()));
   expect((await store.list("")).map(({ name }) => name)).toEqual(["a", "b"]);
   expect(requests[1]?.url).toContain("continuation-token=x%26y");

@@ -1,10 +1,11 @@
 import { CallDeadline, type DeadlineOptions, USUAL_OBJECT_BYTES } from "../io/call-deadline.ts";
 import { objectSizeBytes } from "../io/join-parts.ts";
-import { checkObjectName, isObjectName } from "../ports/object-names.ts";
+import { checkObjectName, endOfForeignNames, isObjectName } from "../ports/object-names.ts";
 import {
   type ByteRange,
   type ListedObject,
   type ListingOptions,
+  LISTING_MAX,
   listingLimit,
   type ObjectStore,
 } from "../ports/object-store.ts";
@@ -13,7 +14,7 @@ import type { WholeResponse } from "./http-exchange.ts";
 import { S3Client, type S3Request } from "./s3-client.ts";
 import { failureOfAnswer, failureOfProtocol } from "./s3-failures.ts";
 import { keysFrom } from "./s3-keys.ts";
-import { errorWord, type ListingPage, parseListing } from "./s3-xml.ts";
+import { errorWord, type ListingPage, parseListing, rootElement } from "./s3-xml.ts";
 
 /** The ports of an {@link S3ObjectStore}. */
 export interface S3StoreOptions extends DeadlineOptions {
@@ -39,7 +40,7 @@ export class S3ObjectStore implements ObjectStore {
   async put(name: string, parts: readonly Uint8Array[], signal?: AbortSignal): Promise<void> {
     const request = { method: "PUT", key: this.#keyOf(name), body: parts } as const;
     const answer = await this.#send(request, objectSizeBytes(parts), signal);
-    if (answer.status !== 200) throw failureOfAnswer(this.#address, answer);
+    if (!isSuccess(answer)) throw failureOfAnswer(this.#address, answer);
     // A web server that answers 200 to everything has stored nothing.
     if (answer.headers.etag !== undefined) return;
     throw failureOfProtocol(this.#address, "confirmed an upload without an ETag");
@@ -57,8 +58,10 @@ export class S3ObjectStore implements ObjectStore {
     const answer = await this.#send(request, range?.length ?? USUAL_OBJECT_BYTES, signal);
     const { status, body } = answer;
     if (isNoSuchKey(answer)) return undefined;
+    // An object may have any content, and only its ETag tells it from an error.
+    const isWhole = status === 200 && (answer.headers.etag !== undefined || isSuccess(answer));
     // A store may ignore the range and send everything.
-    if (status === 200) return range ? body.slice(range.start, range.start + range.length) : body;
+    if (isWhole) return range ? body.slice(range.start, range.start + range.length) : body;
     if (range && status === 416) return new Uint8Array(0);
     if (!range || status !== 206) throw failureOfAnswer(this.#address, answer);
     if (!hasRange(answer, range)) throw failureOfProtocol(this.#address, "sent another range");
@@ -75,7 +78,7 @@ export class S3ObjectStore implements ObjectStore {
 
   async delete(name: string, signal?: AbortSignal): Promise<void> {
     const answer = await this.#send({ method: "DELETE", key: this.#keyOf(name) }, 0, signal);
-    if (answer.status === 204 || answer.status === 200 || isNoSuchKey(answer)) return;
+    if (answer.status === 204 || isSuccess(answer) || isNoSuchKey(answer)) return;
     throw failureOfAnswer(this.#address, answer);
   }
 
@@ -94,9 +97,11 @@ export class S3ObjectStore implements ObjectStore {
     const listed: ListedObject[] = [];
     const after = options?.after ?? "";
     let query = listingQuery(root, prefix, after);
+    let pageSize = limit;
     while (listed.length < limit) {
-      const page = await this.#page({ ...query, "max-keys": `${limit - listed.length}` }, signal);
+      const page = await this.#page({ ...query, "max-keys": `${pageSize}` }, signal);
       for (const { name: key, sizeBytes } of page.objects) {
+        if (listed.length === limit) return listed;
         const name = key.slice(root.length);
         if (!key.startsWith(root) || !isObjectName(name)) continue;
         if (name > prefix && !name.startsWith(prefix)) return listed;
@@ -111,18 +116,26 @@ export class S3ObjectStore implements ObjectStore {
       if (page.continuationToken === undefined) {
         throw failureOfProtocol(this.#address, "truncated a listing without a way to continue it");
       }
-      query = { ...query, "continuation-token": page.continuationToken };
+      // The bucket may have millions of other programs' objects, so pass them in large steps.
+      const skipTo = endOfForeignNames(page.objects.at(-1)?.name.slice(root.length) ?? "");
+      query =
+        skipTo?.startsWith(prefix) === true
+          ? listingQuery(root, prefix, skipTo)
+          : { ...query, "continuation-token": page.continuationToken };
+      pageSize = LISTING_MAX;
     }
-    return listed.slice(0, limit);
+    return listed;
   }
 
   async #page(query: Record<string, string>, signal: AbortSignal): Promise<ListingPage> {
     const request = { method: "GET", key: "", query: { "list-type": "2", ...query } } as const;
     const answer = await this.#client.send(request, signal);
-    if (answer.status !== 200) throw failureOfAnswer(this.#address, answer);
+    if (!isSuccess(answer)) throw failureOfAnswer(this.#address, answer);
     const page = parseListing(answer.body);
-    if (page === undefined) throw failureOfProtocol(this.#address, "sent no listing");
-    return page;
+    if (page !== undefined) return page;
+    throw answer.body.length === 0 || rootElement(answer.body) === "ListBucketResult"
+      ? failureOfProtocol(this.#address, "sent an incomplete listing", "faulty")
+      : failureOfProtocol(this.#address, "sent no listing");
   }
 
   #send(request: S3Request, sizeBytes: number, signal?: AbortSignal): Promise<WholeResponse> {
@@ -140,6 +153,10 @@ function listingQuery(root: string, prefix: string, after: string): Record<strin
   if (after === "" || !after.startsWith(prefix)) return { prefix: root + prefix };
   const folder = prefix.slice(0, prefix.lastIndexOf("/") + 1);
   return { prefix: root + folder, "start-after": root + after };
+}
+
+function isSuccess({ status, body }: WholeResponse): boolean {
+  return status === 200 && rootElement(body) !== "Error";
 }
 
 /** Any other 404 is about the bucket, or comes from a server that is no store. */

@@ -33,6 +33,12 @@ export function parseListing(body: Uint8Array): ListingPage | undefined {
   };
 }
 
+/** The name of a document's outermost element, or undefined if the body does not begin with one. */
+export function rootElement(body: Uint8Array): string | undefined {
+  const start = Buffer.from(body.subarray(0, 1024)).toString();
+  return /^\s*(?:<\?xml[^>]*>\s*)?<(\w+)/.exec(start)?.[1];
+}
+
 /**
  * A word of an error's body, such as its `Code`. The rest must never be shown: it may repeat the
  * request with its key id and session token.

@@ -10,6 +10,8 @@ import type { ArchiveFault, ArchiveVerification, VerifyArchiveOptions } from "./
 import { explainedRefusal } from "./describe-archive.ts";
 
 const PARTITIONS_AT_ONCE = 4;
+/** Extra time for a step, in which the leader can retry a request that the store does not answer. */
+const STORE_RETRY_MS = 90_000;
 
 /** Lets the leaders check a topic's objects step by step, up to where the archive ends now. */
 export async function verifyArchive(
@@ -58,7 +60,7 @@ async function askStep(
   try {
     const step = await retryUntil<VerifyArchiveResponse>(cluster, retries, async () => {
       const leader = await cluster.leader(topic, partition, { leftMs, signal });
-      const limits = { timeoutMs: Math.max(1, leftMs()), signal };
+      const limits = { timeoutMs: Math.max(0, leftMs()) + STORE_RETRY_MS, signal };
       try {
         const value = await leader.call("AdminService", "verifyArchive", request, limits);
         return { ok: true, value };
