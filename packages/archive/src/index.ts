@@ -16,3 +16,6 @@ export { type Backup, backupsFolder, keptSinceMs } from "./core/backup-name.ts";
 export { type BackupSource, BackupWriter } from "./io/backup-writer.ts";
 export { isDamage } from "./core/sealed-json.ts";
 export { listBackups, readBackup, readNewestIntact, topFolders } from "./io/stored-backups.ts";
+export { type ArchiveGap, currentGaps, skipGap, withGaps } from "./core/archive-gaps.ts";
+export { findDamagedObjects, findMissingObjects, type LostObject } from "./io/lost-objects.ts";
+export { readTwice } from "./io/read-twice.ts";

@@ -52,6 +52,8 @@ export const archiveStateShape = shape.exact({
   /** Below this offset, compaction may have removed a record before it was uploaded. */
   completeOffset: count,
   base: shape.optional(baseShape),
+  /** Offsets that a restore has given up. They are sorted and do not touch. Feature level 4. */
+  gaps: shape.optional(shape.list(shape.exact({ fromOffset: count, endOffset: count }))),
 });
 
 const commandShape = shape.tagged({

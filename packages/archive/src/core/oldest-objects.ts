@@ -1,4 +1,5 @@
-import type { ArchiveTip } from "./archive-state.ts";
+import { skipGap } from "./archive-gaps.ts";
+import { type ArchiveState, type ArchiveTip, clusterPrefixAt } from "./archive-state.ts";
 import type { SegmentSpan } from "./backlog.ts";
 import type { StoredObject } from "./object-name.ts";
 
@@ -33,9 +34,10 @@ export class OldestObjects {
   }
 
   /** Whether to list again: the summary has room left, and the archive now extends beyond it. */
-  needsNewListing(endOffset: number): boolean {
+  needsNewListing(state: ArchiveState): boolean {
+    const { endOffset } = clusterPrefixAt(state, skipGap(state, state.startOffset));
     const last = this.#objects.at(-1)?.endOffset ?? this.startOffset;
-    return this.#objects.length < SINGLE_OBJECTS && last < endOffset;
+    return this.#objects.length < SINGLE_OBJECTS && skipGap(state, last) < endOffset;
   }
 
   /**

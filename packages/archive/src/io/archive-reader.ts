@@ -1,5 +1,6 @@
 import { CodedError, retry } from "@stratalog/base";
 import type { BatchRange, BatchRead } from "@stratalog/log-store";
+import { skipGap } from "../core/archive-gaps.ts";
 import type { ArchiveState } from "../core/archive-state.ts";
 import type { ArchivePlace } from "../core/object-name.ts";
 import { isDamage } from "../core/sealed-json.ts";
@@ -120,7 +121,10 @@ export class ArchiveReader {
 
   #fromMemory({ fromOffset, maxBytes }: BatchRange): BatchRead | undefined {
     this.usedAtMs = this.#nowMs;
-    if (fromOffset < this.#host.state().startOffset) return DELETED;
+    const state = this.#host.state();
+    if (fromOffset < state.startOffset) return DELETED;
+    const nextOffset = skipGap(state, fromOffset);
+    if (nextOffset > fromOffset) return { kind: "batches", batches: [], bytes: 0, nextOffset };
     const source = this.#catalog.blockAt(fromOffset);
     const read = source && this.#bucket.cache.read(source, fromOffset, maxBytes);
     if (this.#recentEnds.has(fromOffset)) this.#readAhead(fromOffset);
@@ -145,17 +149,18 @@ export class ArchiveReader {
   /** Starts the downloads that are possible without waiting. The next read continues from there. */
   #readAhead(fromOffset: number): void {
     const { cache, limits } = this.#bucket;
-    const { endOffset } = this.#host.state();
+    const state = this.#host.state();
+    const { endOffset } = state;
     let offset = fromOffset;
     for (let count = 0; count <= limits.aheadBlocks && offset < endOffset; count++) {
       const source = this.#catalog.blockAt(offset);
       if (source === undefined) break;
       if (count > 0 && !cache.loadAhead(source)) return;
-      offset = source.endOffset;
+      offset = skipGap(state, source.endOffset);
     }
     // Also fetch the head of the following object, so that its download need not wait for it.
     const current = this.#catalog.blockAt(offset) && this.#catalog.objectAt(offset);
-    const next = current?.endOffset ?? offset;
+    const next = skipGap(state, current?.endOffset ?? offset);
     if (next >= endOffset) return;
     this.#catalog.locate(next).catch(() => {
       // The reader gets this error itself when it reaches that offset.

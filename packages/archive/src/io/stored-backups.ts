@@ -8,6 +8,7 @@ import {
   seriesPrefix,
 } from "../core/backup-name.ts";
 import { damagedObject, isDamage, unsealJson } from "../core/sealed-json.ts";
+import { readTwice } from "./read-twice.ts";
 
 /** Sorts after every name that a cluster writes into its folder. */
 const LAST_NAME = "zzzz";
@@ -27,10 +28,12 @@ export async function listBackups(
   return backups;
 }
 
-export async function readBackup<T>(store: ObjectStore, name: string, of: Shape<T>): Promise<T> {
-  const bytes = await store.get(name);
-  if (bytes === undefined) throw damagedObject(name, "it is missing");
-  return unsealJson(name, bytes, of);
+export function readBackup<T>(store: ObjectStore, name: string, of: Shape<T>): Promise<T> {
+  return readTwice(async () => {
+    const bytes = await store.get(name);
+    if (bytes === undefined) throw damagedObject(name, "it is missing");
+    return unsealJson(name, bytes, of);
+  });
 }
 
 /** Reads the newest backup that is intact, if any, and names the newer ones that are damaged. */

@@ -1,6 +1,7 @@
 // Reads what a store has of a partition. Nothing here needs a broker.
 import { CodedError } from "@stratalog/base";
 import { type ByteRange, listAll, type ObjectStore } from "@stratalog/object-store";
+import { currentGaps, skipGap, withGaps } from "../core/archive-gaps.ts";
 import {
   type ArchiveState,
   archiveStateShape,
@@ -50,30 +51,38 @@ export class StoredPartition {
 
   /**
    * Yields consecutive objects from the state's start, or from the end of its base, until one is
-   * missing or `endOffset` is reached. An object may overlap the previous one.
+   * missing or `endOffset` is reached. An object may overlap the previous one. The state's gaps
+   * are skipped.
    */
   async *chain(state: ArchiveState, endOffset = Infinity): AsyncGenerator<StoredObject> {
-    let offset = obsoleteEndOf(state);
+    let offset = skipGap(state, obsoleteEndOf(state));
     for (const prefix of clusterPrefixesOf(state, endOffset)) {
       if (offset < prefix.fromOffset) return;
       const folder = partitionFolder(prefix.clusterId, this.place);
-      for await (const object of this.#chainIn(folder, offset, prefix.endOffset)) {
-        offset = object.endOffset;
+      for await (const object of this.#chainIn(state, folder, offset, prefix.endOffset)) {
+        offset = skipGap(state, object.endOffset);
         yield object;
       }
     }
   }
 
   /** The objects of the state's base, which come before those of `chain`. */
-  async *base({ base, startOffset }: ArchiveState): AsyncGenerator<StoredObject> {
+  async *base(state: ArchiveState): AsyncGenerator<StoredObject> {
+    const { base, startOffset } = state;
     if (base === undefined || base.endOffset <= startOffset) return;
     const folder = baseFolder(this.place, base);
-    let offset = startOffset;
-    for await (const object of this.#chainIn(folder, offset, base.endOffset)) {
-      offset = object.endOffset;
+    let offset = skipGap(state, startOffset);
+    for await (const object of this.#chainIn(state, folder, offset, base.endOffset)) {
+      offset = skipGap(state, object.endOffset);
       yield object;
     }
     if (offset < base.endOffset) throw missingOffset(folder, offset);
+  }
+
+  /** The objects from the state's start to its end. */
+  async *baseAndChain(state: ArchiveState): AsyncGenerator<StoredObject> {
+    yield* this.base(state);
+    yield* this.chain(state, state.endOffset);
   }
 
   /** Lists up to `limit` objects of a folder that end above `offset`. */
@@ -127,13 +136,18 @@ export class StoredPartition {
    * Skips redundant objects. A deposed leader's uploads have other boundaries, and may have gaps
    * between them.
    */
-  async *#chainIn(folder: string, from: number, end: number): AsyncGenerator<StoredObject> {
+  async *#chainIn(
+    state: ArchiveState,
+    folder: string,
+    from: number,
+    end: number,
+  ): AsyncGenerator<StoredObject> {
     let offset = from;
     if (offset >= end) return;
     for await (const object of this.objects(folder, from)) {
       if (object.endOffset > end) return;
       if (object.firstOffset > offset || object.endOffset <= offset) continue;
-      offset = object.endOffset;
+      offset = skipGap(state, object.endOffset);
       yield object;
     }
   }
@@ -157,13 +171,15 @@ export function restoredState(
   restorePoint: ArchiveState,
   last: StoredObject | undefined,
 ): ArchiveState {
-  const endOffset = last?.endOffset ?? obsoleteEndOf(restorePoint);
+  const endOffset = skipGap(restorePoint, last?.endOffset ?? obsoleteEndOf(restorePoint));
   const totals = last && {
     totalBytes: last.bytesBefore + last.sizeBytes,
     maxTimestampMs: last.maxTimestampMs,
   };
-  // Everything after a missing object is abandoned, including its cluster prefixes.
+  // Everything after a missing object is abandoned, including its cluster prefixes and gaps.
   const homes = restorePoint.homes.filter(({ fromOffset }) => fromOffset <= endOffset);
   const completeOffset = Math.min(restorePoint.completeOffset, endOffset);
-  return { ...restorePoint, ...totals, homes, endOffset, completeOffset };
+  const restored = { ...restorePoint, ...totals, homes, endOffset, completeOffset };
+  const { gaps: _, ...withoutGaps } = restored;
+  return withGaps(withoutGaps, currentGaps(restored));
 }

@@ -1,3 +1,4 @@
+import { skipGap } from "../core/archive-gaps.ts";
 import { type ArchiveState, obsoleteEndOf, clusterPrefixAt } from "../core/archive-state.ts";
 import {
   baseFolder,
@@ -97,13 +98,13 @@ export class Sweeper {
 
   #needsNewListing(state: ArchiveState): boolean {
     if (obsoleteEndOf(state) > state.startOffset || this.oldest === undefined) return false;
-    return this.oldest.needsNewListing(clusterPrefixAt(state, state.startOffset).endOffset);
+    return this.oldest.needsNewListing(state);
   }
 
   async #listOldest(state: ArchiveState): Promise<void> {
     const { bucket, stored } = this.#context;
     const floor = obsoleteEndOf(state);
-    const { clusterId, endOffset } = clusterPrefixAt(state, floor);
+    const { clusterId, endOffset } = clusterPrefixAt(state, skipGap(state, floor));
     const folder = partitionFolder(clusterId, stored.place);
     const listed = floor < endOffset ? await stored.page(folder, floor, LISTED_OBJECTS) : [];
     const committed = listed.filter((object) => object.endOffset <= endOffset);

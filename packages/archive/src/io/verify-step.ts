@@ -1,8 +1,10 @@
-import { type Clock, CodedError } from "@stratalog/base";
+import type { Clock } from "@stratalog/base";
 import type { ObjectFault, VerifiedStep, VerifyRequest } from "@stratalog/partition";
+import { skipGap } from "../core/archive-gaps.ts";
 import { type ArchiveState, clusterPrefixAt } from "../core/archive-state.ts";
 import { baseFolder, restorePointsPrefix } from "../core/restore-points.ts";
 import { fixedHex, partitionFolder, type StoredObject } from "../core/object-name.ts";
+import { damageOf } from "./read-twice.ts";
 import type { StoredPartition } from "./stored-partition.ts";
 
 const LISTED_OBJECTS = 1_000;
@@ -42,7 +44,7 @@ export async function verifyStep(
   const hasMore = objects.length === LISTED_OBJECTS;
   const listedAt = offset;
   const has = (one: StoredObject): boolean => one.firstOffset <= offset && offset < one.endOffset;
-  while (offset < stretch.endOffset) {
+  while ((offset = skipGap(state, offset)) < stretch.endOffset) {
     const object = objects.find(has);
     if (object === undefined) {
       // The object may be on the next page of the listing.
@@ -100,17 +102,4 @@ async function restorePointFaults(
   const message = damage ?? `the archive has no object whose name begins with ${prefix}`;
   const range = { fromOffset: state.startOffset, endOffset: state.startOffset };
   return [{ object: prefix, ...found, isMark: true, ...range, message }];
-}
-
-/** Returns the damage that `read` finds, if any. It tries twice, to rule out a network fault. */
-async function damageOf(read: () => Promise<unknown>): Promise<string | undefined> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      await read();
-      return undefined;
-    } catch (error) {
-      if (!CodedError.is(error) || error.code !== "STORAGE_DAMAGED") throw error;
-      if (attempt === 2) return error.message;
-    }
-  }
 }

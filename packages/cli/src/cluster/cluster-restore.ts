@@ -9,6 +9,7 @@ import type { CliContext } from "../commands/cli-context.ts";
 import type { RestoreOptions } from "../commands/restore-command.ts";
 import { formatTable } from "../output/table.ts";
 import { parseTime } from "../records/time-text.ts";
+import { gapAdvice, gapNotes } from "./gap-notes.ts";
 import { useStore } from "./use-store.ts";
 
 /** What a plan says of a cluster that has had transactions. */
@@ -32,6 +33,7 @@ export async function runRestore(
       metadataAtMs,
       brokerId: options.brokerId ?? config.nodeId,
       takesOver: options.takeOver,
+      allowsGaps: options.allowGaps,
       isDryRun: options.execute !== true,
     }),
   );
@@ -58,6 +60,7 @@ export function faultsOf(name: string, range: ArchivedRange): readonly string[] 
     "names: deleted records may reappear";
   return [
     from !== undefined && missing,
+    ...gapNotes(name, range),
     isInconsistent && inconsistent,
     isGuessed && guessed,
   ].filter((fault) => typeof fault === "string");
@@ -90,6 +93,7 @@ function notesOf(report: RestoreReport): readonly string[] {
       `no backup, so their groups lose their offsets: ${withoutBackup.map(({ name }) => name).join(", ")}`,
     emptyTopics.length > 0 && `not archived, so they are restored empty: ${emptyTopics.join(", ")}`,
     ...partitions.flatMap((one) => faultsOf(`${one.topic}/${one.partition}`, one)),
+    gapAdvice(partitions),
     report.mayTearTransactions && TORN_TRANSACTIONS,
     report.isTakenOver
       ? `a take-over: the new cluster deletes objects of ${earlier}, which must never run again`

@@ -16,6 +16,7 @@ export interface RestoreOptions extends StoreOptions {
   readonly metadataAt?: string;
   readonly brokerId?: number;
   readonly takeOver?: boolean;
+  readonly allowGaps?: boolean;
   readonly execute?: boolean;
 }
 
@@ -63,6 +64,7 @@ export function addRestore(cluster: Command, context: CliContext): void {
       "allow deleting the original cluster's objects; use it only if that cluster is " +
         "permanently gone",
     )
+    .option("--allow-gaps", "continue after missing or damaged objects, and give up their records")
     .option("--execute", "perform the restore")
     .addOption(dryRunOption().conflicts("execute"))
     .addHelpText("after", EXAMPLES)

@@ -1,4 +1,10 @@
-import { readBackup, type StoredObject, StoredPartition } from "@stratalog/archive";
+import {
+  readBackup,
+  readTwice,
+  skipGap,
+  type StoredObject,
+  StoredPartition,
+} from "@stratalog/archive";
 import { CodedError, present } from "@stratalog/base";
 import { groupsBackupShape, snapshotOfBackup } from "@stratalog/coordinators";
 import {
@@ -68,21 +74,21 @@ export class ArchiveDownload {
 
   async *#runs(name: string, archived: ArchivedPartition): AsyncGenerator<BatchRun> {
     const { topicId, partition, state, localOffset } = archived;
-    if (localOffset >= state.endOffset) return;
+    let offset = skipGap(state, localOffset);
+    if (offset >= state.endOffset) return;
     const { store } = present(this.#source, "the store");
     const stored = new StoredPartition(store, { topicId, partition, generation: state.turn });
     const download = async (object: StoredObject, fromOffset: number): Promise<BatchRun> => {
-      const { batches } = (await stored.readAll(object)).read(fromOffset);
+      const { batches } = (await readTwice(() => stored.readAll(object))).read(fromOffset);
       this.#count(object.sizeBytes);
       return { batches, closedMs: object.closedMs };
     };
     const ahead: Promise<BatchRun>[] = [];
-    let offset = localOffset;
-    for await (const object of localObjects(stored, archived)) {
+    for await (const object of stored.baseAndChain({ ...state, startOffset: localOffset })) {
       const run = download(object, offset);
       // The failure is reported in its turn.
       run.catch(() => {});
-      offset = object.endOffset;
+      offset = skipGap(state, object.endOffset);
       if (ahead.push(run) === AHEAD_OBJECTS) yield* ahead.splice(0, 1);
       if (offset >= state.endOffset) break;
     }
@@ -98,10 +104,4 @@ export class ArchiveDownload {
     this.#doneBytes += bytes;
     this.#source?.onProgress?.({ unit: "bytes", done: this.#doneBytes, total: this.#totalBytes });
   }
-}
-
-async function* localObjects(stored: StoredPartition, { state, localOffset }: ArchivedPartition) {
-  const local = { ...state, startOffset: localOffset };
-  yield* stored.base(local);
-  yield* stored.chain(local, state.endOffset);
 }

@@ -3,6 +3,13 @@ import { shape, type Shaped } from "@stratalog/base";
 
 const count = shape.integer(0);
 
+const lostObjectShape = shape.exact({
+  object: shape.text,
+  isMissing: shape.flag,
+  fromOffset: count,
+  endOffset: count,
+});
+
 const partitionShape = shape.exact({
   topicId: shape.text,
   partition: count,
@@ -17,6 +24,7 @@ const partitionShape = shape.exact({
   upToMs: shape.optional(count),
   /** Above the end when objects are missing. */
   knownEndOffset: count,
+  lostObjects: shape.optional(shape.list(lostObjectShape)),
   /** Compaction may have removed values whose successors lie beyond the end. */
   isInconsistent: shape.flag,
   /** The mark is lost or damaged, so the state follows from the names of the objects. */
@@ -40,7 +48,11 @@ export const archiveSurveyShape = shape.exact({
 export type ArchiveSurvey = Shaped<typeof archiveSurveyShape>;
 
 /** Marks the survey of a new directory, whose metadata is that of a backup. */
-export const restoreShape = shape.exact({ metadata: backupShape, takesOver: shape.flag });
+export const restoreShape = shape.exact({
+  metadata: backupShape,
+  takesOver: shape.flag,
+  allowsGaps: shape.optional(shape.flag),
+});
 
 /** Where a queue goes on. One that the archive does not know runs all records again. */
 export function queueOffsetIn({ queues, state }: ArchivedPartition, number: number): number {

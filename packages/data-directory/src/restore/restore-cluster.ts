@@ -1,5 +1,5 @@
 import { brokerId as toBrokerId, CodedError, present } from "@stratalog/base";
-import { recordsOf } from "@stratalog/metadata";
+import { LEVEL, recordsOf } from "@stratalog/metadata";
 import { BrokerDirectory } from "../directory/broker-directory.ts";
 import { applyRecovery, downloadFor } from "../recover/apply-recovery.ts";
 import type { DirectorySurvey } from "../recover/directory-survey.ts";
@@ -18,6 +18,8 @@ export interface ClusterRestore extends ArchiveSource, BackupChoice {
   readonly brokerId?: number | undefined;
   /** Lets the new cluster delete the objects of the former one. */
   readonly takesOver?: boolean | undefined;
+  /** Restores the records after a missing or damaged object too, and leaves a gap for it. */
+  readonly allowsGaps?: boolean | undefined;
   readonly isDryRun: boolean;
 }
 
@@ -61,12 +63,21 @@ export async function restoreCluster(options: ClusterRestore): Promise<RestoreRe
 }
 
 async function surveyOfBackup(options: ClusterRestore): Promise<DirectorySurvey> {
-  const { store, brokerId = 1, takesOver = false, metadataAtMs: backupsAtMs } = options;
+  const {
+    store,
+    brokerId = 1,
+    takesOver = false,
+    allowsGaps = false,
+    metadataAtMs: backupsAtMs,
+  } = options;
   const { backup, image, damaged } = await backedUpMetadata(store, options);
   const nowMs = Math.floor(options.directory.environment.clock.wallMs());
-  const archive = await surveyArchive(options, image, { nowMs, backupsAtMs });
+  const archive = await surveyArchive(options, image, { nowMs, backupsAtMs, allowsGaps });
+  // The new cluster has no other broker yet that would have to agree to a higher level.
+  const hasGaps = archive.partitions.some(({ state }) => state.gaps !== undefined);
+  const featureLevel = Math.max(image.featureLevel, allowsGaps || hasGaps ? LEVEL.archiveGaps : 0);
   // Without the former brokers' addresses, neither this broker nor its clients can reach them.
-  const alone = { ...image, brokers: new Map(), brokerStates: new Map() };
+  const alone = { ...image, featureLevel, brokers: new Map(), brokerStates: new Map() };
   return {
     version: 1,
     clusterId: present(image.clusterId, "the id of a cluster with a backup"),
@@ -76,7 +87,11 @@ async function surveyOfBackup(options: ClusterRestore): Promise<DirectorySurvey>
     committed: { index: 0, records: recordsOf(alone) },
     logs: [],
     archive: { ...archive, damagedBackups: [...damaged, ...(archive.damagedBackups ?? [])] },
-    restore: { metadata: { name: backup.name, takenMs: backup.takenMs }, takesOver },
+    restore: {
+      metadata: { name: backup.name, takenMs: backup.takenMs },
+      takesOver,
+      ...(allowsGaps && { allowsGaps }),
+    },
   };
 }
 
@@ -96,6 +111,7 @@ async function begunRestore(directory: BrokerDirectory, options: ClusterRestore)
   const isSame =
     clusterId === survey.clusterId &&
     takesOver === survey.restore.takesOver &&
+    (options.allowsGaps === true) === (survey.restore.allowsGaps === true) &&
     (metadataAtMs === undefined || backup.name === survey.restore.metadata.name);
   if (isSame) return { survey, isDone: note?.isDone === true };
   throw new CodedError(
@@ -107,7 +123,7 @@ async function begunRestore(directory: BrokerDirectory, options: ClusterRestore)
 function withWayOut(error: unknown, path: string): unknown {
   if (!CodedError.is(error) || error.code !== "STORAGE_DAMAGED") return error;
   const message =
-    `${error.message}. Repeat the command. If it fails in the same way, move a damaged object ` +
-    `out of the store and empty ${path}: the next plan ends before it`;
+    `${error.message}. Repeat the command. If it fails in the same way, put an intact copy ` +
+    `of the object back, or empty ${path} and add --allow-gaps to restore everything else`;
   return new CodedError(error.code, message, { cause: error });
 }

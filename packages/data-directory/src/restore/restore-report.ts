@@ -1,3 +1,4 @@
+import { type ArchiveGap, currentGaps, type LostObject } from "@stratalog/archive";
 import { present } from "@stratalog/base";
 import { TRANSACTIONS_TOPIC } from "@stratalog/coordinators";
 import { GROUPS_TOPIC } from "@stratalog/groups";
@@ -15,6 +16,9 @@ export interface ArchivedRange {
   /** Present when an object is missing there. The offsets from it to `missingToOffset` are lost. */
   readonly missingFromOffset?: number;
   readonly missingToOffset?: number;
+  readonly lostObjects?: readonly LostObject[];
+  /** Offsets within the range whose records this restore or an earlier one has given up. */
+  readonly gaps?: readonly ArchiveGap[];
   /** A compacted partition that may lack keys, or have older values than it ever had together. */
   readonly isInconsistent?: true;
   /** Its mark is lost or damaged. Deleted records may come back, and missing ones go unnoticed. */
@@ -79,6 +83,7 @@ export function reportOfRestore(plan: RecoveryPlan, isExecuted: boolean): Restor
 export function rangeOf(archived: ArchivedPartition): ArchivedRange {
   const { state, upToMs, downloadBytes, knownEndOffset, isInconsistent, isGuessed } = archived;
   const { startOffset, endOffset } = state;
+  const gaps = currentGaps(state);
   const missing = { missingFromOffset: endOffset, missingToOffset: knownEndOffset };
   return {
     startOffset,
@@ -86,6 +91,8 @@ export function rangeOf(archived: ArchivedPartition): ArchivedRange {
     ...(upToMs !== undefined && { upToMs }),
     downloadBytes,
     ...(knownEndOffset > endOffset && missing),
+    ...(archived.lostObjects && { lostObjects: archived.lostObjects }),
+    ...(gaps.length > 0 && { gaps }),
     ...(isInconsistent && { isInconsistent }),
     ...(isGuessed === true && { isGuessed }),
   };

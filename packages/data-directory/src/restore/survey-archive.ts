@@ -1,13 +1,18 @@
 import {
   type ArchiveState,
+  currentGaps,
+  findDamagedObjects,
+  findMissingObjects,
   inferRestorePoint,
   isDamage,
   listBackups,
   partitionFolder,
   readNewestIntact,
   restoredState,
+  skipGap,
   type StoredObject,
   StoredPartition,
+  withGaps,
 } from "@stratalog/archive";
 import { present } from "@stratalog/base";
 import { groupsBackupShape } from "@stratalog/coordinators";
@@ -41,18 +46,24 @@ export interface ArchiveSource {
   readonly onProgress?: ((progress: ArchiveProgress) => void) | undefined;
 }
 
+interface SurveyOptions {
+  readonly nowMs: number;
+  /** Later backups of offsets are passed over. */
+  readonly backupsAtMs?: number | undefined;
+  /** Whether a partition continues after a lost object. Otherwise it ends there. */
+  readonly allowsGaps?: boolean | undefined;
+}
+
 /**
- * Lists what the store has of the archived topics and of the groups. `backupsAtMs` passes over later
- * backups of offsets. Rejects with a `StoreFailure`.
+ * Lists what the store has of the archived topics and of the groups.
+ * Rejects with a `StoreFailure`.
  */
 export async function surveyArchive(
   { store, onProgress }: ArchiveSource,
   image: MetadataImage,
-  {
-    nowMs,
-    backupsAtMs = Infinity,
-  }: { readonly nowMs: number; readonly backupsAtMs?: number | undefined },
+  options: SurveyOptions,
 ): Promise<ArchiveSurvey> {
+  const { backupsAtMs = Infinity } = options;
   const earlier = image.archive?.earlier.map(({ clusterId }) => clusterId) ?? [];
   const clusterIds = [present(image.clusterId, "the cluster's id"), ...earlier];
   const places = topicsByName(image)
@@ -64,7 +75,7 @@ export async function surveyArchive(
     places.map(async ({ topic, partition }) => {
       const place = { topicId: topic.topicId, partition, generation: topic.archiveTurn ?? 0 };
       const stored = new StoredPartition(store, place);
-      const found = await turns.run(() => surveyPartition(stored, topic, clusterIds, nowMs));
+      const found = await turns.run(() => surveyPartition(stored, topic, clusterIds, options));
       onProgress?.({ unit: "partitions", done: ++done, total: places.length });
       return found;
     }),
@@ -91,7 +102,7 @@ async function surveyPartition(
   stored: StoredPartition,
   topic: TopicImage,
   clusterIds: readonly string[],
-  nowMs: number,
+  { nowMs, allowsGaps = false }: SurveyOptions,
 ): Promise<ArchivedPartition> {
   const { topicId, partition, generation } = stored.place;
   const isWhole = staysWhole(topic.config);
@@ -106,13 +117,18 @@ async function surveyPartition(
   // A tiered partition needs on its disk only the records whose message ids still count.
   const windowMs = idWindowMsOf(topic.config);
   const tieredSinceMs = windowMs === 0 ? Infinity : nowMs - windowMs;
-  const run = await followObjects(stored, mark, isWhole ? -Infinity : tieredSinceMs);
+  const localSinceMs = isWhole ? -Infinity : tieredSinceMs;
+  const skipped = allowsGaps ? await findLostObjects(stored, mark, localSinceMs) : [];
+  const run = await followObjects(stored, withGaps(mark, skipped), localSinceMs);
   const { last, state, isContinued, localOffset, downloadBytes } = run;
   const { startOffset, endOffset } = state;
+  const knownEndOffset = Math.max(mark.endOffset, await endBehindHole(stored, mark, endOffset));
+  const lostObjects = knownEndOffset > endOffset ? await findMissingObjects(stored, mark) : skipped;
+  const hasGaps = currentGaps(state).length > 0;
   // The mark's time may be that of records behind a hole.
-  const newest = last ?? (endOffset >= mark.endOffset ? mark : undefined);
+  const newest = last ?? (endOffset >= mark.endOffset && !hasGaps ? mark : undefined);
   const upToMs = Math.min(newest?.maxTimestampMs || Infinity, last?.closedMs ?? Infinity);
-  const mayBeIncomplete = guessed !== undefined || endOffset < mark.completeOffset;
+  const mayBeIncomplete = guessed !== undefined || hasGaps || endOffset < mark.completeOffset;
   const isCompacted = hasCleanupPolicy(topic.config, "compact");
   return {
     topicId,
@@ -122,7 +138,8 @@ async function surveyPartition(
     localOffset,
     downloadBytes,
     ...(upToMs < Infinity && { upToMs }),
-    knownEndOffset: Math.max(mark.endOffset, await endBehindHole(stored, mark, endOffset)),
+    knownEndOffset,
+    ...(lostObjects.length > 0 && { lostObjects }),
     isInconsistent: isCompacted && startOffset < endOffset && mayBeIncomplete,
     ...(guessed && { isGuessed: true }),
     queues: await queuesOf(stored, topic, last),
@@ -145,6 +162,14 @@ function initialRestorePoint(clusterId: string, turn: number, begunMs: number): 
   return { turn, isOn: true, isWhole: false, begunMs, homes, startOffset: 0, ...tip };
 }
 
+/** Finds all missing objects, and the damaged ones among those that a restore downloads. */
+async function findLostObjects(stored: StoredPartition, mark: ArchiveState, localSinceMs: number) {
+  const missing = await findMissingObjects(stored, mark);
+  const { state, localOffset } = await followObjects(stored, withGaps(mark, missing), localSinceMs);
+  const damaged = await findDamagedObjects(stored, { ...state, startOffset: localOffset });
+  return [...missing, ...damaged].toSorted((a, b) => a.fromOffset - b.fromOffset);
+}
+
 /** Follows base and chain to their end. Objects that were closed after `localSinceMs` are local. */
 async function followObjects(stored: StoredPartition, mark: ArchiveState, localSinceMs: number) {
   let last: StoredObject | undefined;
@@ -158,7 +183,7 @@ async function followObjects(stored: StoredPartition, mark: ArchiveState, localS
     for await (const object of stored.base(mark)) take(object);
   } catch (error) {
     if (!isDamage(error)) throw error;
-    const endOffset = last?.endOffset ?? mark.startOffset;
+    const endOffset = skipGap(mark, last?.endOffset ?? mark.startOffset);
     const state = { ...mark, endOffset, maxTimestampMs: last?.maxTimestampMs ?? 0 };
     return { last, state, isContinued: false, localOffset, downloadBytes };
   }

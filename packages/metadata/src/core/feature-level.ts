@@ -62,6 +62,8 @@ export const LEVEL = {
   archive: 3,
   /** Marks in a partition's queues: when a lock's jobs start, suspects, and released jobs. */
   jobMarks: 4,
+  /** Gaps in the state of a partition's archive, after a restore past lost objects. */
+  archiveGaps: 4,
 } as const;
 
 /** The release that introduced each level, the first one first. */

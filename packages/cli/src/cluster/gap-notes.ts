@@ -1,0 +1,41 @@
+import type { ArchivedRange } from "@stratalog/broker";
+
+const NAMED_MAX = 10;
+
+/** Names a partition's lost objects, and the gaps that it is restored with. */
+export function gapNotes(
+  name: string,
+  { lostObjects = [], gaps = [] }: ArchivedRange,
+): readonly string[] {
+  const objects = lostObjects.map((lost) => {
+    const what = lost.isMissing ? `${lost.object}* is missing` : `${lost.object} is damaged`;
+    return `the object ${what} (offsets ${offsetsText(lost)})`;
+  });
+  const notes = shortened(objects).map((text) => `${name}: ${text}`);
+  if (gaps.length === 0) return notes;
+  return [
+    ...notes,
+    `${name} is restored without offsets ${shortened(gaps.map(offsetsText)).join(", ")}`,
+  ];
+}
+
+/** Offers `--allow-gaps`, or says what gaps mean. */
+export function gapAdvice(partitions: readonly ArchivedRange[]): string | false {
+  if (partitions.some(({ missingFromOffset }) => missingFromOffset !== undefined)) {
+    return "put the missing objects back, or add --allow-gaps to restore the records after them";
+  }
+  return (
+    partitions.some(({ gaps }) => gaps !== undefined) &&
+    "the records in these gaps are lost for good: consumers and queues skip them, and the work " +
+      "that produced them is not repeated"
+  );
+}
+
+function offsetsText(range: { readonly fromOffset: number; readonly endOffset: number }): string {
+  return `${range.fromOffset} to ${range.endOffset - 1}`;
+}
+
+function shortened(texts: readonly string[]): readonly string[] {
+  if (texts.length <= NAMED_MAX) return texts;
+  return [...texts.slice(0, NAMED_MAX), `and ${texts.length - NAMED_MAX} more, which --json lists`];
+}
