@@ -64,6 +64,8 @@ export const LEVEL = {
   jobMarks: 4,
   /** Gaps in the state of a partition's archive, after a restore past lost objects. */
   archiveGaps: 4,
+  /** The controller decides where a share group's new queue starts, from the group's settings. */
+  shareGroupStart: 4,
 } as const;
 
 /** The release that introduced each level, the first one first. */
