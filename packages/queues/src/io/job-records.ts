@@ -1,5 +1,6 @@
 import type { PartContext } from "@stratalog/partition";
 import {
+  BATCH_HEADER_BYTES,
   BatchCutter,
   baseOffsetOf,
   compressionTypeOf,
@@ -66,7 +67,10 @@ export class JobRecords {
     return kept.plain;
   }
 
-  /** The records of ascending ranges. Deleted and unreadable ones are missing. */
+  /**
+   * The records of ascending ranges. Deleted and unreadable ones are missing. Only the first record
+   * may exceed `maxBytes`, and it is then the only one.
+   */
   async read(ranges: readonly JobRange[], maxBytes: number): Promise<ReadRecords> {
     const batches: Uint8Array[] = [];
     let bytes = 0;
@@ -84,8 +88,11 @@ export class JobRecords {
       const cut =
         isWhole && fits
           ? { batch: stored, stopOffset: undefined }
-          : (await this.#cutterOf(stored))?.cut(within, maxBytes - bytes);
+          : (await this.#cutterOf(stored))?.cut(within, maxBytes - bytes - BATCH_HEADER_BYTES);
       if (cut === undefined || recordCountOf(cut.batch, 0) === 0) continue;
+      if (bytes > 0 && bytes + cut.batch.length > maxBytes) {
+        return this.#result(batches, next.offset);
+      }
       batches.push(cut.batch);
       bytes += cut.batch.length;
       stopOffset = cut.stopOffset;

@@ -151,7 +151,7 @@ export class LongPoll {
       const shares = Math.min(turns.length - index, PARTITIONS_PER_ANSWER_MAX - this.#pendingCount);
       if (leftJobs === 0 || this.#isAnswered) break;
       const maxJobs = Math.ceil(leftJobs / shares);
-      const maxBytes = Math.ceil(wanted.maxBytes * (maxJobs / creditJobs));
+      const maxBytes = Math.floor(wanted.maxBytes * (maxJobs / creditJobs));
       const waitedMs = Math.floor(this.#options.clock.monotonicMs() - this.#startMs);
       const taking = line.take(partition, { worker, maxJobs, maxBytes, lockMs, start });
       if (taking === undefined) continue;

@@ -34,6 +34,8 @@ export interface JobsRequest extends WorkRequest {
   readonly maxJobs: number;
   /** The first job of each partition comes even if it is larger. */
   readonly maxBytes: number;
+  /** Set: an answer exceeds `maxBytes` only if it has a single job. */
+  readonly isByteLimitStrict?: boolean | undefined;
   /** Default: the queue's. */
   readonly lockMs?: number | undefined;
   /** When the worker starts the jobs. Absent: an expired lock costs each of them an attempt. */

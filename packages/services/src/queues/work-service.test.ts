@@ -48,6 +48,20 @@ describe("waiting workers", () => {
     expect(shares(await take({ maxJobs: 10 }))).toEqual({ 1: 3, 2: 3, 3: 2, 4: 2 });
   });
 
+  it("get one job above a strict byte limit, from each partition in time", async () => {
+    const { take, partitions } = await open(4);
+    for (const partition of partitions) partition.add(100);
+    const served = new Set<number>();
+    for (let count = 0; count < 100; count++) {
+      const { taken } = await take({ maxJobs: 4, maxBytes: 500, isByteLimitStrict: true });
+      expect(taken).toHaveLength(1);
+      served.add(taken[0].partition);
+    }
+    expect(served.size).toBe(4);
+    const actions = partitions.flatMap(({ settled }) => settled.map(({ action }) => action));
+    expect(actions).toEqual(Array(300).fill("release"));
+  });
+
   it("get at most 10,000 jobs at a time", async () => {
     const { take, at } = await open();
     at(0).add(20_000);

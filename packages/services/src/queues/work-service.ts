@@ -103,8 +103,12 @@ export class WorkService {
   async take(request: JobsRequest, principal: Principal): Promise<JobsAnswer> {
     const { quotas, metrics } = this.#options;
     checkJobsRequest(request);
-    const poll = new LongPoll(this.#pollOptions, this.#rotated(request), request, principal);
-    const { taken, failures } = await poll.run();
+    // The first source with jobs gets the whole credit.
+    const wait = { ...request, sources: this.#rotated(request.sources) };
+    const poll = new LongPoll(this.#pollOptions, wait, request, principal);
+    const { taken: locked, failures } = await poll.run();
+    const taken =
+      request.isByteLimitStrict === true ? this.#keepWithin(locked, request.maxBytes) : locked;
     for (const { batches, bytes } of taken) {
       quotas.charge(principal, "fetch", bytes);
       metrics.fetched(batches.length, bytes);
@@ -194,12 +198,26 @@ export class WorkService {
     return all.filter((each) => finder.local(queue, each)?.status(queue.number) !== undefined);
   }
 
-  /** The first source with jobs gets the whole credit, so each must be the first at times. */
-  #rotated(request: WorkRequest): WorkRequest {
-    const { sources } = request;
-    if (sources.length < 2) return request;
-    const first = Math.floor(this.#options.random.fraction() * sources.length);
-    return { ...request, sources: [...sources.slice(first), ...sources.slice(0, first)] };
+  /** Keeps the jobs of one partition and of those that fit beside it, and releases the rest. */
+  #keepWithin(locked: readonly PartitionJobs[], maxBytes: number): readonly PartitionJobs[] {
+    const kept: PartitionJobs[] = [];
+    let leftBytes = maxBytes;
+    for (const jobs of this.#rotated(locked)) {
+      if (kept.length > 0 && jobs.bytes > leftBytes) {
+        this.release([jobs]);
+      } else {
+        kept.push(jobs);
+        leftBytes -= jobs.bytes;
+      }
+    }
+    return kept;
+  }
+
+  /** Starts a list at a random item, so that none starves where the first is preferred. */
+  #rotated<T>(items: readonly T[]): readonly T[] {
+    if (items.length < 2) return items;
+    const first = Math.floor(this.#options.random.fraction() * items.length);
+    return [...items.slice(first), ...items.slice(0, first)];
   }
 
   #lineOf(queue: QueueRef): WorkLine {

@@ -67,6 +67,7 @@ async function take(
     worker: request.worker || "unnamed",
     maxJobs: numberFromWire(request.maxJobs, MAX_JOBS),
     maxBytes: numberFromWire(request.maxBytes, MAX_BYTES),
+    isByteLimitStrict: true,
     maxWaitMs: Math.min(numberFromWire(request.maxWaitMs, MAX_WAIT_MS), leftMs),
     lockMs: request.lockMs || undefined,
     signal,

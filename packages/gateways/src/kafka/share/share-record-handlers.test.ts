@@ -237,3 +237,19 @@ it("a full queue refuses a producer with an error that it shows and does not ret
     { errorCode: KAFKA_ERRORS.POLICY_VIOLATION, errorMessage: full.message },
   ]);
 });
+
+it("a fetch of several partitions exceeds its bytes by one record only", async () => {
+  await using port = await startWithJobs(1);
+  const { ann } = port;
+  const { replica } = port.cluster.harness("orders", 1);
+  await replica.produce({ batch: testBatch(), acks: "all", timeoutMs: 1_000 });
+  const partitions = [0, 1].map((partitionIndex) => {
+    return { partitionIndex, acknowledgementBatches: [] };
+  });
+  const topics = [{ topicId: ann.topicId, partitions }];
+  for (const _ of partitions) {
+    const { responses } = await ann.fetch({ topics, maxBytes: 10 });
+    const acquired = responses[0]?.partitions.flatMap(({ acquiredRecords }) => acquiredRecords);
+    expect(acquired).toEqual([{ firstOffset: 0, lastOffset: 0, deliveryCount: 1 }]);
+  }
+});

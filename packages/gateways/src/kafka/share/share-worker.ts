@@ -66,7 +66,7 @@ export class ShareWorker implements SessionOwner {
     const maxBytes = Math.max(1, Math.min(request.maxBytes, ANSWER_BYTES_MAX, quotaBytes));
     const wanted = { sources, worker: this.worker, maxJobs: request.maxRecords, maxBytes };
     const { taken, failures } = await services.work.take(
-      { ...wanted, maxWaitMs, signal },
+      { ...wanted, isByteLimitStrict: true, maxWaitMs, signal },
       principal,
     );
     if (client.closed.aborted) return services.work.release(taken);
