@@ -12,6 +12,11 @@ export function planText(plan: ImportPlan): string {
   const namesOf = (isOne: (topic: TopicPlan) => boolean): readonly string[] =>
     topics.filter(isOne).map(({ name }) => name);
   const sections = [
+    section(
+      "Sizes leave out the records that are only in the source's tiered storage.\n" +
+        "The import copies those too, to the brokers' disks here, so check the size of the bucket for:",
+      listed(namesOf(({ isTiered }) => isTiered)),
+    ),
     section("Settings that behave differently here:", differenceLines(topics)),
     section(
       "Time-based retention restarts: old records stay for a full retention.ms after their " +
@@ -37,7 +42,7 @@ export function planText(plan: ImportPlan): string {
 
 function rowOf(topic: TopicPlan): readonly (string | number)[] {
   const { name, partitionCount, offsetCount, sizeBytes, config, transactions, state } = topic;
-  const size = sizeBytes === undefined ? "unknown" : formatBytes(sizeBytes);
+  const size = sizeBytes === undefined ? "unknown" : sizeText(sizeBytes, topic.isTiered);
   const policy = config["cleanup.policy"] ?? "delete";
   return [name, partitionCount, offsetCount, size, policy, transactions, STATES[state]];
 }
@@ -54,7 +59,12 @@ function totalOf(topics: readonly TopicPlan[]): string {
   const storedBytes = sum(
     ({ sizeBytes = 0, replicationFactor = 1 }) => sizeBytes * replicationFactor,
   );
-  return `${counts}: ${formatBytes(copiedBytes)} to copy, ${formatBytes(storedBytes)} with replicas`;
+  const isPartial = topics.some(({ isTiered }) => isTiered);
+  return `${counts}: ${sizeText(copiedBytes, isPartial)} to copy, ${sizeText(storedBytes, isPartial)} with replicas`;
+}
+
+function sizeText(sizeBytes: number, isPartial: boolean): string {
+  return `${isPartial ? "at least " : ""}${formatBytes(sizeBytes)}`;
 }
 
 /** Topics inherit most of these from their brokers, so each gets one line. */

@@ -39,6 +39,8 @@ export interface TopicPlan
   readonly partitionCount: number;
   /** The number of offsets in all partitions, including offset gaps. */
   readonly offsetCount: number;
+  /** Whether the source uses tiered storage for it. `sizeBytes` counts only the brokers' disks. */
+  readonly isTiered: boolean;
   readonly transactions: "none" | "recent" | "open";
   readonly config: Readonly<Record<string, string>>;
   readonly differences: readonly SettingDifference[];
@@ -54,6 +56,13 @@ export interface ImportPlan extends Omit<PlanFacts, "topics" | "groups"> {
   readonly obstacles: readonly string[];
 }
 
+/** The topic settings that turn on tiered storage in Kafka, Confluent Platform and Redpanda. */
+const TIERING_SETTINGS: ReadonlySet<string> = new Set([
+  "remote.storage.enable",
+  "confluent.tier.enable",
+  "redpanda.remote.read",
+  "redpanda.remote.write",
+]);
 const GROUP_ID = /^\P{Cc}{1,249}$/u;
 
 /** Why a group cannot be copied; undefined when it can. */
@@ -90,9 +99,14 @@ function topicPlanOf(facts: TopicFacts): TopicPlan {
     replicationFactor,
     partitionCount: ranges.length,
     offsetCount: ranges.reduce((sum, range) => sum + range.endOffset - range.startOffset, 0),
+    isTiered: facts.settings.some(enablesTiering),
     transactions: isOpen ? "open" : ended,
     config,
     differences,
     expiresByAge: deletes && Number(config["retention.ms"] ?? -1) >= 0,
   };
+}
+
+function enablesTiering({ name, value }: SourceSetting): boolean {
+  return TIERING_SETTINGS.has(name) && value.trim().toLowerCase() === "true";
 }
