@@ -1,3 +1,4 @@
+export { parseEmptyEnd } from "./core/empty-end.ts";
 export type { ImportPlan, TopicPlan } from "./core/import-plan.ts";
 export { finishKafkaImport } from "./io/finish-import.ts";
 export type { ImportOptions, ImportProgress } from "./io/import-session.ts";

@@ -46,7 +46,9 @@ export function addImportCommand(program: Command, context: CliContext): void {
   step(
     "run",
     "Creates the topics and copies their records. If it is interrupted, run it again to resume.",
-  ).option("--follow", "keep copying new records, partitions and topics until Ctrl-C");
+  )
+    .option("--follow", "keep copying new records, partitions and topics until Ctrl-C")
+    .addOption(emptyEndOption());
   step(
     "finish",
     "Copies the remaining records, verifies the copy, copies the groups' offsets, and opens " +
@@ -60,7 +62,16 @@ export function addImportCommand(program: Command, context: CliContext): void {
       "--still <time>",
       "how long the source must be idle (default: 2s)",
       duration(HOUR_MS, 0),
-    );
+    )
+    .addOption(emptyEndOption());
+}
+
+function emptyEndOption(): Option {
+  return new Option(
+    "--empty-end <range>",
+    "skip the last offsets of a compacted partition if the source sends nothing for them, as " +
+      "topic/partition:first-last (repeatable)",
+  ).argParser(collect);
 }
 
 function withImportOptions(command: Command): Command {

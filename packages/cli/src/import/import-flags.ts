@@ -12,6 +12,7 @@ export interface ImportFlags extends FormatOptions {
   readonly exclude?: readonly string[];
   readonly excludeGroups?: readonly string[];
   readonly replicationFactor?: number;
+  readonly emptyEnd?: readonly string[];
   readonly follow?: boolean;
   readonly proveFirst?: boolean;
   readonly still?: number;

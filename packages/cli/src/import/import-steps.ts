@@ -4,6 +4,7 @@ import {
   finishKafkaImport,
   type ImportOptions,
   type ImportProgress,
+  parseEmptyEnd,
   planKafkaImport,
   runKafkaImport,
 } from "@stratalog/kafka-import";
@@ -78,6 +79,7 @@ async function withClusters<T>(
 ): Promise<T> {
   const { topics = [], exclude = [], excludeGroups = [], replicationFactor } = flags;
   const options = {
+    emptyEnds: (flags.emptyEnd ?? []).flatMap((each) => each.split(",")).map(parseEmptyEnd),
     source: await readSource(flags),
     topics,
     excludedTopics: exclude.flatMap((each) => each.split(",")),

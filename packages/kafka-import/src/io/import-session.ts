@@ -1,15 +1,23 @@
 import { setMaxListeners } from "node:events";
 import { CodedError, machineTime, type Time } from "@stratalog/base";
 import type { Admin, Stratalog, TopicDescription } from "@stratalog/client";
+import type { PartitionTail } from "../core/empty-end.ts";
 import { importError } from "../core/import-error.ts";
 import type { PlanFacts } from "../core/import-plan.ts";
 import { checkSelection, chosenTopics, type ImportSelection } from "../core/selection.ts";
-import type { SourceRange, SourceSetting, SourceTopic, SourceView } from "../core/source-facts.ts";
+import {
+  labelOf,
+  type SourceRange,
+  type SourceSetting,
+  type SourceTopic,
+  type SourceView,
+} from "../core/source-facts.ts";
+import { settingIn } from "../core/topic-state.ts";
 import { sourceAcls } from "../kafka/source-acls.ts";
 import { SourceCluster, type SourceOptions } from "../kafka/source-cluster.ts";
 import { type SourceGroups, sourceGroups } from "../kafka/source-groups.ts";
 import { ignoreRefusal, sourceRanges, sourceSettings } from "../kafka/source-topics.ts";
-import { Retrier } from "./retrier.ts";
+import { Retrier, type RetryPacer } from "./retrier.ts";
 
 /**
  * The progress of copying or of verification ("proof"). Offsets count from this command's start.
@@ -28,6 +36,8 @@ export interface ImportOptions extends ImportSelection {
   readonly client: Stratalog;
   /** The replication factor of new topics. Default: the target cluster's. */
   readonly replicationFactor?: number | undefined;
+  /** Ends of compacted partitions that become offset gaps if the source sends nothing for them. */
+  readonly emptyEnds?: readonly PartitionTail[];
   /** Aborts the step at once. The work that it has done stays valid. */
   readonly signal: AbortSignal;
   /** Receives notes and warnings for the operator. */
@@ -35,7 +45,7 @@ export interface ImportOptions extends ImportSelection {
   readonly onProgress?: (progress: ImportProgress) => void;
   /** How often topics, partitions and leaders of the source are looked up. Default 5,000. */
   readonly roundMs?: number;
-  /** How long a failing cluster is retried before the step fails. Default 120,000. */
+  /** How long a step retries without any progress before it fails. Default 120,000. */
   readonly retryTimeoutMs?: number;
 }
 
@@ -45,6 +55,8 @@ export class ImportSession {
   readonly source: SourceCluster;
   readonly admin: Admin;
   readonly retrier: Retrier;
+  /** Counts the time without progress across the rounds of reading. */
+  readonly paceRounds: RetryPacer;
   readonly time: Time = machineTime;
   /** The options for every call to the target cluster. */
   readonly call: { readonly signal: AbortSignal };
@@ -56,6 +68,7 @@ export class ImportSession {
     this.source = source;
     this.admin = options.client.admin();
     this.retrier = new Retrier({ time: this.time, signal, note, retryTimeoutMs });
+    this.paceRounds = this.retrier.pacer();
     this.call = { signal };
     this.#view = view;
   }
@@ -84,7 +97,9 @@ export class ImportSession {
       if (clusterId === view.clusterId) {
         throw importError("INVALID_CONFIG", "the source and the target are the same cluster");
       }
-      return await step(new ImportSession(options, source, view));
+      const session = new ImportSession(options, source, view);
+      await session.#checkEmptyEnds();
+      return await step(session);
     } finally {
       signal.removeEventListener("abort", close);
       close();
@@ -135,6 +150,12 @@ export class ImportSession {
     return this.askSource(() => sourceSettings(this.source, this.current(topic)));
   }
 
+  /** Whether the source compacts a topic. */
+  async isCompacted(topic: SourceTopic): Promise<boolean> {
+    const config = await this.settingsOf(topic);
+    return settingIn({ config }, "cleanup.policy").includes("compact");
+  }
+
   groupsOf(topics: readonly SourceTopic[]): Promise<SourceGroups> {
     const names = new Set(topics.map(({ name }) => name));
     const wanted = { topics: names, excluded: this.options.excludedGroups };
@@ -169,6 +190,19 @@ export class ImportSession {
     const lookup = { topic, partitions, at };
     const found = await this.retrier.retry(() => this.admin.listOffsets(lookup, this.call));
     return found.map(({ offset }) => Number(offset));
+  }
+
+  async #checkEmptyEnds(): Promise<void> {
+    for (const end of this.options.emptyEnds ?? []) {
+      const topic = this.chosen.find(({ name }) => name === end.topic);
+      const named = `--empty-end names ${labelOf(end)}`;
+      if (topic?.partitions[end.partition] === undefined) {
+        throw importError("INVALID_CONFIG", `${named}, which is not a partition of this import`);
+      }
+      if (await this.isCompacted(topic)) continue;
+      const risk = "so skipping its offsets could lose records";
+      throw importError("INVALID_CONFIG", `${named}, which is not compacted, ${risk}`);
+    }
   }
 }
 

@@ -62,12 +62,14 @@ export class PartitionCopy implements PartitionRead {
       options.note(`the source has deleted ${what} before they were copied`);
     }
     const lowestOffset = this.storedOffset;
-    let isEndKnown = true;
-    await retrier.retry(async () => {
-      if (!isEndKnown) await this.#findEnd(lowestOffset);
-      isEndKnown = false;
-      while (this.storedOffset < nextOffset) await this.#storeSome(chunk);
-    });
+    // Each part has its own time limit, so that a copy which advances does not give up.
+    while (this.storedOffset < nextOffset) {
+      let attemptCount = 0;
+      await retrier.retry(async () => {
+        if (attemptCount++ > 0) await this.#findEnd(lowestOffset);
+        if (this.storedOffset < nextOffset) await this.#storeSome(chunk);
+      });
+    }
     await this.trim(chunk.startOffset);
   }
 

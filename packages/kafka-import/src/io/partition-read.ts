@@ -26,3 +26,8 @@ export interface PartitionRead extends Pick<SourcePartition, "topic" | "partitio
   /** Gets the chunks in order, each after the one before has resolved. */
   take(chunk: SourceChunk): Promise<void>;
 }
+
+/** The offset that a read asks the source for next. */
+export function fetchOffsetOf({ offset, startOffset }: PartitionRead): number {
+  return Math.max(offset, startOffset);
+}

@@ -7,7 +7,9 @@ import { checkErrorCode } from "../kafka/kafka-failure.ts";
 import { leaderless, READ_COMMITTED, sourceRanges } from "../kafka/source-topics.ts";
 import type { ImportSession } from "./import-session.ts";
 import { inParallel } from "./in-parallel.ts";
-import type { PartitionRead, SourceChunk } from "./partition-read.ts";
+import { fetchOffsetOf, type PartitionRead, type SourceChunk } from "./partition-read.ts";
+import type { Attempt } from "./retrier.ts";
+import { resolveStalls } from "./stalled-reads.ts";
 
 type Fetched = ResponseOf<typeof fetchApi>["responses"][number]["partitions"][number];
 
@@ -21,13 +23,30 @@ interface Delivery {
   readonly chunk: SourceChunk;
 }
 
+interface FetchLimits {
+  readonly maxBytes: number;
+  readonly maxWaitMs: number;
+}
+
+interface FetchOutcome {
+  readonly deliveries: readonly Delivery[];
+  /** Whether no read has advanced, and the source's quota is not the reason. */
+  readonly isIdle: boolean;
+}
+
 const MIB = 1024 * 1024;
 /**
  * The size limit of all leaders' responses together. As much again may be being stored meanwhile.
  */
 const ANSWERS_BYTES = 16 * MIB;
 const PARTITION_BYTES = 4 * MIB;
-const WAIT_MS = 250;
+/**
+ * How long the source may hold a fetch. The time doubles while expected records do not come,
+ * because some brokers abandon a read from tiered storage when it is up.
+ */
+const WAIT_MS = { first: 250, max: 4_000 };
+/** The pause after a response without the expected records, which the source may send at once. */
+const EMPTY_PAUSE_MS = 50;
 /** How long the other partitions continue after one has failed. */
 const AFTER_FAILURE_MS = 1_000;
 /** The last version of Fetch that takes topic names, for a source without topic ids. */
@@ -35,22 +54,24 @@ const BY_NAME = { max: 12 };
 
 /**
  * Reads partitions from their current leaders until they reach their ends or the round's time is
- * up. If the source fails, the round is retried from each read's position. `choose` is called for
- * every attempt, after the metadata has been reloaded.
+ * up. A temporary failure ends the round early, and the next one continues from each read's
+ * position. Rejects once rounds have failed without progress for too long. `choose` is called after
+ * the metadata has been reloaded.
  */
 export async function readRound(
   session: ImportSession,
   choose: () => readonly PartitionRead[],
 ): Promise<void> {
-  const fatal = await session.retrier.retry(async () => {
-    await session.refresh();
-    return await new Round(session).run(choose());
-  });
-  if (fatal !== undefined) throw fatal;
+  const attempt = await session.refresh().then(
+    () => new Round(session).run(choose()),
+    (error: unknown) => ({ failure: CodedError.from(error), hasAdvanced: false }),
+  );
+  await session.paceRounds(attempt);
 }
 
 class Round {
   readonly #session: ImportSession;
+  readonly #stalled: PartitionRead[] = [];
   #endMs: number;
   #retriable: CodedError | undefined;
   #fatal: CodedError | undefined;
@@ -60,8 +81,9 @@ class Round {
     this.#endMs = session.time.clock.monotonicMs() + (session.options.roundMs ?? 5_000);
   }
 
-  /** Rejects with a temporary failure, so that it is retried. Resolves to a permanent one. */
-  async run(reads: readonly PartitionRead[]): Promise<CodedError | undefined> {
+  /** Rejects with a failure that must not be retried. */
+  async run(reads: readonly PartitionRead[]): Promise<Attempt> {
+    const offsetsBefore = reads.map(({ offset }) => offset);
     const readings = reads.filter(isUnfinished).flatMap((read) => {
       try {
         const place = this.#session.current(read.sourceTopic).partitions[read.partition];
@@ -75,25 +97,38 @@ class Round {
     const byLeader = [...groupBy(readings, ({ place }) => place.leaderId)];
     const maxBytes = Math.max(MIB, Math.floor(ANSWERS_BYTES / byLeader.length));
     await Promise.all(byLeader.map(([id, led]) => this.#readLeader(id, new Set(led), maxBytes)));
-    if (this.#fatal === undefined && this.#retriable !== undefined) throw this.#retriable;
-    return this.#fatal;
+    if (this.#fatal !== undefined) throw this.#fatal;
+    const failure = this.#retriable ?? (await resolveStalls(this.#session, this.#stalled));
+    return { failure, hasAdvanced: reads.some(({ offset }, at) => offset !== offsetsBefore[at]) };
   }
 
   /** Fetches from one leader. The next response is fetched while the previous one is processed. */
   async #readLeader(leaderId: number, line: Set<Reading>, maxBytes: number): Promise<void> {
+    const { time, options } = this.#session;
     let delivering: Promise<unknown> = Promise.resolve();
     let hasAnswered = false;
+    let isAllIdle = true;
+    let maxWaitMs = WAIT_MS.first;
     try {
       do {
-        const deliveries = await this.#fetch(leaderId, line, maxBytes);
+        const { deliveries, isIdle } = await this.#fetch(leaderId, line, { maxBytes, maxWaitMs });
         hasAnswered = true;
+        isAllIdle &&= isIdle;
         await delivering;
         if (this.#fatal !== undefined) return;
         delivering = inParallel(deliveries, ({ read, chunk }) => read.take(chunk)).catch(
           // The read has already advanced past this chunk, so a retry would skip its records.
           (error: unknown) => this.#fail(error, true),
         );
-      } while (line.size > 0 && this.#session.time.clock.monotonicMs() < this.#endMs);
+        const late = isIdle ? [...line].find(isBehind) : undefined;
+        maxWaitMs = late === undefined ? WAIT_MS.first : Math.min(2 * maxWaitMs, WAIT_MS.max);
+        if (late === undefined) continue;
+        // A broker may read only the first partition of a fetch from tiered storage, so a slow one
+        // must not stay in front.
+        line.delete(late);
+        line.add(late);
+        await sleep(time.timers, EMPTY_PAUSE_MS, options.signal);
+      } while (line.size > 0 && time.clock.monotonicMs() < this.#endMs);
     } catch (error) {
       // A broker closes the connection when its SASL session expires. So after a successful fetch,
       // just end the round. A real outage makes the next round fail.
@@ -102,12 +137,13 @@ class Round {
     } finally {
       await delivering;
     }
+    if (isAllIdle) this.#stalled.push(...[...line].filter(isBehind).map(({ read }) => read));
   }
 
-  async #fetch(leaderId: number, line: Set<Reading>, maxBytes: number): Promise<Delivery[]> {
+  async #fetch(leaderId: number, line: Set<Reading>, limits: FetchLimits): Promise<FetchOutcome> {
     const { source, time, options } = this.#session;
     const hasIds = [...line].every(({ place }) => place.topicId !== NO_UUID);
-    const request = requestFor(line, maxBytes);
+    const request = requestFor(line, limits);
     const answer = await source.call(leaderId, fetchApi, request, hasIds ? {} : BY_NAME);
     checkErrorCode(answer.errorCode, "a fetch");
     if (answer.throttleTimeMs > 0) await sleep(time.timers, answer.throttleTimeMs, options.signal);
@@ -116,7 +152,6 @@ class Round {
       for (const each of partitions)
         results.set(`${topic || topicId}/${each.partitionIndex}`, each);
     }
-    const isIdle = answer.throttleTimeMs === 0 && [...results.values()].every(isEmpty);
     const deliveries: Delivery[] = [];
     for (const reading of Array.from(line)) {
       const { read, place } = reading;
@@ -124,7 +159,7 @@ class Round {
         results.get(`${place.topicId}/${place.partition}`) ?? results.get(labelOf(place));
       if (fetched === undefined) continue;
       try {
-        const chunk = await this.#chunkOf(reading, fetched, isIdle);
+        const chunk = await this.#chunkOf(reading, fetched);
         if (chunk !== undefined) deliveries.push({ read, chunk });
         else if (read.offset < read.stableOffset) continue;
         // A broker fills its response in request order, and sends an oversized batch only in first
@@ -137,15 +172,11 @@ class Round {
         this.#fail(error);
       }
     }
-    return deliveries;
+    return { deliveries, isIdle: deliveries.length === 0 && answer.throttleTimeMs === 0 };
   }
 
   /** Advances the read, and returns its next chunk. Undefined when the response has nothing new. */
-  async #chunkOf(
-    reading: Reading,
-    fetched: Fetched,
-    isIdle: boolean,
-  ): Promise<SourceChunk | undefined> {
+  async #chunkOf(reading: Reading, fetched: Fetched): Promise<SourceChunk | undefined> {
     const { read } = reading;
     const label = labelOf(read);
     if (fetched.errorCode === KAFKA_ERRORS.OFFSET_OUT_OF_RANGE)
@@ -165,12 +196,8 @@ class Round {
     const hasNewStart = fetched.logStartOffset > read.startOffset;
     read.startOffset = Math.max(read.startOffset, fetched.logStartOffset);
     read.stableOffset = Math.max(read.stableOffset, fetched.lastStableOffset);
-    // Offsets count as a gap only when later records arrive, or the source has deleted them.
-    if (nextOffset === fromOffset && fromOffset < fetched.lastStableOffset) {
-      if (!isIdle) return undefined;
-      const message = `the source sends nothing of ${label} from offset ${fromOffset} on`;
-      throw importError("OFFSET_NOT_AVAILABLE", message);
-    }
+    // An empty response proves no gap: the records may only be slow to come.
+    if (nextOffset === fromOffset && fromOffset < fetched.lastStableOffset) return undefined;
     if (nextOffset === read.offset && !hasNewStart) return undefined;
     if (nextOffset > read.offset) read.lastEpoch = lastEpoch;
     read.offset = nextOffset;
@@ -222,15 +249,11 @@ function lostRecords(problem: string): CodedError {
   return importError("OFFSET_OUT_OF_RANGE", `${problem} in the source, ${advice}`);
 }
 
-function fetchOffsetOf({ offset, startOffset }: PartitionRead): number {
-  return Math.max(offset, startOffset);
+function isBehind({ read }: Reading): boolean {
+  return fetchOffsetOf(read) < read.stableOffset;
 }
 
-function isEmpty({ records }: Fetched): boolean {
-  return records === null || records.length === 0;
-}
-
-function requestFor(line: ReadonlySet<Reading>, maxBytes: number) {
+function requestFor(line: ReadonlySet<Reading>, { maxBytes, maxWaitMs }: FetchLimits) {
   const topics = [...groupBy(line, ({ place }) => place.topic)].map(([topic, readings]) => ({
     topic,
     topicId: readings[0]?.place.topicId ?? NO_UUID,
@@ -242,5 +265,5 @@ function requestFor(line: ReadonlySet<Reading>, maxBytes: number) {
       partitionMaxBytes: Math.min(maxBytes, PARTITION_BYTES),
     })),
   }));
-  return { maxWaitMs: WAIT_MS, minBytes: 1, maxBytes, isolationLevel: READ_COMMITTED, topics };
+  return { maxWaitMs, minBytes: 1, maxBytes, isolationLevel: READ_COMMITTED, topics };
 }

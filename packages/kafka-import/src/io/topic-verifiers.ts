@@ -90,9 +90,9 @@ export class TopicVerifiers {
    * Checks both sides, because the target has the policy that the source had when the import began.
    */
   async #isCompacted(topic: SourceTopic): Promise<boolean> {
-    const source = { config: await this.#session.settingsOf(topic) };
-    const target = (await this.#session.describeTarget(topic.name)) ?? source;
-    return [source, target].some((each) => settingIn(each, "cleanup.policy").includes("compact"));
+    if (await this.#session.isCompacted(topic)) return true;
+    const target = await this.#session.describeTarget(topic.name);
+    return target !== undefined && settingIn(target, "cleanup.policy").includes("compact");
   }
 
   readonly #count = (sizeBytes: number): void => {
