@@ -13,7 +13,7 @@ import {
   type ShareHeartbeatsOptions,
 } from "./share-heartbeats.ts";
 import { type ShareMember, ShareMembers } from "./share-members.ts";
-import { shareSettingsOf } from "./share-settings.ts";
+import { startToRequest } from "./share-settings.ts";
 
 export interface ShareGroupServiceOptions
   extends ShareGroupGateOptions,
@@ -139,7 +139,7 @@ export class ShareGroupService {
     const { access, metadata, queues, work } = this.#options;
     access.demand(call.principal, "manageQueue", name);
     if (!this.#topicsOf(name).includes(topic)) {
-      await work.join({ name, topic, from: shareSettingsOf(metadata.image, name).from }, call);
+      await work.join({ name, topic, from: startToRequest(metadata.image, name) }, call);
     }
     return (await queues.reset({ name, topic }, offsets, call)).failures;
   }

@@ -12,7 +12,7 @@ import {
   type ShareMember,
   type ShareMembers,
 } from "./share-members.ts";
-import { shareSettingsOf } from "./share-settings.ts";
+import { shareSettingsOf, startToRequest } from "./share-settings.ts";
 
 /** Topics of one member. */
 const TOPICS_MAX = 1_000;
@@ -74,7 +74,7 @@ export class ShareHeartbeats {
       return { ok: true, memberId, memberEpoch, heartbeatIntervalMs: 0, assigned: undefined };
     }
     const known = members.find(groupId, memberId);
-    const topics = heartbeat.topics === undefined ? known?.topics : [...new Set(heartbeat.topics)];
+    const topics = heartbeat.topics === undefined ? known?.topics : validNames(heartbeat.topics);
     if (topics === undefined) return this.#askForTopics(heartbeat, known);
 
     const assigned = await this.#assign(groupId, { topics, known }, call);
@@ -112,7 +112,7 @@ export class ShareHeartbeats {
   ): Promise<readonly AssignedTopic[]> {
     const { access, metadata, work } = this.#options;
     for (const topic of topics) access.demand(call.principal, "fetch", topic);
-    const { from } = shareSettingsOf(metadata.image, groupId);
+    const from = startToRequest(metadata.image, groupId);
     // Every record of a topic that the member has waited for is later than its subscription.
     const awaited = new Set(known?.topics);
     for (const { topic } of known?.assigned ?? []) awaited.delete(topic);
@@ -161,8 +161,11 @@ function checkHeartbeat({ memberId, memberEpoch, topics }: ShareHeartbeat): void
   if (topics !== undefined && topics.length > TOPICS_MAX) {
     throw new CodedError("INVALID_REQUEST", `a member has at most ${TOPICS_MAX} topics`);
   }
-  const problem = topics?.map(checkTopicName).find((found) => found !== undefined);
-  if (problem !== undefined) throw new CodedError("INVALID_REQUEST", problem);
+}
+
+/** As in Kafka, an invalid name is a topic that does not exist. It never will, so it is not kept. */
+function validNames(topics: readonly string[]): readonly string[] {
+  return [...new Set(topics)].filter((topic) => checkTopicName(topic) === undefined);
 }
 
 function areSame(before: readonly AssignedTopic[], now: readonly AssignedTopic[]): boolean {

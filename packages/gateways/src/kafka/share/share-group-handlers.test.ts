@@ -11,7 +11,7 @@ import {
   listGroupsApi,
   shareGroupDescribeApi,
 } from "@stratalog/kafka-protocol";
-import { queuesNamed } from "@stratalog/metadata";
+import { LEVEL, queuesNamed } from "@stratalog/metadata";
 import { grantsOf } from "@stratalog/services/testing";
 import { describe, expect, it, vi } from "vitest";
 import { startKafkaPort } from "../../testing/running-kafka-port.ts";
@@ -114,6 +114,16 @@ describe("a member of a share group", () => {
     expect(full).toMatchObject({ errorCode: NONE, memberEpoch: 8 });
   });
 
+  it("gets its other topics when one name is invalid, and the log has that name", async () => {
+    await using port = await start();
+    const { ann } = port;
+    expect(await ann.join(" post", "orders", "", "x".repeat(300))).toMatchObject({
+      errorCode: NONE,
+      assignment: { topicPartitions: [{ topicId: ann.topicId }] },
+    });
+    expect(port.warnings).toMatchObject([{ reason: expect.stringContaining('" post"') }]);
+  });
+
   it("is told why a compacted topic has no queue", async () => {
     await using port = await start();
     const config = { "cleanup.policy": "compact" };
@@ -135,7 +145,6 @@ describe("a member of a share group", () => {
     { memberId: "m".repeat(65), subscribedTopicNames: ["orders"] },
     { memberEpoch: -2 },
     { subscribedTopicNames: null },
-    { subscribedTopicNames: ["no topic"] },
     { subscribedTopicNames: Array<string>(1_001).fill("orders") },
   ])("is refused for a malformed heartbeat (%#)", async (fields) => {
     await using port = await start();
@@ -259,6 +268,24 @@ describe("the settings of a share group", () => {
     expect(port.queues()).toMatchObject([{ from: "earliest", lockMs: 9_000, attempts: 5 }]);
     await port.set({ [ATTEMPTS]: "2", [LOCK]: null });
     expect(port.queues()).toMatchObject([{ lockMs: 30_000, attempts: 2 }]);
+  });
+
+  it.each([
+    ["latest", "earliest", LEVEL.queues],
+    ["latest", "earliest", LEVEL.shareGroupStart],
+    ["earliest", "latest", LEVEL.shareGroupStart],
+  ])("hold when the coordinator still sees %s for %s, at level %i", async (old, from, level) => {
+    await using port = await start();
+    const { cluster } = port;
+    if (level > LEVEL.queues) cluster.apply({ type: "feature-level-raised", level });
+    await port.set({ "share.auto.offset.reset": old });
+    vi.spyOn(cluster, "submit").mockImplementationOnce((command) => {
+      const settings = { "share.auto.offset.reset": from };
+      cluster.apply({ type: "settings-changed", owner: "group", name: groupId, settings });
+      return cluster.submit(command);
+    });
+    await port.ann.join();
+    expect(port.queues()).toMatchObject([{ from }]);
   });
 
   it("show and reset what was set on the queue itself", async () => {

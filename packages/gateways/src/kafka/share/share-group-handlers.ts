@@ -5,6 +5,7 @@ import {
   shareGroupDescribeApi,
   shareGroupHeartbeatApi,
 } from "@stratalog/kafka-protocol";
+import { checkTopicName } from "@stratalog/metadata";
 import type { ShareMember } from "@stratalog/services";
 import { withGroupOperations } from "../access/authorized-operations.ts";
 import { distinct } from "../distinct.ts";
@@ -38,6 +39,8 @@ export const shareGroupHeartbeatHandler = kafkaHandler(
       if (!answer.ok) {
         return { ...nothing, errorCode: groupErrorOf(answer.code), errorMessage: answer.message };
       }
+      const problem = heartbeat.topics?.map(checkTopicName).find((found) => found !== undefined);
+      if (problem !== undefined) call.logRefusal(`one subscribed topic is ignored: ${problem}`);
       const { assigned, ...member } = answer;
       const assignment = assigned === undefined ? null : { topicPartitions: assigned };
       return { errorCode: KAFKA_ERRORS.NONE, ...member, assignment };

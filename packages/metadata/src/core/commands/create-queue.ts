@@ -62,7 +62,8 @@ export function handleCreateQueue(
   if (found !== undefined) return accept([], { topicId: found.topic.topicId, queue: found.queue });
   const wrong = refuseEarlyQueues(image) ?? refuseName(image, command);
   if (wrong !== undefined) return wrong;
-  const ofGroup = queueNumbersOf(image.settings.group.get(name) ?? {});
+  const groupSettings = image.settings.group.get(name) ?? {};
+  const ofGroup = queueNumbersOf(groupSettings);
   const settings = changedSettings({ ...QUEUE_DEFAULTS[origin], ...ofGroup }, changes);
   if ("code" in settings) return settings;
 
@@ -76,13 +77,16 @@ export function handleCreateQueue(
   if ("code" in topic) return topic;
   const unfit = refuseTopic(topic);
   if (unfit !== undefined) return unfit;
+  // The broker that sends a join may not have seen the group's newest settings yet.
+  const isGroupFromStart =
+    origin === "joined" && groupSettings["share.auto.offset.reset"] === "earliest";
   const queue = {
     number: topic.nextQueueNumber ?? 1,
     queueId,
     name,
     origin,
     // A leader may open the queue after the first producer has found the new topic.
-    from: records.length > 0 ? "earliest" : from,
+    from: records.length > 0 || isGroupFromStart ? "earliest" : from,
     firstPartitionCount: topic.partitions.length,
     isOrderedByKey,
     ...settings,
