@@ -5,8 +5,8 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
   {
     id: "records are sent before their take commits",
     path: "packages/queues/src/io/led-queue.ts",
-    find: "[commands.confirmed(), records.read",
-    replace: "[void commands.confirmed().catch(() => {}), records.read",
+    find: "[commands.confirmed(), readRecords",
+    replace: "[void commands.confirmed().catch(() => {}), readRecords",
   },
   {
     id: "a new leader counts a lock from the old leader's take",

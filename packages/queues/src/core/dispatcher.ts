@@ -79,6 +79,7 @@ export class Dispatcher {
   readonly #lockRanges = new Map<number, readonly JobRange[]>();
   /** The unsettled jobs of the most recently expired locks, by token, oldest first. */
   readonly #expired = new Map<number, readonly JobRange[]>();
+  #postponedBelow = 0;
 
   /**
    * Locks from earlier leaders restart with their full duration, because renewals are not logged.
@@ -103,6 +104,17 @@ export class Dispatcher {
     if (definition.isPaused || set.lockCount >= limits.locksMax) return false;
     const { waiting, yielded } = state.jobs.counts;
     return yielded > 0 || (this.keyOrder?.hasReady ?? waiting > 0);
+  }
+
+  get postponedBelow(): number {
+    return this.#postponedBelow;
+  }
+
+  /** Hands out no job below an offset until the next call. Such a job still blocks its key. */
+  postponeBelow(offset: number): void {
+    if (offset === this.#postponedBelow) return;
+    this.#postponedBelow = offset;
+    this.keyOrder?.postponeBelow(offset);
   }
 
   take(request: LockRequest, nowMs: number): NewLock | undefined {
@@ -196,7 +208,8 @@ export class Dispatcher {
     // one.
     const maySplit = !isFullOfFailures(draft);
     const ready =
-      this.keyOrder ?? waitingJobs(draft.state.jobs, ({ count }) => maySplit || count === 1);
+      this.keyOrder ??
+      waitingJobs(draft.state.jobs, this.#postponedBelow, ({ count }) => maySplit || count === 1);
     return this.#picker.pick(ready, maxJobs, draft.definition.attempts);
   }
 

@@ -15,17 +15,23 @@ export function reachedScanLimit(draft: QueueDraft): QueueBound | undefined {
     : undefined;
 }
 
-/** Chooses the records to scan next: folded jobs that are due, then new ones below `endOffset`. */
+/**
+ * Chooses the records to scan next: folded jobs that are due and not postponed, then new ones below
+ * `endOffset`.
+ */
 export function nextScan(
   draft: QueueDraft,
   endOffset: number,
   nowMs: number,
+  postponedBelow: number,
 ): ScanRequest | undefined {
   const { jobs, isOrderedByKey: wantsKeys } = draft.state;
   // When there is no room for entries, unfold jobs only after workers have taken all waiting ones.
   if (jobs.counts.folded > 0 && (jobs.counts.waiting === 0 || !isOverfull(draft))) {
-    const [due] = jobs.dueRuns(["folded"], nowMs);
-    if (due !== undefined) {
+    for (const due of jobs.dueRuns(["folded"], nowMs)) {
+      // The keys of folded jobs are unknown, so nothing may overtake them in an ordered queue.
+      if (due.offset < postponedBelow && wantsKeys) return undefined;
+      if (due.offset < postponedBelow) continue;
       const range = { fromOffset: due.offset, endOffset: endOf(due) };
       return { ...range, wantsKeys, isRepeated: true, runsMax: Infinity, jobsMax: Infinity };
     }

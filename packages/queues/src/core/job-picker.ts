@@ -14,12 +14,16 @@ export interface ReadyJobs {
   pass(picked: JobRun): void;
 }
 
-/** Returns the table's waiting jobs that `mayGo` allows. Valid until the table changes. */
-export function waitingJobs(jobs: JobTable, mayGo: (run: JobRun) => boolean): ReadyJobs {
+/** Returns the waiting jobs from an offset on that `mayGo` allows. Valid until the table changes. */
+export function waitingJobs(
+  jobs: JobTable,
+  fromOffset: number,
+  mayGo: (run: JobRun) => boolean,
+): ReadyJobs {
   const positions: number[] = [];
   return {
     first(priority) {
-      let run = jobs.firstWaiting(priority, positions[priority] ?? 0);
+      let run = jobs.firstWaiting(priority, positions[priority] ?? fromOffset);
       while (run !== undefined && !mayGo(run)) run = jobs.firstWaiting(priority, endOf(run));
       return run;
     },

@@ -45,6 +45,7 @@ export class KeyOrder implements ReadyJobs {
   /** The lines contain the waiting jobs below this offset. Infinity while they contain all. */
   #windowEnd = 0;
   #windowCount = 0;
+  #postponedBelow = 0;
 
   constructor(jobs: JobTable, lookAheadMax: number) {
     this.#jobs = jobs;
@@ -78,6 +79,12 @@ export class KeyOrder implements ReadyJobs {
   firstOf(keyHash: number): number | undefined {
     const line = this.#lines.get(keyHash);
     return line?.holder ?? line?.waiting[0];
+  }
+
+  /** Blocks each line whose first job is below an offset, and unblocks the others. */
+  postponeBelow(offset: number): void {
+    this.#postponedBelow = offset;
+    for (const [keyHash, line] of this.#lines) this.#renewHead(keyHash, line);
   }
 
   #onChange(before: JobRun | undefined, after: JobRun | undefined): void {
@@ -151,7 +158,7 @@ export class KeyOrder implements ReadyJobs {
     }
     this.#lines.set(keyHash, line);
     const run = present(this.#jobs.runOf(offset), "the first job of a line");
-    if (run.state !== "waiting") return;
+    if (run.state !== "waiting" || offset < this.#postponedBelow) return;
     line.head = this.#headsOf(run.priority).add(offset, sliceOf(run, offset, offset + 1));
   }
 

@@ -9,6 +9,7 @@ import type { QueueDraft } from "../core/queue-draft.ts";
 import { TAKE_JOBS_MAX } from "../core/queue-limits.ts";
 import { checkStorableLimits, checkStorable } from "../core/request-check.ts";
 import type { TakenJobs, TakeRequest } from "../ports/partition-queues.ts";
+import { ArchivedJobs } from "./archived-jobs.ts";
 import { UnscannedAborts } from "./unscanned-aborts.ts";
 import type { JobRecords } from "./job-records.ts";
 import type { CommandStream } from "./command-stream.ts";
@@ -40,6 +41,7 @@ export class LedQueue {
   readonly scanner: Scanner;
   readonly unscannedAborts: UnscannedAborts;
   readonly #leader: LeaderTools;
+  readonly #archived: ArchivedJobs;
   /** The expiry of each lock, by token, on the monotonic clock. */
   readonly #locks: DeadlineHeap<number>;
   /** The tokens of locks whose jobs have not been sent to the worker yet. */
@@ -63,7 +65,9 @@ export class LedQueue {
       start: (token, lockMs) => this.#locks.set(token, lockMs),
       stop: (token) => this.#locks.delete(token),
     });
-    this.scanner = new Scanner(context, draft, records, () => leader.wake());
+    const archived = new ArchivedJobs(leader, draft, this.dispatcher);
+    this.#archived = archived;
+    this.scanner = new Scanner(context, draft, { records, archived }, () => leader.wake());
     this.unscannedAborts = new UnscannedAborts(state, draft.state, records);
     const untilMs = clock.monotonicMs() + FIRST_SCAN_MS_MAX;
     this.#firstScan = { endOffset: state.stableOffset, untilMs };
@@ -131,6 +135,7 @@ export class LedQueue {
   close(): void {
     this.#isClosed = true;
     this.scanner.close();
+    this.#archived.close();
     this.#locks.clear();
   }
 
@@ -142,7 +147,12 @@ export class LedQueue {
     const ranges = ascending(jobs);
     this.#undelivered.add(token);
     try {
-      const [, read] = await Promise.all([commands.confirmed(), records.read(ranges, maxBytes)]);
+      const readRecords = () => this.#archived.read(ranges, () => records.read(ranges, maxBytes));
+      const [, read] = await Promise.all([commands.confirmed(), readRecords()]);
+      if (read === undefined) {
+        this.#release(token, ranges, 0);
+        return undefined;
+      }
       const { batches, bytes, stopOffset = Infinity } = read;
       this.#release(token, ranges, stopOffset);
       // Records that were deleted meanwhile may be missing, so the worker gets none of this take.

@@ -10,6 +10,7 @@ import {
 import { scanBatch, type ScanRequest, type ScanResult } from "../core/batch-scan.ts";
 import { admit, newRecordsScan, nextScan } from "../core/intake.ts";
 import type { QueueDraft } from "../core/queue-draft.ts";
+import type { ArchivedJobs } from "./archived-jobs.ts";
 import type { JobRecords } from "./job-records.ts";
 
 const FAILED_PAUSE_MS = 1_000;
@@ -22,16 +23,23 @@ export class Scanner {
   readonly #context: PartContext;
   readonly #draft: QueueDraft;
   readonly #records: JobRecords;
+  readonly #archived: ArchivedJobs;
   readonly #wake: () => void;
   #isBusy = false;
   #isClosed = false;
   #nextRound: Deferred<void> | undefined;
 
   /** `wake` must schedule a call of `step` for the end of the event-loop iteration. */
-  constructor(context: PartContext, draft: QueueDraft, records: JobRecords, wake: () => void) {
+  constructor(
+    context: PartContext,
+    draft: QueueDraft,
+    { records, archived }: { readonly records: JobRecords; readonly archived: ArchivedJobs },
+    wake: () => void,
+  ) {
     this.#context = context;
     this.#draft = draft;
     this.#records = records;
+    this.#archived = archived;
     this.#wake = wake;
   }
 
@@ -63,14 +71,15 @@ export class Scanner {
 
   #next(): ScanRequest | undefined {
     const { state, clock } = this.#context;
-    return nextScan(this.#draft, state.stableOffset, clock.wallMs());
+    return nextScan(this.#draft, state.stableOffset, clock.wallMs(), this.#archived.postponedBelow);
   }
 
   async #scan(request: ScanRequest): Promise<void> {
     const { state, clock, deadlines, logger } = this.#context;
     try {
-      const reading = this.#records.batchesFrom(request.fromOffset);
+      const reading = this.#read(request);
       const read = reading instanceof Promise ? await reading : reading;
+      if (read === undefined) return this.#resume();
       const batches = read.kind === "batches" ? read.batches : [];
       for (const stored of batches) {
         const isAborted = state.transactions.isAborted(stored);
@@ -91,6 +100,12 @@ export class Scanner {
       logger.warn(fields, "a queue could not read its records; retrying");
       deadlines.add(FAILED_PAUSE_MS, () => this.#resume());
     }
+  }
+
+  /** Folded jobs can be postponed. New records cannot, because they are scanned in order. */
+  #read({ fromOffset: offset, endOffset, isRepeated }: ScanRequest) {
+    const read = () => this.#records.batchesFrom(offset);
+    return isRepeated ? this.#archived.read([{ offset, count: endOffset - offset }], read) : read();
   }
 
   /**

@@ -73,11 +73,18 @@ export function testPart(
 export class QueueHarness {
   readonly partition: ReplicaHarness;
   readonly queues: QueuePart;
+  readonly context: PartContext;
   /** What the coordinator says of each producer's transaction; by default "open". */
   readonly #phases: Map<number, Phase>;
   readonly #sequences = new Map<number, number>();
 
-  private constructor(partition: ReplicaHarness, queues: QueuePart, phases: Map<number, Phase>) {
+  private constructor(
+    partition: ReplicaHarness,
+    queues: QueuePart,
+    context: PartContext,
+    phases: Map<number, Phase>,
+  ) {
+    this.context = context;
     this.#phases = phases;
     this.partition = partition;
     this.queues = queues;
@@ -89,8 +96,11 @@ export class QueueHarness {
     { allowsExtendedFormat = true } = {},
   ) {
     const time = new ManualTime();
-    const create = (context: PartContext): QueuePart =>
-      testPart(context, time, limits, allowsExtendedFormat);
+    let context: PartContext | undefined;
+    const create = (given: PartContext): QueuePart => {
+      context = given;
+      return testPart(given, time, limits, allowsExtendedFormat);
+    };
     const phases = new Map<number, Phase>();
     const status = {
       transactionalId: "orders",
@@ -102,7 +112,12 @@ export class QueueHarness {
     const askCoordinator = (producerId: number) =>
       Promise.resolve({ ...status, phase: phases.get(producerId) ?? "open" });
     const partition = await openLeader({ time, askCoordinator }, { queues: { create } });
-    const harness = new QueueHarness(partition, partition.parts.queues, phases);
+    const harness = new QueueHarness(
+      partition,
+      partition.parts.queues,
+      present(context, "the context"),
+      phases,
+    );
     await harness.define({ queues: [{ ...MAIL, ...queue }] });
     return harness;
   }
