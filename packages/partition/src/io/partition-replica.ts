@@ -244,14 +244,14 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
   }
 
   /**
-   * Proposes to delete the records below an offset on all replicas. Returns whether it was
-   * proposed; only a leader can do so, and only for records that no part needs.
+   * Proposes to delete the records below an offset on all replicas, as far as no part needs them.
+   * Returns whether anything was proposed, which only a leader can do.
    */
   proposeLogStart(offset: number): boolean {
     const { startOffset, highWatermark } = this.#state;
     assert(offset <= highWatermark, () => `log start ${offset} above the high watermark`);
-    if (!this.isLeader || offset <= startOffset) return false;
-    return this.#parts.logStart.propose(offset);
+    const freeOffset = Math.min(offset, this.#parts.firstNeededOffset());
+    return this.isLeader && freeOffset > startOffset && this.#parts.logStart.propose(freeOffset);
   }
 
   /**

@@ -151,6 +151,14 @@ describe("records that a part needs", () => {
     expect(startAfterRetention()).toBe(2);
   });
 
+  it("do not keep the records before them from a part's deletion", async () => {
+    const { replica, raft } = await leaderThatNeeds(1);
+    expect(replica.proposeLogStart(3)).toBe(true);
+    raft.commit();
+    expect(replica.logStartOffset).toBe(1);
+    expect(replica.proposeLogStart(3)).toBe(false);
+  });
+
   it("are not deleted by a user, nor ahead of the leader's command", async () => {
     const { replica } = await leaderThatNeeds(1);
     for (const before of [2, "end"] as const) {
@@ -159,7 +167,6 @@ describe("records that a part needs", () => {
         details: { firstNeededOffset: 1 },
       });
     }
-    expect([replica.proposeLogStart(2), replica.proposeLogStart(1)]).toEqual([false, true]);
     replica.forgetBelow(3);
     expect(replica.logStartOffset).toBe(1);
   });
