@@ -88,7 +88,8 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     });
     const limits = { ...PARTITION_LIMITS, ...options.limits };
     const shared = { clock, deadlines, limits, logger, state: this.#state };
-    this.#parts = new PartSet(shared, { definitions, askCoordinator, store, snapshot });
+    const isDiskFull = (): boolean => options.pressure?.() === "full";
+    this.#parts = new PartSet(shared, { definitions, askCoordinator, store, snapshot, isDiskFull });
     const { config, pressure, compressions, recordsMax } = options;
     const producers = this.#parts.producers.table;
     const { transactions } = this.#parts;

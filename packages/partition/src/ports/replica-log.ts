@@ -27,6 +27,8 @@ export interface ReplicaLog {
   keptFromIndex: number;
   /** Bytes on disk and in memory. */
   readonly sizeBytes: number;
+  /** Gives up the segments that only a lower `keptFromIndex` has kept. */
+  removeDroppable?(): void;
   /**
    * Deletes the records below an offset; whole segments are removed later. A lower offset than
    * `logStartOffset` is ignored.

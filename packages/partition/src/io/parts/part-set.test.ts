@@ -105,7 +105,6 @@ describe("the log", () => {
   it("keeps a keyed part's commands until a snapshot has them", async () => {
     const replica = await replicaWith(batch, batch, batch);
     const { log, raft, store, time } = replica;
-    expect(log.keptFromIndex).toBe(Infinity);
     raft.receive(COUNT);
     raft.commit();
     const disk = deferred<void>();

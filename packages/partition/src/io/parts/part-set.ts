@@ -9,6 +9,7 @@ import {
   type SnapshotEnd,
 } from "../../core/partition-snapshot.ts";
 import type { ReplicaProgress } from "../replica-progress.ts";
+import { FrameHold } from "./frame-hold.ts";
 import { LogStart } from "./log-start.ts";
 import type {
   CloseReason,
@@ -44,9 +45,8 @@ interface AddedPart {
  * their definitions, and then the built-in ones.
  *
  * Invariants: a keyed part's index is at least that of the snapshot that holds it, and higher when
- * another replica handed over its present state. Once a keyed part has state, the log keeps every
- * frame that the stored snapshot lacks: commands take no offset, so the log start does not protect
- * them.
+ * another replica handed over its present state. The log keeps every frame that the stored snapshot
+ * lacks; see `FrameHold`.
  */
 export class PartSet {
   readonly producers: Producers;
@@ -60,8 +60,8 @@ export class PartSet {
   readonly #logStartSlot: Slot;
   readonly #slots: readonly Slot[];
   readonly #batchSlots: readonly Slot[];
-  /** The last frame that a keyed part has applied. */
-  #lastKeyedIndex = 0;
+  /** Undefined for a replica that stores no snapshots. */
+  readonly #hold: FrameHold | undefined;
 
   constructor(
     context: PartContext,
@@ -71,6 +71,7 @@ export class PartSet {
       readonly store: PartStore | undefined;
       /** The stored snapshot, if it is valid for this log. */
       readonly snapshot: PartitionSnapshot | undefined;
+      readonly isDiskFull: () => boolean;
     },
   ) {
     const { state, limits, logger } = context;
@@ -81,7 +82,7 @@ export class PartSet {
       firstNeededOffset: () => this.firstNeededOffset(),
       firstHeldOffset: () =>
         Math.min(...this.#keyed.map(({ part }) => part.firstHeldOffset ?? Infinity)),
-      onMoved: (offset) => this.#saveBeforeRemoval(offset),
+      onMoved: () => this.#saveBeforeRemoval(),
     });
     this.transactions = new Transactions(context, options.askCoordinator);
     this.#added = Object.entries(options.definitions).map(([key, definition]) => {
@@ -100,14 +101,13 @@ export class PartSet {
     this.#batchSlots = this.#slots.filter(({ part }) => part.applyBatch !== undefined);
     this.#snapshots = new SnapshotKeeper({
       store,
-      last: snapshot,
       everyBytes: limits.snapshotBytes,
       everyFrames: limits.snapshotFrames,
-      onStored: (stored) => this.#keepFramesAbove(stored),
+      onStored: (stored) => this.#onStored(stored),
       logger,
     });
     if (this.#hasUnknownPart(snapshot)) throw laterRelease(`the snapshot of ${state.name}`);
-    if (snapshot !== undefined) this.#keepFramesAbove(snapshot);
+    this.#hold = store && new FrameHold(state.log, snapshot, options.isDiskFull);
     this.#restore(snapshot, state.appliedIndex);
     this.logStart.restore(snapshot?.logStartOffset);
     // The log start belongs to the log, which after a crash may be behind the snapshot.
@@ -131,6 +131,8 @@ export class PartSet {
 
   maintain(): void {
     for (const part of this.#all) part.maintain?.();
+    this.#hold?.maintain();
+    if (this.#hold?.wantsSnapshot === true && !this.#snapshots.isWriting) void this.save();
   }
 
   /** All parts begin to close in this call. */
@@ -226,17 +228,12 @@ export class PartSet {
   #advance(slot: Slot, { index }: Frame): boolean {
     if (index <= slot.index) return false;
     slot.index = index;
-    if (slot.isKeyed) {
-      const { log } = this.#state;
-      this.#lastKeyedIndex = index;
-      log.keptFromIndex = Math.min(log.keptFromIndex, index);
-    }
+    if (slot.isKeyed) this.#hold?.onKeyedFrame(index);
     return true;
   }
 
   #restore(snapshot: PartitionSnapshot | undefined, index: number): void {
     for (const slot of this.#slots) slot.index = index;
-    this.#lastKeyedIndex = 0;
     this.producers.restore(snapshot?.producers);
     for (const slot of this.#keyed) {
       const saved = snapshot?.parts?.get(slot.part.name);
@@ -272,22 +269,23 @@ export class PartSet {
     return parts.size === 0 ? undefined : parts;
   }
 
-  #keepFramesAbove(stored: PartitionSnapshot): void {
-    const hasKeyedState = stored.parts !== undefined || this.#lastKeyedIndex > stored.index;
-    this.#state.log.keptFromIndex = hasKeyedState ? stored.index + 1 : Infinity;
+  #onStored(stored: PartitionSnapshot): void {
+    // The log of a closed replica may have another owner by now.
+    if (this.#state.isClosed) return;
+    this.#hold?.onStored(stored);
+    this.#state.log.removeDroppable?.();
   }
 
   /**
-   * The records below an offset are deleted. A snapshot preserves what the parts derived from them,
-   * so that a retry is recognised even after a restart. The files go with a later checkpoint,
-   * which syncs the snapshot too. A snapshot that has to wait may miss that checkpoint, so the
-   * frames of keyed parts stay until it is stored.
+   * Records were deleted. A snapshot preserves what the parts derived from them, so that a retry is
+   * recognised even after a restart. The files go with the first checkpoint after it is stored,
+   * which syncs the snapshot too.
    */
-  #saveBeforeRemoval(offset: number): void {
+  #saveBeforeRemoval(): void {
     const { log, appliedIndex } = this.#state;
+    this.#hold?.onLogStartMoved();
     // When the command is replayed, the stored snapshot may have an older log start.
     const isReplayed = log.appliedIndex < appliedIndex;
-    const holdsFrames = log.keptFromIndex <= appliedIndex;
-    if (isReplayed || holdsFrames || this.#snapshots.nextOffset < offset) void this.save();
+    if (isReplayed || this.#hold?.wantsSnapshot === true) void this.save();
   }
 }

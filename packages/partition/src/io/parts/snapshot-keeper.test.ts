@@ -13,7 +13,6 @@ it("syncs the retry of a snapshot that had to be synced, and no later one", asyn
   const keeper = new SnapshotKeeper({
     store: new PartStore(place),
     onStored: () => {},
-    last: undefined,
     everyBytes: 100,
     everyFrames: 100,
     logger: silentLogger,

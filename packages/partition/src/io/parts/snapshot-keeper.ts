@@ -17,7 +17,6 @@ export class SnapshotKeeper {
   readonly #logger: Logger;
   #bytes = 0;
   #frames = 0;
-  #nextOffset: number;
   #isRemoved = false;
   /** A snapshot that must be synced is not stored yet, so the next write syncs. */
   #needsSync = false;
@@ -29,8 +28,6 @@ export class SnapshotKeeper {
 
   constructor(options: {
     readonly store: PartStore | undefined;
-    /** The stored snapshot, if it is valid for this log. */
-    readonly last: PartitionSnapshot | undefined;
     readonly everyBytes: number;
     readonly everyFrames: number;
     readonly onStored: (snapshot: PartitionSnapshot) => void;
@@ -38,15 +35,13 @@ export class SnapshotKeeper {
   }) {
     this.#store = options.store;
     this.#onStored = options.onStored;
-    this.#nextOffset = options.last?.nextOffset ?? 0;
     this.#everyBytes = options.everyBytes;
     this.#everyFrames = options.everyFrames;
     this.#logger = options.logger;
   }
 
-  /** The stored snapshot covers the producers of all records below this offset. */
-  get nextOffset(): number {
-    return this.#nextOffset;
+  get isWriting(): boolean {
+    return this.#writeCount > 0;
   }
 
   /** Counts a frame towards the next snapshot. */
@@ -56,7 +51,7 @@ export class SnapshotKeeper {
   }
 
   get isDue(): boolean {
-    if (this.#store === undefined || this.#writeCount > 0) return false;
+    if (this.#store === undefined || this.isWriting) return false;
     return this.#needsSync || this.#bytes >= this.#everyBytes || this.#frames >= this.#everyFrames;
   }
 
@@ -89,7 +84,6 @@ export class SnapshotKeeper {
     if (this.#isRemoved) return true;
     try {
       await store.write(snapshot, { sync: isSynced });
-      this.#nextOffset = snapshot.nextOffset;
       if (this.#isRemoved) await store.remove();
       else this.#onStored(snapshot);
       return true;
