@@ -1,4 +1,4 @@
-import type { Random } from "@stratalog/base";
+import { CodedError, type ErrorCode, type Random } from "@stratalog/base";
 import { backoffMs, RETRY_BACKOFF } from "./backoff.ts";
 
 /** When a failed handler is called again. */
@@ -23,8 +23,12 @@ export function retryDelayMs(
   return backoffMs(limits, failure.attempt, random);
 }
 
-/** False for an error with the field `retriable: false`, as a CodedError may have. */
+/** These end one call of a handler for good, but the handler's next attempt makes a new call. */
+const PASSING: readonly ErrorCode[] = ["QUEUE_FULL", "TRANSACTION_ABORTED"];
+
+/** Whether a handler that threw this gets another attempt. `retriable: false` usually rules it out. */
 export function isRetriable(error: unknown): boolean {
+  if (CodedError.is(error) && PASSING.includes(error.code)) return true;
   const isFinal =
     typeof error === "object" &&
     error !== null &&

@@ -1,4 +1,5 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, retry } from "@stratalog/base";
+import { RETRY_BACKOFF } from "../../core/backoff.ts";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import {
   deadLetterTopicOf,
@@ -50,9 +51,7 @@ export class DeadLetterSink implements DeadLetterSender {
     const letter = await this.#copy(record, failure);
     const { topic } = letter;
     try {
-      const deliveryTimeoutMs = this.#options.timeoutMs ?? TIMEOUT_MS;
-      this.#producer ??= new Producer(this.#cluster, { deliveryTimeoutMs });
-      await this.#producer.send(letter);
+      await this.#store(letter);
     } catch (thrown) {
       throw unwritable({ topic, record, thrown, failure: failure.error });
     }
@@ -66,6 +65,19 @@ export class DeadLetterSink implements DeadLetterSender {
   ): Promise<{ readonly letter: Letter; readonly onStored: () => void }> {
     const letter = await this.#copy(record, failure);
     return { letter, onStored: () => this.#warn(record, letter.topic, failure) };
+  }
+
+  /** A producer gives up on a full queue at once. A dead letter waits, as it does for a full disk. */
+  async #store(letter: Letter): Promise<void> {
+    const { clock, timers } = this.#cluster.environment;
+    const deliveryTimeoutMs = this.#options.timeoutMs ?? TIMEOUT_MS;
+    const producer = (this.#producer ??= new Producer(this.#cluster, { deliveryTimeoutMs }));
+    await retry(() => producer.send(letter), {
+      timers,
+      backoff: RETRY_BACKOFF,
+      deadline: { clock, atMs: clock.monotonicMs() + deliveryTimeoutMs },
+      shouldRetry: (error) => CodedError.from(error).code === "QUEUE_FULL",
+    });
   }
 
   async #copy(record: FailedRecord, failure: Failure): Promise<Letter> {

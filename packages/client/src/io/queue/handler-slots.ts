@@ -24,7 +24,7 @@ export interface SlotOptions {
 /** Handlers run back to back for this long. Then sockets and timers get a turn, for renewals. */
 const SLICE_MS = 5;
 /** These are final for the handler's own call, but say nothing against its job. */
-const PASSING: readonly ErrorCode[] = ["ABORTED", "CLOSED", "LOCK_LOST", "QUEUE_FULL"];
+const PASSING: readonly ErrorCode[] = ["ABORTED", "CLOSED", "LOCK_LOST"];
 
 /** Runs a handler for the jobs of a supply, `concurrency` at a time. */
 export class HandlerSlots implements JobTaker {

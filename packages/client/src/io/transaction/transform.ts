@@ -67,7 +67,10 @@ const PASSING: readonly ErrorCode[] = [
   "FENCED_MEMBER_EPOCH",
   "UNKNOWN_MEMBER",
   "INTERNAL",
+  "QUEUE_FULL",
 ];
+/** A queue may stay full for hours, and each try calls handlers and may leave aborted records. */
+const FULL_QUEUE_BACKOFF = { ...RETRY_BACKOFF, maxMs: 5_000 };
 
 /**
  * Sends the results of handlers, and commits them with the offsets of their records, in one
@@ -285,6 +288,17 @@ export class Transform implements ResultSink {
     handlers.proceed();
     if (failureCount === 1 || this.#isEnding) return;
     await scope.sleep(backoffMs(RETRY_BACKOFF, failureCount, random));
+    if (causeOf(error).code === "QUEUE_FULL") {
+      await this.#pause(backoffMs(FULL_QUEUE_BACKOFF, failureCount, random));
+    }
+  }
+
+  /** Waits, but holds up neither a rebalance nor the end. */
+  async #pause(durationMs: number): Promise<void> {
+    const leftMs = this.#cluster.timeLeft(durationMs);
+    while (leftMs() > 0 && this.#flushed === undefined && !this.#isEnding) {
+      await this.#changed(leftMs());
+    }
   }
 
   /** Once the transaction has ended, the group's offsets tell whether it committed. */
@@ -355,8 +369,12 @@ export class Transform implements ResultSink {
   }
 }
 
-function passes(error: CodedError): boolean {
+function causeOf(error: CodedError): CodedError {
   const isWrapped = error.code === "TRANSACTION_ABORTED" && CodedError.is(error.cause);
-  const { code, retriable } = isWrapped ? CodedError.from(error.cause) : error;
+  return isWrapped ? CodedError.from(error.cause) : error;
+}
+
+function passes(error: CodedError): boolean {
+  const { code, retriable } = causeOf(error);
   return retriable ? code !== "UNKNOWN_TOPIC_OR_PARTITION" : PASSING.includes(code);
 }
