@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, SUBCODE } from "@stratalog/base";
 import {
   checkLeader,
   type PartContext,
@@ -104,6 +104,8 @@ export class KeyedAppends {
       throw new CodedError(
         "INVALID_REQUEST",
         `${name} has a key index, and does not accept transactions`,
+        // The subcode tells a transform that its input record is not to blame.
+        { details: { subcode: SUBCODE.settingMissing } },
       );
     }
     return andThen(postingsOf(batch, rules, this.#options.inflate), (postings) => {
