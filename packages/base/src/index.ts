@@ -51,6 +51,7 @@ export { type StateFormat, stateFormat } from "./state-format.ts";
 export { RefusalLog } from "./refusal-log.ts";
 export { retry } from "./retry.ts";
 export { SeededRandom } from "./seeded-random.ts";
+export { settingRisks } from "./setting-risks.ts";
 export { laterRelease, unreadable } from "./stored-format.ts";
 export { type Startable } from "./startable.ts";
 export { decodeUtf8, decodeUtf8Strict, encodeBase64, encodeUtf8 } from "./text.ts";

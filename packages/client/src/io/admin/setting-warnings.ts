@@ -1,5 +1,5 @@
 // Warnings about settings that the cluster accepts but the caller may not have meant.
-import type { Logger } from "@stratalog/base";
+import { type Logger, settingRisks } from "@stratalog/base";
 import { warnOnce } from "../warn-once.ts";
 
 type Setting = { readonly name: string; readonly value: string };
@@ -24,20 +24,13 @@ export function warnOfDifferences(
   warnOnce(logger, { [kind]: name }, `${text}: ${differences.join("; ")}`);
 }
 
-/** Warns when a topic drops the records of finished jobs although it stores event streams. */
-export function warnOfErasedStreams(
+/** Warns when `changes` give a topic two features of which one deletes what the other keeps. */
+export function warnOfRisks(
   logger: Logger,
   { name, config }: { readonly name: string; readonly config: readonly Setting[] },
+  changes: readonly Setting[],
 ): void {
-  const isOn = (setting: string): boolean =>
-    config.some((each) => each.name === setting && each.value.toLowerCase() === "true");
-  if (!isOn("index.keys") || !isOn("remove.done")) return;
-  warnOnce(
-    logger,
-    { topic: name },
-    `topic ${name} has a key index and removeDone (remove.done): ` +
-      "once its queues have finished an " +
-      "event, the event is permanently deleted from its stream. Turn removeDone off to " +
-      "keep the events",
-  );
+  for (const risk of settingRisks(config, changes)) {
+    warnOnce(logger, { topic: name }, `topic ${name} has ${risk}`);
+  }
 }

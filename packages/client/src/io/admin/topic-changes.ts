@@ -15,7 +15,7 @@ import type {
 } from "./admin-types.ts";
 import { topicDescription } from "./describe.ts";
 import { NEW_TOPIC_OPTIONS } from "./new-topic-options.ts";
-import { warnOfDifferences, warnOfErasedStreams } from "./setting-warnings.ts";
+import { warnOfDifferences, warnOfRisks } from "./setting-warnings.ts";
 import { compareTopic, newTopicSettings, settingEntries } from "./topic-settings.ts";
 
 type Method = UnaryName<"AdminService">;
@@ -49,8 +49,9 @@ export async function createTopic(
   };
   try {
     const response = await call(cluster, "createTopic", request, signal);
-    warnOfErasedStreams(logger, request);
-    return { ...topicDescription(response.topic), isNew: true };
+    const created = topicDescription(response.topic);
+    warnOfRisks(logger, created, request.config);
+    return { ...created, isNew: true };
   } catch (error) {
     const isThere = CodedError.is(error) && error.code === "TOPIC_ALREADY_EXISTS";
     if (!isThere || wanted.ifNotExists !== true) throw error;
@@ -103,9 +104,7 @@ export async function alterConfig(
     ? await validate(cluster, { alterTopicConfig: request }, signal)
     : await call(cluster, "alterTopicConfig", request, signal);
   const topic = topicDescription(response.topic);
-  if (request.set.some((entry) => ["index.keys", "remove.done"].includes(entry.name))) {
-    warnOfErasedStreams(logger, topic);
-  }
+  warnOfRisks(logger, topic, request.set);
   return topic;
 }
 

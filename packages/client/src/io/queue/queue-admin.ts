@@ -18,11 +18,7 @@ import type {
   TopicDescription,
 } from "../admin/admin-types.ts";
 import { RepairAdmin } from "../admin/repair-admin.ts";
-import {
-  type ComparedSetting,
-  warnOfDifferences,
-  warnOfErasedStreams,
-} from "../admin/setting-warnings.ts";
+import { type ComparedSetting, warnOfDifferences, warnOfRisks } from "../admin/setting-warnings.ts";
 import { askForTopic } from "../admin/topic-changes.ts";
 import type { Cluster } from "../cluster.ts";
 import { takeOptions } from "../take-options.ts";
@@ -92,7 +88,7 @@ export class QueueAdmin extends RepairAdmin {
         ? await this.#validate({ createQueue: request }, signal)
         : await callQueue(cluster, "createQueue", request, signal);
       const created = summaryOf(response.queue);
-      await this.#warnOfErasedStreams(created, signal);
+      await this.#warnOfRisks(created, signal);
       return { ...created, isNew: true };
     } catch (error) {
       const isThere = CodedError.is(error) && error.code === "QUEUE_ALREADY_EXISTS";
@@ -118,7 +114,7 @@ export class QueueAdmin extends RepairAdmin {
     const change = takeChange(cluster, ADMIN_OPTIONS.alterQueue, rest, name, wanted);
     const altered = await this.#alter(name, changesOf(withRetrySettings(wanted)), change);
     if (wanted.removeDone === true || wanted.holdsRecords === true) {
-      await this.#warnOfErasedStreams(altered, change.signal);
+      await this.#warnOfRisks(altered, change.signal);
     }
     return altered;
   }
@@ -206,12 +202,10 @@ export class QueueAdmin extends RepairAdmin {
     return answer.catch(explainDryRunFailure);
   }
 
-  async #warnOfErasedStreams(queue: QueueSummary, signal: AbortSignal | undefined): Promise<void> {
+  async #warnOfRisks(queue: QueueSummary, signal: AbortSignal | undefined): Promise<void> {
     const topic = queue.removeDone ? await this.#topicIfKnown(queue, signal) : undefined;
     if (topic === undefined) return;
-    // After a dry run the topic does not have the setting.
-    const config = [...topic.config, { name: "remove.done", value: "true" }];
-    warnOfErasedStreams(this.#cluster.environment.logger, { name: topic.name, config });
+    warnOfRisks(this.#cluster.environment.logger, topic, [{ name: "remove.done", value: "true" }]);
   }
 
   async #warnOfDifferences(

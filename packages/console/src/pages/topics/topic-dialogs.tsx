@@ -1,7 +1,7 @@
+import { settingRisks } from "@stratalog/base";
 import type { ConfigEntry, TopicDescription } from "@stratalog/protocol";
 import { useState } from "preact/hooks";
 import { linkTo, navigate } from "../../browser/route.ts";
-import { erasesEvents } from "../../core/setting-risks.ts";
 import { callApi } from "../../data/api.ts";
 import { TextField } from "../../parts/controls.tsx";
 import { DeleteDialog, FormDialog } from "../../parts/dialog.tsx";
@@ -95,12 +95,11 @@ export function TopicSettingDialog({
       {name.startsWith("retention.") && (
         <Callout tone="warn">Records beyond a lower limit are deleted permanently.</Callout>
       )}
-      {erasesEvents(topic.config, { name, value }) && (
-        <Callout tone="warn">
-          With a key index and remove.done, an event is permanently deleted from its stream once it
-          is done in every queue of the topic.
+      {settingRisks(topic.config, [{ name, value }]).map((risk) => (
+        <Callout key={risk} tone="warn">
+          The topic will have {risk}.
         </Callout>
-      )}
+      ))}
       {name === "remote.storage.enable" && (
         <Callout tone="warn">
           Turning tiered storage off permanently deletes the archived records, including their local
