@@ -1,4 +1,4 @@
-import { machineClock, machineTimers } from "@stratalog/base";
+import { CodedError, machineClock, machineTimers } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import type { Command } from "commander";
 import { endingNotice, turnsArchiveOff } from "../archive/archive-text.ts";
@@ -286,7 +286,13 @@ async function alterSettings(
   const describe = () => client.admin().describeKeyIndex(name, { signal });
   const before = await describe();
   output.note(indexNotice(name));
-  if (dryRun === true) return output.note("nothing was changed");
+  if (dryRun === true) {
+    // Brokers before 0.4.0 cannot check a change, so there the notice is the whole preview.
+    await alter().catch((error: unknown) => {
+      if (CodedError.from(error).code !== "UNSUPPORTED_VERSION") throw error;
+    });
+    return output.note("nothing was changed");
+  }
   const changed = await alter();
   if (options.wait) {
     output.note("building the key index; Ctrl-C stops waiting, but the build continues");
