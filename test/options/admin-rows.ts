@@ -60,6 +60,7 @@ export const ADMIN_ROWS: Readonly<Record<string, CallRow>> = {
   "Admin.describeArchive": reads(admin((a, o) => a.describeArchive(o))),
   "Admin.verifyArchive": reads(admin((a, o) => a.verifyArchive(topic, o))),
   "Admin.takeOverArchive": hasDryRun(admin((a, o) => a.takeOverArchive(o))),
+  "Admin.replaceArchive": hasDryRun(admin((a, o) => a.replaceArchive(o))),
 
   "Admin.listGroups": reads(admin((a, o) => a.listGroups(o))),
   "Admin.describeGroup": reads(admin((a, o) => a.describeGroup("nobody", o))),

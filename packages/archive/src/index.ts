@@ -7,7 +7,7 @@ export {
   topicFolder,
 } from "./core/object-name.ts";
 export { ARCHIVE_PART, archiveChunks, ArchivePart } from "./io/archive-part.ts";
-export { Bucket } from "./io/bucket.ts";
+export { Bucket, idName } from "./io/bucket.ts";
 export { RetriedTask } from "./io/retried-task.ts";
 export { inferRestorePoint } from "./io/infer-restore-point.ts";
 export { removeObjects } from "./io/remove-objects.ts";

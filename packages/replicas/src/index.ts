@@ -1,4 +1,7 @@
 export { BrokerArchive } from "./archive/broker-archive.ts";
+export { openLocalRanges } from "./archive/local-ranges.ts";
+export { ReuploadLeaders } from "./archive/reupload-leaders.ts";
+export { StoreReplacer } from "./archive/store-replacer.ts";
 export { ReplicaAudits } from "./audit/replica-audits.ts";
 export { replicaCleaning } from "./cleaner/replica-cleaning.ts";
 export { type RunningCleaner, startCleaner } from "./cleaner/start-cleaner.ts";

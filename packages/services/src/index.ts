@@ -33,6 +33,7 @@ export type * from "./ports/queue-leaders.ts";
 export type * from "./ports/repairs.ts";
 export type * from "./ports/replica-lookup.ts";
 export type { ServiceMetrics } from "./ports/service-metrics.ts";
+export type * from "./ports/store-replacements.ts";
 export type { ProduceOptions } from "./produce/produce-service.ts";
 export { type AppendOutcome, ProduceSession } from "./produce/produce-session.ts";
 export type {

@@ -27,6 +27,7 @@ import type { ClusterUpgrade } from "./ports/cluster-upgrade.ts";
 import type { ClusterMetadata, Controller, Leaders } from "./ports/cluster.ts";
 import type { Drains } from "./ports/drains.ts";
 import type { PreferredElections } from "./ports/elections.ts";
+import type { StoreReplacements } from "./ports/store-replacements.ts";
 import type { GroupCoordinator } from "./ports/group-coordinator.ts";
 import type { Health } from "./ports/health.ts";
 import type { QueueLeaders } from "./ports/queue-leaders.ts";
@@ -68,6 +69,7 @@ export interface ServicesOptions {
   readonly upgrade: ClusterUpgrade;
   readonly drains: Drains;
   readonly elections: PreferredElections;
+  readonly stores: StoreReplacements;
   readonly repairs: Repairs;
   readonly queueLeaders: QueueLeaders;
   readonly topicDefaults: TopicCreationDefaults;

@@ -84,6 +84,7 @@ function adminRows({ name, topicId }: Subject): GrpcRows["AdminService"] {
     cancelMove: [["administer", { topic }]],
     decommissionBrokers: [["administer", { brokerIds: [9] }, noBroker]],
     takeOverArchive: [["administer", {}]],
+    replaceArchive: [["administer", { validateOnly: true }]],
     replaceBroker: [["administer", { brokerId: 9 }, noBroker]],
   };
 }

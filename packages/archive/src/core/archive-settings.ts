@@ -2,8 +2,9 @@
 export interface ArchiveSettings {
   readonly isOn: boolean;
   /**
-   * How many times the topic's archive has been turned off. A leader ends its archive only when
-   * this is higher than the generation in its log, so a broker with stale metadata never ends one.
+   * How many times the topic's archive has been turned off or lost. A leader ends its archive only
+   * when this is higher than the generation in its log, so a broker with stale metadata never ends
+   * one.
    */
   readonly generation: number;
   /**

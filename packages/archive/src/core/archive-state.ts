@@ -52,6 +52,11 @@ export const archiveStateShape = shape.exact({
   /** Below this offset, compaction may have removed a record before it was uploaded. */
   completeOffset: count,
   base: shape.optional(baseShape),
+  /**
+   * The end of an archive that was lost with its store. Until `endOffset` is back there, a replica
+   * may lack records that are not uploaded yet.
+   */
+  lostEndOffset: shape.optional(count),
   /** Offsets that a restore has given up. They are sorted and do not touch. Feature level 4. */
   gaps: shape.optional(shape.list(shape.exact({ fromOffset: count, endOffset: count }))),
 });
@@ -73,6 +78,8 @@ const commandShape = shape.tagged({
   /** Records that all objects of a base have been stored. */
   rebased: shape.exact({ base: baseShape }),
   end: shape.exact({}),
+  /** Replaces a generation whose store is lost with an empty one. It deletes no record. */
+  renew: shape.exact({ turn: count, clusterId: shape.text, nowMs: count }),
 });
 
 /**
@@ -115,6 +122,12 @@ export function applyArchiveCommand(
       const completeOffset = Math.max(state.completeOffset, state.endOffset);
       return { ...state, base: command.base, completeOffset };
     }
+    case "renew": {
+      if (command.turn <= state.turn) return state;
+      const { isWhole, startOffset } = state;
+      const empty = begun({ ...command, type: "begin", isWhole, startOffset }, offset);
+      return isWhole ? empty : { ...empty, lostEndOffset: replicatedFrom(state) };
+    }
     case "end":
       return state.isWhole || state.startOffset >= state.endOffset
         ? { ...state, isOn: false }
@@ -129,6 +142,11 @@ function begun(command: Extract<ArchiveCommand, { type: "begin" }>, offset: numb
   const homes = [{ clusterId, fromOffset: startOffset }];
   const tip = { endOffset: startOffset, totalBytes: 0, maxTimestampMs: 0 };
   return { turn, isOn: true, isWhole, begunMs, homes, startOffset, ...tip, completeOffset: offset };
+}
+
+/** No replica has dropped the records from the returned offset on from its disk. */
+export function replicatedFrom({ endOffset, lostEndOffset = 0 }: ArchiveState): number {
+  return Math.max(endOffset, lostEndOffset);
 }
 
 /** Returns the state after the records below `offset` were deleted. Those need no upload. */

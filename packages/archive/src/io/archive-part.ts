@@ -7,6 +7,7 @@ import {
   type KeyedPart,
   type PartContext,
   type PartOwner,
+  type Reupload,
   type VerifiedStep,
   type VerifyRequest,
 } from "@stratalog/partition";
@@ -75,6 +76,10 @@ export class ArchivePart implements KeyedPart, ArchiveChecks {
     return this.#running?.status;
   }
 
+  get reupload(): Reupload | undefined {
+    return this.#running?.reupload;
+  }
+
   async verify(request: VerifyRequest): Promise<VerifiedStep> {
     if (this.#running !== undefined) return await this.#running.verify(request);
     const message = `the archive of ${this.#context.state.name} has not begun yet`;
@@ -127,7 +132,8 @@ export class ArchivePart implements KeyedPart, ArchiveChecks {
     const { bucket, topicId } = this.#options;
     const { isLeader, partition } = this.#context.state;
     if (bucket === undefined || !isLeader || (state.isOn && state.turn === 0)) return;
-    (this.#endedGenerations ??= new EndedGenerations(bucket, { topicId, partition })).step(state);
+    this.#endedGenerations ??= new EndedGenerations(bucket, { topicId, partition });
+    this.#endedGenerations.step(state, this.#options.firstGeneration?.());
   }
 
   /**

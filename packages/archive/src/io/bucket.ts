@@ -27,6 +27,8 @@ export interface BucketOptions {
   readonly logger: Logger;
   /** Whether this cluster may delete under the id of one that it was restored from. */
   readonly hasTakenOver: (clusterId: string) => boolean;
+  /** The id of the store, if it has replaced a lost one. */
+  readonly storeId?: () => string | undefined;
   readonly limits?: Partial<ArchiveLimits> | undefined;
 }
 
@@ -51,13 +53,10 @@ export class Bucket {
   readonly options: BucketOptions;
   /** For metrics. */
   readonly counts = { uploadedBytes: 0, downloadedBytes: 0 };
-  /**
-   * Whether the last probe found the cluster's id. If not, nothing is uploaded or dropped from a
-   * disk.
-   */
-  isVerified = false;
   /** Why the last probe failed. */
   trouble: string | undefined;
+  /** What the last probe found. */
+  #verified: { readonly storeId: string | undefined } | undefined;
   #probeAtMs = -Infinity;
   #probe = { startMs: 0, endMs: 0 };
 
@@ -67,6 +66,18 @@ export class Bucket {
     this.clusterId = options.clusterId;
     this.limits = { ...ARCHIVE_LIMITS, ...options.limits };
     this.cache = new BlockCache(options.cacheBytes, options.clock);
+  }
+
+  /**
+   * Whether the last probe found the cluster's id. If not, nothing is uploaded or dropped from a
+   * disk.
+   */
+  get isVerified(): boolean {
+    return this.#verified !== undefined && this.#verified.storeId === this.#storeId;
+  }
+
+  get #storeId(): string | undefined {
+    return this.options.storeId?.();
   }
 
   /** How long the last probe took, or has taken so far. */
@@ -86,7 +97,17 @@ export class Bucket {
    */
   async claim(formerId?: string): Promise<void> {
     if (formerId !== undefined) await this.#checkId(formerId);
-    await this.store.put(idName(this.clusterId), [encodeUtf8(this.clusterId)]);
+    await this.writeId(this.#storeId);
+  }
+
+  async writeId(storeId: string | undefined): Promise<void> {
+    await this.store.put(idName(this.clusterId, storeId), [encodeUtf8(this.clusterId)]);
+  }
+
+  /** Rejects with a `StoreFailure` if the store does not answer. */
+  async hasId(clusterId: string, storeId: string | undefined): Promise<boolean> {
+    const bytes = await this.store.get(idName(clusterId, storeId));
+    return bytes !== undefined && decodeUtf8(bytes) === clusterId;
   }
 
   /** Called once a second after the store has been claimed. */
@@ -116,21 +137,25 @@ export class Bucket {
 
   /** Rejects with a `StoreFailure` unless the store answers, and has this cluster's id. */
   async verify(): Promise<void> {
+    const storeId = this.#storeId;
     try {
       await this.#checkId(this.clusterId);
+      this.#verified = { storeId };
       this.#note(undefined);
     } catch (error) {
+      this.#verified = undefined;
       this.#note(error instanceof Error ? error.message : String(error));
       throw error;
     }
   }
 
   async #checkId(clusterId: string): Promise<void> {
-    const bytes = await this.store.get(idName(clusterId));
-    if (bytes !== undefined && decodeUtf8(bytes) === clusterId) return;
+    const storeId = this.#storeId;
+    if (await this.hasId(clusterId, storeId)) return;
     const message =
-      `${this.store.url} lacks the object ${idName(clusterId)}, which this cluster wrote: check that ` +
-      "every broker has the same bucket, or that the directory is mounted and shared";
+      `${this.store.url} lacks the object ${idName(clusterId, storeId)}, which this cluster wrote: check that ` +
+      "every broker has the same bucket, or that the directory is mounted and shared. If the " +
+      "store is lost, see `strata archive replace --help`";
     throw new StoreFailure("no-bucket", message);
   }
 
@@ -146,11 +171,11 @@ export class Bucket {
       logger.info({ url }, "the archive works again");
     }
     this.trouble = trouble;
-    this.isVerified = trouble === undefined;
     this.#probeAtMs = clock.monotonicMs() + (this.isVerified ? PROBE_MS : FAILED_PROBE_MS);
   }
 }
 
-function idName(clusterId: string): string {
-  return `${clusterId}/id`;
+/** The name of the object that identifies a cluster's store. */
+export function idName(clusterId: string, storeId: string | undefined): string {
+  return storeId === undefined ? `${clusterId}/id` : `${clusterId}/id-${storeId}`;
 }

@@ -26,8 +26,8 @@ export class EndedGenerations {
     this.#task = new RetriedTask(bucket.options);
   }
 
-  /** Called once a second. */
-  step({ turn: generation, isOn, homes }: ArchiveState): void {
+  /** Called once a second. Generations below `first` were lost, so their objects may be unique. */
+  step({ turn: generation, isOn, homes }: ArchiveState, first = 0): void {
     const bucket = this.#bucket;
     const nowMs = bucket.options.clock.monotonicMs();
     const endedCount = isOn ? generation : generation + 1;
@@ -37,7 +37,7 @@ export class EndedGenerations {
     this.#wanted = wanted;
     if (nowMs < this.#dueAtMs || !bucket.isVerified) return;
     const sweep = async (): Promise<void> => {
-      for (let ended = 0; ended < endedCount; ended++) {
+      for (let ended = first; ended < endedCount; ended++) {
         await deleteGeneration(
           bucket,
           this.#leading.signal,

@@ -4,13 +4,14 @@ import {
   type ArchivedRecords,
   type ArchiveStatus,
   type PartContext,
+  type Reupload,
   type PartitionReplica,
   retentionStart,
   type VerifiedStep,
   type VerifyRequest,
 } from "@stratalog/partition";
 import type { ArchiveSettings } from "../core/archive-settings.ts";
-import type { ArchiveState } from "../core/archive-state.ts";
+import { type ArchiveState, replicatedFrom } from "../core/archive-state.ts";
 import {
   UploadBacklog,
   bytesBetween,
@@ -20,6 +21,7 @@ import {
 } from "../core/backlog.ts";
 import type { QueueProgress } from "../core/object-format.ts";
 import type { ArchivePlace } from "../core/object-name.ts";
+import { proposeToArchive } from "./archive-context.ts";
 import { ArchiveEnding } from "./archive-ending.ts";
 import { ArchiveLeader } from "./archive-leader.ts";
 import { ArchiveReader } from "./archive-reader.ts";
@@ -29,6 +31,9 @@ import { StoredPartition } from "./stored-partition.ts";
 import { uncheckedStep, ArchiveVerifier } from "./archive-verifier.ts";
 
 const NO_STORE = "this broker has no remote.storage.url, and the topic is archived";
+const LACKS_RECORDS =
+  "the store was replaced, and the leader lacks the oldest records: it waits until a replica " +
+  "that has them can lead, or until all replicas report that they lack them too";
 /** A reader's listings are dropped after this time without a read. */
 const READER_IDLE_MS = 120_000;
 /** An upload counts as overdue this long after its interval. Elections and retries take less. */
@@ -46,6 +51,11 @@ export interface ArchiveOptions {
    */
   readonly isDiskShort: () => boolean;
   readonly queues: () => QueueProgress;
+  /**
+   * The generations below this one were in a store that is lost. It is no setting, because it must
+   * never be older than the id of the bucket's store.
+   */
+  readonly firstGeneration?: () => number;
 }
 
 interface ArchiveHost {
@@ -70,6 +80,7 @@ export class RunningArchive implements ArchivedRecords {
   #ending: ArchiveEnding | undefined;
   #reader: ArchiveReader | undefined;
   #verifier: ArchiveVerifier | undefined;
+  #isRenewing = false;
 
   constructor(
     context: PartContext,
@@ -94,7 +105,7 @@ export class RunningArchive implements ArchivedRecords {
 
   get droppableOffset(): number {
     const isSafe = !this.state.isWhole && this.#options.bucket?.isVerified === true;
-    return isSafe ? this.state.endOffset : 0;
+    return isSafe && !this.#isLost ? this.state.endOffset : 0;
   }
 
   get segments() {
@@ -108,6 +119,12 @@ export class RunningArchive implements ArchivedRecords {
     return this.#leader?.isRebasing === true;
   }
 
+  get reupload(): Reupload | undefined {
+    const { endOffset, lostEndOffset = 0 } = this.state;
+    if (endOffset >= lostEndOffset) return undefined;
+    return this.#context.state.log.logStartOffset > endOffset ? "lacks-records" : "has-records";
+  }
+
   get status(): ArchiveStatus {
     const { state: replica, clock } = this.#context;
     const { endOffset, isWhole, begunMs } = this.state;
@@ -116,7 +133,8 @@ export class RunningArchive implements ArchivedRecords {
     // The backlog's times are lost at a restart, so also use the creation times of the segments.
     const writtenMs = writtenByMs(segments, endOffset + 1, clock.wallMs());
     const waitedMs = this.#backlog.waitedMs(endOffset, clock.monotonicMs());
-    const own = this.#leader?.trouble ?? this.#ending?.trouble ?? this.#reader?.trouble;
+    const lack = this.reupload === "lacks-records" ? LACKS_RECORDS : undefined;
+    const own = lack ?? this.#leader?.trouble ?? this.#ending?.trouble ?? this.#reader?.trouble;
     const pendingMs = Math.round(Math.max(waitedMs, clock.wallMs() - writtenMs));
     // Records that are older than the archive itself have only been due since it began.
     const dueMs = Math.min(pendingMs, clock.wallMs() - begunMs) - uploadIntervalMs;
@@ -171,14 +189,24 @@ export class RunningArchive implements ArchivedRecords {
     if (nowMs > (this.#reader?.usedAtMs ?? nowMs) + READER_IDLE_MS) this.#reader = undefined;
     this.#trimLog();
     if (!replica.isLeader || !replica.replication.isLeaderReady) return;
-    if (this.#isEnding) this.#end();
-    else this.#lead();
+    if (this.#isLost) this.#renew();
+    else if (this.#isEnding) this.#end();
+    else if (this.reupload !== "lacks-records") this.#lead();
   }
 
   stopLeading(): void {
     this.#leading.abort();
     this.#leading = new AbortController();
     this.#leader = this.#ending = undefined;
+    this.#isRenewing = false;
+  }
+
+  get #firstGeneration(): number {
+    return this.#options.firstGeneration?.() ?? 0;
+  }
+
+  get #isLost(): boolean {
+    return this.state.turn < this.#firstGeneration;
   }
 
   get #isEnding(): boolean {
@@ -222,9 +250,23 @@ export class RunningArchive implements ArchivedRecords {
     this.#leader.step();
   }
 
+  #renew(): void {
+    if (this.#isRenewing) return;
+    // An upload of this generation must not be recorded in the next one.
+    this.stopLeading();
+    const { state: replica, clock } = this.#context;
+    this.#isRenewing = proposeToArchive(replica, {
+      type: "renew",
+      turn: this.#firstGeneration,
+      clusterId: this.#options.clusterId,
+      nowMs: Math.floor(clock.wallMs()),
+    });
+  }
+
   #end(): void {
     if (this.#leader !== undefined) this.stopLeading();
-    const { isWhole, startOffset, endOffset } = this.state;
+    const { isWhole, startOffset } = this.state;
+    const endOffset = replicatedFrom(this.state);
     // Any replica may have dropped archived records from its disk, so delete them all from the
     // partition first.
     if (!isWhole && startOffset < endOffset) {
@@ -239,6 +281,7 @@ export class RunningArchive implements ArchivedRecords {
   #openReader(): ArchiveReader {
     const { bucket } = this.#options;
     if (bucket === undefined) throw new CodedError("STORAGE_DAMAGED", NO_STORE);
+    if (this.reupload === "lacks-records") throw new CodedError("STORAGE_DAMAGED", LACKS_RECORDS);
     return (this.#reader ??= new ArchiveReader(bucket, this.#place, {
       name: this.#context.state.name,
       state: () => this.state,

@@ -69,7 +69,9 @@ export class Sweeper {
     const restorePoint = restorePointName(bucket.clusterId, place, state);
     let hasIt = false;
     for await (const { name } of stored.names(restorePoint)) hasIt ||= name === restorePoint;
-    if (!hasIt) await bucket.put(restorePoint, [sealJson(state)], signal);
+    // What this cluster's replicas lack means nothing to a restored one.
+    const { lostEndOffset: _, ...restorable } = state;
+    if (!hasIt) await bucket.put(restorePoint, [sealJson(restorable)], signal);
     this.hasRestorePoint = true;
     await this.#listOldest(state);
     const [floor, base] = [obsoleteEndOf(state), state.base && baseFolder(place, state.base)];

@@ -181,6 +181,7 @@ function servicesOf(parts: ClientPortParts, recoder: BatchRecoder): Services {
     upgrade,
     drains,
     elections: cluster.elections,
+    stores: cluster.stores,
     queueLeaders: cluster.queueLeaders,
     repairs,
     topicDefaults: {

@@ -28,6 +28,7 @@ it("denies no topic before this broker has caught up with the others", async () 
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),
     elections: fake,
+    stores: fake,
     queueLeaders: fake,
     repairs: new ClusterGate().repairs,
   });
@@ -45,6 +46,7 @@ it("denies no topic before this broker has caught up with the others", async () 
     upgrade: late.upgrade,
     drains: late.drains,
     elections: late.elections,
+    stores: late.stores,
     queueLeaders: late.queueLeaders,
     leaders: fake,
     health: late.health,

@@ -17,6 +17,7 @@ import type {
   ReplicaPlace,
   NamedPartitions,
   PendingRule,
+  StoreReplacements,
   TransactionCoordinator,
 } from "@stratalog/services";
 
@@ -31,6 +32,7 @@ export interface ClusterServices {
   readonly drains: Drains;
   readonly elections: PreferredElections;
   readonly repairs: Repairs;
+  readonly stores: StoreReplacements;
   readonly queueLeaders: QueueLeaders;
   readonly health: Health;
 }
@@ -63,6 +65,7 @@ export class ClusterGate {
   readonly drains: Drains;
   readonly elections: PreferredElections;
   readonly repairs: Repairs;
+  readonly stores: StoreReplacements;
   readonly queueLeaders: QueueLeaders;
   readonly health: Health;
 
@@ -126,6 +129,7 @@ export class ClusterGate {
     };
     this.elections = { giveBack: async (...request) => formed().elections.giveBack(...request) };
     this.repairs = { request: async (...request) => formed().repairs.request(...request) };
+    this.stores = { replaceStore: async (change) => formed().stores.replaceStore(change) };
     this.queueLeaders = { queuesAt: (...place) => formed().queueLeaders.queuesAt(...place) };
     this.health = healthGate(() => services()?.health);
     this.coordinator = new CoordinatorGate(() => services()?.coordinator);

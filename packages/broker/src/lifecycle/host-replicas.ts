@@ -22,6 +22,7 @@ import {
   type PreferredElections,
   type QueueLeaders,
   type Repairs,
+  type StoreReplacements,
   underReplicatedCount,
 } from "@stratalog/services";
 import { addArchiveMetrics } from "../telemetry/archive-metrics.ts";
@@ -35,6 +36,7 @@ import { moveLeaderships } from "./move-leaderships.ts";
 import { openCleaner } from "./open-cleaner.ts";
 import { openCopies } from "./open-copies.ts";
 import { openRepairs } from "./open-repairs.ts";
+import { openStoreReplacements } from "./open-store-replacements.ts";
 import { addPartitionGauges } from "./partition-gauges.ts";
 
 /** The replicas of this broker and the coordinators that run on them. */
@@ -45,6 +47,7 @@ export interface HostedReplicas {
   readonly drains: Drains;
   readonly elections: PreferredElections;
   readonly repairs: Repairs;
+  readonly stores: StoreReplacements;
   readonly queueLeaders: QueueLeaders;
   readonly health: ReplicaHealth;
   readonly archive: BrokerArchive;
@@ -110,14 +113,15 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   addGauges(parts, { replicas, coordinator });
   addArchiveMetrics(parts.metrics, archive, replicas);
   stops.add("replicas", () => replicas.stop());
-  const { drains, elections } = moveLeaderships(parts, { replicas, fullDisks });
+  const { drains, elections, moves } = moveLeaderships(parts, { replicas, fullDisks });
   const repairs = openRepairs(parts, replicas, (broker) => drains.maintenanceLeftMs(broker));
+  const stores = openStoreReplacements(parts, archive, replicas, moves);
   const ownStore = () => ownStoreOf(archive, config.archive);
   const health = new ReplicaHealth(localBrokerOf(parts), replicas, cleaner, ownStore);
   health.start();
   stops.add("replica reports", () => health.stop());
   const queueLeaders = queues.serve(replicas);
-  const upkeep = { drains, elections, repairs, health, archive };
+  const upkeep = { drains, elections, repairs, stores, health, archive };
   return { replicas, coordinator, transactions, queueLeaders, ...upkeep };
 }
 

@@ -20,7 +20,11 @@ const HAND_OVER_SHARE = 0.4;
 export function moveLeaderships(
   parts: JoinedParts,
   { replicas, fullDisks }: Pick<LeadershipParts, "replicas" | "fullDisks">,
-): { readonly drains: BrokerDrain; readonly elections: PreferredElections } {
+): {
+  readonly drains: BrokerDrain;
+  readonly elections: PreferredElections;
+  readonly moves: LeadershipMoves;
+} {
   const { brokerId, environment, config, peers, stops } = parts;
   const { logger, steadyTime, clock: wallClock } = environment;
   const { electionMs } = config.raft;
@@ -56,7 +60,7 @@ export function moveLeaderships(
     calls: peers.hub.calls,
     giveBack: (groups) => moves.giveBackNow(groups),
   });
-  return { drains: drain, elections };
+  return { drains: drain, elections, moves };
 }
 
 /** Hands leaderships over when the disk is full, or a write hangs for an election timeout. */

@@ -134,7 +134,12 @@ export async function startHostingNode(options: HostingNodeOptions): Promise<Hos
   const inflate = (batch: Uint8Array) => batchTasks.recode(batch, Infinity);
   const shared = { timers, random: testRandom, inflate };
   const opener = partitionOpener({
-    archives: { clusterId: "", bucket: undefined, isDiskShort: () => false },
+    archives: {
+      clusterId: "",
+      bucket: undefined,
+      isDiskShort: () => false,
+      firstGenerationOf: () => 0,
+    },
     clock,
     deadlines,
     keyValue,

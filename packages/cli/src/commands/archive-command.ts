@@ -1,10 +1,15 @@
 import type { Command } from "commander";
 import type { CliContext } from "./cli-context.ts";
-import { type FormatOptions, withFormatOptions } from "./client-command.ts";
+import { dryRunOption, type FormatOptions, withFormatOptions } from "./client-command.ts";
 
 /** Options of `strata archive verify`. */
 export interface ArchiveVerifyOptions extends FormatOptions {
   readonly deep?: boolean;
+}
+
+/** Options of `strata archive replace`. */
+export interface ArchiveReplaceOptions extends FormatOptions {
+  readonly execute?: boolean;
 }
 
 const EXAMPLES = `
@@ -29,13 +34,22 @@ The brokers run the check and change nothing. Without --deep they only list the 
 missing objects but not damaged ones. Exits with code 10 if an object is missing or damaged, and
 with code 4 if a partition could not be checked.`;
 
+const REPLACE_EXAMPLES = `
+Examples:
+  strata archive replace              preview
+  strata archive replace --execute
+
+First create an empty bucket, and configure it on every broker. Records that are still on a broker's
+disk are uploaded again. The others are gone, and you cannot undo that. If the old store is only
+down, wait for it instead. The command is safe to repeat.`;
+
 /** Adds `strata archive`. */
 export function addArchiveCommand(program: Command, context: CliContext): void {
   const archive = program
     .command("archive")
-    .summary("inspect and verify tiered storage")
+    .summary("inspect, verify and replace tiered storage")
     .description(
-      "Inspects and verifies the archive: the records that topics keep in tiered storage.",
+      "Inspects, verifies and replaces the archive: the records that topics keep in tiered storage.",
     )
     .addHelpText("after", EXAMPLES);
   withFormatOptions(archive.command("status [topic]"))
@@ -57,5 +71,17 @@ export function addArchiveCommand(program: Command, context: CliContext): void {
     .action(async (topic: string | undefined, options: ArchiveVerifyOptions) => {
       const { runArchiveVerify } = await import("../archive/run-archive-verify.ts");
       context.setExitCode(await runArchiveVerify(topic, options, context));
+    });
+  withFormatOptions(archive.command("replace"))
+    .description(
+      "Lets the cluster continue with an empty object store after the old one was lost. Without " +
+        "--execute it only shows which offsets are gone.",
+    )
+    .option("--execute", "give up the lost store and the records that only it had")
+    .addOption(dryRunOption().conflicts("execute"))
+    .addHelpText("after", REPLACE_EXAMPLES)
+    .action(async (options: ArchiveReplaceOptions) => {
+      const { runArchiveReplace } = await import("../archive/run-archive-replace.ts");
+      await runArchiveReplace(options, context);
     });
 }

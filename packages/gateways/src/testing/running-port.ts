@@ -88,6 +88,7 @@ export async function fakeServices(
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),
     elections: cluster,
+    stores: cluster,
     queueLeaders: cluster,
     repairs: new FakeRepairs(cluster),
     topicDefaults: { partitionCount: 1, config: {} },

@@ -9,6 +9,8 @@ export const clusterArchiveShape = shape.exact({
   isDefault: shape.flag,
   /** The cluster id whose object `id` is written. A recovery or restore gives the cluster another. */
   claimedBy: shape.optional(shape.text),
+  /** Identifies a store that has replaced a lost one. The first store has no id. */
+  storeId: shape.optional(shape.text),
   /** The ids that this cluster had before, the latest first. Older objects lie under them. */
   earlier: shape.list(shape.exact({ clusterId: shape.text, isTakenOver: shape.flag })),
 });

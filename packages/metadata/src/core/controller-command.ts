@@ -26,6 +26,7 @@ import { alterTopicConfigShape, handleAlterTopicConfig } from "./commands/alter-
 import { handleReportKeyIndex, reportKeyIndexShape } from "./commands/build-key-index.ts";
 import { handleChangeAccess } from "./commands/change-access.ts";
 import { changeArchiveShape, handleChangeArchive } from "./commands/change-archive.ts";
+import { handleReplaceStore, replaceStoreShape } from "./commands/replace-store.ts";
 import {
   decommissionBrokersShape,
   handleDecommissionBrokers,
@@ -94,6 +95,7 @@ export const controllerCommandShape = shape.tagged({
   "delete-queue": deleteQueueShape,
   "report-key-index": reportKeyIndexShape,
   "change-archive": changeArchiveShape,
+  "replace-store": replaceStoreShape,
 });
 
 /** One request to the controller. */
@@ -125,6 +127,7 @@ export interface ControllerResponses {
   readonly "delete-queue": Done;
   readonly "report-key-index": Done;
   readonly "change-archive": Done;
+  readonly "replace-store": Done;
 }
 
 /** The response to one command. */
@@ -174,6 +177,7 @@ export const CONTROLLER_RESPONSE_SHAPES: {
   "delete-queue": doneShape,
   "report-key-index": doneShape,
   "change-archive": doneShape,
+  "replace-store": doneShape,
 };
 
 /** Returns the records that a command adds to this image, or a refusal. Changes nothing. */
@@ -231,6 +235,8 @@ export function handleControllerCommand(
       return handleDeleteQueue(image, command);
     case "report-key-index":
       return handleReportKeyIndex(image, command);
+    case "replace-store":
+      return handleReplaceStore(image, command);
     case "change-archive": {
       const { type: _, ...change } = command;
       return handleChangeArchive(image, change);

@@ -62,6 +62,8 @@ export const LEVEL = {
   archive: 3,
   /** Marks in a partition's queues: when a lock's jobs start, suspects, and released jobs. */
   jobMarks: 4,
+  /** An empty object store that replaces a lost one: in the metadata, and in partitions. */
+  storeReplacement: 4,
   /** Gaps in the state of a partition's archive, after a restore past lost objects. */
   archiveGaps: 4,
   /** The controller decides where a share group's new queue starts, from the group's settings. */

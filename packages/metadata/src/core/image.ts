@@ -98,8 +98,10 @@ export interface TopicImage {
   readonly queues?: readonly QueueImage[];
   readonly nextQueueNumber?: number;
   readonly keyIndexBuild?: KeyIndexBuild;
-  /** How often its archive was turned off. */
+  /** How often its archive was turned off or lost. */
   readonly archiveTurn?: number;
+  /** The archives with a lower `archiveTurn` were in a store that is lost. */
+  readonly firstArchiveTurn?: number;
 }
 
 /**

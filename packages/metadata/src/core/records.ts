@@ -111,6 +111,8 @@ export const metadataRecordShape = shape.tagged({
   "archive-changed": shape.exact({ archive: clusterArchiveShape }),
   /** `turn` is the number of the topic's next archive. */
   "topic-archive-ended": shape.exact({ topicId: topicIdShape, turn: shape.integer(1) }),
+  /** The topic's archive continues in another store, with the number `turn`. */
+  "topic-archive-lost": shape.exact({ topicId: topicIdShape, turn: shape.integer(1) }),
   "deleted-archive-noted": shape.exact({ deleted: deletedArchiveShape }),
   "deleted-archive-emptied": shape.exact({ topicId: topicIdShape }),
 });

@@ -8,6 +8,7 @@ import {
   type TopicId,
   unreachable,
 } from "@stratalog/base";
+import type { DeletedArchive } from "./cluster-archive.ts";
 import type {
   BrokerRegistration,
   BrokerState,
@@ -83,10 +84,10 @@ export function replayMetadata(image: MetadataImage, record: MetadataRecord): Me
       return { ...image, archive: record.archive };
     case "topic-archive-ended":
       return withTopic(image, record.topicId, { archiveTurn: record.turn });
-    case "deleted-archive-noted": {
-      const { deleted } = record;
-      return { ...image, deletedArchives: image.deletedArchives.with(deleted.topicId, deleted) };
-    }
+    case "topic-archive-lost":
+      return withLostArchive(image, record.topicId, record.turn);
+    case "deleted-archive-noted":
+      return withDeletedArchive(image, record.deleted);
     case "deleted-archive-emptied":
       return { ...image, deletedArchives: image.deletedArchives.without(record.topicId) };
     default:
@@ -204,4 +205,12 @@ function withPartitionCounters(
 
 function topicOf(topics: PersistentMap<TopicId, TopicImage>, topicId: TopicId): TopicImage {
   return present(topics.get(topicId), `topic ${topicId}`);
+}
+
+function withLostArchive(image: MetadataImage, topicId: TopicId, turn: number): MetadataImage {
+  return withTopic(image, topicId, { archiveTurn: turn, firstArchiveTurn: turn });
+}
+
+function withDeletedArchive(image: MetadataImage, deleted: DeletedArchive): MetadataImage {
+  return { ...image, deletedArchives: image.deletedArchives.with(deleted.topicId, deleted) };
 }

@@ -47,12 +47,13 @@ export function recordsOf(image: MetadataImage): readonly MetadataRecord[] {
 }
 
 function* topicRecordsOf(image: TopicImage): Iterable<MetadataRecord> {
-  const { archiveTurn: turn, keyIndexBuild: build, ...withQueues } = image;
+  const { archiveTurn: turn, firstArchiveTurn: first, keyIndexBuild: build, ...withQueues } = image;
   const { queues = [], nextQueueNumber: nextNumber, ...topic } = withQueues;
   const { topicId } = topic;
   yield { type: "topic-created", ...topic };
   if (nextNumber !== undefined) yield { type: "queues-changed", topicId, queues, nextNumber };
   if (build !== undefined) yield { type: "key-index-build-changed", topicId, build };
+  if (first !== undefined) yield { type: "topic-archive-lost", topicId, turn: first };
   if (turn !== undefined) yield { type: "topic-archive-ended", topicId, turn };
 }
 

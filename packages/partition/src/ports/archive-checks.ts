@@ -4,9 +4,14 @@ import type { ArchiveStatus } from "./partition-service.ts";
 export interface ArchiveChecks {
   /** Undefined while the partition has no archive. */
   readonly status: ArchiveStatus | undefined;
+  /** Undefined unless the records of a lost store are being uploaded again. */
+  readonly reupload: Reupload | undefined;
   /** Checks a bounded number of objects. For the leader only. */
   verify(request: VerifyRequest): Promise<VerifiedStep>;
 }
+
+/** Whether a replica's disk has the next records that a new store needs. */
+export type Reupload = "has-records" | "lacks-records";
 
 /** Where a step of a check begins. */
 export interface VerifyRequest {

@@ -1,7 +1,7 @@
 // Generated from proto/stratalog/v1/admin.proto by scripts/generate.ts.
 // Do not edit; a test compares.
 import type { UnaryMethod } from "../method.ts";
-import type { DescribeArchiveRequest, DescribeArchiveResponse, PartitionArchive, TakeOverArchiveRequest, TakeOverArchiveResponse, VerifyArchiveRequest, VerifyArchiveResponse } from "./archive.ts";
+import type { DescribeArchiveRequest, DescribeArchiveResponse, PartitionArchive, ReplaceArchiveRequest, ReplaceArchiveResponse, TakeOverArchiveRequest, TakeOverArchiveResponse, VerifyArchiveRequest, VerifyArchiveResponse } from "./archive.ts";
 import type { Latest, OffsetAnswer } from "./fetch.ts";
 import type { KeyIndexState } from "./metadata.ts";
 import type { AlterReplicationFactorRequest, AlterReplicationFactorResponse, CancelMoveRequest, CancelMoveResponse, DecommissionBrokersRequest, DecommissionBrokersResponse, DescribeRepairsRequest, DescribeRepairsResponse, MovePartitionRequest, MovePartitionResponse, RebalanceRequest, RebalanceResponse, RepairNowRequest, RepairNowResponse, ReplaceBrokerRequest, ReplaceBrokerResponse } from "./repairs.ts";
@@ -112,6 +112,11 @@ export interface AdminService {
    * never run again.
    */
   readonly takeOverArchive: UnaryMethod<TakeOverArchiveRequest, TakeOverArchiveResponse>;
+  /**
+   * Gives up a lost object store and the records that only it had, and continues with the empty store
+   * that all brokers are configured with. INVALID_REQUEST when a broker or its store does not answer.
+   */
+  readonly replaceArchive: UnaryMethod<ReplaceArchiveRequest, ReplaceArchiveResponse>;
   /** Raises or lowers the replication factor of a topic. */
   readonly alterReplicationFactor: UnaryMethod<AlterReplicationFactorRequest, AlterReplicationFactorResponse>;
   /**

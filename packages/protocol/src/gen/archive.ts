@@ -133,3 +133,33 @@ export interface TakeOverArchiveResponse {
   /** The earlier cluster ids that were not taken over before. */
   readonly clusterIds: readonly string[];
 }
+
+/** Asks to continue with an empty store in place of a lost one. */
+export interface ReplaceArchiveRequest {
+  /** Only reports which offsets would be gone. Default false. */
+  readonly validateOnly: boolean;
+}
+
+/** What the replacement costs. */
+export interface ReplaceArchiveResponse {
+  /** The URL of the store that the answering broker is configured with, without keys. */
+  readonly url: string;
+  /** False when that store is the cluster's own already. Nothing is changed then. */
+  readonly needed: boolean;
+  /** The partitions of all archived topics; empty unless needed. */
+  readonly partitions: readonly ReplacedPartition[];
+}
+
+/** What is left of a partition without the lost store. */
+export interface ReplacedPartition {
+  /** Name of the topic. */
+  readonly topic: string;
+  /** Number of the partition, from 0. */
+  readonly partition: number;
+  /** First offset of the partition before the replacement. */
+  readonly startOffset: number;
+  /** First offset that a replica has on its disk. The records below it are gone. */
+  readonly firstKeptOffset: number;
+  /** The offset after the partition's last record. */
+  readonly endOffset: number;
+}

@@ -6,6 +6,7 @@ import {
   type Random,
   type Timer,
   type Timers,
+  type TopicId,
 } from "@stratalog/base";
 import type { FileSystem } from "@stratalog/log-store";
 import { LEVEL, type ControllerCommand } from "@stratalog/metadata";
@@ -75,12 +76,21 @@ export class BrokerArchive implements ReplicaArchives {
     const hasTakenOver = (id: string): boolean =>
       local.view.image.archive?.earlier.some((one) => one.clusterId === id && one.isTakenOver) ===
       true;
+    const storeId = () => local.view.image.archive?.storeId;
     const { configured } = options;
-    this.bucket = configured && new Bucket({ ...options, ...configured, hasTakenOver });
+    this.bucket = configured && new Bucket({ ...options, ...configured, hasTakenOver, storeId });
     this.#backups = this.bucket && new ClusterBackups(local, this.bucket, options.ledOffsets);
   }
 
   readonly isDiskShort = (): boolean => this.#isDiskShort;
+
+  readonly firstGenerationOf = (topicId: TopicId): number =>
+    this.#local.view.image.topics.get(topicId)?.firstArchiveTurn ?? 0;
+
+  /** Aborts when the archive stops. */
+  get stopping(): AbortSignal {
+    return this.#stopping.signal;
+  }
 
   /** Why this broker cannot use the store, as a sentence. */
   get trouble(): string | undefined {

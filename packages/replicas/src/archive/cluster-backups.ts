@@ -15,6 +15,7 @@ export class ClusterBackups {
   readonly #ledOffsets: LedOffsets;
   #metadata: BackupWriter<MetadataImage> | undefined;
   #groups = new Map<number, BackupWriter<unknown>>();
+  #storeId: string | undefined;
   #interval: { readonly topics: MetadataImage["topics"]; readonly ms: number } | undefined;
 
   constructor(
@@ -41,6 +42,7 @@ export class ClusterBackups {
 
   /** For every second, while the store is verified. */
   step(): void {
+    this.#followStore();
     this.#stepMetadata();
     const before = this.#groups;
     this.#groups = new Map();
@@ -52,6 +54,15 @@ export class ClusterBackups {
       this.#groups.set(partition, writer);
       writer.step(source, this.#intervalMs);
     }
+  }
+
+  /** A new store has none of the backups that the writers remember. */
+  #followStore(): void {
+    const storeId = this.#local.view.image.archive?.storeId;
+    if (storeId === this.#storeId) return;
+    this.#storeId = storeId;
+    this.#metadata = undefined;
+    this.#groups.clear();
   }
 
   #stepMetadata(): void {

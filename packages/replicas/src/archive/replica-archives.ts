@@ -1,4 +1,5 @@
 import { ArchivePart, type ArchiveSettings, type Bucket } from "@stratalog/archive";
+import type { TopicId } from "@stratalog/base";
 import {
   archiveFlag,
   archiveNumbers,
@@ -16,16 +17,20 @@ export interface ReplicaArchives {
   /** Undefined on a broker without a store. */
   readonly bucket: Bucket | undefined;
   readonly isDiskShort: () => boolean;
+  /** See `ArchiveOptions.firstGeneration`. */
+  readonly firstGenerationOf: (topicId: TopicId) => number;
 }
 
 /** The archive of a replica. `topic` returns the topic's current metadata. */
 export function defineArchivePart(
-  { clusterId, bucket, isDiskShort }: ReplicaArchives,
+  { clusterId, bucket, isDiskShort, firstGenerationOf }: ReplicaArchives,
   topic: () => TopicImage,
   queuePart: () => QueuePart,
 ): PartDefinition<ArchivePart> {
   const queues = () => queuePart().doneOffsets;
-  const options = { clusterId, topicId: topic().topicId, bucket, isDiskShort, queues };
+  const { topicId } = topic();
+  const firstGeneration = () => firstGenerationOf(topicId);
+  const options = { clusterId, topicId, firstGeneration, bucket, isDiskShort, queues };
   return {
     create: (context) => new ArchivePart(context, options),
     settings: () => archiveSettingsOf(topic()),

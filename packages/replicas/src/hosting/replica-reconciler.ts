@@ -191,6 +191,7 @@ export class ReplicaReconciler {
           topic.config !== wanted.topic.config ||
           topic.queues !== wanted.topic.queues ||
           topic.keyIndexBuild !== wanted.topic.keyIndexBuild ||
+          topic.archiveTurn !== wanted.topic.archiveTurn ||
           partition !== wanted.partition;
         if (isAffected) running.replica.updateTopic?.(wanted.topic);
       }

@@ -8,6 +8,7 @@ import type { RaftGroup } from "@stratalog/raft-host";
 import type { DrainView } from "@stratalog/services";
 import { caughtUpFollowers } from "../hosting/follower-progress.ts";
 import type { FullDisks } from "../hosting/full-disks.ts";
+import type { HostedReplica } from "../hosting/hosting.ts";
 import { nameOf } from "../hosting/replica-plan.ts";
 import type { ReplicaRegistry } from "../hosting/replica-registry.ts";
 import { type TransferOutcome, transferLeaderships } from "../hosting/transfer-leaderships.ts";
@@ -76,9 +77,10 @@ export class LeadershipMoves {
     const self = this.#local.brokerId;
     const isLive = (broker: BrokerId): boolean => this.isLive(broker);
     const away: AwayGroup[] = [];
-    for (const { wanted, group } of this.#leaderships.replicas.running()) {
+    for (const { wanted, group, replica } of this.#leaderships.replicas.running()) {
       // `partition.wanted` is set during a change of replicas, which moves the leadership itself.
       if (group.role !== "leader" || wanted.partition.wanted !== undefined) continue;
+      if (isReuploading(replica)) continue;
       const { replicas } = wanted.partition;
       const preferred = replicas[0]?.brokerId;
       if (preferred === undefined || preferred === self) continue;
@@ -124,6 +126,21 @@ export class LeadershipMoves {
     return ready.filter((_, at) => isGivenUp[at]).map(({ group }) => group);
   }
 
+  /** Hands a group to one of these brokers, even if its disk is full: uploading will free it. */
+  handToUploader(number: GroupNumber, brokers: readonly BrokerId[]): Promise<TransferOutcome> {
+    const isTarget = (broker: BrokerId): boolean =>
+      brokers.includes(broker) && this.isLive(broker) && !this.#leaderships.isDrained(broker);
+    const groups = () => {
+      const group = this.#leaderships.replicas.runningReplica(number)?.group;
+      if (group?.role !== "leader") return [];
+      const caughtUp = caughtUpFollowers(group, isTarget);
+      return [
+        { group, replicas: votersOf(group).filter(({ brokerId }) => caughtUp.has(brokerId)) },
+      ];
+    };
+    return this.#transfer(groups, this.#leaderships.electionMs, isTarget);
+  }
+
   /** Hands over each group that a broker is ready to lead. */
   handOverReady(timeoutMs: number): Promise<TransferOutcome> {
     const groups = (): readonly Leadership[] =>
@@ -137,10 +154,7 @@ export class LeadershipMoves {
    */
   handOver(timeoutMs: number, isTarget: (broker: BrokerId) => boolean): Promise<TransferOutcome> {
     const groups = (): readonly Leadership[] =>
-      this.#ledGroups().map((led) => {
-        const ready = this.#readyReplicas(led);
-        return ready.length === 0 ? led : { ...led, replicas: ready };
-      });
+      this.#ledGroups().map((led) => this.#preferringReady(led));
     return this.#transfer(groups, timeoutMs, isTarget);
   }
 
@@ -174,11 +188,21 @@ export class LeadershipMoves {
     }));
   }
 
+  #preferringReady(led: Leadership): Leadership {
+    const ready = this.#readyReplicas(led);
+    return ready.length === 0 ? led : { ...led, replicas: ready };
+  }
+
   /** Replicas that are ready to lead: caught up, and on a broker for which `mayLead` holds. */
   #readyReplicas({ replicas, group }: Leadership): readonly ReplicaIdentity[] {
     const caughtUp = caughtUpFollowers(group, (broker) => this.mayLead(broker));
     return replicas.filter(({ brokerId }) => caughtUp.has(brokerId));
   }
+}
+
+/** Such a leader stays, because the other replicas may lack the records that it uploads. */
+function isReuploading({ archive }: HostedReplica): boolean {
+  return archive?.reupload !== undefined;
 }
 
 function votersOf(group: RaftGroup): readonly ReplicaIdentity[] {

@@ -43,6 +43,7 @@ async function enforcing(...rights: string[]) {
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),
     elections: cluster,
+    stores: cluster,
     queueLeaders: cluster,
     repairs: new FakeRepairs(cluster),
     topicDefaults: { partitionCount: 1, config: {} },

@@ -6,6 +6,7 @@ import type { Call } from "../call.ts";
 import type { ClusterMetadata } from "../ports/cluster.ts";
 import type { Health, OwnStore } from "../ports/health.ts";
 import type { ReplicaLookup } from "../ports/replica-lookup.ts";
+import type { StoreReplacement, StoreReplacements } from "../ports/store-replacements.ts";
 import {
   existingTopic,
   type PartitionFinder,
@@ -25,6 +26,7 @@ export interface ArchiveServiceOptions {
   readonly finder: PartitionFinder;
   readonly metadata: ClusterMetadata;
   readonly replicas: Pick<ReplicaLookup, "lookup">;
+  readonly stores: StoreReplacements;
   readonly health: Pick<Health, "ownStore">;
 }
 
@@ -68,6 +70,18 @@ export class ArchiveService {
     return await present(archive, "the archive's part").verify({ fromOffset, isDeep, signal });
   }
 
+  /** Gives up a lost store, and continues with the configured one. Rejects with a CodedError. */
+  async replace(
+    change: { readonly isDryRun: boolean },
+    { principal }: Pick<Call, "principal">,
+  ): Promise<StoreReplacement> {
+    const { access, metadata, stores } = this.#options;
+    access.demand(principal, "manageCluster", "replace the archive");
+    checkCurrent(metadata);
+    this.#checkLevel(LEVEL.storeReplacement, "a store can be replaced");
+    return await stores.replaceStore(change);
+  }
+
   #viewOf({ name, partitions }: TopicImage): ArchivedTopicView {
     const led = partitions.flatMap(({ partition }) => {
       const place = this.#options.replicas.lookup(name, partition);
@@ -77,14 +91,14 @@ export class ArchiveService {
     return { name, partitionCount: partitions.length, led };
   }
 
-  #checkLevel(): void {
+  #checkLevel(level: number = LEVEL.archive, feature = "the archive exists"): void {
     const { metadata } = this.#options;
     const { featureLevel } = metadata.image;
-    if (featureLevel >= LEVEL.archive) return;
+    if (featureLevel >= level) return;
     checkCurrent(metadata);
     throw new CodedError(
       "UNSUPPORTED_VERSION",
-      `the archive exists from feature level ${LEVEL.archive} on, and the cluster is at ` +
+      `${feature} from feature level ${level} on, and the cluster is at ` +
         `${featureLevel}: run \`strata cluster upgrade finish\` first`,
     );
   }

@@ -27,6 +27,7 @@ import { QueuePart } from "@stratalog/queues";
 import { batchTasks } from "@stratalog/record-batch";
 import type { TransactionStatus } from "@stratalog/transactions";
 import type { PreferredElections } from "../ports/elections.ts";
+import type { StoreReplacement } from "../ports/store-replacements.ts";
 import type { OperatedQueues, QueueLeaders } from "../ports/queue-leaders.ts";
 import type { LedPartition, ReplicaLookup, ReplicaPlace } from "../ports/replica-lookup.ts";
 import type { ClusterMetadata, Controller, GroupLeader, Leaders } from "../ports/cluster.ts";
@@ -209,6 +210,10 @@ export class FakeCluster
 
   ownTroubles(): OwnTroubles {
     return { isDiskFull: false, failingCompactionCount: 0, underReplicatedInternal: [] };
+  }
+
+  replaceStore(): Promise<StoreReplacement> {
+    return Promise.resolve({ url: "", isNeeded: false, partitions: [] });
   }
 
   ownStore(): undefined {

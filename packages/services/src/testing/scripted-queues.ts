@@ -134,6 +134,7 @@ export async function scriptedQueue(partitionCount: number) {
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),
     elections: cluster,
+    stores: cluster,
     // The first topic's groups count from 1.
     queueLeaders: {
       queuesAt: (_, group): OperatedQueues => partitions[group - 1] ?? new ScriptedPartition(),

@@ -52,6 +52,7 @@ async function ordersCluster(
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),
     elections: cluster,
+    stores: cluster,
     queueLeaders: cluster,
     topicDefaults: {
       partitionCount: 4,

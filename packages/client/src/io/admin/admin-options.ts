@@ -88,6 +88,7 @@ export const ADMIN_OPTIONS = {
     onProgress: { kind: aFunction },
   }),
   takeOverArchive: changeCall("takeOverArchive", REPLICA_CHANGE),
+  replaceArchive: changeCall("replaceArchive", REPLICA_CHANGE),
 
   listGroups: readCall("listGroups", { prefix: PREFIX }),
   describeGroup: readCall("describeGroup"),

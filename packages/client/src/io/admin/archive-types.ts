@@ -136,3 +136,23 @@ export interface ArchiveVerification extends VerifiedAmount {
   /** The partitions that could not be checked because the leader or the store did not respond. */
   readonly unchecked: readonly { readonly partition: number; readonly reason: string }[];
 }
+
+/** What is left of a partition when its object store is lost. */
+export interface ReplacedPartition extends TopicPartition {
+  /** The partition's first offset before the replacement. */
+  readonly startOffset: bigint;
+  /** The first offset that a replica has on its disk. The records below it are gone. */
+  readonly firstKeptOffset: bigint;
+  /** The offset after the partition's last record. */
+  readonly endOffset: bigint;
+}
+
+/** The result of replacing a lost object store. */
+export interface ArchiveReplacement {
+  /** The URL of the store that the brokers are configured with, without credentials. */
+  readonly url: string;
+  /** False if that store already is the cluster's own. Nothing is changed then. */
+  readonly isNeeded: boolean;
+  /** The partitions of all topics with tiered storage, or none if no replacement is needed. */
+  readonly partitions: readonly ReplacedPartition[];
+}

@@ -5,8 +5,10 @@ import type { Cluster } from "../cluster.ts";
 import { takeChange, takeRead } from "./admin-call.ts";
 import { ADMIN_OPTIONS } from "./admin-options.ts";
 import type { AdminCallOptions } from "./admin-types.ts";
+import type { ArchiveReplacement } from "./archive-types.ts";
 import { repairsDescription } from "./describe.ts";
 import type { RepairsDescription, ReplicaChangeOptions } from "./repair-types.ts";
+import { replaceArchive } from "./replace-archive.ts";
 import { askForTopic } from "./topic-changes.ts";
 
 const UINT32_MAX = 2 ** 32 - 1;
@@ -143,6 +145,16 @@ export class RepairAdmin {
   async takeOverArchive(options: ReplicaChangeOptions = {}): Promise<readonly string[]> {
     const { signal, isDryRun } = takeChange(this.#cluster, ADMIN_OPTIONS.takeOverArchive, options);
     return (await this.#call("takeOverArchive", { validateOnly: isDryRun }, signal)).clusterIds;
+  }
+
+  /**
+   * Gives up a lost object store, and continues with the empty one that all brokers are configured
+   * with. Records that are on no broker's disk are gone for good, so preview them with `dryRun`.
+   * Rejects with INVALID_REQUEST if a broker or its store does not respond. Needs feature level 4.
+   */
+  async replaceArchive(options: ReplicaChangeOptions = {}): Promise<ArchiveReplacement> {
+    const change = takeChange(this.#cluster, ADMIN_OPTIONS.replaceArchive, options);
+    return await replaceArchive(this.#cluster, change);
   }
 
   /** Raises or lowers the replication factor of a topic, which may be an internal one. */

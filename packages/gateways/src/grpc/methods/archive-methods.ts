@@ -10,7 +10,10 @@ import { localized, type MethodEnvironment, type ServiceMethods, unary } from ".
 /** The methods of stratalog.v1.AdminService for the archive. */
 export function archiveMethods(
   environment: MethodEnvironment,
-): Pick<ServiceMethods<Contract["AdminService"]>, "describeArchive" | "verifyArchive"> {
+): Pick<
+  ServiceMethods<Contract["AdminService"]>,
+  "describeArchive" | "verifyArchive" | "replaceArchive"
+> {
   const { archive } = environment.services;
   return {
     describeArchive: unary(({ topic }, call) => {
@@ -36,6 +39,10 @@ export function archiveMethods(
         return { ...fault, missing, mark };
       });
       return { ...step, faults };
+    }),
+    replaceArchive: unary(async ({ validateOnly: isDryRun }, call) => {
+      const { isNeeded: needed, ...replacement } = await archive.replace({ isDryRun }, call);
+      return { ...replacement, needed };
     }),
   };
 }

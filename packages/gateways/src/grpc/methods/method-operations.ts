@@ -47,6 +47,7 @@ export const METHOD_OPERATIONS: {
     decommissionBrokers: "manageCluster",
     replaceBroker: "manageCluster",
     takeOverArchive: "manageCluster",
+    replaceArchive: "manageCluster",
   },
   GroupService: {
     groupSession: "joinGroup",
