@@ -73,7 +73,10 @@ function watchDisk(parts: JoinedParts, moves: LeadershipMoves): void {
     stuckMs: electionMs,
     currentBatch: () => storage.logs.stats().walBatchUnderWay,
     isFull: () => storage.logs.stats().isDiskFull,
-    handOver: () => moves.handOver(electionMs, (broker) => moves.mayLead(broker)),
+    handOver: (reason) =>
+      reason === "full"
+        ? moves.leaveFullDisk(electionMs)
+        : moves.handOver(electionMs, (broker) => moves.mayLead(broker)),
   });
   watch.start();
   stops.add("disk watch", () => watch.stop());

@@ -58,6 +58,11 @@ export class FullDisks {
     this.#timer?.cancel();
   }
 
+  /** Reports a disk that has just become full without waiting for the next regular report. */
+  reportNow(): void {
+    if (!this.#wasFull) this.#report();
+  }
+
   /** Whether the full disks leave these replicas without a majority that can store a record. */
   leaveNoMajority(replicas: readonly ReplicaIdentity[]): boolean {
     if (this.#reportedMs.size === 0) return false;
@@ -80,12 +85,16 @@ export class FullDisks {
     this.#onFull(from);
   }
 
+  #report(): void {
+    const isFull = this.#isOwnFull();
+    if (isFull) this.#channel.broadcast(TOPIC, FULL);
+    else if (this.#wasFull) this.#channel.broadcast(TOPIC, ROOMY);
+    this.#wasFull = isFull;
+  }
+
   #setTimer(): void {
     this.#timer = afterPeriod(this.#timers, REPORT_INTERVAL_MS, () => {
-      const isFull = this.#isOwnFull();
-      if (isFull) this.#channel.broadcast(TOPIC, FULL);
-      else if (this.#wasFull) this.#channel.broadcast(TOPIC, ROOMY);
-      this.#wasFull = isFull;
+      this.#report();
       this.#setTimer();
     });
   }

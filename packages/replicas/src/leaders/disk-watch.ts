@@ -24,7 +24,7 @@ export class DiskWatch {
   readonly #checkIntervalMs: number;
   readonly #currentBatch: () => number | undefined;
   readonly #isFull: () => boolean;
-  readonly #handOver: () => Promise<{ readonly notTaken: number }>;
+  readonly #handOver: (reason: "stuck" | "full") => Promise<{ readonly notTaken: number }>;
   #timer: Timer | undefined;
   /** The batch that was being written at the last check. */
   #batch: number | undefined;
@@ -48,7 +48,7 @@ export class DiskWatch {
      * Asks brokers with room to take over; does nothing when there are none. Resolves with the
      * number of leaderships that no asked broker took.
      */
-    readonly handOver: () => Promise<{ readonly notTaken: number }>;
+    readonly handOver: (reason: "stuck" | "full") => Promise<{ readonly notTaken: number }>;
   }) {
     this.#timers = options.timers;
     this.#logger = options.logger;
@@ -94,7 +94,7 @@ export class DiskWatch {
       return;
     }
     this.#isHandingOver = true;
-    this.#handOver().then(
+    this.#handOver(isStuck ? "stuck" : "full").then(
       ({ notTaken }) => this.#endHandOver(notTaken),
       (error: unknown) => {
         this.#endHandOver(1);

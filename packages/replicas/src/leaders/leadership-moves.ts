@@ -158,6 +158,32 @@ export class LeadershipMoves {
     return this.#transfer(groups, timeoutMs, isTarget);
   }
 
+  /**
+   * Hands over the groups that work better away from this broker's full disk. No leader can store
+   * records unless most replicas have room. The controller and the coordinators write into the
+   * reserve, so they stay for as long as it lasts.
+   */
+  leaveFullDisk(timeoutMs: number): Promise<TransferOutcome> {
+    const { brokerId: self, logs } = this.#local;
+    const { fullDisks, replicas: hosted } = this.#leaderships;
+    // A new leader whose disk fills a moment later must know not to hand the group back.
+    fullDisks.reportNow();
+    const gains = ({ group, replicas }: Leadership): boolean => {
+      const roomy = replicas.filter(
+        ({ brokerId }) => brokerId !== self && !fullDisks.isFull(brokerId),
+      );
+      if (roomy.length * 2 <= replicas.length) return false;
+      const running = hosted.runningReplica(group.group);
+      if (running?.wanted.topic.kind !== "clients") return !logs.takesRecords("awaited");
+      return !isReuploading(running.replica);
+    };
+    const groups = () =>
+      this.#ledGroups()
+        .filter(gains)
+        .map((led) => this.#preferringReady(led));
+    return this.#transfer(groups, timeoutMs, (broker) => this.mayLead(broker));
+  }
+
   /** How many groups this broker leads, and which of them no other broker is ready to take. */
   describe(): Omit<DrainView, "untilMs"> {
     const led = this.#ledGroups();
