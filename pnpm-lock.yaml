@@ -228,9 +228,6 @@ importers:
       prom-client:
         specifier: 15.1.3
         version: 15.1.3
-      protobufjs:
-        specifier: 7.6.6
-        version: 7.6.6
       re2js:
         specifier: 2.10.0
         version: 2.10.0
@@ -610,9 +607,6 @@ importers:
       prom-client:
         specifier: 15.1.3
         version: 15.1.3
-      protobufjs:
-        specifier: 7.6.6
-        version: 7.6.6
       re2js:
         specifier: 2.10.0
         version: 2.10.0
@@ -1044,13 +1038,13 @@ importers:
       '@stratalog/record-batch':
         specifier: workspace:*
         version: link:../record-batch
-      protobufjs:
-        specifier: 'catalog:'
-        version: 7.6.6
     devDependencies:
       avsc:
         specifier: 'catalog:'
         version: 5.7.9
+      protobufjs:
+        specifier: 'catalog:'
+        version: 7.6.6
 
   packages/services:
     dependencies:

@@ -27,11 +27,7 @@ const assets = {
 function decoderLicenses() {
   const read = (path) => readFileSync(`${source}/../../schemas/node_modules/${path}`, "utf8");
   const head = (path) => /^(?:\/\/.*\n)+/.exec(read(`@bufbuild/protobuf/dist/esm/${path}`))[0];
-  return [
-    `protobufjs\n\n${read("protobufjs/LICENSE")}`,
-    "long\n\nCopyright The Closure Library Authors and Daniel Wirtz. Apache License, Version 2.0.",
-    `@bufbuild/protobuf\n\n${head("index.js")}\n${head("wire/varint.js")}`,
-  ];
+  return [`@bufbuild/protobuf\n\n${head("index.js")}\n${head("wire/varint.js")}`];
 }
 
 /** The worker would otherwise get the decoders as a chunk, which shares its modules. */
@@ -62,7 +58,7 @@ export function consoleBuilds([dir, ...others]) {
     platform: "browser",
     external: [/^node:/, /^@(?:grpc|node-rs|bokuweb)\//, "@stratalog/protocol", SCRAM],
     resolve: { conditionNames: ["@stratalog/source", "browser", "import", "default"] },
-    treeshake: { moduleSideEffects: (id) => /preact|[/+]protobufjs/.test(id) },
+    treeshake: { moduleSideEffects: (id) => id.includes("preact") },
     tsconfig: false,
     transform: { jsx: { runtime: "automatic", importSource: "preact" } },
     plugins: [browserOnly, ...plugins],

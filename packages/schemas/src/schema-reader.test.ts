@@ -5,22 +5,8 @@ import fc from "fast-check";
 import protobuf from "protobufjs";
 import { describe, expect, it } from "vitest";
 import { Allowance, type Registry, SchemaReader, SchemaWriter } from "./index.ts";
+import { coding, type Format } from "./testing/coding.ts";
 import { MockRegistry } from "./testing/index.ts";
-
-type Format = Parameters<MockRegistry["add"]>[1];
-
-/** Both ways of one schema, without the id. */
-function coding(format: Format, schema: unknown, references: Record<string, unknown> = {}) {
-  const registry = new MockRegistry();
-  for (const [name, other] of Object.entries(references)) registry.add(name, format, other);
-  const id = registry.add("main", format, schema, Object.keys(references));
-  const reader = new SchemaReader(registry.ask, () => 0);
-  const decode = async (payload: ArrayLike<number>, shared?: Allowance) =>
-    (await reader.decode(withSchemaId(id, Uint8Array.from(payload)), shared))!;
-  const encode = async (json: string, message?: string) =>
-    (await SchemaWriter.load(registry.ask, { id }, message)).encode(json).subarray(5);
-  return { decode, encode, again: async (json: string) => (await decode(await encode(json))).json };
-}
 
 const record = (name: string, fields: Record<string, unknown>) => ({
   type: "record" as const,
@@ -77,13 +63,35 @@ describe("Avro", () => {
     [["null", "bytes"], '"AP8="', [2, 4, 0, 0xff]],
     ["bytes", '"AP8="', [0, 0xff]],
     [["string", "long"], '{"long":1}', [2, 2]],
-    [{ type: "bytes", ...decimal }, '"1.28"', [4, 0, 0x80]],
+    [["null", { type: "bytes", ...decimal }], '"1.28"', [2, 4, 0, 0x80]],
+    [{ type: "bytes", ...decimal }, '"1.28"', [0, 0x80]],
+    [{ type: "bytes", ...decimal }, '"5.17"', [0, 2, 5]],
+    [{ type: "bytes", ...decimal, "connect.name": "Decimal" }, '"5.17"', [2, 5]],
+    ["float", "3.4028235e+38", [0xff, 0xff, 0x7f, 0x7f]],
     [{ type: "fixed", name: "D", size: 3, ...decimal }, '"-0.01"', [0xff, 0xff, 0xff]],
     [{ type: "map", values: "null" }, '{"__proto__":null}', [2, 18, ...encodeUtf8("__proto__"), 0]],
   ])("loses nothing of %j as %s", async (schema, json, bytes) => {
     const { decode, encode } = coding("AVRO", schema);
     expect((await decode(bytes)).json).toBe(json);
     expect([...(await encode(json))]).toEqual(bytes);
+  });
+
+  it("reads a top-level decimal with its length too", async () => {
+    const { decode } = coding("AVRO", { type: "bytes", ...decimal });
+    expect((await decode([4, 0, 0x80])).json).toBe('"1.28"');
+    expect((await decode([])).problem).toContain("end too early");
+  });
+
+  const withDefault = { name: "a", type: ["int", "string"], default: "none" };
+  it.each<[unknown, string, string]>([
+    [{ type: "bytes", ...decimal, scale: 8 }, "0.00000012", '"0.00000012"'],
+    [{ type: "record", name: "R", fields: [withDefault] }, "{}", '{"a":{"string":"none"}}'],
+    [["null", "string"], '{"string":"x"}', '"x"'],
+    [["null", { type: "map", values: "int" }], '{"map":1}', '{"map":1}'],
+    [["null", record("R", { R: "int" })], '{"R":1}', '{"R":1}'],
+    [record("R", { a: ["null", ".R"] }), '{"a":{"R":{"a":null}}}', '{"a":{"a":null}}'],
+  ])("takes for %j the value %s", async (schema, json, printed) => {
+    expect(await coding("AVRO", schema).again(json)).toBe(printed);
   });
 
   it("takes references, defaults, a long without quotes, and blocks with a size", async () => {
@@ -104,6 +112,7 @@ describe("Avro", () => {
     [record("R", { amount: "int" }), '{"amont":1}', "no field amont; did you mean amount?"],
     [record("R", { a: record("S", { b: "int" }) }), '{"a":{}}', "a.b is missing"],
     ["int", "2147483648", "an integer of 32 bits"],
+    ["float", "1e39", "in the range of a float"],
     ["long", "1.5", "an integer of 64 bits"],
     [["string", "long"], "1", 'must be {"string":…} or {"long":…}'],
     [{ type: "bytes", ...decimal }, "1.005", "2 after the point"],
@@ -232,7 +241,7 @@ describe("hostile schemas and payloads", () => {
       "characters",
     ],
     ["too many fields", "PROTOBUF", `message M { ${"int32 a = 1;".repeat(9_000)} }`, [], "8000"],
-    ["a deep schema", "PROTOBUF", proto3("message M {".repeat(5_000)), [], "depth"],
+    ["a deep schema", "PROTOBUF", proto3("message M {".repeat(5_000)), [], "levels deep"],
   ])("ends on %s in %s", async (...[, format, schema, payload, problem]) => {
     const decoded = await coding(format, schema).decode(payload);
     expect(decoded.json).toBeUndefined();

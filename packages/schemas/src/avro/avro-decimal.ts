@@ -3,6 +3,7 @@ import type { Decimal } from "./avro-type.ts";
 
 /** More than the largest precision needs. The time to print a number grows faster than its size. */
 const DECIMAL_BYTES_MAX = 512;
+const DECIMAL = /^(-?\d{1,1000})(?:\.(\d{1,1000}))?(?:[eE]([+-]?\d{1,3}))?$/;
 
 /** Such as "-12.30". */
 export function decimalText(bytes: Uint8Array, { scale }: Decimal): string {
@@ -20,9 +21,12 @@ export function decimalBytes(
   { precision, scale }: Decimal,
   size: number | undefined,
 ): Uint8Array | undefined {
-  const [, whole, fraction = ""] = /^(-?\d{1,1000})(?:\.(\d{1,1000}))?$/.exec(text) ?? [];
-  if (whole === undefined || /[^0]/.test(fraction.slice(scale))) return undefined;
-  const value = BigInt(whole + fraction.slice(0, scale).padEnd(scale, "0"));
+  const [, whole, fraction = "", exponent = "0"] = DECIMAL.exec(text) ?? [];
+  if (whole === undefined) return undefined;
+  const shift = scale + Number(exponent) - fraction.length;
+  const [digits, factor] = [BigInt(whole + fraction), 10n ** BigInt(Math.abs(shift))];
+  if (shift < 0 && digits % factor !== 0n) return undefined;
+  const value = shift < 0 ? digits / factor : digits * factor;
   if (String(value).replace("-", "").length > precision) return undefined;
   let length = 1;
   while (BigInt.asIntN(8 * length, value) !== value) length++;

@@ -5,7 +5,8 @@ import { PayloadReader } from "../payload-reader.ts";
 import type { PayloadDecoder } from "../coding.ts";
 import type { Schema } from "../registry.ts";
 import { decimalText } from "./avro-decimal.ts";
-import { type AvroType, avroTypeOf } from "./avro-type.ts";
+import { type AvroType, avroTypeOf, type Decimal } from "./avro-type.ts";
+import { beginsWithLength, isVariableBytes } from "./top-level-bytes.ts";
 
 /** Pieces are joined at this count, because each takes many times the memory of its characters. */
 const PIECES_MAX = 4_096;
@@ -13,10 +14,10 @@ const PIECES_MAX = 4_096;
 export function avroDecoder(schema: Schema): PayloadDecoder {
   const type = avroTypeOf(schema);
   return (payload, allowance) => {
-    // Confluent's serializers write a value of this schema without its length.
-    if (type.kind === "bytes" && type.size === undefined && type.decimal === undefined) {
+    if (isVariableBytes(type) && !beginsWithLength(payload, type.decimal)) {
+      if (type.decimal && payload.length === 0) throw new Error("its bytes end too early");
       allowance.spend(2 * payload.length);
-      return { json: `"${encodeBase64(payload)}"` };
+      return { json: bytesJson(payload, type.decimal) };
     }
     return { json: new AvroReading(payload, allowance).whole(type) };
   };
@@ -63,11 +64,8 @@ class AvroReading {
         return this.#write(realJson(this.#view(8).getFloat64(0, true)));
       case "string":
         return this.#write(this.#string());
-      case "bytes": {
-        const bytes = reader.take(type.size ?? this.#number());
-        const text = type.decimal ? decimalText(bytes, type.decimal) : encodeBase64(bytes);
-        return this.#write(`"${text}"`);
-      }
+      case "bytes":
+        return this.#write(bytesJson(reader.take(type.size ?? this.#number()), type.decimal));
       case "enum":
         return this.#write(JSON.stringify(this.#oneOf(type.symbols, this.#number())));
       case "array":
@@ -125,6 +123,10 @@ class AvroReading {
     if (choice === undefined) throw new Error("it has a choice that the schema lacks");
     return choice;
   }
+}
+
+function bytesJson(bytes: Uint8Array, decimal: Decimal | undefined): string {
+  return `"${decimal ? decimalText(bytes, decimal) : encodeBase64(bytes)}"`;
 }
 
 /** 0.1 for the float nearest to 0.1, which as a double is 0.10000000149011612. */

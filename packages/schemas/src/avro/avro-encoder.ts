@@ -6,6 +6,7 @@ import { isJsonObject } from "../exact-json.ts";
 import type { Schema } from "../registry.ts";
 import { decimalBytes } from "./avro-decimal.ts";
 import { type AvroType, avroTypeOf, parseAvroJson } from "./avro-type.ts";
+import { beginsWithLength, isVariableBytes } from "./top-level-bytes.ts";
 
 const WHOLE = /^-?\d{1,19}$/;
 const REAL = /^(?:NaN|-?Infinity|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)$/;
@@ -14,11 +15,14 @@ const BASE64 = /^[\w+/-]*={0,2}$/;
 /** Takes the JSON that the decoder makes. A number may also be a string, as the cells of CSV are. */
 export function avroEncoder(schema: Schema): PayloadEncoder {
   const type = avroTypeOf(schema);
-  const isRaw = type.kind === "bytes" && type.size === undefined && type.decimal === undefined;
   return (json) => {
     const place = { path: "", depth: 0, isDefault: false };
     const value = parseAvroJson(json);
-    if (isRaw) return bytesOf(type, value, place);
+    if (isVariableBytes(type)) {
+      const bytes = bytesOf(type, value, place);
+      // A leading zero keeps the number, and cannot be mistaken for its length.
+      return beginsWithLength(bytes, type.decimal) ? Uint8Array.of(0, ...bytes) : bytes;
+    }
     const writing = new AvroWriting(allowanceFor(json, undefined));
     writing.value(type, value, place);
     return writing.writer.finish();
@@ -58,8 +62,9 @@ class AvroWriting {
       case "long":
         return void writer.sint64(wholeOf(value, type.kind === "int" ? 32 : 64, place));
       case "float":
+        return void writer.float(floatOf(value, place));
       case "double":
-        return void writer[type.kind](realOf(value, place));
+        return void writer.double(realOf(value, place));
       case "string":
         if (typeof value !== "string") throw misfit(place, "a string");
         return this.#string(value);
@@ -118,13 +123,16 @@ class AvroWriting {
   }
 
   #union({ branches, isTagged }: Of<"union">, value: unknown, place: Place): void {
-    const isPlain = value === null || !isTagged || place.isDefault;
-    const [tagged, ...others] = !isPlain && isJsonObject(value) ? Object.entries(value) : [];
-    const index = branches.findIndex(({ kind, name }) =>
-      isPlain
-        ? (kind === "null") === (value === null)
-        : others.length === 0 && name === tagged?.[0],
+    const members = isJsonObject(value) && !place.isDefault ? Object.entries(value) : [];
+    const [tag, content] = (members.length === 1 ? members[0] : undefined) ?? [];
+    const named = branches.findIndex(
+      (each) => each.name === tag && (isTagged || isNeedlessTag(tag, branches)),
     );
+    const takesPlain = (each: AvroType): boolean =>
+      isTagged && value !== null
+        ? place.isDefault && this.#fits(each, value, place)
+        : (each.kind === "null") === (value === null);
+    const index = named < 0 ? branches.findIndex(takesPlain) : named;
     const branch = branches[index];
     if (branch === undefined) {
       const forms = branches.map(({ kind, name }) =>
@@ -133,8 +141,29 @@ class AvroWriting {
       throw misfit(place, forms.join(" or "));
     }
     this.writer.sint32(index);
-    this.value(branch, isPlain ? value : tagged?.[1], { ...place, depth: deeper(place.depth) });
+    this.value(branch, named < 0 ? value : content, { ...place, depth: deeper(place.depth) });
   }
+
+  /** A union's default belongs to the first branch that it fits. */
+  #fits(type: AvroType, value: unknown, place: Place): boolean {
+    // Outside the `try`, so that a used-up allowance ends the search.
+    this.#allowance.spend(1);
+    try {
+      new AvroWriting(this.#allowance).value(type, value, place);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+}
+
+/** Avro's own JSON names the branch of a nullable type too. A map key or a field is not such a tag. */
+function isNeedlessTag(tag: string, branches: readonly AvroType[]): boolean {
+  return !branches.some(
+    (each) =>
+      each.kind === "map" ||
+      (each.kind === "record" && each.fields.some(({ name }) => name === tag)),
+  );
 }
 
 function within({ path, depth, isDefault }: Place, name: string | number): Place {
@@ -160,6 +189,13 @@ function wholeOf(value: unknown, bits: number, place: Place): bigint {
 function realOf(value: unknown, place: Place): number {
   if (!REAL.test(numberText(value))) throw misfit(place, "a number");
   return Number(value);
+}
+
+/** Rounds first, because the shortest text of the largest float is a little above that float. */
+function floatOf(value: unknown, place: Place): number {
+  const real = realOf(value, place);
+  if (Number.isFinite(Math.fround(real)) || !Number.isFinite(real)) return Math.fround(real);
+  throw misfit(place, "a number in the range of a float");
 }
 
 function bytesOf({ size, decimal }: Of<"bytes">, value: unknown, place: Place): Uint8Array {

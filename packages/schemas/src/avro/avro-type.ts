@@ -16,6 +16,8 @@ export interface AvroField {
 export interface Decimal {
   readonly precision: number;
   readonly scale: number;
+  /** The converter of Kafka Connect made its schema. */
+  readonly isFromConnect: boolean;
 }
 
 /** A type. Its `name` is that of its branch in a union. */
@@ -115,6 +117,8 @@ class TypeParser {
 const NAME_CHARACTERS_MAX = 1_000;
 
 function qualified(name: string, namespace: string): string {
+  // A leading dot stands for the null namespace.
+  if (name.startsWith(".")) return name.slice(1);
   return name.includes(".") || namespace === "" ? name : `${namespace}.${name}`;
 }
 
@@ -139,5 +143,6 @@ function isCount(value: unknown): value is number {
 function decimalOf(json: Readonly<Record<string, unknown>>): Decimal | undefined {
   const { logicalType, precision, scale = 0 } = json;
   if (logicalType !== "decimal" || !isCount(precision) || !isCount(scale)) return undefined;
-  return scale <= precision && precision <= DECIMAL_DIGITS_MAX ? { precision, scale } : undefined;
+  if (scale > precision || precision > DECIMAL_DIGITS_MAX) return undefined;
+  return { precision, scale, isFromConnect: "connect.name" in json };
 }

@@ -1,87 +1,221 @@
-// A registry answers with the text of a .proto file. protobufjs parses it, but generates code to
-// decode; @bufbuild/protobuf decodes without, but needs descriptors. This file is the step between.
-import { create, type MessageInitShape } from "@bufbuild/protobuf";
+// A registry answers with the text of a .proto file, and @bufbuild/protobuf needs a descriptor.
+// The registry has validated the file, so this parser skips all that decoding does not need.
+import { create } from "@bufbuild/protobuf";
 import {
-  type DescriptorProtoSchema,
+  type DescriptorProto,
+  DescriptorProtoSchema,
   Edition,
-  type EnumDescriptorProtoSchema,
+  type EnumDescriptorProto,
+  EnumDescriptorProtoSchema,
+  type FieldDescriptorProto,
   FieldDescriptorProto_Label as Label,
   FieldDescriptorProto_Type as FieldType,
-  type FieldDescriptorProtoSchema,
+  FieldDescriptorProtoSchema,
+  FieldOptionsSchema,
   type FileDescriptorProto,
   FileDescriptorProtoSchema,
+  FileOptionsSchema,
+  MessageOptionsSchema,
+  OneofDescriptorProtoSchema,
 } from "@bufbuild/protobuf/wkt";
-import protobuf from "protobufjs";
+import { type Allowance, deeper } from "../allowance.ts";
 import type { SchemaFile } from "../registry.ts";
-
-type MessageInit = MessageInitShape<typeof DescriptorProtoSchema>;
-type FieldInit = MessageInitShape<typeof FieldDescriptorProtoSchema>;
-type EnumInit = MessageInitShape<typeof EnumDescriptorProtoSchema>;
+import { featuresOf, type ProtoOptions, readOption, readOptionList } from "./proto-options.ts";
+import { ProtoTokens } from "./proto-tokens.ts";
 
 const SCALARS = new Map(
   Object.entries(FieldType)
     .filter(([name]) => /^(?!GROUP|MESSAGE|ENUM)[A-Z]/.test(name))
     .map(([name, type]) => [name.toLowerCase(), type as FieldType]),
 );
+const LABELS = new Map([
+  ["optional", Label.OPTIONAL],
+  ["required", Label.REQUIRED],
+  ["repeated", Label.REPEATED],
+]);
+const EDITIONS = new Map([
+  ["2023", Edition.EDITION_2023],
+  ["2024", Edition.EDITION_2024],
+  ["2026", Edition.EDITION_2026],
+]);
 
-/** The descriptor of a file. Fields name other types as the text does, and have no `type` yet. */
-export function parseProtoFile({ name, text }: SchemaFile): FileDescriptorProto {
-  const parsed = protobuf.parse(text, new protobuf.Root(), { keepCase: true });
-  let scope: protobuf.NamespaceBase = parsed.root;
-  for (const part of parsed.package?.split(".") ?? []) {
-    const inner = scope.get(part);
-    if (inner instanceof protobuf.Namespace) scope = inner;
+/**
+ * The descriptor of a file. Fields name other types as the text does, and have no `type` yet.
+ * Each field, enum value and type spends one of `declarations`.
+ */
+export function parseProtoFile(source: SchemaFile, declarations?: Allowance): FileDescriptorProto {
+  return new FileParser(source, declarations).parse();
+}
+
+/** The body of a message while it is parsed. */
+interface Body {
+  readonly message: DescriptorProto;
+  /** The types of maps and groups. They go last, because message indexes do not count them. */
+  readonly implied: DescriptorProto[];
+  readonly depth: number;
+}
+
+class FileParser {
+  readonly #tokens: ProtoTokens;
+  readonly #file: FileDescriptorProto;
+  readonly #declarations: Allowance | undefined;
+
+  constructor({ name, text }: SchemaFile, declarations: Allowance | undefined) {
+    this.#tokens = new ProtoTokens(text, name);
+    this.#file = create(FileDescriptorProtoSchema, { name, syntax: "proto2" });
+    this.#declarations = declarations;
   }
-  // The parser notes the syntax at each type, and leaves it out for proto3.
-  const first = scope.nestedArray.find((each) => each instanceof protobuf.Type);
-  const syntax: unknown = Reflect.get(first?.toJSON() ?? {}, "edition") ?? "proto3";
-  return create(FileDescriptorProtoSchema, {
-    name,
-    package: parsed.package ?? "",
-    ...(syntax === "proto2" || syntax === "proto3"
-      ? { syntax }
-      : { syntax: "editions", edition: Edition.EDITION_2023 }),
-    messageType: messagesIn(scope),
-    enumType: enumsIn(scope),
-  });
-}
 
-function enumsIn(scope: protobuf.NamespaceBase): EnumInit[] {
-  return scope.nestedArray
-    .filter((each) => each instanceof protobuf.Enum)
-    .map(({ name, values }) => ({
-      name,
-      value: Object.entries(values).map(([symbol, number]) => ({ name: symbol, number })),
-    }));
-}
+  parse(): FileDescriptorProto {
+    const [tokens, file] = [this.#tokens, this.#file];
+    const options = this.#statements("", () => {
+      if (tokens.accept("syntax")) file.syntax = this.#assignedString();
+      else if (tokens.accept("edition")) this.#edition();
+      else if (tokens.accept("package")) file.package = tokens.path();
+      else if (tokens.accept("import")) this.#import();
+      else if (tokens.accept("service")) this.#skipBlock();
+      else if (!this.#type(file.messageType, file.enumType, 0)) {
+        throw tokens.unexpected("a declaration");
+      }
+    });
+    file.options = create(FileOptionsSchema, { features: featuresOf(options) });
+    return file;
+  }
 
-function messagesIn(scope: protobuf.NamespaceBase): MessageInit[] {
-  return scope.nestedArray.filter((each) => each instanceof protobuf.Type).map(messageOf);
-}
-
-function messageOf(type: protobuf.Type): MessageInit {
-  const nestedType = messagesIn(type);
-  const oneofs = type.oneofsArray;
-  const own = type.fieldsArray.filter(({ declaringField }) => declaringField === null);
-  const field = own.map((each): FieldInit => {
-    if (each instanceof protobuf.MapField) {
-      const name = `${each.name}__Entry`;
-      const parts = [fieldOf("key", 1, each.keyType), fieldOf("value", 2, each.type)];
-      nestedType.push({ name, field: parts, options: { mapEntry: true } });
-      return fieldOf(each.name, each.id, name, Label.REPEATED);
+  /** Reads statements up to `end`. Returns the options among them; `readOther` reads the others. */
+  #statements(end: string, readOther: () => void): ProtoOptions {
+    const options: ProtoOptions = new Map();
+    while (!this.#tokens.accept(end)) {
+      if (this.#tokens.accept("option")) readOption(this.#tokens, options);
+      else if (!this.#tokens.accept(";")) readOther();
     }
-    const isRequired = Reflect.get(each, "rule") === "required";
-    const single = isRequired ? Label.REQUIRED : Label.OPTIONAL;
-    const packed: unknown = each.getOption("packed");
-    return Object.assign(
-      fieldOf(each.name, each.id, each.type, each.repeated ? Label.REPEATED : single),
-      each.partOf && { oneofIndex: oneofs.indexOf(each.partOf) },
-      each.getOption("proto3_optional") === true && { proto3Optional: true },
-      typeof packed === "boolean" && { options: { packed } },
-    );
-  });
-  const oneofDecl = oneofs.map(({ name }) => ({ name }));
-  return { name: type.name, field, oneofDecl, nestedType, enumType: enumsIn(type) };
+    return options;
+  }
+
+  #block(readOther: () => void): ProtoOptions {
+    this.#declarations?.spend(1);
+    this.#tokens.expect("{");
+    return this.#statements("}", readOther);
+  }
+
+  #skipBlock(): void {
+    this.#tokens.path();
+    this.#tokens.expect("{");
+    this.#tokens.until("}");
+    this.#tokens.expect("}");
+  }
+
+  #assignedString(): string {
+    this.#tokens.expect("=");
+    return this.#tokens.string();
+  }
+
+  #assignedNumber(): number {
+    this.#declarations?.spend(1);
+    this.#tokens.expect("=");
+    return this.#tokens.integer();
+  }
+
+  #edition(): void {
+    const name = this.#assignedString();
+    const edition = EDITIONS.get(name);
+    if (edition === undefined) throw this.#tokens.error(`edition ${name} is not supported`);
+    this.#file.syntax = "editions";
+    this.#file.edition = edition;
+  }
+
+  #import(): void {
+    const { dependency, publicDependency } = this.#file;
+    const modifier = this.#tokens.isAtString ? undefined : this.#tokens.name();
+    if (modifier === "public") publicDependency.push(dependency.length);
+    dependency.push(this.#tokens.string());
+  }
+
+  /** Reads a statement that both files and messages can have. False if the next one is another. */
+  #type(messages: DescriptorProto[], enums: EnumDescriptorProto[], depth: number): boolean {
+    const tokens = this.#tokens;
+    const hasVisibility = this.#file.edition >= Edition.EDITION_2024;
+    if (hasVisibility && ["export", "local"].includes(tokens.next)) tokens.name();
+    if (tokens.accept("message")) messages.push(this.#message(tokens.name(), depth));
+    else if (tokens.accept("enum")) enums.push(this.#enum(tokens.name()));
+    else if (tokens.accept("extend")) this.#skipBlock();
+    else return false;
+    return true;
+  }
+
+  #enum(name: string): EnumDescriptorProto {
+    const tokens = this.#tokens;
+    const value: { name: string; number: number }[] = [];
+    const options = this.#block(() => {
+      const symbol = tokens.name();
+      if (symbol === "reserved" && tokens.next !== "=") return void tokens.until(";");
+      value.push({ name: symbol, number: this.#assignedNumber() });
+      readOptionList(tokens);
+    });
+    const features = featuresOf(options);
+    return create(EnumDescriptorProtoSchema, { name, value, options: { features } });
+  }
+
+  #message(name: string, outerDepth: number): DescriptorProto {
+    const tokens = this.#tokens;
+    const message = create(DescriptorProtoSchema, { name });
+    const body: Body = { message, implied: [], depth: deeper(outerDepth) };
+    const options = this.#block(() => {
+      if (tokens.accept("reserved") || tokens.accept("extensions")) tokens.until(";");
+      else if (tokens.accept("oneof")) this.#oneof(body);
+      else if (!this.#type(message.nestedType, message.enumType, body.depth)) this.#field(body);
+    });
+    if (new Set(message.field.map(({ number }) => number)).size < message.field.length) {
+      throw tokens.error(`two fields of ${name} have the same number`);
+    }
+    message.nestedType.push(...body.implied);
+    message.options = create(MessageOptionsSchema, {
+      // Confluent writes a map like this when it prints a descriptor, although protoc forbids it.
+      mapEntry: options.get("map_entry") === "true",
+      features: featuresOf(options),
+    });
+    return message;
+  }
+
+  #oneof(body: Body): void {
+    const { oneofDecl } = body.message;
+    oneofDecl.push(create(OneofDescriptorProtoSchema, { name: this.#tokens.name() }));
+    this.#block(() => {
+      this.#field(body).oneofIndex = oneofDecl.length - 1;
+    });
+  }
+
+  #field({ message, implied, depth }: Body): FieldDescriptorProto {
+    const tokens = this.#tokens;
+    const label = LABELS.has(tokens.next) ? LABELS.get(tokens.name()) : undefined;
+    const typeName = tokens.path();
+    const entryFields = typeName === "map" && tokens.accept("<") ? this.#entryFields() : undefined;
+    const field = fieldOf(tokens.name(), this.#assignedNumber(), typeName, label);
+    field.proto3Optional = label === Label.OPTIONAL && this.#file.syntax === "proto3";
+    applyOptions(field, readOptionList(tokens));
+    if (entryFields !== undefined) {
+      field.label = Label.REPEATED;
+      field.typeName = `${field.name}__Entry`;
+      const entry = { name: field.typeName, field: entryFields, options: { mapEntry: true } };
+      implied.push(create(DescriptorProtoSchema, entry));
+    } else if (typeName === "group" && tokens.next === "{") {
+      implied.push(this.#message(field.name, depth));
+      field.type = FieldType.GROUP;
+      field.typeName = field.name;
+      field.name = field.name.toLowerCase();
+    }
+    message.field.push(field);
+    return field;
+  }
+
+  /** Reads the rest of `map<key, value>`. */
+  #entryFields(): FieldDescriptorProto[] {
+    const key = fieldOf("key", 1, this.#tokens.path());
+    this.#tokens.expect(",");
+    const value = fieldOf("value", 2, this.#tokens.path());
+    this.#tokens.expect(">");
+    return [key, value];
+  }
 }
 
 function fieldOf(
@@ -89,8 +223,17 @@ function fieldOf(
   number: number,
   typeName: string,
   label = Label.OPTIONAL,
-): FieldInit {
+): FieldDescriptorProto {
   const type = SCALARS.get(typeName);
-  const jsonName = name.replace(/_+(.)/g, (_, letter: string) => letter.toUpperCase());
-  return { name, jsonName, number, label, ...(type === undefined ? { typeName } : { type }) };
+  const typed = type === undefined ? { typeName } : { type };
+  return create(FieldDescriptorProtoSchema, { name, number, label, ...typed });
+}
+
+function applyOptions(field: FieldDescriptorProto, options: ProtoOptions): void {
+  if (options.size === 0) return;
+  field.jsonName = options.get("json_name") ?? "";
+  field.options = create(FieldOptionsSchema, {
+    features: featuresOf(options),
+    ...(options.has("packed") && { packed: options.get("packed") === "true" }),
+  });
 }

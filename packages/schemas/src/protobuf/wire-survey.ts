@@ -1,5 +1,6 @@
 import { type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
 import { WireType } from "@bufbuild/protobuf/wire";
+import { FeatureSet_FieldPresence as Presence } from "@bufbuild/protobuf/wkt";
 import { type Allowance, deeper } from "../allowance.ts";
 import { PayloadReader } from "../payload-reader.ts";
 
@@ -23,6 +24,8 @@ interface Layout {
   readonly slots: ReadonlyMap<number, Slot>;
 }
 
+const UNKNOWN_GROUP: Layout = { name: "a group", cost: 0, slots: new Map() };
+
 const layouts = new WeakMap<DescMessage, Layout>();
 
 /**
@@ -36,12 +39,16 @@ export function surveyWire(
   allowance: Allowance,
 ): string | undefined {
   let unknown: string | undefined;
-  function walk({ name, cost, slots }: Layout, reader: PayloadReader, depth: number): void {
+  /** A message ends with its reader. A group ends at a tag that has its field number, `group`. */
+  function walk(layout: Layout, reader: PayloadReader, depth: number, group?: number): void {
+    const { name, cost, slots } = layout;
     allowance.spend(cost);
-    while (reader.leftBytes > 0) {
+    while (reader.leftBytes > 0 || group !== undefined) {
       const tag = Number(reader.varint());
       const [number, wireType]: [number, WireType] = [Math.floor(tag / 8), tag % 8];
-      const content = contentOf(reader, wireType);
+      if (wireType === WireType.EndGroup && number === group) return;
+      const isGroup = wireType === WireType.StartGroup;
+      const content = isGroup ? NO_BYTES : contentOf(reader, wireType);
       const slot = slots.get(number);
       const isPacked = slot?.isPackable === true && wireType === WireType.LengthDelimited;
       if (slot === undefined) {
@@ -50,8 +57,9 @@ export function surveyWire(
       } else if (isPacked) allowance.spend(slot.cost * content.length);
       else if (wireType !== slot.wireType) {
         throw new Error(`field ${number} of ${name} has another type`);
-      } else if (slot.inner) walk(slot.inner(), new PayloadReader(content), deeper(depth));
-      else allowance.spend(slot.cost + content.length);
+      } else allowance.spend(slot.cost + (slot.inner ? 0 : content.length));
+      if (isGroup) walk(slot?.inner?.() ?? UNKNOWN_GROUP, reader, deeper(depth), number);
+      else if (slot?.inner) walk(slot.inner(), new PayloadReader(content), deeper(depth));
     }
   }
   walk(layoutOf(message), new PayloadReader(bytes), 0);
@@ -64,7 +72,7 @@ function contentOf(reader: PayloadReader, wireType: WireType): Uint8Array {
   if (wireType === WireType.Bit64) return reader.take(8);
   if (wireType === WireType.Bit32) return reader.take(4);
   if (wireType === WireType.LengthDelimited) return reader.take(Number(reader.varint()));
-  if (wireType !== WireType.Varint) throw new Error("it has a group, or is not Protobuf");
+  if (wireType !== WireType.Varint) throw new Error("it is not Protobuf");
   reader.varint();
   return NO_BYTES;
 }
@@ -72,11 +80,16 @@ function contentOf(reader: PayloadReader, wireType: WireType): Uint8Array {
 function layoutOf(message: DescMessage): Layout {
   const layout = layouts.get(message) ?? {
     name: message.typeName,
-    cost: message.fields.reduce((sum, each) => sum + each.name.length + costOf(each), MESSAGE_COST),
+    cost: message.fields.reduce((sum, each) => sum + absentCostOf(each), MESSAGE_COST),
     slots: new Map(message.fields.map((field) => [field.number, slotOf(field)])),
   };
   layouts.set(message, layout);
   return layout;
+}
+
+/** A field that tracks its presence is left out of the JSON, and only takes a moment to check. */
+function absentCostOf(field: DescField): number {
+  return field.presence === Presence.IMPLICIT ? field.name.length + costOf(field) : 1;
 }
 
 function costOf(field: DescField): number {
@@ -86,9 +99,12 @@ function costOf(field: DescField): number {
 
 function slotOf(field: DescField): Slot {
   const { message, scalar = ScalarType.INT32 } = field;
-  const wireType = message ? WireType.LengthDelimited : wireTypeOf(scalar);
-  const isPackable = field.fieldKind === "list" && wireType !== WireType.LengthDelimited;
-  const cost = costOf(field);
+  const isGroup = "delimitedEncoding" in field && field.delimitedEncoding;
+  const messageWireType = isGroup ? WireType.StartGroup : WireType.LengthDelimited;
+  const wireType = message ? messageWireType : wireTypeOf(scalar);
+  const isPackable =
+    field.fieldKind === "list" && !isGroup && wireType !== WireType.LengthDelimited;
+  const cost = costOf(field) + (field.presence === Presence.IMPLICIT ? 0 : field.name.length);
   const value = { wireType, isPackable, cost, inner: message && (() => layoutOf(message)) };
   if (field.fieldKind !== "map") return value;
   const key = { ...value, wireType: wireTypeOf(field.mapKey), cost: FIELD_COST, inner: undefined };
