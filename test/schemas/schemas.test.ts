@@ -20,7 +20,22 @@ const fields = [
 registry.add("order", "AVRO", { type: "record", name: "Order", fields });
 registry.add("refund", "PROTOBUF", 'syntax = "proto3"; message Refund { uint64 cents = 2; }');
 registry.add("any", "JSON", {});
+registry.add("unit.proto", "PROTOBUF", 'syntax = "proto3"; enum Unit { KG = 0; }');
+registry.deletedSubjects.add("unit.proto");
+registry.add(
+  "row",
+  "PROTOBUF",
+  `syntax = "proto3";
+  import "unit.proto"; import "confluent/meta.proto"; import "google/type/month.proto";
+  message Row {
+    Unit unit = 1 [(confluent.field_meta) = { params: [{ key: "a", value: "b" }] }];
+    repeated DueEntry due = 2;
+    message DueEntry { option map_entry = true; string key = 1; google.type.Month value = 2; }
+  }`,
+  ["unit.proto"],
+);
 
+const ROW = '{"unit":"KG","due":{"eu":"MAY"}}';
 const ORDERS = ['{"id":"o-1","cents":5}', '{"id":"o-1","cents":"9007199254740993"}'];
 /** Protobuf without indexes, which encoding would add; and an id that the registry lacks. */
 const FOREIGN = [Uint8Array.of(0, 0, 0, 0, 3, 16, 7), Uint8Array.of(0, 0, 0, 0, 99, 1, 2)];
@@ -68,6 +83,18 @@ beforeAll(async () => {
   expect(sent).toMatchObject({ code: 0 });
   await using producer = log.producer();
   for (const value of FOREIGN) await producer.send({ topic: "orders", value });
+
+  // Whichever end a reader starts from, it meets over 100 keys like ids before the first schema.
+  await log.admin().createTopic({ name: "rows", partitions: 1 });
+  const records = Array.from({ length: 110 }, (_, day) => {
+    const key = Buffer.alloc(8);
+    key.writeBigInt64BE(BigInt(Date.UTC(2026, 0, day)));
+    return { key, value: "plain" };
+  });
+  await producer.sendBatch({ topic: "rows", records });
+  await writeFile(join(folder, "row"), ROW);
+  await strata(`produce rows --value-schema row --file ${join(folder, "row")}`);
+  await producer.sendBatch({ topic: "rows", records });
 });
 afterAll(async () => {
   await log.close();
@@ -87,6 +114,12 @@ describe("strata", () => {
     expect(code).toBe(0);
     expect(registry.requests.at(-1)?.authorization).toBe("Bearer t0ken");
     expect((await strata("replay orders --no-schema-registry")).stdout).not.toContain("cents");
+  });
+
+  it("decodes a row of Kafka Connect among numeric keys, and mentions those once", async () => {
+    const { stdout, stderr } = await strata("replay rows --json");
+    expect(stdout).toContain(ROW);
+    expect(stderr).toMatch(/^strata: the key at offset 0 .*\n$/);
   });
 
   it("keeps the credentials of a profile from another registry", async () => {
@@ -181,5 +214,11 @@ it.skipIf(!canUseBrowser())("the console shows, filters and compares decoded val
   await tab.sees("The value is shown as bytes: the schema registry has no schema 99.");
   await tab.go("topics/orders/history", { keyhex: "0000000001066f2d31" });
   await tab.sees(/cents\s+5\s+"9007199254740993"/);
+  await tab.go("topics/rows", { q: "value.due.eu = MAY" });
+  await tab.sees("1 found in 221 of 221 records");
+  // The length of this string is encoded as a space, so its bytes look like a JSON object.
+  await produce("texts", "--value-schema id", [JSON.stringify('{"id":"1234567"}')]);
+  await tab.go("topics/texts");
+  await tab.sees(String.raw`{\"id\":`);
   expect(registry.requests.at(-1)?.authorization).toBe("Bearer t0ken");
 });

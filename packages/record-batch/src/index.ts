@@ -53,7 +53,7 @@ export { MESSAGE_ID_BYTES_MAX, MESSAGE_ID_HEADER, withMessageId } from "./messag
 export { lz4Decoder, snappyDecoder } from "./core/lz-decoders.ts";
 export type { RecordHeader, RecordInput, RecordView } from "./core/record.ts";
 export { RecordCursor } from "./core/record-cursor.ts";
-export { schemaFrameOf, withSchemaId } from "./core/schema-frame.ts";
+export { type SchemaFrame, schemaFrameOf, withSchemaId } from "./core/schema-frame.ts";
 export { sequenceAfter } from "./core/sequence.ts";
 export { decodeSnappy } from "./core/snappy.ts";
 export { BatchCutter } from "./node/batch-cutter.ts";

@@ -3,14 +3,19 @@ import { decodeJson, type Shape, type Shaped, shape } from "@stratalog/base";
 /** A schema by its id, or by a subject and its version. */
 export type SchemaQuery =
   | { readonly id: number }
-  | { readonly subject: string; readonly version: number | "latest" };
+  | {
+      readonly subject: string;
+      readonly version: number | "latest";
+      /** Also find a soft-deleted version, which the schemas of old records may refer to. */
+      readonly includeDeleted?: boolean;
+    };
 
 /** The body of a registry's answer, or why there is none. */
 export type RegistryAnswer =
   | { readonly body: Uint8Array }
   | {
       readonly problem: string;
-      /** The registry works, and lacks this one schema. */
+      /** The registry lacks or withholds this one schema, and may still serve others. */
       readonly isUnknown: boolean;
     };
 
@@ -67,7 +72,11 @@ export async function loadSchema(registry: Registry, query: SchemaQuery): Promis
       if (seen.add(name).size > REFERENCES_MAX) {
         throw new Error(`the schema has more than ${REFERENCES_MAX} references`);
       }
-      const other = await entryOf(registry, { subject, version: version < 1 ? "latest" : version });
+      const other = await entryOf(registry, {
+        subject,
+        version: version < 1 ? "latest" : version,
+        includeDeleted: true,
+      });
       characterCount += other.schema.length;
       if (characterCount > SCHEMA_CHARACTERS_MAX) {
         throw new Error(`the schema and its references exceed ${SCHEMA_CHARACTERS_MAX} characters`);
@@ -87,7 +96,7 @@ async function entryOf(registry: Registry, query: SchemaQuery): Promise<Entry> {
   if ("problem" in answer) throw new (answer.isUnknown ? Error : RegistryDown)(answer.problem);
   const entry = decodeJson(answer.body, ENTRY);
   if (entry.ok) return entry.value;
-  throw new RegistryDown(`the schema registry's answer is not a schema: ${entry.reason}`);
+  throw new Error(`the schema registry's answer is not a schema: ${entry.reason}`);
 }
 
 const REASON_CHARACTERS_MAX = 300;

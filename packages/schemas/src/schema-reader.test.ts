@@ -275,7 +275,11 @@ describe("the registry", () => {
       (query) => (state.askedCount++, ask(query)),
       () => state.nowMs,
     );
-    return { state, read: (id: number) => reader.decode(withSchemaId(id, Uint8Array.of(2))) };
+    return {
+      state,
+      reader,
+      read: (id: number) => reader.decode(withSchemaId(id, Uint8Array.of(2))),
+    };
   }
 
   it("is asked once for a schema, and again for an unknown one after a pause", async () => {
@@ -288,6 +292,35 @@ describe("the registry", () => {
     expect(await Promise.all([read(1), read(1)])).toMatchObject([{ json: "1" }, { json: "1" }]);
     await read(1);
     expect(state.askedCount).toBe(2);
+  });
+
+  it("is asked for a soft-deleted subject only as a reference", async () => {
+    const registry = new MockRegistry();
+    registry.add("inner", "AVRO", record("Inner", { n: "int" }));
+    const id = registry.add("outer", "AVRO", "Inner", ["inner"]);
+    registry.deletedSubjects.add("inner").add("outer");
+    expect((await counted(registry.ask).read(id))?.json).toBe('{"n":1}');
+    const writer = SchemaWriter.load(registry.ask, { subject: "outer", version: 1 });
+    await expect(writer).rejects.toThrow("no such schema");
+  });
+
+  it.each([
+    ["keys of any size", "key", 1_000, 7],
+    ["values that are longs", "value", 1_000, 3],
+    ["random values", "value", 2 ** 30, 11],
+  ] as const)("is still asked for a value after %s", async (...[, part, firstId, sizeBytes]) => {
+    const registry = new MockRegistry();
+    registry.add("n", "AVRO", "int");
+    const failsForOthers: Registry = (query) =>
+      "id" in query && query.id === 1 ? registry.ask(query) : Promise.reject(new Error("down"));
+    for (const ask of [registry.ask, failsForOthers]) {
+      const { reader, read, state } = counted(ask);
+      for (let id = firstId; id < firstId + 300; id++) {
+        await reader.decode(withSchemaId(id, new Uint8Array(sizeBytes)), undefined, part);
+      }
+      expect(state.askedCount).toBeLessThanOrEqual(100);
+      expect((await read(1))?.json).toBe("1");
+    }
   });
 
   it.each<[string, Registry, number]>([

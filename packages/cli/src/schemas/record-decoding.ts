@@ -5,6 +5,8 @@ import type { Output } from "../output/output.ts";
 import { warningOnce } from "../records/input-record.ts";
 import { openRegistry, readerOf } from "./open-registry.ts";
 
+const PARTS = ["key", "value"] as const;
+
 /** The key and value of a record by their schemas; undefined for one without an id. */
 export interface DecodedParts {
   readonly key?: DecodedPart | undefined;
@@ -22,15 +24,26 @@ export async function recordDecoding(
   const registry = await openRegistry(options);
   if (registry === undefined) return undefined;
   const reader = await readerOf(registry);
-  const warn = warningOnce((text) => output.note(`strata: ${text}`));
+  const note = (text: string): void => output.note(`strata: ${text}`);
+  // Warnings are limited, and those about keys must not crowd out those about values.
+  const warn = { key: warningOnce(note), value: warningOnce(note) };
+  const reported = new Set<string>();
   return async ({ keyBytes, valueBytes, partition, offset }) => {
-    const parts = { key: await reader.decode(keyBytes), value: await reader.decode(valueBytes) };
-    for (const [part, decoded] of Object.entries(parts)) {
-      if (decoded?.problem === undefined) continue;
-      const { json, problem } = decoded;
-      const fate = json === undefined ? "is printed as bytes" : "is not all printed";
-      const place = `at offset ${offset} of partition ${partition}`;
-      warn(problem, () => `the ${part} ${place} ${fate}, as are others like it: ${problem}`);
+    const parts = {
+      key: await reader.decode(keyBytes, undefined, "key"),
+      value: await reader.decode(valueBytes, undefined, "value"),
+    };
+    for (const part of PARTS) {
+      const decoded = parts[part];
+      if (decoded?.problem === undefined || reported.has(decoded.problem)) continue;
+      const { json, problem, isLookalike } = decoded;
+      // Numbers and random bytes each seem to have another id, so they count as one reason.
+      warn[part](isLookalike ? "lookalike" : problem, () => {
+        reported.add(problem);
+        const fate = json === undefined ? "is printed as bytes" : "is not all printed";
+        const place = `at offset ${offset} of partition ${partition}`;
+        return `the ${part} ${place} ${fate}, as are others like it: ${problem}`;
+      });
     }
     return parts;
   };

@@ -91,7 +91,7 @@ export class SchemaEncoding {
     if (typeof id !== "number" || !Number.isInteger(id) || id < 1) {
       throw new Error(`its "json" needs a "schemaId" beside it, or --${part}-schema`);
     }
-    const stored = await this.#reader.decode(bytes);
+    const stored = await this.#reader.decode(bytes, undefined, part);
     const isSame = stored?.schemaId === id && stored.message === (message ?? stored.message);
     if (bytes !== null && isSame && stored.json !== undefined && meansSame(stored.json, json)) {
       return bytes;

@@ -23,22 +23,25 @@ export class SchemaDecoding {
   }
 
   async decode<Each extends RecordView>(record: Each): Promise<Each & DecodedRecord> {
-    const [key, value] = [await this.#part(record.key), await this.#part(record.value)];
+    const key = await this.#part("key", record.key);
+    const value = await this.#part("value", record.value);
     return { ...record, decoded: { key, value } };
   }
 
-  async #part(bytes: Uint8Array | null): Promise<DecodedPart | undefined> {
+  async #part(part: "key" | "value", bytes: Uint8Array | null): Promise<DecodedPart | undefined> {
     const frame = bytes === null ? undefined : schemaFrameOf(bytes);
     if (bytes === null || frame === undefined) return undefined;
     const { schemaId, mayBeText } = unframed(bytes);
-    // JSON behind an id needs no registry.
-    if (mayBeText && jsonIn(plainText(frame.payload) ?? "") !== undefined) return undefined;
+    const text = (mayBeText ? plainText(frame.payload) : undefined) ?? "";
+    const isJson = mayBeText && jsonIn(text) !== undefined;
+    // JSON behind an id needs no registry. But a space or quote may be the length of an Avro string.
+    if (isJson && /^[{[]/.test(text)) return undefined;
     const tools = await (this.#tools ??= this.#load()).catch(() => undefined);
     const decoded = tools
-      ? await tools.reader.decode(bytes, tools.allowance)
+      ? await tools.reader.decode(bytes, tools.allowance, part)
       : { schemaId: frame.schemaId, problem: "the decoders could not be loaded; reload the page" };
     // Eight bytes that no schema decodes are taken for a number.
-    return schemaId === undefined && decoded?.json === undefined ? undefined : decoded;
+    return (isJson || schemaId === undefined) && decoded?.json === undefined ? undefined : decoded;
   }
 
   async #load() {

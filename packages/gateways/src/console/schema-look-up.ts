@@ -32,7 +32,8 @@ export async function lookUpSchema(
   const { topic, id, subject, version = "latest" } = request.value;
   let query: SchemaQuery;
   if (id !== undefined) query = { id };
-  else if (subject !== undefined) query = { subject, version };
+  // Pages ask for a subject only to follow a reference.
+  else if (subject !== undefined) query = { subject, version, includeDeleted: true };
   else throw invalidRequest("the request has neither an id nor a subject");
   await demandRead(topic);
   const answer = (await registry?.(query)) ?? { problem: NO_REGISTRY, isUnknown: false };

@@ -5,6 +5,14 @@ import { expect, it, onTestFinished } from "vitest";
 import { MockRegistry } from "../testing/index.ts";
 import { httpRegistry, registryUrlProblem } from "./registry-http.ts";
 
+async function answerFrom(listener: RequestListener) {
+  const server = createServer(listener).listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return await httpRegistry({ url })({ id: 7 });
+}
+
 it("asks only for schemas, below its address, with its credentials", async () => {
   await using mock = new MockRegistry();
   const url = await mock.listen();
@@ -24,13 +32,31 @@ it.each<[string, RequestListener]>([
   ["schema 7 has more than 1048576 bytes", (_, answer) => answer.write(Buffer.alloc(2 ** 21))],
   ["does not answer (ECONNRESET)", ({ socket }) => socket.destroy()],
 ])("says: %s", async (problem, listener) => {
-  const server = createServer(listener).listen(0, "127.0.0.1");
-  onTestFinished(() => void server.close());
-  await once(server, "listening");
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  expect(await httpRegistry({ url })({ id: 7 })).toMatchObject({
+  expect(await answerFrom(listener)).toMatchObject({
     problem: expect.stringContaining(problem),
   });
+});
+
+it.each([
+  [403, true],
+  [500, true],
+  [401, false],
+  [503, false],
+])("takes status %i for a failure of only one schema: %s", async (status, isUnknown) => {
+  expect(await answerFrom((_, answer) => answer.writeHead(status).end())).toMatchObject({
+    isUnknown,
+  });
+});
+
+it.each<[string, RequestListener]>([
+  ["status 503", (_, answer) => answer.writeHead(503).end()],
+  ["a dropped connection", ({ socket }) => socket.destroy()],
+])("asks again after %s", async (_what, fail) => {
+  let count = 0;
+  const answer = await answerFrom((request, response) =>
+    count++ === 0 ? fail(request, response) : response.end("{}"),
+  );
+  expect(answer).toEqual({ body: Buffer.from("{}") });
 });
 
 it("takes one address without a secret", () => {

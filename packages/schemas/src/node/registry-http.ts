@@ -1,10 +1,15 @@
-import { get, type IncomingMessage } from "node:http";
+import { get, type IncomingMessage, type RequestOptions } from "node:http";
 import { get as getTls } from "node:https";
+import { setTimeout as sleep } from "node:timers/promises";
 import { CodedError } from "@stratalog/base";
 import type { Registry, RegistryAnswer, SchemaQuery } from "../registry.ts";
 
 const ANSWER_MS_MAX = 5_000;
 const ANSWER_BYTES_MAX = 1024 * 1024;
+const RETRY_PAUSE_MS = 100;
+const TRANSIENT_STATUSES = new Set([408, 429, 500, 502, 503, 504]);
+/** A registry can answer with these for one schema: permissions are by subject, for example. */
+const ONE_SCHEMA_STATUSES = new Set([400, 403, 410, 422, 500]);
 
 /** Where a registry is, and how to log in. */
 export interface RegistryAccess {
@@ -52,20 +57,27 @@ export function httpRegistry({ url, credentials, ca }: RegistryAccess): Registry
     const address = new URL(url.replace(/\/*$/, path));
     const signal = AbortSignal.timeout(ANSWER_MS_MAX);
     try {
-      const response = await new Promise<IncomingMessage>((resolve, reject) => {
-        const options = { headers, signal, ...(ca !== undefined && { ca }) };
-        (address.protocol === "https:" ? getTls : get)(address, options, resolve).on(
-          "error",
-          reject,
-        );
-      });
-      return await answerOf(response, query);
+      const options = { headers, signal, ...(ca !== undefined && { ca }) };
+      return await answerOf(await requestWithRetry(address, options), query);
     } catch (error) {
       // The code, not the message: viewers of a console need not learn the registry's address.
       const cause = signal.aborted ? `within ${ANSWER_MS_MAX / 1_000} s` : `(${codeOf(error)})`;
       return { problem: `the schema registry does not answer ${cause}`, isUnknown: false };
     }
   };
+}
+
+/** Tries twice, because a failure is remembered and leaves many records undecoded. */
+async function requestWithRetry(address: URL, options: RequestOptions): Promise<IncomingMessage> {
+  const request = (): Promise<IncomingMessage> =>
+    new Promise((resolve, reject) => {
+      (address.protocol === "https:" ? getTls : get)(address, options, resolve).on("error", reject);
+    });
+  const first = await request().catch(() => undefined);
+  if (first !== undefined && !TRANSIENT_STATUSES.has(first.statusCode ?? 0)) return first;
+  first?.destroy();
+  await sleep(RETRY_PAUSE_MS, undefined, { signal: options.signal });
+  return await request();
 }
 
 function authorizationOf(credentials: string): string {
@@ -76,18 +88,22 @@ function authorizationOf(credentials: string): string {
 /** Undefined for a subject that could lead to another path, here or in a proxy. */
 function pathOf(query: SchemaQuery): string | undefined {
   if ("id" in query) return `/schemas/ids/${query.id}`;
-  const { subject, version } = query;
+  const { subject, version, includeDeleted = false } = query;
   if (/^$|(?:^|[/\\])\.\.?(?:$|[/\\;])|\p{Surrogate}/u.test(subject)) return undefined;
-  return `/subjects/${encodeURIComponent(subject)}/versions/${version}`;
+  const search = includeDeleted ? "?deleted=true" : "";
+  return `/subjects/${encodeURIComponent(subject)}/versions/${version}${search}`;
 }
 
 async function answerOf(response: IncomingMessage, query: SchemaQuery): Promise<RegistryAnswer> {
-  const { statusCode: status } = response;
+  const { statusCode: status = 0 } = response;
   if (status !== 200) {
     response.destroy();
     if (status === 404) return unknown(query);
     const what = status === 401 || status === 403 ? "refuses the credentials" : "fails";
-    return { problem: `the schema registry ${what} with HTTP status ${status}`, isUnknown: false };
+    return {
+      problem: `the schema registry ${what} with HTTP status ${status}`,
+      isUnknown: ONE_SCHEMA_STATUSES.has(status),
+    };
   }
   const chunks: Uint8Array[] = [];
   let sizeBytes = 0;

@@ -9,6 +9,8 @@ export class MockRegistry implements AsyncDisposable {
   /** What it was asked over HTTP. */
   readonly requests: { readonly path: string; readonly authorization: string | undefined }[] = [];
   readonly #entries: { readonly id: number; readonly subject: string }[] = [];
+  /** Subjects that are soft-deleted. Their schemas are still found by id. */
+  readonly deletedSubjects = new Set<string>();
   #server: Server | undefined;
 
   /** Returns the id. A reference has the name of its subject. */
@@ -39,7 +41,10 @@ export class MockRegistry implements AsyncDisposable {
     const server = createServer(({ url: path = "", headers: { authorization } }, response) => {
       this.requests.push({ path, authorization });
       const [, kind, subject = "", id] = path.split(/[/?]/).map(decodeURIComponent);
-      const body = this.#bodyOf(kind === "schemas" ? { id: Number(id) } : { subject, version: 1 });
+      const includeDeleted = path.endsWith("?deleted=true");
+      const body = this.#bodyOf(
+        kind === "schemas" ? { id: Number(id) } : { subject, version: 1, includeDeleted },
+      );
       response.writeHead(body ? 200 : 404).end(body);
     });
     this.#server = server;
@@ -52,6 +57,9 @@ export class MockRegistry implements AsyncDisposable {
   }
 
   #bodyOf(query: SchemaQuery): Uint8Array | undefined {
+    if ("subject" in query && !query.includeDeleted && this.deletedSubjects.has(query.subject)) {
+      return undefined;
+    }
     const entry = this.#entries.findLast(({ id, subject }) =>
       "id" in query ? id === query.id : subject === query.subject,
     );
