@@ -17,10 +17,10 @@ interface Leader {
 }
 
 /**
- * Keeps a failing or slow object store from stopping a queue. Archived jobs are the oldest, so every
- * take would begin with them. When their records cannot be read, the queue postpones all archived
- * jobs until a retry in the background succeeds. They keep their state and their attempts, so
- * nothing of this is replicated.
+ * Keeps a failing or slow object store from stopping a queue. Archived jobs are the oldest, so
+ * every take would begin with them. When their records cannot be read, the queue postpones all
+ * archived jobs until a retry in the background succeeds. They keep their state and their attempts,
+ * so nothing has to be replicated.
  */
 export class ArchivedJobs {
   readonly #leader: Leader;

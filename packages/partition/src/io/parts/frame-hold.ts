@@ -6,7 +6,7 @@ const FULL_DISK_CHECKS_MAX = 3;
 
 /**
  * Keeps the frames that the stored snapshot lacks in the log, even below the log start. Otherwise a
- * checkpoint could remove their files first, and a crash would lose what the parts derived from them.
+ * checkpoint could remove their files first, and a crash would lose the state derived from them.
  *
  * A full disk may have no room for the snapshot until those files are gone. It gets them after a
  * short wait, if only the producers' sequence numbers are at stake.
