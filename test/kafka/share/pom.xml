@@ -12,5 +12,11 @@
       <artifactId>kafka-tools</artifactId>
       <version>4.4.0</version>
     </dependency>
+    <!-- The tools report errors only through a logger. -->
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-simple</artifactId>
+      <version>1.7.36</version>
+    </dependency>
   </dependencies>
 </project>

@@ -16,13 +16,21 @@ const isPossible = canRun({
 const SHARE_GROUPS = "org.apache.kafka.tools.consumer.group.ShareGroupCommand";
 const CONSUMER = "org.apache.kafka.tools.consumer.ConsoleShareConsumer";
 const CONFIGS = "org.apache.kafka.tools.ConfigCommand";
+const LOG_LEVEL = "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn";
 
 let server: StratalogServer;
 let jars = "";
 
 function argumentsOf(tool: string, options: string): string[] {
   const machine = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", join(jars, "*")];
-  return [...machine, tool, "--bootstrap-server", server.bootstrap, ...options.split(" ")];
+  return [
+    ...machine,
+    LOG_LEVEL,
+    tool,
+    "--bootstrap-server",
+    server.bootstrap,
+    ...options.split(" "),
+  ];
 }
 
 /** What a tool prints, whatever its exit status, with single spaces between its columns. */
@@ -77,5 +85,15 @@ describe.skipIf(!isPossible)("Kafka's tools", () => {
     );
     expect(await groups("--delete --group senders")).toContain("was successful");
     expect(await admin.listQueues()).toEqual([]);
+  });
+
+  it("show why a share group cannot read a compacted topic", async () => {
+    const config = { "cleanup.policy": "compact" };
+    await server.client.admin().createTopic({ name: "prices", partitions: 1, config });
+    const java = ["java", "-Dorg.slf4j.simpleLogger.logFile=System.out"];
+    await using consumer = new ClientProcess(java, ...argumentsOf(CONSUMER, "--topic prices"));
+    const error = () => consumer.lines.find((line) => line.includes(" ERROR "));
+    await consumer.until("an error", () => error() !== undefined);
+    expect(error()).toContain("topic prices is compacted");
   });
 });
