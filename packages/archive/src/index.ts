@@ -14,6 +14,7 @@ export { removeObjects } from "./io/remove-objects.ts";
 export { restoredState, StoredPartition } from "./io/stored-partition.ts";
 export { type Backup, backupsFolder, keptSinceMs } from "./core/backup-name.ts";
 export { type BackupSource, BackupWriter } from "./io/backup-writer.ts";
+export * from "./core/progress-backup.ts";
 export { isDamage } from "./core/sealed-json.ts";
 export { listBackups, readBackup, readNewestIntact, topFolders } from "./io/stored-backups.ts";
 export { type ArchiveGap, currentGaps, skipGap, withGaps } from "./core/archive-gaps.ts";

@@ -1,10 +1,15 @@
 import { present } from "@stratalog/base";
 import type { GroupCoordinators } from "@stratalog/coordinators";
-import { BrokerArchive } from "@stratalog/replicas";
+import { GROUPS_TOPIC } from "@stratalog/groups";
+import { BrokerArchive, type ReplicaRegistry } from "@stratalog/replicas";
 import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
 
 /** Watches the broker's object store, if it has one. No request is made before the first second. */
-export function hostArchive(parts: JoinedParts, groups: GroupCoordinators): BrokerArchive {
+export function hostArchive(
+  parts: JoinedParts,
+  groups: GroupCoordinators,
+  replicas: () => ReplicaRegistry,
+): BrokerArchive {
   const { environment, config, storage, stops, controller } = parts;
   const { fileSystem, clock, steadyTime } = environment;
   const archive = new BrokerArchive(localBrokerOf(parts), {
@@ -12,6 +17,11 @@ export function hostArchive(parts: JoinedParts, groups: GroupCoordinators): Brok
     configured: config.archive && storage.objects && { ...config.archive, store: storage.objects },
     controller: controller.node.client,
     ledOffsets: () => groups.ledOffsets(),
+    progress: {
+      groupsTopic: GROUPS_TOPIC,
+      groupsIn: (partition) => groups.progressIn(partition),
+      replica: (group) => replicas().runningReplica(group),
+    },
     disk: { fileSystem, directory: config.dataDir, reserveBytes: config.storage.diskReserveBytes },
     clock,
     timers: steadyTime.timers,

@@ -74,7 +74,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const fullDisks = watchFullDisks(parts, (broker) => logStarts.sendTo(broker));
   const cleaner = openCleaner(parts);
   const queues = hostQueues(parts);
-  const archive = hostArchive(parts, coordinator);
+  const archive = hostArchive(parts, coordinator, (): ReplicaRegistry => replicas);
   const clients = partitionOpener({
     clock,
     deadlines,

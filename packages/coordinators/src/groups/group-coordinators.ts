@@ -13,7 +13,7 @@ import type {
 } from "@stratalog/services";
 import type { CoordinatorHost } from "../host/coordinator-host.ts";
 import { classicAsGroup, classicDetails, classicListing } from "./classic-view.ts";
-import { backupOfGroups } from "./groups-backup.ts";
+import { backupOfGroups, progressOfGroups } from "./groups-backup.ts";
 import type { GroupsPartition, GroupsSettings } from "./groups-partition.ts";
 import { KafkaGroupRouter } from "./kafka-group-router.ts";
 import { CoordinatedSession } from "./member-session.ts";
@@ -57,6 +57,16 @@ export class GroupCoordinators implements GroupCoordinator {
       contentOf: backupOfGroups,
     });
     return new Map(ready.map(([partition, replica]) => [partition, sourceOf(replica)]));
+  }
+
+  /** The groups of a partition, for a backup of progress. Undefined unless it leads here. */
+  progressIn(partition: number) {
+    const replica = this.#host.leading().get(partition);
+    if (replica?.machine.isLeaderReady !== true) return undefined;
+    return progressOfGroups(replica.machine.state).map((group) => {
+      const transactions = replica.transactionalGroups.describe(group.groupId);
+      return transactions === undefined ? group : { ...group, transactions };
+    });
   }
 
   /** Whether this broker coordinates the group. */

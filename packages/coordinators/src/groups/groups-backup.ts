@@ -1,11 +1,13 @@
-import { shape, type Shaped } from "@stratalog/base";
+import { type GroupId, shape, type Shaped, type TopicId } from "@stratalog/base";
 import {
+  type AssignorName,
   emptyGroups,
   type GroupRecord,
   groupRecordShape,
   groupsByName,
   groupsFormat,
   type GroupsState,
+  type OffsetFields,
   offsetFields,
   replayGroups,
 } from "@stratalog/groups";
@@ -14,15 +16,41 @@ import {
 export const groupsBackupShape = shape.exact({ records: shape.list(groupRecordShape) });
 export type GroupsBackup = Shaped<typeof groupsBackupShape>;
 
+/** The same for one group, with its ids as they are read from a store. */
+interface GroupProgress {
+  readonly groupId: string;
+  readonly assignor: AssignorName;
+  readonly begun: readonly { readonly topicId: string; readonly partitionCount: number }[];
+  readonly offsets: readonly (Omit<OffsetFields, "topicId"> & { readonly topicId: string })[];
+}
+
 /** Members that come and go leave it as it is. Offsets of open transactions are left out. */
+export function progressOfGroups(state: GroupsState) {
+  return groupsByName(state).map((group) => {
+    const { groupId, assignor } = group;
+    const begun = [...group.begun].map(([topicId, partitionCount]) => ({
+      topicId,
+      partitionCount,
+    }));
+    return { groupId, assignor, begun, offsets: offsetFields(group) };
+  });
+}
+
+export function progressInBackup({ records }: GroupsBackup): readonly GroupProgress[] {
+  return progressOfGroups(records.reduce(replayGroups, emptyGroups()));
+}
+
 export function backupOfGroups(state: GroupsState): GroupsBackup {
-  const records = groupsByName(state).flatMap((group): GroupRecord[] => {
-    const { groupId, assignor, begun } = group;
-    const topics = [...begun].map(([topicId, partitionCount]) => ({ topicId, partitionCount }));
+  return backupOfProgress(progressOfGroups(state));
+}
+
+export function backupOfProgress(groups: readonly GroupProgress[]): GroupsBackup {
+  const records = groups.flatMap(({ groupId: name, assignor, begun, offsets }): GroupRecord[] => {
+    const groupId = name as GroupId;
     return [
       { type: "group-created", groupId, assignor, atMs: 0 },
-      { type: "topics-begun", groupId, topics },
-      { type: "offsets-committed", groupId, offsets: offsetFields(group) },
+      { type: "topics-begun", groupId, topics: begun.map(withTopicId) },
+      { type: "offsets-committed", groupId, offsets: offsets.map(withTopicId) },
     ];
   });
   return { records };
@@ -34,4 +62,8 @@ export function snapshotOfBackup({ records }: GroupsBackup, nowMs: number): Uint
     one.type === "group-created" ? { ...one, atMs: nowMs } : one,
   );
   return groupsFormat.encodeSnapshot(dated.reduce(replayGroups, emptyGroups()));
+}
+
+function withTopicId<T extends { readonly topicId: string }>(fields: T) {
+  return { ...fields, topicId: fields.topicId as TopicId };
 }

@@ -31,6 +31,7 @@ import { MemberWatch } from "./member-watch.ts";
 import { OffsetTransactions } from "./offset-transactions.ts";
 import type { PollTiming } from "./poll-timing.ts";
 import { StreamingMembers } from "./streaming-members.ts";
+import { TransactionalGroups } from "./transactional-groups.ts";
 
 /** Changes of topics are collected for this long before the groups are updated. */
 const TOPICS_BATCH_MS = 200;
@@ -98,6 +99,7 @@ export class GroupsPartition implements CoordinatorReplica {
   readonly polls: MemberPolls;
   readonly streaming: StreamingMembers;
   readonly transactions: OffsetTransactions;
+  readonly transactionalGroups: TransactionalGroups;
   readonly #context: CoordinatorContext & GroupRules;
   readonly #watch: MemberWatch;
   readonly #sessions = new Map<MemberKey, AttachedSession>();
@@ -126,6 +128,8 @@ export class GroupsPartition implements CoordinatorReplica {
     this.classic = new ClassicGroups({ ...leading, ...rules });
     this.polls = new MemberPolls(this, context);
     this.transactions = new OffsetTransactions({ ...leading, ask });
+    this.transactionalGroups = new TransactionalGroups(machine.state);
+    machine.onChange(({ state, records }) => this.transactionalGroups.onChange(state, records));
     machine.onChange(({ records }) => this.#onChange(records));
     machine.onRoleChange(({ role, leader }) => this.#onRole(role === "leader", leader));
     this.#stopWatchingTopics = view.onChange((image, previous) => this.#onTopics(image, previous));

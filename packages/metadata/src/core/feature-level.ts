@@ -62,6 +62,8 @@ export const LEVEL = {
   archive: 3,
   /** Marks in a partition's queues: when a lock's jobs start, suspects, and released jobs. */
   jobMarks: 4,
+  /** Backups of the progress of groups and queues, and the calls that collect them. */
+  progressBackups: 4,
   /** An empty object store that replaces a lost one: in the metadata, and in partitions. */
   storeReplacement: 4,
   /** Gaps in the state of a partition's archive, after a restore past lost objects. */

@@ -302,6 +302,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
       producerId,
       epoch: entry.history.epoch,
       lastSequence: entry.history.batches.at(-1)?.lastSequence ?? -1,
+      lastOffset: entry.history.batches.at(-1)?.baseOffset,
       seenWallMs: entry.seenWallMs,
       openOffset: this.#state.transactions.open.get(producerId)?.firstOffset,
     }));

@@ -214,6 +214,8 @@ export interface ProducerStatus {
   readonly producerId: number;
   readonly epoch: number;
   readonly lastSequence: number;
+  /** First offset of its last batch, if that is still known. */
+  readonly lastOffset: number | undefined;
   readonly seenWallMs: number;
   /** First offset of its open transaction. */
   readonly openOffset: number | undefined;

@@ -1,22 +1,23 @@
+import { present } from "@stratalog/base";
 import type { Chunks } from "@stratalog/partition";
 import type { QueueDefinition } from "./queue-definition.ts";
 import { QueueSet } from "./queue-set.ts";
 import { saveQueues } from "./queue-snapshot.ts";
+import { loadJobs, type SavedJobs } from "./saved-jobs.ts";
 
 /** The name of the part, in keys and snapshots. */
 export const QUEUES_PART = "queues";
 
-/**
- * Returns the snapshot of queues that have no jobs yet, and each start reading at their `offset`.
- */
+/** Returns the snapshot of queues that begin with the given jobs. */
 export function initialQueueChunks(
   queues: readonly (Pick<QueueDefinition, "number" | "isOrderedByKey"> & {
-    readonly offset: number;
+    readonly jobs: SavedJobs;
   })[],
 ): Chunks {
   const set = new QueueSet();
-  for (const { number: queue, isOrderedByKey, offset } of queues) {
-    set.apply({ type: "open", queue, offset, isOrderedByKey });
+  for (const { number: queue, isOrderedByKey, jobs } of queues) {
+    set.apply({ type: "open", queue, offset: jobs.scannedTo, isOrderedByKey });
+    loadJobs(present(set.queues.get(queue), "the opened queue"), jobs);
   }
   return saveQueues(set);
 }

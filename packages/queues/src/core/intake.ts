@@ -29,13 +29,14 @@ export function nextScan(
   // When there is no room for entries, unfold jobs only after workers have taken all waiting ones.
   if (jobs.counts.folded > 0 && (jobs.counts.waiting === 0 || !isOverfull(draft))) {
     for (const due of jobs.dueRuns(["folded"], nowMs)) {
-      // The keys of folded jobs are unknown, so nothing may overtake them in an ordered queue.
-      if (due.offset < postponedBelow && wantsKeys) return undefined;
+      if (due.offset < postponedBelow && wantsKeys) break;
       if (due.offset < postponedBelow) continue;
       const range = { fromOffset: due.offset, endOffset: endOf(due) };
       return { ...range, wantsKeys, isRepeated: true, runsMax: Infinity, jobsMax: Infinity };
     }
   }
+  // The keys of folded jobs are unknown, so nothing may overtake them in an ordered queue.
+  if (wantsKeys && jobs.counts.folded > 0) return undefined;
   return reachedScanLimit(draft) === undefined ? newRecordsScan(draft, endOffset) : undefined;
 }
 

@@ -27,6 +27,7 @@ import type {
 } from "../ports/partition-queues.ts";
 import type { LedQueue } from "./led-queue.ts";
 import { Operations } from "./operations.ts";
+import { QueueBackup } from "./queue-backup.ts";
 import { QueueLeader, type QueueOptions } from "./queue-leader.ts";
 import { queueFull } from "./queue-full.ts";
 
@@ -36,6 +37,8 @@ type Replica = Pick<PartOwner, "onAvailable" | "proposeLogStart">;
 export interface QueuePartSettings {
   readonly topic: TopicQueues;
   readonly retention: RetentionPolicy;
+  /** Whether the records of done jobs stay until `backup` releases them. */
+  readonly awaitsBackup?: () => boolean;
 }
 
 const NO_QUEUES: TopicQueues = { queues: [], nextNumber: 1, removesDone: false, holdMaxBytes: -1 };
@@ -47,12 +50,14 @@ const KEEPS_ALL: RetentionPolicy = { retentionMs: -1, retentionBytes: -1 };
  */
 export class QueuePart implements KeyedPart, PartitionQueues {
   readonly name = QUEUES_PART;
+  readonly backup: QueueBackup;
   refusal: CodedError | undefined;
   readonly #context: PartContext;
   readonly #options: QueueOptions;
   #replica: Replica | undefined;
   #topic = NO_QUEUES;
   #retention = KEEPS_ALL;
+  #awaitsBackup: QueuePartSettings["awaitsBackup"];
   #committed: QueueSet | undefined;
   #leader: QueueLeader | undefined;
   #stopListening: (() => void) | undefined;
@@ -61,6 +66,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
   constructor(context: PartContext, options: QueueOptions) {
     this.#context = context;
     this.#options = options;
+    this.backup = new QueueBackup(context.clock, () => this.#committed);
   }
 
   /**
@@ -88,9 +94,10 @@ export class QueuePart implements KeyedPart, PartitionQueues {
   /**
    * Applies the topic's queues and settings. The caller must pass no queue below feature level 3.
    */
-  update({ topic, retention }: QueuePartSettings): void {
+  update({ topic, retention, awaitsBackup }: QueuePartSettings): void {
     this.#topic = topic;
     this.#retention = retention;
+    this.#awaitsBackup = awaitsBackup;
     if (this.#leader?.isCurrent === true) this.#leader.update(topic);
     else this.#lead();
     this.#notify();
@@ -106,7 +113,9 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     const isOwn = topic.queues.some(({ holdsRecords }) => holdsRecords);
     const heldOffset = topic.removesDone && isOwn ? this.firstHeldOffset : undefined;
     if (heldOffset !== undefined) {
-      this.#replica?.proposeLogStart(Math.min(heldOffset, state.stableOffset));
+      const removable =
+        this.#awaitsBackup?.() === true ? this.backup.removableOffset(topic) : Infinity;
+      this.#replica?.proposeLogStart(Math.min(heldOffset, removable, state.stableOffset));
     }
     const wasFull = this.refusal !== undefined;
     this.refusal =
@@ -122,7 +131,10 @@ export class QueuePart implements KeyedPart, PartitionQueues {
 
   applyCommand({ payload, index, term }: Frame): void {
     const set = (this.#committed ??= new QueueSet());
-    for (const change of readChanges(payload)) set.apply(change);
+    for (const change of readChanges(payload)) {
+      if (change.type === "open") this.backup.onOpening(change.queue, change.offset);
+      set.apply(change);
+    }
     if (term === this.#leader?.term) this.#leader.commands.onApplied(index, payload.length);
   }
 
@@ -132,11 +144,13 @@ export class QueuePart implements KeyedPart, PartitionQueues {
 
   restore(chunks: Chunks | undefined): void {
     this.dropProposed();
+    this.backup.onSnapshot();
     this.#committed = chunks && restoreQueues(chunks);
   }
 
   dropProposed(): void {
     this.#leader?.close();
+    this.backup.stopWaiting();
     this.#stopListening?.();
     this.#leader = this.#stopListening = this.refusal = undefined;
     if (this.#workCallbacks !== undefined) this.#options.timers.endOfTurn(() => this.#notify());

@@ -15,6 +15,8 @@ import type { Controller } from "@stratalog/services";
 import type { LocalBroker } from "../local-broker.ts";
 import { ArchiveDeletions } from "./archive-deletions.ts";
 import { ClusterBackups, type LedOffsets } from "./cluster-backups.ts";
+import { type ProgressSources, serveProgress } from "./progress-calls.ts";
+import { ProgressCollector } from "./progress-collector.ts";
 import type { ReplicaArchives } from "./replica-archives.ts";
 
 const TICK_MS = 1_000;
@@ -37,6 +39,7 @@ export interface BrokerArchiveOptions {
   readonly configured: ConfiguredStore | undefined;
   readonly controller: Pick<Controller, "submit">;
   readonly ledOffsets: LedOffsets;
+  readonly progress: ProgressSources;
   readonly disk: {
     readonly fileSystem: Pick<FileSystem, "space">;
     readonly directory: string;
@@ -79,7 +82,10 @@ export class BrokerArchive implements ReplicaArchives {
     const storeId = () => local.view.image.archive?.storeId;
     const { configured } = options;
     this.bucket = configured && new Bucket({ ...options, ...configured, hasTakenOver, storeId });
-    this.#backups = this.bucket && new ClusterBackups(local, this.bucket, options.ledOffsets);
+    serveProgress(local.calls, options.progress);
+    const collector = new ProgressCollector(local, options.progress.groupsTopic);
+    this.#backups =
+      this.bucket && new ClusterBackups(local, this.bucket, options.ledOffsets, collector);
   }
 
   readonly isDiskShort = (): boolean => this.#isDiskShort;

@@ -1,18 +1,30 @@
 import { type BackupSource, BackupWriter, type Bucket } from "@stratalog/archive";
-import { archiveNumbers, isArchived, type MetadataImage, recordsOf } from "@stratalog/metadata";
+import {
+  archiveNumbers,
+  isArchived,
+  LEVEL,
+  type MetadataImage,
+  recordsOf,
+} from "@stratalog/metadata";
 import type { LocalBroker } from "../local-broker.ts";
+import type { ProgressCollector } from "./progress-collector.ts";
+import { ProgressRecorder } from "./progress-recorder.ts";
 
 /** Leaves half a minute for the upload. */
 const METADATA_PAUSE_MS_MAX = 30_000;
+/** A restore repeats the work since a backup of progress, so those are taken often. */
+const PROGRESS_BACKUPS_PER_INTERVAL = 10;
 
 /** The committed offsets that this broker coordinates, by partition of the groups' topic. */
 export type LedOffsets = () => ReadonlyMap<number, BackupSource>;
 
-/** Backs up what this broker leads of the metadata and of the groups' offsets. */
+/** Backs up what this broker leads of the metadata, the groups' offsets and the progress. */
 export class ClusterBackups {
   readonly #local: Pick<LocalBroker, "view" | "controller">;
   readonly #bucket: Bucket;
   readonly #ledOffsets: LedOffsets;
+  readonly #collector: ProgressCollector;
+  #progress: ProgressRecorder | undefined;
   #metadata: BackupWriter<MetadataImage> | undefined;
   #groups = new Map<number, BackupWriter<unknown>>();
   #storeId: string | undefined;
@@ -22,17 +34,21 @@ export class ClusterBackups {
     local: Pick<LocalBroker, "view" | "controller">,
     bucket: Bucket,
     ledOffsets: LedOffsets,
+    collector: ProgressCollector,
   ) {
     this.#local = local;
     this.#bucket = bucket;
     this.#ledOffsets = ledOffsets;
+    this.#collector = collector;
   }
 
   get trouble(): string | undefined {
     const metadata = this.#metadata?.task.trouble;
     if (metadata !== undefined) return `the backup of the metadata fails: ${metadata}`;
     const [groups] = [...this.#groups.values()].flatMap(({ task }) => task.trouble ?? []);
-    return groups && `the backup of the groups' offsets fails: ${groups}`;
+    if (groups !== undefined) return `the backup of the groups' offsets fails: ${groups}`;
+    const progress = this.#progress?.trouble;
+    return progress && `the backup of the progress of groups and queues fails: ${progress}`;
   }
 
   /** The time of the oldest backup of the metadata; Infinity unless this broker has listed them. */
@@ -44,6 +60,7 @@ export class ClusterBackups {
   step(): void {
     this.#followStore();
     this.#stepMetadata();
+    this.#stepProgress();
     const before = this.#groups;
     this.#groups = new Map();
     for (const [partition, source] of this.#ledOffsets()) {
@@ -62,7 +79,21 @@ export class ClusterBackups {
     if (storeId === this.#storeId) return;
     this.#storeId = storeId;
     this.#metadata = undefined;
+    this.#progress = undefined;
     this.#groups.clear();
+  }
+
+  #stepProgress(): void {
+    const { view, controller } = this.#local;
+    const { group } = controller;
+    if (group?.isLeaderReady !== true || view.image.featureLevel < LEVEL.progressBackups) {
+      this.#progress = undefined;
+      return;
+    }
+    if (this.#progress?.term !== group.term) {
+      this.#progress = new ProgressRecorder(group, this.#collector, this.#bucket);
+    }
+    this.#progress.step(this.#intervalMs / PROGRESS_BACKUPS_PER_INTERVAL);
   }
 
   #stepMetadata(): void {

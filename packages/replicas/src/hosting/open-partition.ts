@@ -81,12 +81,17 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
     };
     const currentTopic = (): TopicImage => topic;
     const { replica, parts } = await PartitionReplica.open(replicaOptions, {
-      queues: defineQueuePart(queueOptions, number, currentTopic, () => config),
+      queues: defineQueuePart(queueOptions, number, {
+        topic: currentTopic,
+        retention: () => config,
+        featureLevel,
+      }),
       keys: indexes.definePart(group, currentTopic),
       archive: defineArchivePart(archives, currentTopic, (): QueuePart => parts.queues),
     });
     return {
       ...parts,
+      queueBackup: parts.queues.backup,
       listener: replica,
       appliedIndex: replica.appliedIndex,
       service: replica,

@@ -2,7 +2,7 @@ import { ARCHIVE_PART, archiveChunks, type ArchiveState } from "@stratalog/archi
 import type { GroupNumber, KeyValueChange } from "@stratalog/base";
 import type { TopicImage } from "@stratalog/metadata";
 import { encodePartitionSnapshot } from "@stratalog/partition";
-import { initialQueueChunks, QUEUES_PART } from "@stratalog/queues";
+import { initialQueueChunks, QUEUES_PART, type SavedJobs } from "@stratalog/queues";
 import { snapshotKey } from "./open-partition.ts";
 
 /** What is known of a partition whose snapshot is lost. */
@@ -13,6 +13,10 @@ export interface RebuiltState {
   readonly logStartOffset: number;
   /** The offset from which all records are jobs of a queue again. */
   queueOffsetOf(queue: number): number;
+  /** Jobs from a backup, which take the place of that offset. */
+  readonly savedQueues?:
+    | readonly { readonly queue: number; readonly jobs: SavedJobs }[]
+    | undefined;
   readonly archive: ArchiveState | undefined;
 }
 
@@ -27,7 +31,9 @@ export function rebuiltSnapshot(
 ): KeyValueChange {
   const { replayAfter, lastIndex: index, logStartOffset, archive } = state;
   const begun = queues.map(({ number, isOrderedByKey }) => {
-    return { number, isOrderedByKey, offset: state.queueOffsetOf(number) };
+    const saved = state.savedQueues?.find(({ queue }) => queue === number)?.jobs;
+    const jobs = saved ?? { scannedTo: state.queueOffsetOf(number), unfinished: [], dead: [] };
+    return { number, isOrderedByKey, jobs };
   });
   const parts = new Map([[QUEUES_PART, { index, chunks: initialQueueChunks(begun) }]]);
   if (archive !== undefined) parts.set(ARCHIVE_PART, { index, chunks: archiveChunks(archive) });

@@ -1,17 +1,37 @@
-import { queueRetention, type TopicImage } from "@stratalog/metadata";
+import {
+  archiveFlag,
+  isArchived,
+  LEVEL,
+  queueRetention,
+  type TopicImage,
+} from "@stratalog/metadata";
 import type { PartDefinition, RetentionPolicy } from "@stratalog/partition";
 import { type QueueOptions, QueuePart, type TopicQueues } from "@stratalog/queues";
 
-/** The queues of a replica. `topic` and `retention` return the topic's current settings. */
+interface CurrentSettings {
+  readonly topic: () => TopicImage;
+  readonly retention: () => RetentionPolicy;
+  readonly featureLevel: () => number;
+}
+
+/** The queues of a replica. */
 export function defineQueuePart(
   options: QueueOptions,
   partition: number,
-  topic: () => TopicImage,
-  retention: () => RetentionPolicy,
+  { topic, retention, featureLevel }: CurrentSettings,
 ): PartDefinition<QueuePart> {
+  const awaitsBackup = (): boolean => {
+    const { config } = topic();
+    const isUploaded = isArchived(config) && !archiveFlag(config, "remote.log.copy.disable");
+    return isUploaded && featureLevel() >= LEVEL.progressBackups;
+  };
   return {
     create: (context) => new QueuePart(context, options),
-    settings: () => ({ topic: topicQueuesOf(topic(), partition), retention: retention() }),
+    settings: () => ({
+      topic: topicQueuesOf(topic(), partition),
+      retention: retention(),
+      awaitsBackup,
+    }),
   };
 }
 

@@ -1,0 +1,78 @@
+import type { JobRange } from "./job.ts";
+import { ascending, endOf, type JobRun, sinceMsOf } from "./job-run.ts";
+import type { QueueState } from "./queue-state.ts";
+import type { RunBlock } from "./run-block.ts";
+
+/** Limits the size of a backup. The jobs after this many ranges count as not scanned yet. */
+const RANGES_MAX = 20_000;
+/** Limits how many records one scan reads for restored jobs. */
+const RESTORED_RUN_JOBS = 1_024;
+const FRESH = { priority: 0, failedCount: 0, suspicion: 0, stamp: 0, keyHash: 0, codeNumber: 0 };
+
+interface DeadJobs extends JobRange, Pick<JobRun, "priority" | "keyHash" | "failedCount"> {
+  readonly sinceMs: number;
+  readonly code: string;
+}
+
+/** What a backup keeps of a queue. A job below `scannedTo` that is in neither list is done. */
+export interface SavedJobs {
+  readonly scannedTo: number;
+  readonly unfinished: readonly JobRange[];
+  readonly dead: readonly DeadJobs[];
+}
+
+/** By a block's bytes, so that a large backlog which has not changed is not decoded again. */
+const unfinishedByChunk = new WeakMap<Uint8Array, readonly JobRange[]>();
+
+export function saveJobs(state: QueueState, rangesMax = RANGES_MAX): SavedJobs {
+  let { scannedTo } = state;
+  const ranges: JobRange[] = [];
+  const dead: DeadJobs[] = [];
+  for (const block of state.jobs.blocks) {
+    const { offset: from } = block.runAt(0);
+    if (ranges.length + dead.length >= rangesMax) {
+      scannedTo = from;
+      break;
+    }
+    ranges.push(...unfinishedIn(block));
+    for (const run of state.jobs.runs(["dead"], from, block.endAt(block.length - 1))) {
+      const { offset, count, priority, keyHash, failedCount } = run;
+      const code = state.failures.of(run, offset)?.code ?? "";
+      dead.push({ offset, count, priority, keyHash, failedCount, sinceMs: sinceMsOf(run), code });
+    }
+  }
+  const unfinished = ascending(ranges);
+  const last = unfinished.at(-1);
+  // A backlog at the end needs no range, because an ordinary scan finds it again.
+  return last !== undefined && endOf(last) === scannedTo
+    ? { scannedTo: last.offset, unfinished: unfinished.slice(0, -1), dead }
+    : { scannedTo, unfinished, dead };
+}
+
+/**
+ * Adds saved jobs to a queue that was opened at their `scannedTo`. The unfinished ones are folded
+ * and due, so the leader reads their times, priorities and keys from the log, in its order.
+ */
+export function loadJobs(state: QueueState, { unfinished, dead }: SavedJobs): void {
+  const runs: JobRun[] = [];
+  for (const { sinceMs: stamp, code, ...jobs } of dead) {
+    const codeNumber = state.failures.add({ ...jobs, count: 0 }, { code, message: "" });
+    runs.push({ ...FRESH, ...jobs, state: "dead", stamp, codeNumber });
+  }
+  for (const range of unfinished) {
+    for (let { offset } = range; offset < endOf(range); offset += RESTORED_RUN_JOBS) {
+      const count = Math.min(RESTORED_RUN_JOBS, endOf(range) - offset);
+      runs.push({ ...FRESH, offset, count, state: "folded" });
+    }
+  }
+  for (const run of runs.toSorted((a, b) => a.offset - b.offset)) state.jobs.append(run);
+}
+
+function unfinishedIn(block: RunBlock): readonly JobRange[] {
+  const known = unfinishedByChunk.get(block.chunk);
+  if (known !== undefined) return known;
+  const runs = Array.from({ length: block.length }, (_, row) => block.runAt(row));
+  const ranges = ascending(runs.filter(({ state }) => state !== "dead"));
+  unfinishedByChunk.set(block.chunk, ranges);
+  return ranges;
+}

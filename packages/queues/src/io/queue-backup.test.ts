@@ -1,0 +1,54 @@
+import { expect, test } from "vitest";
+import { initialQueueChunks } from "../core/initial-queues.ts";
+import { QueueState } from "../core/queue-state.ts";
+import { loadJobs, saveJobs } from "../core/saved-jobs.ts";
+import { MAIL, offsetsOf, QueueHarness } from "../testing/queue-harness.ts";
+
+const HOUR_MS = 3_600_000;
+
+test.for([false, true])(
+  "saved jobs come back as they were (ordered: %s)",
+  async (isOrderedByKey) => {
+    const rig = await QueueHarness.open({ isOrderedByKey });
+    const keys = ["dead", "a", "done", "a"].map((key) => ({ key }));
+    await rig.add([{ at: rig.nowMs + HOUR_MS }, ...keys]);
+    const failure = { code: "BOUNCED", message: "no such address" };
+    await rig.settle(await rig.take(1), { action: "fail", failure });
+    await rig.take(1);
+    await rig.settle(await rig.take(1), { action: "done" });
+
+    const [{ jobs }] = rig.queues.backup.save();
+    rig.queues.restore(initialQueueChunks([{ number: 1, isOrderedByKey, jobs }]));
+    await rig.failOver();
+    expect(await rig.counts()).toEqual({ delayed: 1, dead: 1, waiting: 2 });
+    expect(rig.queues.backup.save()[0].jobs).toEqual(jobs);
+    expect(jobs.dead).toMatchObject([{ offset: 1, code: "BOUNCED" }]);
+    expect(offsetsOf(await rig.take())).toEqual(isOrderedByKey ? [2] : [2, 4]);
+  },
+);
+
+test("the jobs after too many ranges count as unfinished", () => {
+  const state = new QueueState(10_000, false);
+  const all = Array.from({ length: 5_000 }, (_, at) => ({ offset: 2 * at, count: 1 }));
+  loadJobs(state, { scannedTo: 10_000, unfinished: all, dead: [] });
+  const { scannedTo, unfinished } = saveJobs(state, 10);
+  expect(scannedTo).toBeLessThan(10_000);
+  expect(unfinished).toEqual(all.filter(({ offset }) => offset < scannedTo));
+});
+
+test("done jobs are deleted once a backup releases them, or after an hour without one", async () => {
+  const rig = await QueueHarness.open();
+  const topic = { queues: [MAIL], nextNumber: 2, removesDone: true, holdMaxBytes: -1 };
+  const retention = { retentionMs: -1, retentionBytes: -1 };
+  rig.queues.update({ topic, retention, awaitsBackup: () => true });
+  await rig.add([{}, {}, {}]);
+  await rig.settle(await rig.take(), { action: "done" });
+  const startAfter = async (durationMs: number) => {
+    await rig.pass(durationMs);
+    return rig.partition.replica.logStartOffset;
+  };
+  expect(await startAfter(1_000)).toBe(0);
+  rig.queues.backup.release([{ queue: 1, offset: 2 }]);
+  expect(await startAfter(1_000)).toBe(2);
+  expect(await startAfter(HOUR_MS + 1)).toBe(3);
+});
