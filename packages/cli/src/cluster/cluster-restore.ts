@@ -10,6 +10,7 @@ import type { RestoreOptions } from "../commands/restore-command.ts";
 import { formatTable } from "../output/table.ts";
 import { parseTime } from "../records/time-text.ts";
 import { gapAdvice, gapNotes } from "./gap-notes.ts";
+import { resumptionNotes } from "./resumption-notes.ts";
 import { useStore } from "./use-store.ts";
 
 /** What a plan says of a cluster that has had transactions. */
@@ -34,6 +35,8 @@ export async function runRestore(
       brokerId: options.brokerId ?? config.nodeId,
       takesOver: options.takeOver,
       allowsGaps: options.allowGaps,
+      rewind: options.rewind,
+      keepNewest: options.keepNewest,
       isDryRun: options.execute !== true,
     }),
   );
@@ -88,12 +91,13 @@ function notesOf(report: RestoreReport): readonly string[] {
     report.damagedBackups.length > 0 &&
       `newer backups that are damaged and were skipped: ${report.damagedBackups.join(", ")}`,
     backupsMs.length > 0 &&
-      `offsets of groups as last changed by ${timeText(Math.max(...backupsMs))}: later records are read again`,
+      `offsets of groups were last backed up at ${timeText(Math.max(...backupsMs))}`,
     withoutBackup.length > 0 &&
       `no backup, so their groups lose their offsets: ${withoutBackup.map(({ name }) => name).join(", ")}`,
     emptyTopics.length > 0 && `not archived, so they are restored empty: ${emptyTopics.join(", ")}`,
     ...partitions.flatMap((one) => faultsOf(`${one.topic}/${one.partition}`, one)),
     gapAdvice(partitions),
+    ...resumptionNotes(report),
     report.mayTearTransactions && TORN_TRANSACTIONS,
     report.isTakenOver
       ? `a take-over: the new cluster deletes objects of ${earlier}, which must never run again`

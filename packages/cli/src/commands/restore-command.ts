@@ -6,7 +6,7 @@ import {
   withFormatOptions,
   withOutputOption,
 } from "./client-command.ts";
-import { brokerNumber } from "./option-parsers.ts";
+import { brokerNumber, collect } from "./option-parsers.ts";
 import { type StoreOptions, withStoreOptions } from "./store-options.ts";
 
 /** Options of `strata cluster restore`. */
@@ -17,6 +17,8 @@ export interface RestoreOptions extends StoreOptions {
   readonly brokerId?: number;
   readonly takeOver?: boolean;
   readonly allowGaps?: boolean;
+  readonly rewind?: readonly string[];
+  readonly keepNewest?: readonly string[];
   readonly execute?: boolean;
 }
 
@@ -65,6 +67,17 @@ export function addRestore(cluster: Command, context: CliContext): void {
         "permanently gone",
     )
     .option("--allow-gaps", "continue after missing or damaged objects, and give up their records")
+    .option(
+      "--rewind <name>",
+      "make this group or queue process all restored records again; repeatable, '*' for all",
+      collect,
+    )
+    .option(
+      "--keep-newest <name>",
+      "resume this group or queue from its newest backup, even if its output is lost; " +
+        "repeatable, '*' for all",
+      collect,
+    )
     .option("--execute", "perform the restore")
     .addOption(dryRunOption().conflicts("execute"))
     .addHelpText("after", EXAMPLES)

@@ -6,7 +6,7 @@ import {
   StoredPartition,
 } from "@stratalog/archive";
 import { CodedError, present } from "@stratalog/base";
-import { groupsBackupShape, snapshotOfBackup } from "@stratalog/coordinators";
+import { backupOfProgress, groupsBackupShape, snapshotOfBackup } from "@stratalog/coordinators";
 import {
   type BatchRun,
   fillWithBatches,
@@ -37,7 +37,8 @@ export class ArchiveDownload {
   }
 
   /** The snapshot of a coordinator with the groups of a backup. */
-  async groups({ name }: SurveyedBackup): Promise<Uint8Array> {
+  async groups({ name, groups }: SurveyedBackup): Promise<Uint8Array> {
+    if (groups !== undefined) return snapshotOfBackup(backupOfProgress(groups), this.#nowMs);
     const { store } = present(this.#source, "the store");
     return snapshotOfBackup(await readBackup(store, name, groupsBackupShape), this.#nowMs);
   }
@@ -66,6 +67,7 @@ export class ArchiveDownload {
             lastIndex,
             logStartOffset: localOffset,
             queueOffsetOf: (queue) => queueOffsetIn(archived, queue),
+            savedQueues: archived.resumedQueues,
             archive: archived.isContinued ? state : undefined,
           }),
       }),

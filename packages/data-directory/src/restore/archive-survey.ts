@@ -1,5 +1,6 @@
-import { archiveStateShape } from "@stratalog/archive";
+import { archiveStateShape, groupProgressShape, savedJobsShape } from "@stratalog/archive";
 import { shape, type Shaped } from "@stratalog/base";
+import { resumptionShape } from "./resume/resumption.ts";
 
 const count = shape.integer(0);
 
@@ -31,10 +32,17 @@ const partitionShape = shape.exact({
   isGuessed: shape.optional(shape.flag),
   /** The first job of each queue that was not done. */
   queues: shape.list(shape.exact({ queue: count, doneOffset: count })),
+  /** The jobs that a restore has chosen instead. */
+  resumedQueues: shape.optional(shape.list(shape.exact({ queue: count, jobs: savedJobsShape }))),
 });
 export type ArchivedPartition = Shaped<typeof partitionShape>;
 
-const backupShape = shape.exact({ name: shape.text, takenMs: count });
+const backupShape = shape.exact({
+  name: shape.text,
+  takenMs: count,
+  /** The groups with the offsets that a restore has chosen. The object is then not read. */
+  groups: shape.optional(shape.list(groupProgressShape)),
+});
 export type SurveyedBackup = Shaped<typeof backupShape>;
 
 /** What an object store has of a cluster. A plan needs nothing else of it. */
@@ -51,6 +59,7 @@ export type ArchiveSurvey = Shaped<typeof archiveSurveyShape>;
 export const restoreShape = shape.exact({
   metadata: backupShape,
   takesOver: shape.flag,
+  resumption: shape.optional(resumptionShape),
   allowsGaps: shape.optional(shape.flag),
 });
 

@@ -9,9 +9,11 @@ import { planRecovery } from "../recover/recovery-plan.ts";
 import { directoryOptions, openLogs } from "../recover/stopped-directory.ts";
 import { backedUpMetadata, type BackupChoice } from "./backed-up-metadata.ts";
 import { reportOfRestore, type RestoreReport } from "./restore-report.ts";
+import { planResumption } from "./resume/plan-resumption.ts";
+import { areSameChoices, type ResumeChoices } from "./resume/resume-choices.ts";
 import { type ArchiveSource, surveyArchive } from "./survey-archive.ts";
 
-export interface ClusterRestore extends ArchiveSource, BackupChoice {
+export interface ClusterRestore extends ArchiveSource, BackupChoice, ResumeChoices {
   /** Empty, absent, or one in which the same restore was interrupted. */
   readonly directory: LocalDirectory;
   /** The broker that the directory is for; 1 by default. */
@@ -72,7 +74,8 @@ async function surveyOfBackup(options: ClusterRestore): Promise<DirectorySurvey>
   } = options;
   const { backup, image, damaged } = await backedUpMetadata(store, options);
   const nowMs = Math.floor(options.directory.environment.clock.wallMs());
-  const archive = await surveyArchive(options, image, { nowMs, backupsAtMs, allowsGaps });
+  const surveyed = await surveyArchive(options, image, { nowMs, backupsAtMs, allowsGaps });
+  const { archive, resumption } = await planResumption(image, surveyed, options);
   // The new cluster has no other broker yet that would have to agree to a higher level.
   const hasGaps = archive.partitions.some(({ state }) => state.gaps !== undefined);
   const featureLevel = Math.max(image.featureLevel, allowsGaps || hasGaps ? LEVEL.archiveGaps : 0);
@@ -90,6 +93,7 @@ async function surveyOfBackup(options: ClusterRestore): Promise<DirectorySurvey>
     restore: {
       metadata: { name: backup.name, takenMs: backup.takenMs },
       takesOver,
+      resumption,
       ...(allowsGaps && { allowsGaps }),
     },
   };
@@ -111,6 +115,7 @@ async function begunRestore(directory: BrokerDirectory, options: ClusterRestore)
   const isSame =
     clusterId === survey.clusterId &&
     takesOver === survey.restore.takesOver &&
+    areSameChoices(options, survey.restore.resumption ?? {}) &&
     (options.allowsGaps === true) === (survey.restore.allowsGaps === true) &&
     (metadataAtMs === undefined || backup.name === survey.restore.metadata.name);
   if (isSame) return { survey, isDone: note?.isDone === true };

@@ -5,6 +5,7 @@ import { GROUPS_TOPIC } from "@stratalog/groups";
 import { isArchived, topicsByName } from "@stratalog/metadata";
 import type { RecoveryPlan } from "../recover/recovery-plan.ts";
 import type { ArchivedPartition } from "./archive-survey.ts";
+import type { Resumption } from "./resume/resumption.ts";
 
 /** What the archive gives back of a partition: the records in [startOffset, endOffset). */
 export interface ArchivedRange {
@@ -26,7 +27,7 @@ export interface ArchivedRange {
 }
 
 /** What a restore does, for people. */
-export interface RestoreReport {
+export interface RestoreReport extends Pick<Resumption, "consumers" | "laggingTopics"> {
   readonly formerClusterId: string;
   /** Absent in a dry run: each restore draws another. */
   readonly clusterId?: string;
@@ -53,7 +54,7 @@ export interface RestoreReport {
 export function reportOfRestore(plan: RecoveryPlan, isExecuted: boolean): RestoreReport {
   const { formerClusterId, clusterId, image, surveys } = plan;
   const { brokerId, restore, archive } = present(surveys[0], "the survey of a restore");
-  const { metadata, takesOver } = present(restore, "the backup of a restore");
+  const { metadata, takesOver, resumption } = present(restore, "the backup of a restore");
   const groups = plan.groups.toSorted((a, b) =>
     (a.topic?.name ?? "").localeCompare(b.topic?.name ?? "", "en"),
   );
@@ -66,6 +67,8 @@ export function reportOfRestore(plan: RecoveryPlan, isExecuted: boolean): Restor
     earlierClusterIds: image.archive?.earlier.map((one) => one.clusterId) ?? [],
     metadataAtMs: metadata.takenMs,
     damagedBackups: archive?.damagedBackups ?? [],
+    consumers: resumption?.consumers ?? [],
+    laggingTopics: resumption?.laggingTopics ?? [],
     mayTearTransactions: image.topicIds.has(TRANSACTIONS_TOPIC),
     emptyTopics: topicsByName(image)
       .filter(({ kind, config }) => kind === "clients" && !isArchived(config))

@@ -1,0 +1,33 @@
+import { expect, test } from "vitest";
+import { resumptionNotes } from "./resumption-notes.ts";
+
+const BILLING = {
+  kind: "group",
+  name: "billing",
+  from: "verified",
+  pendingCount: 0,
+  repeatedCount: 0,
+  deletedCount: 0,
+};
+
+function notes(consumer: object, report = {}): string {
+  const whole = { laggingTopics: [], emptyTopics: [], partitions: [], ...report };
+  return resumptionNotes({ ...whole, consumers: [{ ...BILLING, ...consumer }] }).join("\n");
+}
+
+test("a plan is silent about a group with nothing to do, but counts the jobs of every queue", () => {
+  expect(notes({})).toBe("");
+  expect(notes({ kind: "queue", topic: "orders" })).toBe(
+    "queue billing on orders: 0 jobs will run again",
+  );
+});
+
+test.each([
+  [{}, { emptyTopics: ["scratch"] }, /lost output in scratch .* --rewind .* group billing/],
+  [{}, { partitions: [{ topic: "invoices", missingFromOffset: 0 }] }, /lost output in invoices/],
+  [{ from: "newest" }, {}, /skipped, as you chose, by group billing/],
+  [{ deletedCount: 1 }, {}, /group billing skips 1 record that/],
+  [{ isTransactional: true, pendingCount: 3 }, {}, /group billing uses transactions.* twice/],
+])("a plan names the risk of %o with %o", (consumer, report, expected) => {
+  expect(notes(consumer, report)).toMatch(expected);
+});

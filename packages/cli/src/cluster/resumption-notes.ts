@@ -1,0 +1,63 @@
+import type { RestoreReport } from "@stratalog/broker";
+
+type Consumer = RestoreReport["consumers"][number];
+
+/** What the plan of a restore says of the groups and queues. */
+export function resumptionNotes(report: RestoreReport): readonly string[] {
+  const { consumers, laggingTopics, emptyTopics, partitions } = report;
+  const incomplete = partitions.filter((one) => (one.missingFromOffset ?? one.gaps) !== undefined);
+  const lostTopics = [...emptyTopics, ...new Set(incomplete.map(({ topic }) => topic))];
+  const from = (...kinds: Consumer["from"][]) =>
+    consumers.filter((one) => kinds.includes(one.from));
+  const [unverified, kept] = [from("unverified"), from("newest")];
+  const notRewound = from("verified", "unverified", "newest");
+  const isRepeating = from("verified").some(({ repeatedCount }) => repeatedCount > 0);
+  const notes = [
+    ...consumers.flatMap(notesOf),
+    isRepeating &&
+      laggingTopics.length > 0 &&
+      `work is repeated because the last records of ${laggingTopics.join(", ")} were not ` +
+        "archived. If a group or queue writes to no topic, --keep-newest NAME avoids that",
+    unverified.length > 0 &&
+      `work may be skipped: no backup shows that the output of ${namesOf(unverified)} is ` +
+        "restored. To be safe, add --rewind NAME or --rewind '*', which processes all records again",
+    kept.length > 0 && `work whose output is lost is skipped, as you chose, by ${namesOf(kept)}`,
+    lostTopics.length > 0 &&
+      notRewound.length > 0 &&
+      `lost output in ${lostTopics.join(", ")} is not written again. Add --rewind NAME for each ` +
+        `of these that writes there: ${namesOf(notRewound)}`,
+  ];
+  return notes.filter((note) => note !== false);
+}
+
+function notesOf(consumer: Consumer): readonly (string | false)[] {
+  const { kind, pendingCount, repeatedCount, deletedCount, isTransactional = false } = consumer;
+  const name = nameOf(consumer);
+  const [noun, verb] = kind === "queue" ? ["job", "run"] : ["record", "be read"];
+  const counted = (count: number) => `${count} ${noun}${count === 1 ? "" : "s"}`;
+  const otherCount = pendingCount - repeatedCount;
+  // Work that was finished after the newest backup looks like work that was never begun.
+  const work =
+    repeatedCount === 0 && otherCount > 0
+      ? `${counted(otherCount)} will ${verb}, possibly again`
+      : `${counted(repeatedCount)} will ${verb} again` +
+        (otherCount > 0 ? `, and ${otherCount} more possibly for the first time` : "");
+  return [
+    (kind === "queue" || pendingCount > 0) && `${name}: ${work}`,
+    isTransactional &&
+      pendingCount > 0 &&
+      `${name} uses transactions: if some results of those records were restored, they will ` +
+        "exist twice",
+    deletedCount > 0 &&
+      `${name} skips ${counted(deletedCount)} that the topic had deleted, although the output ` +
+        "may be lost",
+  ];
+}
+
+function namesOf(consumers: readonly Consumer[]): string {
+  return consumers.map(nameOf).join(", ");
+}
+
+function nameOf({ kind, name, topic = name }: Consumer): string {
+  return `${kind} ${name}${topic === name ? "" : ` on ${topic}`}`;
+}

@@ -1,0 +1,202 @@
+import { namedBackup, sealJson, seriesPrefix } from "@stratalog/archive/testing";
+import { backupOfProgress } from "@stratalog/coordinators";
+import { GROUPS_TOPIC } from "@stratalog/groups";
+import { emptyImage, replayMetadata } from "@stratalog/metadata";
+import { MemoryObjectStore } from "@stratalog/object-store";
+import { describe, expect, it, vi } from "vitest";
+import { planResumption } from "./plan-resumption.ts";
+
+/** Each topic has one partition, whose Raft group has this number. */
+const GROUP = { orders: 1, invoices: 2, ledger: 3, scratch: 4, [GROUPS_TOPIC]: 5 };
+const IMAGE = [
+  { type: "feature-level-raised", level: 4 },
+  { type: "cluster-formed", clusterId: "shop", voters: [1] },
+  ...Object.entries(GROUP).map(([name, group]) => {
+    const partitions = [{ partition: 0, group, replicas: [{ brokerId: 1, replicaEpoch: 1 }] }];
+    return { type: "topic-created", topicId: name, name, kind: "clients", config: {}, partitions };
+  }),
+  {
+    type: "queues-changed",
+    topicId: "orders",
+    queues: [{ number: 1, name: "mail" }],
+    nextNumber: 2,
+  },
+].reduce(replayMetadata, emptyImage());
+const ORDERS = { topicId: "orders", partition: 0 };
+const TRANSFORM = { producerIds: [7], since: [] };
+
+function billing(offset: number, transactions?: object) {
+  const offsets = [{ ...ORDERS, topic: "orders", offset, metadata: "", committedMs: offset + 2 }];
+  return { groupId: "billing", assignor: "uniform", begun: [], offsets, transactions };
+}
+
+/** `written` has the ends of the records of producer 7. */
+function backup(offset, ends, { transactions, written = {}, jobs, firstOffset = 0 } = {}) {
+  const queue = { queue: 1, firstOffset, jobs: { unfinished: [], dead: [], ...jobs } };
+  return {
+    groups: offset === undefined ? [] : [billing(offset, transactions)],
+    partitions: jobs === undefined ? [] : [{ group: GROUP.orders, queues: [queue] }],
+    ends: Object.entries(ends).map(([topic, endOffset]) => {
+      const producers = topic in written ? [{ producerId: 7, lastOffset: written[topic] - 1 }] : [];
+      return { group: GROUP[topic] ?? 99, endOffset, producers };
+    }),
+  };
+}
+
+/** Plans for 100 restored orders and 20 restored results in each topic. */
+async function plan(backups, { firstNumber = 1, startOffset = 0, coordinator, ...choices } = {}) {
+  const store = new MemoryObjectStore();
+  const reads = vi.spyOn(store, "get");
+  for (const [at, content] of backups.entries()) {
+    // The clock runs backwards, which must not matter.
+    const facts = { number: firstNumber + at, term: 1, takenMs: 1e6 - at };
+    const { name } = namedBackup(seriesPrefix("shop", "progress"), facts);
+    store.objects.set(name, content === "damaged" ? new Uint8Array(20) : sealJson(content));
+  }
+  store.objects.set("own", sealJson(backupOfProgress(coordinator ?? [])));
+  const partitions = Object.entries({ orders: 100, invoices: 20, ledger: 20 }).map(
+    ([topicId, endOffset]) => {
+      const state = { startOffset, endOffset };
+      return { topicId, partition: 0, state, knownEndOffset: endOffset, queues: [] };
+    },
+  );
+  const groups = [{ partition: 0, backup: { name: "own", takenMs: 0 } }];
+  const { archive, resumption } = await planResumption(
+    IMAGE,
+    { partitions, groups },
+    { store, ...choices },
+  );
+  const [group, queue] = ["group", "queue"].map((kind) =>
+    resumption.consumers.find((one) => one.kind === kind),
+  );
+  return {
+    ...group,
+    offset: archive.groups[0].backup.groups[0]?.offsets[0].offset,
+    queue: { ...queue, ...archive.partitions[0].resumedQueues[0].jobs },
+    lagging: resumption.laggingTopics,
+    damagedCount: archive.damagedBackups.length,
+    readCount: reads.mock.calls.length,
+  };
+}
+
+const SERIES = [10, 20, 30].map((offset) => backup(offset, { invoices: offset, ledger: 3 }));
+const LATE = { invoices: 21 };
+
+describe("a group", () => {
+  it("resumes from the newest backup whose ends are restored, and an idle topic does not count", async () => {
+    expect(await plan(SERIES)).toMatchObject({
+      offset: 20,
+      from: "verified",
+      repeatedCount: 10,
+      pendingCount: 80,
+      lagging: ["invoices"],
+    });
+  });
+
+  it.each([
+    ["is not rewound for a topic without an archive", [backup(30, { scratch: 9 })], 30],
+    ["is rewound for a topic that the metadata lacks", [SERIES[0], backup(30, { new: 1 })], 10],
+    ["begins at the start if it is newer than that backup", [backup(undefined, {}), SERIES[2]], 0],
+    ["begins at the start if the first backup is too new", [SERIES[2]], 0],
+    ["begins at the start instead of a mark for the end", [backup(-1, {}), SERIES[2]], 0],
+    ["keeps a later reset", [SERIES[1], backup(5, LATE), backup(25, LATE)], 5],
+    ["passes a damaged backup", [SERIES[0], "damaged", SERIES[2]], 10],
+  ])("%s", async (_, backups, offset) => {
+    const damagedCount = backups.includes("damaged") ? 1 : 0;
+    expect(await plan(backups)).toMatchObject({ offset, from: "verified", damagedCount });
+  });
+
+  it("is unverified without a backup that is old enough", async () => {
+    const unverified = { offset: 30, from: "unverified" };
+    expect(await plan([SERIES[2]], { firstNumber: 9 })).toMatchObject(unverified);
+    expect(await plan([], { coordinator: [billing(30)] })).toMatchObject(unverified);
+  });
+
+  it("does not trust later commits in its coordinator's backup", async () => {
+    const coordinator = [billing(50)];
+    expect(await plan([SERIES[1]], { coordinator })).toMatchObject({
+      offset: 20,
+      repeatedCount: 30,
+    });
+    expect(await plan([backup(undefined, {})], { coordinator })).toMatchObject({ offset: 0 });
+  });
+
+  it("reports the records that it cannot read again", async () => {
+    expect(await plan(SERIES, { startOffset: 24 })).toMatchObject({
+      offset: 24,
+      deletedCount: 4,
+      repeatedCount: 6,
+    });
+  });
+
+  it("follows the operator's choice", async () => {
+    expect(await plan(SERIES, { rewind: ["*"] })).toMatchObject({ offset: 0, from: "start" });
+    expect(await plan(SERIES, { rewind: ["*"], keepNewest: ["billing"] })).toMatchObject({
+      offset: 30,
+    });
+    await expect(plan(SERIES, { rewind: ["biling"] })).rejects.toThrow("it has billing, mail");
+    await expect(plan(SERIES, { rewind: ["mail"], keepNewest: ["mail"] })).rejects.toThrow(
+      "choose one",
+    );
+  });
+
+  it("finds an old backup without reading all later ones", async () => {
+    const { offset, readCount } = await plan([SERIES[0], ...Array(500).fill(SERIES[2])]);
+    expect(offset).toBe(10);
+    expect(readCount).toBeLessThan(100);
+  });
+});
+
+describe("a transform", () => {
+  const step = (offset, written, transactions = TRANSFORM) =>
+    backup(offset, { invoices: 50, ledger: 50 }, { transactions, written });
+
+  it("is not rewound for the lost records of other producers", async () => {
+    expect(await plan([SERIES[0], step(40, { ledger: 20 })])).toMatchObject({ offset: 40 });
+  });
+
+  it("goes back to where all partitions have its results", async () => {
+    const steps = [step(30, { ledger: 15, invoices: 20 }), step(40, { ledger: 20, invoices: 21 })];
+    expect(await plan([SERIES[0], ...steps])).toMatchObject({ offset: 30, isTransactional: true });
+  });
+
+  it("does not pass commits whose output is unknown", async () => {
+    const mixed = { ...TRANSFORM, since: [{ ...ORDERS, offset: 11 }] };
+    expect(await plan([SERIES[0], step(40, { ledger: 20 }, mixed)])).toMatchObject({ offset: 10 });
+  });
+});
+
+describe("a queue", () => {
+  const unfinished = [{ offset: 2, count: 1 }];
+  const dead = [
+    { offset: 0, count: 1, priority: 5, keyHash: 0, failedCount: 3, sinceMs: 1, code: "E" },
+  ];
+  const covered = backup(undefined, {}, { jobs: { scannedTo: 90, unfinished, dead } });
+  const late = (jobs, firstOffset = 0) => backup(undefined, LATE, { jobs, firstOffset });
+
+  it("keeps jobs done behind a dead and a delayed one, and repeats the last ones", async () => {
+    const { queue } = await plan([covered, late({ scannedTo: 97, unfinished, dead })]);
+    expect(queue).toMatchObject({
+      scannedTo: 90,
+      unfinished,
+      dead,
+      pendingCount: 11,
+      repeatedCount: 7,
+    });
+  });
+
+  it("keeps a later reset", async () => {
+    const { queue } = await plan([covered, late({ scannedTo: 40 }), late({ scannedTo: 100 })]);
+    expect(queue.scannedTo).toBe(40);
+  });
+
+  it("runs a dead job that may have been revived", async () => {
+    const { queue } = await plan([covered, late({ scannedTo: 90, unfinished })]);
+    expect(queue).toMatchObject({ unfinished: [{ offset: 0, count: 1 }, ...unfinished], dead: [] });
+  });
+
+  it("does not go back before its creation", async () => {
+    const { queue } = await plan([late({ scannedTo: 100 }, 95)]);
+    expect(queue).toMatchObject({ scannedTo: 95, repeatedCount: 5 });
+  });
+});

@@ -1,0 +1,101 @@
+import type { GroupProgress, ProgressBackup } from "@stratalog/archive";
+import type { RestoredPartitions } from "./restored-partitions.ts";
+import { type Resumed, totalOf, type WorkCounts } from "./resumption.ts";
+
+type Offset = GroupProgress["offsets"][number];
+type Position = Pick<Offset, "topicId" | "partition" | "offset">;
+
+/** A group in one backup. */
+export interface GroupStep {
+  readonly offsets: ReadonlyMap<string, Offset>;
+  /** Present if the results of all its transactions after these offsets are restored. */
+  readonly restoredSince: ReadonlyMap<string, Position> | undefined;
+}
+
+/** The groups of a backup, by name. */
+export function groupStepsOf(
+  { groups, ends }: ProgressBackup,
+  restored: RestoredPartitions,
+): ReadonlyMap<string, GroupStep> {
+  const incomplete = new Set<number>();
+  for (const { group, producers } of ends) {
+    for (const { producerId, lastOffset } of producers) {
+      if (restored.lacks({ group, endOffset: lastOffset + 1 })) incomplete.add(producerId);
+    }
+  }
+  return new Map(
+    groups.map(({ groupId, offsets, transactions }) => {
+      const isRestored = transactions?.producerIds.every((id) => !incomplete.has(id)) === true;
+      const restoredSince = isRestored ? byPartition(transactions.since) : undefined;
+      return [groupId, { offsets: byPartition(offsets), restoredSince }];
+    }),
+  );
+}
+
+/** Combines two backups of a group whose order is unknown, by the times of their commits. */
+export function withLaterCommits(group: GroupProgress, other: GroupProgress): GroupProgress {
+  const all = [...other.offsets, ...group.offsets].toSorted(
+    (a, b) => a.committedMs - b.committedMs,
+  );
+  return { ...group, offsets: [...byPartition(all).values()] };
+}
+
+/** Chooses a group's offsets. `steps` has the group in each backup of a `ProgressHistory`. */
+export function resumeGroup(
+  newest: GroupProgress,
+  steps: readonly (GroupStep | undefined)[],
+  from: Resumed["from"],
+  restored: RestoredPartitions,
+): { readonly group: GroupProgress; readonly counts: WorkCounts } {
+  const counts: WorkCounts[] = [];
+  const offsets = newest.offsets.map((last): Offset => {
+    // A negative offset is a Kafka client's mark for "earliest" or "latest".
+    if (last.offset < 0 && from !== "start") return last;
+    const { startOffset, endOffset } = restored.boundsOf(last);
+    const within = (offset: number) => Math.min(Math.max(offset, startOffset), endOffset);
+    const verified = from === "verified" ? verifiedOffset(last, steps, startOffset) : last;
+    const chosen = from === "start" ? undefined : verified;
+    const offset = within(chosen?.offset ?? 0);
+    counts.push({
+      pendingCount: endOffset - offset,
+      repeatedCount: within(last.offset) - offset,
+      deletedCount: Math.max(0, Math.min(startOffset, last.offset) - (chosen?.offset ?? Infinity)),
+    });
+    if (chosen !== undefined && (chosen === last || chosen.offset >= startOffset)) return chosen;
+    const { leaderEpoch: _, ...rest } = last;
+    return { ...rest, offset, metadata: "" };
+  });
+  const { groupId, assignor, begun } = newest;
+  return { group: { groupId, assignor, begun, offsets }, counts: totalOf(counts) };
+}
+
+/**
+ * Begins with the first backup, whose output is restored. Follows the later ones forwards through
+ * transactions whose results are restored, and backwards through resets. Returns undefined for the
+ * start of the partition: without an offset the group might begin at the end.
+ */
+function verifiedOffset(
+  last: Offset,
+  [first, ...later]: readonly (GroupStep | undefined)[],
+  startOffset: number,
+): Offset | undefined {
+  const key = keyOf(last);
+  let safe = first?.offsets.get(key);
+  for (const step of later) {
+    const next = step?.offsets.get(key);
+    const reached = Math.max(safe?.offset ?? 0, startOffset);
+    const since = step?.restoredSince;
+    const isRestored = since !== undefined && (since.get(key)?.offset ?? 0) <= reached;
+    if (isRestored || next === undefined || next.offset <= (safe?.offset ?? 0)) safe = next;
+  }
+  if (safe === undefined || safe.offset < 0) return undefined;
+  return last.offset <= safe.offset ? last : safe;
+}
+
+function byPartition<T extends Position>(positions: readonly T[]): ReadonlyMap<string, T> {
+  return new Map(positions.map((one) => [keyOf(one), one]));
+}
+
+function keyOf({ topicId, partition }: Position): string {
+  return `${topicId}/${partition}`;
+}

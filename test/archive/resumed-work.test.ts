@@ -1,0 +1,145 @@
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { silentLogger } from "@stratalog/base";
+import { connect, type Stratalog } from "@stratalog/client";
+import { expect, onTestFinished, test } from "vitest";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { FakeS3 } from "../kit/faults/fake-s3.ts";
+import { replayAll } from "../kit/loads/acknowledged-load.ts";
+import {
+  createPipeline,
+  isPipelineIdle,
+  PIPELINE_TOPICS,
+  pipelineResults,
+  startPipeline,
+} from "../kit/loads/order-pipeline.ts";
+import { releasedProgram } from "../kit/repository/releases.ts";
+import { strata } from "../kit/strata/strata-process.ts";
+import { STRATA } from "../kit/strata/strata-program.ts";
+import { eventually } from "../kit/waits/eventually.ts";
+
+const PAUSED = ["invoices", "receipts"];
+
+function untilTestEnds<T extends AsyncDisposable>(resource: T): T {
+  onTestFinished(async () => await resource[Symbol.asyncDispose]());
+  return resource;
+}
+
+/** One broker with the pipeline. It has processed ten orders, and archived all results. */
+async function openShop(program: string) {
+  const s3 = untilTestEnds(await FakeS3.start());
+  const settings = { ...s3.settings(), "groups.topic.num.partitions": 2 };
+  const cluster = untilTestEnds(await ProcessCluster.create({ brokers: 1, settings }));
+  const broker = cluster.broker(1);
+  broker.program = program;
+  await broker.start();
+  const client = () => untilTestEnds(connect({ brokers: cluster.addresses, logger: silentLogger }));
+  const restore = (directory: string, ...flags: readonly string[]) =>
+    strata(["cluster", "restore", ...s3.flags(), join(broker.plan.directory, directory), ...flags]);
+  const log = client();
+  await createPipeline(log, 1, () => 1_000);
+  await startPipeline(log);
+  await processOrders(log, "early", 10, PIPELINE_TOPICS);
+  return {
+    log,
+    plan: (...flags: readonly string[]) => restore("unused", ...flags),
+    /** Waits until a plan leaves these numbers of records to the groups and the queue. */
+    async planned(pending: Record<string, number>, ...flags: readonly string[]) {
+      await eventually(`the plan leaves ${JSON.stringify(pending)}`, async () => {
+        const { consumers } = JSON.parse((await restore("unused", "--json", ...flags)).stdout);
+        const met = consumers.filter((one) => one.pendingCount === pending[one.name]);
+        return met.length === Object.keys(pending).length;
+      });
+    },
+    async loseDiskAndRestore(...flags: readonly string[]) {
+      await log.close();
+      await broker.kill();
+      await rm(join(broker.plan.directory, "data"), { recursive: true });
+      s3.failOneIn(20);
+      const finished = await restore("data", "--execute", "--take-over", ...flags);
+      expect(finished).toMatchObject({ code: 0 });
+      broker.program = STRATA;
+      await broker.start();
+      const restored = client();
+      await startPipeline(restored);
+      await eventually("all work is done", () => isPipelineIdle(restored));
+      return { notes: finished.stderr, ...(await pipelineResults(restored)) };
+    },
+  };
+}
+
+async function processOrders(
+  log: Stratalog,
+  name: string,
+  count: number,
+  archived: readonly string[],
+) {
+  await using producer = log.producer();
+  const records = Array.from({ length: count }, (_, number) => ({ value: `${name} ${number}` }));
+  await producer.sendBatch({ topic: "orders", records });
+  await eventually("the orders are processed", () => isPipelineIdle(log));
+  for (const topic of archived) {
+    await eventually(
+      `${topic} is archived`,
+      async () => (await archiveOf(log, topic))?.pendingBytes === 0,
+    );
+  }
+}
+
+async function archiveOf(log: Stratalog, topic: string) {
+  return (await log.admin().describeTopicArchive(topic))[0];
+}
+
+async function processWithoutUploadingResults(log: Stratalog): Promise<void> {
+  for (const topic of PAUSED) {
+    await log.admin().alterConfig(topic, { set: { "remote.log.copy.disable": "true" } });
+    await eventually(
+      `${topic} is paused`,
+      async () => (await archiveOf(log, topic))?.isPaused === true,
+    );
+  }
+  await processOrders(log, "late", 5, ["orders", "mail", "ledger"]);
+}
+
+test("a restore repeats the work whose output is lost, and no other", async () => {
+  const shop = await openShop(STRATA);
+  const idle = { billing: 0, audit: 0, mail: 0 };
+  await shop.planned(idle);
+  await eventually(
+    "the done jobs are deleted",
+    async () => (await replayAll(shop.log, "mail")).size === 0,
+  );
+  await processWithoutUploadingResults(shop.log);
+  await shop.planned({ billing: 5, audit: 0, mail: 0 }, "--keep-newest", "mail");
+  await shop.planned(idle, "--keep-newest", "*");
+
+  const { notes, orderCount, results } = await shop.loseDiskAndRestore();
+  expect(notes).toContain("group billing: 5 records will be read again\n");
+  expect(notes).toContain("queue mail: 5 jobs will run again\n");
+  expect(notes).toMatch(/the last records of (invoices|receipts)/);
+  expect(notes).not.toMatch(/audit|skip/);
+  expect(orderCount).toBe(15);
+  expect(results).toEqual({
+    invoices: { missing: 0, repeated: 0 },
+    // The five jobs run again, and the group adds them once more.
+    receipts: { missing: 0, repeated: 5 },
+    ledger: { missing: 0, repeated: 0 },
+  });
+});
+
+const old = releasedProgram("0.3.0", "a bucket of 0.3.0") ?? "";
+
+test.skipIf(old === "")("the plan for a bucket of 0.3.0 warns, and its advice works", async () => {
+  const shop = await openShop(old);
+  await processWithoutUploadingResults(shop.log);
+  await shop.planned({ billing: 0, audit: 0 });
+  expect((await shop.plan()).stderr).toMatch(
+    /work may be skipped: .* group audit, group billing, queue mail .* --rewind NAME/,
+  );
+  const { results } = await shop.loseDiskAndRestore("--rewind", "billing");
+  expect(results).toMatchObject({
+    invoices: { missing: 0, repeated: 10 },
+    receipts: { missing: 0 },
+    ledger: { missing: 0, repeated: 0 },
+  });
+});
