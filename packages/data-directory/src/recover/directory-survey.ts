@@ -102,7 +102,18 @@ export function decodeSurveys(bytes: Uint8Array, source: string): readonly Direc
 /** Equal surveys have equal bytes, whatever the order of the list and of their fields. */
 export function encodeSurveys(surveys: readonly DirectorySurvey[]): Uint8Array {
   const sorted = surveys.toSorted((a, b) => a.brokerId - b.brokerId);
-  return encodeJson(decodeSurveys(encodeJson(sorted), "a survey"));
+  return encodeJson(decodeSurveys(encodeJson(sorted.map(withoutObjectNames)), "a survey"));
+}
+
+/** No plan depends on the names of lost objects, and release 0.3.0 refuses a survey that has them. */
+function withoutObjectNames(survey: DirectorySurvey): DirectorySurvey {
+  const { archive } = survey;
+  if (archive === undefined) return survey;
+  const partitions = archive.partitions.map((partition) => {
+    const { lostObjects: _, ...stored } = partition;
+    return stored;
+  });
+  return { ...survey, archive: { ...archive, partitions } };
 }
 
 /**
