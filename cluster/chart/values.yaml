@@ -73,6 +73,10 @@ archive:
   secretName: ""
   # A Secret with the endpoint's ca.crt. Defaults to the system's CA certificates.
   caSecretName: ""
+  # Server-side encryption of uploads: AES256, aws:kms or aws:kms:dsse. Defaults to the bucket's.
+  encryption: ""
+  # The id, alias or ARN of the key for aws:kms.
+  kmsKeyId: ""
 
 serviceMonitor:
   enabled: false

@@ -39,6 +39,8 @@ export const VALUES = {
       url: "s3://bucket/prefix",
       endpoint: "https://127.0.0.1:1",
       region: "here",
+      encryption: "aws:kms",
+      kmsKeyId: "alias/stratalog",
       default: true,
       secretName: "own-archive",
       caSecretName: "own-tls",

@@ -14,6 +14,7 @@ beforeAll(async () => {
 afterEach(() => {
   s3.failOneIn(Infinity);
   s3.objects.clear();
+  s3.requiredHeaders = {};
   s3.requestCount = s3.failureCount = 0;
 });
 afterAll(() => Promise.all([store.close(), s3.stop()]));
@@ -27,6 +28,23 @@ it.each(S3_FAULTS)("every call gets past the fault: %s", async (fault) => {
   expect(await store.list("")).toEqual([{ name: "a", sizeBytes: 4 }]);
   await store.delete("a");
   expect([s3.objects.size, s3.failureCount]).toEqual([0, 5]);
+});
+
+it("meets a bucket policy that demands a KMS key, or names the setting", async () => {
+  const key = "arn:aws:kms:eu-west-1:111122223333:key/1234";
+  s3.requiredHeaders = {
+    "x-amz-server-side-encryption": "aws:kms",
+    "x-amz-server-side-encryption-aws-kms-key-id": key,
+  };
+  await expect(store.put("a", [])).rejects.toThrow("remote.storage.encryption");
+  const encrypting = configuredStore({
+    ...s3.settings(""),
+    "remote.storage.encryption": "aws:kms",
+    "remote.storage.kms.key.id": key,
+  });
+  await encrypting.put("a", []);
+  await encrypting.close();
+  expect(s3.objects.size).toBe(1);
 });
 
 it("returns an object that looks like an error", async () => {

@@ -75,6 +75,15 @@ remote.storage.default: {{ .default }}
 {{- with .endpoint }}
 remote.storage.endpoint: {{ quote . }}
 {{- end }}
+{{- with .encryption }}
+remote.storage.encryption: {{ quote . }}
+{{- end }}
+{{- if and .kmsKeyId (not (hasPrefix "aws:kms" (.encryption | default ""))) }}
+{{- fail "archive.kmsKeyId needs archive.encryption: aws:kms" }}
+{{- end }}
+{{- with .kmsKeyId }}
+remote.storage.kms.key.id: {{ quote . }}
+{{- end }}
 {{- with .region }}
 remote.storage.region: {{ quote . }}
 {{- end }}
@@ -84,7 +93,7 @@ remote.storage.keys.file: /etc/stratalog/archive/keys
 {{- if .caSecretName }}
 remote.storage.ca.file: /etc/stratalog/archive-ca/ca.crt
 {{- end }}
-{{- else if or .default .endpoint .region .secretName .caSecretName }}
+{{- else if or .default .endpoint .region .encryption .kmsKeyId .secretName .caSecretName }}
 {{- fail "the values of archive need archive.url" }}
 {{- end }}
 {{- end }}

@@ -29,7 +29,7 @@ const ERROR_OF_FAULT: Partial<Record<S3Fault, Answer>> = {
 export class FakeS3 implements AsyncDisposable {
   /** By whole key, including the prefix. */
   readonly objects = new Map<string, Buffer>();
-  /** Uploads without these headers are refused, as by a bucket policy. */
+  /** Uploads without these headers are refused, as by a bucket policy. Responses repeat them. */
   requiredHeaders: Readonly<Record<string, string>> = {};
   requestCount = 0;
   failureCount = 0;
@@ -116,7 +116,7 @@ export class FakeS3 implements AsyncDisposable {
       return errorAnswer(403, "AccessDenied");
     }
     this.objects.set(key, upload);
-    return { status: 200, headers: ETAG };
+    return { status: 200, headers: { ...ETAG, ...this.requiredHeaders } };
   }
 
   #get(key: string, range: string | undefined): Answer {

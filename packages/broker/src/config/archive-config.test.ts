@@ -49,6 +49,11 @@ it.each([
   [[S3, "endpoint=http://127.0.0.1", "ca.file=c"], "ca.file needs a remote.storage.endpoint with"],
   [[S3, "endpoint=http://127.0.0.1", "path.style=false"], "an IP address"],
   [[S3, "credentials=aws", "keys.file=k"], "set only one"],
+  [["url=file:///a", "encryption=AES256"], "encryption needs a remote.storage.url that begins"],
+  [[S3, "encryption=kms"], "aws:kms"],
+  [[S3, "kms.key.id=k"], "kms.key.id needs remote.storage.encryption=aws:kms"],
+  [[S3, "encryption=AES256", "kms.key.id=k"], "needs remote.storage.encryption=aws:kms"],
+  [[S3, "encryption=aws:kms", "kms.key.id=my key"], "must be a key's id, alias or ARN"],
 ])("%j is refused: %s", (flags, message) => {
   expect(() => load(...flags)).toThrow(message);
 });

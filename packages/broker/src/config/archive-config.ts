@@ -24,7 +24,17 @@ export function archiveProblems(values: SettingValues): string[] {
   const location = url === undefined ? undefined : parseStoreUrl(url);
   if (location && "problem" in location) return [`remote.storage.url ${location.problem}`];
   if (location?.kind === "s3") return s3Problems(location, values);
-  const problems = (["endpoint", "region", "path.style", "ca.file", "keys.file"] as const)
+  const problems = (
+    [
+      "endpoint",
+      "region",
+      "path.style",
+      "ca.file",
+      "keys.file",
+      "encryption",
+      "kms.key.id",
+    ] as const
+  )
     .filter((name) => values[`remote.storage.${name}`] !== undefined)
     .map((name) => `remote.storage.${name} needs a remote.storage.url that begins with s3://`);
   if (values["remote.storage.credentials"] === "aws") {
@@ -54,7 +64,7 @@ function s3Problems(location: S3Location, values: SettingValues): string[] {
   }
   const { bucket, endpoint, region, isPathStyle, caFile } = s3AddressOf(location, values);
   if (!/^[\w-]+$/.test(region)) return ["remote.storage.region must be a name such as eu-west-1"];
-  const problems: string[] = [];
+  const problems = encryptionProblems(values);
   if (caFile !== undefined && endpoint.startsWith("http:")) {
     problems.push("remote.storage.ca.file needs a remote.storage.endpoint with https://");
   }
@@ -68,6 +78,17 @@ function s3Problems(location: S3Location, values: SettingValues): string[] {
     problems.push("remote.storage.credentials=aws reads no remote.storage.keys.file: set only one");
   }
   return problems;
+}
+
+function encryptionProblems(values: SettingValues): string[] {
+  const { "remote.storage.encryption": encryption, "remote.storage.kms.key.id": keyId } = values;
+  if (keyId === undefined) return [];
+  if (encryption?.startsWith("aws:kms") !== true) {
+    return ["remote.storage.kms.key.id needs remote.storage.encryption=aws:kms"];
+  }
+  return /^[!-~]+$/.test(keyId)
+    ? []
+    : ["remote.storage.kms.key.id must be a key's id, alias or ARN"];
 }
 
 function s3AddressOf(location: S3Location, values: SettingValues): S3Address {
@@ -88,5 +109,7 @@ function s3AddressOf(location: S3Location, values: SettingValues): S3Address {
       (endpoint !== undefined || !/^[a-z\d-]+$/.test(location.bucket)),
     caFile: values["remote.storage.ca.file"],
     keys: keysFile === undefined ? { from: otherKeys } : { from: "file", path: keysFile },
+    encryption: values["remote.storage.encryption"],
+    kmsKeyId: values["remote.storage.kms.key.id"],
   };
 }

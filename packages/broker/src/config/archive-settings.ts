@@ -57,6 +57,19 @@ export const archiveSettings = {
         "environment. aws uses the AWS default provider chain, which includes instance and " +
         "pod roles; it needs @aws-sdk/credential-provider-node installed next to the broker.",
     ),
+  "remote.storage.encryption": z
+    .enum(["AES256", "aws:kms", "aws:kms:dsse"])
+    .optional()
+    .describe(
+      "The server-side encryption that uploads ask for, in the header " +
+        "x-amz-server-side-encryption. Defaults to the bucket's own setting.",
+    ),
+  "remote.storage.kms.key.id": nonEmptyText()
+    .optional()
+    .describe(
+      "The id, alias or ARN of the KMS key, if remote.storage.encryption is aws:kms or " +
+        "aws:kms:dsse. Defaults to the store's own KMS key.",
+    ),
   "remote.storage.cache.bytes": whole(16 * MIB, 1024 * 1024 * MIB)
     .default(256 * MIB)
     .describe("The memory for caching records read from the archive."),

@@ -30,6 +30,9 @@ export interface S3Address extends S3Location {
   /** Authorities in PEM that replace those of Node. */
   readonly caFile: string | undefined;
   readonly keys: KeySource;
+  /** The server-side encryption of uploads, such as `aws:kms`. By default that of the bucket. */
+  readonly encryption?: string | undefined;
+  readonly kmsKeyId?: string | undefined;
 }
 
 /** Where the keys of a bucket come from. */

@@ -12,6 +12,7 @@ const RIGHTS: Diagnosis = [
   "refused",
   "check the keys, and that they may list the bucket and get, put and delete its objects",
 ];
+const KMS: Diagnosis = ["refused", "check the KMS key, and the permission to use it"];
 const REGION: Diagnosis = ["wrong-region", "check the region and the endpoint"];
 const FULL: Diagnosis = ["full", "make room in the store or raise the bucket's quota"];
 const OVERLOADED: Diagnosis = ["overloaded", "check the store's load and its limits of requests"];
@@ -24,7 +25,7 @@ const CORRUPTED: Diagnosis = [
   "bytes changed in transit, so check the network and its proxies",
 ];
 
-const BY_CODE: ReadonlyMap<string | undefined, Diagnosis> = new Map([
+const BY_CODE: ReadonlyMap<string, Diagnosis> = new Map([
   ["NoSuchBucket", ["no-bucket", "create the bucket, or check its name"]],
   ["AccessDenied", RIGHTS],
   ["InvalidAccessKeyId", KEYS],
@@ -70,16 +71,40 @@ const BY_STATUS: ReadonlyMap<number, Diagnosis> = new Map([
 ]);
 
 /** The failure that an error response stands for. */
-export function failureOfAnswer(address: S3Address, answer: WholeResponse): StoreFailure {
+export function failureOfAnswer(
+  address: S3Address,
+  answer: WholeResponse,
+  { isUpload = false } = {},
+): StoreFailure {
   const { status, headers, body } = answer;
   const code = errorWord(body, "Code");
-  const isRedirect = status >= 300 && status < 400;
-  const [trouble, advice] = BY_CODE.get(code) ??
-    (isRedirect ? REGION : BY_STATUS.get(status)) ?? ["other", "check the store's own log"];
+  const diagnosis = diagnosisOfAnswer(status, code);
+  const [trouble, advice] = diagnosis;
   const region = headers["x-amz-bucket-region"] ?? errorWord(body, "Region");
-  const hint = trouble === "wrong-region" && region ? `; the bucket is in ${String(region)}` : "";
+  let hint = trouble === "wrong-region" && region ? `; the bucket is in ${String(region)}` : "";
+  // A bucket policy that demands encryption answers like a missing permission.
+  if (isUpload && (diagnosis === RIGHTS || (status === 501 && address.encryption))) {
+    hint = "; also check that remote.storage.encryption and its KMS key suit the bucket";
+  }
   const said = code === undefined ? status : `${status} ${code}`;
   return new StoreFailure(trouble, `${placeOf(address)} answered ${said}: ${advice}${hint}.`);
+}
+
+function diagnosisOfAnswer(status: number, code = ""): Diagnosis {
+  const known = BY_CODE.get(code);
+  if (known !== undefined) return known;
+  if (status >= 300 && status < 400) return REGION;
+  if (status < 500 && /^kms[.:]/i.test(code)) return KMS;
+  return BY_STATUS.get(status) ?? ["other", "check the store's own log"];
+}
+
+/** The failure of an upload to a store that has ignored the request to encrypt it. */
+export function failureOfEncryption(address: S3Address): StoreFailure {
+  const advice = "enable server-side encryption in the store, or remove remote.storage.encryption";
+  return new StoreFailure(
+    "other",
+    `${placeOf(address)} did not confirm that it encrypted an upload: ${advice}.`,
+  );
 }
 
 /** The failure of a request that got no whole answer. */

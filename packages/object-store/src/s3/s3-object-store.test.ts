@@ -24,7 +24,10 @@ function addressAt(endpoint: string): S3Address {
   return { ...location, endpoint, region: "eu-west-1", isPathStyle: true, caFile: undefined, keys };
 }
 
-async function storeThat(answer: (response: ServerResponse, request: IncomingMessage) => void) {
+async function storeThat(
+  answer: (response: ServerResponse, request: IncomingMessage) => void,
+  address: Partial<S3Address> = {},
+) {
   const requests: IncomingMessage[] = [];
   const server = createServer((request, response) => {
     requests.push(request);
@@ -34,7 +37,7 @@ async function storeThat(answer: (response: ServerResponse, request: IncomingMes
   const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const time = new ManualTime();
   const options = { timers: time, variables: VARIABLES };
-  const store = new S3ObjectStore(addressAt(endpoint), options);
+  const store = new S3ObjectStore({ ...addressAt(endpoint), ...address }, options);
   onTestFinished(async () => {
     await store.close();
     server.close().closeAllConnections();
@@ -63,6 +66,18 @@ it("signs an upload with its MD5 and session token, and keeps the connection", a
   expect(requests[1]?.socket).toBe(requests[0]?.socket);
 });
 
+it("asks only uploads for encryption, and notices a store that ignores that", async () => {
+  const { store, requests } = await storeThat((response) => response.setHeader("etag", "1").end(), {
+    encryption: "AES256",
+  });
+  await expect(store.put("a", [])).rejects.toThrow("did not confirm that it encrypted");
+  await store.get("a");
+  expect(requests.map(({ headers }) => headers["x-amz-server-side-encryption"])).toEqual([
+    "AES256",
+    undefined,
+  ]);
+});
+
 it("names the bucket in the host without path style", () => {
   const address = { ...addressAt("https://s3.example:8443/base"), isPathStyle: false };
   const url = urlOf(address, { method: "GET", key: "p/a", query: { token: "a+b =" } });
@@ -84,6 +99,7 @@ it.each([
   [500, "InternalError", "faulty", "the store's own log"],
   [501, "NotImplemented", "other", "the store's own log"],
   [400, "RequestTimeout", "slow", "the network"],
+  [400, "KMS.DisabledException", "refused", "check the KMS key"],
   [400, "BadDigest", "faulty", "in transit"],
   [400, "ThrottlingException", "overloaded", "limits of requests"],
   [200, "InternalError", "faulty", "200 InternalError"],

@@ -12,9 +12,11 @@ import {
 import type { S3Address } from "../ports/store-address.ts";
 import type { WholeResponse } from "./http-exchange.ts";
 import { S3Client, type S3Request } from "./s3-client.ts";
-import { failureOfAnswer, failureOfProtocol } from "./s3-failures.ts";
+import { failureOfAnswer, failureOfEncryption, failureOfProtocol } from "./s3-failures.ts";
 import { keysFrom } from "./s3-keys.ts";
 import { errorWord, type ListingPage, parseListing, rootElement } from "./s3-xml.ts";
+
+const ENCRYPTION_HEADER = "x-amz-server-side-encryption";
 
 /** The ports of an {@link S3ObjectStore}. */
 export interface S3StoreOptions extends DeadlineOptions {
@@ -38,12 +40,21 @@ export class S3ObjectStore implements ObjectStore {
   }
 
   async put(name: string, parts: readonly Uint8Array[], signal?: AbortSignal): Promise<void> {
-    const request = { method: "PUT", key: this.#keyOf(name), body: parts } as const;
+    const { encryption, kmsKeyId } = this.#address;
+    const headers = {
+      ...(encryption && { [ENCRYPTION_HEADER]: encryption }),
+      ...(kmsKeyId && { [`${ENCRYPTION_HEADER}-aws-kms-key-id`]: kmsKeyId }),
+    };
+    const request = { method: "PUT", key: this.#keyOf(name), headers, body: parts } as const;
     const answer = await this.#send(request, objectSizeBytes(parts), signal);
-    if (!isSuccess(answer)) throw failureOfAnswer(this.#address, answer);
+    if (!isSuccess(answer)) throw failureOfAnswer(this.#address, answer, { isUpload: true });
     // A web server that answers 200 to everything has stored nothing.
-    if (answer.headers.etag !== undefined) return;
-    throw failureOfProtocol(this.#address, "confirmed an upload without an ETag");
+    if (answer.headers.etag === undefined) {
+      throw failureOfProtocol(this.#address, "confirmed an upload without an ETag");
+    }
+    if (encryption !== undefined && answer.headers[ENCRYPTION_HEADER] === undefined) {
+      throw failureOfEncryption(this.#address);
+    }
   }
 
   async get(

@@ -45,7 +45,7 @@ export function rootElement(body: Uint8Array): string | undefined {
  */
 export function errorWord(body: Uint8Array, element: "Code" | "Region"): string | undefined {
   const word = textOf(decodeUtf8(body.subarray(0, 64 * 1024)), element);
-  return word !== undefined && /^[\w.-]{1,64}$/.test(word) ? word : undefined;
+  return word !== undefined && /^[\w.:-]{1,64}$/.test(word) ? word : undefined;
 }
 
 /** These documents are flat, and escape every "<" of a text, so they need no parser. */
