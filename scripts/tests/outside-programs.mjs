@@ -40,6 +40,7 @@ const INSTALLERS = {
     advice: "run `node scripts/install-kafka-clients.mjs` to see why it fails",
   },
   s3: { script: "install-seaweedfs.mjs", advice: "install micromamba, or SeaweedFS as `weed`" },
+  minio: { script: "install-minio.mjs", advice: "install micromamba, or MinIO as `minio`" },
   kubernetes: { script: "install-kubernetes.mjs", advice: "install micromamba" },
   karapace: { script: "install-schema-clients.mjs", advice: "install python3-venv" },
 };

@@ -40,6 +40,7 @@ export function allStages() {
     optIn("kafka-import", "kafka-clients", "an import from Apache Kafka", imports),
     optIn("containers", "docker", "docker-compose.yml on a container engine"),
     optIn("helm", "kubernetes", "the Helm chart against a Kubernetes API server"),
+    optIn("minio", "minio", "the contract of object stores on a second S3 server"),
     optIn("schemas", "karapace", "a schema registry and its clients"),
   ];
 }

@@ -10,6 +10,7 @@ export type Need =
   | "kafka-clients"
   | "karapace"
   | "kubernetes"
+  | "minio"
   | "git"
   | "docker"
   | "openssl"

@@ -8,7 +8,8 @@ import { listAll, MemoryObjectStore, type ObjectStore } from "@stratalog/object-
 import { FlakyObjectStore } from "@stratalog/object-store/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { canRun } from "../kit/skips.ts";
-import { configuredStore } from "./configured-store.ts";
+import { configuredStore, putForeignObjects } from "./configured-store.ts";
+import { KMS_KEY, NEEDS_MINIO, startMinio } from "./minio-server.ts";
 import { startDelayingProxy } from "../kit/faults/delaying-proxy.ts";
 import { needsS3Server, S3Server } from "../kit/outside/s3-server.ts";
 
@@ -153,15 +154,11 @@ describe("a directory", () => {
   });
 });
 
-describe.skipIf(!canRun(needsS3Server("the contract of object stores on S3")))("S3", () => {
-  let server: S3Server;
-  beforeAll(async () => void (server = await S3Server.start()));
-  afterAll(() => server.stop());
-
-  keepsTheContract(() => configuredStore(server.settings("some/prefix")));
+function behavesLikeS3(settings: (prefix?: string) => Record<string, string>): void {
+  keepsTheContract(() => configuredStore(settings("some/prefix")));
 
   it("does not take a missing bucket for an empty one", async () => {
-    const store = configuredStore({ ...server.settings(), "remote.storage.url": "s3://missing" });
+    const store = configuredStore({ ...settings(), "remote.storage.url": "s3://missing" });
     await expect(store.get("a")).rejects.toMatchObject({ trouble: "no-bucket" });
     await expect(store.list("")).rejects.toMatchObject({ trouble: "no-bucket" });
     await expect(store.delete("a")).rejects.toMatchObject({ trouble: "no-bucket" });
@@ -171,9 +168,30 @@ describe.skipIf(!canRun(needsS3Server("the contract of object stores on S3")))("
   it("refuses a wrong key", async () => {
     const path = join(scratch, "wrong-keys");
     await writeFile(path, "AWS_ACCESS_KEY_ID=test-key-id\nAWS_SECRET_ACCESS_KEY=wrong");
-    const store = configuredStore({ ...server.settings(), "remote.storage.keys.file": path });
+    const store = configuredStore({ ...settings(), "remote.storage.keys.file": path });
     await expectAllCallsToFail(store, "refused");
   });
+
+  it("lists past the objects of other programs", async () => {
+    const store = configuredStore(settings("shared"));
+    const foreign = ["a/day=1/x", "a/day=2/x", "a/e f", "b=1"];
+    await putForeignObjects(
+      settings(),
+      foreign.map((name) => `shared/${name}`),
+    );
+    for (const name of ["a/days", "c/1"]) await store.put(name, []);
+    expect(await store.list("", { limit: 1 })).toMatchObject([{ name: "a/days" }]);
+    expect(await store.list("", { limit: 1, after: "a/days" })).toMatchObject([{ name: "c/1" }]);
+    await store.close();
+  });
+}
+
+describe.skipIf(!canRun(needsS3Server("the contract of object stores on S3")))("SeaweedFS", () => {
+  let server: S3Server;
+  beforeAll(async () => void (server = await S3Server.start()));
+  afterAll(() => server.stop());
+
+  behavesLikeS3((prefix) => server.settings(prefix));
 
   it("is unreachable while it is down, and then has its objects, also behind a proxy", async () => {
     const proxy = await startDelayingProxy(server.endpoint);
@@ -184,5 +202,32 @@ describe.skipIf(!canRun(needsS3Server("the contract of object stores on S3")))("
     await server.restart();
     expect(text(await store.get("a", { start: 3_000_000, length: 99 }))).toBe("0123456789");
     await Promise.all([store.close(), proxy.stop()]);
+  });
+});
+
+describe.skipIf(!canRun(NEEDS_MINIO))("MinIO", () => {
+  let server: Awaited<ReturnType<typeof startMinio>>;
+  beforeAll(async () => void (server = await startMinio(join(scratch, "minio"))));
+  afterAll(() => server.stop());
+  const withKey = (id: string) => ({
+    "remote.storage.encryption": "aws:kms",
+    "remote.storage.kms.key.id": id,
+  });
+
+  behavesLikeS3((prefix) => server.settings(prefix));
+
+  describe.each([
+    ["its own key", { "remote.storage.encryption": "AES256" }],
+    ["a KMS key", withKey(KMS_KEY)],
+  ])("encrypting with %s", (key, encryption) => {
+    keepsTheContract(() =>
+      configuredStore({ ...server.settings(key.replaceAll(" ", "-")), ...encryption }),
+    );
+  });
+
+  it("refuses an unknown KMS key", async () => {
+    const store = configuredStore({ ...server.settings(), ...withKey("unknown") });
+    await expect(store.put("a", [DIGITS])).rejects.toThrow("check the KMS key");
+    await store.close();
   });
 });

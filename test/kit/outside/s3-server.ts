@@ -1,15 +1,16 @@
 // A real S3 server for tests and programmes: SeaweedFS, on loopback alone.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, existsSync, openSync } from "node:fs";
+import { closeSync, openSync } from "node:fs";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { delimiter, join } from "node:path";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { machineTime } from "@stratalog/base";
 import { S3ObjectStore } from "@stratalog/object-store/adapters";
 import { freePorts, LOOPBACK } from "../../../packages/testing/src/free-ports.ts";
-import { type Requirement, repositoryRoot } from "../skips.ts";
+import type { Requirement } from "../skips.ts";
+import { condaProgram } from "./conda-program.ts";
 
 const START_MS_MAX = 120_000;
 const BUCKET = "stratalog";
@@ -19,13 +20,7 @@ const PORT_FLAGS = ["s3", "master", "volume", "filer"].flatMap((part) => [
   `${part}.port.grpc`,
 ]);
 
-/** Where scripts/install-seaweedfs.mjs puts it, or on the PATH. */
-const WEED = [
-  join(repositoryRoot, "node_modules/.cache/seaweedfs/bin"),
-  ...(process.env["PATH"] ?? "").split(delimiter),
-]
-  .map((folder) => join(folder, "weed"))
-  .find((path) => existsSync(path));
+const WEED = condaProgram("seaweedfs", "weed");
 
 /** For `canRun`: what is skipped where SeaweedFS is not installed. */
 export function needsS3Server(name: string): Requirement {
