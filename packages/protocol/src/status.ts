@@ -183,8 +183,8 @@ export function toCallStatus(error: unknown): CallStatus {
 
 /**
  * Converts the error of a failed grpc-js call; CodedErrors are returned unchanged. An error without
- * our metadata is marked `outcomeUnknown`, unless the request never left this machine: a proxy may
- * answer for a broker that has executed the call.
+ * our metadata is marked `outcomeUnknown`, unless the request was never sent or its stream was
+ * refused: a proxy may answer for a broker that has executed the call.
  */
 export function fromCallError(error: unknown): CodedError {
   if (CodedError.is(error)) return error;
@@ -194,7 +194,7 @@ export function fromCallError(error: unknown): CodedError {
     const wire = tryDecode(carried);
     if (wire !== undefined) return fromWireError(wire);
   }
-  const outcomeUnknown = !NEVER_SENT.test(error.details);
+  const outcomeUnknown = !NEVER_SENT.test(error.details) && error.details !== REFUSED_STREAM;
   const limitBytes = Number(TOO_LARGE.exec(error.details)?.[1]);
   const subcode = failureSubcode(error.details);
   const details = {
@@ -227,6 +227,11 @@ function isCallError(error: unknown): error is CallError {
 /** Error texts of grpc-js for calls that never left this machine. */
 const NEVER_SENT =
   /No connection established|Name resolution failed|ECONNREFUSED|Channel closed before call started/;
+/**
+ * Error text of grpc-js for a call that crossed the closing of its connection. HTTP/2 guarantees
+ * that the server has not processed it (RFC 9113, section 8.7).
+ */
+const REFUSED_STREAM = "Stream refused by server";
 /** Error text of grpc-js for an oversized message. The group captures the limit. */
 const TOO_LARGE = /larger than max(?: \(\d+ vs\.? (\d+)\))?/;
 
