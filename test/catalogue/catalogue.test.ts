@@ -24,10 +24,11 @@ const EXTRA_MIB_MAX = 2;
 const PASSING_MIB_MAX = 48;
 const SECTIONS = [NAMES, NUMBERS, PROTOBUF, BATCHES, CONNECTIONS, PEERS, ADDRESSES];
 const ENTRIES = SECTIONS.flat();
-/** Short times, so that what waits for them waits for seconds together. */
+/**
+ * Two entries wait for the keepalive, so it is short. The handshake timeouts are not: the clients
+ * share the broker's event loop, and their handshakes would time out whenever that loop is busy.
+ */
 const SETTINGS = [
-  "connection.handshake.timeout.ms=300",
-  "peer.handshake.timeout.ms=300",
   "connection.keepalive.interval.ms=500",
   "connection.keepalive.timeout.ms=3000",
   "wal.file.bytes=1048576",
