@@ -64,8 +64,8 @@ describe("Avro", () => {
     ["bytes", '"AP8="', [0, 0xff]],
     [["string", "long"], '{"long":1}', [2, 2]],
     [["null", { type: "bytes", ...decimal }], '"1.28"', [2, 4, 0, 0x80]],
-    [{ type: "bytes", ...decimal }, '"1.28"', [0, 0x80]],
-    [{ type: "bytes", ...decimal }, '"5.17"', [0, 2, 5]],
+    [{ type: "bytes", ...decimal }, '"1.28"', [4, 0, 0x80]],
+    [{ type: "bytes", ...decimal }, '"5.17"', [4, 2, 5]],
     [{ type: "bytes", ...decimal, "connect.name": "Decimal" }, '"5.17"', [2, 5]],
     ["float", "3.4028235e+38", [0xff, 0xff, 0x7f, 0x7f]],
     [{ type: "fixed", name: "D", size: 3, ...decimal }, '"-0.01"', [0xff, 0xff, 0xff]],
@@ -76,9 +76,9 @@ describe("Avro", () => {
     expect([...(await encode(json))]).toEqual(bytes);
   });
 
-  it("reads a top-level decimal with its length too", async () => {
+  it("reads a top-level decimal without its length too", async () => {
     const { decode } = coding("AVRO", { type: "bytes", ...decimal });
-    expect((await decode([4, 0, 0x80])).json).toBe('"1.28"');
+    expect((await decode([0, 0x80])).json).toBe('"1.28"');
     expect((await decode([])).problem).toContain("end too early");
   });
 

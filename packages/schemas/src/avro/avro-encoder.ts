@@ -6,7 +6,7 @@ import { isJsonObject } from "../exact-json.ts";
 import type { Schema } from "../registry.ts";
 import { decimalBytes } from "./avro-decimal.ts";
 import { type AvroType, avroTypeOf, parseAvroJson } from "./avro-type.ts";
-import { beginsWithLength, isVariableBytes } from "./top-level-bytes.ts";
+import { isVariableBytes, mayHaveLength } from "./top-level-bytes.ts";
 
 const WHOLE = /^-?\d{1,19}$/;
 const REAL = /^(?:NaN|-?Infinity|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)$/;
@@ -18,11 +18,7 @@ export function avroEncoder(schema: Schema): PayloadEncoder {
   return (json) => {
     const place = { path: "", depth: 0, isDefault: false };
     const value = parseAvroJson(json);
-    if (isVariableBytes(type)) {
-      const bytes = bytesOf(type, value, place);
-      // A leading zero keeps the number, and cannot be mistaken for its length.
-      return beginsWithLength(bytes, type.decimal) ? Uint8Array.of(0, ...bytes) : bytes;
-    }
+    if (isVariableBytes(type) && !mayHaveLength(type.decimal)) return bytesOf(type, value, place);
     const writing = new AvroWriting(allowanceFor(json, undefined));
     writing.value(type, value, place);
     return writing.writer.finish();

@@ -9,8 +9,16 @@ export function isVariableBytes(type: AvroType): type is Bytes & { readonly size
   return type.kind === "bytes" && type.size === undefined;
 }
 
+/** Whether clients differ on the length. `strata produce` then writes it, as Avro specifies. */
+export function mayHaveLength(decimal: Decimal | undefined): boolean {
+  return decimal !== undefined && !decimal.isFromConnect;
+}
+
 /** Whether a payload that is one decimal is read as a length followed by the number. */
 export function beginsWithLength(payload: Uint8Array, decimal: Decimal | undefined): boolean {
-  if (decimal === undefined || decimal.isFromConnect) return false;
-  return payload.length > 1 && payload.length <= 64 && payload[0] === 2 * (payload.length - 1);
+  if (!mayHaveLength(decimal) || payload.length < 2) return false;
+  // A length is stored doubled, in groups of seven bits.
+  const [first = 0, second = 0] = payload;
+  if (first < 0x80) return first === 2 * (payload.length - 1);
+  return second > 0 && first - 0x80 + (second << 7) === 2 * (payload.length - 2);
 }
