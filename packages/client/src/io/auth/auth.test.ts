@@ -63,6 +63,15 @@ describe("a session", () => {
     expect(await call("far")).toMatchObject({ message: "unencrypted" });
   });
 
+  it("ends on time when the wall clock is set back", async () => {
+    let count = 0;
+    const { time, call } = setUp(async () => ({ token: `t${++count}`, lifetimeMs: 3_000 }));
+    expect(await call()).toBe("t1");
+    time.wallMs = () => 0;
+    time.advance(3_000);
+    expect(await call()).toBe("t2");
+  });
+
   it("does not wait for a silent broker, where a stream can still be cancelled", async () => {
     const { time, call, transport } = setUp(async ({ address }) =>
       address === "a" ? new Promise(() => {}) : { token: "t", lifetimeMs: Infinity },

@@ -27,7 +27,7 @@ const UNREPORTED_MS = 2_000;
 
 /**
  * Keeps the token that all connections of one client use. Calls renew it, so an idle client has no
- * timer. Times are wall-clock times, because tokens also age while the machine sleeps.
+ * timer.
  */
 export class SessionKeeper {
   readonly #options: SessionKeeperOptions;
@@ -36,6 +36,8 @@ export class SessionKeeper {
   readonly #running = new Map<string, Promise<string>>();
   /** A refusal that no call has received yet. Brokers delay refusals beyond short timeouts. */
   #unreported: { readonly error: CodedError; readonly untilMs: number } | undefined;
+  /** The most that the wall clock has been ahead of the monotonic one since the last log-in. */
+  #offsetMs = -Infinity;
 
   constructor(options: SessionKeeperOptions) {
     this.#options = options;
@@ -48,7 +50,7 @@ export class SessionKeeper {
     if (token !== undefined) return token;
     try {
       const refusal = this.#unreported;
-      if (refusal && this.#options.clock.wallMs() < refusal.untilMs) throw refusal.error;
+      if (refusal && this.#options.clock.monotonicMs() < refusal.untilMs) throw refusal.error;
       return await this.#within(this.#sharedLogIn(place), place, limits);
     } catch (error) {
       if (error === this.#unreported?.error) this.#unreported = undefined;
@@ -64,7 +66,7 @@ export class SessionKeeper {
   /** The valid token, if there is one. Begins its renewal in the background when that is due. */
   #current(place: LogInPlace): string | undefined {
     const session = this.#session;
-    const nowMs = this.#options.clock.wallMs();
+    const nowMs = this.#nowMs();
     if (session === undefined || nowMs >= session.endMs) return undefined;
     if (nowMs >= session.renewalMs) {
       session.renewalMs = nowMs + RENEWAL_RETRY_MS;
@@ -73,6 +75,17 @@ export class SessionKeeper {
       });
     }
     return session.token;
+  }
+
+  /**
+   * The wall clock, because tokens also age while the machine sleeps. It ignores a step back, which
+   * would put off the renewal until after the token's end.
+   */
+  #nowMs(): number {
+    const { clock } = this.#options;
+    const [wallMs, monotonicMs] = [clock.wallMs(), clock.monotonicMs()];
+    this.#offsetMs = Math.max(this.#offsetMs, wallMs - monotonicMs);
+    return monotonicMs + this.#offsetMs;
   }
 
   #sharedLogIn(place: LogInPlace): Promise<string> {
@@ -90,7 +103,8 @@ export class SessionKeeper {
     try {
       const limits = { timeoutMs: LOG_IN_MS_MAX };
       const { token, lifetimeMs } = await this.#within(logIn(connection), place, limits);
-      const nowMs = clock.wallMs();
+      this.#offsetMs = -Infinity;
+      const nowMs = this.#nowMs();
       const renewalMs = nowMs + lifetimeMs * RENEWAL_SHARE;
       this.#session = { token, endMs: nowMs + lifetimeMs, renewalMs };
       this.#unreported = undefined;
@@ -98,7 +112,7 @@ export class SessionKeeper {
     } catch (thrown) {
       const error = errorForCaller(CodedError.from(thrown), place);
       if (error.code === "AUTHENTICATION_FAILED") {
-        this.#unreported = { error, untilMs: clock.wallMs() + UNREPORTED_MS };
+        this.#unreported = { error, untilMs: clock.monotonicMs() + UNREPORTED_MS };
       }
       throw error;
     } finally {
