@@ -20,6 +20,7 @@ import { HttpDoor } from "@stratalog/gateways";
 import { LeaderTable, type ReplicaRegistry } from "@stratalog/replicas";
 import { BrokerAccess } from "./access/broker-access.ts";
 import { readAdministrator } from "./access/read-administrator.ts";
+import { WatchedClock } from "./clock/watched-clock.ts";
 import type { BrokerConfig } from "./config/broker-config.ts";
 import { DirectoryGivenUp, giveUpForRejoin, rememberRejoinKey } from "./directory/rejoin.ts";
 import type { Environment } from "./environment.ts";
@@ -30,6 +31,7 @@ import { ClientPorts, type OpenClientPorts } from "./lifecycle/client-port.ts";
 import { ClusterGate } from "./lifecycle/cluster-gate.ts";
 import { warnOfExposure } from "./lifecycle/exposure-warning.ts";
 import { type HostedReplicas, hostReplicas } from "./lifecycle/host-replicas.ts";
+import { keepClock } from "./lifecycle/keep-clock.ts";
 import { createController, openUpgrade } from "./lifecycle/open-controller.ts";
 import { openHttpPort } from "./lifecycle/open-http-port.ts";
 import { openStorage, type Storage } from "./lifecycle/open-storage.ts";
@@ -124,8 +126,10 @@ class RunningBroker implements Broker {
     this.#leaders = new LeaderTable(environment.steadyTime.clock);
     this.#webConsole = new BrokerConsole(environment, config, this.#httpDoor);
     this.#stops = new StopSequence(STOP_ORDER, environment.logger);
+    const { clock } = environment;
     this.#environment = {
       ...environment,
+      clock: clock.slowestWallMs === undefined ? new WatchedClock(clock) : clock,
       onFatal: (reason, error) => {
         this.#status.fail(reason);
         environment.onFatal(reason, error);
@@ -165,6 +169,7 @@ class RunningBroker implements Broker {
     this.#stops.add("exposure warning", warnOfExposure({ listeners, ...steadyTime, logger }));
     const peers = this.#createPeers(storage);
     const own = { environment: this.#environment, config: this.#config, stops: this.#stops };
+    await keepClock({ ...own, storage, storedMetadata, peers });
     const adminFile = await readAdministrator(this.#environment, this.#config);
     const access = new BrokerAccess(
       { ...own, adminFile, storage, storedMetadata, peers },

@@ -39,6 +39,8 @@ export class VirtualTime implements Time {
     this.clock = {
       monotonicMs: () => machineTime.clock.monotonicMs() + this.#aheadMs,
       wallMs: () => machineTime.clock.wallMs() + this.#aheadMs,
+      // Brokers trust this clock, so an `advance` also counts in full for one that is stopped.
+      slowestWallMs: () => this.clock.wallMs(),
     };
     this.timers = {
       after: (delayMs, task) => this.#after(delayMs, task),

@@ -78,7 +78,7 @@ export class SimulatedMachine {
   services: Services | undefined;
   /** What its build runs at from the next start on. */
   featureLevels: FeatureLevels = BUILD_FEATURE_LEVELS;
-  /** How far the time of its state is ahead of the machine's clock. */
+  /** How much time its state has skipped. For a wrong wall clock, set `node.skew` instead. */
   aheadMs = 0;
   /** Settings as `name=value`, from the next start on. */
   settings: readonly string[] = [];
@@ -169,7 +169,7 @@ export class SimulatedMachine {
     };
     return {
       clock: {
-        monotonicMs: () => node.clock.monotonicMs(),
+        monotonicMs: () => node.clock.monotonicMs() + this.aheadMs,
         wallMs: () => node.clock.wallMs() + this.aheadMs,
       },
       timers: node.timers,

@@ -43,6 +43,9 @@ export function parseBackupName(prefix: string, name: string): Backup | undefine
   return { name, number: at(1), term: at(2), takenMs: at(3) };
 }
 
+/** The longest time for which a backup is kept after a newer one was made. */
+export const BACKUP_KEPT_MS_MAX = (KEPT_DAYS + 1) * DAY_MS;
+
 /** Returns the earliest time for which a backup is kept. It is always a midnight in UTC. */
 export function keptSinceMs(nowMs: number): number {
   return (Math.floor(nowMs / DAY_MS) - KEPT_DAYS) * DAY_MS;

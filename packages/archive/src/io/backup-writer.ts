@@ -1,6 +1,8 @@
+import { slowestWallMs } from "@stratalog/base";
 import {
   type Backup,
   type BackupSeries,
+  BACKUP_KEPT_MS_MAX,
   expiredBackups,
   namedBackup,
   seriesPrefix,
@@ -81,7 +83,7 @@ export class BackupWriter<State> {
     }
     this.oldestMs = backups[0]?.takenMs ?? Infinity;
     this.#reviewAtMs = nowMs + (this.#reviewAtMs === -Infinity ? FIRST_REVIEW_MS : REVIEW_MS);
-    return expiredBackups(backups, options.clock.wallMs());
+    return expiredBackups(backups, slowestWallMs(options.clock, BACKUP_KEPT_MS_MAX));
   }
 
   async #write(source: BackupSource<State>): Promise<void> {

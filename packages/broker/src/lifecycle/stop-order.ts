@@ -22,6 +22,7 @@ export const STOP_ORDER = [
   // The ballast is a file that reserves disk space. Its step precedes the parts that save state
   // when they close: they would wait for space on a full disk.
   "ballast",
+  "clock",
   "cleaner",
   "copies",
   "replicas",

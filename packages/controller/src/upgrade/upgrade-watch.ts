@@ -1,4 +1,4 @@
-import type { Clock, Logger } from "@stratalog/base";
+import { type Clock, type Logger, slowestWallMs } from "@stratalog/base";
 import type { KnownBuilds } from "./known-builds.ts";
 import type { UpgradeNote } from "./upgrade-note.ts";
 
@@ -53,7 +53,7 @@ export class UpgradeWatch {
     const { note, clock, builds } = this.#options;
     const sinceMs = note.readySinceMs(builds.readiness().targetLevel);
     if (sinceMs === undefined) return undefined;
-    return Math.max(0, sinceMs + WAY_BACK_MS - clock.wallMs());
+    return Math.max(0, sinceMs + WAY_BACK_MS - slowestWallMs(clock, WAY_BACK_MS));
   }
 
   #set(ready: Parameters<UpgradeNote["setReady"]>[0]): void {

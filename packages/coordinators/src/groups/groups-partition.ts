@@ -4,6 +4,7 @@ import {
   type GroupId,
   type MemberId,
   replicaIdentity,
+  slowestWallMs,
   type Timer,
   type TopicId,
 } from "@stratalog/base";
@@ -339,7 +340,10 @@ export class GroupsPartition implements CoordinatorReplica {
   }
 
   async #expireGroups(wallAheadMs: number): Promise<void> {
-    const { offsetsRetentionMs: retentionMs, logger } = this.#context;
+    const { offsetsRetentionMs, clock, logger } = this.#context;
+    // The command counts back from this broker's clock, and a slower one may have dated a group.
+    const slowestMs = slowestWallMs(clock, offsetsRetentionMs);
+    const retentionMs = offsetsRetentionMs + clock.wallMs() - slowestMs;
     try {
       const answer = await this.machine.submit({ type: "expire-groups", retentionMs });
       // The answer's type follows from the command's.

@@ -1,3 +1,4 @@
+import { slowestWallMs } from "@stratalog/base";
 import type { ReplicatedStateMachine, StoredForms } from "@stratalog/state-machine";
 import {
   TransactionDriver,
@@ -50,13 +51,20 @@ export async function openTransactionsPartition(
 ): Promise<TransactionsPartition> {
   const { partition, partitionCount, context, settings } = opening;
   const { clock, timers, logger, transactions: link } = context;
+  const slowestMs = (windowMs: number): number => slowestWallMs(clock, windowMs);
   const { onDecided } = settings.transactions;
   const limits = { ...TRANSACTION_LIMITS, ...settings.transactions.limits };
   const machine: TransactionsPartition["machine"] = await opening.openMachine({
     ...TRANSACTIONS_FORMS,
     name: `coordinator ${partition} of transactions`,
     handle: (state, command, { nowMs }) =>
-      handleTransactionCommand(state, command, { nowMs, limits, partition, partitionCount }),
+      handleTransactionCommand(state, command, {
+        nowMs,
+        slowestMs,
+        limits,
+        partition,
+        partitionCount,
+      }),
   });
   const settle = link.settle.bind(link);
   const driver = new TransactionDriver({ machine, settle, clock, timers, logger, onDecided });

@@ -6,6 +6,8 @@ export interface TimeMark {
 
 /** A message id may be remembered for up to 1/64 of the window longer than the window. */
 const MARKS_PER_WINDOW = 64;
+/** Only reached while a slow clock holds the window open. Every other mark is then dropped. */
+const MARKS_MAX = 2 * MARKS_PER_WINDOW;
 
 /**
  * Returns the offset below which records are older than the deduplication window. Record timestamps
@@ -20,15 +22,24 @@ export function windowStart(marks: readonly TimeMark[], nowMs: number, windowMs:
   );
 }
 
-/** If a new mark is due, adds it and drops the marks that have left the window. */
+/** If `mark` is due, adds it and drops the marks that have left the window at `nowMs`. */
 export function withMark(
   marks: readonly TimeMark[],
-  now: TimeMark,
+  mark: TimeMark,
+  nowMs: number,
   windowMs: number,
 ): readonly TimeMark[] {
   const last = marks.at(-1) ?? { endOffset: 0, wallMs: -Infinity };
-  const isDue = now.wallMs - last.wallMs >= windowMs / MARKS_PER_WINDOW;
-  if (!isDue || now.endOffset <= last.endOffset) return marks;
-  const start = windowStart(marks, now.wallMs, windowMs);
-  return [...marks.filter(({ endOffset }) => endOffset >= start), now];
+  if (last.wallMs > mark.wallMs) {
+    // The clock was set back. Marks in the future would hold the window open until it catches up.
+    return [
+      ...marks.filter(({ wallMs }) => wallMs < mark.wallMs),
+      { ...last, wallMs: mark.wallMs },
+    ];
+  }
+  const isDue = mark.wallMs - last.wallMs >= windowMs / MARKS_PER_WINDOW;
+  if (!isDue || mark.endOffset <= last.endOffset) return marks;
+  const start = windowStart(marks, nowMs, windowMs);
+  const kept = marks.filter(({ endOffset }) => endOffset >= start);
+  return [...(kept.length < MARKS_MAX ? kept : kept.filter((_, at) => at % 2 === 0)), mark];
 }

@@ -1,4 +1,4 @@
-import { CodedError, sleep } from "@stratalog/base";
+import { type Clock, CodedError, sleep, slowestWallMs } from "@stratalog/base";
 import type { PartContext } from "@stratalog/partition";
 import type { ScanRules } from "../core/batch-postings.ts";
 import { runContentOf, type IndexSettings } from "../core/index-settings.ts";
@@ -16,6 +16,11 @@ const FAILED_PAUSE_MS = 1_000;
  * A table with fewer rows is not written early to free memory, because that would gain too little.
  */
 const EARLY_FLUSH_ROWS_MIN = 1_024;
+/**
+ * After a crash the window resumes from when the broker last saved its clock. Runs stay this much
+ * longer than the window, so that the index need not be rebuilt then.
+ */
+const CRASH_MARGIN_MS = 15_000;
 
 type Task = "read" | "flush" | "clean-up";
 
@@ -31,11 +36,6 @@ export class ReplicaIndex implements FollowerHost {
   readonly #options: IndexOptions;
   readonly #limits: IndexLimits;
   readonly #seed: HashSeed;
-  /**
-   * The wall clock minus the monotonic clock at the start, so that a clock jump cannot end a
-   * window.
-   */
-  readonly #wallClockOffsetMs: number;
   readonly #tasks = new Map<Task, Promise<void>>();
   readonly #closing = new AbortController();
   #marks: readonly TimeMark[];
@@ -48,23 +48,21 @@ export class ReplicaIndex implements FollowerHost {
     settings: IndexSettings,
     store: PostingStore,
   ) {
-    const { clock, state } = context;
+    const { state } = context;
     this.#context = context;
     this.#options = options;
     this.#limits = { ...INDEX_LIMITS, ...options.limits };
     this.store = store;
     this.#seed = store.seed ?? [options.random.below(2 ** 32), options.random.below(2 ** 32)];
     this.rules = { settings, partition: state.partition, hasher: new KeyHasher(this.#seed) };
-    this.#wallClockOffsetMs = clock.wallMs() - clock.monotonicMs();
     this.#marks = store.runs.at(-1)?.facts.marks ?? [];
     this.follower = new LogFollower(context, options, store, this);
   }
 
   static async open(context: PartContext, options: IndexOptions, settings: IndexSettings) {
-    const { state, clock } = context;
-    const { log } = state;
+    const { log } = context.state;
     const { keyBuild, hasIds } = runContentOf(settings);
-    const windowOffset = firstInWindow(context, settings, clock.wallMs());
+    const windowOffset = firstInWindow(context, settings.idWindowMs);
     const store = await PostingStore.open(options, {
       firstOffset: settings.keys === "off" ? windowOffset : log.logStartOffset,
       // The log may no longer have the tombstones of a lost run. Without them, the earlier runs
@@ -118,13 +116,13 @@ export class ReplicaIndex implements FollowerHost {
   maintain(): void {
     const { state, clock } = this.#context;
     const { settings } = this.rules;
-    const wallMs = Math.ceil(this.#wallClockOffsetMs + clock.monotonicMs());
+    const nowMs = windowTimeMs(clock, settings.idWindowMs);
     if (settings.idWindowMs > 0) {
-      const now = { endOffset: state.highWatermark, wallMs };
-      this.#marks = withMark(this.#marks, now, settings.idWindowMs);
+      const mark = { endOffset: state.highWatermark, wallMs: clock.wallMs() };
+      this.#marks = withMark(this.#marks, mark, nowMs, settings.idWindowMs);
     }
-    const bySegments = firstInWindow(this.#context, settings, wallMs);
-    const byMarks = windowStart(this.#marks, wallMs, settings.idWindowMs);
+    const bySegments = firstInWindow(this.#context, settings.idWindowMs);
+    const byMarks = windowStart(this.#marks, nowMs, settings.idWindowMs);
     this.#windowStartOffset = Math.max(this.#windowStartOffset, bySegments, byMarks);
     this.wake();
     // Compaction takes a segment only when its postings are durable.
@@ -196,10 +194,11 @@ export class ReplicaIndex implements FollowerHost {
    * those are stored in the runs.
    */
   get #firstKeptOffset(): number {
-    const { state, clock } = this.#context;
+    const { state } = this.#context;
     const { settings } = this.rules;
     if (settings.keys !== "off") return state.log.logStartOffset;
-    return Math.min(this.firstOffset, firstInWindow(this.#context, settings, clock.wallMs()));
+    const keptMs = settings.idWindowMs + CRASH_MARGIN_MS;
+    return Math.min(this.firstOffset, firstInWindow(this.#context, keptMs));
   }
 
   get #obsolete(): Obsolete {
@@ -244,10 +243,15 @@ export class ReplicaIndex implements FollowerHost {
  * Returns the earliest possible start of the deduplication window, from the segments' creation
  * times.
  */
-function firstInWindow({ state }: PartContext, settings: IndexSettings, nowMs: number): number {
+function firstInWindow({ state, clock }: PartContext, windowMs: number): number {
   const { log } = state;
   const marks = log.segments().map((one) => ({ endOffset: one.baseOffset, wallMs: one.createdMs }));
-  return Math.max(log.logStartOffset, windowStart(marks, nowMs, settings.idWindowMs));
+  return Math.max(log.logStartOffset, windowStart(marks, windowTimeMs(clock, windowMs), windowMs));
+}
+
+/** Downtime does not count, so a machine that boots with its clock ahead forgets no id. */
+function windowTimeMs(clock: Clock, windowMs: number): number {
+  return slowestWallMs(clock, windowMs, "ignored");
 }
 
 function logDamage({ state, logger }: PartContext, path: string, { message }: IndexDamage): void {

@@ -60,6 +60,8 @@ export const LEVEL = {
   transactions: 3,
   /** The archive: its records in the metadata, and its commands and state in partitions. */
   archive: 3,
+  /** The history of a broker's wall clock, in its directory and in reports to the others. */
+  clockHistory: 4,
   /** Marks in a partition's queues: when a lock's jobs start, suspects, and released jobs. */
   jobMarks: 4,
   /** Backups of the progress of groups and queues, and the calls that collect them. */

@@ -1,4 +1,4 @@
-import { CodedError, formatBytes } from "@stratalog/base";
+import { CodedError, formatBytes, slowestWallMs } from "@stratalog/base";
 import type { PartContext, RetentionPolicy } from "@stratalog/partition";
 import { heldBytes, type RecordHold } from "../core/hold.ts";
 import { shownState } from "../core/job-run.ts";
@@ -21,7 +21,7 @@ export function queueFull(
   const queue = topic.queues.find(({ number }) => number === hold.queue)?.name;
   if (topic.holdMaxBytes < 0 || offset >= highWatermark || queue === undefined) return undefined;
   const policy = topic.removesDone ? "removes-done" : retention;
-  const now = { wallMs: clock.wallMs(), highWatermark };
+  const now = { wallMs: slowestWallMs(clock, retention.retentionMs), highWatermark };
   const bytes = heldBytes(log.segments(), offset, policy, now);
   if (bytes === 0 || bytes < topic.holdMaxBytes) return undefined;
   const stored = set?.queues.get(hold.queue)?.jobs.runOf(offset)?.state ?? "waiting";

@@ -6,7 +6,7 @@ import {
   removeObjects,
   topicFolder,
 } from "@stratalog/archive";
-import type { TopicId } from "@stratalog/base";
+import { slowestWallMs, type TopicId } from "@stratalog/base";
 import type { MetadataImage } from "@stratalog/metadata";
 
 export interface ArchiveDeletionsOptions {
@@ -37,14 +37,15 @@ export class ArchiveDeletions {
   /** For every second. `oldestBackupMs` is the time since which the cluster has its own backups. */
   step({ archive, deletedArchives }: MetadataImage, oldestBackupMs: number): void {
     const { bucket, delayMs } = this.#options;
-    const nowMs = Math.floor(bucket.options.clock.wallMs());
+    const { clock } = bucket.options;
+    const nowMs = slowestWallMs(clock, Math.max(delayMs, bucket.limits.resweepMs));
     const earlier = archive?.earlier ?? [];
     const takenOver = earlier.filter((one) => one.isTakenOver).map((one) => one.clusterId);
     const owned = [bucket.clusterId, ...takenOver];
     const deletions = [...deletedArchives.values()];
     this.#task.start(async () => {
       if (deletions.some(({ sinceMs }) => sinceMs === undefined)) {
-        await this.#options.submit({ deletedMs: nowMs });
+        await this.#options.submit({ deletedMs: Math.floor(clock.wallMs()) });
       }
       for (const { topicId, sinceMs = Infinity } of deletions) {
         if (nowMs < sinceMs + delayMs) continue;
@@ -57,7 +58,8 @@ export class ArchiveDeletions {
         await this.#options.submit({ emptied: topicId });
         for (const folder of folders) this.#againAtMs.delete(folder);
       }
-      if (oldestBackupMs <= keptSinceMs(nowMs)) {
+      const keptMs = nowMs - keptSinceMs(nowMs);
+      if (oldestBackupMs <= keptSinceMs(slowestWallMs(clock, keptMs))) {
         await this.#empty(takenOver.map(backupsFolder), nowMs, Infinity);
       }
     });

@@ -1,4 +1,12 @@
-import type { BrokerId, Clock, GroupNumber, Logger, Timer, Timers } from "@stratalog/base";
+import {
+  type BrokerId,
+  type Clock,
+  type GroupNumber,
+  type Logger,
+  slowestWallMs,
+  type Timer,
+  type Timers,
+} from "@stratalog/base";
 import type { LogStore } from "@stratalog/log-store";
 import { allGroups, type ClusterView, type PlacedGroup, replicaOn } from "@stratalog/metadata";
 
@@ -65,7 +73,7 @@ export class OldFiles {
       // An unknown group below `nextGroup` was deleted. Any other is newer than this metadata.
       if (placed === undefined) return group < view.image.nextGroup;
       if (this.#mayBeLastCopy(placed, replicaEpoch)) return false;
-      const isOld = wallClock.wallMs() - setAsideMs >= keepMs;
+      const isOld = slowestWallMs(wallClock, keepMs) - setAsideMs >= keepMs;
       // `wanted` is present while the group's replicas are changing.
       return placed.set.wanted === undefined && (isOld || this.#options.needsRoom());
     });

@@ -61,6 +61,8 @@ export type TransactionDecision = Decision<TransactionRecord, TransactionRespons
 export interface TransactionContext {
   /** The leader's wall clock, in whole milliseconds. */
   readonly nowMs: number;
+  /** The time by which an id has been idle for `windowMs`. Default: `nowMs`. */
+  readonly slowestMs?: (windowMs: number) => number;
   /** The coordinator's partition of the transactions' topic. */
   readonly partition: number;
   readonly partitionCount: number;

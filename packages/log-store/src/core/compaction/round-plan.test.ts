@@ -41,7 +41,7 @@ describe("A pass", () => {
     const offsets = { cleanOffset, resumeOffset: cleanOffset, passEndOffset: cleanOffset };
     const cleaning = { ...NEVER_CLEANED, ...offsets };
     const log = { segments: segments(aheadMs), ...ENDS, cleaning };
-    const plan = planRound(log, { ...POLICY, ...policy }, { wallMs: 500, steadyMs: 500 });
+    const plan = planRound(log, { ...POLICY, ...policy }, { wallMs: 500, slowestMs: () => 500 });
     expect(plan?.passEndOffset).toBe(endOffset);
   });
 });
@@ -53,7 +53,7 @@ it("a segment whose batches may lack their times is as young as the next one", (
     hasAllTimes: undefined,
   }));
   const log = { segments: unknown, ...ENDS, cleaning: NEVER_CLEANED };
-  const plan = planRound(log, { ...POLICY, minLagMs: 201 }, { wallMs: 500, steadyMs: 500 });
+  const plan = planRound(log, { ...POLICY, minLagMs: 201 }, { wallMs: 500, slowestMs: () => 500 });
   expect(plan?.passEndOffset).toBe(20);
 });
 

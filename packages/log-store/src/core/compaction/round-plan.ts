@@ -59,10 +59,10 @@ export interface RoundOutcome {
   readonly unreadable: CleaningState["unreadable"];
 }
 
-/** The wall clock, and one that does not jump while the process runs. */
+/** The wall clock, and the time by which a window that must not be cut short has passed. */
 export interface PlanTime {
   readonly wallMs: number;
-  readonly steadyMs: number;
+  slowestMs(windowMs: number): number;
 }
 
 /**
@@ -76,11 +76,12 @@ export function planRound(
 ): RoundPlan | undefined {
   const { cleaning, lastOffset } = log;
   const { cleanOffset, resumeOffset, tombstoneOffset, endCommandOffset = Infinity } = cleaning;
-  const cleanable = cleanableSegments(log, policy, now.wallMs);
+  const cleanable = cleanableSegments(log, policy, now.slowestMs(policy.minLagMs));
   const endOffset = cleanable.at(-1)?.nextOffset ?? 0;
   // After a restart the replica has to apply its log again first.
   if (endOffset < resumeOffset) return undefined;
-  const endsExpired = expiredOffset(cleaning, now.steadyMs, policy.deleteRetentionMs);
+  const { deleteRetentionMs } = policy;
+  const endsExpired = expiredOffset(cleaning, now.slowestMs(deleteRetentionMs), deleteRetentionMs);
   const expired = Math.min(endsExpired, lastOffset);
   const bounds = { expiredOffset: expired, endsExpiredOffset: endsExpired, lastOffset };
   const plan = { ...bounds, keysFrom: cleanOffset, skipsOldest: false };

@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, slowestWallMs } from "@stratalog/base";
 import type { AbortedRange } from "@stratalog/record-batch";
 import {
   type CleaningState,
@@ -71,8 +71,6 @@ export class LogCleaner {
   readonly #store: OpenStoreParts;
   readonly #checkpointer: Checkpointer;
   readonly #isDiskFull: () => boolean;
-  /** Wall clock minus monotonic clock at the start. A jump of the wall clock expires no tombstone. */
-  readonly #steadyStartMs: number;
   readonly #lastRecord: LastRecord;
   #round: CleaningRound | undefined;
 
@@ -87,8 +85,6 @@ export class LogCleaner {
     this.#checkpointer = checkpointer;
     this.#isDiskFull = isDiskFull;
     this.#lastRecord = new LastRecord(entry.log);
-    const { clock } = store.settings;
-    this.#steadyStartMs = clock.wallMs() - clock.monotonicMs();
   }
 
   status(): CompactionStatus {
@@ -126,7 +122,7 @@ export class LogCleaner {
 
   /** Every replica is durably clean below an offset. The retention of tombstones there begins now. */
   agree(offset: number, { deleteRetentionMs }: CompactionPolicy): void {
-    const agreement = { offset, wallMs: this.#steadyMs() };
+    const agreement = { offset, wallMs: this.#store.settings.clock.wallMs() };
     this.#update(withAgreement(this.#entry.state.cleaning, agreement, deleteRetentionMs));
   }
 
@@ -206,8 +202,11 @@ export class LogCleaner {
     if (segments[0]?.baseIndex !== log.firstIndex) return undefined;
     const stableIndex = Math.min(commitIndex, state.flushedIndex, state.appliedIndex);
     const planned = { segments, stableIndex, stableOffset, lastOffset, cleaning: state.cleaning };
-    const wallMs = this.#store.settings.clock.wallMs();
-    return planRound(planned, policy, { wallMs, steadyMs: this.#steadyMs() });
+    const { clock } = this.#store.settings;
+    return planRound(planned, policy, {
+      wallMs: clock.wallMs(),
+      slowestMs: (windowMs) => slowestWallMs(clock, windowMs),
+    });
   }
 
   async #run(plan: RoundPlan, request: CleaningRequest): Promise<RoundOutcome | undefined> {
@@ -269,9 +268,5 @@ export class LogCleaner {
       this.#store.fail(error);
       throw error;
     }
-  }
-
-  #steadyMs(): number {
-    return Math.floor(this.#steadyStartMs + this.#store.settings.clock.monotonicMs());
   }
 }

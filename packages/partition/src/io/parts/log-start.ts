@@ -1,4 +1,4 @@
-import { type Clock, CodedError, type Logger, unreadable } from "@stratalog/base";
+import { type Clock, CodedError, type Logger, slowestWallMs, unreadable } from "@stratalog/base";
 import type { Frame } from "@stratalog/raft-host";
 import { decodePartitionCommand, encodePartitionCommand } from "../../core/partition-command.ts";
 import { RetentionWatch } from "../../core/retention-watch.ts";
@@ -133,7 +133,7 @@ export class LogStart implements Part<number> {
     const { log, archive, startOffset, highWatermark, name } = this.#state;
     const firstKept = Math.min(this.#others.firstNeededOffset(), this.#others.firstHeldOffset());
     const now = {
-      wallMs: this.#clock.wallMs(),
+      wallMs: slowestWallMs(this.#clock, config.retentionMs),
       monotonicMs: this.#clock.monotonicMs(),
       // Retention leaves needed records alone, as it does uncommitted ones.
       highWatermark: Math.min(highWatermark, firstKept),

@@ -29,12 +29,14 @@ export function forget(state: TransactionsState, request: InstanceRequest): Tran
 /** Forgets some ids that have been idle for long. It is repeated until it stores nothing. */
 export function expire(
   state: TransactionsState,
-  { nowMs, limits }: TransactionContext,
+  { nowMs, slowestMs = () => nowMs, limits }: TransactionContext,
 ): TransactionDecision {
   const records: TransactionRecord[] = [];
+  const namedUntilMs = slowestMs(limits.retentionMs) - limits.retentionMs;
+  const unnamedUntilMs = slowestMs(limits.unnamedRetentionMs) - limits.unnamedRetentionMs;
   for (const { transactionalId, phase, sinceMs } of state.producers.values()) {
-    const keptMs = isUnnamed(transactionalId) ? limits.unnamedRetentionMs : limits.retentionMs;
-    if (phase !== "idle" || nowMs - sinceMs < keptMs) continue;
+    const untilMs = isUnnamed(transactionalId) ? unnamedUntilMs : namedUntilMs;
+    if (phase !== "idle" || sinceMs > untilMs) continue;
     if (records.push({ type: "forgotten", transactionalId }) === EXPIRED_MAX) break;
   }
   return done(records);

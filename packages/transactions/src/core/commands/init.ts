@@ -61,11 +61,12 @@ function initNew(
   { transactionalId, timeoutMs, previous }: InitRequest,
   context: TransactionContext,
 ): TransactionDecision {
-  const { nowMs, limits } = context;
+  const { nowMs, slowestMs = () => nowMs, limits } = context;
   const room: TransactionRecord[] = [];
   if (state.producers.size >= limits.idsMax) {
     const oldest = longestIdle(state);
-    if (oldest === undefined || nowMs - oldest.sinceMs < limits.crowdedRetentionMs) {
+    const keptMs = limits.crowdedRetentionMs;
+    if (oldest === undefined || slowestMs(keptMs) - oldest.sinceMs < keptMs) {
       const message =
         `the coordinator of ${transactionalId} has ${state.producers.size} transactional ids ` +
         "in use; reuse ids, and close unnamed producers";

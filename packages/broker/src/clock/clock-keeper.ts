@@ -1,0 +1,138 @@
+import {
+  afterPeriod,
+  type BrokerId,
+  decodeJson,
+  encodeJson,
+  type KeyValueStore,
+  type Logger,
+  shape,
+  type Timer,
+  type Timers,
+} from "@stratalog/base";
+import { declareCall, EMPTY_BODY, jsonBody, type PeerHub } from "@stratalog/raft-host";
+import type { WatchedClock } from "./watched-clock.ts";
+
+const KEY = "clock-history";
+const ROUND_MS = 10_000;
+/** A peer's clock counts as in use until the next round's answer is overdue. */
+const REPORT_VALID_MS = 2 * ROUND_MS;
+const WARNING_MS_MIN = 5_000;
+
+const ms = shape.integer(Number.MIN_SAFE_INTEGER);
+const pastClocks = shape.list(shape.object({ wallMs: ms, agoMs: ms }));
+const reportFields = { wallMs: ms, own: pastClocks };
+const savedShape = shape.object({ ...reportFields, peers: pastClocks, uptime: pastClocks });
+
+const REPORT = declareCall({
+  method: "clock.report",
+  callers: "members",
+  request: EMPTY_BODY,
+  answer: jsonBody(shape.object(reportFields)),
+});
+
+interface ClockKeeperOptions {
+  readonly clock: WatchedClock;
+  readonly store: KeyValueStore;
+  readonly hub: PeerHub;
+  readonly timers: Timers;
+  readonly logger: Logger;
+  /** Whether the feature level allows the history to be stored and sent. */
+  readonly isAllowed: () => boolean;
+}
+
+/** Keeps a clock's history across restarts, and adds the clocks of the other brokers to it. */
+export class ClockKeeper {
+  readonly #options: ClockKeeperOptions;
+  readonly #slowPeers = new Set<BrokerId>();
+  /** Undefined until the first round. */
+  #timer: Timer | undefined;
+  /** A full disk holds writes back, and they must not pile up meanwhile. */
+  #writeCount = 0;
+  #isStopped = false;
+
+  constructor(options: ClockKeeperOptions) {
+    this.#options = options;
+  }
+
+  /** Call it before the peers connect, and before anything can expire. */
+  async start(): Promise<void> {
+    const { clock, hub, logger } = this.#options;
+    await this.#restore();
+    clock.onJump = (movedMs) => {
+      if (Math.abs(movedMs) >= WARNING_MS_MIN) {
+        logger.warn({ movedMs }, "the system clock has jumped; data may expire later than usual");
+      }
+      void this.#save({ sync: true });
+    };
+    REPORT.serve(hub.calls, () => clock.report());
+    hub.listen({ onPeerUp: (peer) => void this.#ask(peer) });
+    this.checkLevel();
+  }
+
+  /** Begins the rounds as soon as the feature level allows them. */
+  checkLevel(): void {
+    if (this.#timer === undefined && this.#isActive) this.#round({ sync: true });
+  }
+
+  async stop(): Promise<void> {
+    this.#timer?.cancel();
+    const saved = this.#save({ sync: false });
+    this.#isStopped = true;
+    await saved;
+  }
+
+  get #isActive(): boolean {
+    return !this.#isStopped && this.#options.isAllowed();
+  }
+
+  /** Later rounds need no sync: a lost write only makes the downtime look longer. */
+  #round(durability: { readonly sync: boolean }): void {
+    const { hub, timers } = this.#options;
+    this.#timer = afterPeriod(timers, ROUND_MS, () => this.#round({ sync: false }));
+    if (this.#writeCount === 0) void this.#save(durability);
+    for (const peer of hub.peersUp().keys()) void this.#ask(peer);
+  }
+
+  async #ask(peer: BrokerId): Promise<void> {
+    if (!this.#isActive) return;
+    const { clock, hub, logger } = this.#options;
+    const askedMs = clock.monotonicMs();
+    const report = await REPORT.ask(hub.calls, peer, undefined, { timeoutMs: ROUND_MS }).catch(
+      (error: unknown) => {
+        logger.debug({ peer, error }, "a broker did not report its clock");
+      },
+    );
+    if (report === undefined) return;
+    const behindMs = clock.hear(report, askedMs, REPORT_VALID_MS);
+    if (behindMs < WARNING_MS_MIN) {
+      this.#slowPeers.delete(peer);
+    } else if (!this.#slowPeers.has(peer)) {
+      this.#slowPeers.add(peer);
+      const message = "another broker's clock is behind this one's; data expires by the slower one";
+      logger.warn({ peer, behindMs }, message);
+      await this.#save({ sync: true });
+    }
+  }
+
+  async #restore(): Promise<void> {
+    const { clock, store, logger } = this.#options;
+    const bytes = await store.get(KEY);
+    if (bytes === undefined) return;
+    const saved = decodeJson(bytes, savedShape);
+    if (saved.ok) clock.restore(saved.value);
+    else logger.warn({ reason: saved.reason }, "the clock's history is unreadable, and is ignored");
+  }
+
+  async #save(durability: { readonly sync: boolean }): Promise<void> {
+    if (!this.#isActive) return;
+    const { clock, store, logger } = this.#options;
+    this.#writeCount++;
+    try {
+      await store.write([{ type: "put", key: KEY, value: encodeJson(clock.save()) }], durability);
+    } catch (error) {
+      logger.debug({ error }, "the clock's history was not saved");
+    } finally {
+      this.#writeCount--;
+    }
+  }
+}

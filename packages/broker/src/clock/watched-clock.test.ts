@@ -1,0 +1,63 @@
+import { SeededRandom } from "@stratalog/base";
+import { testSeed } from "@stratalog/base/testing";
+import { expect, it, vi } from "vitest";
+import { PAST_CLOCKS_MAX } from "./clock-history.ts";
+import { WatchedClock } from "./watched-clock.ts";
+
+const HOUR_MS = 3_600_000;
+
+class Machine {
+  nowMs = 0;
+  offMs = 0;
+  monotonicMs = () => this.nowMs;
+  wallMs = () => 1_700_000_000_000 + this.nowMs + this.offMs;
+}
+
+it("lets no timestamp look as old as a window before it is, whatever jumps and restarts follow", () => {
+  const [machine, random] = [new Machine(), new SeededRandom(testSeed())];
+  let clock = new WatchedClock(machine);
+  const stamps = [];
+  for (let step = 0; step < 500; step++) {
+    stamps.push({ wallMs: clock.wallMs(), atMs: machine.nowMs });
+    const saved = clock.save();
+    machine.nowMs += random.below(60_000);
+    // Mostly forward, which makes the history grow.
+    machine.offMs += (random.below(8) - 1) * HOUR_MS;
+    if (random.below(5) === 0) (clock = new WatchedClock(machine)).restore(saved);
+    const windowMs = random.below(3 * HOUR_MS);
+    const endMs = clock.slowestWallMs(windowMs, "ignored") - windowMs;
+    const young = stamps.filter(({ atMs }) => machine.nowMs - atMs < windowMs);
+    expect(young.filter(({ wallMs }) => wallMs <= endMs)).toEqual([]);
+  }
+  expect(clock.save().uptime.length).toBeLessThanOrEqual(PAST_CLOCKS_MAX);
+});
+
+it("trusts the wall clock again one window after a jump", () => {
+  const machine = new Machine();
+  const clock = new WatchedClock(machine);
+  machine.offMs = HOUR_MS;
+  expect(clock.slowestWallMs(1_000, "counted")).toBe(machine.wallMs() - HOUR_MS);
+  machine.nowMs += 1_001;
+  expect(clock.slowestWallMs(1_000, "counted")).toBe(machine.wallMs());
+});
+
+it("takes neither a pause of the process nor a slow answer for a wrong clock", () => {
+  const machine = new Machine();
+  const clock = new WatchedClock(machine);
+  clock.onJump = vi.fn();
+  const report = clock.report();
+  vi.spyOn(machine, "monotonicMs").mockImplementationOnce(() => (machine.nowMs += 8_000) - 8_000);
+  clock.wallMs();
+  expect(clock.hear(report, 0, 20_000)).toBe(0);
+  expect(clock.onJump).not.toHaveBeenCalled();
+});
+
+it("learns how another broker's clock was set earlier", () => {
+  const machine = new Machine();
+  const other = new WatchedClock(machine);
+  machine.offMs = HOUR_MS;
+  const clock = new WatchedClock(machine);
+  clock.hear(other.report(), 0, 20_000);
+  expect(clock.slowestWallMs(1_000, "counted")).toBe(machine.wallMs() - HOUR_MS);
+  expect(clock.report().own).toEqual([]);
+});

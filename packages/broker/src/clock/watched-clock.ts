@@ -1,0 +1,100 @@
+import type { Clock, Downtime } from "@stratalog/base";
+import { ClockHistory, type PastClock } from "./clock-history.ts";
+
+/** What a broker's wall clock shows, and how it was set before. */
+export interface ClockReport {
+  readonly wallMs: number;
+  readonly own: readonly PastClock[];
+}
+
+/** What a clock hands on to the broker's next run. */
+export interface SavedClock extends ClockReport {
+  readonly peers: readonly PastClock[];
+  readonly uptime: readonly PastClock[];
+}
+
+/** A smaller change of the wall clock is ignored until it has added up to this. */
+const JUMP_MS_MIN = 100;
+/** The clocks of two brokers count as equal if they differ by less. */
+const SKEW_MS_MIN = 1_000;
+
+/**
+ * A clock that remembers how it and the other brokers' clocks have been set. It looks for a jump at
+ * every reading, so no timestamp comes from a setting that it does not know.
+ */
+export class WatchedClock implements Clock {
+  onJump: ((movedMs: number) => void) | undefined;
+  readonly #source: Clock;
+  readonly #own = new ClockHistory();
+  /** Never passed on: a report that went round in circles would gain an error at each hop. */
+  readonly #peers = new ClockHistory();
+  /** Both of the above, as if they had stood still while this broker was down. */
+  readonly #uptime = new ClockHistory();
+  /** The wall clock minus the monotonic clock. */
+  #offsetMs: number;
+
+  constructor(source: Clock) {
+    this.#source = source;
+    this.#offsetMs = source.wallMs() - source.monotonicMs();
+  }
+
+  monotonicMs(): number {
+    return this.#source.monotonicMs();
+  }
+
+  wallMs(): number {
+    // Two readings enclose the wall clock's, so that a pause of the process is no jump.
+    const beforeMs = this.monotonicMs();
+    const wallMs = this.#source.wallMs();
+    const afterMs = this.monotonicMs();
+    const impliedMs = wallMs - this.#offsetMs;
+    if (impliedMs < beforeMs - JUMP_MS_MIN || impliedMs > afterMs + JUMP_MS_MIN) {
+      this.#remember(this.#own, { wallMs: afterMs + this.#offsetMs, agoMs: 0 }, afterMs);
+      this.#offsetMs = wallMs - afterMs;
+      this.onJump?.(Math.round(impliedMs - afterMs));
+    }
+    return wallMs;
+  }
+
+  slowestWallMs(windowMs: number, downtime: Downtime): number {
+    const [wallMs, nowMs] = [this.wallMs(), this.monotonicMs()];
+    const histories = downtime === "counted" ? [this.#own, this.#peers] : [this.#uptime];
+    return Math.min(wallMs, ...histories.map((history) => history.slowestMs(windowMs, nowMs)));
+  }
+
+  report(): ClockReport {
+    return { wallMs: this.wallMs(), own: this.#own.list(this.monotonicMs()) };
+  }
+
+  /**
+   * Takes another broker's report, which was requested at the monotonic time `askedMs`. Its clock
+   * counts as in use for `validMs`. Returns how far that clock is behind this one, at least.
+   */
+  hear({ wallMs, own }: ClockReport, askedMs: number, validMs: number): number {
+    const ownMs = this.wallMs() - (this.monotonicMs() - askedMs);
+    for (const past of [...own, { wallMs, agoMs: -validMs }]) {
+      if (ownMs - past.wallMs >= SKEW_MS_MIN) this.#remember(this.#peers, past, askedMs);
+    }
+    return Math.round(ownMs - wallMs);
+  }
+
+  save(): SavedClock {
+    const [report, nowMs] = [this.report(), this.monotonicMs()];
+    return { ...report, peers: this.#peers.list(nowMs), uptime: this.#uptime.list(nowMs) };
+  }
+
+  /** A clock that was set forward while the broker was down looks like a longer downtime. */
+  restore(saved: SavedClock): void {
+    const downMs = Math.max(0, this.wallMs() - saved.wallMs);
+    const nowMs = this.monotonicMs();
+    const last = { wallMs: saved.wallMs, agoMs: 0 };
+    for (const past of [...saved.own, last]) this.#own.add(past, nowMs - downMs);
+    for (const past of saved.peers) this.#peers.add(past, nowMs - downMs);
+    for (const past of [...saved.uptime, last]) this.#uptime.add(past, nowMs);
+  }
+
+  #remember(history: ClockHistory, past: PastClock, monotonicMs: number): void {
+    history.add(past, monotonicMs);
+    this.#uptime.add(past, monotonicMs);
+  }
+}

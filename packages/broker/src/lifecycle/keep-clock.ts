@@ -1,0 +1,26 @@
+import { LEVEL } from "@stratalog/metadata";
+import { ClockKeeper } from "../clock/clock-keeper.ts";
+import { WatchedClock } from "../clock/watched-clock.ts";
+import type { BrokerParts } from "./broker-parts.ts";
+
+/** Restores the history of the broker's clock, and keeps it up to date. */
+export async function keepClock(
+  parts: Pick<BrokerParts, "environment" | "storage" | "storedMetadata" | "peers" | "stops">,
+): Promise<void> {
+  const { environment, storage, storedMetadata, peers, stops } = parts;
+  const { clock, steadyTime, logger } = environment;
+  if (!(clock instanceof WatchedClock)) return;
+  const { directory } = storage;
+  const keeper = new ClockKeeper({
+    clock,
+    store: directory.keyValue,
+    hub: peers.hub,
+    timers: steadyTime.timers,
+    logger: logger.child({ part: "clock" }),
+    isAllowed: () =>
+      Math.max(directory.featureLevel, storedMetadata.image.featureLevel) >= LEVEL.clockHistory,
+  });
+  await keeper.start();
+  stops.add("clock", () => keeper.stop());
+  storedMetadata.onChange(() => keeper.checkLevel());
+}
