@@ -22,6 +22,7 @@ const TYPES = [
   "take-ahead",
   "crash",
   "begin",
+  "clock",
 ] as const;
 /** The last two need feature level 4. */
 const BACK_STATES = ["waiting", "retrying", "dead", "yielded", "resting"] as const;
@@ -66,6 +67,12 @@ export function writeChange(writer: VarintWriter, change: QueueChange): void {
       return;
     case "skip":
       writer.number(change.offset);
+      return;
+    case "clock":
+      writer
+        .number(change.timeMs)
+        .flag(change.shiftMs < 0)
+        .number(Math.abs(change.shiftMs));
       return;
     case "drop":
     case "done":
@@ -125,6 +132,10 @@ function readChange(reader: VarintReader): QueueChange {
       return { type, queue, ranges: readRanges(reader), timeMs: reader.number() };
     case "skip":
       return { type, queue, offset: reader.number() };
+    case "clock": {
+      const [timeMs, sign] = [reader.number(), reader.flag() ? -1 : 1];
+      return { type, queue: 0, timeMs, shiftMs: sign * reader.number() };
+    }
   }
 }
 

@@ -21,6 +21,9 @@ export const RUN_STATES: readonly RunState[] = [
   "resting",
 ];
 
+/** The states in which a job waits for a duration, and not for a time of day. */
+export const BACKOFF_STATES: readonly RunState[] = ["retrying", "resting"];
+
 /** The state that users see. */
 export function shownState(state: RunState): JobState {
   if (state === "folded") return "delayed";

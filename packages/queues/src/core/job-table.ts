@@ -125,6 +125,11 @@ export class JobTable {
     }
   }
 
+  /** Moves the ends of all backoffs. No job changes its state, so the observer is not called. */
+  shiftBackoffs(shiftMs: number): void {
+    if (shiftMs !== 0) for (const block of this.#blocks) block.shiftBackoffs(shiftMs);
+  }
+
   /** The first waiting jobs of a priority at or above an offset. */
   firstWaiting(priority: number, from: number): JobRun | undefined {
     const known = this.#waitingFrom[priority] ?? Infinity;

@@ -42,10 +42,22 @@ export type JobChange =
   /** The records below `offset` are deleted, and their jobs with them. */
   | { readonly type: "skip"; readonly offset: number };
 
+/**
+ * The leader's wall clock shows `timeMs`, and the ends of all backoffs move by `shiftMs` to match
+ * it. The change concerns all queues, and needs the extended format.
+ */
+export interface ClockChange {
+  readonly type: "clock";
+  readonly queue: 0;
+  readonly timeMs: number;
+  readonly shiftMs: number;
+}
+
 /** One change of a partition's queues. "open" also resets a queue that exists. */
 export type QueueChange = { readonly queue: number } & (
   | { readonly type: "open"; readonly offset: number; readonly isOrderedByKey: boolean }
   | { readonly type: "drop" }
+  | ClockChange
   | JobChange
 );
 

@@ -10,6 +10,8 @@ export class QueueSet {
   /** The highest number ever opened. A queue at or below it that is missing was dropped. */
   lastNumber = 0;
   lastToken = 0;
+  /** The last reading of the wall clock that the ends of backoffs refer to; 0 before the first. */
+  clockMs = 0;
   /**
    * True once any change has needed the extended format. Releases before 0.4.0 cannot read that.
    */
@@ -23,6 +25,10 @@ export class QueueSet {
     return this.#sum(({ jobs }) => jobs.counts.folded);
   }
 
+  get backoffCount(): number {
+    return this.#sum(({ jobs }) => jobs.counts.retrying + jobs.counts.resting);
+  }
+
   get lockCount(): number {
     return this.#sum(({ locks }) => locks.size);
   }
@@ -33,6 +39,7 @@ export class QueueSet {
     for (const [number, state] of this.queues) clone.queues.set(number, state.clone());
     clone.lastNumber = this.lastNumber;
     clone.lastToken = this.lastToken;
+    clone.clockMs = this.clockMs;
     clone.usesExtendedFormat = this.usesExtendedFormat;
     return clone;
   }
@@ -50,6 +57,10 @@ export class QueueSet {
       this.lastNumber = Math.max(this.lastNumber, change.queue);
     } else if (change.type === "drop") {
       this.queues.delete(change.queue);
+    } else if (change.type === "clock") {
+      this.clockMs = change.timeMs;
+      this.usesExtendedFormat = true;
+      for (const { jobs } of this.queues.values()) jobs.shiftBackoffs(change.shiftMs);
     } else {
       present(this.queues.get(change.queue), "the queue of a change").apply(change);
       this.usesExtendedFormat ||= needsExtendedFormat(change);

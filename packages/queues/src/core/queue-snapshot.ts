@@ -9,7 +9,7 @@ import { VarintReader, VarintWriter } from "./varints.ts";
 type Chunks = ReadonlyMap<string, Uint8Array>;
 
 const FIRST_VERSION = 1;
-/** Feature level 4. Locks have their `start`, and runs may have a suspicion or a newer state. */
+/** Feature level 4. Adds `clockMs`, the `start` of locks, and suspicions and newer states. */
 const EXTENDED_VERSION = 2;
 const STARTS = [undefined, "at-once", "ahead"] as const;
 const ROOT = "root";
@@ -23,6 +23,7 @@ export function saveQueues(set: QueueSet): Chunks {
   const chunks = new Map<string, Uint8Array>();
   const version = set.usesExtendedFormat ? EXTENDED_VERSION : FIRST_VERSION;
   const root = new VarintWriter().number(version).number(set.lastNumber).number(set.lastToken);
+  if (set.usesExtendedFormat) root.number(set.clockMs);
   root.number(set.queues.size);
   for (const [number, state] of set.queues) {
     const { jobs, locks, cancelled } = state;
@@ -56,6 +57,7 @@ export function restoreQueues(chunks: Chunks): QueueSet {
   set.usesExtendedFormat = version === EXTENDED_VERSION;
   set.lastNumber = root.number();
   set.lastToken = root.number();
+  if (set.usesExtendedFormat) set.clockMs = root.number();
   for (let left = root.number(); left > 0; left--) {
     const number = root.number();
     const state = new QueueState(root.number(), root.flag());

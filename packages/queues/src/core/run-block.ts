@@ -1,5 +1,6 @@
 import { present } from "@stratalog/base";
-import { type JobRun, RUN_STATES } from "./job-run.ts";
+import { DUE_MS_MAX } from "@stratalog/record-batch";
+import { BACKOFF_STATES, type JobRun, RUN_STATES } from "./job-run.ts";
 
 // The byte positions of a row's fields, which are little-endian. Offset and stamp have 48 bits.
 const OFFSET = 0;
@@ -19,6 +20,7 @@ const SPARE_ROWS = 16;
 const WAITING = RUN_STATES.indexOf("waiting");
 const YIELDED = RUN_STATES.indexOf("yielded");
 const TIMED = stateMask(["delayed", "retrying", "folded", "resting"]);
+const BACKOFF = stateMask(BACKOFF_STATES);
 
 /** A summary of a block's runs, which lets a search skip the block. */
 export interface BlockSummary {
@@ -134,6 +136,14 @@ export class RunBlock {
     }
     this.#length = length;
     for (const [at, run] of runs.entries()) this.#write(row + at, run);
+  }
+
+  shiftBackoffs(shiftMs: number): void {
+    for (let row = this.find(0, BACKOFF); row !== undefined; row = this.find(row + 1, BACKOFF)) {
+      this.#prepare(this.#length);
+      const dueMs = Math.max(0, Math.min(this.stampAt(row) + shiftMs, DUE_MS_MAX));
+      this.#write48(row * ROW_BYTES + STAMP, dueMs);
+    }
   }
 
   /** Moves the rows from `row` on to the end of another block. */

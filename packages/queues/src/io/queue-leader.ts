@@ -1,10 +1,12 @@
 import { present, type Random, type Timers } from "@stratalog/base";
 import type { Deadline, PartContext } from "@stratalog/partition";
 import type { JobEvent } from "../core/job.ts";
+import { BACKOFF_STATES } from "../core/job-run.ts";
 import type { QueueChange } from "../core/queue-change.ts";
 import type { QueueDefinition, TopicQueues } from "../core/queue-definition.ts";
 import { QUEUE_LIMITS, type QueueLimits } from "../core/queue-limits.ts";
 import type { QueueSet } from "../core/queue-set.ts";
+import type { BackoffClock } from "./backoff-clock.ts";
 import { type Inflate, JobRecords } from "./job-records.ts";
 import { type LeaderTools, LedQueue } from "./led-queue.ts";
 import { CommandStream } from "./command-stream.ts";
@@ -42,6 +44,7 @@ export class QueueLeader implements LeaderTools {
   readonly draft: QueueSet;
   readonly #options: QueueOptions;
   readonly #limits: QueueLimits;
+  readonly #backoffClock: BackoffClock;
   readonly #onWork: () => void;
   readonly #queues = new Map<number, LedQueue>();
   #definitions = new Map<number, QueueDefinition>();
@@ -50,7 +53,12 @@ export class QueueLeader implements LeaderTools {
   #isClosed = false;
   #isMemoryShared = true;
 
-  constructor(context: PartContext, options: QueueOptions, draft: QueueSet, onWork: () => void) {
+  constructor(
+    context: PartContext,
+    options: QueueOptions,
+    inherited: { readonly draft: QueueSet; readonly backoffClock: BackoffClock },
+    onWork: () => void,
+  ) {
     this.term = context.state.replication.term;
     this.context = context;
     this.timers = options.timers;
@@ -59,7 +67,8 @@ export class QueueLeader implements LeaderTools {
     this.records = new JobRecords(context.state, options.inflate);
     this.#options = options;
     this.#limits = { ...QUEUE_LIMITS, ...options.limits };
-    this.draft = draft;
+    this.draft = inherited.draft;
+    this.#backoffClock = inherited.backoffClock;
     this.#onWork = onWork;
   }
 
@@ -138,6 +147,7 @@ export class QueueLeader implements LeaderTools {
   #stepQueues(): void {
     this.#isAwake = false;
     if (!this.isCurrent) return;
+    if (this.draft.backoffCount > 0) this.#checkClock("running");
     let [dueMs, hasWork] = [Infinity, false];
     for (const queue of this.#queues.values()) {
       dueMs = Math.min(dueMs, queue.step());
@@ -187,7 +197,16 @@ export class QueueLeader implements LeaderTools {
     this.#queues.delete(queue);
   }
 
+  #checkClock(backoff: "beginning" | "running"): void {
+    if (this.#options.allowsExtendedFormat?.() !== true && !this.draft.usesExtendedFormat) return;
+    const change = this.#backoffClock.check(backoff);
+    if (change !== undefined) this.#decide(change);
+  }
+
   #decide(change: QueueChange): void {
+    if (change.type === "back" && BACKOFF_STATES.includes(change.state)) {
+      this.#checkClock("beginning");
+    }
     this.draft.apply(change);
     this.#isMemoryShared = false;
     this.commands.add(change);

@@ -25,6 +25,7 @@ import type {
   TakenJobs,
   TakeRequest,
 } from "../ports/partition-queues.ts";
+import { BackoffClock, type ClockReading } from "./backoff-clock.ts";
 import type { LedQueue } from "./led-queue.ts";
 import { Operations } from "./operations.ts";
 import { QueueBackup } from "./queue-backup.ts";
@@ -59,6 +60,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
   #retention = KEEPS_ALL;
   #awaitsBackup: QueuePartSettings["awaitsBackup"];
   #committed: QueueSet | undefined;
+  #lastReading: ClockReading | undefined;
   #leader: QueueLeader | undefined;
   #stopListening: (() => void) | undefined;
   #workCallbacks: Set<() => void> | undefined;
@@ -134,6 +136,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     for (const change of readChanges(payload)) {
       if (change.type === "open") this.backup.onOpening(change.queue, change.offset);
       set.apply(change);
+      if (change.type === "clock") this.#noteReading();
     }
     if (term === this.#leader?.term) this.#leader.commands.onApplied(index, payload.length);
   }
@@ -146,6 +149,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     this.dropProposed();
     this.backup.onSnapshot();
     this.#committed = chunks && restoreQueues(chunks);
+    this.#noteReading();
   }
 
   dropProposed(): void {
@@ -233,13 +237,25 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     const hasQueues = this.#topic.queues.length > 0 || (this.#committed?.queues.size ?? 0) > 0;
     if (!hasQueues || !state.isLeader || !state.replication.isLeaderReady) return undefined;
     const draft = this.#committed?.clone() ?? new QueueSet();
-    const leader = new QueueLeader(this.#context, this.#options, draft, () => this.#notify());
+    const inherited = {
+      draft,
+      backoffClock: new BackoffClock(this.#context.clock, this.#lastReading),
+    };
+    const leader = new QueueLeader(this.#context, this.#options, inherited, () => this.#notify());
     this.#leader = leader;
     this.#stopListening = this.#replica?.onAvailable(() => {
       if (leader.queues.size > 0) leader.wake();
     });
     leader.update(this.#topic);
     return leader;
+  }
+
+  #noteReading(): void {
+    const [wallMs, monotonicMs] = [
+      this.#committed?.clockMs ?? 0,
+      this.#context.clock.monotonicMs(),
+    ];
+    this.#lastReading = wallMs === 0 ? undefined : { wallMs, monotonicMs };
   }
 
   #serve(queue: number): { readonly leader: QueueLeader; readonly led: LedQueue } {

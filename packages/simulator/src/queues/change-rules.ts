@@ -76,6 +76,18 @@ export class ChangeRules {
     }
   }
 
+  shiftBackoffs(shiftMs: number): void {
+    const { clocks, coverage, allowsExtendedFormat } = this.#context;
+    must(allowsExtendedFormat(), "a reading of the clock waits for its feature level");
+    if (shiftMs === 0) return;
+    must(clocks.isSkewed, `backoffs move only for a wrong clock: by ${shiftMs} ms`);
+    for (const job of this.queue.jobs.values()) {
+      if (job.state !== "retrying" && job.state !== "resting") continue;
+      job.dueMs += shiftMs;
+      coverage.add("backoff moved");
+    }
+  }
+
   #jobsIn(ranges: readonly JobRange[]): readonly LedgerJob[] {
     return ranges.flatMap(offsetsOf).map((offset) => {
       const job = this.queue.jobs.get(offset);

@@ -53,6 +53,7 @@ const COVERED = [
   "states compared",
   "counts compared",
   "clock jumped",
+  "backoff moved",
   "disk full",
   "fault at a step",
 ] as const;

@@ -146,6 +146,10 @@ export class JobLedger implements ChangeContext {
   #apply(change: QueueChange, term: number): void {
     const { queue } = change;
     if (change.type === "open") return this.#openQueue(queue, change.offset);
+    if (change.type === "clock") {
+      for (const each of this.#open.values()) each.shiftBackoffs(change.shiftMs);
+      return;
+    }
     const rules = this.#open.get(queue);
     must(rules !== undefined, `only open queues change: ${change.type} of ${queue}`);
     if (change.type !== "drop") return rules.apply(change, term);
