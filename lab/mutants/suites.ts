@@ -1,6 +1,7 @@
 import type { Mutant, MutantSuite } from "./mutant.ts";
 import { PLANTED_IN_ACCESS } from "./planted/access.ts";
 import { PLANTED_IN_ARCHIVE } from "./planted/archive.ts";
+import { PLANTED_IN_CLOCKS } from "./planted/clocks.ts";
 import { PLANTED_IN_COMPACTION, PLANTED_IN_REWRITES } from "./planted/compaction.ts";
 import { PLANTED_IN_MEMBERS } from "./planted/members.ts";
 import { PLANTED_IN_QUEUES } from "./planted/queues.ts";
@@ -95,6 +96,12 @@ export const SUITES: readonly MutantSuite[] = [
     planted: PLANTED_IN_REWRITES,
     dependsOn: [...packages("record-batch", "log-store"), "lab/mutants"],
     checks: [[...COMPACTION_CHECK, "crashes"]],
+  },
+  {
+    name: "clocks",
+    planted: PLANTED_IN_CLOCKS,
+    dependsOn: [...packages("broker", "key-index", "queues"), "test/kit/simulation"],
+    checks: [["vitest", "run", "--bail=1", "test/simulated/clocks.test.ts"]],
   },
   {
     name: "queues",

@@ -159,6 +159,10 @@ const BROKER_LEVELS = {
     shown: ["appended", "read", "conflict", "duplicate id"],
     load: async () => (await import("../../test/kit/simulation/streams/stream-run.ts")).runStreams,
   },
+  clocks: {
+    shown: ["jump", "duplicate id", "retry", "expired lock"],
+    load: async () => (await import("../../test/kit/simulation/clocks/clock-run.ts")).runClocks,
+  },
 };
 
 function brokerLevel(name: keyof typeof BROKER_LEVELS): SimulationLevel {
@@ -196,9 +200,10 @@ export function levelOf(options: {
   if (name === "compaction" && !isLogStore) return compaction;
   if (name === "queues" && !isLogStore) return queueLevel();
   if (name === "archive" && !isLogStore) return archiveLevel();
-  if ((name === "transactions" || name === "streams") && !isLogStore) return brokerLevel(name);
+  const hasBrokers = name === "transactions" || name === "streams" || name === "clocks";
+  if (hasBrokers && !isLogStore) return brokerLevel(name);
   throw new RangeError(
-    "--level is core, host, partition, compaction, queues, archive, transactions or streams, " +
+    "--level is core, host, partition, compaction, queues, archive, transactions, streams or clocks, " +
       "and --log-store goes with host",
   );
 }

@@ -16,6 +16,7 @@ import {
   runRaftSimulation,
 } from "@stratalog/simulator";
 import { describe, expect, it } from "vitest";
+import { runClocks } from "../kit/simulation/clocks/clock-run.ts";
 import { runClusterHistory } from "../kit/simulation/cluster-history.ts";
 import { MOVE_FAULTS, MOVE_STEPS, runMoveCell } from "../kit/simulation/move-faults.ts";
 import { runRollback } from "../kit/simulation/rollback/rollback-run.ts";
@@ -37,6 +38,7 @@ describe(`a simulation keeps its rules (seed ${seed})`, () => {
     ["the archive", () => runArchiveSimulation(seed)],
     ["transactions", () => runTransactions(seed)],
     ["streams", () => runStreams(seed)],
+    ["wall clocks that jump", () => runClocks(seed)],
   ])("%s", async (_, run) => {
     expect((await run()).eventCount).toBeGreaterThan(0);
   });

@@ -1,0 +1,131 @@
+import { present } from "@stratalog/base";
+import { testSeed, testSeeds } from "@stratalog/base/testing";
+import { describe, expect, it } from "vitest";
+import { CALL } from "../kit/simulation/changing-cluster.ts";
+import { ClockCluster } from "../kit/simulation/clocks/clock-cluster.ts";
+import { runClocks } from "../kit/simulation/clocks/clock-run.ts";
+
+const MINUTE_MS = 60_000;
+
+it.each(testSeeds(6))(
+  "windows, backoffs and locks outlast jumping clocks (seed %i)",
+  async (seed) => {
+    const { covered } = await runClocks(seed);
+    expect(covered.get("duplicate id")).toBeGreaterThan(0);
+  },
+);
+
+/** Writes two segments and waits for their checkpoint, since recovery would date them again. */
+async function write(cluster: ClockCluster): Promise<void> {
+  for (const value of ["old", "new"]) {
+    await cluster.produce(0, [value]);
+    await cluster.pass(6_000);
+  }
+}
+
+async function restart(cluster: ClockCluster, whileDown?: () => unknown): Promise<void> {
+  for (const id of cluster.ids) cluster.crash(id);
+  await whileDown?.();
+  await cluster.start(...cluster.ids);
+}
+
+describe("retention", () => {
+  const RETENTION = { "retention.ms": String(MINUTE_MS) };
+
+  it("keeps its length when the clock is set forward, also after a restart", async () => {
+    using cluster = new ClockCluster(testSeed(), 1);
+    await cluster.open(RETENTION);
+    await write(cluster);
+    cluster.setClocks(2);
+    await cluster.pass(20_000);
+    await restart(cluster);
+    await cluster.pass(20_000);
+    expect(await cluster.read(0)).toContain("old");
+    await cluster.pass(30_000);
+    expect(await cluster.read(0)).not.toContain("old");
+    expect(cluster.lines.filter((line) => line.includes("system clock has jumped"))).toHaveLength(
+      1,
+    );
+  });
+
+  it("keeps its length under a leader that has booted with its clock ahead", async () => {
+    using cluster = new ClockCluster(testSeed(), 3);
+    await cluster.open(RETENTION);
+    await write(cluster);
+    const leader = present(cluster.leaderId(0), "a leader");
+    await restart(cluster, () => cluster.setClocks(2, [leader]));
+    await cluster.pass(40_000);
+    expect(cluster.leaderId(0)).toBe(leader);
+    expect(await cluster.read(0)).toContain("old");
+    await cluster.pass(30_000);
+    expect(await cluster.read(0)).not.toContain("old");
+    expect(cluster.lines.filter((line) => line.includes("clock is behind"))).toHaveLength(2);
+  });
+
+  it("counts the time in which the brokers were down", async () => {
+    using cluster = new ClockCluster(testSeed(), 3);
+    await cluster.open(RETENTION);
+    await write(cluster);
+    await restart(cluster, () => cluster.pass(MINUTE_MS));
+    await cluster.pass(10_000);
+    expect(await cluster.read(0)).not.toContain("old");
+  });
+});
+
+it("keeps a group's offsets for their whole time when the clock is set forward", async () => {
+  using cluster = new ClockCluster(testSeed(), 1, [`offsets.retention.ms=${25 * MINUTE_MS}`]);
+  await cluster.open({});
+  const offsets = [{ topic: "orders", partition: 0, offset: 0, metadata: "" }];
+  await cluster.atCoordinator((groups) =>
+    groups.commitOffsets({ groupId: "billing", offsets }, CALL),
+  );
+  const stored = () =>
+    cluster.atCoordinator((groups) => groups.fetchOffsets("billing", "all", CALL));
+  cluster.setClocks(2);
+  await cluster.pass(21 * MINUTE_MS);
+  expect(await stored()).toHaveLength(1);
+  await cluster.pass(10 * MINUTE_MS);
+  expect(await stored()).toEqual([]);
+});
+
+describe("a backoff of five minutes", () => {
+  async function backOff(cluster: ClockCluster): Promise<void> {
+    await cluster.open({}, {});
+    await cluster.produce(0, ["job"]);
+    const taken = present(await cluster.take(), "a job");
+    await cluster.settle(taken, { action: "retry", delayMs: 5 * MINUTE_MS });
+  }
+
+  it("counts the time in which the brokers were down", async () => {
+    using cluster = new ClockCluster(testSeed(), 1);
+    await backOff(cluster);
+    await restart(cluster, () => cluster.pass(5 * MINUTE_MS));
+    await cluster.pass(3_000);
+    expect(await cluster.take()).toBeDefined();
+  });
+
+  it("loses at most a minute when the broker boots with its clock behind", async () => {
+    using cluster = new ClockCluster(testSeed(), 1);
+    await backOff(cluster);
+    await cluster.pass(3.5 * MINUTE_MS);
+    await cluster.settled(cluster.machine(1).stop());
+    await restart(cluster, () => cluster.setClocks(-2));
+    await cluster.pass(MINUTE_MS);
+    expect(await cluster.take()).toBeUndefined();
+    await cluster.pass(1.5 * MINUTE_MS);
+    expect(await cluster.take()).toBeDefined();
+  });
+});
+
+it("stores no history of the clock below feature level 4, and still notices a jump", async () => {
+  using cluster = new ClockCluster(testSeed(), 1);
+  cluster.machine(1).featureLevels = { min: 1, max: 3 };
+  await cluster.open({ "message.id.window.ms": String(MINUTE_MS) });
+  cluster.setClocks(-2);
+  await cluster.send("payment");
+  await write(cluster);
+  cluster.setClocks(2);
+  await write(cluster);
+  expect(await cluster.send("payment")).toBe(false);
+  expect(await cluster.diskOf(1).keyValue.get("clock-history")).toBeUndefined();
+});
