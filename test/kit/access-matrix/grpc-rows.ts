@@ -84,7 +84,7 @@ function adminRows({ name, topicId }: Subject): GrpcRows["AdminService"] {
     cancelMove: [["administer", { topic }]],
     decommissionBrokers: [["administer", { brokerIds: [9] }, noBroker]],
     takeOverArchive: [["administer", {}]],
-    replaceArchive: [["administer", { validateOnly: true }]],
+    replaceArchive: [["administer", { validateOnly: true }, { meets: "INVALID_REQUEST" }]],
     replaceBroker: [["administer", { brokerId: 9 }, noBroker]],
   };
 }
