@@ -1,5 +1,6 @@
 import { testSeed } from "@stratalog/base/testing";
 import { restoreCluster } from "@stratalog/broker";
+import { topicByName } from "@stratalog/metadata";
 import { MemoryObjectStore, StoreFailure } from "@stratalog/object-store";
 import { describe, expect, it, onTestFailed } from "vitest";
 import { CALL } from "../kit/simulation/changing-cluster.ts";
@@ -163,6 +164,18 @@ describe("a replacement", () => {
 
     await rig.configure(store, [3, 2, 1]);
     expect(await cluster.read(0)).toEqual(Array.from("abc"));
+  });
+
+  it("happens once when two operators ask at the same time", async () => {
+    using rig = await found();
+    const { cluster, store } = rig;
+    store.objects.clear();
+    const replace = (id: number) =>
+      cluster.machine(id).services!.archive.replace({ isDryRun: false }, CALL);
+    await cluster.settled(Promise.all([replace(1), replace(2)]));
+    await rig.write("d", "e");
+    expect(topicByName(cluster.image, "orders")?.archiveTurn).toBe(1);
+    expect(await rig.restored(store)).toEqual(Array.from("abcde"));
   });
 
   it("is refused below feature level 4", async () => {

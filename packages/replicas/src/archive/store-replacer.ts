@@ -12,7 +12,7 @@ import { StoreFailure } from "@stratalog/object-store";
 import { declareCall, jsonBody } from "@stratalog/raft-host";
 import type {
   Controller,
-  ReplacedPartition,
+  PartitionRemains,
   StoreReplacement,
   StoreReplacements,
 } from "@stratalog/services";
@@ -118,7 +118,7 @@ export class StoreReplacer implements StoreReplacements {
     return { having, lacking: all.filter((broker) => !having.includes(broker)) };
   }
 
-  async #plan(image: MetadataImage): Promise<readonly ReplacedPartition[]> {
+  async #plan(image: MetadataImage): Promise<readonly PartitionRemains[]> {
     const archived = topicsByName(image).filter(({ config }) => isArchived(config));
     const groups = archived.flatMap(({ partitions }) => partitions.map(({ group }) => group));
     const ask = async (broker: BrokerId) =>
@@ -140,14 +140,14 @@ export class StoreReplacer implements StoreReplacements {
   async #checkGone(
     image: MetadataImage,
     lost: StoreIdentity,
-    partitions: readonly ReplacedPartition[],
+    partitions: readonly PartitionRemains[],
   ): Promise<void> {
     const { store, upkeep } = this.#bucket;
     if (await this.#bucket.hasId(lost.clusterId, undefined)) {
       throw refusal(`${store.url} was replaced before. Configure its successor, or an empty store`);
     }
     const owners = [lost, ...(image.archive?.earlier ?? [])];
-    const check = async ({ topic, partition, startOffset, firstKeptOffset }: ReplacedPartition) => {
+    const check = async ({ topic, partition, startOffset, firstKeptOffset }: PartitionRemains) => {
       const { topicId, archiveTurn: generation = 0 } = present(topicByName(image, topic), topic);
       const stored = new StoredPartition(store, { topicId, partition, generation });
       for (const { clusterId } of owners) {

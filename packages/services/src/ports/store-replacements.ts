@@ -1,5 +1,5 @@
 /** An archived partition without its store. The offsets below `firstKeptOffset` are on no disk. */
-export interface ReplacedPartition {
+export interface PartitionRemains {
   readonly topic: string;
   readonly partition: number;
   readonly startOffset: number;
@@ -12,7 +12,7 @@ export interface StoreReplacement {
   readonly url: string;
   /** False when that store is the cluster's own already. */
   readonly isNeeded: boolean;
-  readonly partitions: readonly ReplacedPartition[];
+  readonly partitions: readonly PartitionRemains[];
 }
 
 /** Lets the cluster continue after its object store was lost. */
