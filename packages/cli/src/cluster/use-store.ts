@@ -21,6 +21,9 @@ const SETTING_OF_FLAG = [
   ["keysFile", "keys.file"],
   ["credentials", "credentials"],
 ] as const;
+const STORE_VARIABLE = /^STRATALOG_(?:REMOTE_STORAGE_|NODE_ID$)/;
+/** A broker's file may be valid only together with these. */
+const LISTENER_VARIABLE = /^STRATALOG_(?:LISTENERS_|INSECURE$)/;
 const BAR_COLUMNS = 30;
 
 /** Whether any option names a store. */
@@ -38,8 +41,9 @@ export async function useStore<T>(
     const message = "--from takes a URL: s3://bucket/prefix, or file:///path for a directory";
     throw new CodedError("INVALID_REQUEST", message);
   }
-  const variables = Object.entries(process.env).filter(([name]) =>
-    /^STRATALOG_(?:REMOTE_STORAGE_|NODE_ID$)/.test(name),
+  const variables = Object.entries(process.env).filter(
+    ([name]) =>
+      STORE_VARIABLE.test(name) || (options.config !== undefined && LISTENER_VARIABLE.test(name)),
   );
   const config = loadBrokerConfig({
     // What only a running broker needs.
