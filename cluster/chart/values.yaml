@@ -78,6 +78,13 @@ archive:
   # The id, alias or ARN of the key for aws:kms.
   kmsKeyId: ""
 
+# Restores a cluster from archive.url when the volumes are empty.
+restore:
+  # The id of the lost cluster, which is the name of its folder in the store. It may stay set.
+  clusterId: ""
+  # Further options of `strata cluster restore`, such as --allow-gaps.
+  args: []
+
 serviceMonitor:
   enabled: false
   interval: 30s

@@ -73,6 +73,8 @@ describe.skipIf(!canRunKubernetes("the Helm chart"))("the Helm chart", () => {
     [{ external: { enabled: true, type: "LoadBalancer", host: "log" } }, "with {id} in it"],
     [{ external: { enabled: true, kafkaBasePort: 30_102 } }, "differ by at least replicas"],
     [{ archive: { default: true } }, "need archive.url"],
+    [{ restore: { clusterId: "a" } }, "needs archive.url"],
+    [{ restore: { args: ["--allow-gaps"] } }, "needs restore.clusterId"],
     [{ serviceMonitor: { enabled: true } }, "set serviceMonitor.tokenSecretName"],
   ])("refuses %j", async (values, reason) => {
     await expect(render(values)).rejects.toThrow(reason);

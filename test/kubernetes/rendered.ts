@@ -46,6 +46,7 @@ export const VALUES = {
       caSecretName: "own-tls",
     },
     serviceMonitor: { enabled: true, tokenSecretName: "token", labels: { release: "metrics" } },
+    restore: { clusterId: "lost", args: ["--allow-gaps"] },
     placement: { nodes: "preferred", zones: "required" },
     config: { "retention.bytes": 5_000_000_000_000, "auto.create.topics.enable": false },
     serviceAccountName: "default",
@@ -63,6 +64,7 @@ export const VALUES = {
 
 /** The parts of a pod that decide its settings. */
 export interface PodSpec {
+  readonly initContainers?: PodSpec["containers"];
   readonly containers: readonly {
     readonly args: readonly string[];
     readonly env: readonly {
@@ -88,6 +90,15 @@ export interface Manifest {
     readonly replicas: number;
     readonly template: { readonly metadata: object; readonly spec: PodSpec };
   };
+}
+
+/** A pod whose containers run as processes of this machine, with their files under `root`. */
+export interface LocalPod {
+  readonly id: number;
+  readonly root: string;
+  readonly secrets: Readonly<Record<string, object>>;
+  /** Replaces the addresses in its settings and variables. */
+  readonly relocate?: (text: string) => string;
 }
 
 /** What `helm template` makes of some values. */
@@ -127,17 +138,24 @@ export class Rendered {
    */
   async check(id: number, secrets: Readonly<Record<string, object>>): Promise<string> {
     const root = await mkdtemp(join(this.#programs.directory, "pod-"));
+    const command = await this.prepare("containers", { id, root, secrets });
+    return this.#programs.run(["sh", "-c", 'env "$@" 2>&1', "sh", ...command, "--check"]);
+  }
+
+  /** Writes the files of a pod's container, and resolves with the arguments for `env` that run it. */
+  async prepare(kind: "containers" | "initContainers", pod: LocalPod): Promise<readonly string[]> {
+    const { id, root, secrets, relocate = (text) => text } = pod;
     const moved = (text: string): string =>
-      text.replaceAll("/etc/stratalog", `${root}/etc/stratalog`);
-    const { containers, volumes } = this.one("StatefulSet").spec.template.spec;
-    const { args, env, volumeMounts } = present(containers[0], "a container");
+      relocate(text).replaceAll(/\/(?:etc|var\/lib)\/stratalog/g, (path) => root + path);
+    const { volumes, [kind]: containers } = this.one("StatefulSet").spec.template.spec;
+    const { args, env, volumeMounts } = present(containers?.[0], "a container");
     for (const { name, secret, configMap } of volumes) {
       const files = configMap ? this.one("ConfigMap").data : secrets[secret?.secretName ?? ""];
       const folder = volumeMounts.find((mount) => mount.name === name)?.mountPath;
       for (const [key, content] of Object.entries(files ?? {})) {
         const path = `${root}${folder}/${key}`;
         await mkdir(dirname(path), { recursive: true });
-        await writeFile(path, moved(String(content)));
+        await writeFile(path, configMap ? moved(String(content)) : String(content));
       }
     }
     const fields = fieldsOf(id);
@@ -145,8 +163,7 @@ export class Rendered {
       ({ name, value, valueFrom }) =>
         `${name}=${value ?? fields[valueFrom?.fieldRef.fieldPath ?? ""]}`,
     );
-    const command = [...variables, process.execPath, STRATA, ...args, "--check"].map(moved);
-    return this.#programs.run(["sh", "-c", 'env "$@" 2>&1', "sh", ...command]);
+    return [...variables.map(moved), process.execPath, STRATA, ...args.map(moved)];
   }
 }
 

@@ -1,6 +1,6 @@
 import { encodeUtf8 } from "@stratalog/base";
 import { testSeed } from "@stratalog/base/testing";
-import { recoverCluster, restoreCluster } from "@stratalog/broker";
+import { directoryContent, recoverCluster, restoreCluster } from "@stratalog/broker";
 import { MemoryObjectStore } from "@stratalog/object-store";
 import { BatchBuilder } from "@stratalog/record-batch";
 import { describe, expect, it, onTestFailed } from "vitest";
@@ -117,6 +117,10 @@ describe("a restore", () => {
       if (isDone || cutAt !== 8) continue;
       expect(await cluster.tryStart(1)).toContain("repeat `strata cluster restore`");
       await expect(rig.restore({ takesOver: true })).rejects.toThrow("with other options");
+      cluster.crash(1);
+      expect(await directoryContent(directoryOf(cluster, 1))).toEqual({
+        type: "interrupted-restore",
+      });
       refusals++;
     }
     expect(refusals).toBe(1);

@@ -1,8 +1,6 @@
 {{- $name := include "stratalog.name" . }}
 {{- $scheme := ternary "HTTPS" "HTTP" .Values.tls.enabled }}
-{{- $secrets := include "stratalog.secrets" . | fromJson }}
-{{- with .Values.archive.secretName }}{{ $_ := set $secrets "archive" . }}{{ end }}
-{{- with .Values.archive.caSecretName }}{{ $_ := set $secrets "archive-ca" . }}{{ end }}
+{{- $secrets := include "stratalog.brokerSecrets" . | fromJson }}
 {{- $shutdownMs := get .Values.config "shutdown.timeout.ms" | default 10000 | int64 }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -43,28 +41,32 @@ spec:
           maxSkew: 1
           whenUnsatisfiable: {{ ternary "DoNotSchedule" "ScheduleAnyway" (eq .Values.placement.zones "required") }}
           labelSelector: {{ toJson $brokers }}
+      {{- /* With --reuse-values, a release of an earlier chart has no such values. */}}
+      {{- $restore := .Values.restore | default dict }}
+      {{- if $restore.clusterId }}
+      {{- if not (hasKey (include "stratalog.settings" . | fromYaml) "remote.storage.url") }}
+      {{- fail "restore.clusterId needs archive.url" }}
+      {{- end }}
+      initContainers:
+        - name: restore
+          {{- include "stratalog.brokerContainer" . | nindent 10 }}
+          args:
+            - cluster
+            - restore-once
+            - /var/lib/stratalog
+            - --config=/etc/stratalog/settings/broker.yaml
+            - {{ print "--cluster-id=" $restore.clusterId | quote }}
+            - --execute
+            {{- range $restore.args }}
+            - {{ quote . }}
+            {{- end }}
+      {{- else if $restore.args }}
+      {{- fail "restore.args needs restore.clusterId" }}
+      {{- end }}
       containers:
         - name: broker
-          {{- include "stratalog.container" . | nindent 10 }}
+          {{- include "stratalog.brokerContainer" . | nindent 10 }}
           args: [broker, --config, /etc/stratalog/settings/broker.yaml]
-          env:
-            - name: STRATALOG_NODE_ID
-              valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
-            - name: STRATALOG_MACHINE
-              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
-            - name: STRATALOG_RACK
-              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
-            # A decommissioned broker stays out while its container restarts, and joins again in a new pod.
-            - name: STRATALOG_REJOIN_KEY
-              valueFrom: { fieldRef: { fieldPath: metadata.uid } }
-            {{- if not .Values.external.host }}
-            {{- range $listener, $_ := include "stratalog.outside" . | fromJson }}
-            - name: STRATALOG_LISTENERS_{{ $listener | replace "." "_" | upper }}_ADVERTISED_HOST
-              valueFrom: { fieldRef: { fieldPath: status.hostIP } }
-            {{- end }}
-            {{- end }}
-            {{- include "stratalog.commandLine" . | nindent 12 }}
-            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
             {{- range $listener, $port := include "stratalog.listeners" . | fromJson }}
             - { name: {{ $listener | replace "." "-" }}, containerPort: {{ $port }} }
@@ -89,12 +91,6 @@ spec:
           # Gives the Services time to stop sending new clients here.
           lifecycle:
             preStop: { sleep: { seconds: 3 } }
-          resources: {{ toJson .Values.resources }}
-          volumeMounts:
-            - { name: data, mountPath: /var/lib/stratalog }
-            - { name: settings, mountPath: /etc/stratalog/settings, readOnly: true }
-            {{- include "stratalog.secretMounts" $secrets | trim | nindent 12 }}
-            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - name: settings
           configMap: { name: {{ $name }} }

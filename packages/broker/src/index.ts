@@ -16,6 +16,7 @@ export {
   type ArchiveProgress,
   type ArchiveSource,
   decodeSurveys,
+  directoryContent,
   encodeSurveys,
   localDirectory,
   readOnlyStore,
@@ -24,6 +25,7 @@ export {
   type RecoveryReport,
   restoreCluster,
   type RestoreReport,
+  successorsOf,
   surveyDirectories,
 } from "@stratalog/data-directory";
 export { readAdministrator } from "./access/read-administrator.ts";

@@ -10,6 +10,7 @@ export {
 export { endRecovery } from "./recover/recovery-note.ts";
 export type { RecoveredLog, RecoveryReport } from "./recover/recovery-report.ts";
 export { readOnlyStore } from "./restore/read-only-store.ts";
+export { directoryContent, successorsOf } from "./restore/earlier-restores.ts";
 export { restoreCluster } from "./restore/restore-cluster.ts";
 export type { ArchivedRange, RestoreReport } from "./restore/restore-report.ts";
 export type { ArchiveProgress, ArchiveSource } from "./restore/survey-archive.ts";

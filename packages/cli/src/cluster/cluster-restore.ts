@@ -104,7 +104,7 @@ function notesOf(report: RestoreReport): readonly string[] {
       : `a test restore: the new cluster deletes no object of ${earlier} until you run ` +
         "`strata cluster take-over`",
     report.isExecuted
-      ? `done: start broker ${brokerId} of the new cluster ${clusterId} with this archive and without seeds`
+      ? `done: start broker ${brokerId} of the new cluster ${clusterId} with this archive; the others join it with empty directories`
       : "nothing was changed: add --execute",
   ];
   return notes.filter((note) => note !== false);

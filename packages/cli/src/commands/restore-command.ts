@@ -1,8 +1,10 @@
 import type { Command } from "commander";
 import type { CliContext } from "./cli-context.ts";
 import {
+  type ConnectionOptions,
   dryRunOption,
   type FormatOptions,
+  withClusterOption,
   withFormatOptions,
   withOutputOption,
 } from "./client-command.ts";
@@ -22,6 +24,9 @@ export interface RestoreOptions extends StoreOptions {
   readonly execute?: boolean;
 }
 
+/** Options of `strata cluster restore-once`. */
+export type RestoreOnceOptions = RestoreOptions & ConnectionOptions;
+
 /** Options of `strata cluster take-over`. */
 export interface TakeOverOptions extends FormatOptions {
   readonly dryRun?: boolean;
@@ -39,6 +44,15 @@ then join with empty directories. If the command is interrupted, run it again.
 Without --take-over this is a test restore: the new cluster never deletes objects of the original
 cluster, which can keep running.`;
 
+const ONCE_EXAMPLES = `
+Examples:
+  strata cluster restore-once /var/lib/stratalog --config broker.yaml --cluster-id ID --execute
+
+It needs --cluster-id, and --config with the cluster's seeds. It restores only on the seed with the
+lowest id, only into an empty directory, and only if no cluster answers at --brokers.
+It fails if the directory still belongs to the cluster to restore, or if the archive has a successor
+of that cluster.`;
+
 const TAKE_OVER_EXAMPLES = `
 Examples:
   strata cluster take-over --dry-run
@@ -47,9 +61,9 @@ Examples:
 You cannot undo this. Afterwards, retention and deletion remove objects that the original cluster
 needs.`;
 
-/** Adds `strata cluster restore` and `take-over`. */
+/** Adds `strata cluster restore`, `restore-once` and `take-over`. */
 export function addRestore(cluster: Command, context: CliContext): void {
-  withOutputOption(withStoreOptions(cluster.command("restore <directory>")))
+  const restore = withOutputOption(withStoreOptions(cluster.command("restore <directory>")))
     .description(
       "Creates a new cluster from an archive, for disaster recovery. Without --execute it " +
         "only shows what would be restored.",
@@ -85,6 +99,7 @@ export function addRestore(cluster: Command, context: CliContext): void {
       const { runRestore } = await import("../cluster/cluster-restore.ts");
       await runRestore(directory, options, context);
     });
+  addRestoreOnce(cluster, restore, context);
   withFormatOptions(cluster.command("take-over"))
     .description("Lets a restored cluster delete the archived objects of the original cluster.")
     .addOption(dryRunOption())
@@ -93,5 +108,19 @@ export function addRestore(cluster: Command, context: CliContext): void {
       const { takeOver } = await import("../cluster/cluster-take-over.ts");
       const { runChange } = await import("../cluster/run-change.ts");
       await runChange({ ...options, wait: false }, context, takeOver);
+    });
+}
+
+function addRestoreOnce(cluster: Command, restore: Command, context: CliContext): void {
+  const once = cluster.command("restore-once <directory>");
+  for (const option of restore.options) once.addOption(option);
+  withClusterOption(once)
+    .description(
+      "Like restore, but safe to run before every start of every broker, as in an init container.",
+    )
+    .addHelpText("after", ONCE_EXAMPLES)
+    .action(async (directory: string, options: RestoreOnceOptions) => {
+      const { runRestoreOnce } = await import("../cluster/cluster-restore-once.ts");
+      await runRestoreOnce(directory, options, context);
     });
 }
