@@ -26,8 +26,7 @@ export function gapAdvice(partitions: readonly ArchivedRange[]): string | false 
   }
   return (
     partitions.some(({ gaps }) => gaps !== undefined) &&
-    "the records in these gaps are lost for good: consumers and queues skip them, and the work " +
-      "that produced them is not repeated"
+    "the records in these gaps are lost for good: consumers and queues skip them"
   );
 }
 
