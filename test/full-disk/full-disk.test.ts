@@ -118,8 +118,8 @@ class SmallCluster implements AsyncDisposable {
   }
 
   /** Sends filler for which there is room, and outlasts elections. */
-  async store(bytes: number): Promise<void> {
-    expect(await this.fill(bytes, {}, WAIT_MS_MAX)).toBeUndefined();
+  async store(bytes: number, place: { readonly partition?: number } = {}): Promise<void> {
+    expect(await this.fill(bytes, place, WAIT_MS_MAX)).toBeUndefined();
   }
 
   leaderOfKept(): Promise<number | undefined> {
@@ -185,7 +185,7 @@ describe.skipIf(!runs)("a disk at its reserve", () => {
       disks.every(({ freeBytes }) => freeBytes > RESERVE_BYTES * 1.5),
     );
     await cluster.keep(50);
-    expect(await cluster.fill(2 * MIB)).toBeUndefined();
+    await cluster.store(2 * MIB);
     expect(await cluster.readKept()).toEqual(cluster.kept);
     expect(processes.brokers.map(({ pid }) => pid)).toEqual(pids);
   });
@@ -196,12 +196,12 @@ describe.skipIf(!runs)("a follower's disk that is fuller than the others", () =>
     await using cluster = await SmallCluster.start(3);
     const { client, processes, disks } = cluster;
     await cluster.keep(20);
-    await cluster.fill(MIB, { partition: 0 });
+    await cluster.store(MIB, { partition: 0 });
     const leaders = [await cluster.leaderOfKept(), await cluster.leaderOf("filler")];
     const follower = [1, 2, 3].find((id) => !leaders.includes(id)) ?? 0;
     const small = disks[follower - 1]!;
     small.take("other", small.freeBytes - RESERVE_BYTES - 4 * MIB);
-    expect(await cluster.fill(20 * MIB, { partition: 0 })).toBeUndefined();
+    await cluster.store(20 * MIB, { partition: 0 });
     await until("half of its reserve gone", () => small.freeBytes < RESERVE_BYTES / 2);
     await until("others leading what it led", async () => {
       const { partitions } = await client.admin().describeTopic("filler");
@@ -209,7 +209,7 @@ describe.skipIf(!runs)("a follower's disk that is fuller than the others", () =>
     });
     // What it had taken goes to its segments still; of what is sent now it stores nothing.
     const freeBytes = await quietFreeBytes(small);
-    expect(await cluster.fill(5 * MIB)).toBeUndefined();
+    await cluster.store(5 * MIB);
     await cluster.keep(20);
     expect(await quietFreeBytes(small)).toBeGreaterThan(freeBytes - 2 * MIB);
 
