@@ -233,6 +233,7 @@ export class Peers {
         logs.takesRecords(urgency, comingBytes) ||
         logs.group(group)?.descriptor.kind !== "partition",
       holdsEntries: (group, leader) => this.#audits.holds(group, leader),
+      mayTruncate: (group, fromIndex) => this.#audits.mayTruncate(group, fromIndex),
     });
   }
 

@@ -86,6 +86,11 @@ export interface RaftHostOptions {
    */
   readonly holdsEntries?: (group: GroupNumber, leader: BrokerId) => boolean;
   /**
+   * Whether a leader's append may replace a replica's entries from this index on. If not, the append
+   * is dropped, and the leader repeats it after its next heartbeat. Default: always.
+   */
+  readonly mayTruncate?: (group: GroupNumber, fromIndex: number) => boolean;
+  /**
    * Called when a replica stopped for good, because going on would be wrong. The reason is also
    * logged.
    */

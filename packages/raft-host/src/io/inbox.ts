@@ -27,6 +27,7 @@ export interface InboxOptions {
   readonly markDirty: (group: HostedGroup) => void;
   readonly room: RecordRoom;
   readonly holdsEntries: (group: GroupNumber, leader: BrokerId) => boolean;
+  readonly mayTruncate: (group: GroupNumber, fromIndex: number) => boolean;
   /** Called with a message for a replica that does not run here. */
   readonly onStray: (message: WireMessage) => void;
 }
@@ -101,8 +102,10 @@ export class Inbox {
     else this.#options.hibernation.agree(hosted, message.from);
   }
 
-  /** Whether the disk has room for an append. Counts its records if so. */
+  /** Whether an append may be stored, and the disk has room for it. Counts its records if so. */
   #admit(hosted: HostedGroup, group: GroupNumber, append: Append): boolean {
+    const conflict = firstConflict(hosted, append);
+    if (conflict !== undefined && !this.#options.mayTruncate(group, conflict)) return false;
     const bytes = recordBytesOf(append);
     if (bytes === 0) return true;
     const { room } = this.#options;
@@ -129,6 +132,15 @@ export class Inbox {
     const isEmpty = message.entries.every((entry) => frameIn(entry)?.kind === "noop");
     return isEmpty ? message : { ...message, entries: [] };
   }
+}
+
+/** The index of the first stored entry that an append would replace, if there is one. */
+function firstConflict({ view, node }: HostedGroup, append: Append): number | undefined {
+  const { prevIndex, prevTerm, entries } = append;
+  if (prevIndex >= view.lastIndex || append.term < node.term) return undefined;
+  if (view.term(prevIndex) !== prevTerm) return undefined;
+  return entries.find(({ index, term }) => index <= view.lastIndex && view.term(index) !== term)
+    ?.index;
 }
 
 function recordBytesOf({ entries }: Append): number {

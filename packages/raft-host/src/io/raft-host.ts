@@ -138,6 +138,9 @@ export class RaftHost {
     this.#state = "stopped";
     this.#ticks.stop();
     this.#elections.stop();
+    // After a restart, only the stored commit index protects acknowledged entries from a leader
+    // whose disk was rolled back.
+    this.#turns.writeCommits([...this.#groups.values()]);
     for (const group of this.#groups.values()) group.close();
     this.#groups.clear();
     this.#turns.clear();
@@ -265,6 +268,7 @@ export class RaftHost {
       markDirty: (group) => this.#markDirty(group),
       room: this.#room,
       holdsEntries,
+      mayTruncate: this.#options.mayTruncate ?? (() => true),
       onStray: (message) => this.#stopped.answer(message, this.#groups.get(message.group)?.self),
     });
   }

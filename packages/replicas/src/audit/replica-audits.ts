@@ -16,6 +16,7 @@ import { LEVEL, type MetadataImage, resolveTopicConfig } from "@stratalog/metada
 import type { PeerHub, RaftHost } from "@stratalog/raft-host";
 import { answerAudit, AUDIT, type AuditQuestion } from "./audit-call.ts";
 import { LogAudit, type Verdict } from "./log-audit.ts";
+import { RecoveredTails } from "./recovered-tails.ts";
 
 const SWEEP_MS = 50;
 /** A broker that returns may win an election before it has compared its own log. */
@@ -55,11 +56,13 @@ export class ReplicaAudits {
   readonly #asked = new Set<BrokerId>();
   /** By leader: doubles with each call that fails, so that a slow disk still gets to answer. */
   readonly #timeoutsMs = new Map<BrokerId, number>();
+  readonly #tails: RecoveredTails;
   #timer: Timer | undefined;
   #isStopped = false;
 
   constructor(options: ReplicaAuditsOptions) {
     this.#options = options;
+    this.#tails = new RecoveredTails(options.logs);
     const { hub, logger } = options;
     AUDIT.serve(hub.calls, (questions) => answerAudit(options, questions));
     hub.listen({ onPeerUp: (peer) => this.#meet(peer) });
@@ -92,6 +95,16 @@ export class ReplicaAudits {
     return !isPartition || (open.audit.mustWait && this.#isCompacted(group));
   }
 
+  /** Whether a leader may replace entries now. Stops the replica if they have to be kept. */
+  mayTruncate(group: GroupNumber, fromIndex: number): boolean {
+    const log = this.#options.logs.group(group);
+    const verdict = log === undefined ? "discard" : this.#tails.judge(log, fromIndex);
+    if (verdict === "keep") {
+      this.contradict(group, `the leader lacks the entries from index ${fromIndex} on`);
+    }
+    return verdict === "discard";
+  }
+
   /**
    * Stops a replica for good and has its files kept. The other brokers log it too: which of the two
    * histories goes on is chance, and either may be the one that the operator wants.
@@ -99,6 +112,7 @@ export class ReplicaAudits {
   contradict(group: GroupNumber, detail: string): void {
     const { logs, hub } = this.#options;
     const reason = contradictionReason(detail);
+    this.#tails.noteRollback();
     logs.group(group)?.markDamaged(reason);
     if (this.#isAllowed) hub.gossip.broadcast(CONTRADICTION, encodeJson({ group, reason }));
   }
@@ -123,6 +137,10 @@ export class ReplicaAudits {
   #standsBy(group: GroupNumber, { agreedLeader }: OpenAudit): boolean {
     if (this.#options.host.group(group)?.role === "leader") return true;
     return agreedLeader !== undefined && agreedLeader === this.#leaderOf(group);
+  }
+
+  #hasPending(): boolean {
+    return this.#isAllowed && [...this.#open].some(([group, open]) => !this.#standsBy(group, open));
   }
 
   #openAll(origin: { readonly isFromDisk: boolean }): void {
@@ -155,6 +173,7 @@ export class ReplicaAudits {
     this.#timer ??= afterPeriod(this.#options.timers, SWEEP_MS, () => {
       this.#timer = undefined;
       this.#sweep();
+      this.#tails.noteSweep({ areAuditsPending: this.#hasPending() });
       this.#sweepSoon();
     });
   }
