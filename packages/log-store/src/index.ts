@@ -18,6 +18,8 @@ export { LogStore } from "./io/log-store.ts";
 export { inspectLogs } from "./io/log-inspector.ts";
 export type { LogReport } from "./io/log-report.ts";
 export {
+  type KeptLog,
+  listKept,
   listSetAside,
   readSetAside,
   restoreSetAside,

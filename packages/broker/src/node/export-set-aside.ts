@@ -4,11 +4,13 @@ import {
   type FileSystem,
   type Frame,
   type GroupDescriptor,
+  listKept,
   listSetAside,
   type LogReport,
   readSetAside,
+  type SetAsideLog,
 } from "@stratalog/log-store";
-import { allGroups } from "@stratalog/metadata";
+import { allGroups, type PlacedGroup } from "@stratalog/metadata";
 import { StateSnapshotStore } from "@stratalog/state-machine";
 
 /** The files of a partition's replica that was set aside. */
@@ -21,28 +23,33 @@ export interface OldFilesReport {
 }
 
 /**
- * Reads the logs of clients' partitions that were set aside, the latest first. Their files do not
- * name their topic, so those of a deleted topic are left out.
+ * Reads the logs of clients' partitions that were set aside, the latest first. Those of a topic that
+ * the metadata does not know are left out, unless they are kept and name their topic.
  */
 export async function exportSetAside(options: {
   readonly fileSystem: FileSystem;
-  readonly keyValue: KeyValueStore;
+  /** Without the stored metadata, only the kept logs that name their topic are read. */
+  readonly keyValue: KeyValueStore | undefined;
   readonly directory: string;
   readonly isWanted: (topic: string) => boolean;
   readonly shouldRead: (group: number) => boolean;
-  readonly onFrame: (frame: Frame, log: Omit<GroupDescriptor, "kind">) => void;
+  readonly onFrame: (frame: Frame, log: SetAsideLog & Place) => void;
 }): Promise<readonly OldFilesReport[]> {
   const { fileSystem, keyValue, directory, isWanted, shouldRead, onFrame } = options;
   const logs = await listSetAside(fileSystem, directory);
   if (logs.length === 0) return [];
-  const { image } = await loadImage(new StateSnapshotStore(keyValue, STORED_METADATA_PREFIX));
-  const groups = new Map(allGroups(image).map((placed) => [placed.group, placed]));
+  const stored =
+    keyValue && (await loadImage(new StateSnapshotStore(keyValue, STORED_METADATA_PREFIX)));
+  const groups = new Map(stored && allGroups(stored.image).map((placed) => [placed.group, placed]));
+  const kept = await listKept(fileSystem, directory);
+  const descriptors = new Map(kept.map(({ folder, descriptor }) => [folder, descriptor]));
   const reports: OldFilesReport[] = [];
   for (const log of logs) {
-    const { topic, address } = groups.get(log.group) ?? {};
-    if (topic?.kind !== "clients" || address?.type !== "partition") continue;
-    if (!isWanted(topic.name)) continue;
-    const named = { ...log, topic: topic.name, partition: address.partition };
+    // After a rollback, the metadata may have given the group's number to another partition.
+    const descriptor = descriptors.get(log.folder);
+    const place = descriptor ? describedPlace(descriptor) : currentPlace(groups.get(log.group));
+    if (place === undefined || !isWanted(place.topic)) continue;
+    const named = { ...log, ...place };
     const take = (frames: readonly Frame[]): void => {
       for (const frame of frames) onFrame(frame, named);
     };
@@ -51,4 +58,17 @@ export async function exportSetAside(options: {
     reports.push({ ...named, isExported, problems });
   }
   return reports;
+}
+
+type Place = Pick<OldFilesReport, "topic" | "partition">;
+
+function describedPlace({ kind, topic, partition }: GroupDescriptor): Place | undefined {
+  const isNamed = kind === "partition" && topic !== undefined && partition !== undefined;
+  return isNamed ? { topic, partition } : undefined;
+}
+
+function currentPlace(placed: PlacedGroup | undefined): Place | undefined {
+  const { topic, address } = placed ?? {};
+  if (topic?.kind !== "clients" || address?.type !== "partition") return undefined;
+  return { topic: topic.name, partition: address.partition };
 }

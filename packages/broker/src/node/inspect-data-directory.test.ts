@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
+import { mkdtemp, readdir, readFile, rm, truncate } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { groupNumber, silentLogger, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
@@ -30,7 +30,7 @@ function threeRecords(): Entry {
 }
 
 /** Appends to the log of orders/2. */
-async function writeLog(entries: readonly Entry[]): Promise<void> {
+async function writeLog(entries: readonly Entry[], { keep = false } = {}): Promise<void> {
   const keyValue = await LevelKeyValueStore.open(join(directory, "kv"));
   const time = new ManualTime();
   const store = await LogStore.open({
@@ -61,6 +61,7 @@ async function writeLog(entries: readonly Entry[]): Promise<void> {
     return createFrame({ ...entry, ...place });
   });
   await new Promise<void>((done) => store.write([{ group, frames }], done));
+  if (keep) await store.dropGroup(group, { keep });
   await store.close();
   await keyValue.close();
 }
@@ -103,6 +104,33 @@ it("exports no aborted record, and says where an outcome is missing", async () =
   });
   expect(values).toBe("abcde");
   expect(report.undecided).toEqual([{ topic: "orders", partition: 2, offset: 5n }]);
+});
+
+it("exports the kept files of a topic that the cluster has lost, also while the broker runs", async () => {
+  await writeLog([threeRecords()], { keep: true });
+  const exported = async (options: Parameters<typeof exportDataDirectory>[2]) => {
+    const places: string[] = [];
+    await exportDataDirectory(
+      directory,
+      (one) => places.push(`${one.topic}/${one.partition}`),
+      options,
+    );
+    return places;
+  };
+  const all = Array(6).fill("orders/2");
+  expect(await exported({ isSetAsideOnly: true })).toEqual(all);
+  const open = await LevelKeyValueStore.open(join(directory, "kv"));
+  expect(await exported({ isKeptOnly: true })).toEqual(all);
+  expect(await exported({ isKeptOnly: true, topics: ["other"] })).toEqual([]);
+  await open.close();
+});
+
+it("names kept files whose topic it cannot tell, instead of skipping them", async () => {
+  await writeLog([threeRecords()], { keep: true });
+  const [folder] = await readdir(join(directory, "groups"));
+  await truncate(join(directory, "groups", folder!, "set-aside"));
+  const { problems } = await exportDataDirectory(directory, () => {}, { isKeptOnly: true });
+  expect(problems).toMatchObject([{ message: expect.stringContaining("--set-aside") }]);
 });
 
 it("refuses what is no data directory", async () => {

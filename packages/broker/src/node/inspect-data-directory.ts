@@ -7,6 +7,7 @@ import {
   type Frame,
   type GroupDescriptor,
   inspectLogs,
+  listKept,
   type LogReport,
   NodeFileSystem,
 } from "@stratalog/log-store";
@@ -71,10 +72,15 @@ interface ExportOptions {
   readonly topics?: readonly string[] | undefined;
   /** Reads all files that were set aside, and no others. */
   readonly isSetAsideOnly?: boolean | undefined;
+  /** Reads only the files that are kept for an operator. The broker may be running. */
+  readonly isKeptOnly?: boolean | undefined;
 }
 
 type PartitionLog = Pick<GroupDescriptor, "group" | "replicaEpoch"> &
   Pick<StoredRecord, "topic" | "partition">;
+
+type FrameTaker = (frame: Frame, log: PartitionLog) => void;
+type ReadReport = Omit<ExportReport, "undecided">;
 
 /** What an export has read. */
 export interface ExportReport extends LogReport {
@@ -102,10 +108,10 @@ export async function exportDataDirectory(
     surveys.set(key, known);
     return known.survey;
   };
-  return withDirectory(path, async (parts) => {
+  const exportBy = async (read: (take: FrameTaker) => Promise<ReadReport>) => {
     // An outcome follows its records in the log, at any distance, so the files are read twice.
-    await readPartitions(parts, options, (frame, log) => surveyOf(log).take(frame));
-    const report = await readPartitions(parts, options, ({ kind, payload }, log) => {
+    await read((frame, log) => surveyOf(log).take(frame));
+    const report = await read(({ kind, payload }, log) => {
       if (kind !== "data" || surveyOf(log).isAborted(payload)) return;
       const { topic, partition } = log;
       for (const record of decodeBatch(payload)) {
@@ -117,15 +123,44 @@ export async function exportDataDirectory(
       return offset === undefined ? [] : [{ topic, partition, offset: BigInt(offset) }];
     });
     return { ...report, undecided };
+  };
+  if (options.isKeptOnly === true)
+    return exportBy((take) => readKept(resolve(path), options, take));
+  return withDirectory(path, (parts) => exportBy((take) => readPartitions(parts, options, take)));
+}
+
+/** Passes the frames of the kept logs. No broker changes those, so no lock is needed. */
+async function readKept(
+  directory: string,
+  { topics }: ExportOptions,
+  onFrame: FrameTaker,
+): Promise<ReadReport> {
+  await access(join(directory, "groups")).catch((cause: unknown) => {
+    throw unusable(directory, cause);
   });
+  const fileSystem = new NodeFileSystem();
+  const oldFiles = await exportSetAside({
+    fileSystem,
+    keyValue: undefined,
+    directory,
+    isWanted: (topic) => topics?.includes(topic) !== false,
+    shouldRead: () => true,
+    onFrame,
+  });
+  const message = "these files do not name their topic; stop the broker and use --set-aside";
+  const unnamed = (await listKept(fileSystem, directory))
+    .filter(({ descriptor }) => descriptor === undefined)
+    .map(({ folder }) => ({ path: folder, position: 0, message }));
+  const problems = [...unnamed, ...oldFiles.flatMap((files) => files.problems)];
+  return { groups: [], wal: [], batchesToReplay: 0, problems, oldFiles };
 }
 
 /** Passes the frames of the partitions that an export wants. */
 async function readPartitions(
   parts: DirectoryParts,
   { topics, isSetAsideOnly = false }: ExportOptions,
-  take: (frame: Frame, log: PartitionLog) => void,
-): Promise<Omit<ExportReport, "undecided">> {
+  take: FrameTaker,
+): Promise<ReadReport> {
   const isWanted = (topic: string): boolean => topics?.includes(topic) !== false;
   const exported = new Set<number>();
   const onFrame = (frame: Frame, log: Omit<GroupDescriptor, "kind">): void => {
@@ -170,6 +205,11 @@ async function openCopy(directory: string, copy: string): Promise<LevelKeyValueS
   }
 }
 
+function unusable(directory: string, cause: unknown): CodedError {
+  const message = `${directory} is not a broker's data directory`;
+  return new CodedError("DIRECTORY_UNUSABLE", message, { cause });
+}
+
 function inUse(directory: string): CodedError {
   return new CodedError("DIRECTORY_IN_USE", `${directory} is in use: stop its broker first`);
 }
@@ -181,9 +221,7 @@ function inUse(directory: string): CodedError {
  */
 async function refuseOpenDirectory(directory: string): Promise<void> {
   const isLocked = await hasListedLock(join(directory, "kv", "LOCK")).catch((cause: unknown) => {
-    throw new CodedError("DIRECTORY_UNUSABLE", `${directory} is not a broker's data directory`, {
-      cause,
-    });
+    throw unusable(directory, cause);
   });
   if (isLocked) throw inUse(directory);
 }

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { withOutputOption } from "./client-command.ts";
 import type { CliContext } from "./cli-context.ts";
 import { collect } from "./option-parsers.ts";
@@ -13,6 +13,7 @@ export interface LogExportOptions {
   /** Default: all. */
   readonly topic?: readonly string[];
   readonly setAside?: boolean;
+  readonly kept?: boolean;
 }
 
 /** Adds `strata log`, which reads the data directory of a broker that is stopped. */
@@ -45,6 +46,12 @@ Examples:
     .description("Prints the records in the segments, one JSON object per line.")
     .option("--topic <topic>", "only this topic (repeatable)", collect)
     .option("--set-aside", "read only the files left by replicas that were moved or replaced")
+    .addOption(
+      new Option(
+        "--kept",
+        "read only the files kept after a rollback or a recovery; the broker may be running",
+      ).conflicts("setAside"),
+    )
     .addHelpText(
       "after",
       `

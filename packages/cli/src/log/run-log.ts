@@ -79,7 +79,7 @@ export async function runVerify(
 /** Prints the records of a data directory, or of some topics in it. */
 export async function runExport(
   directory: string,
-  { topic: wanted, setAside }: LogExportOptions,
+  { topic: wanted, setAside, kept }: LogExportOptions,
   context: CliContext,
 ): Promise<number> {
   const report = await exportDataDirectory(
@@ -88,7 +88,7 @@ export async function runExport(
       context.signal.throwIfAborted();
       context.output.line(recordAsJson(record));
     },
-    { topics: wanted, isSetAsideOnly: setAside },
+    { topics: wanted, isSetAsideOnly: setAside, isKeptOnly: kept },
   );
   for (const { topic, partition, folder, isExported } of report.oldFiles) {
     context.output.note(
@@ -111,11 +111,15 @@ export async function runExport(
   );
   const missing = wanted?.find((topic) => !known.has(topic));
   if (missing !== undefined) {
-    const message = `${directory} has no data of topic ${missing}`;
+    const message = `${directory} has no ${kept === true ? "kept files" : "data"} of topic ${missing}`;
     const details = { subcode: SUBCODE.topicNotStored };
     throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", message, { details });
   }
-  if (!wasSealed(report)) {
+  if (kept === true) {
+    if (report.oldFiles.length + report.problems.length === 0) {
+      context.output.note(`${directory} has no kept files of any topic`);
+    }
+  } else if (!wasSealed(report)) {
     context.output.note("the broker was not stopped cleanly: its last records may be in wal/ only");
   }
   return report.problems.length === 0 ? EXIT.ok : EXIT.error;

@@ -175,7 +175,7 @@ export class GroupTable {
     const isForGood = options.keep === true || isContradiction(damage);
     if (options.setAside === true || isForGood) this.#toSetAside.add(group);
     const isKept = this.#toSetAside.has(group);
-    if (isKept) await this.#orFail(this.#prepareToSetAside(directory, entry, isForGood));
+    if (isKept) await this.#orFail(this.#prepareToSetAside(descriptor, entry, isForGood));
     const batch = this.#wal.currentBatch;
     batch.addDrop(group, descriptor.replicaEpoch);
     entry?.writer.changed(batch.batch);
@@ -200,6 +200,7 @@ export class GroupTable {
     this.#groups.delete(group);
     this.#damaged.delete(group);
     this.#toSetAside.delete(group);
+    if (isForGood) settings.onKept();
     if (await fileSystem.exists(deleted)) await fileSystem.removeDirectory(deleted);
   }
 
@@ -208,16 +209,17 @@ export class GroupTable {
    * directory, so that recovery keeps it too if a crash interrupts the drop.
    */
   async #prepareToSetAside(
-    directory: string,
+    descriptor: GroupDescriptor,
     entry: GroupEntry | undefined,
     isForGood: boolean,
   ): Promise<void> {
     const { settings } = this.#parts;
+    const directory = groupDirectory(settings, descriptor);
     if (!(await settings.fileSystem.exists(directory))) return;
     await this.#wal.synced();
     await entry?.writer.flush();
     await entry?.segments.sync();
-    await markToSetAside(settings, directory, isForGood);
+    await markToSetAside(settings, directory, descriptor, isForGood);
   }
 
   /**

@@ -10,6 +10,7 @@ import {
 import { FRAME_HEADER_BYTES, type Frame } from "../core/frame.ts";
 import { FrameStream } from "../core/frame-stream.ts";
 import { gapFrom, lastIndexOf } from "../core/gap-frame.ts";
+import type { GroupDescriptor } from "../core/group-descriptor.ts";
 import {
   decodeSegmentHeader,
   encodeFrames,
@@ -20,6 +21,7 @@ import {
 import type { FileHandle, FileSystem } from "../ports/file-system.ts";
 import type { ExtentSink, LogCopy } from "./log-copy.ts";
 import type { LogProblem } from "./log-report.ts";
+import { markedDescriptor } from "./set-aside.ts";
 
 const PIECE_BYTES = 4 * 1024 * 1024;
 const SYNC_BYTES = 32 * 1024 * 1024;
@@ -29,6 +31,12 @@ export interface SetAsideLog extends SetAsideReplica {
   readonly folder: string;
   /** It is never purged: only an operator deletes it. */
   readonly isKept: boolean;
+}
+
+/** Files that only an operator deletes. */
+export interface KeptLog extends SetAsideLog {
+  /** Undefined if the files do not say which replica they were. */
+  readonly descriptor: GroupDescriptor | undefined;
 }
 
 /** What a read found. Indexes, terms and offsets are 0 for a log without frames. */
@@ -56,6 +64,19 @@ export async function listSetAside(
     return replica === undefined ? [] : { ...replica, folder: `${groups}/${name}`, isKept };
   });
   return logs.toSorted((a, b) => b.setAsideMs - a.setAsideMs || a.group - b.group);
+}
+
+/** The kept logs of a data directory, the latest first. Its broker may be running. */
+export async function listKept(
+  fileSystem: FileSystem,
+  directory: string,
+): Promise<readonly KeptLog[]> {
+  const kept: KeptLog[] = [];
+  for (const log of await listSetAside(fileSystem, directory)) {
+    if (log.isKept)
+      kept.push({ ...log, descriptor: await markedDescriptor(fileSystem, log.folder) });
+  }
+  return kept;
 }
 
 /**

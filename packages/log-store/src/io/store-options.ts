@@ -25,6 +25,8 @@ export interface LogStoreOptions {
    * acknowledge.
    */
   onDamaged?(group: GroupNumber, reason: string): void;
+  /** Called when the files of a dropped group have been kept for an operator. */
+  onKept?(): void;
   /** Default 64 MiB. */
   readonly walFileBytes?: number;
   /** A checkpoint starts when more WAL files than this are in use. Default 4. */
@@ -106,5 +108,6 @@ export function logStoreSettings(options: LogStoreOptions): LogStoreSettings {
     segmentMs: options.segmentMs,
     onFatal: (error) => options.onFatal(error),
     onDamaged: (group, reason) => options.onDamaged?.(group, reason),
+    onKept: () => options.onKept?.(),
   };
 }
