@@ -81,6 +81,11 @@ export function parseObjectName(
   return { name, sizeBytes, ...offsets, maxTimestampMs: at(4), closedMs: at(5), lastCrc: at(6) };
 }
 
+/** Whether a name in any folder is that of an object of records. */
+export function holdsRecords(name: string): boolean {
+  return OBJECT_NAME.test(name.slice(name.lastIndexOf("/") + 1));
+}
+
 export function fixedHex(value: number, digits = OFFSET_DIGITS): string {
   return value.toString(16).padStart(digits, "0");
 }

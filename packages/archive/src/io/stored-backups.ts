@@ -58,10 +58,13 @@ export async function readNewestIntact<T>(
 }
 
 /** Yields the store's top-level folders, one for each cluster id. Each costs one short listing. */
-export async function* topFolders(store: ObjectStore): AsyncGenerator<string> {
+export async function* topFolders(
+  store: ObjectStore,
+  listingsMax = Infinity,
+): AsyncGenerator<string> {
   let after: string | undefined;
   let last: string | undefined;
-  for (;;) {
+  for (let count = 0; count < listingsMax; count++) {
     const [next] = await store.list("", { limit: 1, ...(after && { after }) });
     if (next === undefined) return;
     const [folder = "", ...rest] = next.name.split("/");
