@@ -111,15 +111,26 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
   });
 
   it("reads a key's history by the index, and shows the state of an index", async () => {
-    const turnOn = (name: string) =>
-      log.admin().alterConfig(name, { set: { "index.keys": "true" } });
     const binary = Uint8Array.of(0, 255);
     await send("indexed", [
       ...Array.from({ length: 1_002 }, (_, n) => ({ key: "ä", value: { n, sign: "€" } })),
       { key: binary, value: "x" },
       { key: binary, value: null },
     ]);
-    await turnOn("indexed");
+    const change = async (name: string, value = "true") => {
+      await tab.page.getByRole("row", { name }).getByRole("button").click();
+      await tab.fill(name, value);
+    };
+    await tab.go("topics/indexed/settings");
+    await change("index.keys");
+    await tab.press("Save");
+    await tab.sees(/index.keys\s+This topic\s+true/);
+    await change("cleanup.policy", "compact");
+    await tab.sees("The topic will have a key index and compaction");
+    await tab.press("Cancel");
+    await change("remove.done");
+    await tab.sees("permanently deleted from its stream");
+    await tab.press("Cancel");
     await tab.go("topics/indexed/history", { key: "ä" });
     await tab.sees(/Key index ready[^]*1,000 records from the key index[^]*"sign": "€"/);
     await tab.press("Read later records");
@@ -129,7 +140,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     await send("stray", [
       { key: "a", partition: (partitionOfKey(Buffer.from("a"), 3) + 1) % 3, value: 1 },
     ]);
-    await turnOn("stray");
+    await log.admin().alterConfig("stray", { set: { "index.keys": "true" } });
     await tab.go("topics/stray/settings");
     await tab.sees(/Key index failed[^]*the key a is in partition/);
     for (const name of ["indexed", "stray"]) await log.admin().deleteTopic(name);

@@ -100,7 +100,13 @@ export function TopicSettingDialog({
           The topic will have {risk}.
         </Callout>
       ))}
-      {name === "remote.storage.enable" && (
+      {name === "index.keys" && (
+        <Callout tone="plain">
+          With true, the brokers index the topic's records by key. The topic then refuses
+          transactions, more partitions, and records outside their key's partition.
+        </Callout>
+      )}
+      {name === "remote.storage.enable" && entry.value !== "false" && (
         <Callout tone="warn">
           Turning tiered storage off permanently deletes the archived records, including their local
           copies. A compacted or indexed topic loses only its backup.

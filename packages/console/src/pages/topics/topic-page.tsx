@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { useLoaded } from "../../browser/loading.ts";
 import { linkTo } from "../../browser/route.ts";
 import { plural } from "../../core/count-text.ts";
+import { withFeatureSettings } from "../../core/topic-settings.ts";
 import { callApi } from "../../data/api.ts";
 import { hasReadyIndex } from "../../data/key-index.ts";
 import { lookUpOffsets, placesOf } from "../../data/offsets.ts";
@@ -188,7 +189,7 @@ function SettingsTab({ topic }: { topic: TopicDescription }) {
       <KeyIndexFailure topic={topic} />
       <DataTable
         label="Settings"
-        rows={topic.config}
+        rows={withFeatureSettings(topic.config)}
         columns={[
           { title: "Setting", cell: ({ name }) => <code>{name}</code> },
           {
