@@ -20,6 +20,11 @@ groups:
         annotations:
           summary: Replicas are damaged
           description: "{{ $labels.instance }} has closed {{ $value }} damaged replicas. Check its disk."
+      - alert: StratalogKeptReplicas
+        expr: stratalog_kept_replicas > 0
+        annotations:
+          summary: Acknowledged writes may be lost
+          description: "{{ $labels.instance }} keeps {{ $value }} replicas that may have writes which the cluster has lost."
       - alert: StratalogReplicasMissing
         # Only the controller reports this. Aggregating keeps the timer running when it changes.
         expr: max by (job) (max_over_time(stratalog_replicas_missing[1m])) > 0

@@ -210,3 +210,30 @@ test("a cluster comes back from its archive: beside itself, for good, and once m
   await using again = await start(third!, url);
   expect(await contentOf(again.log)).toEqual(content);
 });
+
+test("a cluster that forms on the store of a lost one warns of it, and the list tells them apart", async () => {
+  const [store, first, second, third] = await Promise.all([1, 2, 3, 4].map(temporaryFolder));
+  const url = pathToFileURL(store!).href;
+  const restore = () =>
+    strata("cluster", "restore", "--from", url, third!).then(({ stdout }) => stdout, String);
+  let lostId: string;
+  {
+    await using lost = await start(first!, url);
+    lostId = (await lost.log.admin().describeCluster()).clusterId;
+    await lost.log.admin().createTopic({ name: "orders", partitions: 1, config: ARCHIVED });
+    await lost.log.producer().send({ topic: "orders", value: "paid" });
+    await archived(lost.log, "orders");
+    await expect.poll(restore).toContain("orders/0");
+  }
+  await using empty = await start(second!, url);
+  await expect
+    .poll(() => strata("cluster", "health", "--brokers", empty.address))
+    .toEqual({
+      stdout: "healthy\n",
+      stderr: expect.stringContaining(`another cluster, ${lostId}`),
+    });
+  await expect.poll(restore).toContain(", empty");
+  await empty.log.admin().createTopic({ name: "orders", partitions: 1, config: ARCHIVED });
+  await expect.poll(restore).toContain("1 topic (orders), no records");
+  expect(await restore()).toMatch(new RegExp(`${lostId}.*\\(orders\\), \\d+ B of records`));
+});

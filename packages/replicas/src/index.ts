@@ -29,5 +29,5 @@ export type { LocalBroker } from "./local-broker.ts";
 export { openQueueLeaders } from "./queues/queue-leaders.ts";
 export type { RepairConfig } from "./repair/repair-config.ts";
 export { type RunningRepairs, startRepairs } from "./repair/start-repairs.ts";
-export { metadataBackups, newestMetadata } from "./archive/stored-metadata.ts";
+export { metadataBackups, readNewestMetadata } from "./archive/stored-metadata.ts";
 export { ownStoreOf } from "./archive/own-store.ts";

@@ -17,6 +17,7 @@ it("a directory needs nothing but its URL", () => {
   expect(load("url=file:///mnt/old%20logs", "default=true").archive).toEqual({
     store: { kind: "directory", url: "file:///mnt/old%20logs", path: "/mnt/old logs" },
     isDefault: true,
+    ignoredClusters: [],
     cacheBytes: 268_435_456,
     deleteDelayMs: 604_800_000,
   });

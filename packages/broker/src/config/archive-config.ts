@@ -15,6 +15,7 @@ export function archiveConfigOf(values: SettingValues): ArchiveConfig | undefine
     isDefault: values["remote.storage.default"],
     cacheBytes: values["remote.storage.cache.bytes"],
     deleteDelayMs: values["remote.delete.delay.ms"],
+    ignoredClusters: values["remote.storage.ignored.clusters"],
   };
 }
 
@@ -39,6 +40,9 @@ export function archiveProblems(values: SettingValues): string[] {
     .map((name) => `remote.storage.${name} needs a remote.storage.url that begins with s3://`);
   if (values["remote.storage.credentials"] === "aws") {
     problems.push("remote.storage.credentials needs a remote.storage.url that begins with s3://");
+  }
+  if (location === undefined && values["remote.storage.ignored.clusters"].length > 0) {
+    problems.push("remote.storage.ignored.clusters needs remote.storage.url");
   }
   if (location === undefined && values["remote.storage.default"]) {
     problems.push("remote.storage.default needs remote.storage.url");

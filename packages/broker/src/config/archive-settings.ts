@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { nonEmptyText, parseScalar, whole } from "./setting-types.ts";
+import { nonEmptyText, parseList, parseScalar, whole } from "./setting-types.ts";
 
 const MIB = 1024 * 1024;
 const DAY_MS = 86_400_000;
@@ -73,6 +73,13 @@ export const archiveSettings = {
   "remote.storage.cache.bytes": whole(16 * MIB, 1024 * 1024 * MIB)
     .default(256 * MIB)
     .describe("The memory for caching records read from the archive."),
+  "remote.storage.ignored.clusters": z
+    .preprocess(parseList, z.array(nonEmptyText()).max(1_000))
+    .default([])
+    .describe(
+      "The ids of other clusters that have a backup in the same store, separated by commas. The " +
+        "broker warns of any unrelated cluster that is not listed, because it may be a lost one.",
+    ),
   "remote.delete.delay.ms": whole(0, Number.MAX_SAFE_INTEGER)
     .default(7 * DAY_MS)
     .describe("How long the archive of a deleted topic is kept."),

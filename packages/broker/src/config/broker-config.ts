@@ -181,6 +181,8 @@ export interface ArchiveConfig {
   readonly cacheBytes: number;
   /** Time for which the objects of a deleted topic are kept. */
   readonly deleteDelayMs: number;
+  /** The ids of other clusters whose backups in the store cause no warning. */
+  readonly ignoredClusters: readonly string[];
 }
 
 /** The checked configuration of a broker. */

@@ -163,7 +163,12 @@ export class ClusterGate {
 
 /** Knows of no trouble and no connection until the broker has entered its cluster. */
 function healthGate(current: () => Health | undefined): Health {
-  const none = { isDiskFull: false, failingCompactionCount: 0, underReplicatedInternal: [] };
+  const none = {
+    isDiskFull: false,
+    failingCompactionCount: 0,
+    underReplicatedInternal: [],
+    warnings: [],
+  };
   return {
     laggingBrokers: (group) => current()?.laggingBrokers(group) ?? [],
     damagedBrokers: (group) => current()?.damagedBrokers(group) ?? [],

@@ -116,8 +116,10 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const { drains, elections, moves } = moveLeaderships(parts, { replicas, fullDisks });
   const repairs = openRepairs(parts, replicas, (broker) => drains.maintenanceLeftMs(broker));
   const stores = openStoreReplacements(parts, archive, replicas, moves);
-  const ownStore = () => ownStoreOf(archive, config.archive);
-  const health = new ReplicaHealth(localBrokerOf(parts), replicas, cleaner, ownStore);
+  const health = new ReplicaHealth(localBrokerOf(parts), replicas, cleaner, {
+    ownStore: () => ownStoreOf(archive, config.archive),
+    warnings: () => [...storage.keptFiles.warnings, ...archive.warnings],
+  });
   health.start();
   stops.add("replica reports", () => health.stop());
   const queueLeaders = queues.serve(replicas);
@@ -176,6 +178,11 @@ function addGauges(
     name: "disk_reserve_bytes",
     help: "Free bytes below which producers are refused: disk.reserve.bytes.",
     read: () => config.storage.diskReserveBytes,
+  });
+  metrics.addGauge({
+    name: "kept_replicas",
+    help: "Replicas that were set aside because they may have the only copy of acknowledged writes.",
+    read: () => storage.keptFiles.count,
   });
   metrics.addGauge({
     name: "peers_connected",

@@ -8,6 +8,7 @@ import type { BrokerConfig } from "../config/broker-config.ts";
 import { DiskBallast } from "../directory/disk-ballast.ts";
 import { FreeSpace } from "../directory/free-space.ts";
 import { GuardedKeyValueStore } from "../directory/guarded-key-value-store.ts";
+import { KeptFiles } from "../directory/kept-files.ts";
 import { emptyIfGivenUp } from "../directory/rejoin.ts";
 import type { Environment } from "../environment.ts";
 import type { StopStep } from "./stop-order.ts";
@@ -19,6 +20,7 @@ export interface Storage {
   readonly logs: LogStore;
   readonly runs: EarlierRuns;
   readonly freeSpace: FreeSpace;
+  readonly keptFiles: KeptFiles;
   /** The archive's store. Nothing runs in it before its first call. */
   readonly objects: ObjectStore | undefined;
 }
@@ -61,6 +63,8 @@ export async function openStorage(
   await endRecovery(directory.keyValue, config.dataDir);
   const { walFileBytes, checkpointIntervalMs, tailCacheBytes, flushBytes, flushMs } =
     config.storage;
+  const keptFiles = watchKeptFiles(environment, config);
+  stops.add("kept files", () => keptFiles.stop());
   const startMs = clock.monotonicMs();
   const logs = await LogStore.open({
     fileSystem,
@@ -82,8 +86,10 @@ export async function openStorage(
     indexIntervalBytes: config.storage.indexIntervalBytes,
     diskReserveBytes: config.storage.diskReserveBytes,
     segmentBytes: config.topicDefaults.segmentBytes,
+    onKept: () => keptFiles.refresh(),
   });
   stops.add("log store", () => logs.close());
+  keptFiles.refresh();
   checkFreeSpace = () => logs.checkFreeSpace();
   const durationMs = Math.round(clock.monotonicMs() - startMs);
   logger.info({ groups: logs.groups().length, durationMs }, "logs recovered");
@@ -94,7 +100,17 @@ export async function openStorage(
     timers: environment.steadyTime.timers,
   });
   stops.add("free space", () => freeSpace.stop());
-  return { directory, logs, runs, freeSpace, objects };
+  return { directory, logs, runs, freeSpace, keptFiles, objects };
+}
+
+function watchKeptFiles(environment: Environment, config: BrokerConfig): KeptFiles {
+  return new KeptFiles({
+    brokerId: config.nodeId,
+    fileSystem: environment.fileSystem,
+    directory: config.dataDir,
+    timers: environment.steadyTime.timers,
+    logger: environment.logger.child({ part: "disk" }),
+  });
 }
 
 /** Opens the store, which locks the data directory, and empties a directory that was given up. */

@@ -35,6 +35,7 @@ export const STOP_ORDER = [
   "http port",
   "metrics",
   "free space",
+  "kept files",
   "exposure warning",
   "deadlines",
   "old files",

@@ -56,7 +56,7 @@ async function examine(
     const ofRepairs = status.controller === undefined ? [] : await askRepairs(admin, signal);
     return {
       problems: [...problemsOf(status, replication), ...ofRepairs, ...archive.problems],
-      warnings: [...machineWarnings(status), ...archive.warnings],
+      warnings: [...(replication.warnings ?? []), ...machineWarnings(status), ...archive.warnings],
     };
   } catch (error) {
     const coded = CodedError.from(error);

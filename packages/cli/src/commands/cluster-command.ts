@@ -67,7 +67,10 @@ Examples:
 
 A healthy cluster has a controller, a leader for every partition, and all replicas in sync. No
 broker is fenced, no replica is damaged or lost, no disk is full and no repair is blocked.
-Compaction and tiered storage work. Replica moves that are not repairs do not count as problems.`,
+Compaction and tiered storage work. Replica moves that are not repairs do not count as problems.
+
+Warnings do not change the exit code. They report risks, and signs of lost data: another cluster's
+backup in the object store, or files that may be the only copy of acknowledged records.`,
     )
     .action(async (options: ClusterHealthOptions) => {
       const { checkHealth } = await import("../cluster/cluster-health.ts");

@@ -35,6 +35,8 @@ export interface ClusterPicture {
     /** The cluster's own groups that it leads and that have a replica out of sync. */
     readonly laggingInternalCount: number;
   }[];
+  /** Signs of lost data, in the brokers' words. */
+  readonly warnings: readonly string[];
   readonly topics: readonly TopicPicture[];
   /** By `partitionLabel`. */
   readonly partitions: ReadonlyMap<string, PartitionPicture>;
@@ -91,7 +93,8 @@ export function clusterPicture(
     laggingInternalCount: reportOf.get(brokerId)?.underReplicatedInternal.length ?? 0,
   }));
   const partitions = new Map(all.map((each) => [partitionLabel(each), each]));
-  return { atMs, controllerId: metadata.controllerId, brokers, topics, partitions };
+  const warnings = [...new Set(reports.flatMap((report) => report.warnings))];
+  return { atMs, controllerId: metadata.controllerId, brokers, warnings, topics, partitions };
 }
 
 function roleOf(brokerId: number, led: PartitionPicture["led"]): ReplicaRole {

@@ -2,7 +2,7 @@ import type { Backup } from "@stratalog/archive";
 import { CodedError } from "@stratalog/base";
 import type { MetadataImage } from "@stratalog/metadata";
 import type { ObjectStore } from "@stratalog/object-store";
-import { metadataBackups, newestMetadata } from "@stratalog/replicas";
+import { metadataBackups, readNewestMetadata } from "@stratalog/replicas";
 import { clusterLine, timeOf } from "./cluster-line.ts";
 
 /** Which backup of the metadata is meant. */
@@ -43,7 +43,7 @@ export async function backedUpMetadata(
     const message = `the oldest backup of the metadata is of ${timeOf(backups[0])}: give a later time`;
     throw new CodedError("INVALID_REQUEST", message);
   }
-  const { damaged, intact } = await newestMetadata(store, early);
+  const { damaged, intact } = await readNewestMetadata(store, early);
   if (intact === undefined) {
     const message = `no backup of the metadata can be read: ${damaged[0]} and all before it are damaged`;
     throw new CodedError("STORAGE_DAMAGED", message);

@@ -2,7 +2,7 @@ import { type Backup, holdsRecords, topicFolder } from "@stratalog/archive";
 import { formatBytes } from "@stratalog/base";
 import { isArchived } from "@stratalog/metadata";
 import type { ObjectStore } from "@stratalog/object-store";
-import { newestMetadata } from "@stratalog/replicas";
+import { readNewestMetadata } from "@stratalog/replicas";
 
 const NAMES_MAX = 3;
 /** Enough to tell a full archive from an empty one, without listing millions of objects. */
@@ -16,7 +16,7 @@ export async function clusterLine(
   backups: readonly Backup[],
 ): Promise<string> {
   // One cluster's unreadable backup must not hide the others.
-  const { intact } = (await newestMetadata(store, backups).catch(() => undefined)) ?? {};
+  const { intact } = (await readNewestMetadata(store, backups).catch(() => undefined)) ?? {};
   const head = `  ${id}  metadata of ${timeOf(intact?.backup ?? backups.at(-1))}`;
   if (intact === undefined) return `${head}, which cannot be read`;
   const earlier = intact.image.archive?.earlier ?? [];

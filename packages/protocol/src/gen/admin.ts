@@ -509,6 +509,11 @@ export interface DescribeReplicationResponse {
   readonly underReplicatedInternal: readonly string[];
   /** Why it cannot use its object store, as a sentence; otherwise absent. */
   readonly storeTrouble?: string;
+  /**
+   * Signs of data that the cluster has lost, each as a text that says what to do. Several brokers
+   * may send the same one. Empty before 0.4.0.
+   */
+  readonly warnings: readonly string[];
 }
 
 /** A partition as its leader sees it. */

@@ -17,6 +17,7 @@ import { ArchiveDeletions } from "./archive-deletions.ts";
 import { ClusterBackups, type LedOffsets } from "./cluster-backups.ts";
 import { type ProgressSources, serveProgress } from "./progress-calls.ts";
 import { ProgressCollector } from "./progress-collector.ts";
+import { OtherClusters } from "./other-clusters.ts";
 import type { ReplicaArchives } from "./replica-archives.ts";
 
 const TICK_MS = 1_000;
@@ -31,6 +32,7 @@ export interface ConfiguredStore {
   readonly cacheBytes: number;
   /** For how long the objects of a deleted topic stay. */
   readonly deleteDelayMs: number;
+  readonly ignoredClusters: readonly string[];
   readonly limits?: Partial<ArchiveLimits> | undefined;
 }
 
@@ -65,6 +67,7 @@ export class BrokerArchive implements ReplicaArchives {
   readonly #metadata: RetriedTask;
   readonly #space: RetriedTask;
   readonly #backups: ClusterBackups | undefined;
+  readonly #others: OtherClusters | undefined;
   readonly #stopping = new AbortController();
   #deletions: ArchiveDeletions | undefined;
   #isDiskShort = false;
@@ -84,6 +87,7 @@ export class BrokerArchive implements ReplicaArchives {
     this.bucket = configured && new Bucket({ ...options, ...configured, hasTakenOver, storeId });
     serveProgress(local.calls, options.progress);
     const collector = new ProgressCollector(local, options.progress.groupsTopic);
+    this.#others = configured && new OtherClusters({ ...options, ...configured });
     this.#backups =
       this.bucket && new ClusterBackups(local, this.bucket, options.ledOffsets, collector);
   }
@@ -105,6 +109,10 @@ export class BrokerArchive implements ReplicaArchives {
     return this.bucket?.trouble ?? this.#backups?.trouble ?? this.#deletions?.trouble;
   }
 
+  get warnings(): readonly string[] {
+    return this.#others?.warnings ?? [];
+  }
+
   start(): void {
     this.#schedule();
   }
@@ -113,6 +121,7 @@ export class BrokerArchive implements ReplicaArchives {
   async announce(): Promise<void> {
     if (this.#local.view.image.archive !== undefined || !this.#differs()) return;
     await this.#metadata.run(() => this.#publish());
+    this.#others?.step(this.#local.view.image);
   }
 
   async stop(): Promise<void> {
@@ -143,6 +152,7 @@ export class BrokerArchive implements ReplicaArchives {
       });
     }
     if (!bucket.isVerified) return;
+    this.#others?.step(this.#local.view.image);
     this.#backups?.step();
     this.#deletions = leads ? (this.#deletions ?? this.#openDeletions(bucket)) : undefined;
     this.#deletions?.step(this.#local.view.image, this.#backups?.oldestMs ?? Infinity);

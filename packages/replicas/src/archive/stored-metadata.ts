@@ -24,7 +24,7 @@ export async function metadataBackups(
 }
 
 /** Reads the newest intact one of these backups, and names the newer ones that are damaged. */
-export async function newestMetadata(
+export async function readNewestMetadata(
   store: ObjectStore,
   backups: readonly Backup[],
 ): Promise<{

@@ -7,8 +7,8 @@ const WAIT_SWEEPS_MAX = 60;
 
 /**
  * The entries that partitions had above their stored commit index when the broker started. That
- * index lags, so they may have been acknowledged. A leader that lacks them normally proves that they
- * were not, but it proves nothing once another log has shown that disks were rolled back.
+ * index lags, so they may have been acknowledged. A leader that lacks them normally proves that
+ * they were not, but it proves nothing once another log has shown that disks were rolled back.
  */
 export class RecoveredTails {
   readonly #ends = new WeakMap<LogView, { index: number; term: ReturnType<LogView["term"]> }>();

@@ -12,6 +12,7 @@ import { ReplicaReports, type ReportedReplica } from "./replica-reports.ts";
 /** The condition of the cluster's replicas, from those on this broker and the others' reports. */
 export class ReplicaHealth implements Health {
   readonly ownStore: () => OwnStore | undefined;
+  readonly #warnings: () => readonly string[];
   readonly #local: LocalBroker;
   readonly #replicas: ReplicaRegistry;
   readonly #cleaner: Cleaner;
@@ -22,13 +23,14 @@ export class ReplicaHealth implements Health {
     local: LocalBroker,
     replicas: ReplicaRegistry,
     cleaner: Cleaner,
-    ownStore: Health["ownStore"],
+    storage: { readonly ownStore: Health["ownStore"]; readonly warnings: () => readonly string[] },
   ) {
     const { view, leaders, gossip, steadyTime } = local;
     this.#local = local;
     this.#replicas = replicas;
     this.#cleaner = cleaner;
-    this.ownStore = ownStore;
+    this.ownStore = storage.ownStore;
+    this.#warnings = storage.warnings;
     this.#reports = new ReplicaReports({
       channel: gossip,
       timers: steadyTime.timers,
@@ -85,6 +87,7 @@ export class ReplicaHealth implements Health {
       underReplicatedInternal: internal
         .filter(({ group }) => this.#laggingFollowers(group).length > 0)
         .map(({ name }) => name),
+      warnings: this.#warnings(),
     };
   }
 

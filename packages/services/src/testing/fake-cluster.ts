@@ -209,7 +209,12 @@ export class FakeCluster
   }
 
   ownTroubles(): OwnTroubles {
-    return { isDiskFull: false, failingCompactionCount: 0, underReplicatedInternal: [] };
+    return {
+      isDiskFull: false,
+      failingCompactionCount: 0,
+      underReplicatedInternal: [],
+      warnings: [],
+    };
   }
 
   replaceStore(): Promise<StoreReplacement> {

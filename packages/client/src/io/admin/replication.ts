@@ -49,6 +49,11 @@ export interface ReplicationDescription {
    * 0.3.0.
    */
   readonly underReplicatedInternal?: readonly string[];
+  /**
+   * Signs of data that the cluster has lost, such as another cluster's backup in its object store.
+   * Each says what to do. Not reported before 0.4.0.
+   */
+  readonly warnings?: readonly string[];
   /** The brokers that did not respond, with the reason. */
   readonly silentBrokers: readonly { readonly brokerId: number; readonly reason: string }[];
 }
@@ -60,6 +65,7 @@ interface Answer {
   readonly diskFull?: boolean;
   readonly failingCompactionCount?: number;
   readonly underReplicatedInternal?: readonly string[];
+  readonly warnings?: readonly string[];
   readonly failure: CodedError | undefined;
 }
 
@@ -99,6 +105,7 @@ export async function replicationOf(
     underReplicatedInternal: [
       ...new Set(answers.flatMap((each) => each.underReplicatedInternal ?? [])),
     ],
+    warnings: [...new Set(answers.flatMap((each) => each.warnings ?? []))],
     silentBrokers: answers.flatMap(({ brokerId, failure }) =>
       failure === undefined ? [] : [{ brokerId, reason: failure.message }],
     ),

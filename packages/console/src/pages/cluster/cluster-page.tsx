@@ -2,6 +2,7 @@ import { formatBytes } from "@stratalog/base";
 import { momentText } from "../../browser/calendar.ts";
 import { useLoaded } from "../../browser/loading.ts";
 import { parameter } from "../../browser/route.ts";
+import { visible } from "../../core/byte-text.ts";
 import {
   type ClusterEvent,
   type ClusterPicture,
@@ -35,6 +36,9 @@ export function ClusterPage() {
       <LoadNote of={loaded} />
       {watch && (
         <>
+          {watch.picture.warnings.map((text) => (
+            <BrokerWarning key={text} text={text} />
+          ))}
           {watch.refusal && (
             <Callout tone="warn">
               A running broker is shown as down because it did not report its state: {watch.refusal}
@@ -57,6 +61,18 @@ export function ClusterPage() {
         </>
       )}
     </>
+  );
+}
+
+/** Brokers put commands between backticks. */
+function BrokerWarning({ text }: { text: string }) {
+  const parts = visible(text).split("`");
+  return (
+    <Callout tone="warn">
+      <p class="sentence">
+        {parts.map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}.
+      </p>
+    </Callout>
   );
 }
 
@@ -98,6 +114,7 @@ function Health({ picture }: { picture: ClusterPicture }) {
       "partition",
       "under-replicated",
     ],
+    ["warn", picture.warnings.length, "sign", "of lost data"],
   ] as const;
   const badges = troubles
     .filter(([, count]) => count > 0)
