@@ -74,3 +74,15 @@ it("the only full broker gives up its partitions, and the rest when its reserve 
   await cluster.pass(3_000);
   expect(brokersOf("internal")).not.toContain(full);
 });
+
+it("a broker without a reserve hands the controller and the coordinators to the only one with room", async () => {
+  using cluster = await found();
+  const brokersOf = () => leadersOf(cluster, "internal").map(({ leader }) => leader);
+  const exhausted = brokersOf()[0]!;
+  const full = BROKERS.find((id) => id !== exhausted)!;
+  leaveFree(cluster, full, 0.9);
+  await cluster.pass(3_000);
+  leaveFree(cluster, exhausted, 0.1);
+  await cluster.pass(3_000);
+  expect(brokersOf()).not.toContain(exhausted);
+});

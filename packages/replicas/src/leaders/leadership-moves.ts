@@ -169,13 +169,12 @@ export class LeadershipMoves {
     // A new leader whose disk fills a moment later must know not to hand the group back.
     fullDisks.reportNow();
     const gains = ({ group, replicas }: Leadership): boolean => {
+      const running = hosted.runningReplica(group.group);
+      if (running?.wanted.topic.kind !== "clients") return !logs.takesRecords("awaited");
       const roomy = replicas.filter(
         ({ brokerId }) => brokerId !== self && !fullDisks.isFull(brokerId),
       );
-      if (roomy.length * 2 <= replicas.length) return false;
-      const running = hosted.runningReplica(group.group);
-      if (running?.wanted.topic.kind !== "clients") return !logs.takesRecords("awaited");
-      return !isReuploading(running.replica);
+      return roomy.length * 2 > replicas.length && !isReuploading(running.replica);
     };
     const groups = () =>
       this.#ledGroups()
