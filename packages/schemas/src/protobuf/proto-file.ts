@@ -50,7 +50,7 @@ export function parseProtoFile(source: SchemaFile, declarations?: Allowance): Fi
 /** The body of a message while it is parsed. */
 interface Body {
   readonly message: DescriptorProto;
-  /** The types of maps and groups. They go last, because message indexes do not count them. */
+  /** The entry types of maps. They go last, because message indexes do not count them. */
   readonly implied: DescriptorProto[];
   readonly depth: number;
 }
@@ -199,7 +199,7 @@ class FileParser {
       const entry = { name: field.typeName, field: entryFields, options: { mapEntry: true } };
       implied.push(create(DescriptorProtoSchema, entry));
     } else if (typeName === "group" && tokens.next === "{") {
-      implied.push(this.#message(field.name, depth));
+      message.nestedType.push(this.#message(field.name, depth));
       field.type = FieldType.GROUP;
       field.typeName = field.name;
       field.name = field.name.toLowerCase();

@@ -1,5 +1,6 @@
 const IGNORED = /\s+|\/\/[^\n]*|\/\*[^]*?\*\//y;
-const TOKEN = /\w+|"[^"\\]*(?:\\[^][^"\\]*)*"|'[^'\\]*(?:\\[^][^'\\]*)*'|(?!\/\*)[^"']/y;
+/** A name with dots is one token, so that the type `extensions.Tag` does not begin with a keyword. */
+const TOKEN = /\w+(?:\.\w+)*|"[^"\\]*(?:\\[^][^"\\]*)*"|'[^'\\]*(?:\\[^][^'\\]*)*'|(?!\/\*)[^"']/y;
 const OPENING = new Set(["{", "[", "("]);
 const CLOSING = new Set(["}", "]", ")"]);
 

@@ -35,6 +35,19 @@ describe("a .proto file", () => {
     expect((await proto3(text).decode([0])).problem).toContain(problem);
   });
 
+  it.each(["message", "extensions", "option", "optional"])(
+    "may use a type of the package %s",
+    async (name) => {
+      const { decode } = proto3(`package ${name}; message M { ${name}.M m = 1; }`);
+      expect((await decode([0, 10, 0])).json).toBe('{"m":{}}');
+    },
+  );
+
+  it("counts a group among the message indexes, as its descriptor does", async () => {
+    const { decode } = coding("PROTOBUF", "message M { optional group G = 1 {} message N {} }");
+    expect((await decode([4, 0, 2])).message).toBe("M.N");
+  });
+
   it("has the messages of the file that it only re-exports", async () => {
     const references = { "m.proto": "package p; message M { optional int32 a = 1; }" };
     const { decode } = proto3('import public "m.proto";', references);
