@@ -104,6 +104,17 @@ describe("a backoff of five minutes", () => {
     expect(await cluster.take()).toBeDefined();
   });
 
+  it("is not cut short when the leader's clock is set back just before it dies", async () => {
+    using cluster = new ClockCluster(testSeed(), 3);
+    await backOff(cluster);
+    const leader = present(cluster.leaderId(0), "a leader");
+    cluster.setClocks(-2, [leader]);
+    await cluster.pass(2_500);
+    cluster.crash(leader);
+    await cluster.pass(10_000);
+    expect(await cluster.take()).toBeUndefined();
+  });
+
   it("loses at most a minute when the broker boots with its clock behind", async () => {
     using cluster = new ClockCluster(testSeed(), 1);
     await backOff(cluster);

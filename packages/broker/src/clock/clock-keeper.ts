@@ -9,7 +9,7 @@ import {
   type Timer,
   type Timers,
 } from "@stratalog/base";
-import { declareCall, EMPTY_BODY, jsonBody, type PeerHub } from "@stratalog/raft-host";
+import { declareCall, jsonBody, type PeerHub } from "@stratalog/raft-host";
 import type { WatchedClock } from "./watched-clock.ts";
 
 const KEY = "clock-history";
@@ -23,10 +23,11 @@ const pastClocks = shape.list(shape.object({ wallMs: ms, agoMs: ms }));
 const reportFields = { wallMs: ms, own: pastClocks };
 const savedShape = shape.object({ ...reportFields, peers: pastClocks, uptime: pastClocks });
 
+/** Asks for a broker's clock. With `isMutual` that broker asks back at once. */
 const REPORT = declareCall({
   method: "clock.report",
   callers: "members",
-  request: EMPTY_BODY,
+  request: jsonBody(shape.object({ isMutual: shape.flag })),
   answer: jsonBody(shape.object(reportFields)),
 });
 
@@ -56,16 +57,22 @@ export class ClockKeeper {
 
   /** Call it before the peers connect, and before anything can expire. */
   async start(): Promise<void> {
-    const { clock, hub, logger } = this.#options;
+    const { clock, hub, timers, logger } = this.#options;
     await this.#restore();
     clock.onJump = (movedMs) => {
       if (Math.abs(movedMs) >= WARNING_MS_MIN) {
         logger.warn({ movedMs }, "the system clock has jumped; data may expire later than usual");
       }
       void this.#save({ sync: true });
+      // The jump may be noticed in the middle of other work with the peers.
+      timers.endOfTurn(() => this.#askAll({ isMutual: true }));
     };
-    REPORT.serve(hub.calls, () => clock.report());
-    hub.listen({ onPeerUp: (peer) => void this.#ask(peer) });
+    REPORT.serve(hub.calls, ({ isMutual }, from) => {
+      if (isMutual) void this.#ask(from);
+      return clock.report();
+    });
+    // The end of a connection that is up first may get no answer, so the other makes it ask again.
+    hub.listen({ onPeerUp: (peer) => void this.#ask(peer, { isMutual: true }) });
     this.checkLevel();
   }
 
@@ -87,17 +94,21 @@ export class ClockKeeper {
 
   /** Later rounds need no sync: a lost write only makes the downtime look longer. */
   #round(durability: { readonly sync: boolean }): void {
-    const { hub, timers } = this.#options;
+    const { timers } = this.#options;
     this.#timer = afterPeriod(timers, ROUND_MS, () => this.#round({ sync: false }));
     if (this.#writeCount === 0) void this.#save(durability);
-    for (const peer of hub.peersUp().keys()) void this.#ask(peer);
+    this.#askAll({ isMutual: false });
   }
 
-  async #ask(peer: BrokerId): Promise<void> {
+  #askAll(request: { readonly isMutual: boolean }): void {
+    for (const peer of this.#options.hub.peersUp().keys()) void this.#ask(peer, request);
+  }
+
+  async #ask(peer: BrokerId, request = { isMutual: false }): Promise<void> {
     if (!this.#isActive) return;
     const { clock, hub, logger } = this.#options;
     const askedMs = clock.monotonicMs();
-    const report = await REPORT.ask(hub.calls, peer, undefined, { timeoutMs: ROUND_MS }).catch(
+    const report = await REPORT.ask(hub.calls, peer, request, { timeoutMs: ROUND_MS }).catch(
       (error: unknown) => {
         logger.debug({ peer, error }, "a broker did not report its clock");
       },
