@@ -42,7 +42,11 @@ test.each(["stops", "loses power"])(
       await cluster.pass(2_000);
     }
     await cluster.load.put(1);
-    if (ending === "stops") await cluster.settled(cluster.machine(keeper).stop());
+    if (ending === "stops") {
+      // A follower learns of the commit with the next heartbeat.
+      await cluster.pass(200);
+      await cluster.settled(cluster.machine(keeper).stop());
+    }
     for (const id of [1, 2, 3]) cluster.crash(id);
     for (const [id, disk] of older) cluster.putDisk(id, disk);
     await cluster.start(...older.keys());

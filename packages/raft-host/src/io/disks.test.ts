@@ -162,3 +162,14 @@ describe("a host that stops", () => {
     expect(cluster.group(1).listener.texts()).toEqual([]);
   });
 });
+
+it("a host that stops stores the commit index of its last write", async () => {
+  const { cluster, propose } = await formed({});
+  propose("a");
+  await cluster.time.advanceAsync(50);
+  const { host, storage } = cluster.broker(1);
+  const log = storage.view(cluster.group(1).group.group);
+  expect(log.hardState.commit).toBeLessThan(log.lastIndex);
+  await Promise.all([host.stop(), cluster.time.advanceAsync(50)]);
+  expect(log.hardState.commit).toBe(log.lastIndex);
+});
