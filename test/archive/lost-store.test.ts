@@ -77,4 +77,13 @@ test("a waiting group and queue continue once the lost store is replaced", async
     async () => (await strata("cluster health")).code === 0,
   );
   expect((await strata("archive replace --execute")).stderr).toContain("nothing to replace");
+
+  await log.close();
+  const broker = cluster.broker(1);
+  await broker.kill();
+  const recover = (from: string) =>
+    strata(`cluster recover --from ${from} ${join(broker.plan.directory, "data")}`);
+  expect(await recover(url)).toMatchObject({ code: 0 });
+  const lostUrl = pathToFileURL(join(folder, "lost")).href;
+  expect((await recover(lostUrl)).stderr).toContain("is not the archive of cluster");
 });

@@ -1,3 +1,4 @@
+import { idName } from "@stratalog/archive";
 import { CodedError, decodeUtf8 } from "@stratalog/base";
 import { type ArchiveSource, surveyArchive } from "../restore/survey-archive.ts";
 import { applyRecovery, downloadFor } from "./apply-recovery.ts";
@@ -95,9 +96,9 @@ async function ownSurveys(
   const [first] = fresh;
   if (source === undefined || first === undefined) return [...begun, ...fresh];
   const { image } = newestMetadata(fresh);
-  const claimedBy = image.archive?.claimedBy;
+  const { claimedBy, storeId } = image.archive ?? {};
   if (claimedBy === undefined) return [...begun, ...fresh];
-  if ((await source.store.get(`${claimedBy}/id`)) === undefined) {
+  if ((await source.store.get(idName(claimedBy, storeId))) === undefined) {
     const message = `${source.store.url} is not the archive of cluster ${first.clusterId}`;
     throw new CodedError("INVALID_REQUEST", `${message}: give the brokers' remote.storage.url`);
   }
