@@ -71,7 +71,7 @@ async function plan(backups, { firstNumber = 1, startOffset = 0, coordinator, ..
   );
   return {
     ...group,
-    offset: archive.groups[0].backup.groups[0]?.offsets[0].offset,
+    offset: archive.groups[0].backup.groups[0]?.offsets[0]?.offset,
     queue: { ...queue, ...archive.partitions[0].resumedQueues[0].jobs },
     lagging: resumption.laggingTopics,
     damagedCount: archive.damagedBackups.length,
@@ -126,6 +126,28 @@ describe("a group", () => {
       offset: 24,
       deletedCount: 4,
       repeatedCount: 6,
+    });
+  });
+
+  it("reports them after a rewind too, which cannot bring them back", async () => {
+    expect(await plan(SERIES, { startOffset: 24, rewind: ["*"] })).toMatchObject({
+      deletedCount: 4,
+    });
+  });
+
+  it("reports those that came after the backup, if the group is newer than that", async () => {
+    const deletedCountAfter = async (orders: number) =>
+      (await plan([backup(undefined, { orders }), SERIES[2]], { startOffset: 24 })).deletedCount;
+    expect(await deletedCountAfter(10)).toBe(14);
+    expect(await deletedCountAfter(26)).toBe(0);
+  });
+
+  it("is also rewound in partitions where it has not committed", async () => {
+    const begun = [{ topicId: "orders", partitionCount: 1 }];
+    const coordinator = [{ ...billing(0), begun, offsets: [] }];
+    expect(await plan([], { coordinator, rewind: ["billing"] })).toMatchObject({
+      offset: 0,
+      pendingCount: 100,
     });
   });
 
@@ -193,6 +215,18 @@ describe("a queue", () => {
   it("runs a dead job that may have been revived", async () => {
     const { queue } = await plan([covered, late({ scannedTo: 90, unfinished })]);
     expect(queue).toMatchObject({ unfinished: [{ offset: 0, count: 1 }, ...unfinished], dead: [] });
+  });
+
+  it.each([
+    ["", covered, []],
+    [" after a rewind", covered, ["mail"]],
+    [" if it is newer than the backup", backup(undefined, { orders: 89 }), []],
+  ])("reports the jobs that it cannot run again%s", async (_, first, rewind) => {
+    const { queue } = await plan([first, late({ scannedTo: 100, dead })], {
+      startOffset: 95,
+      rewind,
+    });
+    expect(queue).toMatchObject({ scannedTo: 95, deletedCount: 6 });
   });
 
   it("does not go back before its creation", async () => {

@@ -5,10 +5,15 @@ import { coordinatorPartition, GROUPS_TOPIC } from "@stratalog/groups";
 import { type MetadataImage, topicByName, topicsByName } from "@stratalog/metadata";
 import type { ObjectStore } from "@stratalog/object-store";
 import { type ArchivedPartition, type ArchiveSurvey, queueOffsetIn } from "../archive-survey.ts";
-import { type ProgressHistory, readProgressHistory } from "./progress-history.ts";
+import {
+  type FirstInputOf,
+  firstInputsOf,
+  type ProgressHistory,
+  readProgressHistory,
+} from "./progress-history.ts";
 import { RestoredPartitions } from "./restored-partitions.ts";
 import { checkChoices, choiceFor, type ResumeChoices, sortedChoices } from "./resume-choices.ts";
-import { groupStepsOf, resumeGroup, withLaterCommits } from "./resume-group.ts";
+import { groupStepsOf, resumeGroup, withAllPartitions, withLaterCommits } from "./resume-group.ts";
 import { jobsFrom, resumeQueue } from "./resume-queue.ts";
 import { type Resumed, type Resumption, totalOf } from "./resumption.ts";
 
@@ -17,6 +22,7 @@ interface Evidence {
   readonly archive: ArchiveSurvey;
   readonly restored: RestoredPartitions;
   readonly history: ProgressHistory;
+  readonly firstInputOf: FirstInputOf;
   readonly fromOf: (name: string) => Resumed["from"];
 }
 
@@ -41,7 +47,8 @@ export async function planResumption(
   const choices = sortedChoices(options);
   const fromOf = (name: string) =>
     choiceFor(choices, name) ?? (history.isVerified ? "verified" : "unverified");
-  const evidence: Evidence = { image, archive, restored, history, fromOf };
+  const firstInputOf = firstInputsOf(history, restored);
+  const evidence: Evidence = { image, archive, restored, history, firstInputOf, fromOf };
   const { groups, resumedGroups } = planGroups(await newestGroups(store, evidence), evidence);
   const { partitions, resumedQueues } = planQueues(evidence);
   const consumers = [...resumedGroups, ...resumedQueues];
@@ -76,7 +83,8 @@ function planGroups(newest: readonly GroupProgress[], evidence: Evidence) {
   const chosen = newest.map((last) => {
     const [name, from] = [last.groupId, fromOf(last.groupId)];
     const steps = backups.map((backup) => backup.get(name));
-    const { group, counts } = resumeGroup(last, steps, from, restored);
+    const whole = from === "start" ? withAllPartitions(last, restored) : last;
+    const { group, counts } = resumeGroup(whole, steps, from, evidence);
     const transactional = last.transactions && { isTransactional: true };
     resumedGroups.push({ kind: "group", name, from, ...counts, ...transactional });
     return group;
@@ -123,17 +131,18 @@ function planJobs(
   queue: { readonly number: number; readonly name: string },
   evidence: Evidence,
 ) {
-  const { history, restored, fromOf } = evidence;
+  const { history, restored, firstInputOf, fromOf } = evidence;
   const group = restored.groupOf(archived);
   const saved = history.backups.map(({ partitions }) =>
     partitions.find((one) => one.group === group)?.queues.find((one) => one.queue === queue.number),
   );
   const last = saved.at(-1);
   const newest = last?.jobs ?? jobsFrom(queueOffsetIn(archived, queue.number));
-  const unopened = jobsFrom(Math.max(last?.firstOffset ?? 0, archived.state.startOffset));
+  const unopened = jobsFrom(Math.max(last?.firstOffset ?? 0, firstInputOf(archived)));
+  const verified = saved.map((one) => one?.jobs ?? unopened);
   const steps = {
-    verified: saved.map((one) => one?.jobs ?? unopened),
-    start: [jobsFrom(archived.state.startOffset)],
+    verified,
+    start: [...verified, jobsFrom(archived.state.startOffset)],
     newest: [],
     unverified: [],
   };

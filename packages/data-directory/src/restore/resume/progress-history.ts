@@ -47,3 +47,25 @@ export async function readProgressHistory(
   }
   return { backups: backups.slice(-1), isVerified: false, newest, damaged };
 }
+
+export type FirstInputOf = (place: {
+  readonly topicId: string;
+  readonly partition: number;
+}) => number;
+
+/**
+ * Tells where the input begins for a group or queue that the verified backup does not know. That is
+ * below the partition's start if records were added and deleted again after that backup.
+ */
+export function firstInputsOf(
+  { backups, isVerified }: ProgressHistory,
+  restored: RestoredPartitions,
+): FirstInputOf {
+  const ends = new Map<number | undefined, number>(
+    backups[0]?.ends.map(({ group, endOffset }) => [group, endOffset]),
+  );
+  return (place) => {
+    const { startOffset } = restored.boundsOf(place);
+    return isVerified ? Math.min(startOffset, ends.get(restored.groupOf(place)) ?? 0) : startOffset;
+  };
+}

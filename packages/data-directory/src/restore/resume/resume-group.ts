@@ -1,4 +1,5 @@
 import type { GroupProgress, ProgressBackup } from "@stratalog/archive";
+import type { FirstInputOf } from "./progress-history.ts";
 import type { RestoredPartitions } from "./restored-partitions.ts";
 import { type Resumed, totalOf, type WorkCounts } from "./resumption.ts";
 
@@ -40,12 +41,36 @@ export function withLaterCommits(group: GroupProgress, other: GroupProgress): Gr
   return { ...group, offsets: [...byPartition(all).values()] };
 }
 
+/**
+ * Adds offset 0 for each partition with records in which the group has not committed, among the
+ * topics that it reads. Without an offset, a rewound group might begin at the end.
+ */
+export function withAllPartitions(
+  group: GroupProgress,
+  restored: RestoredPartitions,
+): GroupProgress {
+  const committed = byPartition(group.offsets);
+  const topicIds = new Set([...group.begun, ...group.offsets].map(({ topicId }) => topicId));
+  const added = [...topicIds]
+    .flatMap((topicId) => restored.topicOf({ topicId }) ?? [])
+    .flatMap(({ topicId, name: topic, partitions }) =>
+      partitions.map(({ partition }): Offset => {
+        return { topicId, topic, partition, offset: 0, metadata: "", committedMs: 0 };
+      }),
+    )
+    .filter((one) => !committed.has(keyOf(one)) && restored.boundsOf(one).endOffset > 0);
+  return { ...group, offsets: [...group.offsets, ...added] };
+}
+
 /** Chooses a group's offsets. `steps` has the group in each backup of a `ProgressHistory`. */
 export function resumeGroup(
   newest: GroupProgress,
   steps: readonly (GroupStep | undefined)[],
   from: Resumed["from"],
-  restored: RestoredPartitions,
+  {
+    restored,
+    firstInputOf,
+  }: { readonly restored: RestoredPartitions; readonly firstInputOf: FirstInputOf },
 ): { readonly group: GroupProgress; readonly counts: WorkCounts } {
   const counts: WorkCounts[] = [];
   const offsets = newest.offsets.map((last): Offset => {
@@ -53,13 +78,15 @@ export function resumeGroup(
     if (last.offset < 0 && from !== "start") return last;
     const { startOffset, endOffset } = restored.boundsOf(last);
     const within = (offset: number) => Math.min(Math.max(offset, startOffset), endOffset);
-    const verified = from === "verified" ? verifiedOffset(last, steps, startOffset) : last;
+    const goesBack = from === "verified" || from === "start";
+    const verified = goesBack ? verifiedOffset(last, steps, startOffset) : last;
+    const doubtfulFrom = verified?.offset ?? firstInputOf(last);
     const chosen = from === "start" ? undefined : verified;
     const offset = within(chosen?.offset ?? 0);
     counts.push({
       pendingCount: endOffset - offset,
       repeatedCount: within(last.offset) - offset,
-      deletedCount: Math.max(0, Math.min(startOffset, last.offset) - (chosen?.offset ?? Infinity)),
+      deletedCount: Math.max(0, Math.min(startOffset, last.offset) - doubtfulFrom),
     });
     if (chosen !== undefined && (chosen === last || chosen.offset >= startOffset)) return chosen;
     const { leaderEpoch: _, ...rest } = last;
