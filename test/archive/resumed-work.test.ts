@@ -58,6 +58,12 @@ async function openShop(program: string) {
       s3.failOneIn(20);
       const finished = await restore("data", "--execute", "--take-over", ...flags);
       expect(finished).toMatchObject({ code: 0 });
+      expect(await restore("data", "--execute", "--take-over", ...flags)).toMatchObject({
+        code: 0,
+        stdout: finished.stdout,
+      });
+      // The release that wrote the bucket can run the restored directory too.
+      if (program !== STRATA) await broker.start().then(() => broker.stop());
       broker.program = STRATA;
       await broker.start();
       const restored = client();

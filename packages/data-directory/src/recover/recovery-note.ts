@@ -18,8 +18,11 @@ export interface RecoveryNote {
 export async function loadRecoveryNote(store: KeyValueStore): Promise<RecoveryNote | undefined> {
   const bytes = await store.get(SURVEYS_KEY);
   if (bytes === undefined) return undefined;
-  const isDone = (await store.get(DONE_KEY)) !== undefined;
-  return { surveys: decodeSurveys(bytes, "the note of an earlier recovery"), isDone };
+  const done = await store.get(DONE_KEY);
+  const source = "the note of an earlier recovery";
+  const surveys = decodeSurveys(bytes, source);
+  if (done === undefined) return { surveys, isDone: false };
+  return { surveys: surveys.length > 0 ? surveys : decodeSurveys(done, source), isDone: true };
 }
 
 /** The first change of a recovery, durable when it resolves. */
@@ -35,6 +38,18 @@ export function noteBegun(
 /** The last change of a recovery, durable when it resolves. */
 export function noteDone(store: KeyValueStore): Promise<void> {
   return store.write([{ type: "put", key: DONE_KEY, value: Uint8Array.of(1) }], { sync: true });
+}
+
+/**
+ * The last change of a restore. It moves the survey into the value that brokers before 0.4.0 do not
+ * decode, because they would refuse its newer fields and not start.
+ */
+export function noteRestored(store: KeyValueStore, survey: DirectorySurvey): Promise<void> {
+  const changes = [
+    { type: "put", key: SURVEYS_KEY, value: encodeSurveys([]) },
+    { type: "put", key: DONE_KEY, value: encodeSurveys([survey]) },
+  ] as const;
+  return store.write(changes, { sync: true });
 }
 
 /**

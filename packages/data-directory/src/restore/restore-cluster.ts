@@ -4,7 +4,7 @@ import { BrokerDirectory } from "../directory/broker-directory.ts";
 import { applyRecovery, downloadFor } from "../recover/apply-recovery.ts";
 import type { DirectorySurvey } from "../recover/directory-survey.ts";
 import type { LocalDirectory } from "../recover/recover-cluster.ts";
-import { loadRecoveryNote, noteBegun, noteDone } from "../recover/recovery-note.ts";
+import { loadRecoveryNote, noteBegun, noteRestored } from "../recover/recovery-note.ts";
 import { planRecovery } from "../recover/recovery-plan.ts";
 import { directoryOptions, openLogs } from "../recover/stopped-directory.ts";
 import { backedUpMetadata, type BackupChoice } from "./backed-up-metadata.ts";
@@ -52,7 +52,7 @@ export async function restoreCluster(options: ClusterRestore): Promise<RestoreRe
     try {
       const download = downloadFor(plan, [stopped], options);
       await Promise.race([applyRecovery(stopped, plan, download), stopped.failure]);
-      await noteDone(stopped.directory.keyValue);
+      await noteRestored(stopped.directory.keyValue, survey);
     } catch (error) {
       throw withWayOut(error, path);
     } finally {
