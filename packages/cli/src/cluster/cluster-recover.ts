@@ -16,6 +16,10 @@ import { formatTable } from "../output/table.ts";
 import { faultsOf, timeText, TORN_TRANSACTIONS } from "./cluster-restore.ts";
 import { namesStore, useStore } from "./use-store.ts";
 
+const SKIPPED_WORK =
+  "work may be skipped: groups and queues keep their progress, even if its output is among the " +
+  "lost records. Set such groups back with `strata group reset-offsets`, and add such jobs again";
+
 /**
  * Runs `strata cluster recover`, which forms a new cluster from the surviving data directories. A
  * survey describes directories on another machine: `--survey` prints one, `--with` reads it.
@@ -128,6 +132,7 @@ function notesOf(report: RecoveryReport, isDryRun: boolean): readonly string[] {
   return [
     ...lists.flatMap(([what, names]) => (names.length > 0 ? `${what}: ${names.join(", ")}` : [])),
     ...logs.flatMap(({ name, fromArchive }) => (fromArchive ? faultsOf(name, fromArchive) : [])),
+    ...(report.maySkipWork ? [SKIPPED_WORK] : []),
     ...(report.mayTearTransactions ? [TORN_TRANSACTIONS] : []),
     isDryRun
       ? "nothing was changed: add --execute"

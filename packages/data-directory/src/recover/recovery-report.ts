@@ -50,6 +50,8 @@ export interface RecoveryReport {
   readonly rebuiltTopics: readonly string[];
   /** Whether the cluster has had transactions, of which only a part may be left. */
   readonly mayTearTransactions: boolean;
+  /** Whether groups or queues keep progress whose output may be among the lost records. */
+  readonly maySkipWork: boolean;
   /** The controller, then the partitions by topic and number. */
   readonly logs: readonly RecoveredLog[];
 }
@@ -67,6 +69,9 @@ export function reportOfPlan(plan: RecoveryPlan, isWanted: boolean): RecoveryRep
   const isArchiveUnseen =
     former.archive?.claimedBy !== undefined &&
     surveys.every(({ archive }) => archive === undefined);
+  const hasConsumers =
+    committed.size > 0 ||
+    groups.some(({ topic, backup }) => (backup ?? topic?.queues?.[0]) !== undefined);
   const hasTransactions =
     former.topicIds.has(TRANSACTIONS_TOPIC) ||
     surveys.some(({ logs }) => logs.some(({ topic }) => topic === TRANSACTIONS_TOPIC));
@@ -81,6 +86,9 @@ export function reportOfPlan(plan: RecoveryPlan, isWanted: boolean): RecoveryRep
       .filter(({ topicId }) => !former.topics.has(topicId))
       .map(({ name }) => name),
     mayTearTransactions: hasLoss && hasTransactions,
+    maySkipWork:
+      hasConsumers &&
+      groups.some(({ topic, remains }) => topic?.kind === "clients" && !remains.isComplete),
     logs: groups
       .toSorted((a, b) => (a.topic?.name ?? "").localeCompare(b.topic?.name ?? "", "en"))
       .map((group) => logOf(group, committed, isArchiveUnseen)),
