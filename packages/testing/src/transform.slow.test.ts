@@ -301,7 +301,7 @@ describe("transform", { timeout: 90_000 }, () => {
     client.intercept = async (method, pass) => {
       if (method !== "commitTransactionOffsets") return await pass();
       client.intercept = undefined;
-      await cluster.advance(60_000);
+      await client.expireSession(line.input);
       await until(() => expect(assignedCount).toBe(2));
       // As a coordinator answers that has not noticed the loss.
       return {};

@@ -1,6 +1,7 @@
 import type { Stratalog } from "@stratalog/client";
 import { describe, expect, it } from "vitest";
 import { startTestCluster } from "./test-cluster.ts";
+import { watchedClient } from "./testing/transaction-rig.ts";
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
@@ -28,7 +29,8 @@ describe("a cluster with a virtual clock", () => {
 
   it("removes a member that was silent for its session timeout, which joins again", async () => {
     await using cluster = await startTestCluster({ clock: "virtual" });
-    await using log = cluster.connect();
+    await using client = await watchedClient(cluster);
+    const { log } = client;
     await log.admin().createTopic({ name: "orders", partitions: 1 });
     const producer = log.producer();
     const consumer = log.consumer({
@@ -45,7 +47,7 @@ describe("a cluster with a virtual clock", () => {
     const atFirst = (await log.admin().describeGroup("billing")).groupEpoch;
     await cluster.advance(30_000);
     expect((await log.admin().describeGroup("billing")).groupEpoch).toBe(atFirst);
-    await cluster.advance(MINUTE_MS);
+    await client.expireSession("billing");
     // The loop had not passed it when its member was put out.
     expect((await records.next()).value?.text()).toBe("first");
     expect(events).toEqual(["assigned", "lost", "assigned"]);

@@ -1,6 +1,6 @@
 import { deferred, silentLogger } from "@stratalog/base";
 import type { ConnectOptions, Producer, ProducerRecord, Stratalog } from "@stratalog/client";
-import { vi } from "vitest";
+import { expect, vi } from "vitest";
 import type { TestCluster } from "../test-cluster.ts";
 
 /** Decides about a call of a client: `pass` sends it to its broker. */
@@ -14,11 +14,23 @@ export async function watchedClient(
   const logged: string[] = [];
   const warn = (_fields: unknown, text?: string): void => void logged.push(text ?? "");
   const log = cluster.connect({ ...options, logger: { ...silentLogger, warn } });
+  let heldWrites: (() => void)[] | undefined;
   const watched = {
     log,
     logged,
     calls: [] as string[],
     intercept: undefined as Interceptor | undefined,
+    /**
+     * Lets the session of the group's only member time out. Its messages are held back meanwhile,
+     * because a heartbeat between two steps of `advance` would renew the session.
+     */
+    async expireSession(group: string): Promise<void> {
+      heldWrites = [];
+      await cluster.advance(120_000);
+      await until(async () => expect((await log.admin().describeGroup(group)).members).toEqual([]));
+      for (const write of heldWrites) write();
+      heldWrites = undefined;
+    },
     [Symbol.asyncDispose]: () => log.close({ timeoutMs: 2_000 }),
   };
   for (const brokerId of cluster.brokerIds) {
@@ -30,6 +42,18 @@ export async function watchedClient(
       const pass = (): Promise<unknown> => call(...args);
       return await (watched.intercept?.(method, pass) ?? pass());
     }) as typeof call;
+    const open = connection.open.bind(connection);
+    connection.open = (service, method, listener) => {
+      const stream = open(service, method, listener);
+      if (service !== "GroupService") return stream;
+      const write = stream.write.bind(stream);
+      stream.write = (message) => {
+        if (heldWrites === undefined) return write(message);
+        heldWrites.push(() => write(message));
+        return true;
+      };
+      return stream;
+    };
   }
   return watched;
 }
