@@ -53,6 +53,8 @@ export const NEVER_CLEANED: CleaningState = {
 
 /** Agreements are kept this much of the tombstones' retention apart, which bounds their number. */
 const AGREEMENT_SPACING = 1 / 8;
+/** Only reached while a slow clock keeps agreements from expiring. */
+const AGREEMENTS_MAX = 32;
 
 /**
  * The offset below which the log has no predecessor of a tombstone. An unreadable batch may hold
@@ -74,17 +76,22 @@ export function lastAgreedOffset({ agreements }: CleaningState): number {
   return agreements.at(-1)?.offset ?? 0;
 }
 
-/** The state with one more agreement. Leaving an older one out only keeps tombstones longer. */
+/**
+ * The state with one more agreement. Leaving an older one out only keeps tombstones longer. `nowMs`
+ * is the time by which tombstones expire, which may be behind that of the agreement.
+ */
 export function withAgreement(
   state: CleaningState,
   agreement: Agreement,
   retentionMs: number,
+  nowMs: number,
 ): CleaningState {
   if (agreement.offset <= lastAgreedOffset(state)) return state;
-  const expired = expiredOffset(state, agreement.wallMs, retentionMs);
+  const expired = expiredOffset(state, nowMs, retentionMs);
   const kept = state.agreements.filter(({ offset }) => offset >= expired);
   const [before, last] = [kept.at(-2), kept.at(-1)];
-  if (before && last && last.wallMs - before.wallMs < retentionMs * AGREEMENT_SPACING) kept.pop();
+  const spacingMs = before && last ? Math.abs(last.wallMs - before.wallMs) : Infinity;
+  if (spacingMs < retentionMs * AGREEMENT_SPACING || kept.length >= AGREEMENTS_MAX) kept.pop();
   return { ...state, agreements: [...kept, agreement] };
 }
 

@@ -60,9 +60,24 @@ it("a segment whose batches may lack their times is as young as the next one", (
 it("frequent agreements stay few, and tombstones expire late by at most an eighth", () => {
   let state = NEVER_CLEANED;
   for (let nowMs = 1; nowMs < 400; nowMs++) {
-    state = withAgreement(state, { offset: nowMs, wallMs: nowMs }, 80);
+    state = withAgreement(state, { offset: nowMs, wallMs: nowMs }, 80, nowMs);
     expect(state.agreements.length).toBeLessThan(12);
     expect(expiredOffset(state, nowMs, 80)).toBeLessThanOrEqual(Math.max(0, nowMs - 80));
     expect(expiredOffset(state, nowMs, 80)).toBeGreaterThanOrEqual(nowMs - 90);
   }
+});
+
+it.each([
+  ["another broker's clock is behind", 50, 0],
+  ["another broker's clock is far behind", 2_000, 0],
+  ["the first agreement is dated far ahead", 0, 1e9],
+])("tombstones of a busy log expire although %s", (_name, behindMs, firstMs) => {
+  let state = withAgreement(NEVER_CLEANED, { offset: 1, wallMs: firstMs }, 80, firstMs);
+  for (let nowMs = 2; nowMs <= 10_000; nowMs++) {
+    state = withAgreement(state, { offset: nowMs, wallMs: nowMs }, 80, nowMs - behindMs);
+  }
+  const expired = expiredOffset(state, 10_000 - behindMs, 80);
+  expect(expired).toBeLessThanOrEqual(10_000 - behindMs - 80);
+  expect(expired).toBeGreaterThanOrEqual(10_000 - 2 * behindMs - 90);
+  expect(state.agreements.length).toBeLessThanOrEqual(32);
 });

@@ -122,8 +122,10 @@ export class LogCleaner {
 
   /** Every replica is durably clean below an offset. The retention of tombstones there begins now. */
   agree(offset: number, { deleteRetentionMs }: CompactionPolicy): void {
-    const agreement = { offset, wallMs: this.#store.settings.clock.wallMs() };
-    this.#update(withAgreement(this.#entry.state.cleaning, agreement, deleteRetentionMs));
+    const { clock } = this.#store.settings;
+    const agreement = { offset, wallMs: clock.wallMs() };
+    const nowMs = slowestWallMs(clock, deleteRetentionMs);
+    this.#update(withAgreement(this.#entry.state.cleaning, agreement, deleteRetentionMs, nowMs));
   }
 
   /** Seals the active segment when its records have waited too long. */
