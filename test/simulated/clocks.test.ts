@@ -62,6 +62,16 @@ describe("retention", () => {
     expect(cluster.lines.filter((line) => line.includes("clock is behind"))).toHaveLength(2);
   });
 
+  it("goes on while another broker's clock is decades behind", async () => {
+    using cluster = new ClockCluster(testSeed(), 3);
+    await cluster.open({ ...RETENTION, "message.id.window.ms": String(MINUTE_MS) });
+    await write(cluster);
+    const followers = cluster.ids.filter((id) => id !== cluster.leaderId(0));
+    cluster.setClocks(-20 * 365 * 24, followers.slice(1));
+    await cluster.pass(70_000);
+    expect(await cluster.read(0)).not.toContain("old");
+  });
+
   it("counts the time in which the brokers were down", async () => {
     using cluster = new ClockCluster(testSeed(), 3);
     await cluster.open(RETENTION);

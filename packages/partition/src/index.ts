@@ -5,7 +5,12 @@ export type { ReplicaLog } from "./ports/replica-log.ts";
 export type { StoragePressure } from "./io/appender.ts";
 export { type Deadline, Deadlines } from "./io/deadlines.ts";
 export { type Chunks, encodePartitionSnapshot } from "./core/partition-snapshot.ts";
-export { type RetentionPolicy, type RetentionSegment, retentionStart } from "./core/retention.ts";
+export {
+  type RetentionPolicy,
+  type RetentionSegment,
+  retentionStart,
+  retentionTimeMs,
+} from "./core/retention.ts";
 export { checkLeader, offsetOutOfRange } from "./io/partition-errors.ts";
 export type {
   CloseReason,

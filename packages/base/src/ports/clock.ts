@@ -13,5 +13,5 @@ export interface Clock {
    * Only on a broker: what the slowest wall clock that any broker has had in the last `windowMs`
    * would show now. Call it through the function `slowestWallMs`.
    */
-  slowestWallMs?(windowMs: number, downtime: Downtime): number;
+  slowestWallMs?(windowMs: number, downtime: Downtime, earliestMs?: number): number;
 }

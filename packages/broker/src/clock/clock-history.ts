@@ -4,6 +4,8 @@ export interface PastClock {
   readonly wallMs: number;
   /** How long ago it was last in use. Negative if it is expected to stay in use for that long. */
   readonly agoMs: number;
+  /** It also stands for the clocks that are ahead of it by up to this much. */
+  readonly spreadMs: number;
 }
 
 interface Entry {
@@ -11,6 +13,7 @@ interface Entry {
   readonly offsetMs: number;
   /** On the monotonic clock. */
   readonly untilMs: number;
+  readonly spreadMs: number;
 }
 
 export const PAST_CLOCKS_MAX = 32;
@@ -21,35 +24,43 @@ export const PAST_CLOCKS_MAX = 32;
  * cannot look older than it is.
  */
 export class ClockHistory {
-  /** Ascending in both fields: a clock is dropped when a slower one was in use at least as long. */
+  /** The slowest clock comes first. */
   #entries: Entry[] = [];
 
-  add({ wallMs, agoMs }: PastClock, monotonicMs: number): void {
-    const added = { offsetMs: wallMs - monotonicMs, untilMs: monotonicMs - agoMs };
+  add({ wallMs, agoMs, spreadMs }: PastClock, monotonicMs: number): void {
+    const added = { offsetMs: wallMs - monotonicMs, untilMs: monotonicMs - agoMs, spreadMs };
     if (this.#entries.some((entry) => covers(entry, added))) return;
     const kept = this.#entries.filter((entry) => !covers(added, entry));
     this.#entries = [...kept, added].toSorted((a, b) => a.offsetMs - b.offsetMs);
     if (this.#entries.length > PAST_CLOCKS_MAX) this.#mergeClosest();
   }
 
-  /** What the slowest clock of the last `windowMs` would show now, or Infinity if there is none. */
-  slowestMs(windowMs: number, monotonicMs: number): number {
-    const slowest = this.#entries.find(({ untilMs }) => monotonicMs - untilMs <= windowMs);
+  /**
+   * What the slowest clock of the last `windowMs` would show now, or Infinity if there is none.
+   * Only the clocks that would have reached `reachedMs` by now count.
+   */
+  slowestMs(windowMs: number, reachedMs: number, monotonicMs: number): number {
+    const slowest = this.#entries.find(
+      (entry) =>
+        monotonicMs - entry.untilMs <= windowMs &&
+        monotonicMs + fastestOffsetMs(entry) >= reachedMs,
+    );
     return Math.floor(monotonicMs + (slowest?.offsetMs ?? Infinity));
   }
 
   list(monotonicMs: number): readonly PastClock[] {
-    return this.#entries.map(({ offsetMs, untilMs }) => ({
+    return this.#entries.map(({ offsetMs, untilMs, spreadMs }) => ({
       wallMs: Math.floor(monotonicMs + offsetMs),
       agoMs: Math.floor(monotonicMs - untilMs),
+      spreadMs,
     }));
   }
 
   /** Lets the slower of the two most similar clocks stand for both, which only lengthens windows. */
   #mergeClosest(): void {
-    const pairs = this.#entries.flatMap(({ offsetMs }, at, all) => {
+    const pairs = this.#entries.flatMap((entry, at, all) => {
       const next = all[at + 1];
-      return next ? { at, gapMs: next.offsetMs - offsetMs, merged: { ...next, offsetMs } } : [];
+      return next ? { at, gapMs: next.offsetMs - entry.offsetMs, merged: merge(entry, next) } : [];
     });
     const { at, merged } = pairs.reduce((best, pair) => (pair.gapMs < best.gapMs ? pair : best));
     this.#entries.splice(at, 2, merged);
@@ -57,5 +68,17 @@ export class ClockHistory {
 }
 
 function covers(a: Entry, b: Entry): boolean {
-  return a.offsetMs <= b.offsetMs && a.untilMs >= b.untilMs;
+  return (
+    a.offsetMs <= b.offsetMs && fastestOffsetMs(a) >= fastestOffsetMs(b) && a.untilMs >= b.untilMs
+  );
+}
+
+function merge(slower: Entry, faster: Entry): Entry {
+  const { offsetMs } = slower;
+  const spreadMs = Math.max(slower.spreadMs, Math.ceil(fastestOffsetMs(faster) - offsetMs));
+  return { offsetMs, untilMs: Math.max(slower.untilMs, faster.untilMs), spreadMs };
+}
+
+function fastestOffsetMs({ offsetMs, spreadMs }: Entry): number {
+  return offsetMs + spreadMs;
 }

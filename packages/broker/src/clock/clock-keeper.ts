@@ -19,7 +19,7 @@ const REPORT_VALID_MS = 2 * ROUND_MS;
 const WARNING_MS_MIN = 5_000;
 
 const ms = shape.integer(Number.MIN_SAFE_INTEGER);
-const pastClocks = shape.list(shape.object({ wallMs: ms, agoMs: ms }));
+const pastClocks = shape.list(shape.object({ wallMs: ms, agoMs: ms, spreadMs: ms }));
 const reportFields = { wallMs: ms, own: pastClocks };
 const savedShape = shape.object({ ...reportFields, peers: pastClocks, uptime: pastClocks });
 

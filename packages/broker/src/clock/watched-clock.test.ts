@@ -41,6 +41,33 @@ it("trusts the wall clock again one window after a jump", () => {
   expect(clock.slowestWallMs(1_000, "counted")).toBe(machine.wallMs());
 });
 
+it("leaves out a clock that is too far behind to have made the timestamps in question", () => {
+  const [machine, unset] = [new Machine(), new Machine()];
+  unset.offMs = -unset.wallMs();
+  const clock = new WatchedClock(machine);
+  clock.hear(new WatchedClock(unset).report(), 0, 20_000);
+  expect(clock.slowestWallMs(1_000, "counted", machine.wallMs())).toBe(machine.wallMs());
+  expect(clock.slowestWallMs(1_000, "counted", 0)).toBe(0);
+});
+
+it("never leaves out the clock that made a timestamp", () => {
+  const [machine, random] = [new Machine(), new SeededRandom(testSeed())];
+  let clock = new WatchedClock(machine);
+  const stamps = [];
+  for (let step = 0; step < 200; step++) {
+    stamps.push({ wallMs: clock.wallMs(), atMs: machine.nowMs });
+    const saved = clock.save();
+    machine.nowMs += random.below(60_000);
+    machine.offMs = (random.below(400_000) - 200_000) * HOUR_MS;
+    if (random.below(5) === 0) (clock = new WatchedClock(machine)).restore(saved);
+    const tooOld = stamps.filter(({ wallMs, atMs }) => {
+      const ageMs = machine.nowMs - atMs;
+      return clock.slowestWallMs(ageMs, "ignored", wallMs) - wallMs > ageMs;
+    });
+    expect(tooOld).toEqual([]);
+  }
+});
+
 it("takes neither a pause of the process nor a slow answer for a wrong clock", () => {
   const machine = new Machine();
   const clock = new WatchedClock(machine);

@@ -17,6 +17,11 @@ export interface SavedClock extends ClockReport {
 const JUMP_MS_MIN = 100;
 /** The clocks of two brokers count as equal if they differ by less. */
 const SKEW_MS_MIN = 1_000;
+/**
+ * A clock is left out only if it is this far short of a timestamp. Its saved reading may be stale,
+ * and a clock that is a little behind still shows that another has booted years ahead.
+ */
+const REACH_MARGIN_MS = 86_400_000;
 
 /**
  * A clock that remembers how it and the other brokers' clocks have been set. It looks for a jump at
@@ -49,17 +54,19 @@ export class WatchedClock implements Clock {
     const afterMs = this.monotonicMs();
     const impliedMs = wallMs - this.#offsetMs;
     if (impliedMs < beforeMs - JUMP_MS_MIN || impliedMs > afterMs + JUMP_MS_MIN) {
-      this.#remember(this.#own, { wallMs: afterMs + this.#offsetMs, agoMs: 0 }, afterMs);
+      const past = { wallMs: afterMs + this.#offsetMs, agoMs: 0, spreadMs: 0 };
+      this.#remember(this.#own, past, afterMs);
       this.#offsetMs = wallMs - afterMs;
       this.onJump?.(Math.round(impliedMs - afterMs));
     }
     return wallMs;
   }
 
-  slowestWallMs(windowMs: number, downtime: Downtime): number {
+  slowestWallMs(windowMs: number, downtime: Downtime, earliestMs = -Infinity): number {
     const [wallMs, nowMs] = [this.wallMs(), this.monotonicMs()];
     const histories = downtime === "counted" ? [this.#own, this.#peers] : [this.#uptime];
-    return Math.min(wallMs, ...histories.map((history) => history.slowestMs(windowMs, nowMs)));
+    const reachedMs = earliestMs - REACH_MARGIN_MS;
+    return Math.min(wallMs, ...histories.map((each) => each.slowestMs(windowMs, reachedMs, nowMs)));
   }
 
   report(): ClockReport {
@@ -72,7 +79,7 @@ export class WatchedClock implements Clock {
    */
   hear({ wallMs, own }: ClockReport, askedMs: number, validMs: number): number {
     const ownMs = this.wallMs() - (this.monotonicMs() - askedMs);
-    for (const past of [...own, { wallMs, agoMs: -validMs }]) {
+    for (const past of [...own, { wallMs, agoMs: -validMs, spreadMs: 0 }]) {
       if (ownMs - past.wallMs >= SKEW_MS_MIN) this.#remember(this.#peers, past, askedMs);
     }
     return Math.round(ownMs - wallMs);
@@ -87,7 +94,7 @@ export class WatchedClock implements Clock {
   restore(saved: SavedClock): void {
     const downMs = Math.max(0, this.wallMs() - saved.wallMs);
     const nowMs = this.monotonicMs();
-    const last = { wallMs: saved.wallMs, agoMs: 0 };
+    const last = { wallMs: saved.wallMs, agoMs: 0, spreadMs: 0 };
     for (const past of [...saved.own, last]) this.#own.add(past, nowMs - downMs);
     for (const past of saved.peers) this.#peers.add(past, nowMs - downMs);
     for (const past of [...saved.uptime, last]) this.#uptime.add(past, nowMs);

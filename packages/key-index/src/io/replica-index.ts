@@ -116,9 +116,9 @@ export class ReplicaIndex implements FollowerHost {
   maintain(): void {
     const { state, clock } = this.#context;
     const { settings } = this.rules;
-    const nowMs = windowTimeMs(clock, settings.idWindowMs);
+    const mark = { endOffset: state.highWatermark, wallMs: clock.wallMs() };
+    const nowMs = windowTimeMs(clock, [...this.#marks, mark], settings.idWindowMs);
     if (settings.idWindowMs > 0) {
-      const mark = { endOffset: state.highWatermark, wallMs: clock.wallMs() };
       this.#marks = withMark(this.#marks, mark, nowMs, settings.idWindowMs);
     }
     const bySegments = firstInWindow(this.#context, settings.idWindowMs);
@@ -246,12 +246,14 @@ export class ReplicaIndex implements FollowerHost {
 function firstInWindow({ state, clock }: PartContext, windowMs: number): number {
   const { log } = state;
   const marks = log.segments().map((one) => ({ endOffset: one.baseOffset, wallMs: one.createdMs }));
-  return Math.max(log.logStartOffset, windowStart(marks, windowTimeMs(clock, windowMs), windowMs));
+  const nowMs = windowTimeMs(clock, marks, windowMs);
+  return Math.max(log.logStartOffset, windowStart(marks, nowMs, windowMs));
 }
 
 /** Downtime does not count, so a machine that boots with its clock ahead forgets no id. */
-function windowTimeMs(clock: Clock, windowMs: number): number {
-  return slowestWallMs(clock, windowMs, "ignored");
+function windowTimeMs(clock: Clock, marks: readonly TimeMark[], windowMs: number): number {
+  const earliestMs = marks.reduce((min, { wallMs }) => Math.min(min, wallMs), Infinity);
+  return slowestWallMs(clock, windowMs, "ignored", earliestMs);
 }
 
 function logDamage({ state, logger }: PartContext, path: string, { message }: IndexDamage): void {

@@ -72,6 +72,17 @@ describe("retentionStart", () => {
     expect(retentionStart(written(30, 20, -1, 1), policy, now)).toBe(200);
   });
 
+  it("drops segments that a clock far ahead has dated, together with the next old one", () => {
+    const policy = { ...keep, retentionMs: 10 * DAY_MS };
+    const startOf = (...agesDays: readonly number[]) => {
+      const dated = segments(...agesDays).map((one) => ({ ...one, createdMs: one.maxTimestampMs }));
+      return retentionStart(dated, policy, now);
+    };
+    expect(startOf(30, -9_000, 20, 15, 1)).toBe(300);
+    expect(startOf(30, -9_000, 20, 5, 1)).toBeUndefined();
+    expect(startOf(5, -9_000, 20, 15, 1)).toBeUndefined();
+  });
+
   it("never drops what is not committed", () => {
     const policy = { ...keep, retentionMs: 1 };
     const early = { ...now, highWatermark: 150 };

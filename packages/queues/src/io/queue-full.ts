@@ -1,5 +1,5 @@
-import { CodedError, formatBytes, slowestWallMs } from "@stratalog/base";
-import type { PartContext, RetentionPolicy } from "@stratalog/partition";
+import { CodedError, formatBytes } from "@stratalog/base";
+import { type PartContext, type RetentionPolicy, retentionTimeMs } from "@stratalog/partition";
 import { heldBytes, type RecordHold } from "../core/hold.ts";
 import { shownState } from "../core/job-run.ts";
 import type { TopicQueues } from "../core/queue-definition.ts";
@@ -21,8 +21,9 @@ export function queueFull(
   const queue = topic.queues.find(({ number }) => number === hold.queue)?.name;
   if (topic.holdMaxBytes < 0 || offset >= highWatermark || queue === undefined) return undefined;
   const policy = topic.removesDone ? "removes-done" : retention;
-  const now = { wallMs: slowestWallMs(clock, retention.retentionMs), highWatermark };
-  const bytes = heldBytes(log.segments(), offset, policy, now);
+  const segments = log.segments();
+  const now = { wallMs: retentionTimeMs(clock, segments, retention), highWatermark };
+  const bytes = heldBytes(segments, offset, policy, now);
   if (bytes === 0 || bytes < topic.holdMaxBytes) return undefined;
   const stored = set?.queues.get(hold.queue)?.jobs.runOf(offset)?.state ?? "waiting";
   const jobState = shownState(stored);

@@ -1,6 +1,7 @@
-import { type Clock, CodedError, type Logger, slowestWallMs, unreadable } from "@stratalog/base";
+import { type Clock, CodedError, type Logger, unreadable } from "@stratalog/base";
 import type { Frame } from "@stratalog/raft-host";
 import { decodePartitionCommand, encodePartitionCommand } from "../../core/partition-command.ts";
+import { retentionTimeMs } from "../../core/retention.ts";
 import { RetentionWatch } from "../../core/retention-watch.ts";
 import type { PartitionConfig } from "../../partition-config.ts";
 import type { RecordDeletion } from "../../ports/partition-service.ts";
@@ -132,13 +133,13 @@ export class LogStart implements Part<number> {
   expire(config: PartitionConfig): void {
     const { log, archive, startOffset, highWatermark, name } = this.#state;
     const firstKept = Math.min(this.#others.firstNeededOffset(), this.#others.firstHeldOffset());
+    const segments = archive?.segments ?? log.segments();
     const now = {
-      wallMs: slowestWallMs(this.#clock, config.retentionMs),
+      wallMs: retentionTimeMs(this.#clock, segments, config),
       monotonicMs: this.#clock.monotonicMs(),
       // Retention leaves needed records alone, as it does uncommitted ones.
       highWatermark: Math.min(highWatermark, firstKept),
     };
-    const segments = archive?.segments ?? log.segments();
     const { start, clockMovedMs } = this.#retention.check(segments, config, now);
     if (clockMovedMs !== undefined) {
       const message = "the clock has jumped: expired records are checked again later";
