@@ -31,7 +31,7 @@ export class BrokerRun {
     this.#timers = [timers, steadyTimers];
     this.environment = {
       ...real,
-      clock: time.clock,
+      clock: { ...time.clock, isSetOnPurpose: true },
       timers,
       steadyTime: { clock: machineTime.clock, timers: steadyTimers },
       fileSystem: disk.fileSystem,

@@ -32,3 +32,22 @@ it.each([
   },
   60_000,
 );
+
+it("skips a backoff when the date is moved forward", async () => {
+  const poll = { timeout: 20_000 };
+  await using cluster = await startTestCluster();
+  await using log = cluster.connect();
+  await log.admin().createQueue({ name: "mail", partitions: 1 });
+  const queue = log.queue({ name: "mail" });
+  await queue.add({ value: "hello" });
+  let attemptCount = 0;
+  await queue.work({
+    async handler(job) {
+      if (job.attempt === 1) await job.retry({ delayMs: 3_600_000 });
+      attemptCount++;
+    },
+  });
+  await expect.poll(() => attemptCount, poll).toBe(1);
+  FAKES["Date.now"](Date.now() + 86_400_000);
+  await expect.poll(() => attemptCount, poll).toBe(2);
+}, 60_000);

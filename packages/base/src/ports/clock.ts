@@ -9,6 +9,8 @@ export interface Clock {
    * Milliseconds since 1970 by the machine's clock, a whole number. May jump in either direction.
    */
   wallMs(): number;
+  /** A test may set this wall clock to skip time, so backoffs and retention follow its jumps. */
+  readonly isSetOnPurpose?: boolean;
   /**
    * Only on a broker: what the slowest wall clock that any broker has had in the last `windowMs`
    * would show now. Call it through the function `slowestWallMs`.

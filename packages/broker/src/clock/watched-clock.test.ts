@@ -68,6 +68,14 @@ it("never leaves out the clock that made a timestamp", () => {
   }
 });
 
+it("lets a clock that is set on purpose skip retention, but not the deduplication window", () => {
+  const machine = Object.assign(new Machine(), { isSetOnPurpose: true });
+  const clock = new WatchedClock(machine);
+  machine.offMs = HOUR_MS;
+  expect(clock.slowestWallMs(1_000, "counted")).toBe(machine.wallMs());
+  expect(clock.slowestWallMs(1_000, "ignored")).toBe(machine.wallMs() - HOUR_MS);
+});
+
 it("takes neither a pause of the process nor a slow answer for a wrong clock", () => {
   const machine = new Machine();
   const clock = new WatchedClock(machine);

@@ -29,6 +29,7 @@ const REACH_MARGIN_MS = 86_400_000;
  */
 export class WatchedClock implements Clock {
   onJump: ((movedMs: number) => void) | undefined;
+  readonly isSetOnPurpose: boolean;
   readonly #source: Clock;
   readonly #own = new ClockHistory();
   /** Never passed on: a report that went round in circles would gain an error at each hop. */
@@ -40,6 +41,7 @@ export class WatchedClock implements Clock {
 
   constructor(source: Clock) {
     this.#source = source;
+    this.isSetOnPurpose = source.isSetOnPurpose === true;
     this.#offsetMs = source.wallMs() - source.monotonicMs();
   }
 
@@ -64,6 +66,7 @@ export class WatchedClock implements Clock {
 
   slowestWallMs(windowMs: number, downtime: Downtime, earliestMs = -Infinity): number {
     const [wallMs, nowMs] = [this.wallMs(), this.monotonicMs()];
+    if (this.isSetOnPurpose && downtime === "counted") return wallMs;
     const histories = downtime === "counted" ? [this.#own, this.#peers] : [this.#uptime];
     const reachedMs = earliestMs - REACH_MARGIN_MS;
     return Math.min(wallMs, ...histories.map((each) => each.slowestMs(windowMs, reachedMs, nowMs)));

@@ -40,6 +40,7 @@ export class BackoffClock {
 
   /** Returns the change that must be decided before a backoff begins or ends, if there is one. */
   check(backoff: keyof typeof READING_AGE_MS_MAX): ClockChange | undefined {
+    if (this.#clock.isSetOnPurpose === true) return undefined;
     const [timeMs, nowMs] = [this.#clock.wallMs(), this.#clock.monotonicMs()];
     const offsetMs = timeMs - nowMs;
     const movedMs = Math.ceil(offsetMs - (this.#offsetMs ?? offsetMs));
