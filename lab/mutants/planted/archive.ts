@@ -19,8 +19,8 @@ export const PLANTED_IN_ARCHIVE: readonly Mutant[] = [
   {
     id: "a replica drops records beyond the archive's end",
     path: `${IO}/running-archive.ts`,
-    find: "return isSafe ? this.state.endOffset : 0;",
-    replace: "return isSafe ? this.#context.state.highWatermark : 0;",
+    find: "return isSafe && !this.#isLost ? this.state.endOffset : 0;",
+    replace: "return isSafe && !this.#isLost ? this.#context.state.highWatermark : 0;",
   },
   {
     id: "an upload goes above the stable offset",
