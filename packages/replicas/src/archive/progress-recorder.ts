@@ -65,7 +65,7 @@ export class ProgressRecorder {
   async #collect(): Promise<void> {
     const { saved } = this.#writer;
     // While the backups are stuck the queues get no release, so that their wait can run out.
-    const isStuck = this.#awaited !== undefined || this.#writer.task.trouble !== undefined;
+    const isStuck = (this.#awaited ?? this.#failure ?? this.#writer.task.trouble) !== undefined;
     const progress = await this.#collector.progress(isStuck ? undefined : this.#covered);
     if (saved !== this.#covered) this.#awaited ??= saved;
     const progressText = JSON.stringify(progress);
