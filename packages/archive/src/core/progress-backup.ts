@@ -66,7 +66,7 @@ export const progressBackupShape = shape.exact({
   ends: shape.list(partitionEndShape),
 });
 
-export type GroupProgress = Shaped<typeof groupProgressShape>;
-export type SavedJobs = Shaped<typeof savedJobsShape>;
+export type BackedUpGroup = Shaped<typeof groupProgressShape>;
+export type BackedUpJobs = Shaped<typeof savedJobsShape>;
 export type PartitionEnd = Shaped<typeof partitionEndShape>;
 export type ProgressBackup = Shaped<typeof progressBackupShape>;

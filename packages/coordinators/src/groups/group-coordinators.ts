@@ -13,7 +13,7 @@ import type {
 } from "@stratalog/services";
 import type { CoordinatorHost } from "../host/coordinator-host.ts";
 import { classicAsGroup, classicDetails, classicListing } from "./classic-view.ts";
-import { backupOfGroups, progressOfGroups } from "./groups-backup.ts";
+import { backupOfGroups, progressInState } from "./groups-backup.ts";
 import type { GroupsPartition, GroupsSettings } from "./groups-partition.ts";
 import { KafkaGroupRouter } from "./kafka-group-router.ts";
 import { CoordinatedSession } from "./member-session.ts";
@@ -63,7 +63,7 @@ export class GroupCoordinators implements GroupCoordinator {
   progressIn(partition: number) {
     const replica = this.#host.leading().get(partition);
     if (replica?.machine.isLeaderReady !== true) return undefined;
-    return progressOfGroups(replica.machine.state).map((group) => {
+    return progressInState(replica.machine.state).map((group) => {
       const transactions = replica.transactionalGroups.describe(group.groupId);
       return transactions === undefined ? group : { ...group, transactions };
     });

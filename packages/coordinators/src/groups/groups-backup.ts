@@ -17,7 +17,7 @@ export const groupsBackupShape = shape.exact({ records: shape.list(groupRecordSh
 export type GroupsBackup = Shaped<typeof groupsBackupShape>;
 
 /** The same for one group, with its ids as they are read from a store. */
-interface GroupProgress {
+interface BackedUpGroup {
   readonly groupId: string;
   readonly assignor: AssignorName;
   readonly begun: readonly { readonly topicId: string; readonly partitionCount: number }[];
@@ -25,7 +25,7 @@ interface GroupProgress {
 }
 
 /** Members that come and go leave it as it is. Offsets of open transactions are left out. */
-export function progressOfGroups(state: GroupsState) {
+export function progressInState(state: GroupsState) {
   return groupsByName(state).map((group) => {
     const { groupId, assignor } = group;
     const begun = [...group.begun].map(([topicId, partitionCount]) => ({
@@ -36,15 +36,15 @@ export function progressOfGroups(state: GroupsState) {
   });
 }
 
-export function progressInBackup({ records }: GroupsBackup): readonly GroupProgress[] {
-  return progressOfGroups(records.reduce(replayGroups, emptyGroups()));
+export function progressInBackup({ records }: GroupsBackup): readonly BackedUpGroup[] {
+  return progressInState(records.reduce(replayGroups, emptyGroups()));
 }
 
 export function backupOfGroups(state: GroupsState): GroupsBackup {
-  return backupOfProgress(progressOfGroups(state));
+  return backupOfProgress(progressInState(state));
 }
 
-export function backupOfProgress(groups: readonly GroupProgress[]): GroupsBackup {
+export function backupOfProgress(groups: readonly BackedUpGroup[]): GroupsBackup {
   const records = groups.flatMap(({ groupId: name, assignor, begun, offsets }): GroupRecord[] => {
     const groupId = name as GroupId;
     return [

@@ -3,7 +3,7 @@ import type { Chunks } from "@stratalog/partition";
 import type { QueueDefinition } from "./queue-definition.ts";
 import { QueueSet } from "./queue-set.ts";
 import { saveQueues } from "./queue-snapshot.ts";
-import { loadJobs, type SavedJobs } from "./saved-jobs.ts";
+import { addSavedJobs, type SavedJobs } from "./saved-jobs.ts";
 
 /** The name of the part, in keys and snapshots. */
 export const QUEUES_PART = "queues";
@@ -17,7 +17,7 @@ export function initialQueueChunks(
   const set = new QueueSet();
   for (const { number: queue, isOrderedByKey, jobs } of queues) {
     set.apply({ type: "open", queue, offset: jobs.scannedTo, isOrderedByKey });
-    loadJobs(present(set.queues.get(queue), "the opened queue"), jobs);
+    addSavedJobs(present(set.queues.get(queue), "the opened queue"), jobs);
   }
   return saveQueues(set);
 }

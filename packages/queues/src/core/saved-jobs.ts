@@ -53,7 +53,7 @@ export function saveJobs(state: QueueState, rangesMax = RANGES_MAX): SavedJobs {
  * Adds saved jobs to a queue that was opened at their `scannedTo`. The unfinished ones are folded
  * and due, so the leader reads their times, priorities and keys from the log, in its order.
  */
-export function loadJobs(state: QueueState, { unfinished, dead }: SavedJobs): void {
+export function addSavedJobs(state: QueueState, { unfinished, dead }: SavedJobs): void {
   const runs: JobRun[] = [];
   for (const { sinceMs: stamp, code, ...jobs } of dead) {
     const codeNumber = state.failures.add({ ...jobs, count: 0 }, { code, message: "" });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { initialQueueChunks } from "../core/initial-queues.ts";
 import { QueueState } from "../core/queue-state.ts";
-import { loadJobs, saveJobs } from "../core/saved-jobs.ts";
+import { addSavedJobs, saveJobs } from "../core/saved-jobs.ts";
 import { MAIL, offsetsOf, QueueHarness } from "../testing/queue-harness.ts";
 
 const HOUR_MS = 3_600_000;
@@ -30,7 +30,7 @@ test.for([false, true])(
 test("the jobs after too many ranges count as unfinished", () => {
   const state = new QueueState(10_000, false);
   const all = Array.from({ length: 5_000 }, (_, at) => ({ offset: 2 * at, count: 1 }));
-  loadJobs(state, { scannedTo: 10_000, unfinished: all, dead: [] });
+  addSavedJobs(state, { scannedTo: 10_000, unfinished: all, dead: [] });
   const { scannedTo, unfinished } = saveJobs(state, 10);
   expect(scannedTo).toBeLessThan(10_000);
   expect(unfinished).toEqual(all.filter(({ offset }) => offset < scannedTo));

@@ -1,7 +1,7 @@
 // The calls by which the controller's leader collects a backup of progress. Each names Raft groups
 // or a coordinator, and a broker answers only for those that it leads.
 import {
-  type GroupProgress,
+  type BackedUpGroup,
   groupProgressShape,
   partitionEndShape,
   partitionJobsShape,
@@ -51,7 +51,7 @@ export interface ProgressSources {
   /** The name of the topic whose partitions coordinate the consumer groups. */
   readonly groupsTopic: string;
   /** Returns undefined unless this broker leads that partition of the groups' topic. */
-  groupsIn(partition: number): readonly GroupProgress[] | undefined;
+  groupsIn(partition: number): readonly BackedUpGroup[] | undefined;
   replica(group: GroupNumber): RunningReplica | undefined;
 }
 

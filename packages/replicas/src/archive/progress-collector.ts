@@ -8,8 +8,8 @@ import { GROUP_PROGRESS, PARTITION_ENDS, QUEUE_PROGRESS } from "./progress-calls
 const CALL = { timeoutMs: 5_000 };
 const PARALLEL_CALLS = 16;
 
-export type Progress = Omit<ProgressBackup, "ends">;
-export type CollectingBroker = Pick<LocalBroker, "view" | "leaders" | "calls">;
+type Progress = Omit<ProgressBackup, "ends">;
+type CollectingBroker = Pick<LocalBroker, "view" | "leaders" | "calls">;
 
 /** Asks the leaders for the parts of a backup of progress. Rejects if one that counts is silent. */
 export class ProgressCollector {

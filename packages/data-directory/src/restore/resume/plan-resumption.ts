@@ -1,4 +1,4 @@
-import { type GroupProgress, listBackups, readBackup } from "@stratalog/archive";
+import { type BackedUpGroup, listBackups, readBackup } from "@stratalog/archive";
 import { groupBy, type GroupId, present } from "@stratalog/base";
 import { groupsBackupShape, progressInBackup } from "@stratalog/coordinators";
 import { coordinatorPartition, GROUPS_TOPIC } from "@stratalog/groups";
@@ -15,7 +15,7 @@ import { RestoredPartitions } from "./restored-partitions.ts";
 import { checkChoices, choiceFor, type ResumeChoices, sortedChoices } from "./resume-choices.ts";
 import { groupStepsOf, resumeGroup, withAllPartitions, withLaterCommits } from "./resume-group.ts";
 import { jobsFrom, resumeQueue } from "./resume-queue.ts";
-import { type Resumed, type Resumption, totalOf } from "./resumption.ts";
+import { type Resumed, type Resumption, totalWork } from "./resumption.ts";
 
 interface Evidence {
   readonly image: MetadataImage;
@@ -74,7 +74,7 @@ async function newestGroups(store: ObjectStore, { archive, history }: Evidence) 
   return [...groups.values()].toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1));
 }
 
-function planGroups(newest: readonly GroupProgress[], evidence: Evidence) {
+function planGroups(newest: readonly BackedUpGroup[], evidence: Evidence) {
   const { image, archive, history, restored, fromOf } = evidence;
   const coordinators = topicByName(image, GROUPS_TOPIC)?.partitions;
   if (coordinators === undefined) return { groups: [], resumedGroups: [] };
@@ -119,7 +119,7 @@ function planQueues(evidence: Evidence) {
   );
   const resumedQueues = topicsByName(image).flatMap(({ name: topic, queues = [] }) =>
     queues.map((queue): Resumed => {
-      const counts = totalOf(byQueue.get(queue)?.map((part) => part.counts) ?? []);
+      const counts = totalWork(byQueue.get(queue)?.map((part) => part.counts) ?? []);
       return { kind: "queue", name: queue.name, topic, from: fromOf(queue.name), ...counts };
     }),
   );

@@ -29,7 +29,7 @@ export class RestoredPartitions {
 
   /**
    * Whether records below an end were still waiting for their upload. Topics without an archive and
-   * missing objects do not count: no recent backup precedes those losses, so the plan warns instead.
+   * missing objects do not count: no recent backup precedes those losses, so the plan warns.
    */
   lacks({ group, endOffset }: Pick<PartitionEnd, "group" | "endOffset">): boolean {
     if (group >= this.#image.nextGroup) return true;

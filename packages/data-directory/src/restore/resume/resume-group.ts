@@ -1,9 +1,9 @@
-import type { GroupProgress, ProgressBackup } from "@stratalog/archive";
+import type { BackedUpGroup, ProgressBackup } from "@stratalog/archive";
 import type { FirstInputOf } from "./progress-history.ts";
 import type { RestoredPartitions } from "./restored-partitions.ts";
-import { type Resumed, totalOf, type WorkCounts } from "./resumption.ts";
+import { type Resumed, totalWork, type WorkCounts } from "./resumption.ts";
 
-type Offset = GroupProgress["offsets"][number];
+type Offset = BackedUpGroup["offsets"][number];
 type Position = Pick<Offset, "topicId" | "partition" | "offset">;
 
 /** A group in one backup. */
@@ -34,7 +34,7 @@ export function groupStepsOf(
 }
 
 /** Combines two backups of a group whose order is unknown, by the times of their commits. */
-export function withLaterCommits(group: GroupProgress, other: GroupProgress): GroupProgress {
+export function withLaterCommits(group: BackedUpGroup, other: BackedUpGroup): BackedUpGroup {
   const all = [...other.offsets, ...group.offsets].toSorted(
     (a, b) => a.committedMs - b.committedMs,
   );
@@ -46,9 +46,9 @@ export function withLaterCommits(group: GroupProgress, other: GroupProgress): Gr
  * topics that it reads. Without an offset, a rewound group might begin at the end.
  */
 export function withAllPartitions(
-  group: GroupProgress,
+  group: BackedUpGroup,
   restored: RestoredPartitions,
-): GroupProgress {
+): BackedUpGroup {
   const committed = byPartition(group.offsets);
   const topicIds = new Set([...group.begun, ...group.offsets].map(({ topicId }) => topicId));
   const added = [...topicIds]
@@ -64,14 +64,14 @@ export function withAllPartitions(
 
 /** Chooses a group's offsets. `steps` has the group in each backup of a `ProgressHistory`. */
 export function resumeGroup(
-  newest: GroupProgress,
+  newest: BackedUpGroup,
   steps: readonly (GroupStep | undefined)[],
   from: Resumed["from"],
   {
     restored,
     firstInputOf,
   }: { readonly restored: RestoredPartitions; readonly firstInputOf: FirstInputOf },
-): { readonly group: GroupProgress; readonly counts: WorkCounts } {
+): { readonly group: BackedUpGroup; readonly counts: WorkCounts } {
   const counts: WorkCounts[] = [];
   const offsets = newest.offsets.map((last): Offset => {
     // A negative offset is a Kafka client's mark for "earliest" or "latest".
@@ -93,7 +93,7 @@ export function resumeGroup(
     return { ...rest, offset, metadata: "" };
   });
   const { groupId, assignor, begun } = newest;
-  return { group: { groupId, assignor, begun, offsets }, counts: totalOf(counts) };
+  return { group: { groupId, assignor, begun, offsets }, counts: totalWork(counts) };
 }
 
 /**

@@ -1,10 +1,10 @@
-import type { ArchiveState, SavedJobs } from "@stratalog/archive";
+import type { ArchiveState, BackedUpJobs } from "@stratalog/archive";
 import type { WorkCounts } from "./resumption.ts";
 
-type Range = SavedJobs["unfinished"][number];
+type Range = BackedUpJobs["unfinished"][number];
 
 /** A queue for which every record from `offset` on is a job to run. */
-export function jobsFrom(offset: number): SavedJobs {
+export function jobsFrom(offset: number): BackedUpJobs {
   return { scannedTo: offset, unfinished: [], dead: [] };
 }
 
@@ -13,10 +13,10 @@ export function jobsFrom(offset: number): SavedJobs {
  * if any of them has it unfinished, so a reset or a revival after the first one still counts.
  */
 export function resumeQueue(
-  steps: readonly SavedJobs[],
-  newest: SavedJobs,
+  steps: readonly BackedUpJobs[],
+  newest: BackedUpJobs,
   { startOffset, endOffset, gaps = [] }: Pick<ArchiveState, "startOffset" | "endOffset" | "gaps">,
-): { readonly jobs: SavedJobs; readonly counts: WorkCounts } {
+): { readonly jobs: BackedUpJobs; readonly counts: WorkCounts } {
   const all = [...steps, newest];
   const open = union(all.flatMap(openRangesOf));
   const lowest = Math.min(endOffset, ...all.map((one) => one.scannedTo));
@@ -42,7 +42,7 @@ export function resumeQueue(
   };
 }
 
-function openRangesOf({ unfinished, scannedTo }: SavedJobs): readonly Range[] {
+function openRangesOf({ unfinished, scannedTo }: BackedUpJobs): readonly Range[] {
   return [...unfinished, { offset: scannedTo, count: Number.MAX_SAFE_INTEGER - scannedTo }];
 }
 

@@ -36,7 +36,7 @@ export type Resumed = Shaped<typeof resumedShape>;
 export type Resumption = Shaped<typeof resumptionShape>;
 export type WorkCounts = Pick<Resumed, "pendingCount" | "repeatedCount" | "deletedCount">;
 
-export function totalOf(counts: readonly WorkCounts[]): WorkCounts {
+export function totalWork(counts: readonly WorkCounts[]): WorkCounts {
   const sum = (field: keyof WorkCounts) => counts.reduce((total, one) => total + one[field], 0);
   return {
     pendingCount: sum("pendingCount"),
