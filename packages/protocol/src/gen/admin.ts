@@ -510,7 +510,7 @@ export interface DescribeReplicationResponse {
   /** Why it cannot use its object store, as a sentence; otherwise absent. */
   readonly storeTrouble?: string;
   /**
-   * Signs of data that the cluster has lost, each as a text that says what to do. Several brokers
+   * Messages about data that the cluster may have lost, which say what to do. Several brokers
    * may send the same one. Empty before 0.4.0.
    */
   readonly warnings: readonly string[];

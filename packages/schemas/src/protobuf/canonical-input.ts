@@ -9,7 +9,7 @@ const spellings = new WeakMap<DescMessage, ReadonlyMap<string, DescField>>();
 
 /**
  * Rewrites a message's JSON so that each field has its name in the schema, and each map is an
- * object. Whatever does not fit the type stays as it is, for the library to refuse.
+ * object. A value that does not fit the type stays as it is, for the library to refuse.
  */
 export function canonicalInput(type: DescMessage | undefined, json: unknown, depth = 0): unknown {
   if (type === undefined || hasCustomJsonRepresentation(type) || !isJsonObject(json)) return json;

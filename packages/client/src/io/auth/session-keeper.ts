@@ -36,7 +36,7 @@ export class SessionKeeper {
   readonly #running = new Map<string, Promise<string>>();
   /** A refusal that no call has received yet. Brokers delay refusals beyond short timeouts. */
   #unreported: { readonly error: CodedError; readonly untilMs: number } | undefined;
-  /** The most that the wall clock has been ahead of the monotonic one since the last log-in. */
+  /** The most that the wall clock has been ahead of the monotonic one since the last login. */
   #offsetMs = -Infinity;
 
   constructor(options: SessionKeeperOptions) {
