@@ -5,7 +5,7 @@ export const PLANTED_IN_CLOCKS: readonly Mutant[] = [
   {
     id: "the deduplication window follows the wall clock",
     path: "packages/key-index/src/io/replica-index.ts",
-    find: 'slowestWallMs(clock, windowMs, "ignored")',
+    find: 'slowestWallMs(clock, windowMs, "ignored", earliestMs)',
     replace: "clock.wallMs()",
   },
   {
