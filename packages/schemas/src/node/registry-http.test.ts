@@ -26,6 +26,17 @@ it("asks only for schemas, below its address, with its credentials", async () =>
   ]);
 });
 
+it("asks for a deleted version only by its number", async () => {
+  await using mock = new MockRegistry();
+  const registry = httpRegistry({ url: await mock.listen() });
+  for (const version of [2, "latest"] as const)
+    await registry({ subject: "money", version, includeDeleted: true });
+  expect(mock.requests.map(({ path }) => path)).toEqual([
+    "/subjects/money/versions/2?deleted=true",
+    "/subjects/money/versions/latest",
+  ]);
+});
+
 it.each<[string, RequestListener]>([
   ["fails with HTTP status 302", (_, answer) => answer.writeHead(302, { location: "/x" }).end()],
   ["refuses the credentials with HTTP status 401", (_, answer) => answer.writeHead(401).end()],

@@ -90,7 +90,8 @@ function pathOf(query: SchemaQuery): string | undefined {
   if ("id" in query) return `/schemas/ids/${query.id}`;
   const { subject, version, includeDeleted = false } = query;
   if (/^$|(?:^|[/\\])\.\.?(?:$|[/\\;])|\p{Surrogate}/u.test(subject)) return undefined;
-  const search = includeDeleted ? "?deleted=true" : "";
+  // With deleted versions included, "latest" could name one that its owner has withdrawn.
+  const search = includeDeleted && version !== "latest" ? "?deleted=true" : "";
   return `/subjects/${encodeURIComponent(subject)}/versions/${version}${search}`;
 }
 
