@@ -175,7 +175,10 @@ describe("a restore", () => {
     expect(await cluster.read(0)).toEqual(["f1"]);
   });
 
-  it("brings a deleted topic back from earlier metadata", async () => {
+  it.each([
+    ["from earlier metadata", 0, 0],
+    ["after the clock was set forward by a month", 30 * 24 * 60 * MINUTE_MS, 6 * MINUTE_MS],
+  ])("brings a deleted topic back %s", async (_when, jumpMs, waitMs) => {
     using rig = await found(1);
     const { cluster } = rig;
     await rig.archive("a");
@@ -184,6 +187,8 @@ describe("a restore", () => {
     const metadataAtMs = cluster.machine(1).node.clock.wallMs();
     await deleteOrders(cluster);
     await cluster.pass(3_000);
+    cluster.machine(1).node.skew.wallMs = jumpMs;
+    await cluster.pass(waitMs);
     rig.wipeAll();
     expect((await rig.restore({ isDryRun: true })).partitions).toEqual([]);
     await rig.restore({ metadataAtMs });

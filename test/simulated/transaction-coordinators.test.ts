@@ -112,6 +112,17 @@ describe("the coordinator of a transaction", () => {
     ]);
   });
 
+  it("remembers its outcome when the clock is set forward by a month", async () => {
+    using cluster = await OperatedCluster.found(1, 0);
+    const writer = await open(cluster, "idle");
+    await commit(cluster, writer);
+    await cluster.pass(3_000);
+    cluster.machine(1).node.skew.wallMs = 30 * 24 * HOUR_MS;
+    // Idle ids are checked every ten minutes.
+    await cluster.pass(HOUR_MS / 5);
+    await expect(commit(cluster, writer)).resolves.toBeUndefined();
+  });
+
   it("forgets it in a recovery, after which nothing hangs and its producer cannot commit", async () => {
     using cluster = await OperatedCluster.found(3, 0);
     await commit(cluster, await open(cluster, "before"));
