@@ -72,7 +72,7 @@ describe("a recovery", () => {
     });
     const single = report.logs.filter(({ name }) => name.startsWith("single"));
     expect(single.map(({ left }) => left).toSorted()).toEqual(["majority", "none", "none"]);
-    expect(report.mayTearTransactions).toBe(false);
+    expect(report).toMatchObject({ mayTearTransactions: false, maySkipWork: true });
     expect(await cluster.tryStart(3)).toBe("waits");
     const done = await recover(cluster, [3]);
     expect(await recover(cluster, [3])).toEqual(done);
