@@ -23,23 +23,36 @@ interface RetryContext {
 
 /** First timeout of one request. */
 const ANSWER_MS = 2_000;
+/** An attempt that begins with less than this share of the time may time out for that reason. */
+const LATE_SHARE = 0.1;
 
 /**
  * Calls `ask` with the attempt's number, from 1, until it succeeds, with growing waits in between.
- * Throws the last failure when the next attempt would begin after the deadline.
+ * Throws the last failure when the next attempt would begin after the deadline. The timeout of an
+ * attempt that began just before the deadline does not replace the reason of the earlier ones.
  */
 export async function retryUntil<T>(
   { environment, scope }: RetryContext,
   { backoff, leftMs, signal }: RetryLimits,
   ask: (attempt: number) => Promise<Outcome<T>>,
 ): Promise<T> {
+  const lateMs = leftMs() * LATE_SHARE;
+  let failure: CodedError | undefined;
   for (let attempt = 1; ; attempt++) {
+    const earlier: CodedError | undefined =
+      failure !== undefined && leftMs() < lateMs ? failure : undefined;
     const outcome = await ask(attempt);
     if (outcome.ok) return outcome.value;
+    failure = reasonOf(outcome.error, earlier);
     const waitMs = waitAfter(outcome.error, backoffMs(backoff, attempt, environment.random));
-    if (waitMs >= leftMs()) throw outcome.error;
+    if (waitMs >= leftMs()) throw failure;
     await scope.sleep(waitMs, signal);
   }
+}
+
+function reasonOf(last: CodedError, earlier: CodedError | undefined): CodedError {
+  if (earlier === undefined || last.code !== "REQUEST_TIMED_OUT") return last;
+  return last.outcomeUnknown ? earlier.withOutcomeUnknown() : earlier;
 }
 
 /**
