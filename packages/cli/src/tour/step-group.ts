@@ -1,11 +1,13 @@
 import { machineClock } from "@stratalog/base";
 import { formatCount, formatDuration } from "../output/figures.ts";
 import { formatTable } from "../output/table.ts";
+import { OrderLoad } from "./order-load.ts";
 import { tourGroup, type TourContext, until } from "./tour-context.ts";
 import { TourMember, untilGroupHasAll } from "./tour-member.ts";
 
 const REBALANCE_MS_MAX = 40_000;
 const CATCH_UP_MS_MAX = 60_000;
+const EXTRA_EVENT_COUNT = 100;
 
 /**
  * Step 3: two consumers share a topic; one leaves, and the other gets its partitions. Resolves to
@@ -20,12 +22,7 @@ export async function stepGroup(context: TourContext): Promise<TourMember> {
     ownersOfAll(context, 2),
   );
   report.print(ownersTable("two members", both));
-  await until(context, { what: "records at both", timeoutMs: CATCH_UP_MS_MAX }, () => {
-    for (const member of [staying, leaving]) member.throwFailure();
-    return deliveries.countOf(leaving.name) > 0 && deliveries.countOf(staying.name) > 0
-      ? true
-      : undefined;
-  });
+  await untilEachHasRecords(context, [staying, leaving]);
   const leftMs = machineClock.monotonicMs();
   await leaving.leave();
   const one = await until(context, { what: "the move", timeoutMs: REBALANCE_MS_MAX }, () =>
@@ -43,6 +40,22 @@ export async function stepGroup(context: TourContext): Promise<TourMember> {
     deliveries.skipped,
   );
   return staying;
+}
+
+/** Sends more events if none is left, because one member can read all before the other joins. */
+async function untilEachHasRecords(
+  context: TourContext,
+  members: readonly TourMember[],
+): Promise<void> {
+  const { acks, deliveries, generator } = context;
+  await until(context, { what: "records at both", timeoutMs: CATCH_UP_MS_MAX }, async () => {
+    for (const member of members) member.throwFailure();
+    if (members.every(({ name }) => deliveries.countOf(name) > 0)) return true;
+    if (deliveries.distinctCount >= acks.count) {
+      await new OrderLoad(context).sendUpTo(generator.eventCount + EXTRA_EVENT_COUNT, () => {});
+    }
+    return undefined;
+  });
 }
 
 /** Partitions by member once `memberCount` members share all of them; undefined before that. */

@@ -10,6 +10,7 @@ import { OrderGenerator } from "../orders/order-generator.ts";
 import { AckLedger } from "./ack-ledger.ts";
 import { DeliveryLedger } from "./delivery-ledger.ts";
 import { runSteps } from "./run-tour.ts";
+import { stepGroup } from "./step-group.ts";
 import { stepHistory } from "./step-history.ts";
 import { runDifferences } from "./step-queue.ts";
 import { stepReplay } from "./step-replay.ts";
@@ -109,6 +110,15 @@ describe("the tour", () => {
     expect(lines.join("\n")).toMatch(/broker [23] leads [1-6] of 6 partitions/);
     const gap = tour.report.figures.find(({ name }) => name.includes("longest gap"));
     expect(gap?.value).toMatch(/^[\d.]+ m?s \(partition \d\)$/);
+  });
+
+  it("gets records to both members when none is left to read", async () => {
+    const plan = { ...tour.plan, ordersTopic: "quiet", group: "quiet" };
+    await tour.log.admin().createTopic({ name: "quiet", partitions: plan.partitionCount });
+    const deliveries = new DeliveryLedger();
+    const fresh = { plan, deliveries, acks: new AckLedger(), generator: new OrderGenerator(11) };
+    expect(await failures(async (each) => (await stepGroup(each)).leave(), fresh)).toEqual([]);
+    for (const name of ["anna", "bert"]) expect(deliveries.countOf(name)).toBeGreaterThan(0);
   });
 
   it("notices a tree that is not git's", async () => {
