@@ -72,6 +72,12 @@ export const LEVEL = {
   archiveGaps: 4,
   /** The controller decides where a share group's new queue starts, from the group's settings. */
   shareGroupStart: 4,
+  /** A queue's unique keys, its rate and concurrency limits, and the expiry of its dead jobs. */
+  queueOptions: 4,
+  /** A job's own attempts and backoff, its progress, and the calls that find or abort one job. */
+  jobOptions: 4,
+  /** Schedules: their records in the metadata, and their last runs in partitions. */
+  schedules: 4,
 } as const;
 
 /** The release that introduced each level, the first one first. */

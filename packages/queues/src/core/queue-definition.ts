@@ -18,6 +18,14 @@ export interface QueueDefinition {
   /** The wait after the first failure. It doubles and is jittered, within `backoffMaxMs`. */
   readonly backoffMs: number;
   readonly backoffMaxMs: number;
+  /** A new job replaces the one that waits with the same key. This setting never changes. */
+  readonly isUniqueByKey?: boolean | undefined;
+  /** At most `max` jobs are handed out in any `perMs` milliseconds, retries included. */
+  readonly rate?: { readonly max: number; readonly perMs: number } | undefined;
+  /** At most this many jobs are locked at a time. */
+  readonly maxRunning?: number | undefined;
+  /** A job is removed when it has been dead for this long. Without it, dead jobs stay. */
+  readonly keepDeadMs?: number | undefined;
 }
 
 /** The queues of a topic, as of this broker's metadata, which may be behind the partition's log. */
