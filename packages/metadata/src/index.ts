@@ -67,9 +67,11 @@ export * from "./core/placed-queue.ts";
 export {
   checkQueueNumber,
   checkQueueNumbers,
+  limitsOf,
   QUEUE_RANGES,
   type QueueSettings,
 } from "./core/queue-image.ts";
+export { needsOnePartition, refuseEarlyQueueOptions } from "./core/queue-requirements.ts";
 export {
   keyIndexState,
   type KeyIndexState,

@@ -43,7 +43,8 @@ export type {
 } from "./queues/job-query.ts";
 export type { QueueInfo, QueueName, QueueRef } from "./queues/queue-info.ts";
 export type { PartitionFailure } from "./queues/queue-partitions.ts";
-export type { QueueChanges, QueueCreation } from "./queues/queue-service.ts";
+export type { QueueChanges } from "./queues/queue-changes.ts";
+export type { QueueCreation } from "./queues/queue-service.ts";
 export { type QueueDetails, sumOfStatuses } from "./queues/whole-queue.ts";
 export type {
   JobSource,

@@ -1,4 +1,4 @@
-import type { CreatedQueue, QueueSettings, Stratalog } from "@stratalog/client";
+import type { CreatedQueue, Stratalog } from "@stratalog/client";
 import { type Command, Option } from "commander";
 import { formatCounted } from "../output/figures.ts";
 import type { CliContext } from "./cli-context.ts";
@@ -13,12 +13,12 @@ import {
   withFormatOptions,
 } from "./client-command.ts";
 import { addJobCommands } from "./job-commands.ts";
-import { duration, partitionCount, replicaCount, wholeNumber } from "./option-parsers.ts";
-import { LOCK_MS_MAX, type QueueNameOptions, withQueueTopic, YEAR_MS } from "./queue-options.ts";
+import { partitionCount, replicaCount } from "./option-parsers.ts";
+import { type QueueNameOptions, withQueueTopic } from "./queue-options.ts";
 import { addQueueAdd } from "./queue-add-command.ts";
+import { type SettingOptions, settingsOf, withSettings } from "./queue-setting-options.ts";
 import { addQueueWork } from "./queue-work-command.ts";
 
-const ATTEMPTS_MAX = 10_000;
 const STARTS = {
   start: "earliest",
   earliest: "earliest",
@@ -63,51 +63,12 @@ Examples:
   withQueueTopic(deletion);
 }
 
-interface SettingOptions {
-  readonly attempts?: number;
-  readonly backoff?: number;
-  readonly maxBackoff?: number;
-  readonly lock?: number;
-  readonly holdRecords?: boolean;
-  readonly removeDone?: boolean;
-}
-
-function withSettings(command: Command): Command {
-  const wait = duration(YEAR_MS, 0);
-  return command
-    .option(
-      "--attempts <count>",
-      "number of attempts before a job is dead",
-      wholeNumber(1, ATTEMPTS_MAX),
-    )
-    .option(
-      "--backoff <duration>",
-      "delay after the first failure; it doubles with each further failure",
-      wait,
-    )
-    .option("--max-backoff <duration>", "maximum delay between attempts", wait)
-    .option(
-      "--lock <duration>",
-      "how long a job stays locked after its worker dies",
-      duration(LOCK_MS_MAX),
-    )
-    .option("--hold-records", "protect unfinished jobs from retention")
-    .option("--no-hold-records", "let retention delete unfinished jobs")
-    .option("--remove-done", "delete records once every queue on the topic has finished them")
-    .option("--no-remove-done", "keep the records of finished jobs");
-}
-
-function settingsOf(options: SettingOptions): QueueSettings {
-  const { attempts, backoff: backoffMs, maxBackoff: maxBackoffMs, lock: lockMs } = options;
-  const { holdRecords: holdsRecords, removeDone } = options;
-  return { attempts, backoffMs, maxBackoffMs, lockMs, holdsRecords, removeDone };
-}
-
 interface CreateOptions extends QueueNameOptions, SettingOptions, DryRunFlag {
   readonly partitions?: number;
   readonly replicationFactor?: number;
   readonly from?: "start" | "end" | "earliest" | "latest";
   readonly orderBy?: "key" | "none";
+  readonly unique?: "key" | "none";
   readonly ifNotExists?: boolean;
 }
 
@@ -119,6 +80,10 @@ function addCreate(queue: Command, context: CliContext): void {
   const order = new Option(
     "--order-by <what>",
     "key runs the jobs of each key one at a time, in order",
+  );
+  const unique = new Option(
+    "--unique <what>",
+    "key makes a new job replace the waiting one with the same key",
   );
   const create = withClusterOption(queue.command("create <queue>"))
     .description("Creates a queue, and also its topic if that does not exist.")
@@ -134,7 +99,8 @@ function addCreate(queue: Command, context: CliContext): void {
       replicaCount,
     )
     .addOption(from.choices(["start", "end", "earliest", "latest"]))
-    .addOption(order.choices(["key", "none"]));
+    .addOption(order.choices(["key", "none"]))
+    .addOption(unique.choices(["key", "none"]));
   withSettings(create)
     .option("--if-not-exists", "succeed without changes if the queue already exists")
     .addOption(dryRunOption())
@@ -145,16 +111,18 @@ Examples:
   strata queue create mail
   strata queue create webhooks --order-by key --attempts 20 --max-backoff 10m --remove-done
   strata queue create invoicing --topic orders --from end
+  strata queue create hooks --unique key --rate 10/1s --max-running 3 --keep-dead 14d
 
 The defaults are --from start --order-by none --attempts 5 --backoff 1s --max-backoff 1h --lock 30s
---hold-records. You can change everything later except --topic, --from and --order-by.`,
+--hold-records. You can change everything later except --topic, --from, --order-by and --unique.
+--rate and --max-running need a topic with one partition.`,
     )
     .action(async (name: string, options: CreateOptions) => {
       const { output, signal } = context;
       const { topic, partitions, replicationFactor, orderBy, ifNotExists, dryRun } = options;
       const from = options.from && STARTS[options.from];
       const layout = { topic, partitions, replicationFactor, orderBy, ifNotExists };
-      const wanted = { name, from, ...layout, ...settingsOf(options) };
+      const wanted = { name, from, unique: options.unique, ...layout, ...settingsOf(options) };
       await useClient(options, async (client) => {
         const made = await client.admin().createQueue(wanted, { signal, dryRun });
         const size = formatCounted(made.partitionCount, "partition");
@@ -252,16 +220,15 @@ function addPause(queue: Command, context: CliContext): void {
 function addAlter(queue: Command, context: CliContext): void {
   type Options = FormatOptions & QueueNameOptions & SettingOptions & DryRunFlag;
   withQueueTopic(withSettings(withFormatOptions(queue.command("alter <queue>"))))
-    .description(
-      "Changes the given settings of a queue. Its other settings and its jobs are not affected.",
-    )
+    .description("Changes the given settings of a queue. Its other settings stay as they are.")
     .addOption(dryRunOption())
     .addHelpText(
       "after",
       `
 Examples:
   strata queue alter mail --attempts 10 --backoff 30s
-  strata queue alter mail --no-remove-done`,
+  strata queue alter mail --no-remove-done
+  strata queue alter mail --rate none --keep-dead 30d`,
     )
     .action(async (name: string, options: Options, command: Command) => {
       const changes = settingsOf(options);

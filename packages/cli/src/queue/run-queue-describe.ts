@@ -55,6 +55,7 @@ export async function printSettings(
   options: FormatOptions,
   context: CliContext,
 ): Promise<void> {
+  const { rate, keepDeadMs } = queue;
   await printFacts(context, options, {
     json: queue,
     headings: ["setting", "value"],
@@ -66,6 +67,10 @@ export async function printSettings(
       ["order-by", queue.orderBy],
       ["hold-records", queue.holdsRecords ? "yes" : "no"],
       ["remove-done", queue.removeDone ? "yes" : "no"],
+      ["unique", queue.unique ?? "none"],
+      ["rate", rate === undefined ? "none" : `${rate.max}/${durationAsFlag(rate.perMs)}`],
+      ["max-running", String(queue.maxRunning ?? "none")],
+      ["keep-dead", keepDeadMs === undefined ? "forever" : durationAsFlag(keepDeadMs)],
     ],
   });
 }

@@ -12,10 +12,20 @@ export const QUEUE_RANGES = {
   attempts: { min: 1, max: 10_000 },
   backoffMs: { min: 0, max: 366 * DAY_MS },
   backoffMaxMs: { min: 0, max: 366 * DAY_MS },
+  "rate.max": { min: 1, max: 1_000_000 },
+  "rate.perMs": { min: 1, max: DAY_MS },
+  maxRunning: { min: 1, max: 1_000_000 },
+  keepDeadMs: { min: 1_000, max: 3_660 * DAY_MS },
 } as const;
 
+/** At most `max` jobs are handed out in any `perMs` milliseconds. */
+export const queueRateShape = shape.exact({ max: counterShape, perMs: counterShape });
+
+/** A limit that is not set is absent, so that earlier releases can read the queue. */
+export type QueueLimits = Pick<QueueImage, "rate" | "maxRunning" | "keepDeadMs">;
+
 /** What can be changed after a queue's creation. */
-export interface QueueSettings {
+export interface QueueSettings extends QueueLimits {
   readonly lockMs: number;
   readonly attempts: number;
   /** The wait after the first failure. It doubles up to `backoffMaxMs`. */
@@ -48,6 +58,11 @@ export const queueImageShape = shape.exact({
   backoffMaxMs: counterShape,
   isPaused: shape.flag,
   holdsRecords: shape.flag,
+  /** Present only when it is true. */
+  isUniqueByKey: shape.optional(shape.flag),
+  rate: shape.optional(queueRateShape),
+  maxRunning: shape.optional(counterShape),
+  keepDeadMs: shape.optional(counterShape),
 });
 
 /** One queue of a topic. */
@@ -75,14 +90,30 @@ export function checkQueueNumber(
 
 /** Why one of the given settings is out of its range; undefined when none is. */
 export function checkQueueNumbers(
-  settings: {
-    readonly [Name in keyof typeof QUEUE_RANGES]?: number | undefined;
-  },
+  settings: { readonly [Name in keyof QueueSettings]?: QueueSettings[Name] | undefined },
 ): string | undefined {
+  const { rate, maxRunning, keepDeadMs } = limitsOf(settings);
   return (
     checkQueueNumber("lockMs", settings.lockMs) ??
     checkQueueNumber("attempts", settings.attempts) ??
     checkQueueNumber("backoffMs", settings.backoffMs) ??
-    checkQueueNumber("backoffMaxMs", settings.backoffMaxMs)
+    checkQueueNumber("backoffMaxMs", settings.backoffMaxMs) ??
+    checkQueueNumber("rate.max", rate?.max) ??
+    checkQueueNumber("rate.perMs", rate?.perMs) ??
+    checkQueueNumber("maxRunning", maxRunning) ??
+    checkQueueNumber("keepDeadMs", keepDeadMs)
   );
+}
+
+/** The limits that are set, without those that are absent or zero. */
+export function limitsOf({
+  rate,
+  maxRunning = 0,
+  keepDeadMs = 0,
+}: { readonly [Name in keyof QueueLimits]?: QueueLimits[Name] | undefined }): QueueLimits {
+  return {
+    ...(rate !== undefined && (rate.max !== 0 || rate.perMs !== 0) && { rate }),
+    ...(maxRunning !== 0 && { maxRunning }),
+    ...(keepDeadMs !== 0 && { keepDeadMs }),
+  };
 }

@@ -368,6 +368,27 @@ export interface QueueChanges {
   readonly holdsRecords?: boolean;
   /** Sets the topic's remove.done, which deletes the records that all its queues have finished. */
   readonly removeDone?: boolean;
+  /**
+   * Limits how fast jobs are handed out, over all workers. An empty message removes the limit. The
+   * topic must have one partition. This field and the next two need feature level 4. A broker before
+   * 0.4.0 ignores them, so call ValidateQueueChange first if the cluster may have one.
+   */
+  readonly rate: QueueRate | null;
+  /**
+   * Most jobs that are locked at a time, over all workers, up to 1,000,000. 0 removes the limit. The
+   * topic must have one partition.
+   */
+  readonly maxRunning?: number;
+  /** Milliseconds after which a dead job is removed, from 1,000 to 3,660 days. Default 0: never. */
+  readonly keepDeadMs?: number;
+}
+
+/** A limit on the jobs that are handed out in any window of time, retries included. */
+export interface QueueRate {
+  /** Most jobs in one window, 1 to 1,000,000. */
+  readonly max: number;
+  /** Length of the window in milliseconds, 1 to 86,400,000. */
+  readonly perMs: number;
 }
 
 /** A queue and its settings. */
@@ -400,6 +421,14 @@ export interface QueueDescription {
   readonly holdsRecords: boolean;
   /** As in QueueChanges. */
   readonly removeDone: boolean;
+  /** As in CreateQueueRequest. */
+  readonly uniqueByKey: boolean;
+  /** As in QueueChanges. Absent without a limit. */
+  readonly rate: QueueRate | null;
+  /** As in QueueChanges. Absent without a limit. */
+  readonly maxRunning?: number;
+  /** As in QueueChanges. Absent when dead jobs stay. */
+  readonly keepDeadMs?: number;
 }
 
 /** A queue to create. */
@@ -418,6 +447,11 @@ export interface CreateQueueRequest {
   readonly orderedByKey: boolean;
   /** Its other settings. */
   readonly settings: QueueChanges | null;
+  /**
+   * A new job replaces the waiting, delayed or retrying one with the same key. It cannot be changed
+   * later, and the topic cannot grow. It needs feature level 4, like the rate in QueueChanges.
+   */
+  readonly uniqueByKey: boolean;
 }
 
 /** The queue as created. */
@@ -486,6 +520,8 @@ export interface DescribeQueueResponse {
   readonly partitions: readonly QueuePartition[];
   /** The others. */
   readonly failures: readonly QueueFailure[];
+  /** The cluster's feature level, which decides what can be asked of the queue. 0 before 0.4.0. */
+  readonly featureLevel: number;
 }
 
 /** Jobs that are not done, by state. */

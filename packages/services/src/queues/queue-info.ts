@@ -22,6 +22,7 @@ export interface QueueInfo extends QueueRef, QueueSettings {
   readonly origin: "created" | "joined";
   readonly from: "earliest" | "latest";
   readonly isOrderedByKey: boolean;
+  readonly isUniqueByKey?: boolean;
   /** The topic's `remove.done`. */
   readonly removesDone: boolean;
 }

@@ -2,8 +2,8 @@ import { CodedError, present, type Random, randomUuid } from "@stratalog/base";
 import {
   allQueues,
   checkQueueName,
-  checkQueueNumbers,
   type ControllerCommand,
+  needsOnePartition,
   type PlacedQueue,
   type QueueChangeFields,
   topicByName,
@@ -19,6 +19,7 @@ import type { ClusterMetadata, Controller } from "../ports/cluster.ts";
 import { existingTopic } from "../topics/partition-finder.ts";
 import type { TopicService } from "../topics/topic-service.ts";
 import type { JobAddress, JobChoice, JobListing, JobPage, JobTally } from "./job-query.ts";
+import { checkedChanges, type QueueChanges, showsChanges } from "./queue-changes.ts";
 import type { QueueFinder, QueueOperation } from "./queue-finder.ts";
 import { type QueueInfo, queueInfo, type QueueName } from "./queue-info.ts";
 import {
@@ -28,16 +29,12 @@ import {
 } from "./queue-partitions.ts";
 import { type QueueDetails, type QueueReset, WholeQueue } from "./whole-queue.ts";
 
-/** Settings to change; absent ones stay. `removesDone` is the topic's, and needs the right for it. */
-export type QueueChanges = {
-  readonly [Name in keyof QueueChangeFields]?: QueueChangeFields[Name] | undefined;
-};
-
 /** A queue to create. */
 export interface QueueCreation extends QueueName, QueueChanges {
   /** Default: earliest. */
   readonly from?: "earliest" | "latest" | undefined;
   readonly isOrderedByKey?: boolean | undefined;
+  readonly isUniqueByKey?: boolean | undefined;
   /** For a topic that is missing. One that exists must have these numbers. */
   readonly partitionCount?: number | undefined;
   readonly replicationFactor?: number | undefined;
@@ -75,6 +72,11 @@ export class QueueService {
     this.#options = options;
   }
 
+  /** The cluster's feature level, which decides what clients may ask of a queue. */
+  get featureLevel(): number {
+    return this.#options.metadata.image.featureLevel;
+  }
+
   /** Creates a queue, and its topic when that is missing. The topic's default name is the queue's. */
   async create(creation: QueueCreation, call: DryRunCall): Promise<QueueInfo> {
     const { finder, metadata, topics } = this.#options;
@@ -86,13 +88,18 @@ export class QueueService {
     const invalid = checkQueueName(name);
     if (invalid !== undefined) throw new CodedError("INVALID_GROUP_ID", invalid);
     const changes = this.#checkedChanges(topic, creation, call);
-    const queue = { name, topic, origin: "created", from, isOrderedByKey, changes } as const;
+    const keys = {
+      isOrderedByKey,
+      ...(creation.isUniqueByKey === true && { isUniqueByKey: true }),
+    };
+    const queue = { name, topic, origin: "created", from, ...keys, changes } as const;
     const existing = topicByName(metadata.image, topic);
     if (existing !== undefined) {
       checkLayout(existing, creation);
       return await this.#create(queue, call);
     }
-    const { partitionCount, replicationFactor } = creation;
+    const { replicationFactor } = creation;
+    const partitionCount = creation.partitionCount ?? (needsOnePartition(changes) ? 1 : undefined);
     const wanted = { name: topic, partitionCount, replicationFactor, config: {} };
     return await this.#create({ ...queue, newTopic: topics.creationCommand(wanted, call) }, call);
   }
@@ -243,13 +250,9 @@ export class QueueService {
   }
 
   #checkedChanges(topic: string, wanted: QueueChanges, { principal }: Call): QueueChangeFields {
-    const { lockMs, attempts, backoffMs, backoffMaxMs, isPaused, holdsRecords, removesDone } =
-      wanted;
-    if (removesDone !== undefined) this.#options.access.demand(principal, "alterTopic", topic);
-    const wrong = checkQueueNumbers(wanted);
-    if (wrong !== undefined) throw new CodedError("INVALID_CONFIG", wrong);
-    const all = { lockMs, attempts, backoffMs, backoffMaxMs, isPaused, holdsRecords, removesDone };
-    return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
+    const { access, metadata } = this.#options;
+    if (wanted.removesDone !== undefined) access.demand(principal, "alterTopic", topic);
+    return checkedChanges(metadata.image, wanted);
   }
 
   #whole(name: QueueName, operation: QueueOperation, call: Call): WholeQueue {
@@ -275,9 +278,4 @@ function checkLayout(topic: TopicImage, creation: QueueCreation): void {
     `topic ${topic.name} exists, with ${length} partitions and replication factor ` +
       `${topic.replicationFactor}; leave these numbers out, or change the topic first`,
   );
-}
-
-function showsChanges(queue: QueueInfo, changes: QueueChangeFields): boolean {
-  const shown = new Map(Object.entries(queue));
-  return Object.entries(changes).every(([name, value]) => shown.get(name) === value);
 }

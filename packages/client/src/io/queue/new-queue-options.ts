@@ -9,13 +9,34 @@ import {
   orForms,
   wholeNumberFrom,
 } from "../../core/options/option-kind.ts";
-import type { NewQueue, QueueRetryOptions, QueueSettings } from "./queue-types.ts";
+import type { NewQueue, QueueRate, QueueRetryOptions, QueueSettings } from "./queue-types.ts";
 import { LOCK_MS } from "./work-options.ts";
 
 const FIXED = "it cannot be changed; create another queue";
 
 const ATTEMPTS = wholeNumberFrom(1, 10_000);
 const WAIT_MS = wholeNumberFrom(0);
+const JOB_COUNT = wholeNumberFrom(1, 1_000_000);
+const DAY_MS = 86_400_000;
+
+const RATE_OPTIONS: OptionSetOf<QueueRate> = {
+  owner: "a queue's rate",
+  code: "INVALID_CONFIG",
+  rules: {
+    max: { kind: JOB_COUNT, isRequired: true, otherWords: ["limit"] },
+    perMs: {
+      kind: wholeNumberFrom(1, DAY_MS),
+      isRequired: true,
+      otherWords: ["duration", "per", "windowMs", "intervalMs"],
+    },
+  },
+};
+
+const HINTS = {
+  limiter: "write rate: { max, perMs }",
+  removeOnFail: "write keepDeadMs, in milliseconds",
+};
+const REPLACING = 'to replace the waiting job of a key, write unique: "key"';
 
 const RETRY_OPTIONS: OptionSetOf<QueueRetryOptions> = {
   owner: "a queue's retry",
@@ -47,9 +68,26 @@ export const QUEUE_SETTINGS: OptionSetOf<QueueSettings & DryRunOptions> = {
     },
     holdsRecords: { kind: flag, otherWords: ["hold"] },
     removeDone: { kind: flag, otherWords: ["removeOnComplete"] },
+    rate: {
+      kind: orForms(objectWith("{ max, perMs }"), [false, null]),
+      isNew: true,
+      parts: RATE_OPTIONS,
+      otherWords: ["rateLimit"],
+    },
+    maxRunning: {
+      kind: orForms(JOB_COUNT, [Infinity, null]),
+      isNew: true,
+      otherWords: ["concurrency", "globalConcurrency", "maxAckPending"],
+    },
+    keepDeadMs: {
+      kind: orForms(wholeNumberFrom(1_000, 3_660 * DAY_MS), [Infinity, null]),
+      isNew: true,
+    },
     ...DRY_RUN_RULES,
   },
   elsewhere: { orderBy: FIXED, from: FIXED, paused: "call pauseQueue or resumeQueue" },
+  refused: { unique: FIXED },
+  hints: HINTS,
 };
 
 /** Options of `createQueue`, with the names that other clients use for them. */
@@ -69,11 +107,21 @@ export const NEW_QUEUE_OPTIONS: OptionSetOf<NewQueue> = {
       kind: oneOf("key", "none"),
       otherWords: ["fifo", "ordered", "order", "orderByKey", "orderedByKey", "fifoByKey"],
     },
+    unique: {
+      kind: orForms(oneOf("key", "none"), [false, null]),
+      isNew: true,
+      otherWords: ["uniqueBy", "uniqueByKey"],
+    },
     ...QUEUE_SETTINGS.rules,
     ifNotExists: { kind: flag },
   },
   elsewhere: { config: "create the topic first, or call alterConfig" },
-  hints: { signal: "pass it in the second argument" },
+  hints: {
+    ...HINTS,
+    deduplication: REPLACING,
+    debounce: REPLACING,
+    signal: "pass it in the second argument",
+  },
 };
 
 /** The settings with those of `retry` at the top level. Throws if the two contradict each other. */

@@ -1,5 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import type { Input, QueueChanges, QueueDescription as WireQueue } from "@stratalog/protocol";
+import { isUnknownMethod } from "../../core/access-errors.ts";
 import type { DryRunOptions } from "../../core/options/dry-run.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
 import { publicResult } from "../../core/public-result.ts";
@@ -24,13 +25,21 @@ import type { Cluster } from "../cluster.ts";
 import { takeOptions } from "../take-options.ts";
 import { NEW_QUEUE_OPTIONS, QUEUE_SETTINGS, withRetrySettings } from "./new-queue-options.ts";
 import {
+  compareOptionalSettings,
+  firstOptionalSetting,
+  limitChanges,
+  optionalSettingsOf,
+} from "./optional-settings.ts";
+import {
   requiredPart,
   callQueue,
   countsOf,
   errorOf,
   findQueue,
   nameFields,
+  needsLevel4,
 } from "./queue-calls.ts";
+import { hasQueueLevel, requireQueueLevel } from "./queue-level.ts";
 import type {
   CreatedQueue,
   NewQueue,
@@ -81,8 +90,11 @@ export class QueueAdmin extends RepairAdmin {
       replicationFactor: wanted.replicationFactor,
       fromLatest: wanted.from === "latest",
       orderedByKey: wanted.orderBy === "key",
-      settings: changesOf(wanted),
+      uniqueByKey: wanted.unique === "key",
+      settings: { ...changesOf(wanted), ...limitChanges(settings, wanted) },
     };
+    const what = firstOptionalSetting(wanted);
+    if (what !== undefined) await this.#requireLevelToCreate(request, what, signal);
     try {
       const response = isDryRun
         ? await this.#validate({ createQueue: request }, signal)
@@ -102,7 +114,7 @@ export class QueueAdmin extends RepairAdmin {
     }
   }
 
-  /** Changes the given settings of a queue. Existing jobs stay as they are. */
+  /** Changes the given settings of a queue. `null` removes `rate`, `maxRunning` or `keepDeadMs`. */
   async alterQueue(
     name: QueueName,
     changes: QueueSettings & DryRunOptions,
@@ -112,7 +124,10 @@ export class QueueAdmin extends RepairAdmin {
     const [settings, rest] = gatherSettings(QUEUE_SETTINGS, changes, options);
     const wanted = takeOptions(QUEUE_SETTINGS, settings, cluster.environment.logger);
     const change = takeChange(cluster, ADMIN_OPTIONS.alterQueue, rest, name, wanted);
-    const altered = await this.#alter(name, changesOf(withRetrySettings(wanted)), change);
+    const fields = { ...changesOf(withRetrySettings(wanted)), ...limitChanges(settings, wanted) };
+    const what = firstOptionalSetting(wanted);
+    if (what !== undefined) await requireQueueLevel(cluster, name, { what, signal: change.signal });
+    const altered = await this.#alter(name, fields, change);
     if (wanted.removeDone === true || wanted.holdsRecords === true) {
       await this.#warnOfRisks(altered, change.signal);
     }
@@ -194,6 +209,23 @@ export class QueueAdmin extends RepairAdmin {
     return summaryOf(queue);
   }
 
+  /** There is no queue yet to ask for the feature level, but a dry run is refused below it. */
+  async #requireLevelToCreate(
+    createQueue: MethodRequest<"QueueService", "createQueue">,
+    what: string,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    if (hasQueueLevel(this.#cluster)) return;
+    try {
+      await callQueue(this.#cluster, "validateQueueChange", { createQueue }, signal);
+    } catch (error) {
+      if (!CodedError.is(error)) throw error;
+      // Brokers check the level first. Whether the name is taken is for the controller to say.
+      if (error.code === "QUEUE_ALREADY_EXISTS") return;
+      throw isUnknownMethod(error) ? needsLevel4(what, error) : error;
+    }
+  }
+
   #validate(
     change: MethodRequest<"QueueService", "validateQueueChange">,
     signal: AbortSignal | undefined,
@@ -221,6 +253,7 @@ export class QueueAdmin extends RepairAdmin {
       // A queue that was created with its topic says "earliest", whatever was asked for.
       ["from", wanted.from === "earliest" ? wanted.from : undefined, found.from],
       ...COMPARED.map((name): ComparedSetting => [name, wanted[name], found[name]]),
+      ...compareOptionalSettings(wanted, found),
     ]);
   }
 
@@ -255,5 +288,6 @@ export function summaryOf(wire: WireQueue | null): QueueSummary {
     maxBackoffMs: queue.maxBackoffMs,
     holdsRecords: queue.holdsRecords,
     removeDone: queue.removeDone,
+    ...optionalSettingsOf(queue),
   };
 }

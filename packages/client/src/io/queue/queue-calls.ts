@@ -15,6 +15,18 @@ import type { QueueCounts, QueueName } from "./queue-types.ts";
 type Method = UnaryName<"QueueService">;
 
 const READS: readonly Method[] = ["listQueues", "describeQueue", "peekJobs"];
+/** The methods that came with queues. All others need feature level 4. */
+const OF_LEVEL_3: readonly Method[] = [
+  "createQueue",
+  "alterQueue",
+  "deleteQueue",
+  "listQueues",
+  "describeQueue",
+  "peekJobs",
+  "reviveJobs",
+  "purgeJobs",
+  "cancelJob",
+];
 /** Brokers hear of a new queue with a delay. */
 const UNKNOWN_QUEUE_MS = 500;
 /** A broker asks the leaders, and waits for a partition that is between two of them. */
@@ -38,12 +50,21 @@ export async function callQueue<M extends Method>(
       const error = CodedError.from(thrown);
       if (error.code === "QUEUE_NOT_FOUND") return { ok: false, error };
       if (!isUnknownMethod(error)) throw error;
+      if (!OF_LEVEL_3.includes(method)) throw needsLevel4("this call", error);
       const message =
         "this broker has no queues, which need feature level 3: upgrade every broker, then run " +
         "`strata cluster upgrade finish`";
       throw new CodedError(error.code, message, { cause: error });
     }
   });
+}
+
+/** The refusal of a call or an option that the cluster is too old for. */
+export function needsLevel4(what: string, cause?: CodedError): CodedError {
+  const message =
+    `${what} needs feature level 4: upgrade every broker to 0.4.0 or later, then run ` +
+    "`strata cluster upgrade finish`";
+  return new CodedError("UNSUPPORTED_VERSION", message, cause && { cause });
 }
 
 /** Repeats a read until every partition has answered, for at most the client's request timeout. */

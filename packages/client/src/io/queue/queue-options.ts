@@ -48,6 +48,11 @@ export const QUEUE_OPTIONS: OptionSetOf<QueueOptions> = {
   hints: {
     retry: OF_THE_QUEUE,
     orderBy: OF_THE_QUEUE,
+    unique: "it is a setting of the queue: pass it to createQueue",
+    rate: OF_THE_QUEUE,
+    maxRunning: OF_THE_QUEUE,
+    keepDeadMs: OF_THE_QUEUE,
+    limiter: "pass rate to createQueue or alterQueue",
     defaultJobOptions: "pass delayMs, at and priority to queue.add",
   },
 };

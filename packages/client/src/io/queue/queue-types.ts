@@ -31,6 +31,29 @@ export interface QueueSettings {
   readonly holdsRecords?: boolean | undefined;
   /** Deletes records from the topic once all of its queues have finished them. Default: false. */
   readonly removeDone?: boolean | undefined;
+  /**
+   * Limits how fast jobs start, over all workers. Retries count too. The topic must have one
+   * partition. `null` removes the limit. Default: no limit.
+   */
+  readonly rate?: QueueRate | null | undefined;
+  /**
+   * Limits how many jobs run at a time, over all workers. The topic must have one partition. `null`
+   * removes the limit. Default: no limit.
+   */
+  readonly maxRunning?: number | null | undefined;
+  /**
+   * Removes a job when it has been dead for this long, in milliseconds. It also applies to jobs that
+   * are already dead. `null` keeps them. Default: dead jobs stay.
+   */
+  readonly keepDeadMs?: number | null | undefined;
+}
+
+/** The rate limit of a queue. */
+export interface QueueRate {
+  /** How many jobs may start in any window of `perMs`. */
+  readonly max: number;
+  /** The length of the window, in milliseconds. */
+  readonly perMs: number;
 }
 
 /** How a failed job is retried. */
@@ -49,7 +72,7 @@ export interface NewQueue extends QueueSettings, DryRunOptions {
   readonly topic?: string | undefined;
   /**
    * The number of partitions, if the topic is created with the queue. Default: the cluster's
-   * default.
+   * default, or 1 with `rate` or `maxRunning`.
    */
   readonly partitions?: number | undefined;
   /**
@@ -66,6 +89,11 @@ export interface NewQueue extends QueueSettings, DryRunOptions {
    * Default: "none".
    */
   readonly orderBy?: "key" | "none" | undefined;
+  /**
+   * With "key", a new job replaces the waiting, delayed or retrying job with the same key. The topic
+   * can then get no more partitions. Default: "none".
+   */
+  readonly unique?: "key" | "none" | undefined;
   /**
    * Returns an existing queue of this name unchanged, instead of rejecting with
    * QUEUE_ALREADY_EXISTS. A warning names any settings that differ. Default: false.
@@ -103,6 +131,14 @@ export interface QueueSummary {
   readonly holdsRecords: boolean;
   /** True if the topic deletes records once all of its queues have finished them. */
   readonly removeDone: boolean;
+  /** "key" if a new job replaces the waiting one with the same key. Absent otherwise. */
+  readonly unique?: "key" | undefined;
+  /** How fast jobs may start, over all workers. Absent without a limit. */
+  readonly rate?: QueueRate | undefined;
+  /** How many jobs may run at a time, over all workers. Absent without a limit. */
+  readonly maxRunning?: number | undefined;
+  /** How long a dead job is kept, in milliseconds. Absent if dead jobs stay. */
+  readonly keepDeadMs?: number | undefined;
 }
 
 /** The result of `createQueue`. */
@@ -114,7 +150,8 @@ export interface CreatedQueue extends QueueSummary {
 /**
  * The state of an unfinished job. A "waiting" job is ready for a worker, and a "delayed" job is not
  * due yet. A "locked" job is held by a worker. A "retrying" job is waiting for its next attempt. A
- * "dead" job has failed permanently, and stays until you revive or remove it.
+ * "dead" job has failed permanently, and stays until you revive or remove it, or until the
+ * queue's `keepDeadMs` has passed.
  */
 export type JobState = "waiting" | "delayed" | "locked" | "retrying" | "dead";
 

@@ -79,6 +79,11 @@ const HINTS = {
   maxBackoffMs: OF_THE_QUEUE,
   retry: OF_THE_QUEUE,
   removeDone: OF_THE_QUEUE,
+  rate: OF_THE_QUEUE,
+  maxRunning: OF_THE_QUEUE,
+  keepDeadMs: OF_THE_QUEUE,
+  limiter: "pass rate to createQueue or alterQueue",
+  removeOnFail: "pass keepDeadMs to createQueue or alterQueue",
   removeOnComplete: "pass removeDone to createQueue or alterQueue",
   from: "it is a setting of the queue: pass it to createQueue",
 };

@@ -51,10 +51,14 @@ export function queueMethods(
       queues: queues.list({ topic: topic || undefined }, call).map(queueToWire),
     })),
     describeQueue: unary(async (request, call) => {
-      if (request.settingsOnly) return { queue: queueToWire(queues.info(nameOf(request), call)) };
+      const { featureLevel } = queues;
+      if (request.settingsOnly) {
+        return { queue: queueToWire(queues.info(nameOf(request), call)), featureLevel };
+      }
       const details = await queues.describe(nameOf(request), call);
       return {
         queue: queueToWire(details),
+        featureLevel,
         counts: { ...details.counts, oldestMs: details.oldestMs },
         partitions: details.partitions.map(({ counts, oldestMs, ...state }) => {
           return { ...state, counts: { ...counts, oldestMs } };
@@ -131,6 +135,7 @@ function creationOf(request: CreateQueueRequest): QueueCreation {
     replicationFactor: request.replicationFactor || undefined,
     from: request.fromLatest ? "latest" : "earliest",
     isOrderedByKey: request.orderedByKey,
+    isUniqueByKey: request.uniqueByKey,
     ...changesOf(request.settings),
   };
 }
@@ -144,6 +149,9 @@ function changesOf(wire: WireChanges | null): QueueChanges {
     isPaused: wire?.paused,
     holdsRecords: wire?.holdsRecords,
     removesDone: wire?.removeDone,
+    rate: wire?.rate ? { max: wire.rate.max, perMs: wire.rate.perMs } : undefined,
+    maxRunning: wire?.maxRunning,
+    keepDeadMs: wire?.keepDeadMs,
   };
 }
 
@@ -164,6 +172,10 @@ function queueToWire(queue: QueueInfo): Input<QueueDescription> {
     paused: queue.isPaused,
     holdsRecords,
     removeDone: queue.removesDone,
+    uniqueByKey: queue.isUniqueByKey,
+    rate: queue.rate,
+    maxRunning: queue.maxRunning,
+    keepDeadMs: queue.keepDeadMs,
   };
 }
 

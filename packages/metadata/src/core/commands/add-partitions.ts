@@ -2,6 +2,7 @@ import { accept, refuse, shape, type Shaped } from "@stratalog/base";
 import { stayingBrokers } from "../broker-state.ts";
 import type { MetadataImage } from "../image.ts";
 import { placePartitions } from "../placement.ts";
+import { refuseGrowthForQueues } from "../queue-requirements.ts";
 import { wantsKeyIndex } from "../topic-config.ts";
 import { changeableTopic } from "./change-topic.ts";
 import type { ControllerContext, CommandResult } from "./command-result.ts";
@@ -55,7 +56,7 @@ export function handleAddPartitions(
     );
   }
   const added = partitionCount - previousPartitionCount;
-  const tooMany = refusePartitionTotal(image, added);
+  const tooMany = refuseGrowthForQueues(topic) ?? refusePartitionTotal(image, added);
   if (tooMany !== undefined) return tooMany;
   const firstPartition = previousPartitionCount;
   const { replicationFactor } = topic;

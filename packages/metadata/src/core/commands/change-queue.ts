@@ -1,12 +1,19 @@
 import { accept, type Done, type Refusal, refuse, shape, type Shaped } from "@stratalog/base";
 import { LEVEL } from "../feature-level.ts";
-import { topicIdShape } from "../fields.ts";
+import { counterShape, topicIdShape } from "../fields.ts";
 import type { MetadataImage, TopicImage } from "../image.ts";
-import { checkQueueNumbers, type QueueImage, type QueueSettings } from "../queue-image.ts";
+import {
+  checkQueueNumbers,
+  limitsOf,
+  type QueueImage,
+  queueRateShape,
+  type QueueSettings,
+} from "../queue-image.ts";
+import { refuseEarlyQueueOptions, refuseLimitsOn } from "../queue-requirements.ts";
 import type { MetadataRecord } from "../records.ts";
 import type { CommandResult } from "./command-result.ts";
 
-/** Settings to change; absent ones stay. */
+/** Settings to change; absent ones stay, and zero removes a limit. */
 export const queueChangesShape = shape.object({
   lockMs: shape.optional(shape.integer()),
   attempts: shape.optional(shape.integer()),
@@ -14,6 +21,9 @@ export const queueChangesShape = shape.object({
   backoffMaxMs: shape.optional(shape.integer()),
   isPaused: shape.optional(shape.flag),
   holdsRecords: shape.optional(shape.flag),
+  rate: shape.optional(queueRateShape),
+  maxRunning: shape.optional(counterShape),
+  keepDeadMs: shape.optional(counterShape),
   /** The topic's setting `remove.done`. */
   removesDone: shape.optional(shape.flag),
 });
@@ -50,7 +60,10 @@ export function handleAlterQueue(
   }
   const settings = changedSettings(before, changes);
   if ("code" in settings) return settings;
-  const queue = { ...before, ...settings };
+  const unfit = refuseEarlyQueueOptions(image, settings) ?? refuseLimitsOn(topic, settings);
+  if (unfit !== undefined) return unfit;
+  const { rate: _rate, maxRunning: _running, keepDeadMs: _dead, ...unlimited } = before;
+  const queue = { ...unlimited, ...settings };
   const queues = topic.queues.map((each) => (each === before ? queue : each));
   return accept([...removeDoneRecords(topic, changes), queuesRecord(topic, queues)], { queue });
 }
@@ -88,6 +101,7 @@ export function changedSettings(
     backoffMaxMs,
     isPaused: changes.isPaused ?? before.isPaused,
     holdsRecords: changes.holdsRecords ?? before.holdsRecords,
+    ...limitsOf({ ...before, ...changes }),
   };
 }
 

@@ -9,6 +9,7 @@ import {
   QUEUES_PER_TOPIC_MAX,
   queueStartShape,
 } from "../queue-image.ts";
+import { refuseEarlyQueueOptions, refuseLimitsOn } from "../queue-requirements.ts";
 import type { MetadataRecord } from "../records.ts";
 import { replayMetadata } from "../replay.ts";
 import { queueNumbersOf } from "../share-group-settings.ts";
@@ -33,6 +34,7 @@ export const createQueueShape = shape.object({
   origin: queueOriginShape,
   from: queueStartShape,
   isOrderedByKey: shape.flag,
+  isUniqueByKey: shape.optional(shape.flag),
   /** What differs from the defaults of the origin. */
   changes: queueChangesShape,
   /** Absent: a missing topic is refused. */
@@ -60,7 +62,11 @@ export function handleCreateQueue(
     origin === "joined" ? topic.name === command.topic : queue.queueId === queueId,
   );
   if (found !== undefined) return accept([], { topicId: found.topic.topicId, queue: found.queue });
-  const wrong = refuseEarlyQueues(image) ?? refuseName(image, command);
+  const uniqueness = command.isUniqueByKey === true && { isUniqueByKey: true };
+  const wrong =
+    refuseEarlyQueues(image) ??
+    refuseEarlyQueueOptions(image, { ...changes, ...uniqueness }) ??
+    refuseName(image, command);
   if (wrong !== undefined) return wrong;
   const groupSettings = image.settings.group.get(name) ?? {};
   const ofGroup = queueNumbersOf(groupSettings);
@@ -75,7 +81,7 @@ export function handleCreateQueue(
   }
   const topic = changeableTopic(records.reduce(replayMetadata, image), command.topic);
   if ("code" in topic) return topic;
-  const unfit = refuseTopic(topic);
+  const unfit = refuseTopic(topic) ?? refuseLimitsOn(topic, settings);
   if (unfit !== undefined) return unfit;
   // The broker that sends a join may not have seen the group's newest settings yet.
   const isGroupFromStart =
@@ -89,6 +95,7 @@ export function handleCreateQueue(
     from: records.length > 0 || isGroupFromStart ? "earliest" : from,
     firstPartitionCount: topic.partitions.length,
     isOrderedByKey,
+    ...uniqueness,
     ...settings,
   };
   const queues = [...(topic.queues ?? []), queue];
