@@ -108,6 +108,19 @@ groups:
         annotations:
           summary: Jobs are waiting too long
           description: "A job in queue {{ $labels.queue }} has been waiting for {{ $value | humanizeDuration }}."
+      - alert: StratalogJobsDead
+        # Counts deaths and not dead jobs, which a queue may keep for weeks. A counter only appears
+        # with its first death, which increase() does not see.
+        expr: >-
+          sum by (job, queue) (
+          (stratalog_queue_job_events_total{event="dead"}
+          unless stratalog_queue_job_events_total{event="dead"} offset 15m)
+          or increase(stratalog_queue_job_events_total{event="dead"}[15m])
+          ) > 0
+        for: 1m
+        annotations:
+          summary: Jobs have failed permanently
+          description: "Queue {{ $labels.queue }} has new dead jobs."
       - alert: StratalogQueueAtBound
         expr: max by (job, queue, topic, bound) (stratalog_queue_at_bound) > 0
         for: 1m
