@@ -68,8 +68,8 @@ export class QueueMetrics {
     metrics.addLabelledCounter({
       name: "queue_job_events",
       help:
-        "Jobs taken, done, retried, released, expired, dead, or lost with their records. Queues " +
-        `beyond the first ${QUEUES_MAX} are counted without a name.`,
+        "Jobs taken, done, retried, released, expired, dead, evicted by keepDeadMs, or lost " +
+        `with their records. Queues beyond the first ${QUEUES_MAX} are counted without a name.`,
       labels: ["queue", "event"],
       read: () => this.#readEvents(sources.image()),
     });

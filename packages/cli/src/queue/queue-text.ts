@@ -21,7 +21,11 @@ export function stateWaitText(state: JobState, queue: QueueDescription): string 
   if (state === "delayed") return "their time";
   if (state === "locked") return "their workers to answer";
   if (state === "retrying") return "their next attempt";
-  if (state === "dead") return "someone to revive or purge them";
+  if (state === "dead") {
+    const { keepDeadMs } = queue;
+    if (keepDeadMs === undefined) return "someone to revive or purge them";
+    return `someone to revive them; each is removed after ${formatSpan(keepDeadMs)}`;
+  }
   const { waiting, oldestMs } = queue.counts;
   const worker = queue.orderBy === "key" ? "a worker, or an earlier job of their key" : "a worker";
   const what = queue.isPaused ? "the queue to be resumed" : worker;

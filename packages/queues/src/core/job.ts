@@ -136,5 +136,13 @@ export interface QueueStatus {
   readonly bounds: readonly QueueBound[];
 }
 
-/** What happened to jobs, for counters. */
-export type JobEvent = "taken" | "done" | "retried" | "released" | "expired" | "dead" | "lost";
+/** What happened to jobs, for counters. Locks are "expired", and old dead jobs are "evicted". */
+export type JobEvent =
+  | "taken"
+  | "done"
+  | "retried"
+  | "released"
+  | "expired"
+  | "dead"
+  | "evicted"
+  | "lost";

@@ -19,6 +19,7 @@ export const ROW_BYTES = 22;
 const SPARE_ROWS = 16;
 const WAITING = RUN_STATES.indexOf("waiting");
 const YIELDED = RUN_STATES.indexOf("yielded");
+const DEAD = RUN_STATES.indexOf("dead");
 const TIMED = stateMask(["delayed", "retrying", "folded", "resting"]);
 const BACKOFF = stateMask(BACKOFF_STATES);
 
@@ -30,6 +31,7 @@ export interface BlockSummary {
   readonly waitingPriorities: number;
   readonly oldestWaitingMs: number;
   readonly earliestDueMs: number;
+  readonly oldestDeadMs: number;
 }
 
 /** A set of states as bits. */
@@ -195,7 +197,7 @@ export class RunBlock {
 
   #summarize(): BlockSummary {
     let [states, waitingPriorities] = [0, 0];
-    let [oldestWaitingMs, earliestDueMs] = [Infinity, Infinity];
+    let [oldestWaitingMs, earliestDueMs, oldestDeadMs] = [Infinity, Infinity, Infinity];
     for (let row = 0; row < this.#length; row++) {
       const kind = this.#view.getUint8(row * ROW_BYTES + KIND);
       const state = kind >> 4;
@@ -205,8 +207,10 @@ export class RunBlock {
         oldestWaitingMs = Math.min(oldestWaitingMs, this.stampAt(row));
       } else if ((TIMED & (1 << state)) !== 0) {
         earliestDueMs = Math.min(earliestDueMs, this.stampAt(row));
+      } else if (state === DEAD) {
+        oldestDeadMs = Math.min(oldestDeadMs, this.stampAt(row));
       }
     }
-    return { states, waitingPriorities, oldestWaitingMs, earliestDueMs };
+    return { states, waitingPriorities, oldestWaitingMs, earliestDueMs, oldestDeadMs };
   }
 }

@@ -10,6 +10,7 @@ import { TAKE_JOBS_MAX } from "../core/queue-limits.ts";
 import { checkStorableLimits, checkStorable } from "../core/request-check.ts";
 import type { TakenJobs, TakeRequest } from "../ports/partition-queues.ts";
 import { ArchivedJobs } from "./archived-jobs.ts";
+import { DeadJobExpiry } from "./dead-job-expiry.ts";
 import { UnscannedAborts } from "./unscanned-aborts.ts";
 import type { JobRecords } from "./job-records.ts";
 import type { CommandStream } from "./command-stream.ts";
@@ -39,6 +40,7 @@ export class LedQueue {
   readonly draft: QueueDraft;
   readonly dispatcher: Dispatcher;
   readonly scanner: Scanner;
+  readonly expiry: DeadJobExpiry;
   readonly unscannedAborts: UnscannedAborts;
   readonly #leader: LeaderTools;
   readonly #archived: ArchivedJobs;
@@ -65,6 +67,7 @@ export class LedQueue {
       start: (token, lockMs) => this.#locks.set(token, lockMs),
       stop: (token) => this.#locks.delete(token),
     });
+    this.expiry = new DeadJobExpiry(context, draft);
     const archived = new ArchivedJobs(leader, draft, this.dispatcher);
     this.#archived = archived;
     this.scanner = new Scanner(context, draft, { records, archived }, () => leader.wake());
@@ -135,6 +138,7 @@ export class LedQueue {
   close(): void {
     this.#isClosed = true;
     this.scanner.close();
+    this.expiry.close();
     this.#archived.close();
     this.#locks.clear();
   }

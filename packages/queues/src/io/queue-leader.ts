@@ -129,6 +129,9 @@ export class QueueLeader implements LeaderTools {
       this.draft.shareMemoryWith(committed);
       this.#isMemoryShared = true;
     }
+    if (!this.commands.isBackedUp) {
+      for (const queue of this.#queues.values()) queue.expiry.maintain();
+    }
     this.commands.flush("all");
     this.wake();
   }
