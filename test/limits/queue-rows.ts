@@ -20,6 +20,7 @@ const inCounts = proofsIn("test/limits/queue-counts.test.ts");
 
 const NAMES = inMetadata("has a name of up to 249 characters, and up to 15 others beside it");
 const RANGES = inMetadata("takes each setting up to the ends of its range");
+const LIMITS = inMetadata("take each limit up to the ends of its range");
 const REQUEST = inWork("has a name of up to 128 bytes, and a delay of up to 366 days");
 
 function row(what: string, bound: number | string, beyond: string, proof: Proof): OtherLimit {
@@ -38,6 +39,9 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
   ),
   row("attempts", QUEUE_RANGES.attempts.max, "INVALID_CONFIG", RANGES),
   row("back-off", "366 days", "INVALID_CONFIG", RANGES),
+  row("`rate`", "1,000,000 jobs, in a window of 1 ms to 1 day", "INVALID_CONFIG", LIMITS),
+  row("`maxRunning`", QUEUE_RANGES.maxRunning.max, "INVALID_CONFIG", LIMITS),
+  row("`keepDeadMs`", "3,660 days, and at least 1 s", "INVALID_CONFIG", LIMITS),
   row("delay of a retry or a release", "366 days", "INVALID_REQUEST", REQUEST),
   row("name of a worker", `${WORKER_BYTES_MAX} bytes`, "INVALID_REQUEST", REQUEST),
   row("unanswered asks and reports on a worker's stream", "16 and 10,000", "INVALID_REQUEST", {

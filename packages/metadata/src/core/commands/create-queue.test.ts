@@ -136,7 +136,8 @@ describe("a queue", () => {
     const { topicId } = cluster.orders();
     const alter = (changes: CreateQueue["changes"]) =>
       cluster.run({ type: "alter-queue", topicId, number: 1, changes });
-    for (const [name, { min, max }] of Object.entries(QUEUE_RANGES)) {
+    for (const name of ["lockMs", "attempts", "backoffMs", "backoffMaxMs"] as const) {
+      const { min, max } = QUEUE_RANGES[name];
       for (const value of [min, max]) expect(alter({ [name]: value })).toBe("ok");
       for (const value of [min - 1, max + 1])
         expect(alter({ [name]: value })).toContain(`INVALID_CONFIG: ${name}`);
@@ -173,5 +174,59 @@ describe("a queue", () => {
     expect(topicByName(restored, "orders")?.nextQueueNumber).toBe(2);
     cluster.run({ type: "delete-topic", name: "mail" });
     expect(allQueues(cluster.image)).toEqual([]);
+  });
+});
+
+describe("the optional settings of a queue", () => {
+  const LIMITS = { rate: { max: 10, perMs: 1_000 }, maxRunning: 3, keepDeadMs: 60_000 };
+  const REMOVAL = { rate: { max: 0, perMs: 0 }, maxRunning: 0, keepDeadMs: 0 };
+
+  function withQueue(level: number = LEVEL.queueOptions) {
+    const cluster = controller(level);
+    cluster.create("mail", { isUniqueByKey: false, changes: REMOVAL });
+    const { topicId } = cluster.orders();
+    const alter = (changes: CreateQueue["changes"]) =>
+      cluster.run({ type: "alter-queue", topicId, number: 1, changes });
+    return { cluster, alter, stored: () => cluster.orders().queues![0]! };
+  }
+
+  it("are refused below their feature level, and leave no field in the stored queue", () => {
+    const { cluster, alter, stored } = withQueue(LEVEL.queues);
+    expect(cluster.create("other", { isUniqueByKey: true })).toContain("UNSUPPORTED_VERSION");
+    for (const [name, value] of Object.entries(LIMITS)) {
+      const changes = { [name]: value };
+      expect(cluster.create("other", { changes })).toContain("UNSUPPORTED_VERSION");
+      expect(alter(changes)).toContain(`UNSUPPORTED_VERSION: the queue setting ${name}`);
+    }
+    expect(alter(REMOVAL)).toBe("ok");
+    for (const name of ["isUniqueByKey", ...Object.keys(LIMITS)])
+      expect(stored()).not.toHaveProperty(name);
+  });
+
+  it("outlast other changes and a snapshot, until zero removes them", () => {
+    const { cluster, alter, stored } = withQueue();
+    const plain = stored();
+    alter(LIMITS);
+    alter({ attempts: 2 });
+    cluster.image = [...recordsOf(cluster.image)].reduce(replayMetadata, emptyImage());
+    expect(stored()).toStrictEqual({ ...plain, ...LIMITS, attempts: 2 });
+    alter(REMOVAL);
+    expect(stored()).toStrictEqual({ ...plain, attempts: 2 });
+  });
+
+  it("take each limit up to the ends of its range", () => {
+    const { alter } = withQueue();
+    for (const [name, changeTo] of [
+      ["rate.max", (max: number) => ({ rate: { max, perMs: 1 } })],
+      ["rate.perMs", (perMs: number) => ({ rate: { max: 1, perMs } })],
+      ["maxRunning", (maxRunning: number) => ({ maxRunning })],
+      ["keepDeadMs", (keepDeadMs: number) => ({ keepDeadMs })],
+    ] as const) {
+      const { min, max } = QUEUE_RANGES[name];
+      for (const value of [min, max]) expect(alter(changeTo(value))).toBe("ok");
+      for (const value of name === "maxRunning" ? [max + 1] : [min - 1, max + 1]) {
+        expect(alter(changeTo(value))).toContain(`INVALID_CONFIG: ${name}`);
+      }
+    }
   });
 });

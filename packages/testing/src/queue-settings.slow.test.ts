@@ -1,0 +1,108 @@
+import { silentLogger } from "@stratalog/base";
+import type { Admin, Stratalog } from "@stratalog/client";
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { startTestCluster, type TestCluster } from "./test-cluster.ts";
+
+const DAY_MS = 86_400_000;
+const rate = { max: 10, perMs: 1_000 };
+const ALL = { unique: "key", rate, maxRunning: 3, keepDeadMs: 14 * DAY_MS } as const;
+
+let cluster: TestCluster;
+let log: Stratalog;
+let admin: Admin;
+const warnings: string[] = [];
+
+beforeAll(async () => {
+  cluster = await startTestCluster({ clock: "virtual", settings: { "num.partitions": 3 } });
+  const warn = (_fields: unknown, text: string): void => {
+    // A busy machine adds warnings about slow answers.
+    if (!text.startsWith("waiting:")) warnings.push(text);
+  };
+  log = cluster.connect({ logger: { ...silentLogger, warn } });
+  admin = log.admin();
+}, 60_000);
+
+beforeEach(() => void (warnings.length = 0));
+
+afterAll(async () => {
+  await log.close();
+  await cluster.stop();
+});
+
+describe("unique keys and limits", () => {
+  it("are compared with those of an existing queue", async () => {
+    await admin.createQueue({ name: "twice", rate });
+    await admin.createQueue({ name: "twice", rate, unique: "none", ifNotExists: true });
+    expect(warnings).toEqual([]);
+    const other = { rate: { max: 5, perMs: 1_000 }, unique: "key" } as const;
+    await admin.createQueue({ name: "twice", ...other, ifNotExists: true });
+    expect(warnings.join()).toContain("unique is none, not key; rate is 10 per 1000 ms, not 5 per");
+  });
+
+  it("are previewed, created, shown, changed and removed", async () => {
+    const name = "hooks";
+    expect(await admin.createQueue({ name, ...ALL, dryRun: true })).toMatchObject(ALL);
+    expect(await admin.createQueue({ name, ...ALL })).toMatchObject({ ...ALL, partitionCount: 1 });
+    expect(await admin.alterQueue(name, { rate: null, dryRun: true })).not.toHaveProperty("rate");
+    expect(await admin.listQueues({ topic: name })).toMatchObject([ALL]);
+    await admin.alterQueue(name, { maxRunning: 7, rate: undefined });
+    expect(await admin.describeQueue(name)).toMatchObject({ ...ALL, maxRunning: 7 });
+    await admin.alterQueue(name, { rate: null, maxRunning: null, keepDeadMs: null });
+    const left = await log.queue({ name }).settings();
+    expect(Object.keys(ALL).filter((each) => each in left)).toEqual(["unique"]);
+    await expect(admin.alterQueue(name, { unique: "none" } as object)).rejects.toThrow(
+      "cannot be changed",
+    );
+    expect(warnings).toEqual([]);
+  });
+
+  it.each([
+    [{ rate: 10 }, "rate is 10; it must be { max, perMs }"],
+    [{ rate: { max: 10 } }, "perMs is missing"],
+    [{ rate: { max: 10, duration: 1_000 } }, 'write "perMs"'],
+    [{ rate: { max: 0, perMs: 0 } }, "max is 0"],
+    [{ maxRunning: 0 }, "maxRunning is 0"],
+    [{ keepDeadMs: 14 }, "keepDeadMs is 14"],
+    [{ unique: true }, 'it must be "key" or "none"'],
+    [{ rate, partitions: 2 }, "need a topic with one partition, not 2"],
+  ])("refuse %j, and create nothing", async (settings: object, reason) => {
+    await expect(admin.createQueue({ name: "bad", ...settings })).rejects.toMatchObject({
+      code: "INVALID_CONFIG",
+      message: expect.stringContaining(reason),
+    });
+    expect((await admin.listTopics()).map(({ name }) => name)).not.toContain("bad");
+  });
+
+  it("are suggested for BullMQ's words", async () => {
+    const words: object = { limiter: {}, removeOnFail: true, deduplication: {}, concurrency: 2 };
+    await admin.createQueue({ name: "bull", ...words, dryRun: true });
+    expect(warnings.join()).toMatch(/write rate.*write keepDeadMs.*write unique.*"maxRunning"/);
+  });
+
+  it("keep their topic from growing", async () => {
+    const refused = { code: "INVALID_PARTITIONS" };
+    await admin.createQueue({ name: "keys", unique: "key" });
+    await expect(admin.addPartitions("keys", 4)).rejects.toMatchObject(refused);
+    await admin.createQueue({ name: "slow", maxRunning: 1, keepDeadMs: DAY_MS });
+    await expect(admin.addPartitions("slow", 2)).rejects.toMatchObject(refused);
+    await admin.alterQueue("slow", { maxRunning: null });
+    await admin.addPartitions("slow", 2);
+    await expect(admin.alterQueue("slow", { rate })).rejects.toThrow("one partition, not 2");
+  });
+});
+
+it("dead jobs expire on the virtual clock, and are counted", async () => {
+  await admin.createQueue({ name: "mail", keepDeadMs: 14 * DAY_MS });
+  const queue = log.queue({ name: "mail" });
+  await queue.add({ value: "bad" });
+  for await (const job of queue.jobs()) {
+    await job.fail(new Error("no such address"));
+    break;
+  }
+  await cluster.advance(13.9 * DAY_MS);
+  expect(await queue.counts()).toMatchObject({ dead: 1 });
+  await cluster.advance(0.2 * DAY_MS);
+  expect(await queue.counts()).toMatchObject({ dead: 0, waiting: 0 });
+  const metrics = await fetch(new URL("/metrics", cluster.consoleUrls[0]));
+  expect(await metrics.text()).toMatch(/queue="mail",event="evicted".*\} 1$/m);
+});
