@@ -39,8 +39,15 @@ export {
 } from "./core/header.ts";
 export { readUint32, writeInt16, writeInt32, writeInt64 } from "./core/integers.ts";
 export {
+  ATTEMPTS_HEADER,
+  BACKOFF_HEADER,
   DUE_HEADER,
   DUE_MS_MAX,
+  JOB_ATTEMPTS_MAX,
+  JOB_BACKOFF_MS_MAX,
+  JOB_HEADERS,
+  parseAttempts,
+  parseBackoffMs,
   parseDueMs,
   parsePriority,
   PRIORITY_DEFAULT,

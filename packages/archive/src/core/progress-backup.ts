@@ -36,6 +36,9 @@ export const savedJobsShape = shape.exact({
       failedCount: count,
       sinceMs: count,
       code: shape.text,
+      retry: shape.optional(
+        shape.exact({ attempts: shape.optional(count), backoffMs: shape.optional(count) }),
+      ),
     }),
   ),
 });

@@ -1,29 +1,14 @@
-import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
-import {
-  DUE_HEADER,
-  parseDueMs,
-  parsePriority,
-  PRIORITY_DEFAULT,
-  PRIORITY_HEADER,
-  type RecordCursor,
-} from "@stratalog/record-batch";
-import { truncateFailure, INVALID_HEADER, UNREADABLE } from "./failures.ts";
-import type { JobFailure, JobRange } from "./job.ts";
+import { PRIORITY_DEFAULT, type RecordCursor } from "@stratalog/record-batch";
+import { UNREADABLE } from "./failures.ts";
+import type { JobRange } from "./job.ts";
+import { type JobOptions, readJobOptions } from "./job-options.ts";
+import { isSameRetry } from "./job-retry.ts";
 import { endOf, RUN_JOBS_MAX } from "./job-run.ts";
 
-const DUE_NAME = encodeUtf8(DUE_HEADER);
-const PRIORITY_NAME = encodeUtf8(PRIORITY_HEADER);
-const SHOWN_BYTES_MAX = 40;
-
-/** Consecutive records with the same priority, due time and key hash. */
-export interface FoundJobs extends JobRange {
+/** Consecutive records with the same options and key hash. */
+export interface FoundJobs extends JobRange, JobOptions {
   count: number;
-  readonly priority: number;
-  /** 0 for jobs that are not delayed. */
-  readonly dueMs: number;
   readonly keyHash: number;
-  /** Set when the records are invalid as jobs. They then become dead letters at once. */
-  readonly failure: JobFailure | undefined;
 }
 
 /** The records that a queue wants to read next. */
@@ -45,7 +30,7 @@ export interface ScanResult {
 }
 
 /**
- * Reads times, priorities and keys of the requested records in one batch. `cursor` is undefined
+ * Reads the options and keys of the requested records in one batch. `cursor` is undefined
  * when the batch cannot be opened.
  */
 export function scanBatch(
@@ -72,25 +57,13 @@ export function scanBatch(
 
 function add(found: FoundJobs[], cursor: RecordCursor, wantsKeys: boolean): void {
   const { offset } = cursor;
-  const dueValue = cursor.header(DUE_NAME);
-  const priorityValue = cursor.header(PRIORITY_NAME);
-  const dueMs = dueValue === undefined ? 0 : parseDueMs(dueValue);
-  const priority = priorityValue === undefined ? PRIORITY_DEFAULT : parsePriority(priorityValue);
+  const { priority, dueMs, retry, failure } = readJobOptions(cursor);
   const keyHash = wantsKeys ? keyHashOf(cursor) : 0;
-  if (dueMs === undefined || priority === undefined) {
-    const failure =
-      dueMs === undefined
-        ? invalid(DUE_HEADER, dueValue, "milliseconds since 1970, or an ISO 8601 time with a zone")
-        : invalid(PRIORITY_HEADER, priorityValue, "a digit from 0 to 9");
-    const kept = priority ?? PRIORITY_DEFAULT;
-    found.push({ offset, count: 1, priority: kept, dueMs: 0, keyHash, failure });
-    return;
-  }
   const last = found.at(-1);
   const isAlike = last?.dueMs === dueMs && last.priority === priority && last.keyHash === keyHash;
-  const isNext = isAlike && endOf(last) === offset && last.failure === undefined;
-  if (isNext && last.count < RUN_JOBS_MAX) last.count++;
-  else found.push({ offset, count: 1, priority, dueMs, keyHash, failure: undefined });
+  const isNext = isAlike && endOf(last) === offset && (last.failure ?? failure) === undefined;
+  if (isNext && last.count < RUN_JOBS_MAX && isSameRetry(last.retry, retry)) last.count++;
+  else found.push({ offset, count: 1, priority, dueMs, keyHash, retry, failure });
 }
 
 /** Hashes the key with FNV-1a. A record without a key needs no order, so its offset is hashed. */
@@ -101,12 +74,6 @@ function keyHashOf({ bytes, keyStart, keyLength, offset }: RecordCursor): number
     hash = Math.imul(hash ^ (bytes[at] ?? 0), 0x01000193);
   }
   return hash >>> 0;
-}
-
-function invalid(name: string, value: Uint8Array | null | undefined, wanted: string): JobFailure {
-  const shown = value ? JSON.stringify(decodeUtf8(value.subarray(0, SHOWN_BYTES_MAX))) : "null";
-  const message = `the header ${name} must be ${wanted}, not ${shown}`;
-  return truncateFailure({ code: INVALID_HEADER, message });
 }
 
 function unreadable(batch: JobRange, request: ScanRequest): ScanResult {

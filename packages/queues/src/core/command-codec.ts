@@ -1,5 +1,6 @@
 import { laterRelease } from "@stratalog/base";
 import type { JobRange } from "./job.ts";
+import { decodeRetry, encodeRetry } from "./job-retry.ts";
 import { endOf, type JobRun, RUN_STATES } from "./job-run.ts";
 import type { QueueChange } from "./queue-change.ts";
 import { VarintReader, VarintWriter } from "./varints.ts";
@@ -26,6 +27,8 @@ const TYPES = [
 ] as const;
 /** The last two need feature level 4. */
 const BACK_STATES = ["waiting", "retrying", "dead", "yielded", "resting"] as const;
+/** Set in the kind of a scanned run if its retry settings follow. It needs feature level 4. */
+const HAS_RETRY = 0x80;
 
 export function isQueueCommand(payload: Uint8Array): boolean {
   return payload[0] === COMMAND_TAG;
@@ -46,9 +49,10 @@ export function writeChange(writer: VarintWriter, change: QueueChange): void {
       return;
     case "scan":
       writeRanges(writer, change.runs);
-      for (const { state, priority, stamp, keyHash } of change.runs) {
-        writer.number((RUN_STATES.indexOf(state) << 4) | priority);
+      for (const { state, priority, stamp, keyHash, retry } of change.runs) {
+        writer.number((RUN_STATES.indexOf(state) << 4) | priority | (retry ? HAS_RETRY : 0));
         writer.number(stamp).number(keyHash);
+        if (retry) for (const number of encodeRetry(retry)) writer.number(number);
       }
       writer.number(change.endOffset);
       return;
@@ -160,7 +164,7 @@ function readRanges(reader: VarintReader): readonly JobRange[] {
 
 function readRun(reader: VarintReader, { offset, count }: JobRange): JobRun {
   const [kind, stamp, keyHash] = [reader.number(), reader.number(), reader.number()];
-  const [state, priority] = [known(RUN_STATES[kind >> 4]), kind & 0x0f];
+  const [state, priority] = [known(RUN_STATES[(kind & ~HAS_RETRY) >> 4]), kind & 0x0f];
   return {
     offset,
     count,
@@ -171,6 +175,7 @@ function readRun(reader: VarintReader, { offset, count }: JobRange): JobRun {
     stamp,
     keyHash,
     codeNumber: 0,
+    retry: (kind & HAS_RETRY) === 0 ? undefined : decodeRetry(reader.number(), reader.number()),
   };
 }
 

@@ -13,6 +13,7 @@ import type {
 } from "./job.ts";
 import { backoffRange } from "./job-backoff.ts";
 import { JobPicker, waitingJobs } from "./job-picker.ts";
+import { attemptsOf, encodeRetry, retrySettings } from "./job-retry.ts";
 import {
   ascending,
   countOf,
@@ -136,8 +137,11 @@ export class Dispatcher {
     this.renew(token);
     const jobs = picked.map((run): TakenRange => {
       const { offset, count, priority, failedCount } = run;
-      const range = { offset, count, priority, attempt: failedCount + 1 };
-      const runsAlone = start !== undefined && isSuspect(run, draft.definition.attempts);
+      const attempts = run.retry?.attempts;
+      const plain = { offset, count, priority, attempt: failedCount + 1 };
+      const range = attempts === undefined ? plain : { ...plain, attempts };
+      const runsAlone =
+        start !== undefined && isSuspect(run, attempts ?? draft.definition.attempts);
       return runsAlone ? { ...range, isSuspect: true } : range;
     });
     return { token, lockMs, jobs };
@@ -166,25 +170,27 @@ export class Dispatcher {
   /**
    * Ends a lock whose time is up. That counts as a failed attempt, because a job that crashes its
    * worker would otherwise be retried for ever. If the worker declared when it starts its jobs,
-   * only the jobs that `isBlamed` picks fail.
+   * only the jobs that `isBlamed` picks fail. Returns the jobs that the lock held.
    */
-  expire(token: number, nowMs: number): void {
+  expire(token: number, nowMs: number): readonly JobRange[] {
     const lock = this.#draft.state.locks.get(token);
     const held = this.#heldUnder(token);
-    if (lock === undefined) return;
+    if (lock === undefined) return [];
     const message = `${lock.worker} neither settled its jobs nor renewed its lock within ${lock.lockMs} ms`;
     this.#draft.count("expired", lock.jobCount);
     const [{ start }, { attempts }] = [lock, this.#draft.definition];
     const isCrash = start !== undefined;
-    const fails = (run: JobRun): boolean => !isCrash || isBlamed(run, start, attempts);
+    const fails = (run: JobRun): boolean =>
+      !isCrash || isBlamed(run, start, attemptsOf(run, attempts));
     const spared = held.filter((run) => !fails(run));
     if (spared.length > 0) this.#requeue(ascending(spared), nowMs, 0, { isCrash });
     const how = { failure: truncateFailure({ code: LOCK_EXPIRED, message }), isCrash };
-    for (const runs of byFailedCount(held.filter(fails))) this.#fail(runs, how, undefined, nowMs);
+    for (const runs of byRetryState(held.filter(fails))) this.#fail(runs, how, undefined, nowMs);
     this.#forget(token);
     this.#expired.set(token, ascending(held));
     const [oldest = token] = this.#expired.keys();
     if (this.#expired.size > EXPIRED_LOCKS_MAX) this.#expired.delete(oldest);
+    return held;
   }
 
   giveBack(worker: string, action: "retry" | "release", nowMs: number): void {
@@ -289,7 +295,7 @@ export class Dispatcher {
     } else {
       const failure = truncateFailure(answer.failure ?? NO_FAILURE);
       const delay = action === "fail" ? "never" : delayMs;
-      for (const runs of byFailedCount(held)) this.#fail(runs, { failure }, delay, now);
+      for (const runs of byRetryState(held)) this.#fail(runs, { failure }, delay, now);
     }
     for (const run of held) {
       const token = lockTokenOf(run);
@@ -297,7 +303,7 @@ export class Dispatcher {
     }
   }
 
-  /** Records a failed attempt. All `runs` must have the same `failedCount`. */
+  /** Records a failed attempt. All `runs` must have the same `failedCount` and `retry`. */
   #fail(
     runs: readonly JobRun[],
     how: ReturnReason & { readonly failure: JobFailure },
@@ -305,7 +311,8 @@ export class Dispatcher {
     nowMs: number,
   ) {
     const draft = this.#draft;
-    const { attempts, backoffMs } = draft.definition;
+    const settings = retrySettings(draft.definition, runs[0]?.retry);
+    const { attempts, backoffMs } = settings;
     const [ranges, failedCount] = [ascending(runs), runs[0]?.failedCount ?? 0];
     if (delay === "never" || failedCount + 1 >= attempts) {
       const dead = { state: "dead", timeMs: nowMs, isCounted: true, ...how } as const;
@@ -318,7 +325,7 @@ export class Dispatcher {
       this.#requeue(ranges, nowMs, delay ?? 0, how);
       return;
     }
-    const { leastMs, mostMs } = backoffRange(draft.definition, failedCount);
+    const { leastMs, mostMs } = backoffRange(settings, failedCount);
     for (const share of sharesOf(ranges, JITTER_TIMES_MAX)) {
       this.#requeue(share, nowMs, leastMs + (mostMs - leastMs) * this.#random.fraction(), how);
     }
@@ -341,6 +348,9 @@ export class Dispatcher {
   }
 }
 
-function byFailedCount(runs: readonly JobRun[]): Iterable<readonly JobRun[]> {
-  return groupBy(runs, ({ failedCount }) => failedCount).values();
+/** Groups the runs that a failure treats alike. */
+function byRetryState(runs: readonly JobRun[]): Iterable<readonly JobRun[]> {
+  return groupBy(runs, ({ failedCount, retry }) =>
+    retry === undefined ? failedCount : [failedCount, ...encodeRetry(retry)].join(),
+  ).values();
 }

@@ -107,6 +107,7 @@ export function viewsOf(state: QueueState, run: JobRun, facts: LeaderFacts): rea
       state: shownState(run.state),
       priority,
       failedCount,
+      ...run.retry,
       timeMs: timeOf(state, run),
       failure: state.failures.of(run, offset),
       ...(lock && { lock: { worker: lock.worker, token, leftMs: facts.lockLeftMs(token) } }),

@@ -1,5 +1,6 @@
 import type { FoundJobs, ScanRequest, ScanResult } from "./batch-scan.ts";
 import type { QueueBound } from "./job.ts";
+import { refuseOwnRetry } from "./job-options.ts";
 import { ascending, endOf, type JobRun, joined } from "./job-run.ts";
 import { hasRoomFor, isOverfull, type QueueDraft } from "./queue-draft.ts";
 
@@ -56,7 +57,9 @@ export function newRecordsScan(draft: QueueDraft, endOffset: number): ScanReques
 }
 
 /** Adds the jobs that a scan has found to the queue. */
-export function admit(draft: QueueDraft, { found, endOffset }: ScanResult, nowMs: number): void {
+export function admit(draft: QueueDraft, scan: ScanResult, nowMs: number): void {
+  const isExtended = draft.allowsExtendedFormat || draft.set.usesExtendedFormat;
+  const found = isExtended ? scan.found : scan.found.map(refuseOwnRetry);
   // An ordered queue never folds: jobs are unfolded one run at a time, which would reorder a key.
   const folds = !hasRoomFor(draft, found.length) && !draft.state.isOrderedByKey;
   const runs: JobRun[] = [];
@@ -67,7 +70,7 @@ export function admit(draft: QueueDraft, { found, endOffset }: ScanResult, nowMs
     if (both === undefined) runs.push(run);
     else runs[runs.length - 1] = both;
   }
-  draft.decide({ type: "scan", runs, endOffset });
+  draft.decide({ type: "scan", runs, endOffset: scan.endOffset });
   for (const { offset, count, failure } of found) {
     if (failure === undefined) continue;
     const ranges = [{ offset, count }];
@@ -113,5 +116,6 @@ function runOf(jobs: FoundJobs, folds: boolean, nowMs: number): JobRun {
     stamp,
     keyHash,
     codeNumber: 0,
+    retry: jobs.retry,
   };
 }

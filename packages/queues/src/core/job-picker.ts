@@ -1,4 +1,5 @@
 import { PRIORITY_MAX } from "@stratalog/record-batch";
+import { attemptsOf } from "./job-retry.ts";
 import { endOf, type JobRun, sliceOf } from "./job-run.ts";
 import type { JobTable } from "./job-table.ts";
 
@@ -41,14 +42,15 @@ export class JobPicker {
    * A job's last attempt is handed out alone. If it crashes the worker, no other job loses its last
    * attempt with it.
    */
-  pick(ready: ReadyJobs, maxJobs: number, attempts: number): readonly JobRun[] {
+  pick(ready: ReadyJobs, maxJobs: number, queueAttempts: number): readonly JobRun[] {
     const heads = Array.from({ length: PRIORITY_MAX + 1 }, (_, priority) => ready.first(priority));
     const picked: JobRun[] = [];
     for (let left = maxJobs; left > 0; ) {
       const next = this.#next(heads);
       if (next === undefined) break;
       const { run, isOldest } = next;
-      const isLastAttempt = run.failedCount > 0 && run.failedCount + 1 >= attempts;
+      const isLastAttempt =
+        run.failedCount > 0 && run.failedCount + 1 >= attemptsOf(run, queueAttempts);
       if (isLastAttempt && picked.length > 0) break;
       const jobs = sliceOf(run, 0, run.offset + Math.min(left, isLastAttempt ? 1 : next.countMax));
       picked.push(jobs);

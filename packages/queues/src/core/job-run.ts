@@ -1,4 +1,5 @@
-import type { JobRange, JobState } from "./job.ts";
+import type { JobRange, JobRetry, JobState } from "./job.ts";
+import { isSameRetry } from "./job-retry.ts";
 
 /**
  * The public job states, and three internal ones:
@@ -50,6 +51,8 @@ export interface JobRun extends JobRange {
   readonly keyHash: number;
   /** The last failure's code, as a position from 1 in the queue's list of codes. 0 means none. */
   readonly codeNumber: number;
+  /** Folded jobs keep this only if they agree on it. It is read again with their due times. */
+  readonly retry?: JobRetry | undefined;
 }
 
 export const RUN_JOBS_MAX = 0xffff;
@@ -90,12 +93,14 @@ export function sliceOf(run: JobRun, from: number, end: number): JobRun {
 export function joined(a: JobRun, b: JobRun, toleranceMs: number): JobRun | undefined {
   const count = a.count + b.count;
   if (endOf(a) !== b.offset || a.state !== b.state || count > RUN_JOBS_MAX) return undefined;
+  const hasSameRetry = isSameRetry(a.retry, b.retry);
   if (a.state === "folded") {
     const stamp = Math.min(dueMsOf(a), dueMsOf(b));
-    return count > FOLDED_JOBS_MAX ? undefined : { ...a, count, stamp };
+    const retry = hasSameRetry ? a.retry : undefined;
+    return count > FOLDED_JOBS_MAX ? undefined : { ...a, count, stamp, retry };
   }
   const isNew = a.failedCount === 0 && a.suspicion === SUSPICION.none;
-  const isAlike = a.priority === b.priority && a.keyHash === b.keyHash && isNew;
+  const isAlike = a.priority === b.priority && a.keyHash === b.keyHash && isNew && hasSameRetry;
   const apartMs = Math.abs(a.stamp - b.stamp);
   return isAlike && apartMs <= (a.state === "waiting" ? toleranceMs : 0)
     ? { ...a, count }

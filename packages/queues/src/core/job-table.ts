@@ -27,6 +27,7 @@ export class JobTable {
   #blocks: RunBlock[];
   #nextBlockId: number;
   #entryCount = 0;
+  #wideRowCount = 0;
   #counts = {
     waiting: 0,
     delayed: 0,
@@ -45,6 +46,7 @@ export class JobTable {
     this.#nextBlockId = blocks.reduce((next, { id }) => Math.max(next, id + 1), 0);
     for (const block of blocks) {
       this.#entryCount += block.length;
+      this.#wideRowCount += block.wideRowCount;
       for (let row = 0; row < block.length; row++) this.#count(undefined, block.runAt(row));
     }
   }
@@ -55,6 +57,11 @@ export class JobTable {
 
   get entryCount(): number {
     return this.#entryCount;
+  }
+
+  /** The table's size in plain entries. A wide row is a third larger than a plain one. */
+  get weight(): number {
+    return this.#entryCount + Math.ceil(this.#wideRowCount / 3);
   }
 
   get counts(): Readonly<Record<RunState, number>> {
@@ -81,6 +88,7 @@ export class JobTable {
     this.#blocks = other.#blocks.map((block) => block.clone());
     this.#nextBlockId = other.#nextBlockId;
     this.#entryCount = other.#entryCount;
+    this.#wideRowCount = other.#wideRowCount;
     this.#counts = { ...other.#counts };
     this.#waitingFrom = [...other.#waitingFrom];
   }
@@ -145,12 +153,11 @@ export class JobTable {
     const toleranceMs = JOIN_MS + JOIN_MS_PER_ENTRY * this.#entryCount;
     const both = block && joined(block.runAt(block.length - 1), run, toleranceMs);
     if (block !== undefined && both !== undefined) {
-      block.splice(block.length - 1, 1, [both]);
+      this.#splice(block, block.length - 1, 1, [both]);
     } else {
       const hasRoom = block !== undefined && block.length < BLOCK_ROWS_MAX;
       const last = hasRoom ? block : this.#insertBlock(this.#blocks.length);
-      last.splice(last.length, 0, [run]);
-      this.#entryCount++;
+      this.#splice(last, last.length, 0, [run]);
     }
     this.#count(undefined, run);
   }
@@ -172,11 +179,17 @@ export class JobTable {
       const pieces = whole.offset < before.offset ? [sliceOf(whole, 0, before.offset)] : [];
       if (after !== undefined) pieces.push(after);
       if (from < endOf(whole)) pieces.push(sliceOf(whole, from, Infinity));
-      block.splice(row, 1, pieces);
-      this.#entryCount += pieces.length - 1;
+      this.#splice(block, row, 1, pieces);
       this.#balance(at);
       this.#count(before, after);
     }
+  }
+
+  #splice(block: RunBlock, row: number, removedCount: number, runs: readonly JobRun[]): void {
+    this.#wideRowCount -= block.wideRowCount;
+    block.splice(row, removedCount, runs);
+    this.#wideRowCount += block.wideRowCount;
+    this.#entryCount += runs.length - removedCount;
   }
 
   #findWaiting(priority: number, from: number): JobRun | undefined {
@@ -210,7 +223,9 @@ export class JobTable {
     }
     const previous = this.#blocks[at - 1];
     if (previous !== undefined && previous.length + block.length <= BLOCK_ROWS_MAX / 2) {
+      this.#wideRowCount -= previous.wideRowCount + block.wideRowCount;
       block.moveTo(previous, 0);
+      this.#wideRowCount += previous.wideRowCount;
     }
     if (block.length === 0) this.#blocks.splice(at, 1);
   }

@@ -25,8 +25,14 @@ export interface JobFailure {
   readonly message: string;
 }
 
+/** A job's own retry settings. The queue's apply where one is absent. */
+export interface JobRetry {
+  readonly attempts?: number;
+  readonly backoffMs?: number;
+}
+
 /** Jobs that were handed to a worker. */
-export interface TakenRange extends JobRange {
+export interface TakenRange extends JobRange, Pick<JobRetry, "attempts"> {
   /** The attempt's number, from 1. A release does not count as an attempt. */
   readonly attempt: number;
   readonly priority: number;
@@ -96,7 +102,7 @@ export interface JobFilter {
 }
 
 /** One job as `peek` shows it. */
-export interface JobView {
+export interface JobView extends JobRetry {
   readonly offset: number;
   readonly state: JobState;
   readonly priority: number;

@@ -63,9 +63,10 @@ export type QueueChange = { readonly queue: number } & (
 
 /**
  * Whether a change needs the extended format of feature level 4, which adds the `start` of a lock,
- * the suspicion of a job, and the states "yielded" and "resting".
+ * the suspicion and the retry settings of a job, and the states "yielded" and "resting".
  */
 export function needsExtendedFormat(change: JobChange): boolean {
+  if (change.type === "scan") return change.runs.some(({ retry }) => retry !== undefined);
   if (change.type === "take") return change.start !== undefined;
   if (change.type !== "back") return change.type === "begin";
   return change.isCrash === true || change.state === "yielded" || change.state === "resting";

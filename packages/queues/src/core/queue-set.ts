@@ -17,8 +17,9 @@ export class QueueSet {
    */
   usesExtendedFormat = false;
 
+  /** What counts against `entriesMax`, which limits the size of the snapshot. */
   get entryCount(): number {
-    return this.#sum(({ jobs }) => jobs.entryCount);
+    return this.#sum(({ jobs }) => jobs.weight);
   }
 
   get foldedCount(): number {

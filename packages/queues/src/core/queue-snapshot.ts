@@ -9,7 +9,7 @@ import { VarintReader, VarintWriter } from "./varints.ts";
 type Chunks = ReadonlyMap<string, Uint8Array>;
 
 const FIRST_VERSION = 1;
-/** Feature level 4. Adds `clockMs`, the `start` of locks, and suspicions and newer states. */
+/** Feature level 4. Adds `clockMs`, the `start` of locks, wide rows, suspicions and newer states. */
 const EXTENDED_VERSION = 2;
 const STARTS = [undefined, "at-once", "ahead"] as const;
 const ROOT = "root";
@@ -36,8 +36,9 @@ export function saveQueues(set: QueueSet): Chunks {
     root.number(cancelled.size);
     for (const offset of cancelled) root.number(offset);
     root.number(jobs.blocks.length);
-    for (const { id, chunk } of jobs.blocks) {
+    for (const { id, chunk, isWide } of jobs.blocks) {
       root.number(id);
+      if (set.usesExtendedFormat) root.flag(isWide);
       chunks.set(`${number}.${id}`, chunk);
     }
     chunks.set(`${number}.failures`, state.failures.chunk);
@@ -71,8 +72,11 @@ export function restoreQueues(chunks: Chunks): QueueSet {
       }),
     );
     state.cancelled = new Set(root.list(() => root.number()));
-    const ids = root.list(() => root.number());
-    state.jobs = new JobTable(ids.map((id) => new RunBlock(id, chunkOf(`${number}.${id}`))));
+    const blocks = root.list(() => {
+      const [id, isWide] = [root.number(), set.usesExtendedFormat && root.flag()];
+      return new RunBlock(id, chunkOf(`${number}.${id}`), isWide);
+    });
+    state.jobs = new JobTable(blocks);
     state.failures = Failures.restore(chunkOf(`${number}.failures`));
     set.queues.set(number, state);
   }

@@ -1,5 +1,7 @@
 import { present } from "@stratalog/base";
 import { DUE_MS_MAX } from "@stratalog/record-batch";
+import type { JobRetry } from "./job.ts";
+import { decodeRetry, encodeRetry } from "./job-retry.ts";
 import { BACKOFF_STATES, type JobRun, RUN_STATES } from "./job-run.ts";
 
 // The byte positions of a row's fields, which are little-endian. Offset and stamp have 48 bits.
@@ -13,7 +15,11 @@ const FAILED_COUNT_BITS = 14;
 /** The state in the upper four bits, the priority in the lower. */
 const KIND = 20;
 const CODE_NUMBER = 21;
-export const ROW_BYTES = 22;
+const ROW_BYTES = 22;
+// A wide row adds the job's own retry settings. The backoff has 40 bits.
+const OWN_ATTEMPTS = 22;
+const OWN_BACKOFF = 24;
+const WIDE_ROW_BYTES = 29;
 
 /** Memory is allocated with this many free rows, and given back when twice as many are free. */
 const SPARE_ROWS = 16;
@@ -42,19 +48,24 @@ export function stateMask(states: readonly JobRun["state"][]): number {
 /**
  * Runs in ascending order, packed into bytes. The same bytes serve as a chunk of the snapshot.
  * Clones and chunks share them, and the block copies them before its next change.
+ *
+ * All rows of a block become wide when it gets a run with its own retry settings, so other blocks
+ * need no memory for those.
  */
 export class RunBlock {
   readonly id: number;
   #length: number;
+  #rowBytes: number;
   #bytes: Uint8Array;
   #view: DataView;
   #isShared = true;
   #chunk: Uint8Array | undefined;
   #summary: BlockSummary | undefined;
 
-  constructor(id: number, chunk: Uint8Array = new Uint8Array(0)) {
+  constructor(id: number, chunk: Uint8Array = new Uint8Array(0), isWide = false) {
     this.id = id;
-    this.#length = chunk.length / ROW_BYTES;
+    this.#rowBytes = isWide ? WIDE_ROW_BYTES : ROW_BYTES;
+    this.#length = chunk.length / this.#rowBytes;
     this.#bytes = chunk;
     this.#view = new DataView(chunk.buffer, chunk.byteOffset, chunk.length);
     this.#chunk = chunk;
@@ -64,6 +75,14 @@ export class RunBlock {
     return this.#length;
   }
 
+  get isWide(): boolean {
+    return this.#rowBytes === WIDE_ROW_BYTES;
+  }
+
+  get wideRowCount(): number {
+    return this.isWide ? this.#length : 0;
+  }
+
   get summary(): BlockSummary {
     return (this.#summary ??= this.#summarize());
   }
@@ -71,17 +90,17 @@ export class RunBlock {
   /** The rows as bytes: the same array until they change. */
   get chunk(): Uint8Array {
     this.#isShared = true;
-    return (this.#chunk ??= this.#bytes.subarray(0, this.#length * ROW_BYTES));
+    return (this.#chunk ??= this.#bytes.subarray(0, this.#length * this.#rowBytes));
   }
 
   clone(): RunBlock {
-    const clone = new RunBlock(this.id, this.chunk);
+    const clone = new RunBlock(this.id, this.chunk, this.isWide);
     clone.#summary = this.#summary;
     return clone;
   }
 
   endAt(row: number): number {
-    const at = row * ROW_BYTES;
+    const at = row * this.#rowBytes;
     return this.#read48(at + OFFSET) + this.#view.getUint16(at + COUNT, true);
   }
 
@@ -99,7 +118,7 @@ export class RunBlock {
   /** The first row from `row` on that has one of the states, and the priority if one is given. */
   find(row: number, states: number, priority?: number): number | undefined {
     for (let at = row; at < this.#length; at++) {
-      const kind = this.#view.getUint8(at * ROW_BYTES + KIND);
+      const kind = this.#view.getUint8(at * this.#rowBytes + KIND);
       const hasPriority = priority === undefined || (kind & 0x0f) === priority;
       if (hasPriority && (states & (1 << (kind >> 4))) !== 0) return at;
     }
@@ -107,12 +126,12 @@ export class RunBlock {
   }
 
   stampAt(row: number): number {
-    return this.#read48(row * ROW_BYTES + STAMP);
+    return this.#read48(row * this.#rowBytes + STAMP);
   }
 
   runAt(row: number): JobRun {
     const view = this.#view;
-    const at = row * ROW_BYTES;
+    const at = row * this.#rowBytes;
     const kind = view.getUint8(at + KIND);
     const history = view.getUint16(at + FAILED_COUNT, true);
     return {
@@ -125,6 +144,7 @@ export class RunBlock {
       stamp: this.#read48(at + STAMP),
       keyHash: view.getUint32(at + KEY_HASH, true),
       codeNumber: view.getUint8(at + CODE_NUMBER),
+      retry: this.isWide ? this.#readRetry(at) : undefined,
     };
   }
 
@@ -133,8 +153,12 @@ export class RunBlock {
     const length = this.#length - removedCount + runs.length;
     this.#prepare(Math.max(length, this.#length));
     if (removedCount !== runs.length) {
-      const rest = (row + removedCount) * ROW_BYTES;
-      this.#bytes.copyWithin((row + runs.length) * ROW_BYTES, rest, this.#length * ROW_BYTES);
+      const rest = (row + removedCount) * this.#rowBytes;
+      this.#bytes.copyWithin(
+        (row + runs.length) * this.#rowBytes,
+        rest,
+        this.#length * this.#rowBytes,
+      );
     }
     this.#length = length;
     for (const [at, run] of runs.entries()) this.#write(row + at, run);
@@ -144,16 +168,18 @@ export class RunBlock {
     for (let row = this.find(0, BACKOFF); row !== undefined; row = this.find(row + 1, BACKOFF)) {
       this.#prepare(this.#length);
       const dueMs = Math.max(0, Math.min(this.stampAt(row) + shiftMs, DUE_MS_MAX));
-      this.#write48(row * ROW_BYTES + STAMP, dueMs);
+      this.#write48(row * this.#rowBytes + STAMP, dueMs);
     }
   }
 
   /** Moves the rows from `row` on to the end of another block. */
   moveTo(other: RunBlock, row: number): void {
-    const moved = this.#bytes.subarray(row * ROW_BYTES, this.#length * ROW_BYTES);
+    if (other.isWide) this.#widen();
+    if (this.isWide) other.#widen();
+    const moved = this.#bytes.subarray(row * this.#rowBytes, this.#length * this.#rowBytes);
     const length = other.#length + this.#length - row;
     other.#prepare(length);
-    other.#bytes.set(moved, other.#length * ROW_BYTES);
+    other.#bytes.set(moved, other.#length * this.#rowBytes);
     other.#length = length;
     this.#length = row;
     this.#prepare(row);
@@ -165,18 +191,31 @@ export class RunBlock {
   #prepare(rowCount: number): void {
     this.#chunk = undefined;
     this.#summary = undefined;
-    const freeRows = this.#bytes.length / ROW_BYTES - rowCount;
+    const freeRows = this.#bytes.length / this.#rowBytes - rowCount;
     if (!this.#isShared && freeRows >= 0 && freeRows <= 2 * SPARE_ROWS) return;
-    const bytes = new Uint8Array((rowCount + SPARE_ROWS) * ROW_BYTES);
-    bytes.set(this.#bytes.subarray(0, this.#length * ROW_BYTES));
+    const bytes = new Uint8Array((rowCount + SPARE_ROWS) * this.#rowBytes);
+    bytes.set(this.#bytes.subarray(0, this.#length * this.#rowBytes));
     this.#bytes = bytes;
     this.#view = new DataView(bytes.buffer);
     this.#isShared = false;
   }
 
+  #widen(): void {
+    if (this.isWide) return;
+    const bytes = new Uint8Array(this.#length * WIDE_ROW_BYTES);
+    for (let row = 0; row < this.#length; row++) {
+      bytes.set(this.#bytes.subarray(row * ROW_BYTES, (row + 1) * ROW_BYTES), row * WIDE_ROW_BYTES);
+    }
+    this.#rowBytes = WIDE_ROW_BYTES;
+    this.#bytes = bytes;
+    this.#view = new DataView(bytes.buffer);
+    this.#chunk = undefined;
+  }
+
   #write(row: number, run: JobRun): void {
+    if (run.retry !== undefined) this.#widen();
     const view = this.#view;
-    const at = row * ROW_BYTES;
+    const at = row * this.#rowBytes;
     this.#write48(at + OFFSET, run.offset);
     view.setUint16(at + COUNT, run.count, true);
     this.#write48(at + STAMP, run.stamp);
@@ -184,6 +223,21 @@ export class RunBlock {
     view.setUint16(at + FAILED_COUNT, (run.suspicion << FAILED_COUNT_BITS) | run.failedCount, true);
     view.setUint8(at + KIND, (RUN_STATES.indexOf(run.state) << 4) | run.priority);
     view.setUint8(at + CODE_NUMBER, run.codeNumber);
+    if (this.isWide) this.#writeRetry(at, run.retry);
+  }
+
+  #readRetry(at: number): JobRetry | undefined {
+    const view = this.#view;
+    const backoff =
+      view.getUint32(at + OWN_BACKOFF, true) + view.getUint8(at + OWN_BACKOFF + 4) * 2 ** 32;
+    return decodeRetry(view.getUint16(at + OWN_ATTEMPTS, true), backoff);
+  }
+
+  #writeRetry(at: number, retry: JobRetry | undefined): void {
+    const [attempts, backoff] = encodeRetry(retry);
+    this.#view.setUint16(at + OWN_ATTEMPTS, attempts, true);
+    this.#view.setUint32(at + OWN_BACKOFF, backoff % 2 ** 32, true);
+    this.#view.setUint8(at + OWN_BACKOFF + 4, Math.floor(backoff / 2 ** 32));
   }
 
   #read48(at: number): number {
@@ -199,7 +253,7 @@ export class RunBlock {
     let [states, waitingPriorities] = [0, 0];
     let [oldestWaitingMs, earliestDueMs, oldestDeadMs] = [Infinity, Infinity, Infinity];
     for (let row = 0; row < this.#length; row++) {
-      const kind = this.#view.getUint8(row * ROW_BYTES + KIND);
+      const kind = this.#view.getUint8(row * this.#rowBytes + KIND);
       const state = kind >> 4;
       states |= 1 << state;
       if (state === WAITING || state === YIELDED) {

@@ -1,4 +1,4 @@
-import type { JobRange } from "./job.ts";
+import type { JobRange, JobRetry } from "./job.ts";
 import { ascending, endOf, type JobRun, sinceMsOf } from "./job-run.ts";
 import type { QueueState } from "./queue-state.ts";
 import type { RunBlock } from "./run-block.ts";
@@ -12,6 +12,7 @@ const FRESH = { priority: 0, failedCount: 0, suspicion: 0, stamp: 0, keyHash: 0,
 interface DeadJobs extends JobRange, Pick<JobRun, "priority" | "keyHash" | "failedCount"> {
   readonly sinceMs: number;
   readonly code: string;
+  readonly retry?: JobRetry;
 }
 
 /** What a backup keeps of a queue. A job below `scannedTo` that is in neither list is done. */
@@ -36,9 +37,18 @@ export function saveJobs(state: QueueState, rangesMax = RANGES_MAX): SavedJobs {
     }
     ranges.push(...unfinishedIn(block));
     for (const run of state.jobs.runs(["dead"], from, block.endAt(block.length - 1))) {
-      const { offset, count, priority, keyHash, failedCount } = run;
+      const { offset, count, priority, keyHash, failedCount, retry } = run;
       const code = state.failures.of(run, offset)?.code ?? "";
-      dead.push({ offset, count, priority, keyHash, failedCount, sinceMs: sinceMsOf(run), code });
+      dead.push({
+        offset,
+        count,
+        priority,
+        keyHash,
+        failedCount,
+        sinceMs: sinceMsOf(run),
+        code,
+        ...(retry && { retry }),
+      });
     }
   }
   const unfinished = ascending(ranges);

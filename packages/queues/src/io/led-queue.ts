@@ -11,6 +11,7 @@ import { checkStorableLimits, checkStorable } from "../core/request-check.ts";
 import type { TakenJobs, TakeRequest } from "../ports/partition-queues.ts";
 import { ArchivedJobs } from "./archived-jobs.ts";
 import { DeadJobExpiry } from "./dead-job-expiry.ts";
+import { ExpiryLog } from "./expiry-log.ts";
 import { UnscannedAborts } from "./unscanned-aborts.ts";
 import type { JobRecords } from "./job-records.ts";
 import type { CommandStream } from "./command-stream.ts";
@@ -56,11 +57,13 @@ export class LedQueue {
     const { clock, state } = context;
     this.#leader = leader;
     this.draft = draft;
+    const expiries = new ExpiryLog(context, draft);
     const onDue = (token: number): void => {
+      const lock = draft.state.locks.get(token);
       // A slow commit or read must not cost an attempt, because the worker has not seen the jobs
       // yet.
       if (this.#undelivered.has(token)) this.dispatcher.renew(token);
-      else this.dispatcher.expire(token, clock.wallMs());
+      else if (lock) expiries.note(lock, this.dispatcher.expire(token, clock.wallMs()));
     };
     this.#locks = new DeadlineHeap({ clock, timers, onDue });
     this.dispatcher = new Dispatcher(draft, random, {

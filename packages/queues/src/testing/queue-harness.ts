@@ -3,6 +3,8 @@ import { ManualTime } from "@stratalog/base/testing";
 import type { PartContext, RetentionPolicy } from "@stratalog/partition";
 import { openLeader, type ReplicaHarness } from "@stratalog/partition/testing";
 import {
+  ATTEMPTS_HEADER,
+  BACKOFF_HEADER,
   BatchBuilder,
   batchTasks,
   compressBatch,
@@ -29,12 +31,14 @@ export const MAIL: QueueDefinition = {
   backoffMaxMs: 60_000,
 };
 
-/** A record to add. Time and priority go into their headers as they are. */
+/** A record to add. Its options go into their headers as they are. */
 export interface TestJob {
   readonly key?: string;
   readonly value?: string;
   readonly at?: number | string;
   readonly priority?: number | string;
+  readonly attempts?: number | string;
+  readonly backoffMs?: number | string;
 }
 
 type BatchOptions = ConstructorParameters<typeof BatchBuilder>[0];
@@ -43,8 +47,13 @@ type Phase = "open" | "committing" | "aborting";
 /** A batch of jobs. */
 export function jobBatch(jobs: readonly TestJob[], options: BatchOptions = {}): Uint8Array {
   const builder = new BatchBuilder(options);
-  for (const { key, value = "job", at, priority } of jobs) {
-    const headers = Object.entries({ [DUE_HEADER]: at, [PRIORITY_HEADER]: priority })
+  for (const { key, value = "job", at, priority, attempts, backoffMs } of jobs) {
+    const headers = Object.entries({
+      [DUE_HEADER]: at,
+      [PRIORITY_HEADER]: priority,
+      [ATTEMPTS_HEADER]: attempts,
+      [BACKOFF_HEADER]: backoffMs,
+    })
       .filter(([, text]) => text !== undefined)
       .map(([name, text]) => ({ key: name, value: encodeUtf8(String(text)) }));
     const keyBytes = key === undefined ? null : encodeUtf8(key);

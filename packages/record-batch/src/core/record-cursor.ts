@@ -182,10 +182,7 @@ export class RecordCursor {
     let value: Uint8Array | null | undefined;
     for (let index = 0; index < this.headerCount; index++) {
       const nameLength = this.#readVarint();
-      let isWanted = nameLength === name.length;
-      for (let at = 0; isWanted && at < nameLength; at++) {
-        isWanted = this.#bytes[this.#position + at] === name[at];
-      }
+      const isWanted = nameLength === name.length && this.#isAt(name);
       this.#position += nameLength;
       const valueLength = this.#readVarint();
       if (isWanted) value = this.#view(this.#position, valueLength);
@@ -193,6 +190,27 @@ export class RecordCursor {
     }
     this.#position = resume;
     return value;
+  }
+
+  /** Like `header` for each name, in one pass. Undefined if the record has none of them. */
+  headersNamed(names: readonly Uint8Array[]): (Uint8Array | null | undefined)[] | undefined {
+    if (this.headerCount === 0) return undefined;
+    const resume = this.#position;
+    this.#position = this.#headersStart;
+    let values: (Uint8Array | null | undefined)[] | undefined;
+    for (let index = 0; index < this.headerCount; index++) {
+      const nameLength = this.#readVarint();
+      const wanted = names.findIndex((name) => name.length === nameLength && this.#isAt(name));
+      this.#position += nameLength;
+      const valueLength = this.#readVarint();
+      if (wanted >= 0) {
+        values ??= names.map(() => undefined);
+        values[wanted] = this.#view(this.#position, valueLength);
+      }
+      if (valueLength > 0) this.#position += valueLength;
+    }
+    this.#position = resume;
+    return values;
   }
 
   /** The current record as an object. */
@@ -218,6 +236,13 @@ export class RecordCursor {
 
   #view(start: number, length: number): Uint8Array | null {
     return this.views.of(start, length);
+  }
+
+  #isAt(name: Uint8Array): boolean {
+    for (let at = 0; at < name.length; at++) {
+      if (this.#bytes[this.#position + at] !== name[at]) return false;
+    }
+    return true;
   }
 
   #becomeCorrupt(): false {

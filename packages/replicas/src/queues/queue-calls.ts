@@ -58,6 +58,8 @@ const jobShape = shape.object({
   state: stateShape,
   priority: count,
   failedCount: count,
+  attempts: shape.optional(count),
+  backoffMs: shape.optional(count),
   timeMs: milliseconds,
   failure: maybe(shape.object({ code: shape.text, message: shape.text })),
   lock: shape.optional(shape.object({ worker: shape.text, token: count, leftMs: milliseconds })),
