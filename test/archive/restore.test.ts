@@ -10,6 +10,12 @@ import { connect, type Stratalog } from "@stratalog/client";
 import { expect, onTestFinished, test } from "vitest";
 import { localEnvironment, STRATA } from "../kit/strata/strata-program.ts";
 
+const MAIL_SETTINGS = {
+  unique: "key",
+  rate: { max: 10, perMs: 100 },
+  maxRunning: 3,
+  keepDeadMs: 60_000,
+} as const;
 const ARCHIVED = { "remote.storage.enable": "true", "remote.upload.interval.ms": "1000" };
 const TOPICS = {
   orders: { ...ARCHIVED, "message.id.window.ms": "0" },
@@ -98,7 +104,7 @@ async function fill(log: Stratalog): Promise<void> {
   for (const [name, config] of Object.entries(TOPICS)) {
     await log.admin().createTopic({ name, partitions: 1, config });
   }
-  await log.admin().createQueue({ name: "mail" });
+  await log.admin().createQueue({ name: "mail", ...MAIL_SETTINGS });
   await log.access().createUser({ name: "ada" });
   await using producer = log.producer();
   for (const topic of ["orders", "prices", "scratch"]) {
@@ -178,6 +184,7 @@ test("a cluster comes back from its archive: beside itself, for good, and once m
     await expect
       .poll(() => log.queue({ name: "mail" }).counts())
       .toMatchObject({ waiting: 1, delayed: 1 });
+    expect(await log.queue({ name: "mail" }).settings()).toMatchObject(MAIL_SETTINGS);
     await using producer = log.producer();
     await using carts = log.stream({ topic: "carts" });
     await producer.send({ topic: "payments", value: "paid", id: "payment-1" });

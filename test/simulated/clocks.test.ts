@@ -150,3 +150,23 @@ it("stores no history of the clock below feature level 4, and still notices a ju
   expect(await cluster.send("payment")).toBe(false);
   expect(await cluster.diskOf(1).keyValue.get("clock-history")).toBeUndefined();
 });
+
+it.each([
+  ["is set forward", 0, 2],
+  ["was behind when the job died", -2, 0],
+])("a dead job stays for keepDeadMs when the clock %s", async (_, hoursBefore, hoursAfter) => {
+  using cluster = new ClockCluster(testSeed(), 3);
+  await cluster.open({}, { keepDeadMs: MINUTE_MS });
+  const counts = async () =>
+    (await cluster.settled(cluster.services.queues.describe({ name: "mail" }, CALL))).counts;
+  cluster.setClocks(hoursBefore);
+  await cluster.produce(0, ["bad"]);
+  await cluster.settle(present(await cluster.take(), "a job"), { action: "fail" });
+  cluster.setClocks(hoursAfter);
+  await cluster.pass(20_000);
+  await restart(cluster);
+  await cluster.pass(25_000);
+  expect(await counts()).toMatchObject({ dead: 1 });
+  await cluster.pass(50_000);
+  expect(await counts()).toMatchObject({ dead: 0, waiting: 0 });
+});

@@ -61,6 +61,18 @@ describe("a recovery", () => {
     expect(accessRecordsOf(cluster.image.access)).toEqual(accessRecordsOf(access));
   });
 
+  it("keeps the unique keys and the limits of a queue", async () => {
+    using cluster = await OperatedCluster.found(3, 0);
+    const rate = { max: 10, perMs: 1_000 };
+    const settings = { isUniqueByKey: true, rate, maxRunning: 3, keepDeadMs: 60_000 };
+    await cluster.settled(cluster.services.queues.create({ name: "hooks", ...settings }, CALL));
+    await cluster.pass(200);
+    for (const id of [1, 2, 3]) cluster.crash(id);
+    await recover(cluster, [3]);
+    await cluster.start(3);
+    expect(topicByName(cluster.image, "hooks")?.queues).toMatchObject([settings]);
+  });
+
   it("from one of three says what is missing, serves the rest, and gets its copies back", async () => {
     using cluster = await stoppedCluster();
     const former = cluster.machine(1).services!.metadata.image;

@@ -88,6 +88,14 @@ describe("strata queue", () => {
     });
   });
 
+  it("sets, shows and removes the limits of a queue", async () => {
+    await run("queue create limited --unique key --rate 10/s --max-running 3 --keep-dead 14d");
+    const { out } = await run("queue describe limited");
+    expect(out).toMatch(/unique +key\nrate +10\/1s\nmax-running +3\nkeep-dead +14d/);
+    const altered = await run("queue alter limited --rate none --keep-dead forever");
+    expect(altered.out).toMatch(/rate +none\nmax-running +3\nkeep-dead +forever/);
+  });
+
   it("names a topic's queues, which go with it", async () => {
     await queueOf("b", [], { topic: "of-b" });
     expect((await run("topic describe of-b")).out).toMatch(/^queues: b$/m);
