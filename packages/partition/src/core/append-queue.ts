@@ -109,13 +109,16 @@ export class AppendQueue {
    * A majority has stored everything up to `index`, as this leader of `term` proposed it: resolves
    * all waiters. The appends stay in the queue until `commit`, so that retries still find them.
    */
-  acknowledge(index: number, term: number): void {
+  acknowledge(index: number, term: number): PendingAppend | undefined {
+    let last: PendingAppend | undefined;
     for (let at = this.#acknowledgedAt; at < this.#appends.length; at++) {
       const append = this.#appends[at] as PendingAppend;
-      if (append.index > index || append.term !== term) return;
+      if (append.index > index || append.term !== term) break;
       this.#acknowledgedAt = at + 1;
       settle(append, "stored");
+      last = append;
     }
+    return last;
   }
 
   /** This broker's disk has everything up to `index`: resolves the waiters with acks "leader". */

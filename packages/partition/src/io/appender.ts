@@ -143,7 +143,8 @@ export class Appender {
    * are answered. The batches are applied later, once they are also on this broker's own disk.
    */
   onCommitIndex(index: number, term: number): void {
-    if (this.#queue.count > 0) this.#queue.acknowledge(index, term);
+    const last = this.#queue.acknowledge(index, term);
+    if (last !== undefined) this.#state.acknowledgedBaseOffset = last.baseOffset;
   }
 
   /** This broker's disk has everything up to `index`, which is enough for acks "leader". */

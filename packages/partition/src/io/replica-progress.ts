@@ -25,6 +25,8 @@ export class ReplicaProgress {
    * when this reaches its target.
    */
   committedBytes = 0;
+  /** The last batch that this replica acknowledged as committed before it had applied it. */
+  acknowledgedBaseOffset = -1;
   isClosed = false;
   /** Set by the part that archives the partition, while it does. */
   archive: ArchivedRecords | undefined;
