@@ -33,6 +33,7 @@ export const savedJobsShape = shape.exact({
       ...range,
       priority: count,
       keyHash: count,
+      isSuperseded: shape.optional(shape.flag),
       failedCount: count,
       sinceMs: count,
       code: shape.text,

@@ -68,7 +68,7 @@ export class QueueMetrics {
     metrics.addLabelledCounter({
       name: "queue_job_events",
       help:
-        "Jobs taken, done, retried, released, expired, dead, evicted by keepDeadMs, or lost " +
+        "Jobs taken, done, retried, released, replaced, expired, dead, evicted by keepDeadMs, or lost " +
         `with their records. Queues beyond the first ${QUEUES_MAX} are counted without a name.`,
       labels: ["queue", "event"],
       read: () => this.#readEvents(sources.image()),

@@ -1,14 +1,25 @@
-import { PRIORITY_DEFAULT, type RecordCursor } from "@stratalog/record-batch";
+import {
+  baseOffsetOf,
+  compressionTypeOf,
+  endOffsetOf,
+  isControl,
+  openBatch,
+  PRIORITY_DEFAULT,
+  type RecordCursor,
+} from "@stratalog/record-batch";
 import { UNREADABLE } from "./failures.ts";
 import type { JobRange } from "./job.ts";
 import { type JobOptions, readJobOptions } from "./job-options.ts";
 import { isSameRetry } from "./job-retry.ts";
 import { endOf, RUN_JOBS_MAX } from "./job-run.ts";
+import { hashOfBytes, uniqueHashOf } from "./unique/job-key.ts";
 
 /** Consecutive records with the same options and key hash. */
 export interface FoundJobs extends JobRange, JobOptions {
   count: number;
   readonly keyHash: number;
+  /** With `wantsKeyBytes`, a view of the key of a single record. */
+  readonly key?: Uint8Array | undefined;
 }
 
 /** The records that a queue wants to read next. */
@@ -16,6 +27,7 @@ export interface ScanRequest {
   readonly fromOffset: number;
   readonly endOffset: number;
   readonly wantsKeys: boolean;
+  readonly wantsKeyBytes: boolean;
   /** True when the records belong to folded jobs, which were scanned before. */
   readonly isRepeated: boolean;
   /** The scan ends early once it has found `runsMax` runs or `jobsMax` jobs. */
@@ -29,11 +41,20 @@ export interface ScanResult {
   readonly endOffset: number;
 }
 
+/** Scans a batch that was decompressed. If it is still compressed, it is unreadable. */
+export function scanPlainBatch(batch: Uint8Array, request: ScanRequest): ScanResult {
+  const [offset, endOffset] = [baseOffsetOf(batch, 0), endOffsetOf(batch, 0)];
+  if (isControl(batch, 0)) return { found: [], endOffset };
+  const opened = compressionTypeOf(batch, 0) === "none" ? openBatch(batch) : undefined;
+  const cursor = opened?.ok === true ? opened.cursor : undefined;
+  return scanBatch({ offset, count: endOffset - offset }, cursor, request);
+}
+
 /**
  * Reads the options and keys of the requested records in one batch. `cursor` is undefined
  * when the batch cannot be opened.
  */
-export function scanBatch(
+function scanBatch(
   batch: JobRange,
   cursor: RecordCursor | undefined,
   request: ScanRequest,
@@ -47,7 +68,7 @@ export function scanBatch(
     if (offset < nextOffset || offset >= endOf(batch)) return unreadable(batch, request);
     nextOffset = offset + 1;
     if (offset < request.fromOffset || offset >= endOffset) continue;
-    add(found, cursor, request.wantsKeys);
+    add(found, cursor, request);
     if (++jobCount >= request.jobsMax || found.length >= request.runsMax) endOffset = nextOffset;
   }
   return cursor === undefined || cursor.isCorrupt
@@ -55,25 +76,27 @@ export function scanBatch(
     : { found, endOffset };
 }
 
-function add(found: FoundJobs[], cursor: RecordCursor, wantsKeys: boolean): void {
+function add(found: FoundJobs[], cursor: RecordCursor, request: ScanRequest): void {
   const { offset } = cursor;
   const { priority, dueMs, retry, failure } = readJobOptions(cursor);
-  const keyHash = wantsKeys ? keyHashOf(cursor) : 0;
-  const last = found.at(-1);
+  const key = request.wantsKeyBytes ? keyOf(cursor) : undefined;
+  const keyHash = key ? uniqueHashOf(key) : request.wantsKeys ? keyHashOf(cursor) : 0;
+  const last = key === undefined ? found.at(-1) : undefined;
   const isAlike = last?.dueMs === dueMs && last.priority === priority && last.keyHash === keyHash;
-  const isNext = isAlike && endOf(last) === offset && (last.failure ?? failure) === undefined;
+  const isNext =
+    isAlike && !last.key && endOf(last) === offset && (last.failure ?? failure) === undefined;
   if (isNext && last.count < RUN_JOBS_MAX && isSameRetry(last.retry, retry)) last.count++;
-  else found.push({ offset, count: 1, priority, dueMs, keyHash, retry, failure });
+  else found.push({ offset, count: 1, priority, dueMs, keyHash, key, retry, failure });
 }
 
-/** Hashes the key with FNV-1a. A record without a key needs no order, so its offset is hashed. */
+function keyOf({ bytes, keyStart, keyLength }: RecordCursor): Uint8Array | undefined {
+  return keyLength < 0 ? undefined : bytes.subarray(keyStart, keyStart + keyLength);
+}
+
+/** A record without a key needs no order, so its offset is hashed. */
 function keyHashOf({ bytes, keyStart, keyLength, offset }: RecordCursor): number {
   if (keyLength < 0) return Math.imul(offset, 0x9e3779b1) >>> 0;
-  let hash = 0x811c9dc5;
-  for (let at = keyStart; at < keyStart + keyLength; at++) {
-    hash = Math.imul(hash ^ (bytes[at] ?? 0), 0x01000193);
-  }
-  return hash >>> 0;
+  return hashOfBytes(bytes, keyStart, keyStart + keyLength);
 }
 
 function unreadable(batch: JobRange, request: ScanRequest): ScanResult {

@@ -24,6 +24,7 @@ const TYPES = [
   "crash",
   "begin",
   "clock",
+  "replace",
 ] as const;
 /** The last two need feature level 4. */
 const BACK_STATES = ["waiting", "retrying", "dead", "yielded", "resting"] as const;
@@ -82,6 +83,7 @@ export function writeChange(writer: VarintWriter, change: QueueChange): void {
     case "done":
     case "due":
     case "begin":
+    case "replace":
   }
 }
 
@@ -123,6 +125,7 @@ function readChange(reader: VarintReader): QueueChange {
     case "done":
     case "due":
     case "begin":
+    case "replace":
       return { type, queue, ranges: readRanges(reader) };
     case "back":
     case "crash": {

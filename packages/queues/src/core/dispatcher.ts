@@ -25,7 +25,7 @@ import {
   SUSPICION,
 } from "./job-run.ts";
 import { KeyOrder } from "./key-order.ts";
-import { isFullOfFailures, type QueueDraft } from "./queue-draft.ts";
+import { countSuperseded, isFullOfFailures, type QueueDraft } from "./queue-draft.ts";
 import { WORKER_BYTES_MAX } from "./queue-limits.ts";
 import { YieldedJobs } from "./yielded-jobs.ts";
 
@@ -339,6 +339,7 @@ export class Dispatcher {
     const state = delayMs > 0 ? later : now;
     const timeMs = delayMs > 0 ? Math.min(nowMs + Math.ceil(delayMs), DUE_MS_MAX) : nowMs;
     const isCounted = failure !== undefined;
+    countSuperseded(this.#draft, ranges);
     this.#draft.decide({ type: "back", ranges, state, timeMs, isCounted, failure, isCrash });
   }
 

@@ -26,18 +26,24 @@ export function nextScan(
   nowMs: number,
   postponedBelow: number,
 ): ScanRequest | undefined {
-  const { jobs, isOrderedByKey: wantsKeys } = draft.state;
+  const { jobs } = draft.state;
   // When there is no room for entries, unfold jobs only after workers have taken all waiting ones.
   if (jobs.counts.folded > 0 && (jobs.counts.waiting === 0 || !isOverfull(draft))) {
     for (const due of jobs.dueRuns(["folded"], nowMs)) {
-      if (due.offset < postponedBelow && wantsKeys) break;
+      if (due.offset < postponedBelow && usesKeys(draft)) break;
       if (due.offset < postponedBelow) continue;
       const range = { fromOffset: due.offset, endOffset: endOf(due) };
-      return { ...range, wantsKeys, isRepeated: true, runsMax: Infinity, jobsMax: Infinity };
+      return {
+        ...range,
+        ...wantedKeys(draft),
+        isRepeated: true,
+        runsMax: Infinity,
+        jobsMax: Infinity,
+      };
     }
   }
-  // The keys of folded jobs are unknown, so nothing may overtake them in an ordered queue.
-  if (wantsKeys && jobs.counts.folded > 0) return undefined;
+  // The keys of folded jobs are unknown, so nothing may overtake them where keys matter.
+  if (usesKeys(draft) && jobs.counts.folded > 0) return undefined;
   return reachedScanLimit(draft) === undefined ? newRecordsScan(draft, endOffset) : undefined;
 }
 
@@ -48,20 +54,20 @@ export function nextScan(
  */
 export function newRecordsScan(draft: QueueDraft, endOffset: number): ScanRequest | undefined {
   const { state, limits, set } = draft;
-  const { jobs, scannedTo: fromOffset, isOrderedByKey: wantsKeys } = state;
+  const { jobs, scannedTo: fromOffset, isOrderedByKey } = state;
   const runsMax = Math.min(limits.stepJobsMax, limits.entriesMax - set.entryCount);
   const waitingMax = Math.floor(limits.lookAheadMax * LOOK_AHEAD_SHARE);
-  const jobsMax = wantsKeys ? waitingMax - jobs.counts.waiting : Infinity;
+  const jobsMax = isOrderedByKey ? waitingMax - jobs.counts.waiting : Infinity;
   if (fromOffset >= endOffset || runsMax <= 0 || jobsMax <= 0) return undefined;
-  return { fromOffset, endOffset, wantsKeys, isRepeated: false, runsMax, jobsMax };
+  return { fromOffset, endOffset, ...wantedKeys(draft), isRepeated: false, runsMax, jobsMax };
 }
 
 /** Adds the jobs that a scan has found to the queue. */
 export function admit(draft: QueueDraft, scan: ScanResult, nowMs: number): void {
   const isExtended = draft.allowsExtendedFormat || draft.set.usesExtendedFormat;
   const found = isExtended ? scan.found : scan.found.map(refuseOwnRetry);
-  // An ordered queue never folds: jobs are unfolded one run at a time, which would reorder a key.
-  const folds = !hasRoomFor(draft, found.length) && !draft.state.isOrderedByKey;
+  // Folded jobs lose their keys, and are unfolded one run at a time, which would reorder a key.
+  const folds = !hasRoomFor(draft, found.length) && !usesKeys(draft);
   const runs: JobRun[] = [];
   for (const jobs of found) {
     const run = runOf(jobs, folds, nowMs);
@@ -100,6 +106,14 @@ export function skipDeleted(draft: QueueDraft, logStartOffset: number): number {
   draft.decide({ type: "skip", offset: logStartOffset });
   draft.count("lost", state.lostCount - before);
   return state.lostCount - before;
+}
+
+function usesKeys({ state, definition }: QueueDraft): boolean {
+  return state.isOrderedByKey || definition.isUniqueByKey === true;
+}
+
+function wantedKeys({ state, definition }: QueueDraft) {
+  return { wantsKeys: state.isOrderedByKey, wantsKeyBytes: definition.isUniqueByKey === true };
 }
 
 function runOf(jobs: FoundJobs, folds: boolean, nowMs: number): JobRun {

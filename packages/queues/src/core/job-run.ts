@@ -47,8 +47,10 @@ export interface JobRun extends JobRange {
    * dueMsOf} or {@link sinceMsOf}.
    */
   readonly stamp: number;
-  /** 0 unless the queue is ordered by key. */
+  /** 0 unless the queue is ordered or unique by key. */
   readonly keyHash: number;
+  /** Another job has taken the key of this locked or dead one, which therefore never waits again. */
+  readonly isSuperseded?: boolean | undefined;
   /** The last failure's code, as a position from 1 in the queue's list of codes. 0 means none. */
   readonly codeNumber: number;
   /** Folded jobs keep this only if they agree on it. It is read again with their due times. */
@@ -72,6 +74,11 @@ export function dueMsOf(run: JobRun): number {
 /** Since when a waiting, yielded or dead run has been in that state. */
 export function sinceMsOf(run: JobRun): number {
   return run.stamp;
+}
+
+/** Whether a newer job with the same key only supersedes these jobs, instead of removing them. */
+export function survivesReplacement(run: JobRun | undefined): boolean {
+  return run?.state === "locked" || run?.state === "dead";
 }
 
 /** The offset after a range. */

@@ -23,7 +23,7 @@ type RunObserver = (before: JobRun | undefined, after: JobRun | undefined) => vo
  * blocks may differ between replicas.
  */
 export class JobTable {
-  observer: RunObserver | undefined;
+  readonly #observers: RunObserver[] = [];
   #blocks: RunBlock[];
   #nextBlockId: number;
   #entryCount = 0;
@@ -83,6 +83,10 @@ export class JobTable {
     return this.#blocks.reduce((ms, { summary }) => Math.min(ms, summary.earliestDueMs), Infinity);
   }
 
+  observe(observer: RunObserver): void {
+    this.#observers.push(observer);
+  }
+
   /** Replaces this table's content with a copy-on-write copy of another table. */
   copyFrom(other: JobTable): void {
     this.#blocks = other.#blocks.map((block) => block.clone());
@@ -133,7 +137,7 @@ export class JobTable {
     }
   }
 
-  /** Moves the ends of all backoffs. No job changes its state, so the observer is not called. */
+  /** Moves the ends of all backoffs. No job changes its state, so no observer is called. */
   shiftBackoffs(shiftMs: number): void {
     if (shiftMs !== 0) for (const block of this.#blocks) block.shiftBackoffs(shiftMs);
   }
@@ -211,7 +215,7 @@ export class JobTable {
       const known = this.#waitingFrom[after.priority] ?? Infinity;
       this.#waitingFrom[after.priority] = Math.min(known, after.offset);
     }
-    this.observer?.(before, after);
+    for (const observer of this.#observers) observer(before, after);
   }
 
   /** Splits a block that is too long, and joins a short one with its neighbour. */

@@ -148,6 +148,7 @@ export type JobEvent =
   | "done"
   | "retried"
   | "released"
+  | "replaced"
   | "expired"
   | "dead"
   | "evicted"

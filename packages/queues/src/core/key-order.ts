@@ -52,10 +52,10 @@ export class KeyOrder implements ReadyJobs {
     this.#lookAheadMax = lookAheadMax;
     for (const run of jobs.runs(LINED_STATES)) this.#onChange(undefined, run);
     this.#fitWindow();
-    jobs.observer = (before, after) => {
+    jobs.observe((before, after) => {
       this.#onChange(before, after);
       this.#fitWindow();
-    };
+    });
   }
 
   /** The number of waiting jobs in the window. */

@@ -23,6 +23,11 @@ export type JobChange =
   | { readonly type: "begin"; readonly ranges: Ranges }
   /** The jobs are done, cancelled or purged. One that is not scanned yet is skipped by the scan. */
   | { readonly type: "done"; readonly ranges: Ranges }
+  /**
+   * Other jobs have taken the keys of these. Locked and dead jobs become superseded, and the others
+   * are removed. A superseded job is removed when it returns from its worker, unless it dies.
+   */
+  | { readonly type: "replace"; readonly ranges: Ranges }
   /** The jobs return from a worker or become dead. With `isCounted`, an attempt is used up. */
   | {
       readonly type: "back";
@@ -68,6 +73,6 @@ export type QueueChange = { readonly queue: number } & (
 export function needsExtendedFormat(change: JobChange): boolean {
   if (change.type === "scan") return change.runs.some(({ retry }) => retry !== undefined);
   if (change.type === "take") return change.start !== undefined;
-  if (change.type !== "back") return change.type === "begin";
+  if (change.type !== "back") return change.type === "begin" || change.type === "replace";
   return change.isCrash === true || change.state === "yielded" || change.state === "resting";
 }

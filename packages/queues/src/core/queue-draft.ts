@@ -1,4 +1,5 @@
-import type { JobEvent } from "./job.ts";
+import type { JobEvent, JobRange } from "./job.ts";
+import { endOf } from "./job-run.ts";
 import type { JobChange } from "./queue-change.ts";
 import type { QueueDefinition } from "./queue-definition.ts";
 import type { QueueLimits } from "./queue-limits.ts";
@@ -41,4 +42,14 @@ export function isFullOfFailures(draft: QueueDraft): boolean {
   const { retrying, resting, dead } = draft.state.jobs.counts;
   const margin = draft.limits.entriesMax * (OVERFULL_SHARE - 1);
   return isOverfull(draft) && retrying + resting + dead >= margin;
+}
+
+/** Counts as replaced the superseded ones among locked jobs that are about to return. */
+export function countSuperseded(draft: QueueDraft, ranges: readonly JobRange[]): void {
+  if (draft.definition.isUniqueByKey !== true) return;
+  for (const range of ranges) {
+    for (const run of draft.state.jobs.runs(["locked"], range.offset, endOf(range))) {
+      if (run.isSuperseded === true) draft.count("replaced", run.count);
+    }
+  }
 }

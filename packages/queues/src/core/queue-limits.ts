@@ -12,6 +12,8 @@ export interface QueueLimits {
   readonly lookAheadMax: number;
   /** How many jobs one step of a long task, such as a purge, handles before other work can run. */
   readonly stepJobsMax: number;
+  /** The memory for the keys of a unique queue. Keys that do not fit are read from the log. */
+  readonly keyCacheBytesMax: number;
 }
 
 export const QUEUE_LIMITS: QueueLimits = {
@@ -19,6 +21,7 @@ export const QUEUE_LIMITS: QueueLimits = {
   locksMax: 20_000,
   lookAheadMax: 100_000,
   stepJobsMax: 10_000,
+  keyCacheBytesMax: 64 * 1024 * 1024,
 };
 
 /** The most jobs that one lock can have. */

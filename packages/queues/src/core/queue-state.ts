@@ -1,7 +1,7 @@
 import { present } from "@stratalog/base";
 import { Failures } from "./failures.ts";
 import type { JobRange, JobStart } from "./job.ts";
-import { endOf, type JobRun, lockTokenOf, SUSPICION } from "./job-run.ts";
+import { endOf, type JobRun, lockTokenOf, survivesReplacement, SUSPICION } from "./job-run.ts";
 import { JobTable } from "./job-table.ts";
 import type { JobChange } from "./queue-change.ts";
 
@@ -78,8 +78,14 @@ export class QueueState {
           }
         }
         return this.#remove(change.ranges);
+      case "replace":
+        for (const range of change.ranges) this.jobs.update(range, (run) => this.#replaced(run));
+        return;
       case "back":
-        return this.#update(change.ranges, (run) => this.#back(run, change));
+        return this.#update(change.ranges, (run) => {
+          const back = this.#back(run, change);
+          return run.isSuperseded === true ? this.#replaced(back) : back;
+        });
       case "due":
         return this.#update(change.ranges, (run) => {
           return { ...run, state: run.state === "resting" ? "yielded" : "waiting" };
@@ -135,6 +141,12 @@ export class QueueState {
     const kept = isCounted ? SUSPICION.none : run.suspicion;
     const suspicion = Math.min(change.isCrash === true ? run.suspicion + 1 : kept, SUSPICION.twice);
     return { ...run, state, stamp, failedCount, suspicion, codeNumber };
+  }
+
+  #replaced(run: JobRun): JobRun | undefined {
+    if (survivesReplacement(run)) return { ...run, isSuperseded: true };
+    this.failures.remove(run);
+    return undefined;
   }
 
   #remove(ranges: readonly JobRange[], onRemoved?: (run: JobRun) => void): void {

@@ -12,8 +12,9 @@ const KEY_HASH = 14;
 /** The suspicion in the upper two bits, the count in the lower 14. */
 const FAILED_COUNT = 18;
 const FAILED_COUNT_BITS = 14;
-/** The state in the upper four bits, the priority in the lower. */
+/** `isSuperseded` in the top bit, the state in the next three, the priority in the lower four. */
 const KIND = 20;
+const SUPERSEDED_BIT = 0x80;
 const CODE_NUMBER = 21;
 const ROW_BYTES = 22;
 // A wide row adds the job's own retry settings. The backoff has 40 bits.
@@ -120,7 +121,7 @@ export class RunBlock {
     for (let at = row; at < this.#length; at++) {
       const kind = this.#view.getUint8(at * this.#rowBytes + KIND);
       const hasPriority = priority === undefined || (kind & 0x0f) === priority;
-      if (hasPriority && (states & (1 << (kind >> 4))) !== 0) return at;
+      if (hasPriority && (states & (1 << stateIn(kind))) !== 0) return at;
     }
     return undefined;
   }
@@ -137,12 +138,13 @@ export class RunBlock {
     return {
       offset: this.#read48(at + OFFSET),
       count: view.getUint16(at + COUNT, true),
-      state: present(RUN_STATES[kind >> 4], "the state of a run"),
+      state: present(RUN_STATES[stateIn(kind)], "the state of a run"),
       priority: kind & 0x0f,
       failedCount: history & ((1 << FAILED_COUNT_BITS) - 1),
       suspicion: history >> FAILED_COUNT_BITS,
       stamp: this.#read48(at + STAMP),
       keyHash: view.getUint32(at + KEY_HASH, true),
+      isSuperseded: kind >= SUPERSEDED_BIT ? true : undefined,
       codeNumber: view.getUint8(at + CODE_NUMBER),
       retry: this.isWide ? this.#readRetry(at) : undefined,
     };
@@ -221,7 +223,8 @@ export class RunBlock {
     this.#write48(at + STAMP, run.stamp);
     view.setUint32(at + KEY_HASH, run.keyHash, true);
     view.setUint16(at + FAILED_COUNT, (run.suspicion << FAILED_COUNT_BITS) | run.failedCount, true);
-    view.setUint8(at + KIND, (RUN_STATES.indexOf(run.state) << 4) | run.priority);
+    const mark = run.isSuperseded === true ? SUPERSEDED_BIT : 0;
+    view.setUint8(at + KIND, mark | (RUN_STATES.indexOf(run.state) << 4) | run.priority);
     view.setUint8(at + CODE_NUMBER, run.codeNumber);
     if (this.isWide) this.#writeRetry(at, run.retry);
   }
@@ -254,7 +257,7 @@ export class RunBlock {
     let [oldestWaitingMs, earliestDueMs, oldestDeadMs] = [Infinity, Infinity, Infinity];
     for (let row = 0; row < this.#length; row++) {
       const kind = this.#view.getUint8(row * this.#rowBytes + KIND);
-      const state = kind >> 4;
+      const state = stateIn(kind);
       states |= 1 << state;
       if (state === WAITING || state === YIELDED) {
         if (state === WAITING) waitingPriorities |= 1 << (kind & 0x0f);
@@ -267,4 +270,8 @@ export class RunBlock {
     }
     return { states, waitingPriorities, oldestWaitingMs, earliestDueMs, oldestDeadMs };
   }
+}
+
+function stateIn(kind: number): number {
+  return (kind & ~SUPERSEDED_BIT) >> 4;
 }

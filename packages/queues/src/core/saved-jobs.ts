@@ -12,6 +12,7 @@ const FRESH = { priority: 0, failedCount: 0, suspicion: 0, stamp: 0, keyHash: 0,
 interface DeadJobs extends JobRange, Pick<JobRun, "priority" | "keyHash" | "failedCount"> {
   readonly sinceMs: number;
   readonly code: string;
+  readonly isSuperseded?: boolean;
   readonly retry?: JobRetry;
 }
 
@@ -48,6 +49,7 @@ export function saveJobs(state: QueueState, rangesMax = RANGES_MAX): SavedJobs {
         sinceMs: sinceMsOf(run),
         code,
         ...(retry && { retry }),
+        ...(run.isSuperseded === true && { isSuperseded: true }),
       });
     }
   }
@@ -82,7 +84,8 @@ function unfinishedIn(block: RunBlock): readonly JobRange[] {
   const known = unfinishedByChunk.get(block.chunk);
   if (known !== undefined) return known;
   const runs = Array.from({ length: block.length }, (_, row) => block.runAt(row));
-  const ranges = ascending(runs.filter(({ state }) => state !== "dead"));
+  // A restore ends every lock, and a superseded job ends with its lock.
+  const ranges = ascending(runs.filter((run) => run.state !== "dead" && run.isSuperseded !== true));
   unfinishedByChunk.set(block.chunk, ranges);
   return ranges;
 }

@@ -33,6 +33,7 @@ export class CommandStream {
   #backlogBytes = 0;
   #proposedIndex = 0;
   #appliedIndex = 0;
+  #keepsTogether = false;
   #open: WaitingCalls | undefined;
   readonly #waiting = new Set<WaitingCalls>();
 
@@ -53,8 +54,19 @@ export class CommandStream {
 
   add(change: QueueChange): void {
     writeChange(this.#command, change);
-    if (this.#command.length >= COMMAND_BYTES) this.#seal();
+    this.#sealIfFull();
     this.#wake();
+  }
+
+  /** Puts the changes that `decide` adds into one command, so that all of them commit or none. */
+  together(decide: () => void): void {
+    this.#keepsTogether = true;
+    try {
+      decide();
+    } finally {
+      this.#keepsTogether = false;
+    }
+    this.#sealIfFull();
   }
 
   /**
@@ -102,6 +114,10 @@ export class CommandStream {
     const message = `leadership of ${this.#context.state.name} moved during the call; send it again`;
     for (const calls of this.#waiting)
       this.#fail(calls, new CodedError("OUTCOME_UNKNOWN", message));
+  }
+
+  #sealIfFull(): void {
+    if (this.#command.length >= COMMAND_BYTES && !this.#keepsTogether) this.#seal();
   }
 
   #seal(): void {

@@ -16,6 +16,7 @@ import { UnscannedAborts } from "./unscanned-aborts.ts";
 import type { JobRecords } from "./job-records.ts";
 import type { CommandStream } from "./command-stream.ts";
 import { Scanner } from "./scanner.ts";
+import { UniqueKeys } from "./unique/unique-keys.ts";
 
 /**
  * A queue that has just been opened scans its backlog before it hands out jobs, so that priorities
@@ -41,6 +42,8 @@ export class LedQueue {
   readonly draft: QueueDraft;
   readonly dispatcher: Dispatcher;
   readonly scanner: Scanner;
+  /** Undefined unless the queue is unique by key. */
+  readonly keys: UniqueKeys | undefined;
   readonly expiry: DeadJobExpiry;
   readonly unscannedAborts: UnscannedAborts;
   readonly #leader: LeaderTools;
@@ -73,7 +76,9 @@ export class LedQueue {
     this.expiry = new DeadJobExpiry(context, draft);
     const archived = new ArchivedJobs(leader, draft, this.dispatcher);
     this.#archived = archived;
-    this.scanner = new Scanner(context, draft, { records, archived }, () => leader.wake());
+    const keys = draft.definition.isUniqueByKey ? new UniqueKeys(leader, draft) : undefined;
+    this.keys = keys;
+    this.scanner = new Scanner(context, draft, { records, archived, keys }, () => leader.wake());
     this.unscannedAborts = new UnscannedAborts(state, draft.state, records);
     const untilMs = clock.monotonicMs() + FIRST_SCAN_MS_MAX;
     this.#firstScan = { endOffset: state.stableOffset, untilMs };
@@ -85,6 +90,7 @@ export class LedQueue {
   }
 
   get hasWork(): boolean {
+    if (this.keys?.isStalled === true) return false;
     return this.#firstScan === undefined && this.dispatcher.hasWork;
   }
 
@@ -110,6 +116,7 @@ export class LedQueue {
     this.#skipDeleted();
     if (commands.isBackedUp) return Infinity;
     this.scanner.step();
+    this.keys?.step();
     if (reachedScanLimit(this.draft) !== undefined) this.#searchUnscannedAborts();
     const nowMs = clock.wallMs();
     const { jobs } = this.draft.state;
@@ -141,19 +148,26 @@ export class LedQueue {
   close(): void {
     this.#isClosed = true;
     this.scanner.close();
+    this.keys?.close();
     this.expiry.close();
     this.#archived.close();
     this.#locks.clear();
   }
 
   async #deliver(
-    { token, lockMs, jobs }: NewLock,
+    { token, lockMs, jobs: locked }: NewLock,
     maxBytes: number,
   ): Promise<TakenJobs | undefined> {
     const { commands, records, context } = this.#leader;
-    const ranges = ascending(jobs);
+    let [jobs, ranges] = [locked, ascending(locked)];
     this.#undelivered.add(token);
     try {
+      if (this.keys?.isUpToDate === false) {
+        const { current, withheld } = await this.keys.screen(locked);
+        this.#release(token, withheld, 0);
+        if (current.length === 0 || this.isClosed) return undefined;
+        [jobs, ranges] = [current, ascending(current)];
+      }
       const readRecords = () => this.#archived.read(ranges, () => records.read(ranges, maxBytes));
       const [, read] = await Promise.all([commands.confirmed(), readRecords()]);
       if (read === undefined) {

@@ -62,11 +62,12 @@ export class Operations {
     };
   }
 
-  /** Revives dead jobs, except those whose record cannot be read and so cannot be delivered. */
+  /** Revives dead jobs, except superseded ones and those whose record cannot be read. */
   revive(selection: JobSelection): Promise<number> {
     const { draft } = this.#queue;
     return this.#change({ ...selection, states: ["dead"] }, (selected) => {
       const runs = selected.filter((run) => {
+        if (run.isSuperseded === true) return false;
         return !isUnreadableJob(draft.state.failures.of(run, run.offset), run.failedCount);
       });
       if (runs.length > 0 && selection.isDryRun !== true) {

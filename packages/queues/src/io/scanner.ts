@@ -1,19 +1,20 @@
 import { CodedError, type Deferred, deferred } from "@stratalog/base";
 import type { PartContext } from "@stratalog/partition";
-import {
-  baseOffsetOf,
-  compressionTypeOf,
-  endOffsetOf,
-  isControl,
-  openBatch,
-} from "@stratalog/record-batch";
-import { scanBatch, type ScanRequest, type ScanResult } from "../core/batch-scan.ts";
+import { endOffsetOf } from "@stratalog/record-batch";
+import { scanPlainBatch, type ScanRequest, type ScanResult } from "../core/batch-scan.ts";
 import { admit, newRecordsScan, nextScan } from "../core/intake.ts";
 import type { QueueDraft } from "../core/queue-draft.ts";
 import type { ArchivedJobs } from "./archived-jobs.ts";
 import type { JobRecords } from "./job-records.ts";
+import type { UniqueKeys } from "./unique/unique-keys.ts";
 
 const FAILED_PAUSE_MS = 1_000;
+
+interface ScannerTools {
+  readonly records: JobRecords;
+  readonly archived: ArchivedJobs;
+  readonly keys: UniqueKeys | undefined;
+}
 
 /**
  * Turns the records below the stable offset into jobs of one queue, one read at a time. An aborted
@@ -24,6 +25,7 @@ export class Scanner {
   readonly #draft: QueueDraft;
   readonly #records: JobRecords;
   readonly #archived: ArchivedJobs;
+  readonly #keys: UniqueKeys | undefined;
   readonly #wake: () => void;
   #isBusy = false;
   #isClosed = false;
@@ -33,13 +35,14 @@ export class Scanner {
   constructor(
     context: PartContext,
     draft: QueueDraft,
-    { records, archived }: { readonly records: JobRecords; readonly archived: ArchivedJobs },
+    { records, archived, keys }: ScannerTools,
     wake: () => void,
   ) {
     this.#context = context;
     this.#draft = draft;
     this.#records = records;
     this.#archived = archived;
+    this.#keys = keys;
     this.#wake = wake;
   }
 
@@ -75,7 +78,7 @@ export class Scanner {
   }
 
   async #scan(request: ScanRequest): Promise<void> {
-    const { state, clock, deadlines, logger } = this.#context;
+    const { state, deadlines, logger } = this.#context;
     try {
       const reading = this.#read(request);
       const read = reading instanceof Promise ? await reading : reading;
@@ -87,8 +90,9 @@ export class Scanner {
         const plain = opening instanceof Promise ? await opening : opening;
         const rest = this.#restOf(request);
         if (rest === undefined) break;
-        const result = isAborted ? noJobs(stored) : resultOf(plain, rest);
-        if (result.endOffset > rest.fromOffset) admit(this.#draft, result, clock.wallMs());
+        const result = isAborted ? noJobs(stored) : scanPlainBatch(plain, rest);
+        const admitting = result.endOffset <= rest.fromOffset || this.#admit(result);
+        if (admitting !== true && !(await admitting)) break;
         if (result.endOffset < endOffsetOf(stored, 0) || result.endOffset >= rest.endOffset) break;
       }
       if (read.kind === "batches" && batches.length === 0) this.#skipOffsetGap(read.nextOffset);
@@ -100,6 +104,13 @@ export class Scanner {
       logger.warn(fields, "a queue could not read its records; retrying");
       deadlines.add(FAILED_PAUSE_MS, () => this.#resume());
     }
+  }
+
+  /** Returns false if the records must be scanned again. */
+  #admit(result: ScanResult): boolean | Promise<boolean> {
+    if (this.#keys !== undefined) return this.#keys.admit(result);
+    admit(this.#draft, result, this.#context.clock.wallMs());
+    return true;
   }
 
   /** Folded jobs can be postponed. New records cannot, because they are scanned in order. */
@@ -137,12 +148,4 @@ export class Scanner {
 
 function noJobs(batch: Uint8Array): ScanResult {
   return { found: [], endOffset: endOffsetOf(batch, 0) };
-}
-
-function resultOf(batch: Uint8Array, request: ScanRequest): ScanResult {
-  const [offset, endOffset] = [baseOffsetOf(batch, 0), endOffsetOf(batch, 0)];
-  if (isControl(batch, 0)) return noJobs(batch);
-  const opened = compressionTypeOf(batch, 0) === "none" ? openBatch(batch) : undefined;
-  const cursor = opened?.ok === true ? opened.cursor : undefined;
-  return scanBatch({ offset, count: endOffset - offset }, cursor, request);
 }

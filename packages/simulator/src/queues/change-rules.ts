@@ -71,6 +71,8 @@ export class ChangeRules {
       case "revive":
         for (const job of this.#jobsIn(change.ranges)) this.#revive(job);
         return;
+      case "replace":
+        return must(false, "only a unique queue replaces jobs");
       case "skip":
         return this.#skip(change.offset);
     }
