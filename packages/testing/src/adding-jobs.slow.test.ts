@@ -85,11 +85,11 @@ describe("the last argument of add", { timeout: 60_000 }, () => {
 
   it("only warns of words that change nothing that is stored", async () => {
     const queue = await newQueue("lenient");
-    await queue.add({ value: 1 }, { delay: 0, attempts: 3, dryRun: false } as object);
+    await queue.add({ value: 1 }, { delay: 0, backoff: 3, dryRun: false } as object);
     await queue.add({ value: 2, delayMs: DAY_MS }, { delay: DAY_MS } as object);
     expect(await timingsIn("lenient")).toHaveLength(2);
     expect(warnings).toContainEqual(
-      expect.stringMatching(/add has no option "attempts".*createQueue/),
+      expect.stringMatching(/add has no option "backoff".*write "backoffMs"/),
     );
   });
 });

@@ -10,7 +10,11 @@ export interface QueueAddOptions extends ProduceCommandOptions, QueueNameOptions
   readonly delay?: number;
   readonly at?: number;
   readonly priority?: number;
+  readonly attempts?: number;
+  readonly backoff?: number;
 }
+
+const ATTEMPTS_MAX = 10_000;
 
 const EXAMPLES = `
 Examples:
@@ -18,9 +22,25 @@ Examples:
   echo '{"order":17}' | strata queue add refunds --key-field order --priority 9
   strata queue add reminders --file due.csv --csv --at 2027-01-31T09:00
   echo ping | strata queue add checks --delay 10m
+  echo invoice-17 | strata queue add mail --attempts 10 --backoff 30s
 
 Each line becomes one job. See "strata produce --help" for the input formats. A delay starts when
 the line is read. A time without a time zone is local time.`;
+
+/** Adds the options that override a queue's retry settings for new jobs. */
+export function withJobRetryOptions(command: Command): Command {
+  return command
+    .option(
+      "--attempts <count>",
+      "number of attempts before a job is dead (default: the queue's)",
+      wholeNumber(1, ATTEMPTS_MAX),
+    )
+    .option(
+      "--backoff <duration>",
+      "delay after a job's first failure (default: the queue's)",
+      duration(YEAR_MS, 0),
+    );
+}
 
 /** Adds `strata queue add`. */
 export function addQueueAdd(queue: Command, context: CliContext): void {
@@ -37,7 +57,7 @@ export function addQueueAdd(queue: Command, context: CliContext): void {
       "priority from 0 to 9; higher runs first (default: 4)",
       wholeNumber(0, 9),
     );
-  withQueueTopic(withInputOptions(add))
+  withQueueTopic(withInputOptions(withJobRetryOptions(add)))
     .addHelpText("after", EXAMPLES)
     .action(async (name: string, options: QueueAddOptions) => {
       const { runQueueAdd } = await import("../queue/run-queue-add.ts");

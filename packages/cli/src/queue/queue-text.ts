@@ -43,7 +43,8 @@ function waitOf(job: QueuedJob, queue: QueueSummary, nowMs: number): string {
   const { state, partition, failedCount, timeMs, lock, behindOffset } = job;
   const since = formatSpan(Math.max(0, nowMs - timeMs));
   const due = formatSpan(Math.max(0, timeMs - nowMs));
-  const attempt = `attempt ${failedCount + 1} of ${Math.max(queue.attempts, failedCount + 1)}`;
+  const attempts = job.maxAttempts ?? queue.attempts;
+  const attempt = `attempt ${failedCount + 1} of ${Math.max(attempts, failedCount + 1)}`;
   if (state === "delayed") return `its time, in ${due}`;
   if (state === "retrying") return `${attempt}, in ${due}`;
   if (state === "dead") {

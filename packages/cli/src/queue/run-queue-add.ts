@@ -1,6 +1,6 @@
 import { encodeUtf8, machineClock } from "@stratalog/base";
 import { jobHeaders } from "@stratalog/client";
-import { DUE_HEADER, PRIORITY_HEADER, parseDueMs, parsePriority } from "@stratalog/record-batch";
+import { JOB_HEADERS } from "@stratalog/record-batch";
 import type { CliContext } from "../commands/cli-context.ts";
 import { useClient } from "../commands/client-command.ts";
 import type { QueueAddOptions } from "../commands/queue-add-command.ts";
@@ -13,11 +13,6 @@ import { sendInput } from "../records/run-produce.ts";
 import { timeInWords } from "../records/time-text.ts";
 import { addressOf } from "./queue-text.ts";
 
-const READERS = new Map([
-  [DUE_HEADER, { parse: parseDueMs, form: "milliseconds since 1970, or ISO 8601 with a zone" }],
-  [PRIORITY_HEADER, { parse: parsePriority, form: "one digit" }],
-]);
-
 /** Runs `strata queue add` and resolves to its exit code. It ends early as `strata produce` does. */
 export async function runQueueAdd(
   name: string,
@@ -29,6 +24,7 @@ export async function runQueueAdd(
   const { run, isPaused } = await useClient(options, async (client) => {
     const queue = client.queue({ name, topic: options.topic });
     const { topic, isPaused } = await queue.settings({ signal });
+    if ((options.attempts ?? options.backoff) !== undefined) await queue.checkOwnRetry(signal);
     // Each line of an indented job would be a job of its own, which no handler can read.
     const request = { topic, options, context, headersOf, refusesIndentedJson: true };
     return { run: await sendInput(client, request), isPaused };
@@ -47,19 +43,23 @@ export async function runQueueAdd(
 }
 
 /**
- * Returns a function that gives a line's headers the time and priority of the flags. It refuses a
+ * Returns a function that adds the job options of the flags to a line's headers. It refuses a
  * header that would make the job a dead letter.
  */
 function timedHeaders({
   delay: delayMs,
   at,
   priority,
+  attempts,
+  backoff: backoffMs,
 }: QueueAddOptions): (own: InputHeaders, line: number) => InputHeaders {
   const headersAt = (nowMs: number): InputHeaders =>
-    Object.entries(jobHeaders({ delayMs, at, priority }, nowMs)).map(([key, value]) => ({
-      key,
-      value: encodeUtf8(value),
-    }));
+    Object.entries(jobHeaders({ delayMs, at, priority, attempts, backoffMs }, nowMs)).map(
+      ([key, value]) => ({
+        key,
+        value: encodeUtf8(value),
+      }),
+    );
   let madeMs = machineClock.wallMs();
   let timing = headersAt(madeMs);
   return (own, line) => {
@@ -67,7 +67,7 @@ function timedHeaders({
     if (nowMs !== madeMs) [madeMs, timing] = [nowMs, headersAt(nowMs)];
     const kept = own.filter(({ key }) => !timing.some((each) => each.key === key));
     for (const { key, value } of kept) {
-      const reader = READERS.get(key);
+      const reader = JOB_HEADERS.get(key);
       if (reader === undefined || reader.parse(value) !== undefined) continue;
       throw badLine(line, `has a header ${key} that is not ${reader.form}`);
     }

@@ -11,16 +11,16 @@ export interface JobWait {
 }
 
 export function jobWait(
-  job: Pick<QueuedJob, "state" | "timeMs" | "failedCount" | "behindOffset">,
+  job: Pick<QueuedJob, "state" | "timeMs" | "failedCount" | "attempts" | "behindOffset">,
   queue: Pick<QueueDescription, "paused" | "attempts">,
   nowMs: number,
 ): JobWait {
-  const { state, timeMs, failedCount } = job;
+  const { state, timeMs, failedCount, attempts = queue.attempts } = job;
   // The time is a broker's and `nowMs` the browser's, so either may be ahead.
   const past = `for ${spanText(nowMs - timeMs)}`;
   const due = timeMs > nowMs ? `due in ${spanText(timeMs - nowMs)}` : "due now";
   // The queue's attempts may have been lowered since the job failed.
-  const attempt = `attempt ${failedCount + 1} of ${Math.max(failedCount + 1, queue.attempts)}`;
+  const attempt = `attempt ${failedCount + 1} of ${Math.max(failedCount + 1, attempts)}`;
   switch (state) {
     case "delayed":
       return { cause: "Its scheduled time", detail: due };

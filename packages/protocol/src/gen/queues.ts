@@ -7,7 +7,8 @@ import type { WireRecord } from "./record.ts";
 /**
  * Hands out the records of a topic as jobs, each to one worker at a time. A job is added by
  * producing a record. Its header `deliver.at` (milliseconds since 1970 in digits, or ISO 8601 with
- * a zone) delays it, and `deliver.priority` (one digit, default 4) lets it go first.
+ * a zone) delays it, and `deliver.priority` (one digit, default 4) lets it go first. From feature
+ * level 4 on, `deliver.attempts` and `deliver.backoff.ms` (digits) override the queue's settings.
  * 
  * Take, Settle, Renew and Work go to the brokers that lead the topic's partitions. Any broker
  * answers the other calls. Below feature level 3 all fail with UNSUPPORTED_VERSION.
@@ -350,6 +351,8 @@ export interface JobRange {
    * attempt only if JOB_ACTION_BEGIN was sent for it.
    */
   readonly isSuspect: boolean;
+  /** As in QueuedJob. */
+  readonly attempts?: number;
 }
 
 /** Settings that can be changed. An absent one keeps its value, or gets its default. */
@@ -648,6 +651,10 @@ export interface QueuedJob {
   readonly behindOffset?: number;
   /** Absent when it was not asked for, or cannot be read. */
   readonly record: WireRecord | null;
+  /** The job's own limit on attempts. Absent: the queue's. */
+  readonly attempts?: number;
+  /** The job's own first back-off, in milliseconds. Absent: the queue's. */
+  readonly backoffMs?: number;
 }
 
 /** Who holds a job. */

@@ -7,9 +7,9 @@ import { withoutContextFields } from "../producer/context-fields.ts";
 import type { WaitOptions } from "../producer/producer-requests.ts";
 import { fieldOf, type CallPartition } from "../producer/send-options.ts";
 import { takeOptions } from "../take-options.ts";
-import type { JobTiming } from "./job-timing.ts";
+import { type JobTiming, RETRY_HINTS } from "./job-timing.ts";
 
-/** The options of `add` and `addBatch`. A job's own timing and priority take precedence. */
+/** The options of `add` and `addBatch`. A job's own values take precedence. */
 export interface AddJobOptions extends WaitOptions, JobTiming {}
 
 /** Words that ask for something about a job, by the field of the job that does it. */
@@ -23,13 +23,14 @@ const JOB_WORDS: Readonly<Record<string, readonly string[]>> = {
 };
 const NO_CONDITION = "jobs cannot be added conditionally; give the job an id to deduplicate it";
 const NO_SIGNAL: WaitOptions = {};
-const OF_THE_QUEUE = "it is a setting of the queue: pass it to createQueue or alterQueue";
 
 /** `timingHeaders` checks these values. */
 const TIMING_RULES = {
   delayMs: { kind: checkedLater("a number of at least 0"), isNew: true },
   at: { kind: checkedLater("a Date, milliseconds since 1970, or ISO 8601"), isNew: true },
   priority: { kind: checkedLater("an integer from 0 to 9"), isNew: true },
+  attempts: { kind: checkedLater("an integer from 1 to 10,000"), isNew: true },
+  backoffMs: { kind: checkedLater("a number of at least 0"), isNew: true },
 };
 
 const JOB_DEFAULTS = { ...TIMING_RULES, partition: { kind: checkedLater("a number") } };
@@ -47,10 +48,7 @@ function addOptions(owner: string): OptionSetOf<AddJobOptions> {
     hints: {
       ...base.hints,
       ...Object.fromEntries(advice),
-      attempts: OF_THE_QUEUE,
-      backoff: OF_THE_QUEUE,
-      retry: OF_THE_QUEUE,
-      retryLimit: OF_THE_QUEUE,
+      ...RETRY_HINTS,
     },
   };
 }

@@ -6,18 +6,26 @@ import { Producer } from "../producer/producer.ts";
 import type { ProducerOptions } from "../producer/producer-options.ts";
 import { type ProducerRecord, serializerFor } from "../producer/producer-record.ts";
 import { serializeOnce } from "../transaction/serialized-bytes.ts";
+import { hasOwnRetry } from "./new-job.ts";
+import { hasQueueLevel, requireQueueLevel } from "./queue-level.ts";
 import { QueueTopic } from "./queue-topic.ts";
 import type { QueueName } from "./queue-types.ts";
+
+interface WaitingCall {
+  readonly needsLevel: boolean;
+  go(topic: string): void;
+  fail(error: unknown): void;
+}
 
 /** A producer that first finds the topic of its queue, and keeps the order of calls meanwhile. */
 export class JobSender<Key, Value> {
   readonly producer: Producer<Key, Value>;
   readonly #cluster: Cluster;
-  readonly #name: string;
+  readonly #name: Exclude<QueueName, string>;
   readonly #options: ProducerOptions<Key, Value>;
   readonly #topic: QueueTopic;
-  /** Calls that wait for the topic, in their order. */
-  #waiting: { go(topic: string): void; fail(error: unknown): void }[] = [];
+  /** Calls that wait for the topic or the feature level, in their order. */
+  #waiting: WaitingCall[] = [];
   #search: Promise<void> | undefined;
 
   constructor(
@@ -26,7 +34,7 @@ export class JobSender<Key, Value> {
     options: ProducerOptions<Key, Value>,
   ) {
     this.#cluster = cluster;
-    this.#name = name.name;
+    this.#name = name;
     this.#options = options;
     this.#topic = new QueueTopic(cluster, name);
     this.producer = new Producer(cluster, options);
@@ -34,15 +42,26 @@ export class JobSender<Key, Value> {
 
   /**
    * Calls `send`, which must not throw, as soon as the topic is known. Rejects with QUEUE_NOT_FOUND
-   * if the queue turns out to have left that topic.
+   * if the queue turns out to have left that topic. With `needsLevel`, it first passes `checkLevel`.
    */
-  withTopic<T>(send: (topic: string) => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  withTopic<T>(
+    send: (topic: string) => Promise<T>,
+    signal: AbortSignal | undefined,
+    needsLevel: boolean,
+  ): Promise<T> {
     const topic = this.#topic.known;
-    if (topic === undefined || this.#search !== undefined) return this.#whenFound(send, signal);
+    const mustWait = this.#search !== undefined || (needsLevel && !hasQueueLevel(this.#cluster));
+    if (topic === undefined || mustWait) return this.#whenFound(send, signal, needsLevel);
     const check = this.#topic.check();
     // The job does not wait for the check, because its caller may change it once `add` returns.
     const sent = send(topic);
     return check === undefined ? sent : this.#confirmed(sent, check, topic);
+  }
+
+  /** Rejects with UNSUPPORTED_VERSION unless jobs may have their own retry settings. */
+  checkLevel(signal?: AbortSignal): Promise<void> {
+    const what = "a job with its own attempts or backoff";
+    return requireQueueLevel(this.#cluster, this.#name, { what, signal });
   }
 
   /** The record with its topic, and with key and value as this producer would write them. */
@@ -64,6 +83,7 @@ export class JobSender<Key, Value> {
       serialize(record.key, this.#options.key),
       serialize(record.value, this.#options.value),
       found,
+      hasOwnRetry(record) ? this.checkLevel() : undefined,
     ]);
     return { ...record, topic, key, value };
   }
@@ -79,9 +99,13 @@ export class JobSender<Key, Value> {
     }
   }
 
-  #whenFound<T>(send: (topic: string) => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  #whenFound<T>(
+    send: (topic: string) => Promise<T>,
+    signal: AbortSignal | undefined,
+    needsLevel = false,
+  ): Promise<T> {
     const result = new Promise<T>((resolve, fail) => {
-      this.#waiting.push({ go: (topic) => resolve(send(topic)), fail });
+      this.#waiting.push({ needsLevel, go: (topic) => resolve(send(topic)), fail });
     });
     this.#search ??= this.#find();
     return signal === undefined ? result : this.#cluster.scope.race(result, signal);
@@ -90,7 +114,13 @@ export class JobSender<Key, Value> {
   async #find(): Promise<void> {
     try {
       const topic = await this.#topic.find();
-      for (const call of this.#waiting) call.go(topic);
+      const refusal = this.#waiting.some(({ needsLevel }) => needsLevel)
+        ? await this.checkLevel().catch((error: unknown) => CodedError.from(error))
+        : undefined;
+      for (const call of this.#waiting) {
+        if (call.needsLevel && refusal !== undefined) call.fail(refusal);
+        else call.go(topic);
+      }
     } catch (error) {
       for (const call of this.#waiting) call.fail(error);
     }
@@ -116,8 +146,8 @@ export class JobSender<Key, Value> {
         : `the queue now has topic ${now}, so add the job again`;
     return new CodedError(
       "QUEUE_NOT_FOUND",
-      `queue ${this.#name} was deleted, and the job was sent to its former topic ${topic}: ${advice}`,
-      { details: { queue: this.#name, topic }, outcomeUnknown: true },
+      `queue ${this.#name.name} was deleted, and the job was sent to its former topic ${topic}: ${advice}`,
+      { details: { queue: this.#name.name, topic }, outcomeUnknown: true },
     );
   }
 }

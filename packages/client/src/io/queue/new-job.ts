@@ -1,14 +1,15 @@
 import { CodedError, type Logger, machineClock } from "@stratalog/base";
+import { ATTEMPTS_HEADER, BACKOFF_HEADER } from "@stratalog/record-batch";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import { checkedLater } from "../../core/options/option-kind.ts";
 import { conditionWords, idWords } from "../../core/options/write-words.ts";
 import { stderrLogger } from "../../grpc/stderr-logger.ts";
-import { checkTimingHeader, type JobTiming, timingHeaders } from "./job-timing.ts";
+import { checkTimingHeader, type JobTiming, RETRY_HINTS, timingHeaders } from "./job-timing.ts";
 import { headerList, placed, type ProducerRecord } from "../producer/producer-record.ts";
 import type { CallPartition } from "../producer/send-options.ts";
 import { takeOptions } from "../take-options.ts";
 
-/** A job to add: the content of a record, with an optional delay and priority. */
+/** A job to add: the content of a record, with an optional delay, priority and retry settings. */
 export interface NewJob<Key = unknown, Value = unknown>
   extends Omit<ProducerRecord<Key, Value>, "topic">,
     JobTiming {}
@@ -23,7 +24,10 @@ const TIMING_FIELDS: OptionSetOf<JobTiming> = {
     delayMs: { ...ANY, otherWords: ["delay", "delaySeconds"] },
     at: { ...ANY, otherWords: ["runAt", "deliverAt", "startAfter"] },
     priority: ANY,
+    attempts: { ...ANY, isNew: true },
+    backoffMs: { ...ANY, isNew: true },
   },
+  hints: RETRY_HINTS,
 };
 
 const JOB_FIELDS: OptionSetOf<NewJob> = {
@@ -43,9 +47,10 @@ const JOB_FIELDS: OptionSetOf<NewJob> = {
     keepIdHeader: ANY,
     ...TIMING_FIELDS.rules,
   },
+  hints: RETRY_HINTS,
   elsewhere: {
-    attempts: "it is a setting of the queue",
-    backoff: "it is a setting of the queue",
+    attempts: 'write "attempts"',
+    backoff: RETRY_HINTS.backoff,
     topic: "a job goes to the topic of its queue",
   },
 };
@@ -57,9 +62,9 @@ const JOB_FIELDS_WITHOUT_ID: OptionSetOf<NewJob> = {
 };
 
 /**
- * Returns the headers that give a record a delay or a priority in the queues of its topic. Use it
- * to add jobs with an ordinary producer. `delayMs` counts from `nowMs`. Invalid values throw
- * INVALID_REQUEST, and unknown options cause a warning on stderr.
+ * Returns the headers that give a record a delay, a priority or retry settings in the queues of its
+ * topic. Use it to add jobs with an ordinary producer. `delayMs` counts from `nowMs`. Invalid values
+ * throw INVALID_REQUEST, and unknown options cause a warning on stderr.
  */
 export function jobHeaders(
   timing: JobTiming,
@@ -69,8 +74,8 @@ export function jobHeaders(
 }
 
 /**
- * The record of a job, without a topic yet. `defaults` apply where the job has no time,
- * priority or partition of its own. Throws INVALID_REQUEST.
+ * The record of a job, without a topic yet. `defaults` apply where the job has no value of its
+ * own. Throws INVALID_REQUEST.
  */
 export function recordOf<Key, Value>(
   given: NewJob<Key, Value>,
@@ -85,12 +90,18 @@ export function recordOf<Key, Value>(
     throw new CodedError("INVALID_REQUEST", "a job has no value: write add({ value })");
   }
   if (job.headers === undefined && !hasTiming(job) && !hasTiming(defaults)) return job;
-  const { delayMs, at, priority, ...record } = job;
+  const { delayMs, at, priority, attempts, backoffMs, ...record } = job;
   const own = job.headers ? headerList(job.headers) : [];
   for (const { key, value } of own) checkTimingHeader(key, value);
   const time = (delayMs ?? at ?? null) === null ? defaults : { delayMs, at };
   const timing = timingHeaders(
-    { delayMs: time.delayMs, at: time.at, priority: priority ?? defaults.priority },
+    {
+      delayMs: time.delayMs,
+      at: time.at,
+      priority: priority ?? defaults.priority,
+      attempts: attempts ?? defaults.attempts,
+      backoffMs: backoffMs ?? defaults.backoffMs,
+    },
     nowMs,
   );
   // A job that is added again from a record has that record's headers.
@@ -98,8 +109,20 @@ export function recordOf<Key, Value>(
   return { ...record, headers: [...kept, ...headerList(timing)] };
 }
 
+/** Whether a job's record has its own attempts or backoff, which need feature level 4. */
+export function hasOwnRetry({ headers }: Pick<ProducerRecord, "headers">): boolean {
+  if (headers === undefined) return false;
+  return headerList(headers).some(({ key }) => key === ATTEMPTS_HEADER || key === BACKOFF_HEADER);
+}
+
 function hasTiming(timing: JobTiming): boolean {
-  return "delayMs" in timing || "at" in timing || "priority" in timing;
+  return (
+    "delayMs" in timing ||
+    "at" in timing ||
+    "priority" in timing ||
+    "attempts" in timing ||
+    "backoffMs" in timing
+  );
 }
 
 /** Leaves out the fields that the check has warned of, or the producer would warn of them again. */

@@ -174,6 +174,8 @@ export class QueueJobs<Key, Value> {
       state: job.state as JobState,
       priority: job.priority,
       failedCount: job.failedCount,
+      ...(job.attempts !== undefined && { maxAttempts: job.attempts }),
+      ...(job.backoffMs !== undefined && { backoffMs: job.backoffMs }),
       timeMs: job.timeMs,
       error: failure === null ? undefined : { code: failure.code, message: failure.message },
       lock: lock === null ? undefined : { ...lock },

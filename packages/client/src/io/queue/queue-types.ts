@@ -218,6 +218,10 @@ export interface QueuedJob<Key = Uint8Array, Value = Uint8Array> {
   readonly priority: number;
   /** How many attempts have failed. */
   readonly failedCount: number;
+  /** The job's own limit on attempts. Absent if the queue's applies. */
+  readonly maxAttempts?: number;
+  /** The job's own first backoff, in milliseconds. Absent if the queue's applies. */
+  readonly backoffMs?: number;
   /**
    * For a delayed or retrying job, when it becomes due. Otherwise, when it entered its state. The
    * time is in milliseconds since 1970.

@@ -24,7 +24,7 @@ import { JobLoop } from "./job-loop.ts";
 import { JobSender } from "./job-sender.ts";
 import type { SupplyOptions } from "./job-supply.ts";
 import type { JobTiming } from "./job-timing.ts";
-import { type NewJob, recordOf } from "./new-job.ts";
+import { hasOwnRetry, type NewJob, recordOf } from "./new-job.ts";
 import { QueueAdmin, summaryOf } from "./queue-admin.ts";
 import { findQueue } from "./queue-calls.ts";
 import { QueueJobs } from "./queue-jobs.ts";
@@ -107,6 +107,7 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
       return sender.withTopic(
         (topic) => sender.producer.send({ topic, ...record }, wait),
         wait.signal,
+        hasOwnRetry(record),
       );
     } catch (error) {
       return Promise.reject(CodedError.from(error));
@@ -114,8 +115,8 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
   }
 
   /**
-   * Adds several jobs, and resolves once all are stored. If any job has an invalid delay or
-   * priority, none is sent.
+   * Adds several jobs, and resolves once all are stored. If any job has an invalid option, none
+   * is sent.
    *
    * The call is not atomic. If it fails after some jobs were sent, it rejects with a
    * {@link PartialBatchError} that has the outcome of each. To add all or none, use a transaction.
@@ -135,7 +136,13 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
     return await sender.withTopic(
       (topic) => sender.producer.sendBatch({ topic, records }, wait),
       wait.signal,
+      records.some(hasOwnRetry),
     );
+  }
+
+  /** @internal Rejects unless jobs may have their own retry settings, for other producers. */
+  checkOwnRetry(signal?: AbortSignal): Promise<void> {
+    return this.#sender.checkLevel(signal);
   }
 
   /** @internal The record that a transaction sends for a job. */
