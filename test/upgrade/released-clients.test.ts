@@ -141,6 +141,40 @@ describe.for(PAIRS)("$name", ({ old, level, isBrokerOld }) => {
       expect(attempts).toEqual({ good: [1], flaky: [1, 2], released: [1, 1], bad: [1, 2, 1] });
     });
 
+    if (isBrokerOld)
+      it("hear failures with onError, while the queue's attempts change", async () => {
+        await log.admin().createQueue({ name: "hooks", attempts: 1, backoffMs: 0 });
+        await using queue = log.queue({ name: "hooks" });
+        await queue.add({ value: "a" });
+        const heard: boolean[] = [];
+        await queue.work({
+          handler: async (job) => {
+            await expect.poll(() => heard).toHaveLength(job.attempt - 1);
+            await log.admin().alterQueue("hooks", { attempts: job.attempt === 1 ? 9 : 2 });
+            throw new Error("down");
+          },
+          onError: (_error, _job, { isLast }) => heard.push(isLast),
+        });
+        await expect.poll(() => heard).toEqual([false, true]);
+        expect(await queue.peek()).toMatchObject([{ state: "dead", failedCount: 2 }]);
+      });
+
+    if (isBrokerOld && level < LEVEL.jobOptions)
+      it("add plain jobs, while those with their own attempts are refused", async () => {
+        await log.admin().createQueue({ name: "bills" });
+        await using queue = log.queue({ name: "bills" });
+        await using producer = log.producer({ transactionalId: "bills" });
+        const refused = { reason: { code: "UNSUPPORTED_VERSION" } };
+        const outcomes = await Promise.allSettled([
+          queue.add({ value: "a", attempts: 2 }),
+          queue.addBatch([{ value: "b" }, { value: "c", backoffMs: 0 }]),
+          producer.transaction((tx) => tx.add(queue, { value: "d" }, { attempts: 2 })),
+          queue.add({ value: "plain" }),
+        ]);
+        expect(outcomes).toMatchObject([refused, refused, refused, { status: "fulfilled" }]);
+        expect(await valuesOf("bills")).toEqual(["plain"]);
+      });
+
     it("commit and abort transactions, and transform their records", async () => {
       await using load = await TransactionalLoad.start([log]);
       for (let round = 0; round < 3; round++) await load.more();

@@ -85,7 +85,14 @@ export { jobHeaders, type NewJob } from "./io/queue/new-job.ts";
 export { Queue } from "./io/queue/queue.ts";
 export type { QueueOptions } from "./io/queue/queue-options.ts";
 export type * from "./io/queue/queue-types.ts";
-export type { JobContext, JobHandler, JobsOptions, WorkOptions } from "./io/queue/work-options.ts";
+export type {
+  JobContext,
+  JobErrorContext,
+  JobErrorHandler,
+  JobHandler,
+  JobsOptions,
+  WorkOptions,
+} from "./io/queue/work-options.ts";
 export { Worker } from "./io/queue/worker.ts";
 export { Replay } from "./io/replay/replay.ts";
 export type { PartitionProgress, ReplayProgress } from "./io/replay/replay-progress.ts";

@@ -20,7 +20,7 @@ export interface RecordOrigin<Key, Value> {
 }
 
 /** What a record takes from the cursor of its batch. */
-type RecordFields = Pick<
+export type RecordFields = Pick<
   RecordCursor,
   "offset" | "timestampMs" | "keyStart" | "keyLength" | "valueStart" | "valueLength" | "headers"
 > & { readonly views: Pick<RecordCursor["views"], "of"> };

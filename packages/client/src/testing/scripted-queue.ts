@@ -35,6 +35,7 @@ export class ScriptedQueue {
   receipt: (report: WorkReport) => Input<WorkResponse["receipts"][number]> = () => ({});
   /** Fails every call about queues. */
   refusal: CodedError | undefined;
+  damagesBatches = false;
   #leader = { leaderId: 1, leaderEpoch: 1 };
   readonly #priorities: number[] = [];
   #takenCount = 0;
@@ -94,7 +95,9 @@ export class ScriptedQueue {
       call: async (_service: string, method: string) => {
         if (method === "getMetadata") return decoded("GetMetadataResponse", this.#metadata());
         if (this.refusal !== undefined) throw this.refusal;
-        return decoded("DescribeQueueResponse", { queue: { name: "mail", topic: "mail" } });
+        return decoded("DescribeQueueResponse", {
+          queue: { name: "mail", topic: "mail", attempts: 5 },
+        });
       },
       open: (_service: string, _method: string, listener: StreamListener<WorkResponse>) => {
         this.#streams.set(broker, listener);
@@ -147,6 +150,7 @@ export class ScriptedQueue {
       });
       const batch = builder.build();
       patchBaseOffset(batch, 0, first);
+      if (this.damagesBatches) batch.fill(0xff, -1);
       this.#takenCount += ranges.length;
       const waitedMs = this.time.monotonicMs() - sinceMs;
       const lock = { token: first + 1, lockMs: LOCK_MS, waitedMs, ranges, batches: [batch] };

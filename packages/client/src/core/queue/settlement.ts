@@ -9,6 +9,8 @@ export interface Outcome {
   readonly yields?: boolean | undefined;
   readonly delayMs?: number | undefined;
   readonly failure?: JobError | undefined;
+  /** What `failure` was made from. It stays in the worker. */
+  readonly error?: unknown;
 }
 
 /** Jobs with the same object as their outcome can share one settlement. */

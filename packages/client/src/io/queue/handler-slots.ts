@@ -7,16 +7,18 @@ import { WorkPace } from "../../core/queue/work-pace.ts";
 import { isRetriable } from "../../core/retry-policy.ts";
 import type { ClientEnvironment } from "../../ports/environment.ts";
 import type { Scope } from "../scope.ts";
+import { ErrorReports } from "./error-reports.ts";
 import type { HeldJob } from "./held-job.ts";
 import type { Job } from "./job.ts";
 import { JobSupply, type JobTaker, type SupplyOptions } from "./job-supply.ts";
 import { limitJob } from "./job-timeout.ts";
 import { SuspectLine } from "./suspect-line.ts";
-import type { JobContext, JobHandler } from "./work-options.ts";
+import type { JobContext, JobErrorHandler, JobHandler } from "./work-options.ts";
 
 /** How handlers run. */
 export interface SlotOptions {
   readonly handler: JobHandler<unknown, unknown>;
+  readonly onError: JobErrorHandler<unknown, unknown> | undefined;
   readonly concurrency: number;
   readonly timeoutMs: number | undefined;
 }
@@ -30,6 +32,7 @@ const PASSING: readonly ErrorCode[] = ["ABORTED", "CLOSED", "LOCK_LOST"];
 export class HandlerSlots implements JobTaker {
   readonly supply: JobSupply;
   readonly suspects: SuspectLine;
+  readonly errors: ErrorReports | undefined;
   readonly #queue: string;
   readonly #environment: ClientEnvironment;
   readonly #scope: Scope;
@@ -57,6 +60,8 @@ export class HandlerSlots implements JobTaker {
         this.onJobs();
       },
     });
+    this.errors =
+      options.onError && new ErrorReports(supply.cluster, supply.queue, options.onError);
     this.supply = new JobSupply(supply, this);
     void this.supply.ended.then(() => {
       for (const job of this.#running.keys()) this.#free(job);
@@ -130,9 +135,10 @@ export class HandlerSlots implements JobTaker {
         ? undefined
         : limitJob(job, { timers, timeoutMs, failures }, () => this.#onTimeout(job));
     this.#running.set(job, timer);
-    // Only jobs with a record reach the pile. An outcome on its way must not keep the batch.
+    // Only jobs with a record reach the pile.
     const record = job.record as Job<unknown, unknown>;
-    job.record = undefined;
+    // An outcome on its way must not keep the batch, unless `onError` may still need the record.
+    if (this.errors === undefined) job.record = undefined;
     let result: unknown;
     try {
       result = handler(record, new HandlerContext(job));
@@ -173,7 +179,7 @@ export class HandlerSlots implements JobTaker {
     // A client that closes takes its producers from the handlers that are finishing.
     if (code === "CLOSED" && !this.supply.isRunning) return JOB_RELEASED;
     const mayPass = isRetriable(error) || (code !== undefined && PASSING.includes(code));
-    return { action: mayPass ? "retry" : "fail", failure: jobErrorOf(error) };
+    return { action: mayPass ? "retry" : "fail", failure: jobErrorOf(error), error };
   }
 
   #onTimeout(job: HeldJob): void {
@@ -190,7 +196,11 @@ export class HandlerSlots implements JobTaker {
     // blocked the event loop has done it, and the broker decides whether that came in time.
     const { mayHaveStopped, abortReason } = job;
     if (!job.isSettled) this.supply.locks.check(job.lock, nowMs);
-    job.settle(mayHaveStopped ? { action: "retry", failure: jobErrorOf(abortReason) } : outcome);
+    job.settle(
+      mayHaveStopped
+        ? { action: "retry", failure: jobErrorOf(abortReason), error: abortReason }
+        : outcome,
+    );
   }
 
   /** Returns false when the job's slot has been freed before. */

@@ -16,11 +16,13 @@ export class HeldJob implements JobHandle, Reported {
   readonly lock: HeldLock<HeldJob>;
   readonly offset: number;
   readonly attempt: number;
+  /** Undefined if the queue's limit applies. */
+  readonly ownAttempts: number | undefined;
   readonly priority: number;
   /** Workers have died while they held it, so it runs alone. */
   readonly isSuspect: boolean;
   readonly arrivedMs: number;
-  /** Undefined until its batch has been read, and after a handler has got it. */
+  /** Undefined until its batch has been read, and once neither handler nor `onError` needs it. */
   record: Job<unknown, unknown> | undefined;
   /** The application has got it. */
   isStarted = false;
@@ -49,6 +51,7 @@ export class HeldJob implements JobHandle, Reported {
     this.lock = lock;
     this.offset = offset;
     this.attempt = range.attempt;
+    this.ownAttempts = range.attempts;
     this.priority = range.priority;
     this.isSuspect = range.isSuspect;
     this.arrivedMs = arrival.nowMs;

@@ -6,11 +6,12 @@ import { HeldLock } from "../../core/queue/held-lock.ts";
 import { JobPile } from "../../core/queue/job-pile.ts";
 import { type Outcome, JOB_RELEASED } from "../../core/queue/settlement.ts";
 import type { Cluster } from "../cluster.ts";
+import type { ErrorReports } from "./error-reports.ts";
 import { FailureLog } from "./failure-log.ts";
 import { HeldJob, type Settler } from "./held-job.ts";
 import { LeaderLinks } from "./leader-links.ts";
 import { LockWatch, TICK_MS } from "./lock-watch.ts";
-import { loadCodecsOf, readJobs } from "./read-jobs.ts";
+import { emptyJob, loadCodecsOf, readJobs } from "./read-jobs.ts";
 import { ReportBox, type Reported } from "./report-box.ts";
 
 /** Who runs the jobs of a supply. */
@@ -25,6 +26,7 @@ export interface JobTaker {
   onSurplus(): void;
   /** Runs suspects alone. Without it, an expired lock costs each of its jobs an attempt. */
   readonly suspects?: { readonly holdsOthers: boolean; add(job: HeldJob): void };
+  readonly errors?: ErrorReports | undefined;
 }
 
 /** Which jobs a supply locks, and in whose name. */
@@ -81,7 +83,7 @@ export class JobSupply implements Settler {
     const tooLate = "the broker has ended it";
     this.#reports = new ReportBox({
       onLockEnded: (lock) => this.locks.lose(lock, this.#now(), tooLate),
-      onRefused: ([job]) => this.#explainRefusal(job as Reported, tooLate),
+      onRefused: (jobs) => this.#onRefused([...jobs], tooLate),
       onFailed: (link, partition, error) => this.#links.noteRefusal(link, partition, error),
       onFailure: (error) => this.#end(error),
     });
@@ -145,6 +147,7 @@ export class JobSupply implements Settler {
     if (this.#state === "ended") return;
     if (job.answer !== undefined) job.settledMs = this.#now();
     this.#reports.add(job);
+    this.#taker.errors?.noteSettled(job);
     this.flushSoon();
   }
 
@@ -218,12 +221,14 @@ export class JobSupply implements Settler {
   #read(jobs: readonly HeldJob[], { partition, batches }: LockedJobs): void {
     const { queue, serdes } = this.#options;
     const { suspects } = this.#taker;
-    const message = readJobs(jobs, batches, { topic: queue.topic, partition, serdes });
+    const origin = { topic: queue.topic, partition, serdes };
+    const message = readJobs(jobs, batches, origin);
     const unreadable: Outcome = { action: "retry", failure: { code: "UNREADABLE", message } };
     this.#jobBytes = batches.reduce((sum, batch) => sum + batch.length, 1) / jobs.length;
     for (const job of jobs) {
       if (job.record === undefined) {
-        job.settle(unreadable);
+        job.record = emptyJob(job, origin);
+        job.settle({ ...unreadable, error: new CodedError("CORRUPT_BATCH", message) });
         this.failures.note(job, "could not be read", message);
       } else if (job.isSuspect && suspects !== undefined) suspects.add(job);
       else this.#pile.add(job);
@@ -254,6 +259,13 @@ export class JobSupply implements Settler {
     const leader = this.#links.linkOf(partition);
     this.#reports.takeBack((link, reported) => reported === partition && link !== leader);
     this.flushSoon();
+  }
+
+  #onRefused(jobs: readonly Reported[], why: string): CodedError {
+    for (const job of jobs.filter((each) => each instanceof HeldJob)) {
+      this.#taker.errors?.noteRefused(job, () => this.#explainRefusal(job, why));
+    }
+    return this.#explainRefusal(jobs[0] as Reported, why);
   }
 
   #explainRefusal(job: Reported, why: string): CodedError {

@@ -19,7 +19,7 @@ export function limitJob(
     const message = `the job was not finished within timeoutMs, ${timeoutMs} ms`;
     const details = { subcode: SUBCODE.handlerTimedOut, timeoutMs };
     const reason = new CodedError("ABORTED", message, { details });
-    job.takeAway({ action: "retry", failure: { code: TIMED_OUT, message } }, reason);
+    job.takeAway({ action: "retry", failure: { code: TIMED_OUT, message }, error: reason }, reason);
     failures.note(job, "has timed out", message);
     onTimeout?.();
   });

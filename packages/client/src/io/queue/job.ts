@@ -1,6 +1,9 @@
 import type { Logger } from "@stratalog/base";
-import type { RecordCursor } from "@stratalog/record-batch";
-import { ConsumedRecord, type RecordOrigin } from "../../core/consumed-record.ts";
+import {
+  ConsumedRecord,
+  type RecordFields,
+  type RecordOrigin,
+} from "../../core/consumed-record.ts";
 import { jobErrorOf } from "../../core/queue/job-error.ts";
 import { JOB_DONE, type Outcome, JOB_YIELDED } from "../../core/queue/settlement.ts";
 import { checkDone, delayOf, errorOfFail } from "./settle-options.ts";
@@ -27,7 +30,7 @@ export class Job<Key = Uint8Array, Value = Uint8Array> extends ConsumedRecord<Ke
   readonly #handle: JobHandle;
 
   /** @internal */
-  constructor(origin: RecordOrigin<Key, Value>, cursor: RecordCursor, handle: JobHandle) {
+  constructor(origin: RecordOrigin<Key, Value>, cursor: RecordFields, handle: JobHandle) {
     super(origin, cursor);
     this.#handle = handle;
   }
@@ -63,13 +66,13 @@ export class Job<Key = Uint8Array, Value = Uint8Array> extends ConsumedRecord<Ke
   }
 
   /**
-   * Marks this attempt as failed. The job runs again after `delayMs`, or by default after the
-   * queue's back-off. If this was its last attempt, the job becomes dead.
+   * Marks this attempt as failed. The job runs again after `delayMs`, or by default after its
+   * back-off. If this was its last attempt, the job becomes dead.
    */
   retry(options: { readonly delayMs?: number; readonly error?: unknown } = {}): Promise<void> {
     const delayMs = delayOf("retry", options, this.#handle.logger);
     const failure = options.error === undefined ? undefined : jobErrorOf(options.error);
-    return this.#handle.settleByHand({ action: "retry", delayMs, failure });
+    return this.#handle.settleByHand({ action: "retry", delayMs, failure, error: options.error });
   }
 
   /**
@@ -78,8 +81,8 @@ export class Job<Key = Uint8Array, Value = Uint8Array> extends ConsumedRecord<Ke
    */
   fail(error?: unknown): Promise<void>;
   fail(error?: unknown, options?: unknown): Promise<void> {
-    const failure = jobErrorOf(errorOfFail(error, options, this.#handle.logger));
-    return this.#handle.settleByHand({ action: "fail", failure });
+    const given = errorOfFail(error, options, this.#handle.logger);
+    return this.#handle.settleByHand({ action: "fail", failure: jobErrorOf(given), error: given });
   }
 
   /**

@@ -32,6 +32,7 @@ import type { QueueOptions } from "./queue-options.ts";
 import type { QueueSummary } from "./queue-types.ts";
 import {
   JOBS_OPTIONS,
+  type JobErrorHandler,
   type JobHandler,
   type JobsOptions,
   WORK_OPTIONS,
@@ -167,12 +168,13 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
     const { concurrency = 1, timeoutMs, drainTimeoutMs, signal } = taken;
     // The supply reads the jobs with this queue's serdes.
     const handler = taken.handler as JobHandler<unknown, unknown>;
+    const onError = taken.onError as JobErrorHandler<unknown, unknown> | undefined;
     const supply = await this.#supplyOptions(taken);
     this.#scope.check(signal);
     if (this.#isDraining) throw this.#scope.closedError();
-    const slots = new HandlerSlots(supply, { handler, concurrency, timeoutMs });
+    const slots = new HandlerSlots(supply, { handler, onError, concurrency, timeoutMs });
     const worker = new Worker(cluster, slots, { queue: this.name, drainTimeoutMs, signal });
-    this.#keep(worker, slots.supply.ended);
+    this.#keep(worker, Promise.allSettled([worker.finished]));
     await cluster.scope.waitFor(slots.supply.accepted, ACCEPT_MS);
     if (slots.supply.hasEnded) await worker.finished;
     worker.finished.catch((error: CodedError) => {

@@ -50,3 +50,13 @@ export function readJobs(
   }
   return problem;
 }
+
+/** Stands in for a job whose record cannot be read. It has no key, value or headers. */
+export function emptyJob(
+  job: HeldJob,
+  origin: RecordOrigin<unknown, unknown>,
+): Job<unknown, unknown> {
+  const nothing = { keyStart: 0, keyLength: -1, valueStart: 0, valueLength: -1, timestampMs: -1 };
+  const fields = { ...nothing, offset: job.offset, views: { of: () => null }, headers: () => [] };
+  return new Job(origin, fields, job);
+}

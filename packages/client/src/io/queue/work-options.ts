@@ -27,6 +27,19 @@ export interface JobContext {
 /** Processes one job. The job is done when the function returns, or its promise resolves. */
 export type JobHandler<Key, Value> = (job: Job<Key, Value>, context: JobContext) => unknown;
 
+/** The third argument of `onError`. */
+export interface JobErrorContext {
+  /** True if the job is now dead, because this was its last attempt or the error is permanent. */
+  readonly isLast: boolean;
+}
+
+/** Gets a failed attempt. `error` is what the handler threw, so it need not be an Error. */
+export type JobErrorHandler<Key, Value> = (
+  error: unknown,
+  job: Job<Key, Value>,
+  context: JobErrorContext,
+) => unknown;
+
 /** Options of `queue.jobs`. */
 export interface JobsOptions {
   /**
@@ -54,6 +67,12 @@ export interface WorkOptions<Key = Uint8Array, Value = Uint8Array> extends JobsO
    */
   readonly handler: JobHandler<Key, Value>;
   /**
+   * Called once for each failed attempt of this worker: a throw, a timeout, `job.retry`, `job.fail`
+   * or a lost lock. It cannot change the job's outcome, and the next job does not wait for it. If it
+   * throws, that is logged. Default: failures are only logged.
+   */
+  readonly onError?: JobErrorHandler<Key, Value> | undefined;
+  /**
    * How many jobs are processed at a time. It does not depend on the number of partitions. Default:
    * 1.
    */
@@ -73,9 +92,10 @@ const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 export const LOCK_MS = wholeNumberFrom(1_000, 43_200_000);
 
 const OF_THE_QUEUE = "it is a setting of the queue: pass it to createQueue or alterQueue";
+const OF_QUEUE_OR_JOB = `${OF_THE_QUEUE}, or to add for one job`;
 const HINTS = {
-  attempts: OF_THE_QUEUE,
-  backoffMs: OF_THE_QUEUE,
+  attempts: OF_QUEUE_OR_JOB,
+  backoffMs: OF_QUEUE_OR_JOB,
   maxBackoffMs: OF_THE_QUEUE,
   retry: OF_THE_QUEUE,
   removeDone: OF_THE_QUEUE,
@@ -93,7 +113,7 @@ export const JOBS_OPTIONS: OptionSetOf<JobsOptions> = {
   owner: "jobs",
   code: "INVALID_CONFIG",
   refusesDryRun: true,
-  hints: HINTS,
+  hints: { ...HINTS, onError: "catch errors inside the loop, or pass onError to work" },
   rules: {
     timeoutMs: { kind: numberFrom(1, TIMEOUT_MS_MAX), otherWords: ["timeout"] },
     lockMs: { kind: LOCK_MS, otherWords: ["lockDuration", "visibilityTimeout", "ackWait"] },
@@ -107,16 +127,17 @@ export const WORK_OPTIONS: OptionSetOf<WorkOptions> = {
   owner: "work",
   code: "INVALID_CONFIG",
   refusesDryRun: true,
-  hints: { ...HINTS, onError: "errors of the handler go to the logger of connect" },
+  hints: { ...HINTS, onFailed: 'write "onError"', onFailure: 'write "onError"' },
   rules: {
     handler: { kind: aFunction, isRequired: true, otherWords: ["processor", "handleMessage"] },
+    onError: { kind: aFunction, isNew: true },
     concurrency: { kind: wholeNumberFrom(1, 10_000), otherWords: ["prefetch"] },
     drainTimeoutMs: { kind: numberFrom(0, 1_800_000) },
     ...JOBS_OPTIONS.rules,
   },
   elsewhere: {
-    attempts: OF_THE_QUEUE,
-    backoffMs: OF_THE_QUEUE,
+    attempts: OF_QUEUE_OR_JOB,
+    backoffMs: OF_QUEUE_OR_JOB,
     orderBy: "it is a setting of the queue: pass it to createQueue",
     retry: "pass attempts and backoffMs to createQueue or alterQueue",
     deadLetter: "dead jobs stay in the queue; see peek and revive",

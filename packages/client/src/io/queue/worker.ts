@@ -36,9 +36,11 @@ export class Worker implements AsyncDisposable {
     const { signal } = options;
     const forget =
       signal && onAbort(signal, () => void this.#close(undefined, abortedError(signal)));
-    this.finished = slots.supply.ended.then((error) => {
+    this.finished = slots.supply.ended.then(async (error) => {
       forget?.();
-      if (error !== undefined && this.#closing === undefined) throw error;
+      const hasFailed = error !== undefined && this.#closing === undefined;
+      await slots.errors?.close();
+      if (hasFailed) throw error;
     });
     // The application need not await it.
     this.finished.catch(() => {});
@@ -50,6 +52,7 @@ export class Worker implements AsyncDisposable {
    * Running handlers get `drainTimeoutMs` if that is set. Otherwise they get all but the last
    * second of `timeoutMs`, or 1 second without a timeout. After that, their signals abort and their
    * jobs return to the queue, with a warning. A returned job does not use up an attempt.
+   * Every failure so far is passed to `onError`, and each of its calls gets up to 5 seconds.
    *
    * The call takes at most about `timeoutMs`. By default, that is 10 seconds more than the handlers
    * get.
@@ -75,13 +78,16 @@ export class Worker implements AsyncDisposable {
     const { drainTimeoutMs } = this.#options;
     const { drainMs, totalMs } = closeTimes({ timeoutMs, drainTimeoutMs }, DEFAULT_TIMES);
     const leftMs = this.#cluster.timeLeft(totalMs);
-    const { supply } = this.#slots;
+    const { supply, errors } = this.#slots;
     supply.stop();
-    const drained = this.#cluster.scope.waitFor(this.#slots.idle(), drainMs);
-    const closed = drained.then(() => {
+    const idle = this.#cluster.scope.waitFor(this.#slots.idle(), drainMs);
+    // `onError` may use the client's producers, which close once the worker has drained.
+    const drained = idle.then(() => errors?.flush(leftMs() / 2));
+    const closed = idle.then(async () => {
       this.#warnOfRunningJobs(drainMs);
       const reason = aborted ?? new CodedError("CLOSED", "the worker was closed");
-      return supply.close(reason, Math.max(0, leftMs()));
+      await supply.close(reason, Math.max(0, leftMs()));
+      await errors?.close(leftMs());
     });
     this.#closing = { drained, closed };
     return this.#closing;
