@@ -175,6 +175,7 @@ export class Appender {
     this.#checkExpectedOffset(request.expectedOffset);
     request.guard?.check();
     this.#checkPressure();
+    request.beforeProposal?.();
     this.#propose(request, header, reply);
   }
 

@@ -82,6 +82,11 @@ export interface ProduceRequest {
   readonly leaderEpoch?: number | undefined;
   readonly timeoutMs: number;
   readonly guard?: ProposalGuard;
+  /**
+   * Called after all checks, and may throw to refuse the batch. A command that it proposes is the
+   * entry right before the batch, unless Raft refuses the batch.
+   */
+  readonly beforeProposal?: () => void;
 }
 
 export interface RecordImport extends ImportedRange {
