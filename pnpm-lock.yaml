@@ -66,6 +66,9 @@ catalogs:
     bullmq:
       specifier: 6.9.0
       version: 6.9.0
+    croner:
+      specifier: 11.2.0
+      version: 11.2.0
     fast-check:
       specifier: 4.10.2
       version: 4.10.2
@@ -210,6 +213,9 @@ importers:
       commander:
         specifier: 14.0.3
         version: 14.0.3
+      croner:
+        specifier: 11.2.0
+        version: 11.2.0
       csv-parse:
         specifier: 7.0.3
         version: 7.0.3
@@ -589,6 +595,9 @@ importers:
       commander:
         specifier: 14.0.3
         version: 14.0.3
+      croner:
+        specifier: 11.2.0
+        version: 11.2.0
       csv-parse:
         specifier: 7.0.3
         version: 7.0.3
@@ -950,6 +959,9 @@ importers:
       '@stratalog/record-batch':
         specifier: workspace:*
         version: link:../record-batch
+      croner:
+        specifier: 'catalog:'
+        version: 11.2.0
 
   packages/raft-host:
     dependencies:
@@ -1135,6 +1147,9 @@ importers:
       aws4fetch:
         specifier: 1.0.20
         version: 1.0.20
+      croner:
+        specifier: 11.2.0
+        version: 11.2.0
       grpc-health-check:
         specifier: 2.1.0
         version: 2.1.0
@@ -2795,6 +2810,10 @@ packages:
   cron-parser@5.10.7:
     resolution: {integrity: sha512-ST6Y7vq40qyah/5sGTKpj2DpABiRL9khy8xC+amICUXbwAWXzzzWs11wxyV/hG+SVQHMLyUKRxBZpqElsJo8+Q==}
     engines: {node: '>=18'}
+
+  croner@11.2.0:
+    resolution: {integrity: sha512-+Aq6/3KuXdJLKVS7sjykUMyqgfIOogCJwcaqhB/6QU/toTrOnEWNhr5EPblhms5Wx+rlOr63N9m7al6lQR0NrQ==}
+    engines: {node: '>=18.0'}
 
   csv-parse@7.0.3:
     resolution: {integrity: sha512-YFd3QM/yo17vH91L1IOZuvl09zM0zEEtdfTcOCKWcMdM++MNaQSyp09slXyFCLaPXvHstQFx/xC8myiFHSMUvw==}
@@ -4607,6 +4626,8 @@ snapshots:
   cron-parser@5.10.7:
     dependencies:
       luxon: 3.7.2
+
+  croner@11.2.0: {}
 
   csv-parse@7.0.3: {}
 

@@ -59,6 +59,7 @@ catalog:
   bullmq: 6.9.0
   cli-table3: 0.6.5
   commander: 14.0.3
+  croner: 11.2.0
   csv-parse: 7.0.3
   fast-check: 4.10.2
   fzstd: 0.1.1

@@ -28,6 +28,7 @@ export {
   encodeJson,
   type JsonDecoding,
   type JsonRefusal,
+  type OptionalShape,
   type Shape,
   type Shaped,
   ShapeError,

@@ -77,3 +77,11 @@ export {
   type KeyIndexState,
   type MisplacedKeyImage,
 } from "./core/key-index-build.ts";
+export { refuseEarlySchedules } from "./core/commands/change-schedule.ts";
+export {
+  SCHEDULE_LIMITS,
+  type ScheduledJobImage,
+  type ScheduleImage,
+} from "./core/schedules/schedule-image.ts";
+export { restartedSchedules } from "./core/schedules/schedule-records.ts";
+export { findSchedule, schedulesOf, schedulesOfQueue } from "./core/schedules/topic-schedules.ts";

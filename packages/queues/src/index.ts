@@ -7,3 +7,17 @@ export type { QueueOptions } from "./io/queue-leader.ts";
 export { initialQueueChunks, QUEUES_PART } from "./core/initial-queues.ts";
 export type { SavedJobs } from "./core/saved-jobs.ts";
 export type { QueueBackup } from "./io/queue-backup.ts";
+export type {
+  PartitionSchedules,
+  ScheduleDefinition,
+  ScheduledJob,
+  ScheduleOutcome,
+  ScheduleStatus,
+  ScheduleTiming,
+} from "./core/schedules/schedule.ts";
+export { scheduledBatch } from "./core/schedules/scheduled-batch.ts";
+export { timetableOf } from "./core/schedules/timetable.ts";
+export { mergeUsedTimes } from "./core/schedules/used-times.ts";
+export type { ScheduleOptions } from "./io/schedules/led-schedule.ts";
+export { SchedulePart } from "./io/schedules/schedule-part.ts";
+export type * from "./ports/schedule-reports.ts";

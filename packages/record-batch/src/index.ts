@@ -60,6 +60,7 @@ export { MESSAGE_ID_BYTES_MAX, MESSAGE_ID_HEADER, withMessageId } from "./messag
 export { lz4Decoder, snappyDecoder } from "./core/lz-decoders.ts";
 export type { RecordHeader, RecordInput, RecordView } from "./core/record.ts";
 export { RecordCursor } from "./core/record-cursor.ts";
+export { SCHEDULE_AT_HEADER, SCHEDULE_NAME_HEADER } from "./schedule-headers.ts";
 export { type SchemaFrame, schemaFrameOf, withSchemaId } from "./core/schema-frame.ts";
 export { sequenceAfter } from "./core/sequence.ts";
 export { decodeSnappy } from "./core/snappy.ts";

@@ -52,6 +52,9 @@ export type {
 } from "./queues/work-request.ts";
 export type { WorkSession } from "./queues/work-session.ts";
 export type { WorkNews } from "./queues/work-stream.ts";
+export { partitionSchedulesOf } from "./schedules/partition-schedules.ts";
+export type { ScheduleRequest } from "./schedules/schedule-request.ts";
+export type { ScheduleInfo } from "./schedules/schedule-service.ts";
 export { createServices, type Services } from "./services.ts";
 export type { ShareGroupListing } from "./share/share-group-service.ts";
 export { checkShareMemberId } from "./share/share-heartbeats.ts";

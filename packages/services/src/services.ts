@@ -40,6 +40,7 @@ import { ProducerIds } from "./produce/producer-ids.ts";
 import { QueueFinder } from "./queues/queue-finder.ts";
 import { QueueService } from "./queues/queue-service.ts";
 import { WorkService } from "./queues/work-service.ts";
+import { ScheduleService } from "./schedules/schedule-service.ts";
 import { ShareGroupService } from "./share/share-group-service.ts";
 import { StreamService } from "./streams/stream-service.ts";
 import { PartitionFinder } from "./topics/partition-finder.ts";
@@ -97,6 +98,7 @@ export interface Services extends AccessControl {
   readonly transactions: TransactionService;
   readonly work: WorkService;
   readonly queues: QueueService;
+  readonly schedules: ScheduleService;
   readonly topics: TopicService;
   readonly topicConfig: TopicConfigService;
   /** For what a gateway refuses before it can ask a service. */
@@ -158,6 +160,7 @@ export function createServices(options: ServicesOptions): Services {
     shareGroups: new ShareGroupService({ ...queueOptions, work, queues }),
     work,
     queues,
+    schedules: new ScheduleService({ ...queueOptions, partitionClock: options.clock }),
     topics,
     topicConfig,
     topicRefusals: refusals,

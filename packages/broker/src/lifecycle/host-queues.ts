@@ -1,13 +1,14 @@
-import type { QueueOptions } from "@stratalog/queues";
+import type { QueueOptions, ScheduleOptions } from "@stratalog/queues";
 import { openQueueLeaders, type ReplicaRegistry } from "@stratalog/replicas";
 import type { QueueLeaders } from "@stratalog/services";
 import { type LedQueueStatus, QueueMetrics } from "../telemetry/queue-metrics.ts";
+import { ScheduleMetrics } from "../telemetry/schedule-metrics.ts";
 import type { JoinedParts } from "./broker-parts.ts";
 
 /** What the queues of all partitions on a broker share. */
 export interface QueueHost {
   /** For opening a replica. */
-  readonly options: QueueOptions;
+  readonly options: QueueOptions & Pick<ScheduleOptions, "onTimes">;
   /** Adds the metrics and answers other brokers. Called once. */
   serve(replicas: ReplicaRegistry): QueueLeaders;
 }
@@ -20,6 +21,7 @@ export function hostQueues(parts: JoinedParts): QueueHost {
   const recoder = environment.openBatchRecoder();
   stops.add("queue recoder", () => recoder.stop());
   const queueMetrics = new QueueMetrics();
+  const scheduleMetrics = new ScheduleMetrics();
   return {
     options: {
       // Locks run on the clock of the partitions, which a test cluster moves.
@@ -27,10 +29,12 @@ export function hostQueues(parts: JoinedParts): QueueHost {
       random: environment.random,
       inflate: (batch) => recoder.recode(batch, Infinity),
       onJobs: (queue, event, jobCount) => queueMetrics.count(queue, event, jobCount),
+      onTimes: (queue, outcome, count) => scheduleMetrics.count(queue, outcome, count),
     },
     serve(replicas) {
       const image = () => controller.node.view.image;
       queueMetrics.addTo(metrics, { image, led: () => ledQueues(replicas) });
+      scheduleMetrics.addTo(metrics, image, replicas);
       return openQueueLeaders({
         self: brokerId,
         calls: peers.hub.calls,

@@ -21,6 +21,7 @@ import {
   type PlacedGroup,
   refuseDirectory,
   replayMetadata,
+  restartedSchedules,
 } from "@stratalog/metadata";
 import { crc32c } from "@stratalog/record-batch";
 import { type DirectorySurvey, encodeSurveys, type SurveyedOffset } from "./directory-survey.ts";
@@ -38,6 +39,7 @@ const JUMP = {
   producerIds: 10 ** 12,
   terms: 1_000_000,
   queues: 1_000_000,
+  scheduleRevisions: 10 ** 9,
 };
 
 /** What becomes of one Raft group. */
@@ -113,6 +115,7 @@ export function planRecovery(given: readonly DirectorySurvey[]): RecoveryPlan {
   const image = [
     ...brokerRecords(base, surveys),
     ...queueRecords(base),
+    ...scheduleRecords(base),
     ...archiveRecords(base, formerClusterId, surveys),
     ...restarts,
   ].reduce(replayMetadata, base);
@@ -180,6 +183,13 @@ function queueRecords(image: MetadataImage): readonly MetadataRecord[] {
     .map(({ topicId, queues = [], nextQueueNumber = 1 }) => {
       return { type: "queues-changed", topicId, queues, nextNumber: nextQueueNumber + JUMP.queues };
     });
+}
+
+function scheduleRecords(image: MetadataImage): readonly MetadataRecord[] {
+  if (image.featureLevel < LEVEL.schedules) return [];
+  return [...image.topics.values()]
+    .filter(({ kind }) => kind === "clients")
+    .flatMap((topic) => [...restartedSchedules(topic, JUMP.scheduleRevisions)]);
 }
 
 function restartOf(

@@ -49,6 +49,16 @@ import {
   settleReplicasShape,
   wantReplicasShape,
 } from "./commands/change-replicas.ts";
+import {
+  handleRemoveSchedule,
+  handleSetSchedule,
+  removeScheduleShape,
+  type ScheduleRemoved,
+  scheduleRemovedShape,
+  type ScheduleSet,
+  scheduleSetShape,
+  setScheduleShape,
+} from "./commands/change-schedule.ts";
 import type { ControllerContext, CommandResult } from "./commands/command-result.ts";
 import { createQueueShape, handleCreateQueue, type QueueCreated } from "./commands/create-queue.ts";
 import { createTopicShape, handleCreateTopic, type TopicCreated } from "./commands/create-topic.ts";
@@ -93,6 +103,8 @@ export const controllerCommandShape = shape.tagged({
   "create-queue": createQueueShape,
   "alter-queue": alterQueueShape,
   "delete-queue": deleteQueueShape,
+  "set-schedule": setScheduleShape,
+  "remove-schedule": removeScheduleShape,
   "report-key-index": reportKeyIndexShape,
   "change-archive": changeArchiveShape,
   "replace-store": replaceStoreShape,
@@ -125,6 +137,8 @@ export interface ControllerResponses {
   readonly "create-queue": QueueCreated;
   readonly "alter-queue": { readonly queue: QueueImage };
   readonly "delete-queue": Done;
+  readonly "set-schedule": ScheduleSet;
+  readonly "remove-schedule": ScheduleRemoved;
   readonly "report-key-index": Done;
   readonly "change-archive": Done;
   readonly "replace-store": Done;
@@ -175,6 +189,8 @@ export const CONTROLLER_RESPONSE_SHAPES: {
   "create-queue": shape.object({ topicId: topicIdShape, queue: queueImageShape }),
   "alter-queue": shape.object({ queue: queueImageShape }),
   "delete-queue": doneShape,
+  "set-schedule": scheduleSetShape,
+  "remove-schedule": scheduleRemovedShape,
   "report-key-index": doneShape,
   "change-archive": doneShape,
   "replace-store": doneShape,
@@ -233,6 +249,10 @@ export function handleControllerCommand(
       return handleAlterQueue(image, command);
     case "delete-queue":
       return handleDeleteQueue(image, command);
+    case "set-schedule":
+      return handleSetSchedule(image, command);
+    case "remove-schedule":
+      return handleRemoveSchedule(image, command);
     case "report-key-index":
       return handleReportKeyIndex(image, command);
     case "replace-store":

@@ -13,6 +13,7 @@ import { LEVEL } from "./feature-level.ts";
 import type { KeyIndexBuild } from "./key-index-build.ts";
 import type { QueueImage } from "./queue-image.ts";
 import type { ReplicaSet } from "./replica-set.ts";
+import type { TopicSchedules } from "./schedules/topic-schedules.ts";
 import type { SettingOwner, StoredSettings } from "./stored-settings.ts";
 import type { TopicConfigOverrides } from "./topic-config.ts";
 
@@ -97,6 +98,8 @@ export interface TopicImage {
   /** This and the next are absent until the topic's first queue, or a recovery. */
   readonly queues?: readonly QueueImage[];
   readonly nextQueueNumber?: number;
+  /** Absent until the topic's first schedule, or a recovery. */
+  readonly schedules?: TopicSchedules;
   readonly keyIndexBuild?: KeyIndexBuild;
   /** How often its archive was turned off or lost. */
   readonly archiveTurn?: number;

@@ -10,6 +10,7 @@ import {
   groupAddressShape,
   listenerFields,
   partitionImageShape,
+  partitionShape,
   replicaSetShape,
   textMapShape,
   topicIdShape,
@@ -17,6 +18,7 @@ import {
 } from "./fields.ts";
 import { keyIndexBuildShape } from "./key-index-build.ts";
 import { queueImageShape } from "./queue-image.ts";
+import { scheduleImageShape } from "./schedules/schedule-image.ts";
 import { SETTING_OWNERS } from "./stored-settings.ts";
 
 /**
@@ -106,6 +108,20 @@ export const metadataRecordShape = shape.tagged({
     topicId: topicIdShape,
     queues: shape.list(queueImageShape),
     nextNumber: shape.integer(1),
+  }),
+  /** This and the next raise the revision of the topic's schedules by one. */
+  "schedule-set": shape.exact({ topicId: topicIdShape, schedule: scheduleImageShape }),
+  "schedule-removed": shape.exact({
+    topicId: topicIdShape,
+    queue: shape.integer(1),
+    name: shape.text,
+  }),
+  /** Written in snapshots and by a recovery. `TopicSchedules` documents the fields. */
+  "schedule-counters-set": shape.exact({
+    topicId: topicIdShape,
+    revision: counterShape,
+    vacated: shape.list(partitionShape),
+    vacatedRevision: counterShape,
   }),
   "key-index-build-changed": shape.exact({ topicId: topicIdShape, build: keyIndexBuildShape }),
   "archive-changed": shape.exact({ archive: clusterArchiveShape }),

@@ -9,16 +9,12 @@ import {
   unreachable,
 } from "@stratalog/base";
 import type { DeletedArchive } from "./cluster-archive.ts";
-import type {
-  BrokerRegistration,
-  BrokerState,
-  MetadataImage,
-  PartitionImage,
-  TopicImage,
-} from "./image.ts";
+import type { BrokerRegistration, MetadataImage, PartitionImage, TopicImage } from "./image.ts";
 import type { GroupAddress } from "./placed-group.ts";
 import type { MetadataRecord } from "./records.ts";
 import type { ReplicaSet } from "./replica-set.ts";
+import { replaySchedules, type ScheduleRecord } from "./schedules/schedule-records.ts";
+import { withOnlyQueues } from "./schedules/topic-schedules.ts";
 
 type RecordOf<Type> = Extract<MetadataRecord, { readonly type: Type }>;
 
@@ -66,18 +62,18 @@ export function replayMetadata(image: MetadataImage, record: MetadataRecord): Me
       return withReplicaSet(image, record.address, record.set);
     case "replication-factor-changed":
       return withFactor(image, record);
-    case "broker-state-changed": {
-      const { type: _, ...state } = record;
-      return withBrokerState(image, state);
-    }
+    case "broker-state-changed":
+      return withBrokerState(image, record);
     case "settings-changed":
       return withSettings(image, record);
     case "access-changed":
       return { ...image, access: replayAccess(image.access, record.record) };
-    case "queues-changed": {
-      const { topicId, queues, nextNumber: nextQueueNumber } = record;
-      return withTopic(image, topicId, { queues, nextQueueNumber });
-    }
+    case "queues-changed":
+      return withQueues(image, record);
+    case "schedule-set":
+    case "schedule-removed":
+    case "schedule-counters-set":
+      return withSchedules(image, record);
     case "key-index-build-changed":
       return withTopic(image, record.topicId, { keyIndexBuild: record.build });
     case "archive-changed":
@@ -163,6 +159,18 @@ function withTopic(image: MetadataImage, id: TopicId, change: Partial<TopicImage
   return { ...image, topics: image.topics.with(id, { ...topicOf(image.topics, id), ...change }) };
 }
 
+function withQueues(image: MetadataImage, record: RecordOf<"queues-changed">): MetadataImage {
+  const { topicId, queues, nextNumber: nextQueueNumber } = record;
+  const { schedules } = topicOf(image.topics, topicId);
+  const kept = schedules && { schedules: withOnlyQueues(schedules, queues) };
+  return withTopic(image, topicId, { queues, nextQueueNumber, ...kept });
+}
+
+function withSchedules(image: MetadataImage, record: ScheduleRecord): MetadataImage {
+  const schedules = replaySchedules(topicOf(image.topics, record.topicId), record);
+  return withTopic(image, record.topicId, { schedules });
+}
+
 function withSettings(
   image: MetadataImage,
   { owner, name, settings }: RecordOf<"settings-changed">,
@@ -173,7 +181,11 @@ function withSettings(
   return { ...image, settings: { ...image.settings, [owner]: after } };
 }
 
-function withBrokerState(image: MetadataImage, state: BrokerState): MetadataImage {
+function withBrokerState(
+  image: MetadataImage,
+  record: RecordOf<"broker-state-changed">,
+): MetadataImage {
+  const { type: _, ...state } = record;
   const brokerStates = new Map(image.brokerStates).set(state.brokerId, state);
   const brokers = new Map(image.brokers);
   if (state.status === "removed") brokers.delete(state.brokerId);

@@ -5,6 +5,7 @@ import { emptyImage, type MetadataImage, type TopicImage, topicsByName } from ".
 import { METADATA_RECORD_VERSION, type MetadataRecord, metadataRecordShape } from "./records.ts";
 import { replayMetadata } from "./replay.ts";
 import { brokersOf, foundersOf } from "./replica-set.ts";
+import { scheduleRecordsOf } from "./schedules/schedule-records.ts";
 import { SETTING_OWNERS } from "./stored-settings.ts";
 
 /** The records that create this image from the empty one, in a fixed order. */
@@ -48,10 +49,11 @@ export function recordsOf(image: MetadataImage): readonly MetadataRecord[] {
 
 function* topicRecordsOf(image: TopicImage): Iterable<MetadataRecord> {
   const { archiveTurn: turn, firstArchiveTurn: first, keyIndexBuild: build, ...withQueues } = image;
-  const { queues = [], nextQueueNumber: nextNumber, ...topic } = withQueues;
+  const { queues = [], nextQueueNumber: nextNumber, schedules: _, ...topic } = withQueues;
   const { topicId } = topic;
   yield { type: "topic-created", ...topic };
   if (nextNumber !== undefined) yield { type: "queues-changed", topicId, queues, nextNumber };
+  yield* scheduleRecordsOf(image);
   if (build !== undefined) yield { type: "key-index-build-changed", topicId, build };
   if (first !== undefined) yield { type: "topic-archive-lost", topicId, turn: first };
   if (turn !== undefined) yield { type: "topic-archive-ended", topicId, turn };

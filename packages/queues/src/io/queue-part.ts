@@ -16,6 +16,7 @@ import type { QueueStatus, RefusedRange, Settlement } from "../core/job.ts";
 import type { TopicQueues } from "../core/queue-definition.ts";
 import { QueueSet } from "../core/queue-set.ts";
 import { restoreQueues, saveQueues } from "../core/queue-snapshot.ts";
+import type { QueueState } from "../core/queue-state.ts";
 import { checkStorable } from "../core/request-check.ts";
 import type {
   JobSelection,
@@ -87,6 +88,11 @@ export class QueuePart implements KeyedPart, PartitionQueues {
   get doneOffsets(): readonly { readonly queue: number; readonly doneOffset: number }[] {
     const queues = [...(this.#committed?.queues ?? [])];
     return queues.map(([queue, { doneOffset }]) => ({ queue, doneOffset }));
+  }
+
+  /** A queue's jobs as the leader has decided them. Undefined unless it is open on the leader. */
+  draftOf(queue: number): QueueState | undefined {
+    return this.#lead()?.draft.queues.get(queue);
   }
 
   attach(replica: Replica): void {

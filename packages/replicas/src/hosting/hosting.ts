@@ -3,7 +3,7 @@ import type { PartitionKeys } from "@stratalog/key-index";
 import type { GroupDescriptor, RecoveredGroup } from "@stratalog/log-store";
 import type { PartitionImage, TopicImage } from "@stratalog/metadata";
 import type { ArchiveChecks, PartitionService, ReplicaLog } from "@stratalog/partition";
-import type { PartitionQueues, QueueBackup } from "@stratalog/queues";
+import type { PartitionQueues, QueueBackup, ScheduleReports } from "@stratalog/queues";
 import type { GroupListener, RaftGroup } from "@stratalog/raft-host";
 import type { TransactionStatus } from "@stratalog/transactions";
 import type { WantedReplica } from "./replica-plan.ts";
@@ -42,6 +42,7 @@ export interface HostedReplica {
   readonly service?: PartitionService;
   readonly queues?: PartitionQueues;
   readonly queueBackup?: Pick<QueueBackup, "save" | "release">;
+  readonly schedules?: ScheduleReports;
   readonly keys?: PartitionKeys;
   readonly archive?: ArchiveChecks;
   attach(group: RaftGroup): void;

@@ -25,6 +25,11 @@ import { defineArchivePart, type ReplicaArchives } from "../archive/replica-arch
 import type { ReplicaCleaning } from "../cleaner/replica-cleaning.ts";
 import type { ReplicaIndexes } from "../indexes/replica-indexes.ts";
 import { defineQueuePart } from "../queues/topic-queues.ts";
+import {
+  defineSchedulePart,
+  type ScheduleNeighbours,
+  type SharedScheduleOptions,
+} from "../queues/topic-schedules.ts";
 import type { HostedLog, ReplicaOpener } from "./hosting.ts";
 
 /** A very short `max.compaction.lag.ms` must not make a file of each write. */
@@ -51,7 +56,7 @@ export interface PartitionOpenerOptions {
   readonly pressure: (replicas: readonly ReplicaIdentity[]) => StoragePressure;
   /** The cluster's feature level now. */
   readonly featureLevel: () => number;
-  readonly queues: QueueOptions;
+  readonly queues: QueueOptions & SharedScheduleOptions;
   readonly indexes: ReplicaIndexes;
   readonly archives: ReplicaArchives;
   /** How a partition asks about a transactional producer. Without it their batches are refused. */
@@ -87,6 +92,11 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
         featureLevel,
       }),
       keys: indexes.definePart(group, currentTopic),
+      schedules: defineSchedulePart(options.queues, number, {
+        topic: currentTopic,
+        isImporting: () => config.isImporting,
+        parts: (): ScheduleNeighbours => parts,
+      }),
       archive: defineArchivePart(archives, currentTopic, (): QueuePart => parts.queues),
     });
     return {

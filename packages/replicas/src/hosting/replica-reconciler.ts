@@ -190,6 +190,7 @@ export class ReplicaReconciler {
         const isAffected =
           topic.config !== wanted.topic.config ||
           topic.queues !== wanted.topic.queues ||
+          topic.schedules !== wanted.topic.schedules ||
           topic.keyIndexBuild !== wanted.topic.keyIndexBuild ||
           topic.archiveTurn !== wanted.topic.archiveTurn ||
           partition !== wanted.partition;

@@ -1,11 +1,11 @@
 // The calls by which any broker lets a partition's leader do what an operator asked of a queue.
-import { type Shape, shape, ShapeError } from "@stratalog/base";
+import { type OptionalShape, type Shape, shape, ShapeError } from "@stratalog/base";
 import { groupShape } from "@stratalog/metadata";
 import { JOB_STATES } from "@stratalog/queues";
 import { declareCall, EMPTY_BODY, jsonBody } from "@stratalog/raft-host";
 
 /** A field that is absent or undefined; JSON makes the two the same. */
-function maybe<T>(of: Shape<T>) {
+export function maybe<T>(of: Shape<T>): OptionalShape<T | undefined> {
   return shape.optional<T | undefined>(of);
 }
 

@@ -10,21 +10,24 @@ import type { Calls, PeerCall } from "@stratalog/raft-host";
 import type { OperatedQueues, QueueLeaders } from "@stratalog/services";
 import type { HostedReplica } from "../hosting/hosting.ts";
 import { CANCEL, CHANGE, DESCRIBE, PEEK, RESET } from "./queue-calls.ts";
+import { SCHEDULES } from "./schedule-calls.ts";
 
 export interface QueueLeadersOptions {
   readonly self: BrokerId;
   readonly calls: Calls;
   readonly timers: Timers;
   /** The replica that runs on this broker. */
-  replicaOf(group: GroupNumber): Pick<HostedReplica, "service" | "queues"> | undefined;
+  replicaOf(
+    group: GroupNumber,
+  ): Pick<HostedReplica, "service" | "queues" | "schedules"> | undefined;
 }
 
 /** Serves what operators ask other brokers of the queues here, and returns the way to ask. */
 export function openQueueLeaders(options: QueueLeadersOptions): QueueLeaders {
   const { self, calls, timers } = options;
   const local = (group: GroupNumber) => {
-    const { service, queues } = options.replicaOf(group) ?? {};
-    if (service !== undefined && queues !== undefined) return { service, queues };
+    const { service, queues, schedules } = options.replicaOf(group) ?? {};
+    if (service && queues && schedules) return { service, queues, schedules };
     throw new CodedError("LEADER_NOT_AVAILABLE", `broker ${self} does not serve the partition`);
   };
   /** Serves a call, and returns the way to ask any broker. This one answers without the network. */
@@ -49,6 +52,9 @@ export function openQueueLeaders(options: QueueLeadersOptions): QueueLeaders {
   );
   const cancel = open(CANCEL, ({ group, queue, offset }) =>
     local(group).queues.cancel(queue, offset),
+  );
+  const schedules = open(SCHEDULES, (query) =>
+    local(query.group).schedules.describe(query.queue, query),
   );
   const reset = open(RESET, async ({ group, queue, to }) => {
     const { service, queues } = local(group);
@@ -75,6 +81,7 @@ export function openQueueLeaders(options: QueueLeadersOptions): QueueLeaders {
         revive: changeBy("revive"),
         purge: changeBy("purge"),
         cancel: (queue, offset) => cancel(leader, { group, queue, offset }, limit),
+        schedules: (queue, query) => schedules(leader, { ...query, group, queue }, limit),
         reset: (queue, target) => {
           const to =
             typeof target === "number"

@@ -1,5 +1,5 @@
 import type { BrokerId, GroupNumber } from "@stratalog/base";
-import type { PartitionQueues } from "@stratalog/queues";
+import type { PartitionQueues, ScheduleReports } from "@stratalog/queues";
 
 /** Where a queue begins again. */
 export type ResetTarget = number | "earliest" | "latest";
@@ -8,6 +8,7 @@ export type ResetTarget = number | "earliest" | "latest";
 export interface OperatedQueues
   extends Pick<PartitionQueues, "describe" | "peek" | "revive" | "purge" | "cancel"> {
   reset(queue: number, to: ResetTarget): Promise<void>;
+  readonly schedules: ScheduleReports["describe"];
 }
 
 /** Reaches the queues of partitions, on this broker or another. It checks no rights. */

@@ -23,12 +23,13 @@ import {
 } from "@stratalog/metadata";
 import type { PartContext, PartitionService } from "@stratalog/partition";
 import { FakeReplication, openLeader, type ReplicaHarness } from "@stratalog/partition/testing";
-import { QueuePart } from "@stratalog/queues";
+import { QueuePart, SchedulePart } from "@stratalog/queues";
 import { batchTasks } from "@stratalog/record-batch";
 import type { TransactionStatus } from "@stratalog/transactions";
 import type { PreferredElections } from "../ports/elections.ts";
 import type { StoreReplacement } from "../ports/store-replacements.ts";
 import type { OperatedQueues, QueueLeaders } from "../ports/queue-leaders.ts";
+import { partitionSchedulesOf } from "../schedules/partition-schedules.ts";
 import type { LedPartition, ReplicaLookup, ReplicaPlace } from "../ports/replica-lookup.ts";
 import type { ClusterMetadata, Controller, GroupLeader, Leaders } from "../ports/cluster.ts";
 import type { Health, OwnTroubles } from "../ports/health.ts";
@@ -41,6 +42,8 @@ interface OpenQueues {
   readonly group: GroupNumber;
   readonly replica: PartitionService;
   readonly part: QueuePart;
+  readonly partition: number;
+  readonly schedules: SchedulePart;
 }
 
 /**
@@ -104,12 +107,22 @@ export class FakeCluster
     await this.submit({ type: "create-topic", topicId, name, partitionCount });
     for (const partition of present(topicByName(this.image, name), name).partitions) {
       this.lead(partition.group, 1);
+      const scheduling = { timers: machineTimers, queues: (): QueuePart => parts.queues };
       const harness = await openLeader(
         { askCoordinator: async (producerId) => this.transactions.get(producerId) },
-        { queues: { create: (context) => this.#newQueuePart(context) } },
+        {
+          queues: { create: (context) => this.#newQueuePart(context) },
+          schedules: { create: (context) => new SchedulePart(context, scheduling) },
+        },
       );
       const { replica, parts } = harness;
-      this.#queues.set(replica, { topicId, group: partition.group, replica, part: parts.queues });
+      this.#queues.set(replica, {
+        topicId,
+        ...partition,
+        replica,
+        part: parts.queues,
+        schedules: parts.schedules,
+      });
       this.harnesses.set(`${name}/${partition.partition}`, harness);
       this.#commitByItself(harness.raft);
     }
@@ -127,7 +140,7 @@ export class FakeCluster
   apply(record: MetadataRecord): void {
     this.image = [record].reduce(replayMetadata, this.image);
     this.appliedIndex++;
-    if (record.type === "queues-changed") this.#updateQueues();
+    if (/^(queues|schedule)-/.test(record.type)) this.#updateQueues();
     for (const callback of this.#callbacks) callback();
   }
 
@@ -254,6 +267,7 @@ export class FakeCluster
       revive: (queue, selection) => part.revive(queue, selection),
       purge: (queue, selection) => part.purge(queue, selection),
       cancel: (queue, offset) => part.cancel(queue, offset),
+      schedules: (queue, query) => found.schedules.describe(queue, query),
       reset: (queue, to) => {
         const { logStartOffset: earliest, highWatermark: latest } = replica.bounds;
         return part.reset(queue, typeof to === "number" ? to : { earliest, latest }[to]);
@@ -270,12 +284,13 @@ export class FakeCluster
   }
 
   #updateQueues(): void {
-    for (const { topicId, part } of this.#queues.values()) {
+    for (const { topicId, partition, part, schedules } of this.#queues.values()) {
       const topic = this.image.topics.get(topicId);
       if (topic === undefined) continue;
       const { queues = [], nextQueueNumber: nextNumber = 1, config } = topic;
       const retention = { retentionMs: -1, retentionBytes: -1 };
       part.update({ topic: { queues, nextNumber, ...queueRetention(config) }, retention });
+      schedules.update(partitionSchedulesOf(topic, partition));
     }
   }
 

@@ -31,6 +31,8 @@ export class ScriptedPartition implements PartitionQueues {
   readonly settled: Settlement[] = [];
   readonly listeners = new Set<() => void>();
 
+  readonly schedules = () => Promise.resolve([]);
+
   add(count: number): void {
     this.waiting += count;
     for (const listener of this.listeners) listener();

@@ -1,0 +1,79 @@
+import { type ScheduleDefinition, type ScheduleHistory, scheduleKey } from "./schedule.ts";
+import type { Timetable } from "./timetable.ts";
+import { CLOCK_SKEW_MS, type UsedTimes, usedUpTo, withUsedTime } from "./used-times.ts";
+
+/** The replicated state of one schedule. It outlives the schedule, for a later one of its name. */
+export interface ScheduleMark {
+  readonly key: string;
+  /** The `timingRevision` of the definition that the mark was last started for. */
+  readonly timingRevision: number;
+  readonly usedTimes: UsedTimes;
+  readonly history: ScheduleHistory;
+}
+
+export type DueTime = ReturnType<Timetable["latest"]>;
+
+const NO_HISTORY: ScheduleHistory = { runCount: 0, skippedCount: 0, missedCount: 0 };
+
+/**
+ * The time after which the schedule's next time lies. Undefined if the mark must be started first:
+ * the timing is new, or the clock has gone back to before the schedule's start.
+ */
+export function positionOf(
+  mark: ScheduleMark,
+  { timingRevision }: ScheduleDefinition,
+  nowMs: number,
+): number | undefined {
+  return mark.timingRevision === timingRevision ? usedUpTo(mark.usedTimes, nowMs) : undefined;
+}
+
+/** The first unused time after a position. */
+export function nextUnusedTime(timetable: Timetable, used: UsedTimes, positionMs: number): number {
+  let timeMs = timetable.next(positionMs);
+  for (const { fromMs, endMs } of used) {
+    if (timeMs >= fromMs && timeMs < endMs) timeMs = timetable.next(endMs - 1);
+  }
+  return timeMs;
+}
+
+/** The mark from which a definition runs. It keeps the times that its predecessors have used. */
+export function startedMark(
+  before: ScheduleMark | undefined,
+  definition: ScheduleDefinition,
+  nowMs: number,
+): ScheduleMark {
+  const { timingRevision, createdRevision, sinceMs = nowMs } = definition;
+  // The broker that took the definition may have had a clock that is far ahead.
+  const startMs = sinceMs > nowMs + CLOCK_SKEW_MS ? nowMs : sinceMs;
+  const isSameSchedule = before !== undefined && before.timingRevision >= createdRevision;
+  return {
+    key: scheduleKey(definition),
+    timingRevision,
+    usedTimes: withUsedTime([...(before?.usedTimes ?? []), ...definition.usedTimes], startMs),
+    history: isSameSchedule ? before.history : NO_HISTORY,
+  };
+}
+
+export function skippedMark(mark: ScheduleMark, due: DueTime): ScheduleMark {
+  const skippedCount = mark.history.skippedCount + 1;
+  return advanced(mark, due, { skippedCount, lastSkippedMs: due.timeMs });
+}
+
+export function firedMark(
+  mark: ScheduleMark,
+  due: DueTime,
+  job: { readonly addedMs: number; readonly offset: number },
+): ScheduleMark {
+  const runCount = mark.history.runCount + 1;
+  return advanced(mark, due, { runCount, lastRun: { scheduledMs: due.timeMs, ...job } });
+}
+
+function advanced(
+  mark: ScheduleMark,
+  due: DueTime,
+  change: Partial<ScheduleHistory>,
+): ScheduleMark {
+  const missedCount = mark.history.missedCount + due.missedCount;
+  const history = { ...mark.history, ...change, missedCount };
+  return { ...mark, usedTimes: withUsedTime(mark.usedTimes, due.timeMs), history };
+}

@@ -1,0 +1,149 @@
+import { CodedError, type Deferred, deferred } from "@stratalog/base";
+import type { Deadline, PartContext } from "@stratalog/partition";
+import { type PartitionSchedules, scheduleKey } from "../../core/schedules/schedule.ts";
+import type { ScheduleMark } from "../../core/schedules/schedule-mark.ts";
+import type { ScheduleMarks } from "../../core/schedules/schedule-marks.ts";
+import { LedSchedule, type ScheduleOptions, type ScheduleTools } from "./led-schedule.ts";
+import type { MarkWriter } from "./mark-writer.ts";
+
+/** A time that is further away needs no timer yet, because `maintain` runs before then. */
+const TIMER_MS_MAX = 2_000;
+/** A round yields to the event loop after this long, so that Raft's heartbeats go on. */
+const SLICE_MS = 10;
+/** A partition remembers the used times of this many removed schedules. */
+const REMOVED_MARKS_MAX = 1_000;
+
+/** The schedules of a partition during one term of leadership. It steps through them in rounds. */
+export class ScheduleLeader implements ScheduleTools {
+  readonly context: PartContext;
+  readonly options: ScheduleOptions;
+  readonly writer: MarkWriter;
+  readonly schedules = new Map<string, LedSchedule>();
+  readonly #marks: ScheduleMarks;
+  readonly #term: number;
+  #revision = 0;
+  /** The newest revision in the log, including this leader's own uncommitted fences. */
+  #fencedRevision: number;
+  #nextRound: Deferred<void> | undefined;
+  #isRunning = false;
+  #timer: Deadline | undefined;
+  #isClosed = false;
+
+  constructor(
+    context: PartContext,
+    options: ScheduleOptions,
+    marks: ScheduleMarks,
+    writer: MarkWriter,
+  ) {
+    this.context = context;
+    this.options = options;
+    this.writer = writer;
+    this.#marks = marks;
+    this.#fencedRevision = marks.revision;
+    this.#term = context.state.replication.term;
+  }
+
+  /** Whether this replica still leads in the same term. */
+  get isCurrent(): boolean {
+    const { state } = this.context;
+    return !this.#isClosed && state.isLeader && state.replication.term === this.#term;
+  }
+
+  markOf(key: string): ScheduleMark | undefined {
+    return this.#marks.byKey.get(key);
+  }
+
+  update({ revision, schedules }: PartitionSchedules): void {
+    const wanted = new Map(schedules.map((definition) => [scheduleKey(definition), definition]));
+    for (const [key, led] of this.schedules) {
+      if (led.definition === wanted.get(key)) continue;
+      led.close();
+      this.schedules.delete(key);
+    }
+    for (const [key, definition] of wanted) {
+      if (!this.schedules.has(key)) this.schedules.set(key, new LedSchedule(this, definition));
+    }
+    this.#revision = revision;
+    this.wake();
+  }
+
+  /** Makes sure that a round begins after this call. */
+  wake(): void {
+    this.#nextRound ??= deferred<void>();
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    this.options.timers.endOfTurn(() => this.#continue(this.#rounds()));
+  }
+
+  /** Resolves when the times that are due have been handled, and the log has a fence at `revision`. */
+  async catchUp(revision: number): Promise<void> {
+    const { replication, name } = this.context.state;
+    this.wake();
+    await Promise.all([this.#nextRound?.promise, replication.confirmLeadership()]);
+    await this.writer.settled();
+    const committed = this.#marks.revision;
+    if (this.isCurrent && committed >= revision && this.#revision >= committed) return;
+    throw new CodedError(
+      "LEADER_NOT_AVAILABLE",
+      `the leader of ${name} does not have the latest schedules yet; retry`,
+    );
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const led of this.schedules.values()) led.close();
+    this.#setTimer(Infinity);
+    this.writer.close();
+  }
+
+  #continue(rounds: Iterator<void>): void {
+    const { clock } = this.context;
+    const endMs = clock.monotonicMs() + SLICE_MS;
+    while (rounds.next().done !== true) {
+      if (clock.monotonicMs() > endMs)
+        return this.options.timers.endOfTurn(() => this.#continue(rounds));
+    }
+    this.#isRunning = false;
+  }
+
+  /** Runs rounds until none is asked for, and yields after each schedule. */
+  *#rounds(): Iterator<void> {
+    for (let round; (round = this.#nextRound) !== undefined; round.resolve()) {
+      this.#nextRound = undefined;
+      let nextMs = Infinity;
+      this.#fence();
+      for (const led of this.schedules.values()) {
+        // Stale metadata may have a schedule that has been changed or removed since.
+        if (!this.#fence()) break;
+        nextMs = Math.min(nextMs, led.step());
+        yield;
+      }
+      this.#setTimer(nextMs);
+    }
+  }
+
+  /** Writes the metadata's revision to the log if it is newer. Returns whether this leader may act. */
+  #fence(): boolean {
+    if (!this.isCurrent) return false;
+    const revision = this.#revision;
+    if (revision > this.#fencedRevision) {
+      const removed = [...this.#marks.byKey.keys()].filter((key) => !this.schedules.has(key));
+      const forgotten = removed.slice(0, -REMOVED_MARKS_MAX).slice(0, REMOVED_MARKS_MAX);
+      if (this.writer.write({ type: "fence", revision, forgotten }))
+        this.#fencedRevision = revision;
+    }
+    return revision === this.#fencedRevision;
+  }
+
+  #setTimer(wallMs: number): void {
+    const { deadlines, clock } = this.context;
+    if (this.#timer !== undefined) deadlines.remove(this.#timer);
+    this.#timer = undefined;
+    const delayMs = wallMs - clock.wallMs();
+    if (delayMs > TIMER_MS_MAX || this.#isClosed) return;
+    this.#timer = deadlines.add(Math.max(0, delayMs), () => {
+      this.#timer = undefined;
+      this.wake();
+    });
+  }
+}

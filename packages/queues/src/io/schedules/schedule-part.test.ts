@@ -1,0 +1,250 @@
+import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
+import { ManualTime } from "@stratalog/base/testing";
+import type { StoragePressure } from "@stratalog/partition";
+import { openLeader, PART_CONTRACT, type PartSubject } from "@stratalog/partition/testing";
+import { decodeBatch } from "@stratalog/record-batch";
+import { describe, expect, it, vi } from "vitest";
+import type { ScheduleDefinition } from "../../core/schedules/schedule.ts";
+import { ScheduleMarks } from "../../core/schedules/schedule-marks.ts";
+import { scheduledBatch } from "../../core/schedules/scheduled-batch.ts";
+import { jobBatch, MAIL, testPart } from "../../testing/queue-harness.ts";
+import type { QueuePart } from "../queue-part.ts";
+import { SchedulePart } from "./schedule-part.ts";
+
+const YEAR_SECONDS = 365 * 86_400;
+
+/** A leader with a schedule for every second. Times are given in seconds since its creation. */
+async function openSchedule() {
+  const time = new ManualTime();
+  const startMs = time.wallMs();
+  const wallMs = vi.spyOn(time, "wallMs").mockReturnValue(startMs);
+  const disk = { pressure: "none" as StoragePressure };
+  const queues = (): QueuePart => parts.queues;
+  const { parts, raft, replica, log } = await openLeader(
+    { time, pressure: () => disk.pressure },
+    {
+      queues: { create: (context) => testPart(context, time) },
+      schedules: { create: (context) => new SchedulePart(context, { timers: time, queues }) },
+    },
+  );
+  const definition: ScheduleDefinition = {
+    queue: 1,
+    queueName: "mail",
+    name: "tick",
+    timing: { type: "every", everyMs: 1_000, anchorMs: startMs },
+    createdRevision: 1,
+    timingRevision: 1,
+    sinceMs: startMs,
+    usedTimes: [],
+    job: { key: null, value: encodeUtf8("v"), headers: [] },
+  };
+  const committed = async <T>(call?: Promise<T>) => {
+    call?.catch(() => {});
+    for (let turn = 0; turn < 4; turn++) {
+      await time.advanceAsync(0);
+      raft.commit();
+    }
+    return await call;
+  };
+  const self = {
+    raft,
+    replica,
+    log,
+    disk,
+    definition,
+    startMs,
+    committed,
+    queues: parts.queues,
+    /** Sets the wall clock, and lets the leader propose what is due. */
+    async propose(second: number) {
+      wallMs.mockReturnValue(startMs + second * 1_000);
+      await time.advanceAsync(600);
+      parts.schedules.maintain();
+      await time.advanceAsync(0);
+    },
+    /** Visits these times, and finishes the jobs after each. */
+    async run(...seconds: number[]) {
+      for (const second of seconds) {
+        await self.propose(second);
+        await committed();
+        await committed(parts.queues.purge(1, { states: ["waiting"] }));
+      }
+    },
+    define(revision: number, ...schedules: ScheduleDefinition[]) {
+      parts.schedules.update({ revision, schedules });
+      return committed();
+    },
+    /** An election that loses the uncommitted entries. */
+    elect() {
+      raft.becomeFollower({ leader: 2, truncate: true });
+      raft.becomeLeader();
+      raft.commit();
+    },
+    status: async (revision = 0) =>
+      (await committed(parts.schedules.describe(1, { revision })))?.[0]?.status,
+    fired: () =>
+      log.frames
+        .filter(({ kind }) => kind === "data")
+        .flatMap(({ payload }) => [...decodeBatch(payload)])
+        .flatMap(({ headers }) => headers)
+        .filter(({ key }) => key === "schedule.at")
+        .map(({ value }) => (Number(decodeUtf8(value!)) - startMs) / 1_000),
+  };
+  parts.queues.update({
+    topic: { queues: [MAIL], nextNumber: 2, removesDone: false, holdMaxBytes: -1 },
+    retention: { retentionMs: -1, retentionBytes: -1 },
+  });
+  await self.define(1, definition);
+  return self;
+}
+
+describe("a schedule", () => {
+  it("adds one job for each time, and one for all the times of an outage", async () => {
+    const tick = await openSchedule();
+    await tick.run(0.5, 1, 1.5, 2, 500.5);
+    expect(tick.fired()).toEqual([1, 2, 500]);
+    expect(await tick.status()).toMatchObject({
+      nextMs: tick.startMs + 501_000,
+      lastRun: { scheduledMs: tick.startMs + 500_000, addedMs: tick.startMs + 500_500, offset: 2 },
+      runCount: 3,
+      missedCount: 497,
+    });
+  });
+
+  it("skips times while its job waits or runs, but not once that is dead", async () => {
+    const tick = await openSchedule();
+    const visit = (second: number) => tick.propose(second).then(() => tick.committed());
+    await visit(1);
+    await visit(2);
+    const taken = await tick.committed(
+      tick.queues.take(1, { worker: "w", maxJobs: 1, maxBytes: 1 }),
+    );
+    await visit(3);
+    const holder = { token: taken!.token };
+    await tick.committed(tick.queues.settle(1, [{ offset: 0, count: 1, holder, action: "fail" }]));
+    await visit(4);
+    expect(tick.fired()).toEqual([1, 4]);
+    expect(await tick.status()).toMatchObject({
+      skippedCount: 2,
+      lastSkippedMs: tick.startMs + 3_000,
+    });
+  });
+
+  it("adds nothing more while its job is uncommitted", async () => {
+    const tick = await openSchedule();
+    for (const second of [1, 1, 2]) await tick.propose(second);
+    expect(tick.fired()).toEqual([1]);
+  });
+
+  it.each([0, 1, 2])("fires once if an election loses the last %i entries", async (lostCount) => {
+    const tick = await openSchedule();
+    await tick.propose(1);
+    tick.raft.commit(tick.log.lastIndex - lostCount);
+    tick.elect();
+    await tick.run(1, 1);
+    expect(tick.fired()).toEqual([1]);
+    expect(await tick.status()).toMatchObject({ runCount: 1, skippedCount: 0 });
+  });
+
+  it("does not take a producer's batch for the job that Raft refused", async () => {
+    const tick = await openSchedule();
+    const propose = tick.raft.propose.bind(tick.raft);
+    tick.raft.propose = (entry) =>
+      entry.kind === "data" ? { ok: false, reason: "overloaded" } : propose(entry);
+    await tick.propose(1);
+    tick.raft.propose = propose;
+    await tick.committed(
+      tick.replica.produce({ batch: jobBatch([{}]), acks: "all", timeoutMs: 9 }),
+    );
+    await tick.run(1);
+    expect(tick.fired()).toEqual([1]);
+  });
+
+  it("ignores a record with copies of its headers", async () => {
+    const tick = await openSchedule();
+    const batch = scheduledBatch(tick.definition, tick.startMs + 9_000, tick.startMs);
+    await tick.committed(tick.replica.produce({ batch, acks: "all", timeoutMs: 9 }));
+    await tick.run(1, 9);
+    expect(tick.fired()).toEqual([9, 1, 9]);
+  });
+
+  it("says why it cannot fire, writes nothing meanwhile, and catches up", async () => {
+    const tick = await openSchedule();
+    const { lastIndex } = tick.log;
+    tick.disk.pressure = "full";
+    await tick.run(1, 2);
+    expect(await tick.status()).toMatchObject({
+      nextMs: tick.startMs + 1_000,
+      failure: { code: "STORAGE_FULL" },
+    });
+    expect(tick.log.lastIndex).toBe(lastIndex);
+    tick.disk.pressure = "none";
+    await tick.run(3);
+    expect(await tick.status()).toMatchObject({ runCount: 1, missedCount: 2, failure: undefined });
+  });
+
+  it("fires no time again after it was removed and created again", async () => {
+    const tick = await openSchedule();
+    await tick.run(1, 2);
+    await tick.define(2);
+    await tick.define(3, { ...tick.definition, createdRevision: 3, timingRevision: 3 });
+    await tick.run(2, 3);
+    expect(tick.fired()).toEqual([1, 2, 3]);
+    expect(await tick.status()).toMatchObject({ runCount: 1 });
+  });
+
+  it("is not fired by a leader that has not heard of its removal", async () => {
+    const tick = await openSchedule();
+    await expect(tick.status(2)).rejects.toMatchObject({ code: "LEADER_NOT_AVAILABLE" });
+    await tick.define(2);
+    await tick.status(2);
+    tick.elect();
+    await tick.define(1, tick.definition);
+    await tick.run(1, 2);
+    expect(tick.fired()).toEqual([]);
+  });
+
+  it("does not catch up after a recovery", async () => {
+    const tick = await openSchedule();
+    await tick.define(2);
+    await tick.run(500.5);
+    await tick.define(9, { ...tick.definition, timingRevision: 9, sinceMs: undefined });
+    await tick.run(500.5, 501);
+    expect(tick.fired()).toEqual([501]);
+  });
+
+  const far = 5 * YEAR_SECONDS;
+  it.each([
+    ["is set back", [1, 2, 3, 1, 2, 3, 4], [1, 2, 3, 4]],
+    ["is a little behind after an outage", [1, 900, 898, 901], [1, 900, 901]],
+    ["is years ahead and returns", [1, far, 2, 3, far, far + 1], [1, far, 2, 3, far + 1]],
+    ["was years ahead at the creation", [1, -far, 1 - far, 1, 2], [1, 1 - far, 2]],
+  ])("goes on, and repeats no time, when the clock %s", async (_case, clock, fired) => {
+    const tick = await openSchedule();
+    await tick.run(...clock);
+    expect(tick.fired()).toEqual(fired);
+  });
+});
+
+describe("the part of schedules", async () => {
+  const tick = await openSchedule();
+  await tick.run(1);
+  await tick.propose(2);
+  tick.raft.commit(tick.log.lastIndex - 1);
+  tick.elect();
+  await tick.run(2, 300);
+  const timers = new ManualTime();
+  const subject: PartSubject<SchedulePart> = {
+    create: (context) => new SchedulePart(context, { timers, queues: () => tick.queues }),
+    history: tick.log.frames.filter(
+      ({ kind, payload }) => kind !== "command" || !tick.queues.ownsCommand(payload),
+    ),
+    observe: ({ part }) =>
+      [...(part.save()?.values() ?? [])].map((bytes) => ScheduleMarks.restore(bytes)),
+    propose: ({ part }) => {
+      part.update({ revision: 2, schedules: [tick.definition] });
+      timers.advance(0);
+    },
+  };
+  it.each(Object.entries(PART_CONTRACT))("%s", (_claim, check) => check(subject));
+});

@@ -1,0 +1,131 @@
+import { CodedError, encodeUtf8 } from "@stratalog/base";
+import { LEVEL, SCHEDULE_LIMITS, topicByName } from "@stratalog/metadata";
+import { partitionOfKey } from "@stratalog/record-batch";
+import { describe, expect, it, vi } from "vitest";
+import { scriptedQueue } from "../testing/scripted-queues.ts";
+import { grantsOf, SecuredCluster } from "../testing/secured-cluster.ts";
+import type { ScheduleRequest } from "./schedule-request.ts";
+
+const MAIL = { name: "mail" };
+const JOB = { key: null, value: encodeUtf8("secret"), headers: [{ key: "h", value: null }] };
+const NIGHTLY = { name: "nightly", cron: "30 2 * * *", job: JOB };
+
+async function openQueue(partitionCount = 1) {
+  const queue = await scriptedQueue(partitionCount);
+  const { cluster, services, call } = queue;
+  cluster.apply({ type: "feature-level-raised", level: LEVEL.schedules });
+  const set = (change: Partial<ScheduleRequest> = {}) =>
+    services.schedules.set(MAIL, { ...NIGHTLY, ...change }, call);
+  const stored = () => [...(topicByName(cluster.image, "jobs")?.schedules?.byKey.values() ?? [])];
+  return { ...queue, schedules: services.schedules, set, stored };
+}
+
+const withHeaders = (...keys: string[]) => ({
+  job: { ...JOB, headers: keys.map((key) => ({ key, value: encodeUtf8("x") })) },
+});
+const sized = (bytes: number) => ({
+  job: { key: null, value: new Uint8Array(bytes), headers: [] },
+});
+
+describe("a schedule", () => {
+  it.each<[string, Partial<ScheduleRequest>]>([
+    ["1 to 200 bytes", { name: "é".repeat(101) }],
+    ["no control characters", { name: "a\nb" }],
+    ["not both", { everyMs: 1_000 }],
+    ["needs either", { cron: undefined }],
+    ["only to cron", { cron: undefined, everyMs: 1_000, timeZone: "UTC" }],
+    ["not 999", { cron: undefined, everyMs: 999 }],
+    ["everyMs must be", { cron: undefined, everyMs: SCHEDULE_LIMITS.everyMsMax + 1 }],
+    ["never matches", { cron: "0 0 30 2 *", timeZone: "Europe/Berlin" }],
+    ["at most 256 characters", { cron: `${"1,".repeat(124)}1 * * * *` }],
+    ["unknown time zone", { timeZone: "Berlin" }],
+    ["header deliver.at", withHeaders("deliver.at")],
+    ["header schedule.at", withHeaders("schedule.at")],
+    ["header message.id", withHeaders("message.id")],
+    ["deliver.priority must be", withHeaders("deliver.priority")],
+    ["32 headers", withHeaders(...Array.from({ length: 33 }, () => "h"))],
+    ["limit for schedules", sized(SCHEDULE_LIMITS.jobBytes + 1)],
+  ])("is refused with the reason: %s", async (reason, change) => {
+    const { set, stored } = await openQueue();
+    await expect(set(change)).rejects.toThrow(reason);
+    expect(stored()).toEqual([]);
+  });
+
+  it("must fit its topic's max.message.bytes", async () => {
+    const { set, cluster } = await openQueue();
+    await set(sized(SCHEDULE_LIMITS.jobBytes));
+    const { topicId } = topicByName(cluster.image, "jobs")!;
+    cluster.apply({
+      type: "topic-config-changed",
+      topicId,
+      config: { "max.message.bytes": "2000" },
+    });
+    await expect(set(sized(1_950))).rejects.toMatchObject({ code: "MESSAGE_TOO_LARGE" });
+  });
+
+  it("is refused below its feature level", async () => {
+    const { services, call } = await scriptedQueue(1);
+    const refusal = { code: "UNSUPPORTED_VERSION" };
+    await expect(services.schedules.set(MAIL, NIGHTLY, call)).rejects.toMatchObject(refusal);
+    await expect(services.schedules.list(MAIL, call)).rejects.toMatchObject(refusal);
+  });
+
+  it("is left alone by dry runs", async () => {
+    const { set, schedules, call, cluster } = await openQueue();
+    await set();
+    const [{ image }, dry] = [cluster, { ...call, isDryRun: true }];
+    const { status } = await schedules.set(MAIL, { ...NIGHTLY, cron: "7 * * * *" }, dry);
+    expect(new Date(status!.nextMs!).getUTCMinutes()).toBe(7);
+    expect(await schedules.remove(MAIL, "nightly", dry)).toBe(true);
+    expect(cluster.image).toBe(image);
+  });
+
+  it("takes its used times along when a new key moves it to another partition", async () => {
+    const { set, at, stored } = await openQueue(2);
+    const keys = ["a", "b", "c", "d", "e"].map(encodeUtf8);
+    const keyed = (partition: number) => ({
+      job: { ...JOB, key: keys.find((key) => partitionOfKey(key, 2) === partition)! },
+    });
+    expect(await set(keyed(0))).toMatchObject({ partition: 0 });
+    const usedTimes = [{ fromMs: 5, endMs: 9 }];
+    Object.assign(at(0), { schedules: async () => [{ name: "nightly", usedTimes }] });
+    await set(keyed(1));
+    expect(stored()).toMatchObject([{ partition: 1, usedTimes }]);
+  });
+
+  it("counts as removed only once its partition has confirmed it, also in a repeated call", async () => {
+    const { set, at, schedules, call } = await openQueue();
+    await set();
+    const asked = vi.spyOn(at(0), "schedules").mockRejectedValue(new Error("silent"));
+    await expect(schedules.remove(MAIL, "nightly", call)).rejects.toThrow("may still fire");
+    await expect(schedules.remove(MAIL, "nightly", call)).rejects.toThrow("may still fire");
+    asked.mockResolvedValue([]);
+    await schedules.remove(MAIL, "nightly", call);
+    expect(asked).toHaveBeenLastCalledWith(1, { revision: 2, name: "nightly" });
+  });
+
+  it.each([
+    [["write topic jobs"], "ok", undefined],
+    [["describe group mail", "describe topic jobs"], "ACCESS_DENIED", undefined],
+    [["read group mail", "write topic jobs"], "ok", undefined],
+    [["read group mail", "manage group mail", "read topic jobs"], "ACCESS_DENIED", JOB],
+    [["write topic other"], "ACCESS_DENIED", "ACCESS_DENIED"],
+  ])("is changed by writers and shown in full to readers: %j", async (rights, change, shown) => {
+    const { set, schedules, cluster, call } = await openQueue();
+    await set();
+    const secured = await SecuredCluster.of(cluster);
+    const asUser = {
+      ...call,
+      principal: await secured.user("ann", { granted: grantsOf(...rights) }),
+    };
+    expect(
+      await schedules.list(MAIL, asUser).then((list) => list.schedules[0]!.job, codeOf),
+    ).toEqual(shown);
+    expect(await schedules.set(MAIL, NIGHTLY, asUser).then(() => "ok", codeOf)).toBe(change);
+    expect(await schedules.remove(MAIL, "nightly", asUser).then(() => "ok", codeOf)).toBe(change);
+  });
+});
+
+function codeOf(error: unknown): string {
+  return CodedError.from(error).code;
+}
