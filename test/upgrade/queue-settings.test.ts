@@ -1,0 +1,56 @@
+import { connect } from "@stratalog/client";
+import { Kafka, logLevel } from "kafkajs";
+import { expect, it } from "vitest";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { releasedClient, releasedProgram } from "../kit/repository/releases.ts";
+import { STRATA } from "../kit/strata/strata-program.ts";
+
+const OLD = releasedProgram("0.3.0", "queue settings during an upgrade from 0.3.0") ?? "";
+const LIMITS = { rate: { max: 10, perMs: 1_000 }, maxRunning: 3, keepDeadMs: 60_000 };
+const REFUSED = { code: "UNSUPPORTED_VERSION", message: expect.stringContaining("level 4") };
+
+async function expectRefusals(brokers: string[], name: string): Promise<void> {
+  await using log = connect({ brokers });
+  const admin = log.admin();
+  await admin.createQueue({ name, unique: "none", rate: null });
+  const state = async () => [await admin.listQueues(), await admin.listTopics()];
+  const before = await state();
+  await expect(admin.createQueue({ name: "new", unique: "key" })).rejects.toMatchObject(REFUSED);
+  for (const [setting, value] of Object.entries(LIMITS)) {
+    const changes = { [setting]: value, attempts: 9 };
+    await expect(admin.createQueue({ name: "new", ...changes })).rejects.toMatchObject(REFUSED);
+    await expect(admin.createQueue({ name, ...changes, ifNotExists: true })).rejects.toMatchObject(
+      REFUSED,
+    );
+    await expect(admin.alterQueue(name, changes)).rejects.toMatchObject(REFUSED);
+  }
+  expect(await state()).toEqual(before);
+}
+
+it.skipIf(OLD === "")("queue settings wait for level 4, and then bind older clients", async () => {
+  await using cluster = await ProcessCluster.create({ brokers: 1, servesKafka: true });
+  const broker = cluster.broker(1);
+  // The way back shows that this build has stored nothing that 0.3.0 cannot read.
+  for (const [round, program] of [OLD, STRATA, OLD].entries()) {
+    broker.program = program;
+    await cluster.startAll();
+    await expectRefusals(cluster.addresses, `mail-${round}`);
+    await broker.stop();
+  }
+  broker.program = STRATA;
+  await cluster.startAll();
+  await using log = connect({ brokers: cluster.addresses });
+  await log.admin().changeUpgrade("finish");
+  await log.admin().alterQueue("mail-0", LIMITS);
+
+  await using released = await releasedClient(OLD, cluster.addresses);
+  await released.admin().alterQueue("mail-0", { attempts: 2 });
+  expect(await log.admin().describeQueue("mail-0")).toMatchObject({ ...LIMITS, attempts: 2 });
+  const kafka = new Kafka({ brokers: cluster.kafkaAddresses, logLevel: logLevel.NOTHING }).admin();
+  await kafka.connect();
+  await using _connection = { [Symbol.asyncDispose]: () => kafka.disconnect() };
+  const growth = kafka.createPartitions({ topicPartitions: [{ topic: "mail-0", count: 2 }] });
+  await expect(growth).rejects.toMatchObject({
+    type: "INVALID_PARTITIONS",
+  });
+});
