@@ -22,10 +22,10 @@ export const QUEUE_RANGES = {
 export const queueRateShape = shape.exact({ max: counterShape, perMs: counterShape });
 
 /** A limit that is not set is absent, so that earlier releases can read the queue. */
-export type QueueLimits = Pick<QueueImage, "rate" | "maxRunning" | "keepDeadMs">;
+export type LimitSettings = Pick<QueueImage, "rate" | "maxRunning" | "keepDeadMs">;
 
 /** What can be changed after a queue's creation. */
-export interface QueueSettings extends QueueLimits {
+export interface QueueSettings extends LimitSettings {
   readonly lockMs: number;
   readonly attempts: number;
   /** The wait after the first failure. It doubles up to `backoffMaxMs`. */
@@ -110,7 +110,7 @@ export function limitsOf({
   rate,
   maxRunning = 0,
   keepDeadMs = 0,
-}: { readonly [Name in keyof QueueLimits]?: QueueLimits[Name] | undefined }): QueueLimits {
+}: { readonly [Name in keyof LimitSettings]?: LimitSettings[Name] | undefined }): LimitSettings {
   return {
     ...(rate !== undefined && (rate.max !== 0 || rate.perMs !== 0) && { rate }),
     ...(maxRunning !== 0 && { maxRunning }),

@@ -2,12 +2,12 @@
 import { type Refusal, refuse } from "@stratalog/base";
 import { LEVEL } from "./feature-level.ts";
 import type { MetadataImage, TopicImage } from "./image.ts";
-import { limitsOf, type QueueImage, type QueueLimits } from "./queue-image.ts";
+import { limitsOf, type QueueImage, type LimitSettings } from "./queue-image.ts";
 
 /** Refuses unique keys and limits until every broker knows them. */
 export function refuseEarlyQueueOptions(
   { featureLevel }: MetadataImage,
-  wanted: QueueLimits & Pick<QueueImage, "isUniqueByKey">,
+  wanted: LimitSettings & Pick<QueueImage, "isUniqueByKey">,
 ): Refusal | undefined {
   if (featureLevel >= LEVEL.queueOptions) return undefined;
   const name = wanted.isUniqueByKey === true ? "unique" : Object.keys(limitsOf(wanted))[0];
@@ -20,7 +20,7 @@ export function refuseEarlyQueueOptions(
 }
 
 /** One leader must see all jobs of a queue to limit their rate or their concurrency. */
-export function needsOnePartition(limits: QueueLimits): boolean {
+export function needsOnePartition(limits: LimitSettings): boolean {
   const { rate, maxRunning } = limitsOf(limits);
   return rate !== undefined || maxRunning !== undefined;
 }
@@ -28,7 +28,7 @@ export function needsOnePartition(limits: QueueLimits): boolean {
 /** Refuses limits that cannot be enforced on the topic. */
 export function refuseLimitsOn(
   { name, partitions }: TopicImage,
-  limits: QueueLimits,
+  limits: LimitSettings,
 ): Refusal | undefined {
   if (partitions.length === 1 || !needsOnePartition(limits)) return undefined;
   return refuse(

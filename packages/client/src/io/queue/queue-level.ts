@@ -15,8 +15,8 @@ export function hasQueueLevel(cluster: Cluster): boolean {
 }
 
 /**
- * Rejects with UNSUPPORTED_VERSION below feature level 4. It asks about the queue, because producers
- * and workers may have no permission to describe the cluster.
+ * Rejects with UNSUPPORTED_VERSION below feature level 4. It asks about the queue, because
+ * producers and workers may have no permission to describe the cluster.
  */
 export async function requireQueueLevel(
   cluster: Cluster,

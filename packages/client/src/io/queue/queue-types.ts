@@ -42,8 +42,8 @@ export interface QueueSettings {
    */
   readonly maxRunning?: number | null | undefined;
   /**
-   * Removes a job when it has been dead for this long, in milliseconds. It also applies to jobs that
-   * are already dead. `null` keeps them. Default: dead jobs stay.
+   * Removes a job when it has been dead for this long, in milliseconds. It also applies to jobs
+   * that are already dead. `null` keeps them. Default: dead jobs stay.
    */
   readonly keepDeadMs?: number | null | undefined;
 }
