@@ -171,7 +171,8 @@ describe.for(PAIRS)("$name", ({ old, level, isBrokerOld }) => {
           producer.transaction((tx) => tx.add(queue, { value: "d" }, { attempts: 2 })),
           queue.add({ value: "plain" }),
         ]);
-        expect(outcomes).toMatchObject([refused, refused, refused, { status: "fulfilled" }]);
+        const aborted = { reason: { code: "TRANSACTION_ABORTED", cause: refused.reason } };
+        expect(outcomes).toMatchObject([refused, refused, aborted, { status: "fulfilled" }]);
         expect(await valuesOf("bills")).toEqual(["plain"]);
       });
 

@@ -36,6 +36,8 @@ export class ScriptedQueue {
   /** Fails every call about queues. */
   refusal: CodedError | undefined;
   damagesBatches = false;
+  /** The jobs that a peek finds. */
+  peeked: readonly object[] = [];
   #leader = { leaderId: 1, leaderEpoch: 1 };
   readonly #priorities: number[] = [];
   #takenCount = 0;
@@ -95,6 +97,7 @@ export class ScriptedQueue {
       call: async (_service: string, method: string) => {
         if (method === "getMetadata") return decoded("GetMetadataResponse", this.#metadata());
         if (this.refusal !== undefined) throw this.refusal;
+        if (method === "peekJobs") return decoded("PeekJobsResponse", { jobs: this.peeked });
         return decoded("DescribeQueueResponse", {
           queue: { name: "mail", topic: "mail", attempts: 5 },
         });

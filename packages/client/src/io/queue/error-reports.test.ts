@@ -72,6 +72,22 @@ describe("onError", () => {
     );
   });
 
+  it.each([
+    ["killed", { state: "dead", failedCount: 1, failure: { code: "LOCK_EXPIRED" } }, true],
+    ["spared", { state: "waiting" }, false],
+    [
+      "left to another worker",
+      { state: "dead", failedCount: 1, failure: { code: "Error" } },
+      false,
+    ],
+  ])("knows the fate of a job that an expired lock has %s", async (_name, job, isLast) => {
+    const script = new ScriptedQueue();
+    script.peeked = [job];
+    refuseOutcomes(script, { expired: true });
+    const { heard } = await start({ handler: () => Promise.reject(FINAL) }, script);
+    expect(heard).toEqual([[FINAL, isLast]]);
+  });
+
   it("hears nothing of a job that was removed while it ran", async () => {
     const script = new ScriptedQueue();
     refuseOutcomes(script, { finished: true });
