@@ -1,3 +1,4 @@
+export { combinedOutcome } from "./core/cancellation.ts";
 export * from "./core/job.ts";
 export type { QueueDefinition, TopicQueues } from "./core/queue-definition.ts";
 export * from "./core/queue-limits.ts";

@@ -50,6 +50,7 @@ export type {
   JobSource,
   PartitionJobs,
 } from "./queues/work-request.ts";
+export type { JobTarget } from "./queues/targeted-job.ts";
 export type { WorkSession } from "./queues/work-session.ts";
 export type { WorkNews } from "./queues/work-stream.ts";
 export { partitionSchedulesOf } from "./schedules/partition-schedules.ts";

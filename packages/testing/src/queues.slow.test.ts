@@ -296,10 +296,10 @@ describe("a queue", { timeout: 60_000 }, () => {
     };
     const renew = () =>
       broker.call("QueueService", "renew", { queue: "plain", tokens: [token] }, CALL);
-    expect(await settle(0)).toEqual({ refused: [] });
-    expect(await renew()).toEqual({ endedTokens: [] });
+    expect(await settle(0)).toEqual({ refused: [], aborted: [] });
+    expect(await renew()).toEqual({ endedTokens: [], aborted: [] });
     await cluster.advance(31_000);
-    expect(await renew()).toEqual({ endedTokens: [token] });
+    expect(await renew()).toEqual({ endedTokens: [token], aborted: [] });
     expect(await settle(0)).toMatchObject({ refused: [{ offset: 0, finished: true }] });
     expect(await settle(1)).toMatchObject({ refused: [{ offset: 1, finished: false }] });
   });

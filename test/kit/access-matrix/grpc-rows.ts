@@ -148,6 +148,8 @@ function queueRows({ name }: Subject): GrpcRows["QueueService"] {
     peekJobs: [["consume", { ...queue, withoutRecords: true }]],
     reviveJobs: [["consume", { ...queue, dryRun: true }]],
     purgeJobs: [["deleteOffsets", { ...queue, dryRun: true }]],
+    getJob: [["seeOffsets", { ...queue, job: { offset: 1_000_000 } }]],
+    cancelJobs: [["consume", { ...queue, job: { offset: 1_000_000 }, abort: true }]],
     cancelJob: [["consume", { ...queue, job: { offset: 1_000_000 } }]],
   };
 }

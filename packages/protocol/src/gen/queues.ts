@@ -51,6 +51,13 @@ export interface QueueService {
   readonly purgeJobs: UnaryMethod<PurgeJobsRequest, PurgeJobsResponse>;
   /** Removes one job, unless a worker holds it. */
   readonly cancelJob: UnaryMethod<CancelJobRequest, CancelJobResponse>;
+  /**
+   * Like CancelJob, but also for the jobs of a key, and for a job that a worker holds. It needs
+   * feature level 4, and is a separate method because a broker before 0.4.0 would ignore new fields.
+   */
+  readonly cancelJobs: UnaryMethod<CancelJobsRequest, CancelJobsResponse>;
+  /** Tells what has become of one job. It needs feature level 4. */
+  readonly getJob: UnaryMethod<GetJobRequest, GetJobResponse>;
 }
 
 /** A request for jobs. */
@@ -111,7 +118,8 @@ export type JobAction =
   | "JOB_ACTION_RETRY"
   | "JOB_ACTION_FAIL"
   | "JOB_ACTION_RELEASE"
-  | "JOB_ACTION_BEGIN";
+  | "JOB_ACTION_BEGIN"
+  | "JOB_ACTION_PROGRESS";
 
 /** The outcome of jobs at consecutive offsets, under one lock. */
 export interface JobSettlement {
@@ -135,6 +143,11 @@ export interface JobSettlement {
    * Below feature level 4 they go first.
    */
   readonly yields: boolean;
+  /**
+   * For PROGRESS: JSON text of at most 1,024 bytes, such as 0.5 or {"page":3}. Only the leader keeps
+   * it, until the attempt ends. Send it again to a new leader.
+   */
+  readonly progress: string;
 }
 
 /** Why an attempt failed. */
@@ -164,6 +177,8 @@ export interface SettleRequest {
 export interface SettleResponse {
   /** Jobs that were not under the given lock. */
   readonly refused: readonly RefusedJobs[];
+  /** As in RenewResponse, for the locks of the settlements. */
+  readonly aborted: readonly AbortedJob[];
 }
 
 /** Jobs at consecutive offsets that a settlement did not change. */
@@ -202,6 +217,21 @@ export interface RenewRequest {
 export interface RenewResponse {
   /** Locks that have ended. */
   readonly endedTokens: readonly number[];
+  /** Jobs under the given locks that the worker should stop. */
+  readonly aborted: readonly AbortedJob[];
+}
+
+/**
+ * A locked job that has been cancelled. Its worker should stop it, and then settle it. Any outcome
+ * removes the job, as does the end of its lock.
+ */
+export interface AbortedJob {
+  /** Number of its partition. */
+  readonly partition: number;
+  /** Token of its lock. */
+  readonly token: number;
+  /** Its offset. */
+  readonly offset: number;
 }
 
 /**
@@ -287,6 +317,11 @@ export interface WorkResponse {
    * worker with one free slot can watch many brokers.
    */
   readonly hasJobs: boolean;
+  /**
+   * Jobs to stop, which may be among this message's deliveries. A job may be listed again, or belong
+   * to another worker of the same name.
+   */
+  readonly aborted: readonly AbortedJob[];
 }
 
 /** What the broker serves. */
@@ -651,6 +686,10 @@ export interface QueuedJob {
   readonly behindOffset?: number;
   /** Absent when it was not asked for, or cannot be read. */
   readonly record: WireRecord | null;
+  /** While it is locked: the JSON text that its worker reported last. Empty without a report. */
+  readonly progress: string;
+  /** It is locked but cancelled, and leaves the queue when its worker lets go of it. */
+  readonly isAborted: boolean;
   /** The job's own limit on attempts. Absent: the queue's. */
   readonly attempts?: number;
   /** The job's own first back-off, in milliseconds. Absent: the queue's. */
@@ -727,6 +766,62 @@ export interface CancelJobResponse {
    * "cancelled"; "locked": a worker holds it; "not-found": it is done, or there is no such record.
    */
   readonly outcome: string;
+}
+
+/** A job to remove, or the jobs of a key. */
+export interface CancelJobsRequest {
+  /** Name of the queue. */
+  readonly queue: string;
+  /** Its topic, as in TakeRequest. */
+  readonly topic: string;
+  /** As in GetJobRequest. */
+  readonly job: JobPlace | null;
+  /**
+   * In a queue with unique keys: names the key's newest job, and older ones that are still locked.
+   */
+  readonly key?: Uint8Array;
+  /** As in GetJobRequest. */
+  readonly partition?: number;
+  /** Also cancels a job that a worker holds. See AbortedJob. Default false. */
+  readonly abort: boolean;
+  /** Only tells the outcome. Default false. */
+  readonly dryRun: boolean;
+}
+
+/** The outcome of a cancellation. */
+export interface CancelJobsResponse {
+  /**
+   * The first of "aborted", "cancelled", "locked" and "not-found" that is true of one of the jobs.
+   */
+  readonly outcome: string;
+}
+
+/** A job to look up. */
+export interface GetJobRequest {
+  /** Name of the queue. */
+  readonly queue: string;
+  /** Its topic, as in TakeRequest. */
+  readonly topic: string;
+  /** The job. It takes precedence over a key. */
+  readonly job: JobPlace | null;
+  /** In a queue with unique keys: names the key's newest job that is unfinished or dead. */
+  readonly key?: Uint8Array;
+  /** Looks for the key only in this partition. Absent: in all. */
+  readonly partition?: number;
+  /** Leaves out the record. Default false. */
+  readonly withoutRecord: boolean;
+}
+
+/** What has become of a job. */
+export interface GetJobResponse {
+  /**
+   * Absent when there never was such a job, or the key has none. A job that has left the queue has
+   * only its place and the state "finished". Any other has attempts, its own or the queue's. The
+   * record and the failure's message are left out unless the caller may call PeekJobs.
+   */
+  readonly job: QueuedJob | null;
+  /** The topic of the job. */
+  readonly topic: string;
 }
 
 /** A change of a queue to check. */

@@ -25,6 +25,7 @@ const TYPES = [
   "begin",
   "clock",
   "replace",
+  "abort",
 ] as const;
 /** The last two need feature level 4. */
 const BACK_STATES = ["waiting", "retrying", "dead", "yielded", "resting"] as const;
@@ -81,6 +82,7 @@ export function writeChange(writer: VarintWriter, change: QueueChange): void {
       return;
     case "drop":
     case "done":
+    case "abort":
     case "due":
     case "begin":
     case "replace":
@@ -126,6 +128,7 @@ function readChange(reader: VarintReader): QueueChange {
     case "due":
     case "begin":
     case "replace":
+    case "abort":
       return { type, queue, ranges: readRanges(reader) };
     case "back":
     case "crash": {

@@ -1,5 +1,6 @@
 import { groupBy, type Random } from "@stratalog/base";
 import { DUE_MS_MAX } from "@stratalog/record-batch";
+import { removeAborted } from "./aborted-jobs.ts";
 import { isBlamed, isSuspect } from "./crash-blame.ts";
 import { truncateFailure, truncateUtf8, LOCK_EXPIRED } from "./failures.ts";
 import type {
@@ -13,6 +14,7 @@ import type {
 } from "./job.ts";
 import { backoffRange } from "./job-backoff.ts";
 import { JobPicker, waitingJobs } from "./job-picker.ts";
+import { JobProgress } from "./job-progress.ts";
 import { attemptsOf, encodeRetry, retrySettings } from "./job-retry.ts";
 import {
   ascending,
@@ -69,6 +71,7 @@ export interface LockTimer {
  */
 export class Dispatcher {
   readonly keyOrder: KeyOrder | undefined;
+  readonly progress: JobProgress;
   readonly #draft: QueueDraft;
   readonly #random: Random;
   readonly #timer: LockTimer;
@@ -91,6 +94,7 @@ export class Dispatcher {
     this.#timer = timer;
     this.#yielded = new YieldedJobs(draft);
     const { jobs, locks, isOrderedByKey } = draft.state;
+    this.progress = new JobProgress(jobs);
     this.keyOrder = isOrderedByKey ? new KeyOrder(jobs, draft.limits.lookAheadMax) : undefined;
     const ranges = new Map([...locks.keys()].map((token): [number, JobRun[]] => [token, []]));
     for (const run of jobs.runs(["locked"])) ranges.get(lockTokenOf(run))?.push(run);
@@ -182,10 +186,11 @@ export class Dispatcher {
     const isCrash = start !== undefined;
     const fails = (run: JobRun): boolean =>
       !isCrash || isBlamed(run, start, attemptsOf(run, attempts));
-    const spared = held.filter((run) => !fails(run));
+    const staying = removeAborted(this.#draft, held);
+    const spared = staying.filter((run) => !fails(run));
     if (spared.length > 0) this.#requeue(ascending(spared), nowMs, 0, { isCrash });
     const how = { failure: truncateFailure({ code: LOCK_EXPIRED, message }), isCrash };
-    for (const runs of byRetryState(held.filter(fails))) this.#fail(runs, how, undefined, nowMs);
+    for (const runs of byRetryState(staying.filter(fails))) this.#fail(runs, how, undefined, nowMs);
     this.#forget(token);
     this.#expired.set(token, ascending(held));
     const [oldest = token] = this.#expired.keys();
@@ -285,7 +290,13 @@ export class Dispatcher {
       if (suspects.length > 0) draft.decide({ type: "begin", ranges: ascending(suspects) });
       return;
     }
-    if (action === "done") {
+    if (action === "progress") {
+      for (const run of held) this.progress.set(run, answer.progress ?? "null");
+      return;
+    }
+    const others = removeAborted(draft, held);
+    if (others !== held) this.#applySettlement(others, answer, now);
+    else if (action === "done") {
       draft.decide({ type: "done", ranges: ascending(held) });
       draft.count("done", countOf(held));
     } else if (action === "release") {

@@ -92,6 +92,7 @@ export function select(draft: QueueDraft, filter: JobFilter, maxJobs: number): S
 export interface LeaderFacts {
   lockLeftMs(token: number): number;
   firstOfKey(keyHash: number): number | undefined;
+  progressOf(offset: number): string | undefined;
 }
 
 /** The jobs of a run, one by one. */
@@ -111,6 +112,8 @@ export function viewsOf(state: QueueState, run: JobRun, facts: LeaderFacts): rea
       timeMs: timeOf(state, run),
       failure: state.failures.of(run, offset),
       ...(lock && { lock: { worker: lock.worker, token, leftMs: facts.lockLeftMs(token) } }),
+      progress: facts.progressOf(offset),
+      ...(state.aborted.has(offset) && { isAborted: true }),
       behindOffset: first === offset ? undefined : first,
     };
   });

@@ -60,8 +60,11 @@ export interface Settlement extends JobRange {
    * - release: the jobs are returned, and the attempt does not count.
    * - renew: extends the lock, for all of its jobs.
    * - begin: the worker is about to run a suspect job alone.
+   * - progress: stores `progress` on the leader. The jobs stay locked.
    */
-  readonly action: "done" | "retry" | "fail" | "release" | "renew" | "begin";
+  readonly action: "done" | "retry" | "fail" | "release" | "renew" | "begin" | "progress";
+  /** JSON text of at most `PROGRESS_BYTES_MAX`. */
+  readonly progress?: string | undefined;
   /** For release: the jobs take turns with the other waiting jobs, instead of going first again. */
   readonly yields?: boolean | undefined;
   /**
@@ -101,6 +104,26 @@ export interface JobFilter {
   readonly untilMs?: number | undefined;
 }
 
+/** A job's offset, or in a queue with unique keys its key. */
+export type JobSelector = number | Uint8Array;
+
+/** What a cancellation did. If it meets several jobs, the first outcome in this list counts. */
+export const CANCEL_OUTCOMES = ["aborted", "cancelled", "locked", "not-found"] as const;
+export type CancelOutcome = (typeof CANCEL_OUTCOMES)[number];
+
+export interface CancelOptions {
+  /** Also cancels a locked job, and tells its worker. */
+  readonly aborts?: boolean | undefined;
+  readonly isDryRun?: boolean | undefined;
+}
+
+/** A job that was cancelled while it was locked, and that its worker still holds. */
+export interface AbortedJob {
+  readonly offset: number;
+  readonly token: number;
+  readonly worker: string;
+}
+
 /** One job as `peek` shows it. */
 export interface JobView extends JobRetry {
   readonly offset: number;
@@ -115,6 +138,10 @@ export interface JobView extends JobRetry {
   readonly lock?: { readonly worker: string; readonly token: number; readonly leftMs: number };
   /** In a queue that is ordered by key: the offset of the job that goes before this one. */
   readonly behindOffset?: number | undefined;
+  /** For a locked job: the JSON text that its worker reported last. */
+  readonly progress?: string | undefined;
+  /** For a locked job: it is cancelled, and leaves the queue when its worker lets go of it. */
+  readonly isAborted?: boolean | undefined;
 }
 
 /**

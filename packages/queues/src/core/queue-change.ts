@@ -21,6 +21,8 @@ export type JobChange =
     }
   /** The worker is about to run these locked suspects alone. */
   | { readonly type: "begin"; readonly ranges: Ranges }
+  /** These locked jobs are cancelled. The leader removes each when it leaves its lock. */
+  | { readonly type: "abort"; readonly ranges: Ranges }
   /** The jobs are done, cancelled or purged. One that is not scanned yet is skipped by the scan. */
   | { readonly type: "done"; readonly ranges: Ranges }
   /**
@@ -72,6 +74,7 @@ export type QueueChange = { readonly queue: number } & (
  */
 export function needsExtendedFormat(change: JobChange): boolean {
   if (change.type === "scan") return change.runs.some(({ retry }) => retry !== undefined);
+  if (change.type === "abort") return true;
   if (change.type === "take") return change.start !== undefined;
   if (change.type !== "back") return change.type === "begin" || change.type === "replace";
   return change.isCrash === true || change.state === "yielded" || change.state === "resting";

@@ -29,6 +29,11 @@ export const TAKE_JOBS_MAX = 10_000;
 export const WORKER_BYTES_MAX = 128;
 export const CODE_BYTES_MAX = 64;
 export const MESSAGE_BYTES_MAX = 200;
+export const PROGRESS_BYTES_MAX = 1_024;
+/** How many jobs of a queue keep their progress in one partition. The oldest report is dropped. */
+export const PROGRESS_JOBS_MAX = 10_000;
+/** How many jobs of a queue can be aborted and still locked in one partition. */
+export const ABORTED_JOBS_MAX = 10_000;
 
 // Every replica enforces the limits below when it applies a change, so changing one needs a new
 // feature level.

@@ -35,6 +35,10 @@ export function saveQueues(set: QueueSet): Chunks {
     }
     root.number(cancelled.size);
     for (const offset of cancelled) root.number(offset);
+    if (set.usesExtendedFormat) {
+      root.number(state.aborted.size);
+      for (const offset of state.aborted) root.number(offset);
+    }
     root.number(jobs.blocks.length);
     for (const { id, chunk, isWide } of jobs.blocks) {
       root.number(id);
@@ -72,6 +76,7 @@ export function restoreQueues(chunks: Chunks): QueueSet {
       }),
     );
     state.cancelled = new Set(root.list(() => root.number()));
+    if (set.usesExtendedFormat) state.aborted = new Set(root.list(() => root.number()));
     const blocks = root.list(() => {
       const [id, isWide] = [root.number(), set.usesExtendedFormat && root.flag()];
       return new RunBlock(id, chunkOf(`${number}.${id}`), isWide);

@@ -31,6 +31,8 @@ export class QueueState {
   locks = new Map<number, Lock>();
   /** Cancelled jobs at or above `scannedTo`. */
   cancelled = new Set<number>();
+  /** Cancelled jobs that are still locked. */
+  aborted = new Set<number>();
 
   constructor(offset: number, isOrderedByKey: boolean) {
     this.scannedTo = offset;
@@ -50,6 +52,7 @@ export class QueueState {
     clone.failures = this.failures.clone();
     clone.locks = new Map([...this.locks].map(([token, lock]) => [token, { ...lock }]));
     clone.cancelled = new Set(this.cancelled);
+    clone.aborted = new Set(this.aborted);
     return clone;
   }
 
@@ -69,6 +72,11 @@ export class QueueState {
       case "begin":
         for (const range of change.ranges) {
           this.jobs.update(range, (run) => ({ ...run, suspicion: SUSPICION.alone }));
+        }
+        return;
+      case "abort":
+        for (const range of change.ranges) {
+          for (let at = range.offset; at < endOf(range); at++) this.aborted.add(at);
         }
         return;
       case "done":
@@ -164,6 +172,9 @@ export class QueueState {
       this.jobs.update(range, (run) => {
         if (run.state === "locked") {
           const lock = present(this.locks.get(lockTokenOf(run)), "the lock of a locked job");
+          for (let at = run.offset; this.aborted.size > 0 && at < endOf(run); at++) {
+            this.aborted.delete(at);
+          }
           lock.jobCount -= run.count;
           if (lock.jobCount === 0) this.locks.delete(lockTokenOf(run));
         }

@@ -3,7 +3,7 @@ import type { PartContext } from "@stratalog/partition";
 import { Dispatcher, type NewLock } from "../core/dispatcher.ts";
 import { admitDue, reachedScanLimit, skipDeleted } from "../core/intake.ts";
 import type { JobRange, QueueStatus, Settlement } from "../core/job.ts";
-import { type Backlog, queueStatus } from "../core/inspection.ts";
+import { type Backlog, type LeaderFacts, queueStatus } from "../core/inspection.ts";
 import { ascending, endOf } from "../core/job-run.ts";
 import type { QueueDraft } from "../core/queue-draft.ts";
 import { TAKE_JOBS_MAX } from "../core/queue-limits.ts";
@@ -103,8 +103,13 @@ export class LedQueue {
     return queueStatus(this.draft, this.backlog, this.#leader.context.clock.wallMs());
   }
 
-  lockLeftMs(token: number): number {
-    return Math.round(this.#locks.leftMs(token) ?? 0);
+  get facts(): LeaderFacts {
+    const { keyOrder, progress } = this.dispatcher;
+    return {
+      lockLeftMs: (token) => Math.round(this.#locks.leftMs(token) ?? 0),
+      firstOfKey: (keyHash) => keyOrder?.firstOf(keyHash),
+      progressOf: (offset) => progress.of(offset),
+    };
   }
 
   /**

@@ -1,16 +1,27 @@
 import { CodedError } from "@stratalog/base";
+import { cancelJobs } from "../core/cancellation.ts";
 import { isUnreadableJob } from "../core/failures.ts";
 import { select, unscannedCount, viewsOf } from "../core/inspection.ts";
-import type { JobView, QueueStatus } from "../core/job.ts";
+import type {
+  CancelOptions,
+  CancelOutcome,
+  JobSelector,
+  JobView,
+  QueueStatus,
+} from "../core/job.ts";
 import { ascending, countOf, type JobRun } from "../core/job-run.ts";
 import { checkStorableLimits, checkStorable } from "../core/request-check.ts";
-import type { JobSelection, PeekedJobs, PeekRequest } from "../ports/partition-queues.ts";
+import type {
+  JobSelection,
+  LookedUpJob,
+  PeekedJobs,
+  PeekRequest,
+} from "../ports/partition-queues.ts";
+import { lookUpJob } from "./job-lookup.ts";
 import type { LeaderTools, LedQueue } from "./led-queue.ts";
 
 /** An operation waits at most this long for the scan to catch up, and then uses what is known. */
 const SCAN_WAIT_MS_MAX = 2_000;
-/** How many jobs can be cancelled before their records have been scanned. */
-const CANCELLED_AHEAD_MAX = 10_000;
 
 /** The administrative operations on one queue. Long ones run in steps that each commit. */
 export class Operations {
@@ -33,11 +44,7 @@ export class Operations {
   async peek(request: PeekRequest): Promise<PeekedJobs> {
     checkSelection(request);
     await this.#catchUp();
-    const { draft, dispatcher } = this.#queue;
-    const facts = {
-      lockLeftMs: (token: number) => this.#queue.lockLeftMs(token),
-      firstOfKey: (keyHash: number) => dispatcher.keyOrder?.firstOf(keyHash),
-    };
+    const { draft, facts } = this.#queue;
     const maxJobs = Math.min(request.maxJobs, draft.limits.stepJobsMax);
     const jobs: JobView[] = [];
     let nextOffset: number | undefined = request.fromOffset ?? 0;
@@ -96,24 +103,36 @@ export class Operations {
     return Math.min(total, selection.maxJobs ?? Infinity);
   }
 
-  async cancel(offset: number): Promise<"cancelled" | "locked" | "not-found"> {
-    const { draft } = this.#queue;
-    const { jobs, scannedTo, cancelled } = draft.state;
+  async get(job: JobSelector, hasRecord: boolean): Promise<LookedUpJob> {
+    await this.#catchUp();
+    const found = await this.#withOffsets(job, async ([offset]): Promise<LookedUpJob> => {
+      if (offset === undefined) return { type: "none" };
+      return await lookUpJob(this.#leader, this.#queue, { offset, hasRecord });
+    });
+    if (!this.#leader.commands.isEmpty) await this.#commit();
+    return found;
+  }
+
+  async cancel(job: JobSelector, options: CancelOptions): Promise<CancelOutcome> {
     const { log, name } = this.#leader.context.state;
-    const run = jobs.runOf(offset);
-    // The command follows the record in the log, so the record need not be committed yet.
-    const isAhead = offset >= scannedTo && offset < log.nextOffset && !cancelled.has(offset);
-    if (isAhead && cancelled.size >= CANCELLED_AHEAD_MAX) {
-      const message =
-        `${cancelled.size} jobs of ${name} are cancelled but not scanned yet, because the ` +
-        "queue is at a limit";
-      throw new CodedError("THROTTLED", `${message}; cancel this one when earlier jobs are done`);
+    if (typeof job !== "number") await this.#catchUp();
+    return await this.#withOffsets(job, async (offsets) => {
+      const partition = { name, logEndOffset: log.nextOffset };
+      const outcome = cancelJobs(this.#queue.draft, offsets, partition, options);
+      await this.#leader.commands.confirmed();
+      return outcome;
+    });
+  }
+
+  /** Calls `use` with the offsets that a selector names at that moment, newest first. */
+  async #withOffsets<T>(job: JobSelector, use: (offsets: readonly number[]) => Promise<T>) {
+    if (typeof job === "number") {
+      checkStorable({ offset: job });
+      return await use([job]);
     }
-    const isCancelled = isAhead || (run !== undefined && run.state !== "locked");
-    if (isCancelled) draft.decide({ type: "done", ranges: [{ offset, count: 1 }] });
-    await this.#leader.commands.confirmed();
-    if (isCancelled) return "cancelled";
-    return run === undefined ? "not-found" : "locked";
+    const { keys } = this.#queue;
+    if (keys !== undefined) return await keys.find(job, use);
+    throw new CodedError("INVALID_REQUEST", "only a queue with unique keys finds jobs by key");
   }
 
   /**

@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { assert, CodedError } from "@stratalog/base";
 import {
   checkLeader,
   type Chunks,
@@ -9,10 +9,19 @@ import {
   type RetentionPolicy,
 } from "@stratalog/partition";
 import type { Frame } from "@stratalog/raft-host";
+import { abortedJobs } from "../core/aborted-jobs.ts";
 import { QUEUES_PART } from "../core/initial-queues.ts";
 import { isQueueCommand, readChanges } from "../core/command-codec.ts";
 import { holdOf } from "../core/hold.ts";
-import type { QueueStatus, RefusedRange, Settlement } from "../core/job.ts";
+import type {
+  AbortedJob,
+  CancelOptions,
+  CancelOutcome,
+  JobSelector,
+  QueueStatus,
+  RefusedRange,
+  Settlement,
+} from "../core/job.ts";
 import type { TopicQueues } from "../core/queue-definition.ts";
 import { QueueSet } from "../core/queue-set.ts";
 import { restoreQueues, saveQueues } from "../core/queue-snapshot.ts";
@@ -20,6 +29,7 @@ import type { QueueState } from "../core/queue-state.ts";
 import { checkStorable } from "../core/request-check.ts";
 import type {
   JobSelection,
+  LookedUpJob,
   PartitionQueues,
   PeekedJobs,
   PeekRequest,
@@ -65,6 +75,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
   #leader: QueueLeader | undefined;
   #stopListening: (() => void) | undefined;
   #workCallbacks: Set<() => void> | undefined;
+  #abortCallbacks: Set<() => void> | undefined;
 
   constructor(context: PartContext, options: QueueOptions) {
     this.#context = context;
@@ -115,6 +126,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     const leader = this.#lead();
     if (leader === undefined) return;
     leader.maintain(this.#committed);
+    for (const { dispatcher } of leader.queues.values()) dispatcher.progress.sweep();
     const [topic, set] = [this.#topic, this.#committed];
     const hold = holdOf(topic, set);
     const { state, logger } = this.#context;
@@ -139,11 +151,14 @@ export class QueuePart implements KeyedPart, PartitionQueues {
 
   applyCommand({ payload, index, term }: Frame): void {
     const set = (this.#committed ??= new QueueSet());
+    let hasAborts = false;
     for (const change of readChanges(payload)) {
+      hasAborts ||= change.type === "abort";
       if (change.type === "open") this.backup.onOpening(change.queue, change.offset);
       set.apply(change);
       if (change.type === "clock") this.#noteReading();
     }
+    if (hasAborts) for (const callback of this.#abortCallbacks ?? []) callback();
     if (term === this.#leader?.term) this.#leader.commands.onApplied(index, payload.length);
   }
 
@@ -221,8 +236,31 @@ export class QueuePart implements KeyedPart, PartitionQueues {
   }
 
   async cancel(queue: number, offset: number): Promise<"cancelled" | "locked" | "not-found"> {
-    checkStorable({ offset });
-    return await this.#operations(queue).cancel(offset);
+    const outcome = await this.cancelJobs(queue, offset, {});
+    assert(outcome !== "aborted", "a job is only aborted on request");
+    return outcome;
+  }
+
+  async cancelJobs(
+    queue: number,
+    job: JobSelector,
+    options: CancelOptions,
+  ): Promise<CancelOutcome> {
+    return await this.#operations(queue).cancel(job, options);
+  }
+
+  async get(queue: number, job: JobSelector, { hasRecord = false }): Promise<LookedUpJob> {
+    return await this.#operations(queue).get(job, hasRecord);
+  }
+
+  abortedJobs(queue: number): readonly AbortedJob[] {
+    const state = this.#committed?.queues.get(queue);
+    return state === undefined || state.aborted.size === 0 ? [] : abortedJobs(state);
+  }
+
+  onAbort(callback: () => void): () => void {
+    const callbacks = (this.#abortCallbacks ??= new Set()).add(callback);
+    return () => void callbacks.delete(callback);
   }
 
   async reset(queue: number, offset: number): Promise<void> {

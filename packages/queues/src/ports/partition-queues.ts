@@ -1,5 +1,9 @@
 import type {
+  AbortedJob,
+  CancelOptions,
+  CancelOutcome,
   JobFilter,
+  JobSelector,
   JobStart,
   JobView,
   QueueStatus,
@@ -55,6 +59,14 @@ export interface PartitionQueues {
   purge(queue: number, selection: JobSelection): Promise<number>;
   /** Removes one job, unless a worker has it. "not-found": it is done, or there is no such record. */
   cancel(queue: number, offset: number): Promise<"cancelled" | "locked" | "not-found">;
+  /** Like `cancel`, but also for all jobs of a key, and for locked jobs. */
+  cancelJobs(queue: number, job: JobSelector, options: CancelOptions): Promise<CancelOutcome>;
+  /** Looks up one job, also if its record has not been scanned. A key names its newest job. */
+  get(queue: number, job: JobSelector, options: { hasRecord: boolean }): Promise<LookedUpJob>;
+  /** The aborted jobs that are still locked, in the committed state. Any replica answers. */
+  abortedJobs(queue: number): readonly AbortedJob[];
+  /** Calls back when an abort has committed. Returns a function that unsubscribes. */
+  onAbort(callback: () => void): () => void;
   /** Drops all jobs and locks, and restarts the queue at an offset within the partition. */
   reset(queue: number, offset: number): Promise<void>;
 }
@@ -93,6 +105,12 @@ export interface TakenJobs {
   readonly batches: readonly Uint8Array[];
   readonly bytes: number;
 }
+
+/** "none": there is no such record, its transaction was aborted, or the key has no job. */
+export type LookedUpJob =
+  | { readonly type: "none" }
+  | { readonly type: "finished"; readonly offset: number }
+  | { readonly type: "found"; readonly job: JobView; readonly batch?: Uint8Array | undefined };
 
 export interface PeekRequest extends JobFilter {
   readonly maxJobs: number;

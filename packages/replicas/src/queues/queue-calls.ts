@@ -1,7 +1,7 @@
 // The calls by which any broker lets a partition's leader do what an operator asked of a queue.
 import { type OptionalShape, type Shape, shape, ShapeError } from "@stratalog/base";
 import { groupShape } from "@stratalog/metadata";
-import { JOB_STATES } from "@stratalog/queues";
+import { CANCEL_OUTCOMES, JOB_STATES } from "@stratalog/queues";
 import { declareCall, EMPTY_BODY, jsonBody } from "@stratalog/raft-host";
 
 /** A field that is absent or undefined; JSON makes the two the same. */
@@ -64,6 +64,8 @@ const jobShape = shape.object({
   failure: maybe(shape.object({ code: shape.text, message: shape.text })),
   lock: shape.optional(shape.object({ worker: shape.text, token: count, leftMs: milliseconds })),
   behindOffset: optionalCount,
+  progress: maybe(shape.text),
+  isAborted: maybe(shape.flag),
 });
 
 export const PEEK = declareCall({
@@ -103,6 +105,41 @@ export const CANCEL = declareCall({
   callers: "members",
   request: jsonBody(shape.object({ ...address, offset: count })),
   answer: jsonBody(shape.oneOf(["cancelled", "locked", "not-found"])),
+});
+
+const selectorShape = shape.tagged({
+  offset: shape.object({ offset: count }),
+  key: shape.object({ base64: shape.text }),
+});
+
+/** Needs feature level 4. */
+export const GET = declareCall({
+  method: "queue.get",
+  callers: "members",
+  request: jsonBody(shape.object({ ...address, job: selectorShape, hasRecord: shape.flag })),
+  answer: jsonBody(
+    shape.tagged({
+      none: shape.object({}),
+      finished: shape.object({ offset: count }),
+      /** The batch is in base64. */
+      found: shape.object({ job: jobShape, batch: maybe(shape.text) }),
+    }),
+  ),
+});
+
+/** Needs feature level 4. */
+export const CANCEL_JOBS = declareCall({
+  method: "queue.cancel-jobs",
+  callers: "members",
+  request: jsonBody(
+    shape.object({
+      ...address,
+      job: selectorShape,
+      aborts: maybe(shape.flag),
+      isDryRun: maybe(shape.flag),
+    }),
+  ),
+  answer: jsonBody(shape.oneOf(CANCEL_OUTCOMES)),
 });
 
 export const RESET = declareCall({

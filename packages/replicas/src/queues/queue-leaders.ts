@@ -5,11 +5,11 @@ import {
   type Timers,
   withTimeout,
 } from "@stratalog/base";
-import type { JobSelection } from "@stratalog/queues";
+import type { JobSelection, JobSelector } from "@stratalog/queues";
 import type { Calls, PeerCall } from "@stratalog/raft-host";
 import type { OperatedQueues, QueueLeaders } from "@stratalog/services";
 import type { HostedReplica } from "../hosting/hosting.ts";
-import { CANCEL, CHANGE, DESCRIBE, PEEK, RESET } from "./queue-calls.ts";
+import { CANCEL, CANCEL_JOBS, CHANGE, DESCRIBE, GET, PEEK, RESET } from "./queue-calls.ts";
 import { SCHEDULES } from "./schedule-calls.ts";
 
 export interface QueueLeadersOptions {
@@ -22,8 +22,8 @@ export interface QueueLeadersOptions {
   ): Pick<HostedReplica, "service" | "queues" | "schedules"> | undefined;
 }
 
-/** Serves what operators ask other brokers of the queues here, and returns the way to ask. */
-export function openQueueLeaders(options: QueueLeadersOptions): QueueLeaders {
+/** Serves each call, and returns the functions that ask it of any broker. */
+function serveCalls(options: QueueLeadersOptions) {
   const { self, calls, timers } = options;
   const local = (group: GroupNumber) => {
     const { service, queues, schedules } = options.replicaOf(group) ?? {};
@@ -56,6 +56,14 @@ export function openQueueLeaders(options: QueueLeadersOptions): QueueLeaders {
   const schedules = open(SCHEDULES, (query) =>
     local(query.group).schedules.describe(query.queue, query),
   );
+  const cancelJobs = open(CANCEL_JOBS, ({ group, queue, job, ...how }) =>
+    local(group).queues.cancelJobs(queue, selectorOf(job), how),
+  );
+  const get = open(GET, async ({ group, queue, job, hasRecord }) => {
+    const found = await local(group).queues.get(queue, selectorOf(job), { hasRecord });
+    if (found.type !== "found") return found;
+    return { ...found, batch: found.batch && Buffer.from(found.batch).toString("base64") };
+  });
   const reset = open(RESET, async ({ group, queue, to }) => {
     const { service, queues } = local(group);
     // The jobs of an open transaction are added when it commits, so "latest" does not pass them.
@@ -64,6 +72,12 @@ export function openQueueLeaders(options: QueueLeadersOptions): QueueLeaders {
     await queues.reset(queue, offset);
     return undefined;
   });
+  return { describe, peek, change, cancel, cancelJobs, get, schedules, reset };
+}
+
+/** Serves what operators ask other brokers of the queues here, and returns the way to ask. */
+export function openQueueLeaders(options: QueueLeadersOptions): QueueLeaders {
+  const { describe, peek, change, cancel, cancelJobs, get, schedules, reset } = serveCalls(options);
   return {
     queuesAt: (leader, group, limit): OperatedQueues => {
       const changeBy = (action: "revive" | "purge") => (queue: number, selection: JobSelection) =>
@@ -82,6 +96,17 @@ export function openQueueLeaders(options: QueueLeadersOptions): QueueLeaders {
         purge: changeBy("purge"),
         cancel: (queue, offset) => cancel(leader, { group, queue, offset }, limit),
         schedules: (queue, query) => schedules(leader, { ...query, group, queue }, limit),
+        cancelJobs: (queue, job, how) =>
+          cancelJobs(leader, { ...how, group, queue, job: selectorAsJson(job) }, limit),
+        get: async (queue, job, how) => {
+          const found = await get(
+            leader,
+            { ...how, group, queue, job: selectorAsJson(job) },
+            limit,
+          );
+          if (found.type !== "found") return found;
+          return { ...found, batch: found.batch ? Buffer.from(found.batch, "base64") : undefined };
+        },
         reset: (queue, target) => {
           const to =
             typeof target === "number"
@@ -92,4 +117,14 @@ export function openQueueLeaders(options: QueueLeadersOptions): QueueLeaders {
       };
     },
   };
+}
+
+function selectorAsJson(job: JobSelector) {
+  return typeof job === "number"
+    ? ({ type: "offset", offset: job } as const)
+    : ({ type: "key", base64: Buffer.from(job).toString("base64") } as const);
+}
+
+function selectorOf(json: ReturnType<typeof selectorAsJson>): JobSelector {
+  return json.type === "offset" ? json.offset : Buffer.from(json.base64, "base64");
 }

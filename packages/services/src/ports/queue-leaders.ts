@@ -6,7 +6,10 @@ export type ResetTarget = number | "earliest" | "latest";
 
 /** What operators do with the queues of one partition. */
 export interface OperatedQueues
-  extends Pick<PartitionQueues, "describe" | "peek" | "revive" | "purge" | "cancel"> {
+  extends Pick<
+    PartitionQueues,
+    "describe" | "peek" | "revive" | "purge" | "cancel" | "cancelJobs" | "get"
+  > {
   reset(queue: number, to: ResetTarget): Promise<void>;
   readonly schedules: ScheduleReports["describe"];
 }

@@ -1,6 +1,6 @@
 import type { Operation } from "@stratalog/access";
 import { CodedError, refusalError, type TopicId } from "@stratalog/base";
-import { type PlacedQueue, queuesNamed, refuseEarlyQueues } from "@stratalog/metadata";
+import { LEVEL, type PlacedQueue, queuesNamed, refuseEarlyQueues } from "@stratalog/metadata";
 import type { PartitionQueues } from "@stratalog/queues";
 import { shownName } from "../access/access-errors.ts";
 import type { Access } from "../access/access.ts";
@@ -50,12 +50,17 @@ export class QueueFinder {
     this.#access.demand(principal, ON_TOPIC[operation], topic);
   }
 
-  /** Whether lists show a queue. */
-  isVisible({ queue, topic }: PlacedQueue, principal: Principal): boolean {
+  /** Whether the caller has both rights of an operation. */
+  allows({ queue, topic }: PlacedQueue, operation: QueueOperation, principal: Principal): boolean {
     return (
-      this.#access.allows(principal, "describeQueue", queue.name) &&
-      this.#access.allows(principal, "describeTopic", topic.name)
+      this.#access.allows(principal, operation, queue.name) &&
+      this.#access.allows(principal, ON_TOPIC[operation], topic.name)
     );
+  }
+
+  /** Whether lists show a queue. */
+  isVisible(placed: PlacedQueue, principal: Principal): boolean {
+    return this.allows(placed, "describeQueue", principal);
   }
 
   /** The queue of a name, for a caller that has the rights. */
@@ -116,6 +121,18 @@ export class QueueFinder {
     if (tooEarly === undefined) return;
     checkCurrent(this.#metadata);
     throw refusalError(tooEarly);
+  }
+
+  /** Throws until the cluster can look up and abort jobs, and keep their progress. */
+  checkJobLevel(what: string): void {
+    const { featureLevel } = this.#metadata.image;
+    if (featureLevel >= LEVEL.jobOptions) return;
+    checkCurrent(this.#metadata);
+    throw new CodedError(
+      "UNSUPPORTED_VERSION",
+      `${what} needs feature level ${LEVEL.jobOptions}, and the cluster is at ${featureLevel}: ` +
+        "upgrade every broker, then run `strata cluster upgrade finish`",
+    );
   }
 
   #refuseUnknown(name: string, topic: string, principal: Principal): never {

@@ -1,5 +1,5 @@
 import { CodedError } from "@stratalog/base";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import type { Call } from "../call.ts";
 import type { Services } from "../services.ts";
 import { scriptedQueue } from "../testing/scripted-queues.ts";
@@ -7,6 +7,7 @@ import { grantsOf, SecuredCluster } from "../testing/secured-cluster.ts";
 import type { JobAddress } from "./job-query.ts";
 
 const MAIL = { name: "mail" };
+const FIRST = { partition: 0, offset: 0 };
 const NO_LEADER = new CodedError("LEADER_NOT_AVAILABLE", "an election");
 
 describe("a whole queue", () => {
@@ -109,6 +110,16 @@ describe("rights", () => {
     ],
     ["finding the topic", ["write topic jobs"], ({ queues }, call) => queues.info(MAIL, call)],
     ["peek", READ, ({ queues }, call) => queues.peek(MAIL, { maxJobs: 1, hasRecords: true }, call)],
+    [
+      "get",
+      ["describe group mail", "describe topic jobs"],
+      ({ queues }, call) => queues.get(MAIL, FIRST, { hasRecord: true }, call),
+    ],
+    [
+      "an abort",
+      READ,
+      ({ queues }, call) => queues.cancelJobs(MAIL, FIRST, { aborts: true }, call),
+    ],
     ["revive", READ, ({ queues }, call) => queues.revive(MAIL, {}, call)],
     ["cancel", READ, ({ queues }, call) => queues.cancel(MAIL, { partition: 0, offset: 0 }, call)],
     [
@@ -133,6 +144,7 @@ describe("rights", () => {
   ])("for %s are %j, and no fewer", async (_, rights, ask) => {
     const { services, cluster, call } = await scriptedQueue(1);
     const secured = await SecuredCluster.of(cluster);
+    cluster.apply({ type: "feature-level-raised", level: 4 });
     const askWith = async (user: string, granted: string[]) =>
       await ask(services, {
         ...call,
@@ -143,6 +155,30 @@ describe("rights", () => {
       await expect(askWith(`u${index}`, fewer)).rejects.toMatchObject({ code: "ACCESS_DENIED" });
     }
     await askWith("all", rights);
+  });
+
+  it("keep the record, its key and the error's message from those who may not peek", async () => {
+    const {
+      services: { queues },
+      cluster,
+      call,
+      at,
+    } = await scriptedQueue(1);
+    cluster.apply({ type: "feature-level-raised", level: 4 });
+    const granted = grantsOf("describe group mail", "describe topic jobs");
+    const principal = await (await SecuredCluster.of(cluster)).user("bob", { granted });
+    const job = { offset: 0, state: "dead", failure: { code: "BAD", message: "a secret" } };
+    const get = vi.spyOn(at(0), "get").mockResolvedValue({ type: "found", job } as never);
+    const found = await queues.get(MAIL, FIRST, { hasRecord: true }, { ...call, principal });
+    expect(found).toMatchObject({ failure: { code: "BAD", message: "" } });
+    expect(get).toHaveBeenCalledWith(1, 0, { hasRecord: false });
+    const byKey = queues.get(
+      MAIL,
+      { key: Uint8Array.of(1) },
+      { hasRecord: false },
+      { ...call, principal },
+    );
+    await expect(byKey).rejects.toMatchObject({ code: "ACCESS_DENIED" });
   });
 
   it("hide queues from lists, and a deletion is audited", async () => {

@@ -9,6 +9,7 @@ import {
   topicByName,
   type TopicImage,
 } from "@stratalog/metadata";
+import type { CancelOptions, CancelOutcome } from "@stratalog/queues";
 import type { Access } from "../access/access.ts";
 import type { Call, DryRunCall } from "../call.ts";
 import { dryRun } from "../cluster/dry-run.ts";
@@ -27,6 +28,7 @@ import {
   QueuePartitions,
   type QueuePartitionsOptions,
 } from "./queue-partitions.ts";
+import { type FoundJob, type JobTarget, TargetedJob } from "./targeted-job.ts";
 import { type QueueDetails, type QueueReset, WholeQueue } from "./whole-queue.ts";
 
 /** A queue to create. */
@@ -197,6 +199,42 @@ export class QueueService {
     return await this.#whole(name, "handleJobs", call).cancel(job);
   }
 
+  /** Like `cancel`, but also for the jobs of a key, and for locked jobs. */
+  async cancelJobs(
+    name: QueueName,
+    target: JobTarget,
+    options: CancelOptions,
+    call: Call,
+  ): Promise<CancelOutcome> {
+    const { finder } = this.#options;
+    const placed = finder.named(name, "handleJobs", call.principal);
+    finder.checkJobLevel("cancelling a job by key or with abort");
+    return await this.#targeted(placed, target, call).cancel(options);
+  }
+
+  /**
+   * Looks up one job. Its record and its error's message, which may quote the record, are only for
+   * callers who may peek. A key can be tried by them, and by those who may add jobs.
+   */
+  async get(
+    name: QueueName,
+    target: JobTarget,
+    { hasRecord }: { readonly hasRecord: boolean },
+    call: Call,
+  ): Promise<FoundJob | undefined> {
+    const { access, finder, recoder } = this.#options;
+    const { principal } = call;
+    const placed = finder.named(name, "describeQueue", principal);
+    if (!("offset" in target) && !access.allows(principal, "produce", placed.topic.name)) {
+      finder.demand(queueInfo(placed), "handleJobs", principal);
+    }
+    finder.checkJobLevel("getting a job");
+    const mayPeek = finder.allows(placed, "handleJobs", principal);
+    const job = await this.#targeted(placed, target, call).get(hasRecord && mayPeek, recoder);
+    if (mayPeek || job === undefined || job.state === "finished") return job;
+    return { ...job, failure: job.failure && { code: job.failure.code, message: "" } };
+  }
+
   /** Forgets all jobs and locks of partitions, and begins them again. */
   async reset(
     name: QueueName,
@@ -258,6 +296,11 @@ export class QueueService {
   #whole(name: QueueName, operation: QueueOperation, call: Call): WholeQueue {
     const placed = this.#options.finder.named(name, operation, call.principal);
     return new WholeQueue(placed, new QueuePartitions(this.#options, placed.topic.name, call));
+  }
+
+  #targeted(placed: PlacedQueue, target: JobTarget, call: Call): TargetedJob {
+    const partitions = new QueuePartitions(this.#options, placed.topic.name, call);
+    return new TargetedJob(placed, partitions, target);
   }
 
   #follow({ timeoutMs }: Call, isDone: () => boolean): Promise<void> {

@@ -206,9 +206,10 @@ export function sumOfStatuses(
   return { counts, oldestMs, bounds: [...bounds] };
 }
 
-async function listedJobs(
+/** Joins jobs with their records. */
+export async function listedJobs(
   partition: number,
-  { jobs, batches }: PeekedJobs,
+  { jobs, batches }: Pick<PeekedJobs, "jobs" | "batches">,
   recoder: BatchRecoder,
 ): Promise<readonly ListedJob[]> {
   const records = new Map<number, ListedJob["record"]>();

@@ -2,6 +2,7 @@ import { CodedError } from "@stratalog/base";
 import { checkQueueNumber, QUEUE_RANGES } from "@stratalog/metadata";
 import {
   type JobStart,
+  PROGRESS_BYTES_MAX,
   type Settlement,
   type TakenJobs,
   WORKER_BYTES_MAX,
@@ -100,6 +101,20 @@ export function checkSettlement({ offset, count, holder, delayMs }: Settlement):
   checkWhole("delayMs", delayMs, 0, DELAY_MS_MAX);
   if ("token" in holder) checkWhole("token", holder.token, 0);
   else checkWorker(holder.worker);
+}
+
+/** Throws INVALID_REQUEST unless a settlement's progress is short JSON text, with its action. */
+export function checkProgress({ action, progress = "" }: Settlement): void {
+  if (action !== "progress") throw invalid(`progress cannot be sent with the action ${action}`);
+  const bytes = Buffer.byteLength(progress);
+  if (bytes > PROGRESS_BYTES_MAX) {
+    throw invalid(`progress has ${bytes} bytes; it may have ${PROGRESS_BYTES_MAX}`);
+  }
+  try {
+    JSON.parse(progress);
+  } catch {
+    throw invalid('progress must be JSON text, such as 0.5 or {"page":3}');
+  }
 }
 
 function invalid(message: string): CodedError {

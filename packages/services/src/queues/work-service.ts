@@ -16,6 +16,7 @@ import type { QueueJoin, QueueService } from "./queue-service.ts";
 import { WorkLine } from "./work-line.ts";
 import {
   checkJobsRequest,
+  checkProgress,
   checkSettlement,
   checkWhole,
   checkWorker,
@@ -25,7 +26,7 @@ import {
   type WorkRequest,
 } from "./work-request.ts";
 import { WorkSession } from "./work-session.ts";
-import type { QueueLayout, WorkerOnStream } from "./work-stream.ts";
+import type { AbortSource, QueueLayout, WorkerOnStream } from "./work-stream.ts";
 
 /** The streams of all workers of a queue share one look at its partitions in this time. */
 const LAYOUT_AGE_MS = 100;
@@ -131,6 +132,11 @@ export class WorkService {
   ): Promise<readonly RefusedRange[]> {
     const queues = this.#held(queue, partition, principal);
     settlements.forEach(checkSettlement);
+    for (const settlement of settlements) {
+      if (settlement.action !== "progress" && settlement.progress === undefined) continue;
+      this.#options.finder.checkJobLevel("a job's progress");
+      checkProgress(settlement);
+    }
     return await queues.settle(queue.number, settlements);
   }
 
@@ -144,6 +150,11 @@ export class WorkService {
     const queues = this.#held(queue, partition, principal);
     for (const token of tokens) checkWhole("token", token, 0);
     return await queues.renew(queue.number, tokens);
+  }
+
+  /** Where to learn of a partition's aborted jobs, for a caller whose rights have been checked. */
+  abortsOf(queue: QueueRef, partition: number): AbortSource | undefined {
+    return this.#options.finder.local(queue, partition);
   }
 
   /** Gives back everything that a worker holds. */

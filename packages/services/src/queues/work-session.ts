@@ -1,4 +1,5 @@
 import { afterPeriod, CodedError, type Timer, type Timers } from "@stratalog/base";
+import { AbortWatch } from "./abort-watch.ts";
 import { checkJobsRequest, type JobsAnswer, type JobsRequest } from "./work-request.ts";
 import type {
   JobDelivery,
@@ -30,6 +31,7 @@ export class WorkSession {
   readonly #work: WorkCalls;
   readonly #timers: Timers;
   readonly #worker: WorkerOnStream;
+  readonly #aborts: AbortWatch;
   /** Each ends the wait of an open ask. */
   readonly #asks = new Set<AbortController>();
   /** Present while the session watches for jobs, and after it has found some, until the next ask. */
@@ -50,6 +52,7 @@ export class WorkSession {
     this.#work = work;
     this.#timers = timers;
     this.#worker = worker;
+    this.#aborts = new AbortWatch(worker, () => this.#flushSoon());
     checkJobsRequest(this.#requestOf({ maxJobs: 1, maxWaitMs: 0 }, AbortSignal.abort(RECALLED)));
     this.#checkLayout();
     this.#stopFollowingTime = this.#timers.onSkip?.(() => this.#renewAll());
@@ -87,6 +90,7 @@ export class WorkSession {
       this.#flushSoon();
     };
     this.#reportCount++;
+    this.#aborts.noteLocks(partition, renewTokens);
     Promise.all([
       settlements.length === 0 ? [] : this.#work.settle(queue, partition, settlements, principal),
       renewTokens.length === 0 ? [] : this.#work.renew(queue, partition, renewTokens, principal),
@@ -120,6 +124,7 @@ export class WorkSession {
     this.#stopWatching();
     this.stopRenewing();
     this.#layoutTimer?.cancel();
+    this.#aborts.close();
     for (const { locks } of this.#deliveries.splice(0)) this.#work.release(locks);
   }
 
@@ -171,6 +176,7 @@ export class WorkSession {
     if (!isSameLayout(layout, this.#layout)) {
       this.#layout = layout;
       this.#isLayoutNew = true;
+      this.#aborts.watch(layout.partitions, (at) => this.#work.abortsOf(this.#worker.queue, at));
       this.#flushSoon();
     }
     this.#layoutTimer = afterPeriod(this.#timers, LAYOUT_MS, () => {
@@ -211,7 +217,10 @@ export class WorkSession {
 
   #hasNews(): boolean {
     return (
-      this.#receipts.length + this.#deliveries.length > 0 || this.#hasJobs || this.#isLayoutNew
+      this.#receipts.length + this.#deliveries.length > 0 ||
+      this.#hasJobs ||
+      this.#isLayoutNew ||
+      this.#aborts.hasNews
     );
   }
 
@@ -226,7 +235,7 @@ export class WorkSession {
     this.#reportCount -= receipts.length;
     this.#isLayoutNew = false;
     if (hasJobs) this.#hasJobs = false;
-    return { layout, receipts, deliveries, hasJobs };
+    return { layout, receipts, deliveries, aborted: this.#aborts.take(deliveries), hasJobs };
   }
 
   #fail(error: unknown): void {

@@ -1,5 +1,5 @@
 import type { CodedError } from "@stratalog/base";
-import type { RefusedRange, Settlement } from "@stratalog/queues";
+import type { PartitionQueues, RefusedRange, Settlement } from "@stratalog/queues";
 import type { Principal } from "../access/principal.ts";
 import type { QueueRef } from "./queue-info.ts";
 import type { JobsAnswer, JobsRequest, PartitionJobs, WorkRequest } from "./work-request.ts";
@@ -30,11 +30,21 @@ export interface JobDelivery {
   readonly locks: readonly PartitionJobs[];
 }
 
+/** Tells a worker to stop a job that it holds. */
+export interface AbortNotice {
+  readonly partition: number;
+  readonly token: number;
+  readonly offset: number;
+}
+
+export type AbortSource = Pick<PartitionQueues, "abortedJobs" | "onAbort">;
+
 /** One message to a worker. */
 export interface WorkNews {
   readonly layout: QueueLayout | undefined;
   readonly receipts: readonly WorkReceipt[];
   readonly deliveries: readonly JobDelivery[];
+  readonly aborted: readonly AbortNotice[];
   readonly hasJobs: boolean;
 }
 
@@ -72,6 +82,7 @@ export interface WorkCalls {
     tokens: readonly number[],
     principal: Principal,
   ): Promise<readonly number[]>;
+  abortsOf(queue: QueueRef, partition: number): AbortSource | undefined;
   release(taken: readonly PartitionJobs[]): void;
   layoutOf(queue: QueueRef, principal: Principal): QueueLayout;
 }

@@ -267,6 +267,8 @@ export class FakeCluster
       revive: (queue, selection) => part.revive(queue, selection),
       purge: (queue, selection) => part.purge(queue, selection),
       cancel: (queue, offset) => part.cancel(queue, offset),
+      cancelJobs: (queue, job, options) => part.cancelJobs(queue, job, options),
+      get: (queue, job, options) => part.get(queue, job, options),
       schedules: (queue, query) => found.schedules.describe(queue, query),
       reset: (queue, to) => {
         const { logStartOffset: earliest, highWatermark: latest } = replica.bounds;

@@ -97,6 +97,10 @@ export class ScriptedPartition implements PartitionQueues {
   readonly giveBack = async () => {};
   readonly revive = async () => 0;
   readonly cancel = async () => "not-found" as const;
+  readonly cancelJobs = this.cancel;
+  readonly get = async () => ({ type: "none" }) as const;
+  readonly abortedJobs = () => [];
+  readonly onAbort = () => () => {};
   readonly reset = async () => {};
 }
 

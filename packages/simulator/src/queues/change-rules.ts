@@ -58,6 +58,9 @@ export class ChangeRules {
       case "begin":
         for (const job of this.#jobsIn(change.ranges)) this.#begin(job);
         return;
+      case "abort":
+        // The job stays locked, and a later "done" removes it.
+        return;
       case "done":
         for (const job of this.#jobsIn(change.ranges)) this.#done(job, term);
         return;

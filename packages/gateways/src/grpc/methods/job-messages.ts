@@ -22,6 +22,7 @@ const ACTIONS: Readonly<Partial<Record<JobAction, Settlement["action"]>>> = {
   JOB_ACTION_FAIL: "fail",
   JOB_ACTION_RELEASE: "release",
   JOB_ACTION_BEGIN: "begin",
+  JOB_ACTION_PROGRESS: "progress",
 };
 
 /** The id that tells a queue from earlier ones of its name. */
@@ -46,6 +47,7 @@ export function settlementsFromWire(wire: readonly JobSettlement[], min: number)
       action,
       delayMs,
       yields,
+      progress: rest.progress || undefined,
       failure: failure ?? undefined,
     };
   });

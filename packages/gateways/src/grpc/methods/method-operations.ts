@@ -84,6 +84,8 @@ export const METHOD_OPERATIONS: {
     reviveJobs: "handleJobs",
     purgeJobs: "manageQueue",
     cancelJob: "handleJobs",
+    cancelJobs: "handleJobs",
+    getJob: "describeQueue",
   },
   StreamService: {
     read: "fetch",

@@ -3,6 +3,7 @@ import {
   type Contract,
   type CreateQueueRequest,
   type DeleteQueueRequest,
+  type GetJobRequest,
   type Input,
   invalidRequest,
   type JobFilter,
@@ -23,6 +24,7 @@ import {
   type JobAddress,
   type JobChoice,
   type JobQuery,
+  type JobTarget,
   type PartitionFailure,
   type QueueChanges,
   type QueueCreation,
@@ -47,6 +49,7 @@ export function queueMethods(
   return {
     ...workMethods(environment),
     ...queueChanges(environment),
+    ...jobMethods(environment),
     listQueues: unary(({ topic }, call) => ({
       queues: queues.list({ topic: topic || undefined }, call).map(queueToWire),
     })),
@@ -88,9 +91,32 @@ export function queueMethods(
       const { count, failures } = await queues.purge(nameOf(request), choiceOf(request), call);
       return { count, failures: failuresOf(failures) };
     }),
+  };
+}
+
+/** The methods that name one job, or the jobs of one key. */
+function jobMethods({
+  services: { queues },
+}: MethodEnvironment): Pick<
+  ServiceMethods<Contract["QueueService"]>,
+  "getJob" | "cancelJob" | "cancelJobs"
+> {
+  return {
+    getJob: unary(async (request, call) => {
+      const options = { hasRecord: !request.withoutRecord };
+      const job = await queues.get(nameOf(request), targetOf(request), options, call);
+      if (job === undefined || job.state === "finished") return { job, topic: job?.topic };
+      return { job: { ...job, record: job.record && recordToWire(job.record) }, topic: job.topic };
+    }),
     cancelJob: unary(async (request, call) => ({
       outcome: await queues.cancel(nameOf(request), addressOf(request.job), call),
     })),
+    cancelJobs: unary(async (request, call) => {
+      const options = { aborts: request.abort, isDryRun: request.dryRun };
+      return {
+        outcome: await queues.cancelJobs(nameOf(request), targetOf(request), options, call),
+      };
+    }),
   };
 }
 
@@ -202,6 +228,10 @@ function revivalOf(request: ReviveJobsRequest): JobChoice {
   if (isDryRun === true || Object.values(bounds).some((bound) => bound !== undefined))
     return choice;
   throw invalidRequest("reviving needs a count or a filter; a dry run tells how many are dead");
+}
+
+function targetOf({ job, key, partition }: Omit<GetJobRequest, "withoutRecord">): JobTarget {
+  return job === null && key !== undefined ? { key, partition } : addressOf(job);
 }
 
 function addressOf(place: JobPlace | null): JobAddress {

@@ -107,9 +107,10 @@ export class WorkCall implements StreamHandler<WorkRequest> {
     });
   }
 
-  #encode({ layout, receipts, deliveries, hasJobs }: WorkNews): Input<WorkResponse> {
+  #encode({ layout, receipts, deliveries, aborted, hasJobs }: WorkNews): Input<WorkResponse> {
     return {
       layout,
+      aborted,
       hasJobs,
       receipts: receipts.map((receipt) =>
         "error" in receipt

@@ -7,7 +7,7 @@ import {
   type TakeRequest,
   type WorkResponse,
 } from "@stratalog/protocol";
-import type { Call, PartitionJobs, Services } from "@stratalog/services";
+import type { Call, PartitionJobs, QueueRef, Services } from "@stratalog/services";
 import {
   MAX_JOBS,
   MAX_WAIT_MS,
@@ -36,6 +36,12 @@ type WorkMethods = Pick<
 /** The methods of stratalog.v1.QueueService that workers call. */
 export function workMethods(environment: MethodEnvironment): WorkMethods {
   const { work } = environment.services;
+  const abortedOf = (queue: QueueRef, partition: number, tokens: readonly number[]) => {
+    const asked = new Set(tokens);
+    return (work.abortsOf(queue, partition)?.abortedJobs(queue.number) ?? [])
+      .filter(({ token }) => asked.has(token))
+      .map(({ token, offset }) => ({ partition, token, offset }));
+  };
   return {
     work: stream((open: OpenStream<WorkResponse>) => new WorkCall(environment, open)),
     take: unary(async (request, call) => ({ jobs: await take(work, request, call) })),
@@ -43,12 +49,13 @@ export function workMethods(environment: MethodEnvironment): WorkMethods {
       const queue = work.resolve({ name, topic }, principal);
       const settlements = settlementsFromWire(request.settlements, 1);
       const refused = await work.settle(queue, partition, settlements, principal);
-      return { refused: refused.map(refusedToWire) };
+      const tokens = request.settlements.map(({ token }) => token);
+      return { refused: refused.map(refusedToWire), aborted: abortedOf(queue, partition, tokens) };
     }),
     renew: unary(async ({ queue: name, topic, partition, tokens }, { principal }) => {
       const queue = work.resolve({ name, topic }, principal);
       const endedTokens = await work.renew(queue, partition, tokensFromWire(tokens, 1), principal);
-      return { endedTokens };
+      return { endedTokens, aborted: abortedOf(queue, partition, tokens) };
     }),
   };
 }
