@@ -108,6 +108,7 @@ export class AppendQueue {
   /**
    * A majority has stored everything up to `index`, as this leader of `term` proposed it: resolves
    * all waiters. The appends stay in the queue until `commit`, so that retries still find them.
+   * Returns the last one that this call has acknowledged.
    */
   acknowledge(index: number, term: number): PendingAppend | undefined {
     let last: PendingAppend | undefined;

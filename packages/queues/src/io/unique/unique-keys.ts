@@ -7,7 +7,7 @@ import type { QueueDraft } from "../../core/queue-draft.ts";
 import { hasKey, isSameKey, type JobKey, uniqueHashOf } from "../../core/unique/job-key.ts";
 import { KeyedJobs } from "../../core/unique/keyed-jobs.ts";
 import type { CommandStream } from "../command-stream.ts";
-import { KeyReader, type KeySource } from "./key-reader.ts";
+import { JobKeyReader, type JobKeySource } from "./job-key-reader.ts";
 import { UnscannedReplacements } from "./unscanned-replacements.ts";
 
 /** How long a search for replacements may hold up a worker that could ask another partition. */
@@ -15,7 +15,7 @@ const DELIVERY_WAIT = { timeoutMs: 2_000, what: "a search for replacements" };
 const FIND_MS_MAX = 10_000;
 const FAILED_PAUSE_MS = 1_000;
 
-interface Leader extends KeySource {
+interface Leader extends JobKeySource {
   readonly commands: CommandStream;
   wake(): void;
 }
@@ -25,7 +25,7 @@ export class UniqueKeys {
   readonly #leader: Leader;
   readonly #draft: QueueDraft;
   readonly #jobs: KeyedJobs;
-  readonly #reader: KeyReader;
+  readonly #reader: JobKeyReader;
   readonly #unscanned: UnscannedReplacements;
   #stallCount = 0;
   #isClosed = false;
@@ -34,7 +34,7 @@ export class UniqueKeys {
     this.#leader = leader;
     this.#draft = draft;
     this.#jobs = new KeyedJobs(draft);
-    this.#reader = new KeyReader(leader, this.#jobs);
+    this.#reader = new JobKeyReader(leader, this.#jobs);
     this.#unscanned = new UnscannedReplacements(leader.context.state, this.#jobs, this.#reader);
   }
 
@@ -76,7 +76,7 @@ export class UniqueKeys {
 
   /**
    * Splits jobs that were just locked into those that no acknowledged record replaces, and those
-   * that must be withheld from the worker. If that cannot be told in time, all are withheld.
+   * that must be withheld from the worker. If that takes too long or fails, all are withheld.
    */
   async screen(locked: readonly TakenRange[]) {
     const { context, commands } = this.#leader;

@@ -1,6 +1,6 @@
 import type { PartContext } from "@stratalog/partition";
 import type { KeyedJobs } from "../../core/unique/keyed-jobs.ts";
-import type { KeyReader } from "./key-reader.ts";
+import type { JobKeyReader } from "./job-key-reader.ts";
 
 /**
  * Lets committed records replace jobs before the scan reaches them. The scan may be a moment
@@ -10,7 +10,7 @@ import type { KeyReader } from "./key-reader.ts";
 export class UnscannedReplacements {
   readonly #partition: PartContext["state"];
   readonly #jobs: KeyedJobs;
-  readonly #reader: KeyReader;
+  readonly #reader: JobKeyReader;
   /** The jobs below `#jobsEnd` have been compared with the records below `#searchedTo`. */
   #jobsEnd = 0;
   #searchedTo = 0;
@@ -19,7 +19,7 @@ export class UnscannedReplacements {
   #lastSearch: Promise<unknown> = Promise.resolve();
   #searchCount = 0;
 
-  constructor(partition: PartContext["state"], jobs: KeyedJobs, reader: KeyReader) {
+  constructor(partition: PartContext["state"], jobs: KeyedJobs, reader: JobKeyReader) {
     this.#partition = partition;
     this.#jobs = jobs;
     this.#reader = reader;

@@ -25,7 +25,7 @@ const ALL_KEYS = {
 };
 
 /** What a reader of keys needs of its leader. */
-export interface KeySource {
+export interface JobKeySource {
   readonly context: PartContext;
   readonly timers: Timers;
   readonly records: JobRecords;
@@ -40,12 +40,12 @@ interface UnscannedBatch {
 }
 
 /** Reads the keys of a unique queue from the log. Once it is closed, all its calls fail. */
-export class KeyReader {
-  readonly #source: KeySource;
+export class JobKeyReader {
+  readonly #source: JobKeySource;
   readonly #jobs: KeyedJobs;
   #isClosed = false;
 
-  constructor(source: KeySource, jobs: KeyedJobs) {
+  constructor(source: JobKeySource, jobs: KeyedJobs) {
     this.#source = source;
     this.#jobs = jobs;
   }
