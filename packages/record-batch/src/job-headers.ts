@@ -68,8 +68,8 @@ function parseWithin(value: Uint8Array | null, min: number, max: number): number
 
 function parseDigits(bytes: Uint8Array): number | undefined {
   let number = 0;
-  for (const byte of bytes) {
-    const digit = byte - ZERO;
+  for (let at = 0; at < bytes.length; at++) {
+    const digit = (bytes[at] ?? 0) - ZERO;
     if (digit < 0 || digit > 9) return undefined;
     number = number * 10 + digit;
   }

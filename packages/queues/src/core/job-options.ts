@@ -45,7 +45,8 @@ const LEVEL_TOO_LOW: JobFailure = {
 export function readJobOptions(cursor: RecordCursor): JobOptions {
   const values = cursor.headersNamed(NAMES);
   if (values === undefined) return PLAIN;
-  const [dueValue, priorityValue, attemptsValue, backoffValue] = values;
+  // An array pattern would create an iterator for each record.
+  const { 0: dueValue, 1: priorityValue, 2: attemptsValue, 3: backoffValue } = values;
   const dueMs = parseDueMs(dueValue ?? null);
   const priority = parsePriority(priorityValue ?? null);
   const attempts = parseAttempts(attemptsValue ?? null);

@@ -200,7 +200,7 @@ export class RecordCursor {
     let values: (Uint8Array | null | undefined)[] | undefined;
     for (let index = 0; index < this.headerCount; index++) {
       const nameLength = this.#readVarint();
-      const wanted = names.findIndex((name) => name.length === nameLength && this.#isAt(name));
+      const wanted = this.#indexOfName(names, nameLength);
       this.#position += nameLength;
       const valueLength = this.#readVarint();
       if (wanted >= 0) {
@@ -236,6 +236,14 @@ export class RecordCursor {
 
   #view(start: number, length: number): Uint8Array | null {
     return this.views.of(start, length);
+  }
+
+  #indexOfName(names: readonly Uint8Array[], length: number): number {
+    for (let index = 0; index < names.length; index++) {
+      const name = names[index];
+      if (name?.length === length && this.#isAt(name)) return index;
+    }
+    return -1;
   }
 
   #isAt(name: Uint8Array): boolean {
