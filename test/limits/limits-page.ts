@@ -125,6 +125,10 @@ that has its own due time or has failed. At the limit on entries, jobs that are 
 out, unless failed jobs take up a further 5 %. Close to that limit, delayed jobs share entries,
 which makes room for as many jobs again.
 
+Jobs share an entry only if they have the same attempts and backoff. An entry with such settings of
+its own counts as 4/3, and so do up to 255 entries around it. Close to the limit, a delayed job may
+be listed without these settings until it is due.
+
 ${table(HEADINGS, queues)}
 
 ## Transactions
