@@ -1,5 +1,4 @@
-import { CodedError } from "@stratalog/base";
-import { Cron } from "croner";
+import { cronTimes } from "./cron-times.ts";
 import type { ScheduleTiming } from "./schedule.ts";
 
 /** A pattern's times must be counted one by one, so the count for one outage stops here. */
@@ -16,7 +15,7 @@ export interface Timetable {
 /** Throws INVALID_REQUEST for an invalid pattern or an unknown time zone. */
 export function timetableOf(timing: ScheduleTiming): Timetable {
   if (timing.type === "every") return intervalTimetable(timing.everyMs, timing.anchorMs);
-  return cronTimetable(parseCron(timing.cron, timing.timeZone));
+  return cronTimetable(cronTimes(timing.cron, timing.timeZone));
 }
 
 function intervalTimetable(everyMs: number, anchorMs: number): Timetable {
@@ -29,8 +28,7 @@ function intervalTimetable(everyMs: number, anchorMs: number): Timetable {
   };
 }
 
-function cronTimetable(cron: Cron): Timetable {
-  const next = (afterMs: number): number => cron.nextRun(new Date(afterMs))?.getTime() ?? Infinity;
+function cronTimetable(next: Timetable["next"]): Timetable {
   return {
     next,
     latest(firstMs, nowMs) {
@@ -55,36 +53,4 @@ function bisectLatest(next: Timetable["next"], knownMs: number, nowMs: number): 
     else timeMs = nextMs;
   }
   return timeMs;
-}
-
-/** Without a callback, a `Cron` only computes times and starts no timer. */
-function parseCron(pattern: string, timezone: string): Cron {
-  checkTimeZone(timezone);
-  const invalid = (reason: string): CodedError =>
-    new CodedError("INVALID_REQUEST", `invalid cron pattern ${JSON.stringify(pattern)}: ${reason}`);
-  // The library would also take a single date, or a seventh field with years.
-  if (!/^(@\w+|[\w*?,/#+-]+( [\w*?,/#+-]+){4,5})$/.test(pattern)) {
-    throw invalid(
-      "it needs five fields (minute, hour, day, month, weekday), or six with seconds first",
-    );
-  }
-  try {
-    // The two options allow steps such as 0/5, and treat daylight saving as Unix cron does.
-    return new Cron(pattern, { timezone, sloppyRanges: true, fixedTimeRule: "no-wildcard" });
-  } catch (error) {
-    throw invalid(CodedError.from(error).message.replace("CronPattern: ", ""));
-  }
-}
-
-function checkTimeZone(timeZone: string): void {
-  try {
-    new Date(0).toLocaleString("en-US", { timeZone });
-    // Only some versions of Node take an offset such as +01:00, and any broker may have to fire.
-    if (/^[a-z]/i.test(timeZone)) return;
-  } catch (error) {
-    if (!(error instanceof RangeError)) throw error;
-  }
-  const name = JSON.stringify(timeZone.slice(0, 64));
-  const message = `unknown time zone ${name}; use an IANA name such as Europe/Berlin`;
-  throw new CodedError("INVALID_REQUEST", message);
 }
