@@ -95,6 +95,7 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
       schedules: defineSchedulePart(options.queues, number, {
         topic: currentTopic,
         isImporting: () => config.isImporting,
+        isDiskFull: () => replicaOptions.pressure() === "full",
         parts: (): ScheduleNeighbours => parts,
       }),
       archive: defineArchivePart(archives, currentTopic, (): QueuePart => parts.queues),

@@ -17,6 +17,7 @@ export interface ScheduleNeighbours {
 interface CurrentReplica {
   readonly topic: () => TopicImage;
   readonly isImporting: () => boolean;
+  readonly isDiskFull: () => boolean;
   readonly parts: () => ScheduleNeighbours;
 }
 
@@ -24,7 +25,7 @@ interface CurrentReplica {
 export function defineSchedulePart(
   options: SharedScheduleOptions,
   partition: number,
-  { topic, isImporting, parts }: CurrentReplica,
+  { topic, isImporting, isDiskFull, parts }: CurrentReplica,
 ): PartDefinition<SchedulePart> {
   const produce = (request: ProduceRequest) => {
     if (!isImporting()) return parts().keys.produce(request);
@@ -34,7 +35,7 @@ export function defineSchedulePart(
   };
   const queues = (): QueuePart => parts().queues;
   return {
-    create: (context) => new SchedulePart(context, { ...options, queues, produce }),
+    create: (context) => new SchedulePart(context, { ...options, queues, produce, isDiskFull }),
     settings: () => partitionSchedulesOf(topic(), partition),
   };
 }

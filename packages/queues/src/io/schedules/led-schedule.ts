@@ -30,6 +30,8 @@ export interface ScheduleOptions {
   readonly queues: () => Pick<QueuePart, "draftOf">;
   /** Appends a job. Default: the replica's own method. */
   readonly produce?: PartOwner["produce"];
+  /** Whether the partition refuses records for lack of disk space. Default: it does not. */
+  readonly isDiskFull?: () => boolean;
   /** Counts times for metrics. It is called before they commit, so some may never take effect. */
   readonly onTimes?: (queue: string, outcome: ScheduleOutcome, count: number) => void;
 }
@@ -134,6 +136,10 @@ export class LedSchedule {
     const { options, writer } = this.#tools;
     const queue = options.queues().draftOf(this.definition.queue);
     if (queue === undefined) return;
+    // Skips are log entries too, and would use up the reserve of a full disk.
+    if (options.isDiskFull?.() === true) {
+      throw new CodedError("STORAGE_FULL", "the broker's disk is full: it accepts no more jobs");
+    }
     const { lastRun } = mark.history;
     if (lastRun !== undefined && isUnfinished(queue, lastRun.offset)) {
       if (writer.write({ type: "mark", mark: skippedMark(mark, due) })) this.#count("skipped", due);

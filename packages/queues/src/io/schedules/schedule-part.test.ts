@@ -19,12 +19,15 @@ async function openSchedule() {
   const startMs = time.wallMs();
   const wallMs = vi.spyOn(time, "wallMs").mockReturnValue(startMs);
   const disk = { pressure: "none" as StoragePressure };
+  const isDiskFull = (): boolean => disk.pressure === "full";
   const queues = (): QueuePart => parts.queues;
   const { parts, raft, replica, log } = await openLeader(
     { time, pressure: () => disk.pressure },
     {
       queues: { create: (context) => testPart(context, time) },
-      schedules: { create: (context) => new SchedulePart(context, { timers: time, queues }) },
+      schedules: {
+        create: (context) => new SchedulePart(context, { timers: time, queues, isDiskFull }),
+      },
     },
   );
   const definition: ScheduleDefinition = {
@@ -171,16 +174,28 @@ describe("a schedule", () => {
   it("says why it cannot fire, writes nothing meanwhile, and catches up", async () => {
     const tick = await openSchedule();
     const { lastIndex } = tick.log;
-    tick.disk.pressure = "full";
+    tick.disk.pressure = "busy";
     await tick.run(1, 2);
     expect(await tick.status()).toMatchObject({
       nextMs: tick.startMs + 1_000,
-      failure: { code: "STORAGE_FULL" },
+      failure: { code: "THROTTLED" },
     });
     expect(tick.log.lastIndex).toBe(lastIndex);
     tick.disk.pressure = "none";
     await tick.run(3);
     expect(await tick.status()).toMatchObject({ runCount: 1, missedCount: 2, failure: undefined });
+  });
+
+  it("writes no skips to a full disk", async () => {
+    const tick = await openSchedule();
+    await tick.propose(1);
+    await tick.committed();
+    tick.disk.pressure = "full";
+    await tick.propose(2);
+    expect(await tick.status()).toMatchObject({
+      skippedCount: 0,
+      failure: { code: "STORAGE_FULL" },
+    });
   });
 
   it("fires no time again after it was removed and created again", async () => {
