@@ -3,6 +3,7 @@ import type { JobRange } from "./job.ts";
 import { decodeRetry, encodeRetry } from "./job-retry.ts";
 import { endOf, type JobRun, RUN_STATES } from "./job-run.ts";
 import type { QueueChange } from "./queue-change.ts";
+import { readThrottleChange, writeThrottleChange } from "./throttle/throttle-states.ts";
 import { VarintReader, VarintWriter } from "./varints.ts";
 
 /** The first byte of a command of queues. The partition's own commands begin with "{". */
@@ -26,6 +27,7 @@ const TYPES = [
   "clock",
   "replace",
   "abort",
+  "throttle",
 ] as const;
 /** The last two need feature level 4. */
 const BACK_STATES = ["waiting", "retrying", "dead", "yielded", "resting"] as const;
@@ -73,6 +75,9 @@ export function writeChange(writer: VarintWriter, change: QueueChange): void {
       return;
     case "skip":
       writer.number(change.offset);
+      return;
+    case "throttle":
+      writeThrottleChange(writer, change);
       return;
     case "clock":
       writer
@@ -142,6 +147,8 @@ function readChange(reader: VarintReader): QueueChange {
       return { type, queue, ranges: readRanges(reader), timeMs: reader.number() };
     case "skip":
       return { type, queue, offset: reader.number() };
+    case "throttle":
+      return { queue, ...readThrottleChange(reader) };
     case "clock": {
       const [timeMs, sign] = [reader.number(), reader.flag() ? -1 : 1];
       return { type, queue: 0, timeMs, shiftMs: sign * reader.number() };

@@ -158,6 +158,11 @@ export class Dispatcher {
     return lock !== undefined;
   }
 
+  /** Whether a settlement's holder still has any of its jobs. */
+  accepts(settlement: Settlement): boolean {
+    return this.#held(settlement, settlement.holder).length > 0;
+  }
+
   settle(settlements: readonly Settlement[], nowMs: number): readonly RefusedRange[] {
     const refused: RefusedRange[] = [];
     for (const [index, settlement] of settlements.entries()) {

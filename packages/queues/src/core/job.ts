@@ -68,6 +68,11 @@ export interface Settlement extends JobRange {
   /** For release: the jobs take turns with the other waiting jobs, instead of going first again. */
   readonly yields?: boolean | undefined;
   /**
+   * For release: `delayMs` applies to the whole queue, which hands out nothing for that long. This
+   * needs the extended format.
+   */
+  readonly holdsQueue?: boolean | undefined;
+  /**
    * The delay before the jobs are handed out again. Default: the back-off for retry, 0 for release.
    */
   readonly delayMs?: number | undefined;
@@ -153,6 +158,13 @@ export interface JobView extends JobRetry {
  */
 export type QueueBound = "entries" | "look-ahead" | "locks" | "hold";
 
+/** Why a queue hands out no job at the moment: one of its settings, or a worker's hold. */
+export interface ThrottleStatus {
+  readonly reason: "rate" | "maxRunning" | "held";
+  /** When that ends by the leader's wall clock, if it is known. */
+  readonly untilMs?: number | undefined;
+}
+
 /** One queue in one partition. */
 export interface QueueStatus {
   /** Records that the queue has not scanned yet count as waiting. */
@@ -167,6 +179,7 @@ export interface QueueStatus {
   /** Jobs whose records were deleted before they were done, since the queue was opened. */
   readonly lostCount: number;
   readonly bounds: readonly QueueBound[];
+  readonly throttle?: ThrottleStatus | undefined;
 }
 
 /** What happened to jobs, for counters. Locks are "expired", and old dead jobs are "evicted". */

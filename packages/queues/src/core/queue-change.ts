@@ -1,5 +1,6 @@
 import type { JobFailure, JobRange, JobStart } from "./job.ts";
 import type { JobRun } from "./job-run.ts";
+import type { ThrottleChange } from "./throttle/throttle-states.ts";
 
 /** Ascending, and without overlap. */
 type Ranges = readonly JobRange[];
@@ -65,6 +66,7 @@ export type QueueChange = { readonly queue: number } & (
   | { readonly type: "open"; readonly offset: number; readonly isOrderedByKey: boolean }
   | { readonly type: "drop" }
   | ClockChange
+  | ThrottleChange
   | JobChange
 );
 

@@ -5,6 +5,7 @@ import type { QueueDefinition } from "./queue-definition.ts";
 import type { QueueLimits } from "./queue-limits.ts";
 import type { QueueSet } from "./queue-set.ts";
 import type { QueueState } from "./queue-state.ts";
+import type { ThrottleChange } from "./throttle/throttle-states.ts";
 
 /** One queue as its leader sees it: with the changes that are decided and not yet committed. */
 export interface QueueDraft {
@@ -16,7 +17,7 @@ export interface QueueDraft {
   /** Whether the cluster's feature level allows changes that need the extended format. */
   readonly allowsExtendedFormat: boolean;
   /** Applies a change to the draft, and has it replicated. */
-  decide(change: JobChange): void;
+  decide(change: JobChange | ThrottleChange): void;
   count(event: JobEvent, jobCount: number): void;
 }
 

@@ -2,6 +2,7 @@ import { present } from "@stratalog/base";
 import { needsExtendedFormat, type QueueChange } from "./queue-change.ts";
 import { FAILURES_MAX } from "./queue-limits.ts";
 import { QueueState } from "./queue-state.ts";
+import { ThrottleStates } from "./throttle/throttle-states.ts";
 
 /** The replicated state of all queues of a partition. */
 export class QueueSet {
@@ -12,6 +13,7 @@ export class QueueSet {
   lastToken = 0;
   /** The last reading of the wall clock that the ends of backoffs refer to; 0 before the first. */
   clockMs = 0;
+  throttles = new ThrottleStates();
   /**
    * True once any change has needed the extended format. Releases before 0.4.0 cannot read that.
    */
@@ -41,6 +43,7 @@ export class QueueSet {
     clone.lastNumber = this.lastNumber;
     clone.lastToken = this.lastToken;
     clone.clockMs = this.clockMs;
+    clone.throttles = ThrottleStates.restore(this.throttles.chunk);
     clone.usesExtendedFormat = this.usesExtendedFormat;
     return clone;
   }
@@ -58,6 +61,10 @@ export class QueueSet {
       this.lastNumber = Math.max(this.lastNumber, change.queue);
     } else if (change.type === "drop") {
       this.queues.delete(change.queue);
+      this.throttles.drop(change.queue);
+    } else if (change.type === "throttle") {
+      this.throttles.apply(change.queue, change);
+      this.usesExtendedFormat = true;
     } else if (change.type === "clock") {
       this.clockMs = change.timeMs;
       this.usesExtendedFormat = true;

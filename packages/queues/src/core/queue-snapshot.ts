@@ -4,6 +4,7 @@ import { JobTable } from "./job-table.ts";
 import { QueueSet } from "./queue-set.ts";
 import { QueueState } from "./queue-state.ts";
 import { RunBlock } from "./run-block.ts";
+import { ThrottleStates } from "./throttle/throttle-states.ts";
 import { VarintReader, VarintWriter } from "./varints.ts";
 
 type Chunks = ReadonlyMap<string, Uint8Array>;
@@ -13,6 +14,8 @@ const FIRST_VERSION = 1;
 const EXTENDED_VERSION = 2;
 const STARTS = [undefined, "at-once", "ahead"] as const;
 const ROOT = "root";
+/** Present only in the extended format, once a queue has had a rate or a hold. */
+const THROTTLES = "throttles";
 
 /**
  * Encodes a partition's queues as snapshot chunks. "root" has the counters and locks. Each queue
@@ -47,6 +50,7 @@ export function saveQueues(set: QueueSet): Chunks {
     }
     chunks.set(`${number}.failures`, state.failures.chunk);
   }
+  if (set.throttles.chunk !== undefined) chunks.set(THROTTLES, set.throttles.chunk);
   return chunks.set(ROOT, root.toBytes());
 }
 
@@ -85,5 +89,6 @@ export function restoreQueues(chunks: Chunks): QueueSet {
     state.failures = Failures.restore(chunkOf(`${number}.failures`));
     set.queues.set(number, state);
   }
+  set.throttles = ThrottleStates.restore(chunks.get(THROTTLES));
   return set;
 }

@@ -2,12 +2,13 @@ import { DeadlineHeap, type Random, type Timers } from "@stratalog/base";
 import type { PartContext } from "@stratalog/partition";
 import { Dispatcher, type NewLock } from "../core/dispatcher.ts";
 import { admitDue, reachedScanLimit, skipDeleted } from "../core/intake.ts";
-import type { JobRange, QueueStatus, Settlement } from "../core/job.ts";
+import type { JobRange, QueueStatus, RefusedRange, Settlement } from "../core/job.ts";
 import { type Backlog, type LeaderFacts, queueStatus } from "../core/inspection.ts";
-import { ascending, endOf } from "../core/job-run.ts";
+import { ascending, countOf, endOf } from "../core/job-run.ts";
 import type { QueueDraft } from "../core/queue-draft.ts";
 import { TAKE_JOBS_MAX } from "../core/queue-limits.ts";
 import { checkStorableLimits, checkStorable } from "../core/request-check.ts";
+import { Throttle } from "../core/throttle/throttle.ts";
 import type { TakenJobs, TakeRequest } from "../ports/partition-queues.ts";
 import { ArchivedJobs } from "./archived-jobs.ts";
 import { DeadJobExpiry } from "./dead-job-expiry.ts";
@@ -31,6 +32,8 @@ export interface LeaderTools {
   readonly random: Random;
   readonly commands: CommandStream;
   readonly records: JobRecords;
+  /** Reads the partition's steady clock, which rates and holds run on. */
+  readonly steadyMs: () => number;
   /** Schedules every queue's `step` for the end of the event-loop iteration. */
   wake(): void;
 }
@@ -42,6 +45,7 @@ export class LedQueue {
   readonly draft: QueueDraft;
   readonly dispatcher: Dispatcher;
   readonly scanner: Scanner;
+  readonly throttle: Throttle;
   /** Undefined unless the queue is unique by key. */
   readonly keys: UniqueKeys | undefined;
   readonly expiry: DeadJobExpiry;
@@ -74,6 +78,7 @@ export class LedQueue {
       stop: (token) => this.#locks.delete(token),
     });
     this.expiry = new DeadJobExpiry(context, draft);
+    this.throttle = new Throttle(draft, leader.steadyMs);
     const archived = new ArchivedJobs(leader, draft, this.dispatcher);
     this.#archived = archived;
     const keys = draft.definition.isUniqueByKey ? new UniqueKeys(leader, draft) : undefined;
@@ -91,7 +96,7 @@ export class LedQueue {
 
   get hasWork(): boolean {
     if (this.keys?.isStalled === true) return false;
-    return this.#firstScan === undefined && this.dispatcher.hasWork;
+    return this.#firstScan === undefined && this.dispatcher.hasWork && this.throttle.allowance > 0;
   }
 
   get backlog(): Backlog {
@@ -100,7 +105,10 @@ export class LedQueue {
   }
 
   get status(): QueueStatus {
-    return queueStatus(this.draft, this.backlog, this.#leader.context.clock.wallMs());
+    const nowMs = this.#leader.context.clock.wallMs();
+    const status = queueStatus(this.draft, this.backlog, nowMs);
+    const throttle = this.throttle.describe(status.counts.waiting, nowMs);
+    return throttle === undefined ? status : { ...status, throttle };
   }
 
   get facts(): LeaderFacts {
@@ -113,13 +121,14 @@ export class LedQueue {
   }
 
   /**
-   * Scans new records and admits due jobs. Returns the wall-clock time when the next job is due.
+   * Scans new records and admits due jobs. Returns the wall-clock time when the next job may go.
    */
   step(): number {
     const { context, commands } = this.#leader;
     const { clock } = context;
     this.#skipDeleted();
     if (commands.isBackedUp) return Infinity;
+    this.throttle.recordTime();
     this.scanner.step();
     this.keys?.step();
     if (reachedScanLimit(this.draft) !== undefined) this.#searchUnscannedAborts();
@@ -135,7 +144,7 @@ export class LedQueue {
     }
     // Folded jobs stay due while they wait for a read or for room, so a timer would fire in a loop.
     const dueMs = jobs.earliestDueMs;
-    return dueMs > nowMs ? dueMs : Infinity;
+    return Math.min(dueMs > nowMs ? dueMs : Infinity, nowMs + this.throttle.waitMs);
   }
 
   take(request: TakeRequest): Promise<TakenJobs | undefined> | undefined {
@@ -145,9 +154,21 @@ export class LedQueue {
     checkStorable({ lockMs }, 1);
     checkStorableLimits({ maxJobs: request.maxJobs });
     const fitting = Math.max(1, Math.floor(maxBytes / records.jobBytes));
-    const maxJobs = Math.min(request.maxJobs, fitting, TAKE_JOBS_MAX);
+    const share = Math.ceil(this.throttle.allowance / (request.takerCount ?? 1));
+    const maxJobs = Math.min(request.maxJobs, fitting, share, TAKE_JOBS_MAX);
     const lock = this.dispatcher.take({ worker, maxJobs, lockMs, start }, context.clock.wallMs());
     return lock && this.#deliver(lock, maxBytes);
+  }
+
+  settle(settlements: readonly Settlement[]): readonly RefusedRange[] {
+    // A hold is decided first, so that no release commits without its hold.
+    const undelayed = settlements.map((settlement) => {
+      if (settlement.holdsQueue !== true) return settlement;
+      if (this.dispatcher.accepts(settlement)) this.throttle.hold(settlement.delayMs ?? 0);
+      // The jobs wait with the others, so they too go on when an operator ends the hold.
+      return { ...settlement, delayMs: 0 };
+    });
+    return this.dispatcher.settle(undelayed, this.#leader.context.clock.wallMs());
   }
 
   close(): void {
@@ -166,6 +187,8 @@ export class LedQueue {
     const { commands, records, context } = this.#leader;
     let [jobs, ranges] = [locked, ascending(locked)];
     this.#undelivered.add(token);
+    const reservedCount = this.throttle.reserve(countOf(ranges));
+    let deliveredCount = 0;
     try {
       if (this.keys?.isUpToDate === false) {
         const { current, withheld } = await this.keys.screen(locked);
@@ -175,7 +198,7 @@ export class LedQueue {
       }
       const readRecords = () => this.#archived.read(ranges, () => records.read(ranges, maxBytes));
       const [, read] = await Promise.all([commands.confirmed(), readRecords()]);
-      if (read === undefined) {
+      if (read === undefined || this.throttle.isHeld) {
         this.#release(token, ranges, 0);
         return undefined;
       }
@@ -188,12 +211,14 @@ export class LedQueue {
       const delivered = jobs
         .filter(({ offset }) => offset < stopOffset)
         .map((run) => (endOf(run) > stopOffset ? { ...run, count: stopOffset - run.offset } : run));
+      deliveredCount = countOf(delivered);
       return { token, lockMs, jobs: delivered, batches, bytes };
     } catch (error) {
       this.#release(token, ranges, 0);
       throw error;
     } finally {
       this.#undelivered.delete(token);
+      if (!this.#isClosed) this.throttle.noteDelivered(reservedCount, deliveredCount);
     }
   }
 

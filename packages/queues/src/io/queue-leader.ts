@@ -42,6 +42,7 @@ export class QueueLeader implements LeaderTools {
   readonly commands: CommandStream;
   readonly records: JobRecords;
   readonly draft: QueueSet;
+  readonly steadyMs: () => number;
   readonly #options: QueueOptions;
   readonly #limits: QueueLimits;
   readonly #backoffClock: BackoffClock;
@@ -56,7 +57,12 @@ export class QueueLeader implements LeaderTools {
   constructor(
     context: PartContext,
     options: QueueOptions,
-    inherited: { readonly draft: QueueSet; readonly backoffClock: BackoffClock },
+    inherited: {
+      readonly draft: QueueSet;
+      readonly backoffClock: BackoffClock;
+      /** When this replica applied the last reading of the steady clock, on its monotonic clock. */
+      readonly steadyReadAtMs: number;
+    },
     onWork: () => void,
   ) {
     this.term = context.state.replication.term;
@@ -68,6 +74,9 @@ export class QueueLeader implements LeaderTools {
     this.#options = options;
     this.#limits = { ...QUEUE_LIMITS, ...options.limits };
     this.draft = inherited.draft;
+    const readMs = this.draft.throttles.timeMs;
+    this.steadyMs = () =>
+      readMs + Math.floor(context.clock.monotonicMs() - inherited.steadyReadAtMs);
     this.#backoffClock = inherited.backoffClock;
     this.#onWork = onWork;
   }

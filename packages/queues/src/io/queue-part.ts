@@ -72,6 +72,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
   #awaitsBackup: QueuePartSettings["awaitsBackup"];
   #committed: QueueSet | undefined;
   #lastReading: ClockReading | undefined;
+  #steadyReadAtMs: number;
   #leader: QueueLeader | undefined;
   #stopListening: (() => void) | undefined;
   #workCallbacks: Set<() => void> | undefined;
@@ -80,6 +81,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
   constructor(context: PartContext, options: QueueOptions) {
     this.#context = context;
     this.#options = options;
+    this.#steadyReadAtMs = context.clock.monotonicMs();
     this.backup = new QueueBackup(context.clock, () => this.#committed);
   }
 
@@ -157,6 +159,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
       if (change.type === "open") this.backup.onOpening(change.queue, change.offset);
       set.apply(change);
       if (change.type === "clock") this.#noteReading();
+      if (change.type === "throttle") this.#steadyReadAtMs = this.#context.clock.monotonicMs();
     }
     if (hasAborts) for (const callback of this.#abortCallbacks ?? []) callback();
     if (term === this.#leader?.term) this.#leader.commands.onApplied(index, payload.length);
@@ -170,6 +173,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     this.dropProposed();
     this.backup.onSnapshot();
     this.#committed = chunks && restoreQueues(chunks);
+    this.#steadyReadAtMs = this.#context.clock.monotonicMs();
     this.#noteReading();
   }
 
@@ -196,7 +200,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
   ): Promise<readonly RefusedRange[]> {
     for (const { offset, count } of settlements) checkStorable({ offset, count });
     const { leader, led } = this.#serve(queue);
-    const refused = led.dispatcher.settle(settlements, this.#context.clock.wallMs());
+    const refused = led.settle(settlements);
     await leader.commands.confirmed();
     return refused;
   }
@@ -263,6 +267,12 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     return () => void callbacks.delete(callback);
   }
 
+  async endHold(queue: number): Promise<void> {
+    const { leader, led } = this.#serve(queue);
+    led.throttle.endHold();
+    await leader.commands.confirmed();
+  }
+
   async reset(queue: number, offset: number): Promise<void> {
     const { leader } = this.#serve(queue);
     const { state } = this.#context;
@@ -284,6 +294,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     const inherited = {
       draft,
       backoffClock: new BackoffClock(this.#context.clock, this.#lastReading),
+      steadyReadAtMs: this.#steadyReadAtMs,
     };
     const leader = new QueueLeader(this.#context, this.#options, inherited, () => this.#notify());
     this.#leader = leader;

@@ -67,6 +67,8 @@ export interface PartitionQueues {
   abortedJobs(queue: number): readonly AbortedJob[];
   /** Calls back when an abort has committed. Returns a function that unsubscribes. */
   onAbort(callback: () => void): () => void;
+  /** Ends the hold that a worker has put on the queue, if there is one. */
+  endHold(queue: number): Promise<void>;
   /** Drops all jobs and locks, and restarts the queue at an offset within the partition. */
   reset(queue: number, offset: number): Promise<void>;
 }
@@ -87,6 +89,8 @@ export interface TakeRequest {
    * expired lock is a failed attempt for all of its jobs.
    */
   readonly start?: JobStart | undefined;
+  /** How many requests wait, this one included. They share what the queue's limits allow. */
+  readonly takerCount?: number | undefined;
 }
 
 /** Jobs under one lock. */

@@ -96,7 +96,8 @@ export class WorkLine {
   take(partition: number, request: TakeRequest): Promise<TakenJobs | undefined> | undefined {
     this.ready.delete(partition);
     try {
-      const taking = this.#replicas.get(partition)?.queues.take(this.queue.number, request);
+      const shared = { ...request, takerCount: Math.max(1, this.#takers.size) };
+      const taking = this.#replicas.get(partition)?.queues.take(this.queue.number, shared);
       this.#serving.add(partition);
       if (taking !== undefined) this.ready.add(partition);
       return taking;
@@ -138,8 +139,8 @@ export class WorkLine {
     if (this.#options.finder.current(this.queue)?.queue.isPaused !== false) return false;
     for (const partition of this.ready) {
       const status = this.#replicas.get(partition)?.queues.status(this.queue.number);
-      if (status !== undefined && status.counts.waiting > 0 && watcher.wants(partition))
-        return true;
+      if (status === undefined || status.throttle !== undefined) continue;
+      if (status.counts.waiting > 0 && watcher.wants(partition)) return true;
     }
     return false;
   }

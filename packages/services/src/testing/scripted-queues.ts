@@ -101,6 +101,7 @@ export class ScriptedPartition implements PartitionQueues {
   readonly get = async () => ({ type: "none" }) as const;
   readonly abortedJobs = () => [];
   readonly onAbort = () => () => {};
+  readonly endHold = async () => {};
   readonly reset = async () => {};
 }
 

@@ -152,6 +152,7 @@ export class JobLedger implements ChangeContext {
     }
     const rules = this.#open.get(queue);
     must(rules !== undefined, `only open queues change: ${change.type} of ${queue}`);
+    if (change.type === "throttle") return;
     if (change.type !== "drop") return rules.apply(change, term);
     must(this.#options.topic.isDeleted(queue), `only a deleted queue is dropped: ${queue}`);
     this.#open.delete(queue);
