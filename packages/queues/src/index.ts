@@ -17,7 +17,7 @@ export type {
   ScheduleTiming,
 } from "./core/schedules/schedule.ts";
 export { scheduledBatch } from "./core/schedules/scheduled-batch.ts";
-export { timetableOf } from "./core/schedules/timetable.ts";
+export { timetableOf } from "./io/schedules/timetable-of.ts";
 export { mergeUsedTimes } from "./core/schedules/used-times.ts";
 export type { ScheduleOptions } from "./io/schedules/led-schedule.ts";
 export { SchedulePart } from "./io/schedules/schedule-part.ts";

@@ -74,7 +74,8 @@ type NewSchedule = Omit<ScheduleImage, "createdRevision" | "timingRevision">;
 
 /**
  * The schedules of queues. Any broker answers: definitions are the controller's, and runs are asked
- * of the partitions' leaders. Whoever may add jobs may change schedules. Rejects with CodedErrors.
+ * of the partitions' leaders. A user who may add jobs may also change schedules.
+ * Rejects with CodedErrors.
  */
 export class ScheduleService {
   readonly #options: ScheduleServiceOptions;

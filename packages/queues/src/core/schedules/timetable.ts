@@ -1,6 +1,3 @@
-import { cronTimes } from "./cron-times.ts";
-import type { ScheduleTiming } from "./schedule.ts";
-
 /** A pattern's times must be counted one by one, so the count for one outage stops here. */
 const MISSED_COUNT_MAX = 100;
 
@@ -12,13 +9,7 @@ export interface Timetable {
   latest(firstMs: number, nowMs: number): { readonly timeMs: number; readonly missedCount: number };
 }
 
-/** Throws INVALID_REQUEST for an invalid pattern or an unknown time zone. */
-export function timetableOf(timing: ScheduleTiming): Timetable {
-  if (timing.type === "every") return intervalTimetable(timing.everyMs, timing.anchorMs);
-  return cronTimetable(cronTimes(timing.cron, timing.timeZone));
-}
-
-function intervalTimetable(everyMs: number, anchorMs: number): Timetable {
+export function intervalTimetable(everyMs: number, anchorMs: number): Timetable {
   return {
     next: (afterMs) => anchorMs + (Math.floor((afterMs - anchorMs) / everyMs) + 1) * everyMs,
     latest(firstMs, nowMs) {
@@ -28,7 +19,8 @@ function intervalTimetable(everyMs: number, anchorMs: number): Timetable {
   };
 }
 
-function cronTimetable(next: Timetable["next"]): Timetable {
+/** The timetable of a pattern, given the function that finds its next time. */
+export function cronTimetable(next: Timetable["next"]): Timetable {
   return {
     next,
     latest(firstMs, nowMs) {

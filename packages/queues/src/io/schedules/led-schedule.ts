@@ -17,9 +17,10 @@ import {
   startedMark,
 } from "../../core/schedules/schedule-mark.ts";
 import { scheduledBatch } from "../../core/schedules/scheduled-batch.ts";
-import { type Timetable, timetableOf } from "../../core/schedules/timetable.ts";
+import type { Timetable } from "../../core/schedules/timetable.ts";
 import type { QueuePart } from "../queue-part.ts";
 import type { MarkWriter } from "./mark-writer.ts";
+import { timetableOf } from "./timetable-of.ts";
 
 /** Less than the interval of `maintain`, which makes the next attempt. */
 const RETRY_PAUSE_MS = 500;

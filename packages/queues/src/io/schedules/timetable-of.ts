@@ -1,15 +1,23 @@
 import { CodedError } from "@stratalog/base";
 import { Cron } from "croner";
+import type { ScheduleTiming } from "../../core/schedules/schedule.ts";
+import {
+  cronTimetable,
+  intervalTimetable,
+  type Timetable,
+} from "../../core/schedules/timetable.ts";
 
 /** A parsed pattern takes 80 KB, so schedules share a few and parse the others again. */
 const PARSED_MAX = 32;
 const parsed = new Map<string, Cron>();
 
-/**
- * Returns a function that finds a pattern's first time after a moment, or Infinity. Throws
- * INVALID_REQUEST for an invalid pattern or an unknown time zone.
- */
-export function cronTimes(pattern: string, timeZone: string): (afterMs: number) => number {
+/** Throws INVALID_REQUEST for an invalid pattern or an unknown time zone. */
+export function timetableOf(timing: ScheduleTiming): Timetable {
+  if (timing.type === "every") return intervalTimetable(timing.everyMs, timing.anchorMs);
+  return cronTimetable(cronTimes(timing.cron, timing.timeZone));
+}
+
+function cronTimes(pattern: string, timeZone: string): Timetable["next"] {
   checkTimeZone(timeZone);
   cronOf(pattern, timeZone);
   return (afterMs) => cronOf(pattern, timeZone).nextRun(new Date(afterMs))?.getTime() ?? Infinity;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { timetableOf } from "./timetable.ts";
+import { timetableOf } from "./timetable-of.ts";
 
 const cronIn = (cron: string, timeZone = "UTC") => timetableOf({ type: "cron", cron, timeZone });
 const MINUTE_MS = 60_000;
