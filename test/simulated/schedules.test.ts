@@ -22,6 +22,10 @@ async function tickingCluster(joiners = 0) {
       const schedule = { name: "tick", cron: "* * * * * *", job: { key, value: key, headers: [] } };
       return cluster.settled(cluster.services.schedules.set(QUEUE, schedule, CALL));
     },
+    configure(set: Readonly<Record<string, string>>) {
+      const change = { name: QUEUE.topic, set, reset: [] };
+      return cluster.settled(cluster.services.topicConfig.change(change, CALL));
+    },
     async status() {
       const { schedules } = await cluster.settled(cluster.services.schedules.list(QUEUE, CALL));
       return schedules[0]?.status;
@@ -95,6 +99,29 @@ describe("a schedule", () => {
     const atDeletion = await ticks.times(1);
     await ticks.work(3);
     expect([await ticks.status(), await ticks.times(1)]).toEqual([undefined, atDeletion]);
+  });
+
+  it("reports a full topic in its status and metrics, and resumes through a key index", async () => {
+    using ticks = await tickingCluster();
+    const { cluster } = ticks;
+    const metrics = () => cluster.machine(cluster.leaderId(0)!).metricsText?.();
+    const failing = 'stratalog_queue_schedules_failing{queue="ticks",topic="orders"}';
+    await cluster.settled(cluster.services.queues.create({ ...QUEUE, name: "idle" }, CALL));
+    await ticks.configure({ "remove.done": "true", "hold.max.bytes": "1" });
+    await ticks.work(5);
+    const stuck = (await ticks.status())!;
+    expect(stuck.failure).toMatchObject({ code: "QUEUE_FULL" });
+    expect(await metrics()).toContain(`${failing} 1`);
+
+    await ticks.configure({ "remove.done": "false", "index.keys": "true" });
+    await ticks.work(5);
+    const { runCount, missedCount } = (await ticks.status())!;
+    expect(runCount).toBeGreaterThan(stuck.runCount + 1);
+    expect(missedCount).toBeGreaterThan(0);
+    expect(await metrics()).toContain(`${failing} 0`);
+    expect(await metrics()).toContain(
+      `schedule_times_total{queue="ticks",outcome="missed"} ${missedCount}`,
+    );
   });
 
   it("goes on after a recovery, without catching up on times that the lost brokers ran", async () => {

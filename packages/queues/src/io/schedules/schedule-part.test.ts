@@ -1,4 +1,4 @@
-import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
+import { decodeUtf8, encodeUtf8, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import type { StoragePressure } from "@stratalog/partition";
 import { openLeader, PART_CONTRACT, type PartSubject } from "@stratalog/partition/testing";
@@ -12,6 +12,14 @@ import type { QueuePart } from "../queue-part.ts";
 import { SchedulePart } from "./schedule-part.ts";
 
 const YEAR_SECONDS = 365 * 86_400;
+const OPEN = {
+  transactionalId: "t",
+  epoch: 0,
+  number: 1,
+  isListed: true,
+  openedAtMs: 1,
+  phase: "open",
+} as const;
 
 /** A leader with a schedule for every second. Times are given in seconds since its creation. */
 async function openSchedule() {
@@ -22,7 +30,7 @@ async function openSchedule() {
   const isDiskFull = (): boolean => disk.pressure === "full";
   const queues = (): QueuePart => parts.queues;
   const { parts, raft, replica, log } = await openLeader(
-    { time, pressure: () => disk.pressure },
+    { time, pressure: () => disk.pressure, askCoordinator: async () => OPEN },
     {
       queues: { create: (context) => testPart(context, time) },
       schedules: {
@@ -131,6 +139,19 @@ describe("a schedule", () => {
       skippedCount: 2,
       lastSkippedMs: tick.startMs + 3_000,
     });
+  });
+
+  it("counts a job behind an open transaction as unfinished", async () => {
+    const tick = await openSchedule();
+    const producer = {
+      producerId: TRANSACTIONAL_PRODUCER_ID_MIN,
+      producerEpoch: 0,
+      baseSequence: 0,
+    };
+    const batch = jobBatch([{}], { ...producer, isTransactional: true });
+    await tick.committed(tick.replica.produce({ batch, acks: "all", timeoutMs: 9 }));
+    await tick.run(1, 2, 3);
+    expect(await tick.status()).toMatchObject({ runCount: 1, skippedCount: 2 });
   });
 
   it("adds nothing more while its job is uncommitted", async () => {
