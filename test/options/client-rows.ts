@@ -229,6 +229,18 @@ export const CLIENT_ROWS: Readonly<Record<string, CallRow>> = {
     (o, scene) => started(queue(scene).jobs(o).next()),
     ["signal", "timeoutMs"],
   ),
+  "Queue.schedule (schedule)": hasDryRun(
+    (o, scene) => queue(scene).schedule({ name: "yearly", cron: "@yearly", ...o }),
+    [],
+    CONDITIONS_AND_IDS,
+  ),
+  "Queue.schedule": hasDryRun(
+    (o, scene) => queue(scene).schedule({ name: "yearly", cron: "@yearly" }, o),
+    ["signal"],
+    CONDITIONS_AND_IDS,
+  ),
+  "Queue.schedules": reads((o, scene) => queue(scene).schedules(o)),
+  "Queue.unschedule": hasDryRun((o, scene) => queue(scene).unschedule("yearly", o)),
   "Queue.settings": reads((o, scene) => queue(scene).settings(o)),
   "Queue.counts": reads((o, scene) => queue(scene).counts(o)),
   "Queue.peek": reads((o, scene) => queue(scene).peek(o)),

@@ -85,6 +85,7 @@ export { jobHeaders, type NewJob } from "./io/queue/new-job.ts";
 export { Queue } from "./io/queue/queue.ts";
 export type { QueueOptions } from "./io/queue/queue-options.ts";
 export type * from "./io/queue/queue-types.ts";
+export type * from "./io/queue/schedules/schedule-types.ts";
 export type {
   JobContext,
   JobErrorContext,

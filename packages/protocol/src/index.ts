@@ -24,6 +24,7 @@ export type {
   ProduceStreamResponse,
 } from "./gen/produce.ts";
 export type * from "./gen/queues.ts";
+export type * from "./gen/schedules.ts";
 export type * from "./gen/record.ts";
 export type * from "./gen/repairs.ts";
 export type * from "./gen/streams.ts";

@@ -35,7 +35,9 @@ function on(pattern: string, rights: readonly string[]): readonly string[] {
 /** Every grant that must not stand in for `lacking`. */
 function allBut(lacking: string, pattern: string, rule: Rule): readonly string[] {
   // Each right on a thing includes describing it.
-  const others = RIGHTS.filter((right) => !right.endsWith(lacking.replace("describe", "")));
+  const others = RIGHTS.filter((right) => !right.endsWith(lacking.replace("describe", ""))).filter(
+    (right) => rule !== "seeSchedules" || right !== "write topic",
+  );
   const misses = lacking.endsWith("cluster") || rule === "writeAny" ? [] : NEAR_MISSES;
   return [...on(pattern, others), ...misses.map((miss) => `${lacking} ${miss}`)];
 }

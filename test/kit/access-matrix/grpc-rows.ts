@@ -151,6 +151,9 @@ function queueRows({ name }: Subject): GrpcRows["QueueService"] {
     getJob: [["seeOffsets", { ...queue, job: { offset: 1_000_000 } }]],
     cancelJobs: [["consume", { ...queue, job: { offset: 1_000_000 }, abort: true }]],
     cancelJob: [["consume", { ...queue, job: { offset: 1_000_000 } }]],
+    setSchedule: [["write", { ...queue, name, cron: "never" }, { meets: "INVALID_REQUEST" }]],
+    listSchedules: [["seeSchedules", queue]],
+    deleteSchedule: [["write", { ...queue, name }]],
   };
 }
 

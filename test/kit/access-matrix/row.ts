@@ -23,6 +23,8 @@ export const RULES = {
   classicMember: ["read group"],
   seeGroup: ["describe group"],
   seeOffsets: ["describe group", "describe topic"],
+  /** The right to write to the topic is enough too. */
+  seeSchedules: ["describe group", "describe topic"],
   manageGroup: ["manage group"],
   deleteOffsets: ["manage group", "read topic"],
   transact: ["write transaction"],

@@ -3,6 +3,7 @@
 import type { BidiMethod, UnaryMethod } from "../method.ts";
 import type { WireError } from "./error.ts";
 import type { WireRecord } from "./record.ts";
+import type { DeleteScheduleRequest, DeleteScheduleResponse, ListSchedulesRequest, ListSchedulesResponse, SetScheduleRequest, SetScheduleResponse } from "./schedules.ts";
 
 /**
  * Hands out the records of a topic as jobs, each to one worker at a time. A job is added by
@@ -58,6 +59,15 @@ export interface QueueService {
   readonly cancelJobs: UnaryMethod<CancelJobsRequest, CancelJobsResponse>;
   /** Tells what has become of one job. It needs feature level 4. */
   readonly getJob: UnaryMethod<GetJobRequest, GetJobResponse>;
+  /**
+   * Creates or replaces a schedule, which adds a job at regular times. An unchanged definition
+   * changes nothing, so it is safe to send again. Schedules need feature level 4.
+   */
+  readonly setSchedule: UnaryMethod<SetScheduleRequest, SetScheduleResponse>;
+  /** Lists a queue's schedules, with their next and last runs. */
+  readonly listSchedules: UnaryMethod<ListSchedulesRequest, ListSchedulesResponse>;
+  /** Deletes a schedule. The jobs that it has added stay. */
+  readonly deleteSchedule: UnaryMethod<DeleteScheduleRequest, DeleteScheduleResponse>;
 }
 
 /** A request for jobs. */

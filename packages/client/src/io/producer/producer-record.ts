@@ -283,7 +283,8 @@ function checkHeaders(headers: HeadersInput): void {
   }
 }
 
-function encodeHeaders(headers: HeadersInput): readonly RecordHeader[] {
+/** Headers with their values as bytes. Throws INVALID_REQUEST. */
+export function encodeHeaders(headers: HeadersInput): readonly RecordHeader[] {
   checkHeaders(headers);
   if (isHeaderList(headers)) return headers.map(({ key, value }) => encodeHeader(key, value));
   return Object.entries(headers).map(([key, value]) => encodeHeader(key, value));

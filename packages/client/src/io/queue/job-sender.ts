@@ -65,7 +65,9 @@ export class JobSender<Key, Value> {
   }
 
   /** The record with its topic, and with key and value as this producer would write them. */
-  async serialized(record: Omit<ProducerRecord<Key, Value>, "topic">): Promise<ProducerRecord> {
+  async serialized(
+    record: Omit<ProducerRecord<Key, Value>, "topic">,
+  ): Promise<ProducerRecord<Uint8Array, Uint8Array>> {
     const check = this.#topic.check();
     const find = (): Promise<string> => this.#whenFound((name) => Promise.resolve(name), undefined);
     const known = check === undefined ? this.#topic.known : undefined;

@@ -1,4 +1,5 @@
 import type { Logger } from "@stratalog/base";
+import { parseDueMs, SCHEDULE_AT_HEADER, SCHEDULE_NAME_HEADER } from "@stratalog/record-batch";
 import {
   ConsumedRecord,
   type RecordFields,
@@ -51,6 +52,21 @@ export class Job<Key = Uint8Array, Value = Uint8Array> extends ConsumedRecord<Ke
    */
   get token(): number {
     return this.#handle.token;
+  }
+
+  /** The name of the schedule that added this job, or undefined for any other job. */
+  get scheduleName(): string | undefined {
+    return this.header(SCHEDULE_NAME_HEADER);
+  }
+
+  /**
+   * The time that a schedule added this job for, or undefined for any other job. It stays the same
+   * when the job starts late or is retried.
+   */
+  get scheduledAt(): Date | undefined {
+    const header = this.headers.findLast(({ key }) => key === SCHEDULE_AT_HEADER);
+    const timeMs = header && parseDueMs(header.value);
+    return timeMs === undefined ? undefined : new Date(timeMs);
   }
 
   /** Aborts when this worker no longer holds the job. Its reason is a CodedError that says why. */

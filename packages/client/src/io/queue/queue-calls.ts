@@ -14,7 +14,14 @@ import type { QueueCounts, QueueName } from "./queue-types.ts";
 
 type Method = UnaryName<"QueueService">;
 
-const READS: readonly Method[] = ["listQueues", "describeQueue", "peekJobs"];
+/** The methods that may be sent again when a broker does not answer. */
+const REPEATABLE: readonly Method[] = [
+  "listQueues",
+  "describeQueue",
+  "peekJobs",
+  "listSchedules",
+  "setSchedule",
+];
 /** The methods that came with queues. All others need feature level 4. */
 const OF_LEVEL_3: readonly Method[] = [
   "createQueue",
@@ -39,7 +46,7 @@ export async function callQueue<M extends Method>(
   request: MethodRequest<"QueueService", M>,
   signal: AbortSignal | undefined,
 ): Promise<MethodResponse<"QueueService", M>> {
-  const effect = READS.includes(method) ? "read" : "change";
+  const effect = REPEATABLE.includes(method) ? "read" : "change";
   const call = { service: "QueueService", method, request, effect, signal } as const;
   const limits = { backoff: LEADER_BACKOFF, leftMs: cluster.timeLeft(UNKNOWN_QUEUE_MS), signal };
   return await retryUntil(cluster, limits, async () => {

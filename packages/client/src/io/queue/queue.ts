@@ -1,7 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import type { ConsumerSerdes } from "../../core/consumed-record.ts";
 import { signalOptions } from "../../core/options/call-options.ts";
-import type { AdminCallOptions } from "../admin/admin-types.ts";
+import type { AdminCallOptions, AdminChangeOptions } from "../admin/admin-types.ts";
 import type { Cluster } from "../cluster.ts";
 import { PRODUCER_OPTIONS, type ProducerOptions } from "../producer/producer-options.ts";
 import type { ProducerRecord } from "../producer/producer-record.ts";
@@ -30,6 +30,8 @@ import { findQueue } from "./queue-calls.ts";
 import { QueueJobs } from "./queue-jobs.ts";
 import type { QueueOptions } from "./queue-options.ts";
 import type { QueueSummary } from "./queue-types.ts";
+import { QueueSchedules } from "./schedules/queue-schedules.ts";
+import type { NewSchedule, Schedule, ScheduleSummary } from "./schedules/schedule-types.ts";
 import {
   JOBS_OPTIONS,
   type JobErrorHandler,
@@ -61,6 +63,7 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
   readonly #address: { readonly name: string; readonly topic: string | undefined };
   readonly #serdes: ConsumerSerdes<Key, Value>;
   readonly #sender: JobSender<unknown, unknown>;
+  readonly #schedules: QueueSchedules;
   readonly #takers = new Set<Worker | JobLoop>();
   /** `work` has resolved in this turn. */
   #hasNewWorker = false;
@@ -88,6 +91,7 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
     this.#sender = new JobSender(cluster, this.#address, sending);
     // The client closes only queues that are still in memory, and has to flush their jobs.
     this.#sender.producer.holder = this;
+    this.#schedules = new QueueSchedules(cluster, this.#address, this.#sender);
     this.#scope = cluster.scope.droppableChild("queue");
   }
 
@@ -154,6 +158,32 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
     const { clock, logger } = this.#cluster.environment;
     const taken = takeAddOptions(TRANSACTION_ADD_OPTIONS, options, job, logger);
     return await this.#sender.serialized(recordOf(job, clock.wallMs(), logger, taken));
+  }
+
+  /**
+   * Creates or replaces a schedule, which adds a job at regular times. The cluster runs it, even
+   * while your application is down. An unchanged definition changes nothing, so every instance of a
+   * service can call this at start-up. A time is skipped while the previous job is unfinished.
+   */
+  async schedule(
+    schedule: NewSchedule<Written<Key>, Written<Value>>,
+    options: AdminChangeOptions = {},
+  ): Promise<ScheduleSummary> {
+    this.#scope.check();
+    return await this.#schedules.set(schedule, options);
+  }
+
+  /** Lists the queue's schedules by name, each with its next and last run. */
+  schedules(options: AdminCallOptions = {}): Promise<readonly Schedule<Key, Value>[]> {
+    return this.#schedules.list(this.#serdes, options);
+  }
+
+  /**
+   * Deletes a schedule, and resolves with whether it existed. The jobs that it has already added
+   * stay in the queue.
+   */
+  unschedule(name: string, options: AdminChangeOptions = {}): Promise<boolean> {
+    return this.#schedules.delete(name, options);
   }
 
   /**

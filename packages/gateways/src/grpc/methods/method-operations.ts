@@ -86,6 +86,9 @@ export const METHOD_OPERATIONS: {
     cancelJob: "handleJobs",
     cancelJobs: "handleJobs",
     getJob: "describeQueue",
+    setSchedule: "produce",
+    listSchedules: "describeQueue",
+    deleteSchedule: "produce",
   },
   StreamService: {
     read: "fetch",

@@ -33,6 +33,7 @@ import {
 } from "@stratalog/services";
 import { queueIdOf } from "./job-messages.ts";
 import { localized, type MethodEnvironment, type ServiceMethods, unary } from "./method.ts";
+import { scheduleMethods } from "./schedule-methods.ts";
 import { workMethods } from "./work-methods.ts";
 
 const PEEK_JOBS = { name: "max_jobs", absent: 100, min: 1, max: 1_000 };
@@ -49,6 +50,7 @@ export function queueMethods(
   return {
     ...workMethods(environment),
     ...queueChanges(environment),
+    ...scheduleMethods(environment),
     ...jobMethods(environment),
     listQueues: unary(({ topic }, call) => ({
       queues: queues.list({ topic: topic || undefined }, call).map(queueToWire),
