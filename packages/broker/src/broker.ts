@@ -37,6 +37,7 @@ import { openHttpPort } from "./lifecycle/open-http-port.ts";
 import { openStorage, type Storage } from "./lifecycle/open-storage.ts";
 import { watchOwnDirectory } from "./lifecycle/own-directory.ts";
 import { Peers } from "./lifecycle/peers.ts";
+import { probeSchedules, type ScheduleProbe } from "./lifecycle/probe-schedules.ts";
 import { registrationOf } from "./lifecycle/registration.ts";
 import { STOP_ORDER, type StopStep } from "./lifecycle/stop-order.ts";
 import { StopSequence } from "./lifecycle/stop-sequence.ts";
@@ -59,6 +60,8 @@ export interface Broker {
    * promise.
    */
   stop(): Promise<void>;
+  /** Reports on the schedules of its replicas, so that a virtual clock can wait for them. */
+  probeSchedules(): Promise<readonly ScheduleProbe[]>;
 }
 
 /**
@@ -149,6 +152,10 @@ class RunningBroker implements Broker {
 
   get decommissioned(): Promise<void> {
     return this.#decommissioned.promise;
+  }
+
+  async probeSchedules(): Promise<readonly ScheduleProbe[]> {
+    return this.#replicas === undefined ? [] : await probeSchedules(this.#replicas);
   }
 
   /** Opens storage and ports, then joins the cluster in the background. */

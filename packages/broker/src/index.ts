@@ -30,3 +30,4 @@ export {
 } from "@stratalog/data-directory";
 export { readAdministrator } from "./access/read-administrator.ts";
 export { isDecommissioned } from "./lifecycle/own-directory.ts";
+export type { ScheduleProbe } from "./lifecycle/probe-schedules.ts";

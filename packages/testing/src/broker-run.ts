@@ -18,6 +18,7 @@ export class BrokerRun {
   readonly #sockets: Closable[] = [];
   /** The broker samples the event loop with a timer of the machine, which is not in `#timers`. */
   #stopMeasuring: (() => void) | undefined;
+  readonly #onEnd = new Set<() => void>();
   #isOver = false;
 
   /**
@@ -73,6 +74,16 @@ export class BrokerRun {
   stopTimers(): void {
     for (const timers of this.#timers) timers.stop();
     this.#stopMeasuring?.();
+    for (const end of this.#onEnd) end();
+  }
+
+  /** Resolves with undefined if the run ends first, because the broker's work then never settles. */
+  whileRunning<T>(work: Promise<T>): Promise<T | undefined> {
+    return new Promise((resolve, reject) => {
+      const end = (): void => resolve(undefined);
+      this.#onEnd.add(end);
+      work.finally(() => this.#onEnd.delete(end)).then(resolve, reject);
+    });
   }
 
   /**

@@ -11,11 +11,16 @@ export interface TestClusterOptions {
   readonly storage?: "memory" | "directory";
   /**
    * With "virtual", {@link TestCluster.advance} can move the brokers' time forward. That affects
-   * record timestamps, retention, job delays and locks, group session and rebalance timeouts, and
-   * the expiry of offsets and producers. Elections, sockets, disks and the timers in clients always
-   * use the real clock. Default: "real".
+   * record timestamps, retention, schedules, job delays and locks, group session and rebalance
+   * timeouts, and the expiry of offsets and producers. Elections, sockets, disks and the timers in
+   * clients always use the real clock. Default: "real".
    */
   readonly clock?: "real" | "virtual";
+  /**
+   * The time at which the virtual clock starts: a Date, milliseconds since 1970, or an ISO 8601
+   * string. It may be in the past, and needs `clock: "virtual"`. Default: now.
+   */
+  readonly startAt?: Date | number | string;
   /**
    * A directory for tiered storage, which new topics then use. It is created if necessary, and is
    * kept when the cluster stops.
@@ -34,10 +39,14 @@ const RULES: Readonly<Record<keyof TestClusterOptions, Rule>> = {
   brokers: { allowed: "1 or 3", accepts: (value) => Number.isInteger(value) && Number(value) > 0 },
   storage: oneOf("memory", "directory"),
   clock: oneOf("real", "virtual"),
+  // `startTimeOf` refuses a bad value.
+  startAt: { allowed: "a time", accepts: () => true },
   archive: { allowed: "the path of a directory", accepts: (value) => typeof value === "string" },
   settings: { allowed: "an object", accepts: (value) => typeof value === "object" },
 };
 const EDITS_MAX = 2;
+/** A time in 1970 is most likely given in seconds. Jobs can be due until the year 2500. */
+const START_MS = { min: Date.UTC(1971, 0), end: Date.UTC(2400, 0) };
 
 /** Warns of unknown options and values. It refuses none, because earlier releases started anyway. */
 export function checkClusterOptions(options: TestClusterOptions): void {
@@ -55,6 +64,18 @@ export function checkClusterOptions(options: TestClusterOptions): void {
       warn(`startTestCluster has no option "${name}": it is ignored${adviceFor(name)}`);
     else warn(`startTestCluster: ${name} is ${JSON.stringify(value)}; it must be ${rule.allowed}`);
   }
+}
+
+/** The option `startAt` in milliseconds since 1970. Throws RangeError if it cannot be used. */
+export function startTimeOf({ startAt, clock }: TestClusterOptions): number | undefined {
+  if (startAt === undefined || startAt === null) return undefined;
+  if (clock !== "virtual") throw new RangeError('startAt needs `clock: "virtual"`');
+  const startMs = new Date(startAt).getTime();
+  if (startMs >= START_MS.min && startMs < START_MS.end) return startMs;
+  throw new RangeError(
+    `startAt is ${String(startAt)}; it must be a Date, milliseconds since 1970, or ISO 8601, ` +
+      "in the years 1971 to 2399",
+  );
 }
 
 /** Writes to stderr, as the SDK does without a logger. */

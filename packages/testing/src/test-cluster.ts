@@ -4,11 +4,23 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { CodedError, type Logger, machineTime, silentLogger, type Time } from "@stratalog/base";
-import { type Broker, loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
+import {
+  type Broker,
+  loadBrokerConfig,
+  nodeEnvironment,
+  type ScheduleProbe,
+  startBroker,
+} from "@stratalog/broker";
 import { type ConnectOptions, connect, type Stratalog } from "@stratalog/client";
 import { BrokerRun } from "./broker-run.ts";
-import { checkClusterOptions, type TestClusterOptions, warn } from "./cluster-options.ts";
+import {
+  checkClusterOptions,
+  startTimeOf,
+  type TestClusterOptions,
+  warn,
+} from "./cluster-options.ts";
 import { freePorts, LOOPBACK } from "./free-ports.ts";
+import { SchedulePacer } from "./schedule-pacer.ts";
 import { DirectoryDisk, MemoryDisk, type TestDisk } from "./test-disk.ts";
 import { VirtualTime } from "./virtual-time.ts";
 
@@ -58,6 +70,7 @@ export class TestCluster implements AsyncDisposable {
   readonly #stopping = new Map<number, Promise<void>>();
   readonly #ports = new Map<number, Broker["ports"]>();
   readonly #time: Time | VirtualTime;
+  readonly #pacer: SchedulePacer;
 
   /** @internal Use {@link startTestCluster}. */
   constructor(options: {
@@ -65,11 +78,13 @@ export class TestCluster implements AsyncDisposable {
     readonly storage: "memory" | "directory";
     readonly flags: readonly (readonly string[])[];
     readonly clock: "real" | "virtual";
+    readonly startMs?: number | undefined;
   }) {
     this.#directory = options.directory;
     this.#storage = options.storage;
     this.#flags = options.flags;
-    this.#time = options.clock === "virtual" ? new VirtualTime() : machineTime;
+    this.#time = options.clock === "virtual" ? new VirtualTime(options.startMs) : machineTime;
+    this.#pacer = new SchedulePacer(this.#time.clock, () => this.#probeSchedules());
   }
 
   /** The "host:port" addresses of the running brokers, for the SDK and other gRPC clients. */
@@ -115,12 +130,16 @@ export class TestCluster implements AsyncDisposable {
    * To the brokers, every client was silent for `durationMs`. Group members with a shorter session
    * timeout are removed, and rejoin by themselves if they are still running. Job locks expire,
    * except those of connected SDK workers.
+   *
+   * The clock stops at each time of a queue's schedule, up to 400 times for each schedule, and waits
+   * for the job to finish. It moves on if the job takes more than about a second of real time.
    */
   async advance(durationMs: number): Promise<void> {
     if (!(this.#time instanceof VirtualTime)) {
       throw new RangeError('only a cluster with `clock: "virtual"` can advance its time');
     }
-    await this.#time.advance(durationMs);
+    this.#pacer.begin();
+    await this.#time.advance(durationMs, () => this.#pacer.settle());
   }
 
   /**
@@ -175,6 +194,17 @@ export class TestCluster implements AsyncDisposable {
   /** Calls `stop` at the end of an `await using` block. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
+  }
+
+  async #probeSchedules(): Promise<readonly ScheduleProbe[]> {
+    // Without a majority there is no leader to wait for.
+    if (this.#running.size <= this.#flags.length / 2) return [];
+    const probes = await Promise.all(
+      [...this.#running.values()].map(({ broker, run }) =>
+        run.whileRunning(broker.probeSchedules()),
+      ),
+    );
+    return probes.flatMap((ofBroker) => ofBroker ?? []);
   }
 
   #take(id: number): RunningBroker {
@@ -241,11 +271,12 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
 
 async function startOnce(options: TestClusterOptions): Promise<TestCluster> {
   const { brokers: count = 1, storage = "memory", clock = "real", archive } = options;
+  const startMs = startTimeOf(options);
   const settings = { ...(await archiveSettingsOf(archive)), ...options.settings };
   const directory =
     storage === "memory" ? "/data" : await mkdtemp(join(tmpdir(), "stratalog-test-"));
   const flags = await flagsOf(directory, count, settings);
-  const cluster = new TestCluster({ directory, storage, flags, clock });
+  const cluster = new TestCluster({ directory, storage, flags, clock, startMs });
   try {
     await cluster.startAll();
   } catch (error) {

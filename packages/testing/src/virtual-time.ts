@@ -35,10 +35,12 @@ export class VirtualTime implements Time {
   readonly #skipTasks = new Set<() => void>();
   #aheadMs = 0;
 
-  constructor() {
+  /** The wall clock starts at `startMs`, by default at the machine's time. */
+  constructor(startMs?: number) {
+    const shiftMs = startMs === undefined ? 0 : startMs - machineTime.clock.wallMs();
     this.clock = {
       monotonicMs: () => machineTime.clock.monotonicMs() + this.#aheadMs,
-      wallMs: () => machineTime.clock.wallMs() + this.#aheadMs,
+      wallMs: () => machineTime.clock.wallMs() + shiftMs + this.#aheadMs,
       // Brokers trust this clock, so an `advance` also counts in full for one that is stopped.
       slowestWallMs: () => this.clock.wallMs(),
     };
@@ -60,8 +62,10 @@ export class VirtualTime implements Time {
    * Stopping at every timer would be too slow for days of periodic tasks. One jump would look like
    * a stalled process to the brokers. So time moves in shrinking steps, and a periodic task runs
    * about once per step. The last steps are short enough to look like normal operation.
+   *
+   * `settle` runs before and after each step, and resolves with a time that the next must not pass.
    */
-  async advance(durationMs: number): Promise<void> {
+  async advance(durationMs: number, settle = () => Promise.resolve(Infinity)): Promise<void> {
     if (!(durationMs >= 0 && durationMs <= ADVANCE_MS_MAX)) {
       throw new RangeError(
         `the clock can advance by 0 to ${ADVANCE_MS_MAX} ms, not by ${durationMs}`,
@@ -70,8 +74,9 @@ export class VirtualTime implements Time {
     // Brokers first hear what is on its way, such as the end of a worker's connection.
     if (this.#skipTasks.size > 0) await sleep(machineTime.timers, LISTEN_MS);
     let leftMs = Math.ceil(durationMs);
-    while (leftMs > 0) {
-      const stepMs = Math.min(leftMs, Math.max(STEP_MS_MIN, Math.ceil(leftMs * STEP_SHARE)));
+    for (let stopMs = await settle(); leftMs > 0; stopMs = await settle()) {
+      const usualMs = Math.max(STEP_MS_MIN, Math.ceil(leftMs * STEP_SHARE));
+      const stepMs = Math.min(leftMs, usualMs, Math.max(0, stopMs - this.clock.wallMs()));
       leftMs -= stepMs;
       this.#step(stepMs);
       await sleep(machineTime.timers, STEP_PAUSE_MS);
