@@ -18,6 +18,7 @@ import { type QueueNameOptions, withQueueTopic } from "./queue-options.ts";
 import { addQueueAdd } from "./queue-add-command.ts";
 import { type SettingOptions, settingsOf, withSettings } from "./queue-setting-options.ts";
 import { addQueueWork } from "./queue-work-command.ts";
+import { addScheduleCommands } from "./schedule-commands.ts";
 
 const STARTS = {
   start: "earliest",
@@ -49,6 +50,7 @@ Examples:
   addQueueAdd(queue, context);
   addQueueWork(queue, context);
   addJobCommands(queue, context);
+  addScheduleCommands(queue, context);
   addPause(queue, context);
   addAlter(queue, context);
   const deletion = addDeletion<QueueNameOptions>(queue, context, {
@@ -56,7 +58,7 @@ Examples:
     description:
       "Deletes a queue but keeps its topic and records. A new queue on that topic runs all " +
       "of them again, unless you create it with --from end.",
-    loss: "the state of its jobs, including dead ones",
+    loss: "the state of its jobs, including dead ones, and its schedules",
     example: "strata queue delete mail",
     run: (client, name, call, { topic }) => client.admin().deleteQueue({ name, topic }, call),
   });
@@ -179,7 +181,7 @@ Examples:
 function addDescribe(queue: Command, context: CliContext): void {
   withQueueTopic(withFormatOptions(queue.command("describe <queue>")))
     .description(
-      "Shows a queue's settings, what its jobs are waiting for, and which workers have " +
+      "Shows a queue's settings and schedules, what its jobs are waiting for, and which workers have " +
         "locked them.",
     )
     .addHelpText(

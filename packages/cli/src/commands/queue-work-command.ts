@@ -28,7 +28,8 @@ Examples:
 Your command runs without a shell, and its output is forwarded line by line. It receives the job's
 value on standard input, and these environment variables: STRATA_JOB_KEY (or STRATA_JOB_KEY_BASE64
 for a binary key), STRATA_JOB_ATTEMPT, STRATA_JOB_TOKEN (the fencing token), STRATA_JOB_PRIORITY,
-STRATA_JOB_ADDRESS and STRATA_JOB_QUEUE.
+STRATA_JOB_ADDRESS and STRATA_JOB_QUEUE. The job of a schedule also has STRATA_JOB_SCHEDULE (its
+name) and STRATA_JOB_SCHEDULED_AT (ISO 8601).
 
 If your command exits with code 0, the job is done. Code 65 marks the job dead without retries. Any
 other code fails the attempt, with an error code such as EXIT_1 and the end of standard error as the

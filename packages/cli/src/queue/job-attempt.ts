@@ -104,6 +104,9 @@ function variablesOf(job: Job, queue: string): Record<string, string | undefined
     STRATA_JOB_ATTEMPT: String(job.attempt),
     STRATA_JOB_TOKEN: String(job.token),
     STRATA_JOB_PRIORITY: String(job.priority),
+    // Any producer can set this header, and a variable cannot hold a zero byte.
+    STRATA_JOB_SCHEDULE: job.scheduleName?.replaceAll("\0", ""),
+    STRATA_JOB_SCHEDULED_AT: job.scheduledAt?.toISOString(),
   };
 }
 

@@ -1,5 +1,11 @@
 import { machineClock } from "@stratalog/base";
-import type { QueueDescription, QueuedJob, QueueSummary, Stratalog } from "@stratalog/client";
+import type {
+  QueueDescription,
+  QueuedJob,
+  QueueSummary,
+  Schedule,
+  Stratalog,
+} from "@stratalog/client";
 import { optionalAnswer } from "../cluster/optional-answer.ts";
 import type { CliContext } from "../commands/cli-context.ts";
 import { type FormatOptions, printFacts, useClient } from "../commands/client-command.ts";
@@ -10,6 +16,7 @@ import { strataCommand } from "../output/strata-command.ts";
 import { formatTable } from "../output/table.ts";
 import { queueAsJson } from "./find-queues.ts";
 import { queueWarnings, STATES, stateWaitText } from "./queue-text.ts";
+import { scheduleAsJson, schedulesText } from "./schedule-text.ts";
 
 /** Locked jobs among which workers are counted. */
 const LOCKED_JOBS_MAX = 10_000;
@@ -29,12 +36,13 @@ export async function runQueueDescribe(
   context: CliContext,
 ): Promise<void> {
   const { output, signal } = context;
-  const { queue, workers } = await useClient(options, async (client) => {
+  const { queue, workers, schedules } = await useClient(options, async (client) => {
     const queue = await client.admin().describeQueue({ name, topic: options.topic }, { signal });
-    return { queue, workers: holdersOf(await lockedJobs(client, queue, context)) };
+    const workers = holdersOf(await lockedJobs(client, queue, context));
+    return { queue, workers, schedules: await schedulesOf(client, queue, context) };
   });
   if (options.output === "json") {
-    const json = { ...queueAsJson(queue), workers };
+    const json = { ...queueAsJson(queue), workers, schedules: schedules.map(scheduleAsJson) };
     return await printFacts(context, options, { json, headings: [], rows: [] });
   }
   const counts = STATES.map((state) => [state, queue.counts[state], stateWaitText(state, queue)]);
@@ -43,6 +51,7 @@ export async function runQueueDescribe(
     ...queueWarnings(queue).map((text) => text.replaceAll("`strata ", `\`${strataCommand()} `)),
     formatTable(["state", "jobs", "waiting for"], counts),
     ...(workers.length === 0 ? [] : [workersTable(workers)]),
+    ...(schedules.length === 0 ? [] : [schedulesText(schedules)]),
     partitionsTable(queue),
   ];
   for (const part of parts) output.line(`${part}\n`);
@@ -99,6 +108,20 @@ async function lockedJobs(
   if (error !== undefined) output.note(`strata: workers are not shown: ${error.message}`);
   if (value.length === LOCKED_JOBS_MAX) {
     output.note(`strata: workers are shown for the first ${formatCount(value.length)} jobs`);
+  }
+  return value;
+}
+
+async function schedulesOf(
+  client: Stratalog,
+  { name, topic }: QueueDescription,
+  { output, signal }: CliContext,
+): Promise<readonly Schedule[]> {
+  const queue = client.queue({ name, topic });
+  const { value = [], error } = await optionalAnswer((call) => queue.schedules(call), signal);
+  // A cluster that is too old for schedules has none to show.
+  if (error !== undefined && error.code !== "UNSUPPORTED_VERSION") {
+    output.note(`strata: schedules are not shown: ${error.message}`);
   }
   return value;
 }

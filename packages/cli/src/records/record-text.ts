@@ -16,7 +16,7 @@ export interface PrintedRecord {
 }
 
 /** Bytes as JSON: a string when they are UTF-8, else base64 in an object. */
-function jsonOf(bytes: Uint8Array | null): unknown {
+export function jsonOf(bytes: Uint8Array | null): unknown {
   if (bytes === null) return null;
   return decodeUtf8Strict(bytes) ?? { base64: Buffer.from(bytes).toString("base64") };
 }
