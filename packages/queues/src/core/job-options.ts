@@ -44,7 +44,10 @@ const LEVEL_TOO_LOW: JobFailure = {
 /** Reads the options of the cursor's current record. */
 export function readJobOptions(cursor: RecordCursor): JobOptions {
   const values = cursor.headersNamed(NAMES);
-  if (values === undefined) return PLAIN;
+  return values === undefined ? PLAIN : parseOptions(values);
+}
+
+function parseOptions(values: readonly (Uint8Array | null | undefined)[]): JobOptions {
   // An array pattern would create an iterator for each record.
   const { 0: dueValue, 1: priorityValue, 2: attemptsValue, 3: backoffValue } = values;
   const dueMs = parseDueMs(dueValue ?? null);

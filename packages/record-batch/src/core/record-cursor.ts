@@ -247,8 +247,10 @@ export class RecordCursor {
   }
 
   #isAt(name: Uint8Array): boolean {
+    const bytes = this.#bytes;
+    const start = this.#position;
     for (let at = 0; at < name.length; at++) {
-      if (this.#bytes[this.#position + at] !== name[at]) return false;
+      if (bytes[start + at] !== name[at]) return false;
     }
     return true;
   }
