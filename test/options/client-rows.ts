@@ -315,7 +315,7 @@ export const INTERNAL: Readonly<Record<string, readonly string[]>> = {
   EventStream: ["idle"],
   MaterializedView: ["load"],
   Producer: ["appendAtomically", "idle"],
-  Queue: ["drain"],
+  Queue: ["checkOwnRetry", "drain"],
   Replay: ["missedTombstonesBelow"],
   Worker: ["drain"],
 };

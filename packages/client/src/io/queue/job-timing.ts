@@ -26,8 +26,9 @@ export interface JobTiming {
   /** The number of attempts, including the first, from 1 to 10,000. Default: the queue's. */
   readonly attempts?: number | undefined;
   /**
-   * The delay after the first failure, in milliseconds. It doubles after each further failure, up to
-   * the queue's `maxBackoffMs`. A value above that maximum is used as it is. Default: the queue's.
+   * The delay after the first failure, in milliseconds. It doubles after each further failure, up
+   * to the queue's `maxBackoffMs`. A value above that maximum is used as it is. Default: the
+   * queue's.
    */
   readonly backoffMs?: number | undefined;
 }
