@@ -86,6 +86,11 @@ export class ScriptedQueue {
     this.#waiting = [];
   }
 
+  /** The leader sends a message that answers nothing. */
+  announce(news: Input<WorkResponse>): void {
+    this.#streams.get(this.#leader.leaderId)?.onMessage(decoded("WorkResponse", news));
+  }
+
   endStream(broker: number, error: CodedError): void {
     this.#waiting = [];
     this.#streams.get(broker)?.onEnd(error);

@@ -158,6 +158,12 @@ export interface JobSettlement {
    * it, until the attempt ends. Send it again to a new leader.
    */
   readonly progress: string;
+  /**
+   * For RELEASE with delay_ms: the whole queue hands out nothing for that long, or until it is
+   * resumed. Unless the queue has one partition and the feature level is 4, the request fails and
+   * settles nothing. A broker before 0.4.0 ignores this field.
+   */
+  readonly holdQueue: boolean;
 }
 
 /** Why an attempt failed. */
@@ -332,6 +338,8 @@ export interface WorkResponse {
    * to another worker of the same name.
    */
   readonly aborted: readonly AbortedJob[];
+  /** A worker has just put the queue on hold. Release the jobs that have not started. */
+  readonly wasHeld: boolean;
 }
 
 /** What the broker serves. */
@@ -340,6 +348,13 @@ export interface WorkLayout {
   readonly partitionCount: number;
   /** The partitions that this broker leads. */
   readonly partitions: readonly number[];
+  /**
+   * Ask only for jobs that can start at once, because the queue has a rate, a limit on running
+   * jobs, or unique keys.
+   */
+  readonly forbidsPrefetch: boolean;
+  /** The cluster's feature level allows hold_queue. */
+  readonly supportsHold: boolean;
 }
 
 /** The response to a report. */
@@ -410,7 +425,7 @@ export interface QueueChanges {
   readonly backoffMs?: number;
   /** Longest back-off, in milliseconds. Default 3,600,000. */
   readonly maxBackoffMs?: number;
-  /** A paused queue hands out nothing. Default false. */
+  /** A paused queue hands out nothing. Default false. Setting it to false also ends a hold. */
   readonly paused?: boolean;
   /** Whether retention waits for the records that the queue needs. Default true. */
   readonly holdsRecords?: boolean;
@@ -570,6 +585,16 @@ export interface DescribeQueueResponse {
   readonly failures: readonly QueueFailure[];
   /** The cluster's feature level, which decides what can be asked of the queue. 0 before 0.4.0. */
   readonly featureLevel: number;
+  /** Present while a limit or a hold keeps jobs waiting. */
+  readonly throttle: QueueThrottle | null;
+}
+
+/** Why a queue hands out no job at the moment. */
+export interface QueueThrottle {
+  /** "rate", "maxRunning", or "held" after a release with hold_queue. */
+  readonly reason: string;
+  /** When the hold ends or the rate allows the next job, in milliseconds since 1970, if known. */
+  readonly untilMs?: number;
 }
 
 /** Jobs that are not done, by state. */

@@ -49,6 +49,12 @@ export const DESCRIBE = declareCall({
       endOffset: count,
       lostCount: count,
       bounds: shape.list(shape.oneOf(["entries", "look-ahead", "locks", "hold"])),
+      throttle: maybe(
+        shape.object({
+          reason: shape.oneOf(["rate", "maxRunning", "held"]),
+          untilMs: maybe(milliseconds),
+        }),
+      ),
     }),
   ),
 });
@@ -140,6 +146,14 @@ export const CANCEL_JOBS = declareCall({
     }),
   ),
   answer: jsonBody(shape.oneOf(CANCEL_OUTCOMES)),
+});
+
+/** Needs feature level 4. */
+export const END_HOLD = declareCall({
+  method: "queue.end-hold",
+  callers: "members",
+  request: jsonBody(shape.object(address)),
+  answer: EMPTY_BODY,
 });
 
 export const RESET = declareCall({

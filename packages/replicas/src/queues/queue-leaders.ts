@@ -9,7 +9,16 @@ import type { JobSelection, JobSelector } from "@stratalog/queues";
 import type { Calls, PeerCall } from "@stratalog/raft-host";
 import type { OperatedQueues, QueueLeaders } from "@stratalog/services";
 import type { HostedReplica } from "../hosting/hosting.ts";
-import { CANCEL, CANCEL_JOBS, CHANGE, DESCRIBE, GET, PEEK, RESET } from "./queue-calls.ts";
+import {
+  CANCEL,
+  CANCEL_JOBS,
+  CHANGE,
+  DESCRIBE,
+  END_HOLD,
+  GET,
+  PEEK,
+  RESET,
+} from "./queue-calls.ts";
 import { SCHEDULES } from "./schedule-calls.ts";
 
 export interface QueueLeadersOptions {
@@ -64,6 +73,10 @@ function serveCalls(options: QueueLeadersOptions) {
     if (found.type !== "found") return found;
     return { ...found, batch: found.batch && Buffer.from(found.batch).toString("base64") };
   });
+  const endHold = open(END_HOLD, async ({ group, queue }) => {
+    await local(group).queues.endHold(queue);
+    return undefined;
+  });
   const reset = open(RESET, async ({ group, queue, to }) => {
     const { service, queues } = local(group);
     // The jobs of an open transaction are added when it commits, so "latest" does not pass them.
@@ -72,12 +85,13 @@ function serveCalls(options: QueueLeadersOptions) {
     await queues.reset(queue, offset);
     return undefined;
   });
-  return { describe, peek, change, cancel, cancelJobs, get, schedules, reset };
+  return { describe, peek, change, cancel, cancelJobs, get, schedules, endHold, reset };
 }
 
 /** Serves what operators ask other brokers of the queues here, and returns the way to ask. */
 export function openQueueLeaders(options: QueueLeadersOptions): QueueLeaders {
-  const { describe, peek, change, cancel, cancelJobs, get, schedules, reset } = serveCalls(options);
+  const { describe, peek, change, cancel, cancelJobs, get, schedules, endHold, reset } =
+    serveCalls(options);
   return {
     queuesAt: (leader, group, limit): OperatedQueues => {
       const changeBy = (action: "revive" | "purge") => (queue: number, selection: JobSelection) =>
@@ -107,6 +121,7 @@ export function openQueueLeaders(options: QueueLeadersOptions): QueueLeaders {
           if (found.type !== "found") return found;
           return { ...found, batch: found.batch ? Buffer.from(found.batch, "base64") : undefined };
         },
+        endHold: (queue) => endHold(leader, { group, queue }, limit),
         reset: (queue, target) => {
           const to =
             typeof target === "number"

@@ -4,6 +4,7 @@ import {
   checkQueueName,
   type ControllerCommand,
   needsOnePartition,
+  LEVEL,
   type PlacedQueue,
   type QueueChangeFields,
   topicByName,
@@ -132,6 +133,11 @@ export class QueueService {
       const shown = finder.current(address);
       return shown === undefined || showsChanges(queueInfo(shown), changes);
     });
+    const { featureLevel } = this.#options.metadata.image;
+    if (changes.isPaused === false && featureLevel >= LEVEL.queueOptions) {
+      const partitions = new QueuePartitions(this.#options, topic.name, call);
+      await new WholeQueue({ topic, queue }, partitions).endHold();
+    }
     const info = queueInfo({ topic, queue: altered.queue });
     return { ...info, removesDone: changes.removesDone ?? info.removesDone };
   }

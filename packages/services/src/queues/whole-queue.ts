@@ -40,7 +40,7 @@ export interface QueuePartitionStatus extends QueueStatus {
 /** A queue and its jobs. The sums leave out the partitions in `failures`. */
 export interface QueueDetails
   extends QueueInfo,
-    Pick<QueueStatus, "counts" | "oldestMs" | "bounds"> {
+    Pick<QueueStatus, "counts" | "oldestMs" | "bounds" | "throttle"> {
   readonly partitions: readonly QueuePartitionStatus[];
   readonly failures: readonly PartitionFailure[];
 }
@@ -126,6 +126,16 @@ export class WholeQueue {
     );
   }
 
+  /**
+   * Ends a worker's hold as part of a resume. Only the first partition can have one. A queue that
+   * was paused, or has several partitions, counts as resumed even if that leader does not respond.
+   */
+  async endHold(): Promise<void> {
+    const { queue, topic } = this.#placed;
+    const how = queue.isPaused || topic.partitions.length > 1 ? "try" : "ask";
+    await this.#partitions[how](this.#image(0), (queues) => queues.endHold(this.#number));
+  }
+
   async reset(to: QueueReset): Promise<{ readonly failures: readonly PartitionFailure[] }> {
     const listed =
       typeof to === "string"
@@ -185,10 +195,10 @@ export class WholeQueue {
   }
 }
 
-/** The counts, the oldest job and the bounds of several partitions. */
+/** The counts, the oldest job, the bounds and the throttle of several partitions. */
 export function sumOfStatuses(
   statuses: readonly QueueStatus[],
-): Pick<QueueStatus, "counts" | "oldestMs" | "bounds"> {
+): Pick<QueueStatus, "counts" | "oldestMs" | "bounds" | "throttle"> {
   const counts: Record<JobState, number> = {
     waiting: 0,
     delayed: 0,
@@ -203,7 +213,8 @@ export function sumOfStatuses(
     for (const bound of status.bounds) bounds.add(bound);
     oldestMs = Math.max(oldestMs, status.oldestMs);
   }
-  return { counts, oldestMs, bounds: [...bounds] };
+  const throttle = statuses.find((status) => status.throttle !== undefined)?.throttle;
+  return { counts, oldestMs, bounds: [...bounds], ...(throttle && { throttle }) };
 }
 
 /** Joins jobs with their records. */

@@ -1,4 +1,5 @@
 import { type Clock, present, type Random, type Timers } from "@stratalog/base";
+import { LEVEL } from "@stratalog/metadata";
 import type { PartitionQueues, RefusedRange, Settlement } from "@stratalog/queues";
 import type { RecordView } from "@stratalog/record-batch";
 import type { Access } from "../access/access.ts";
@@ -8,6 +9,7 @@ import type { Call } from "../call.ts";
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
 import type { ClusterMetadata } from "../ports/cluster.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
+import { checkHold } from "./hold-check.ts";
 import { jobRecords } from "./job-records.ts";
 import { LongPoll, type LongPollOptions } from "./long-poll.ts";
 import type { QueueFinder } from "./queue-finder.ts";
@@ -60,6 +62,7 @@ export class WorkService {
   readonly #layouts = new WeakMap<object, Map<number, QueueLayout & { readonly atMs: number }>>();
   /** By topic id and queue number. */
   readonly #lines = new Map<string, WorkLine>();
+  readonly #holdListeners = new Map<() => void, QueueRef>();
 
   constructor(options: WorkServiceOptions) {
     this.#options = options;
@@ -82,15 +85,25 @@ export class WorkService {
 
   /** What this broker serves of a queue, for a caller that may still work on it. */
   layoutOf(queue: QueueRef, principal: Principal): QueueLayout {
-    const { finder, clock } = this.#options;
+    const { finder, clock, metadata } = this.#options;
     finder.check(queue, "takeJobs", principal);
-    const { topic } = present(finder.current(queue), "the queue has just been checked");
+    const { topic, queue: settings } = present(
+      finder.current(queue),
+      "the queue has just been checked",
+    );
     const atMs = clock.monotonicMs();
     const layouts = this.#layouts.get(topic) ?? new Map<number, QueueLayout & { atMs: number }>();
     const known = layouts.get(queue.number);
     if (known !== undefined && atMs - known.atMs < LAYOUT_AGE_MS) return known;
     const partitions = this.#ledPartitions(queue);
-    const layout = { partitionCount: topic.partitions.length, partitions, atMs };
+    const { rate, maxRunning, isUniqueByKey = false } = settings;
+    const layout = {
+      partitionCount: topic.partitions.length,
+      partitions,
+      forbidsPrefetch: rate !== undefined || maxRunning !== undefined || isUniqueByKey,
+      supportsHold: metadata.image.featureLevel >= LEVEL.queueOptions,
+      atMs,
+    };
     this.#layouts.set(topic, layouts.set(queue.number, layout));
     return layout;
   }
@@ -137,7 +150,21 @@ export class WorkService {
       this.#options.finder.checkJobLevel("a job's progress");
       checkProgress(settlement);
     }
-    return await queues.settle(queue.number, settlements);
+    const holds = settlements.filter(({ holdsQueue }) => holdsQueue === true);
+    if (holds.length === 0) return await queues.settle(queue.number, settlements);
+    const { partitionCount } = this.layoutOf(queue, principal);
+    const { featureLevel } = this.#options.metadata.image;
+    for (const hold of holds) checkHold(hold, { name: queue.name, partitionCount, featureLevel });
+    const settling = queues.settle(queue.number, settlements);
+    // Prefetched jobs start within milliseconds, so the workers hear of a hold before it commits.
+    if (queues.status(queue.number)?.throttle?.reason === "held") this.#announceHold(queue);
+    return await settling;
+  }
+
+  /** Calls back when a worker puts a queue on hold. Returns a function that unsubscribes. */
+  onHold(queue: QueueRef, callback: () => void): () => void {
+    this.#holdListeners.set(callback, queue);
+    return () => void this.#holdListeners.delete(callback);
   }
 
   /** Lets locks last their whole time again. Resolves with the tokens of those that have ended. */
@@ -189,6 +216,12 @@ export class WorkService {
   /** Decodes the batches of taken jobs, in any codec. */
   recordsOf(batches: readonly Uint8Array[]): Promise<readonly RecordView[]> {
     return jobRecords(this.#options.recoder, batches);
+  }
+
+  #announceHold({ topicId, number }: QueueRef): void {
+    for (const [callback, queue] of this.#holdListeners) {
+      if (queue.topicId === topicId && queue.number === number) callback();
+    }
   }
 
   #held(queue: QueueRef, partition: number, principal: Principal): PartitionQueues {

@@ -40,6 +40,8 @@ export class WorkSession {
   #receipts: WorkReceipt[] = [];
   readonly #deliveries: JobDelivery[] = [];
   #hasJobs = false;
+  #wasHeld = false;
+  readonly #stopFollowingHolds: () => void;
   #layout: QueueLayout | undefined;
   #isLayoutNew = false;
   #layoutTimer: Timer | undefined;
@@ -56,6 +58,10 @@ export class WorkSession {
     checkJobsRequest(this.#requestOf({ maxJobs: 1, maxWaitMs: 0 }, AbortSignal.abort(RECALLED)));
     this.#checkLayout();
     this.#stopFollowingTime = this.#timers.onSkip?.(() => this.#renewAll());
+    this.#stopFollowingHolds = work.onHold(worker.queue, () => {
+      this.#wasHeld = true;
+      this.#flushSoon();
+    });
     this.#watchIfIdle();
   }
 
@@ -123,6 +129,7 @@ export class WorkSession {
     this.recall();
     this.#stopWatching();
     this.stopRenewing();
+    this.#stopFollowingHolds();
     this.#layoutTimer?.cancel();
     this.#aborts.close();
     for (const { locks } of this.#deliveries.splice(0)) this.#work.release(locks);
@@ -219,6 +226,7 @@ export class WorkSession {
     return (
       this.#receipts.length + this.#deliveries.length > 0 ||
       this.#hasJobs ||
+      this.#wasHeld ||
       this.#isLayoutNew ||
       this.#aborts.hasNews
     );
@@ -229,13 +237,22 @@ export class WorkSession {
     const layout = this.#isLayoutNew ? this.#layout : undefined;
     const sizes = this.#deliveries.map(({ locks }) => locks.reduce((n, { bytes }) => n + bytes, 0));
     const deliveries = this.#deliveries.splice(0, fittingCount(sizes));
-    // A later delivery would make the worker forget it.
+    // A later delivery would make the worker forget these two.
     const hasJobs = this.#hasJobs && this.#deliveries.length === 0;
+    const wasHeld = this.#wasHeld && this.#deliveries.length === 0;
     this.#receipts = [];
     this.#reportCount -= receipts.length;
     this.#isLayoutNew = false;
     if (hasJobs) this.#hasJobs = false;
-    return { layout, receipts, deliveries, aborted: this.#aborts.take(deliveries), hasJobs };
+    if (wasHeld) this.#wasHeld = false;
+    return {
+      layout,
+      receipts,
+      deliveries,
+      aborted: this.#aborts.take(deliveries),
+      hasJobs,
+      wasHeld,
+    };
   }
 
   #fail(error: unknown): void {
@@ -252,6 +269,7 @@ function fittingCount(sizes: readonly number[]): number {
 
 function isSameLayout(a: QueueLayout, b: QueueLayout | undefined): boolean {
   if (a.partitionCount !== b?.partitionCount) return false;
+  if (a.forbidsPrefetch !== b.forbidsPrefetch || a.supportsHold !== b.supportsHold) return false;
   return a === b || a.partitions.join() === b.partitions.join();
 }
 

@@ -9,6 +9,9 @@ export interface QueueLayout {
   readonly partitionCount: number;
   /** The partitions that it leads. */
   readonly partitions: readonly number[];
+  /** Jobs that wait in a worker would start in bursts, use up `maxRunning`, or escape replacement. */
+  readonly forbidsPrefetch: boolean;
+  readonly supportsHold: boolean;
 }
 
 /** Settlements and renewals for one partition. */
@@ -46,6 +49,8 @@ export interface WorkNews {
   readonly deliveries: readonly JobDelivery[];
   readonly aborted: readonly AbortNotice[];
   readonly hasJobs: boolean;
+  /** The queue has just been put on hold. */
+  readonly wasHeld: boolean;
 }
 
 /** A worker's stream. */
@@ -84,5 +89,6 @@ export interface WorkCalls {
   ): Promise<readonly number[]>;
   abortsOf(queue: QueueRef, partition: number): AbortSource | undefined;
   release(taken: readonly PartitionJobs[]): void;
+  onHold(queue: QueueRef, callback: () => void): () => void;
   layoutOf(queue: QueueRef, principal: Principal): QueueLayout;
 }

@@ -270,6 +270,7 @@ export class FakeCluster
       cancelJobs: (queue, job, options) => part.cancelJobs(queue, job, options),
       get: (queue, job, options) => part.get(queue, job, options),
       schedules: (queue, query) => found.schedules.describe(queue, query),
+      endHold: (queue) => part.endHold(queue),
       reset: (queue, to) => {
         const { logStartOffset: earliest, highWatermark: latest } = replica.bounds;
         return part.reset(queue, typeof to === "number" ? to : { earliest, latest }[to]);

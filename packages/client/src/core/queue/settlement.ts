@@ -7,6 +7,8 @@ export interface Outcome {
   readonly action: "done" | "retry" | "fail" | "release" | "begin";
   /** For a release: the job takes turns with the other waiting jobs, instead of going first. */
   readonly yields?: boolean | undefined;
+  /** For a release: `delayMs` applies to the whole queue. */
+  readonly holdsQueue?: boolean | undefined;
   readonly delayMs?: number | undefined;
   readonly failure?: JobError | undefined;
   /** What `failure` was made from. It stays in the worker. */
@@ -56,8 +58,17 @@ export function runsOf<Item extends Settling>(items: Item[]): Item[][] {
 /** A run, which is never empty, for the wire. */
 export function settlementOf(run: readonly Settling[]): Input<JobSettlement> {
   const { token, offset, outcome } = run[0] as Settling;
-  const { action, delayMs, failure, yields } = outcome;
-  return { token, offset, count: run.length, action: ACTIONS[action], delayMs, failure, yields };
+  const { action, delayMs, failure, yields, holdsQueue: holdQueue } = outcome;
+  return {
+    token,
+    offset,
+    count: run.length,
+    action: ACTIONS[action],
+    delayMs,
+    failure,
+    yields,
+    holdQueue,
+  };
 }
 
 /**

@@ -9,6 +9,7 @@ import type { Reported } from "./report-box.ts";
 export interface Settler {
   readonly logger: Logger;
   send(job: HeldJob): void;
+  releaseAndHold(job: HeldJob, outcome: Outcome): Promise<void>;
 }
 
 /** A job from its arrival at a worker until a broker has its outcome. */
@@ -108,6 +109,11 @@ export class HeldJob implements JobHandle, Reported {
     this.answer.promise.catch(() => {});
     this.settle(outcome);
     return this.answer.promise;
+  }
+
+  releaseAndHold(outcome: Outcome): Promise<void> {
+    if (this.isSettled) return this.#settleAgain(outcome);
+    return this.#settler.releaseAndHold(this, outcome);
   }
 
   #settleAgain({ action }: Outcome): Promise<void> {

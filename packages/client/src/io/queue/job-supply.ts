@@ -12,6 +12,7 @@ import { HeldJob, type Settler } from "./held-job.ts";
 import { LeaderLinks } from "./leader-links.ts";
 import { LockWatch, TICK_MS } from "./lock-watch.ts";
 import { emptyJob, loadCodecsOf, readJobs } from "./read-jobs.ts";
+import { QueueHolds } from "./queue-holds.ts";
 import { ReportBox, type Reported } from "./report-box.ts";
 
 /** Who runs the jobs of a supply. */
@@ -57,6 +58,7 @@ export class JobSupply implements Settler {
   readonly #links: LeaderLinks;
   readonly #reports: ReportBox<HeldLock<HeldJob>>;
   readonly #pile = new JobPile<HeldJob>();
+  readonly #holds = new QueueHolds();
   readonly #accepted = deferred<void>();
   readonly #ended = deferred<CodedError | undefined>();
   readonly #stopWatching: () => void;
@@ -84,12 +86,17 @@ export class JobSupply implements Settler {
     this.#reports = new ReportBox({
       onLockEnded: (lock) => this.locks.lose(lock, this.#now(), tooLate),
       onRefused: (jobs) => this.#onRefused([...jobs], tooLate),
+      dropHolds: (jobs, error) => this.#holds.refuse(jobs, error),
       onFailed: (link, partition, error) => this.#links.noteRefusal(link, partition, error),
       onFailure: (error) => this.#end(error),
     });
     const open = { queue: queue.name, topic: queue.topic, queueId: queue.queueId, worker, lockMs };
     this.#links = new LeaderLinks(cluster, open, {
-      onLayout: () => this.#accepted.resolve(),
+      onLayout: ({ layout }) => {
+        this.#holds.isSupported ||= layout?.supportsHold === true;
+        this.#accepted.resolve();
+      },
+      onHeld: () => this.#releaseUnstarted(),
       onReceipt: (_link, receipt) => this.#reports.onReceipt(receipt, this.#now()),
       onJobs: (jobs, askedMs) => this.#onJobs(jobs, askedMs),
       onChange: () => this.#onChange(),
@@ -151,6 +158,12 @@ export class JobSupply implements Settler {
     this.flushSoon();
   }
 
+  releaseAndHold(job: HeldJob, outcome: Outcome): Promise<void> {
+    const answer = this.#holds.release(job, outcome);
+    if (this.#holds.isPending) this.#releaseUnstarted();
+    return answer;
+  }
+
   /** Sends outcomes and asks at the end of this turn, so that each broker gets one message. */
   flushSoon(): void {
     if (this.#isFlushDue) return;
@@ -162,7 +175,7 @@ export class JobSupply implements Settler {
   stop(): void {
     if (this.#state !== "running") return;
     this.#state = "stopped";
-    for (const job of this.locks.jobs()) if (!job.isStarted) job.settle(JOB_RELEASED);
+    this.#releaseUnstarted();
     this.flushSoon();
   }
 
@@ -188,6 +201,15 @@ export class JobSupply implements Settler {
     this.#end(undefined);
   }
 
+  get #acceptsJobs(): boolean {
+    return this.#state === "running" && !this.#holds.isPending;
+  }
+
+  #releaseUnstarted(): void {
+    for (const job of this.locks.jobs()) if (!job.isStarted) job.settle(JOB_RELEASED);
+    this.#pile.takeOlder(Number.POSITIVE_INFINITY);
+  }
+
   #onJobs(locked: LockedJobs, askedMs: number): void {
     const arrival = { settler: this, nowMs: this.#now() };
     // A test cluster's clock may have jumped while the ask waited.
@@ -199,7 +221,7 @@ export class JobSupply implements Settler {
       }
     }
     const isOld = this.locks.add(lock, arrival.nowMs);
-    if (this.#state !== "running") {
+    if (!this.#acceptsJobs) {
       for (const job of jobs) job.settle(JOB_RELEASED);
       return;
     }
@@ -290,8 +312,9 @@ export class JobSupply implements Settler {
 
   #ask(nowMs: number): void {
     const { serving, all } = this.#links;
-    const isTaking = this.#state === "running" && this.#reports.outcomeCount < OUTCOMES_MAX;
-    const slack = isTaking ? this.#taker.aheadCount(nowMs, this.#jobBytes) : 0;
+    const isTaking = this.#acceptsJobs && this.#reports.outcomeCount < OUTCOMES_MAX;
+    const prefetches = isTaking && !serving.some(({ layout }) => layout?.forbidsPrefetch === true);
+    const slack = prefetches ? this.#taker.aheadCount(nowMs, this.#jobBytes) : 0;
     let room = isTaking ? this.#taker.freeCount + slack - this.#pile.size - this.#unreadCount : 0;
     for (const link of all) {
       if (serving.includes(link)) continue;

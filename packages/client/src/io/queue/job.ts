@@ -7,7 +7,7 @@ import {
 } from "../../core/consumed-record.ts";
 import { jobErrorOf } from "../../core/queue/job-error.ts";
 import { JOB_DONE, type Outcome, JOB_YIELDED } from "../../core/queue/settlement.ts";
-import { checkDone, delayOf, errorOfFail } from "./settle-options.ts";
+import { checkDone, delayOf, errorOfFail, holdsQueue } from "./settle-options.ts";
 
 /** What a job needs of the worker that holds it. */
 export interface JobHandle {
@@ -17,6 +17,7 @@ export interface JobHandle {
   readonly signal: AbortSignal;
   readonly logger: Logger;
   settleByHand(outcome: Outcome): Promise<void>;
+  releaseAndHold(outcome: Outcome): Promise<void>;
 }
 
 /**
@@ -104,9 +105,18 @@ export class Job<Key = Uint8Array, Value = Uint8Array> extends ConsumedRecord<Ke
   /**
    * Returns the job to the queue without using up an attempt, optionally with a delay. Released
    * jobs take turns with other waiting jobs, so they cannot starve them.
+   *
+   * With `holdQueue`, the whole queue delivers no job for `delayMs`, for example after an HTTP 429.
+   * That needs a queue with one partition, and feature level 4. Otherwise only this job is delayed,
+   * and the call rejects with INVALID_REQUEST or UNSUPPORTED_VERSION.
    */
-  release(options: { readonly delayMs?: number } = {}): Promise<void> {
+  release(
+    options: { readonly delayMs?: number; readonly holdQueue?: boolean } = {},
+  ): Promise<void> {
     const delayMs = delayOf("release", options, this.#handle.logger);
+    if (holdsQueue(options.holdQueue, delayMs)) {
+      return this.#handle.releaseAndHold({ ...JOB_YIELDED, delayMs, holdsQueue: true });
+    }
     return this.#handle.settleByHand(
       delayMs === undefined ? JOB_YIELDED : { ...JOB_YIELDED, delayMs },
     );

@@ -1,5 +1,10 @@
 import { CodedError } from "@stratalog/base";
-import type { Input, QueueChanges, QueueDescription as WireQueue } from "@stratalog/protocol";
+import type {
+  Input,
+  QueueChanges,
+  QueueDescription as WireQueue,
+  QueueThrottle as WireThrottle,
+} from "@stratalog/protocol";
 import { isUnknownMethod } from "../../core/access-errors.ts";
 import type { DryRunOptions } from "../../core/options/dry-run.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
@@ -48,6 +53,7 @@ import type {
   QueueName,
   QueueSettings,
   QueueSummary,
+  QueueThrottle,
 } from "./queue-types.ts";
 
 /** Settings that have the same name in `NewQueue` and `QueueSummary`. */
@@ -143,7 +149,7 @@ export class QueueAdmin extends RepairAdmin {
     return await this.#alter(name, { paused: true }, change);
   }
 
-  /** Lets a paused queue deliver jobs again. */
+  /** Lets a paused queue deliver jobs again. It also ends a worker's hold on the queue. */
   async resumeQueue(name: QueueName, options: AdminChangeOptions = {}): Promise<QueueSummary> {
     const change = takeChange(this.#cluster, ADMIN_OPTIONS.resumeQueue, options, name);
     return await this.#alter(name, { paused: false }, change);
@@ -189,6 +195,7 @@ export class QueueAdmin extends RepairAdmin {
       ...summaryOf(answer.queue),
       counts: countsOf(answer.counts),
       bounds: [...new Set(partitions.flatMap(({ bounds }) => bounds))],
+      ...(answer.throttle && { throttle: throttleOf(answer.throttle) }),
       partitions,
       failures: answer.failures.map((each) => ({
         partition: each.partition,
@@ -290,4 +297,8 @@ export function summaryOf(wire: WireQueue | null): QueueSummary {
     removeDone: queue.removeDone,
     ...optionalSettingsOf(queue),
   };
+}
+
+function throttleOf({ reason, untilMs }: WireThrottle): QueueThrottle {
+  return { reason: reason as QueueThrottle["reason"], ...(untilMs !== undefined && { untilMs }) };
 }

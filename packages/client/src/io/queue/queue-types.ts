@@ -184,12 +184,22 @@ export interface QueuePartition {
   readonly bounds: readonly QueueBound[];
 }
 
+/** Why a queue delivers no job at the moment, even to an idle worker. */
+export interface QueueThrottle {
+  /** The setting whose limit is reached, or "held" after a release with `holdQueue`. */
+  readonly reason: "rate" | "maxRunning" | "held";
+  /** When the hold ends or the rate allows the next job, in milliseconds since 1970, if known. */
+  readonly untilMs?: number | undefined;
+}
+
 /** A queue, its settings and its state. */
 export interface QueueDescription extends QueueSummary {
   /** The job counts, added up over `partitions`. */
   readonly counts: QueueCounts;
   /** The limits that the queue has reached in any partition. */
   readonly bounds: readonly QueueBound[];
+  /** Present while the queue is held, or while jobs wait because of `rate` or `maxRunning`. */
+  readonly throttle?: QueueThrottle | undefined;
   /** The partitions whose leader responded. */
   readonly partitions: readonly QueuePartition[];
   /** The partitions that could not be described, with the error. */

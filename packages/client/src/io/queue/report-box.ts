@@ -21,6 +21,8 @@ export interface ReportListener<Lock> {
   onLockEnded(lock: Lock): void;
   /** Outcomes that came too late. Returns the error for those who wait for them. */
   onRefused(jobs: ReadonlySet<Reported>): CodedError;
+  /** Removes the holds for which a report was refused. Returns false if it had none. */
+  dropHolds(jobs: readonly Reported[], error: CodedError): boolean;
   /** The report will be sent again. */
   onFailed(link: WorkLink, partition: number, error: CodedError): void;
   /** No retry helps. */
@@ -143,6 +145,10 @@ export class ReportBox<Lock extends HeldLock<unknown>> {
   }
 
   #onError(report: Report<Lock>, error: CodedError): void {
+    if (this.#listener.dropHolds(report.runs.flat(), error)) {
+      this.#putBack(report, false);
+      return;
+    }
     this.#putBack(report, error.outcomeUnknown).failedAt = report.link;
     const isFinal = ["QUEUE_NOT_FOUND", "INVALID_REQUEST"].includes(error.code);
     if (isFinal || isAccessError(error)) this.#listener.onFailure(error);

@@ -53,18 +53,27 @@ export function errorOfFail(given: unknown, options: unknown, logger: Logger): u
   return (code ?? name ?? message) === undefined ? error : given;
 }
 
+/** Whether a release holds its queue. Throws INVALID_REQUEST for a hold without a duration. */
+export function holdsQueue(holdQueue: unknown, delayMs: number | undefined): boolean {
+  if (holdQueue === undefined || holdQueue === false) return false;
+  if (holdQueue === true && delayMs !== undefined) return true;
+  const problem = holdQueue === true ? "needs delayMs, the time to hold it" : "must be a boolean";
+  throw new CodedError("INVALID_REQUEST", `release: holdQueue ${problem}`);
+}
+
 /** Throws INVALID_REQUEST, also for what would lose a delay in silence, such as `retry(5000)`. */
 export function delayOf(
   call: "retry" | "release",
   options: { readonly delayMs?: number; readonly error?: unknown },
   logger: Logger,
 ): number | undefined {
-  const usage = `${call} takes ${call === "retry" ? "{ delayMs, error }" : "{ delayMs }"}`;
+  const usage = `${call} takes ${call === "retry" ? "{ delayMs, error }" : "{ delayMs, holdQueue }"}`;
   if (typeof options !== "object" || options === null || options instanceof Error) {
     throw new CodedError("INVALID_REQUEST", usage);
   }
   for (const [name, value] of Object.entries(options)) {
     if (name === "delayMs" || name === "error") continue;
+    if (name === "holdQueue" && call === "release") continue;
     if (Object.hasOwn(DRY_RUN_RULES, name) && turnsDryRunOff(value ?? false)) continue;
     throw new CodedError("INVALID_REQUEST", `${usage}, and has no option "${name}"`);
   }

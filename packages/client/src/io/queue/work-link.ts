@@ -19,6 +19,8 @@ export interface LinkListener {
   onLayout(link: WorkLink): void;
   onReceipt(link: WorkLink, receipt: WorkReceipt): void;
   onJobs(jobs: LockedJobs, askedMs: number): void;
+  /** Some worker has put the queue on hold. */
+  onHeld(): void;
   /** After each message. */
   onChange(): void;
   onEnd(link: WorkLink, error: CodedError): void;
@@ -131,7 +133,7 @@ export class WorkLink implements AskSource {
     return this.#next;
   }
 
-  #receive({ layout, receipts, deliveries, hasJobs }: WorkResponse): void {
+  #receive({ layout, receipts, deliveries, hasJobs, wasHeld }: WorkResponse): void {
     if (this.#isOver) return;
     const listener = this.#listener;
     this.#silentMs = 0;
@@ -156,6 +158,7 @@ export class WorkLink implements AskSource {
       this.hasJobs = count >= ask.maxJobs && !this.isWaiting;
     }
     this.hasJobs ||= hasJobs;
+    if (wasHeld) listener.onHeld();
     listener.onChange();
   }
 }

@@ -47,6 +47,7 @@ export function settlementsFromWire(wire: readonly JobSettlement[], min: number)
       action,
       delayMs,
       yields,
+      holdsQueue: rest.holdQueue,
       progress: rest.progress || undefined,
       failure: failure ?? undefined,
     };

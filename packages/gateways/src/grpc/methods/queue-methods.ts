@@ -68,6 +68,7 @@ export function queueMethods(
         partitions: details.partitions.map(({ counts, oldestMs, ...state }) => {
           return { ...state, counts: { ...counts, oldestMs } };
         }),
+        throttle: details.throttle,
         failures: failuresOf(details.failures),
       };
     }),

@@ -107,11 +107,19 @@ export class WorkCall implements StreamHandler<WorkRequest> {
     });
   }
 
-  #encode({ layout, receipts, deliveries, aborted, hasJobs }: WorkNews): Input<WorkResponse> {
+  #encode({
+    layout,
+    receipts,
+    deliveries,
+    aborted,
+    hasJobs,
+    wasHeld,
+  }: WorkNews): Input<WorkResponse> {
     return {
       layout,
       aborted,
       hasJobs,
+      wasHeld,
       receipts: receipts.map((receipt) =>
         "error" in receipt
           ? { id: receipt.id, error: toWireError(localized(this.#environment, receipt.error)) }
