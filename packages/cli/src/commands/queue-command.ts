@@ -210,7 +210,7 @@ function addPause(queue: Command, context: CliContext): void {
       output.line(`paused ${name}`);
     });
   withQueueTopic(withClusterOption(queue.command("resume <queue>")))
-    .description("Resumes delivery of a paused queue's jobs.")
+    .description("Resumes delivery of a paused or held queue's jobs.")
     .addHelpText("after", "\nExamples:\n  strata queue resume mail")
     .action(async (name: string, options: QueueNameOptions) => {
       const { topic } = options;

@@ -7,6 +7,7 @@ import type {
   QueueSummary,
 } from "@stratalog/client";
 import { formatCounted, formatSpan } from "../output/figures.ts";
+import { THROTTLE_WAITS } from "./throttle-text.ts";
 
 /** In the order of tables. */
 export const STATES: readonly JobState[] = ["waiting", "delayed", "locked", "retrying", "dead"];
@@ -28,7 +29,8 @@ export function stateWaitText(state: JobState, queue: QueueDescription): string 
   }
   const { waiting, oldestMs } = queue.counts;
   const worker = queue.orderBy === "key" ? "a worker, or an earlier job of their key" : "a worker";
-  const what = queue.isPaused ? "the queue to be resumed" : worker;
+  const next = queue.throttle === undefined ? worker : THROTTLE_WAITS[queue.throttle.reason];
+  const what = queue.isPaused ? "the queue to be resumed" : next;
   return waiting === 0 ? what : `${what}; the oldest for ${formatSpan(oldestMs)}`;
 }
 
@@ -55,7 +57,9 @@ function waitOf(job: QueuedJob, queue: QueueSummary, nowMs: number): string {
     return `worker ${lock.worker}, for ${since} (${attempt}, lock ends in ${formatSpan(lock.leftMs)})`;
   }
   if (queue.isPaused) return `the queue to be resumed, for ${since}`;
-  if (behindOffset === undefined) return `a worker, for ${since}`;
+  const isLimited = (queue.rate ?? queue.maxRunning) !== undefined;
+  const worker = isLimited ? "a worker or the queue's limits" : "a worker";
+  if (behindOffset === undefined) return `${worker}, for ${since}`;
   return `job ${addressOf({ partition, offset: behindOffset })} of its key, for ${since}`;
 }
 

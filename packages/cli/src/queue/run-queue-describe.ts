@@ -17,6 +17,7 @@ import { formatTable } from "../output/table.ts";
 import { queueAsJson } from "./find-queues.ts";
 import { queueWarnings, STATES, stateWaitText } from "./queue-text.ts";
 import { scheduleAsJson, schedulesText } from "./schedule-text.ts";
+import { throttleNote } from "./throttle-text.ts";
 
 /** Locked jobs among which workers are counted. */
 const LOCKED_JOBS_MAX = 10_000;
@@ -84,9 +85,11 @@ export async function printSettings(
   });
 }
 
-function headline({ name, topic, partitionCount, origin, isPaused }: QueueDescription): string {
+function headline(queue: QueueDescription): string {
+  const { name, topic, partitionCount, origin, isPaused, throttle } = queue;
+  const state = throttle === undefined ? "running" : throttleNote(throttle);
   return [
-    `${name}: ${isPaused ? "paused" : "running"}`,
+    `${name}: ${isPaused ? "paused" : state}`,
     `on the topic ${topic}`,
     formatCounted(partitionCount, "partition"),
     ...(origin === "joined" ? ["made by a share group of Kafka's"] : []),

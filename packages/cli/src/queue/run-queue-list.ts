@@ -4,6 +4,7 @@ import type { QueueNameOptions } from "../commands/queue-options.ts";
 import { formatSpan } from "../output/figures.ts";
 import { describeQueues, queueAsJson } from "./find-queues.ts";
 import { STATES } from "./queue-text.ts";
+import { throttleNote } from "./throttle-text.ts";
 
 /** Runs `strata queue list`. */
 export async function runQueueList(
@@ -18,12 +19,16 @@ export async function runQueueList(
   await printFacts(context, options, {
     json: queues.map(queueAsJson),
     headings: ["queue", "topic", ...STATES, "oldest", "note"],
-    rows: queues.map(({ name, topic, counts, isPaused, bounds }) => [
+    rows: queues.map(({ name, topic, counts, isPaused, bounds, throttle }) => [
       name,
       topic,
       ...STATES.map((state) => counts[state]),
       counts.waiting === 0 ? "-" : formatSpan(counts.oldestMs),
-      [...(isPaused ? ["paused"] : []), ...bounds.map((bound) => `at bound "${bound}"`)].join(", "),
+      [
+        ...(isPaused ? ["paused"] : []),
+        ...(throttle ? [throttleNote(throttle)] : []),
+        ...bounds.map((bound) => `at bound "${bound}"`),
+      ].join(", "),
     ]),
   });
 }
