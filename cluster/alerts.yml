@@ -103,7 +103,10 @@ groups:
           description: "Group {{ $labels.group }} is {{ $value }} records behind on {{ $labels.topic }}."
       - alert: StratalogJobsWait
         # Aggregating by queue keeps the timer running when the partition gets a new leader.
-        expr: max by (job, queue, topic) (stratalog_queue_oldest_job_seconds) > 600
+        # A busy queue is below its limits for moments, so one sample in five minutes counts.
+        expr: >-
+          max by (job, queue, topic) (stratalog_queue_oldest_job_seconds) > 600
+          unless on (job, queue, topic) max_over_time(stratalog_queue_throttled[5m])
         for: 5m
         annotations:
           summary: Jobs are waiting too long

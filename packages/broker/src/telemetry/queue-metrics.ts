@@ -65,6 +65,15 @@ export class QueueMetrics {
           bounds.map((bound) => ({ labels: { ...labels, bound }, value: 1 })),
         ),
     });
+    metrics.addLabelledGauge({
+      name: "queue_throttled",
+      help: "1 while a queue keeps jobs waiting on purpose. The reason is rate, maxRunning or held.",
+      labels: ["queue", "topic", "reason"],
+      read: () =>
+        mostPressing(sources.led()).flatMap(({ labels, throttle }) =>
+          throttle ? [{ labels: { ...labels, reason: throttle.reason }, value: 1 }] : [],
+        ),
+    });
     metrics.addLabelledCounter({
       name: "queue_job_events",
       help:
