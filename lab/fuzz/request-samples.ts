@@ -137,6 +137,7 @@ const REQUESTS: Readonly<Record<string, readonly (readonly [string, object])[]>>
     ["WorkRequest", { open: { queue: "noise-jobs" }, asks: [{ id: 1, maxJobs: 2 }] }],
     ["WorkRequest", { reports: [{ id: 1, settlements: [SETTLEMENT] }], recall: true }],
   ],
+  GetQueueActivity: [["GetQueueActivityRequest", { queue: "noise-jobs", stepMs: 5_000 }]],
   PeekJobs: [["PeekJobsRequest", { queue: "noise-jobs", filter: { states: ["dead"] } }]],
 };
 

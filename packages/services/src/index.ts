@@ -41,6 +41,7 @@ export type {
   JobChoice,
   JobQuery,
 } from "./queues/job-query.ts";
+export type { ActivityCounts, ActivityWindow, QueueActivity } from "./ports/queue-activity.ts";
 export type { QueueInfo, QueueName, QueueRef } from "./queues/queue-info.ts";
 export type { PartitionFailure } from "./queues/queue-partitions.ts";
 export type { QueueChanges } from "./queues/queue-changes.ts";

@@ -30,6 +30,7 @@ import type { PreferredElections } from "./ports/elections.ts";
 import type { StoreReplacements } from "./ports/store-replacements.ts";
 import type { GroupCoordinator } from "./ports/group-coordinator.ts";
 import type { Health } from "./ports/health.ts";
+import type { QueueActivity } from "./ports/queue-activity.ts";
 import type { QueueLeaders } from "./ports/queue-leaders.ts";
 import type { Repairs } from "./ports/repairs.ts";
 import type { ReplicaLookup } from "./ports/replica-lookup.ts";
@@ -73,6 +74,7 @@ export interface ServicesOptions {
   readonly stores: StoreReplacements;
   readonly repairs: Repairs;
   readonly queueLeaders: QueueLeaders;
+  readonly queueActivity: QueueActivity;
   readonly topicDefaults: TopicCreationDefaults;
   /** Bytes of unanswered batches over all clients at which their streams are paused. */
   readonly produceInflightBytes: number;

@@ -145,14 +145,15 @@ function queueRows({ name }: Subject): GrpcRows["QueueService"] {
     validateQueueChange: [["deleteOffsets", { deleteQueue: queue }]],
     listQueues: [["seeOffsets", {}, { lists: true }]],
     describeQueue: [["seeOffsets", queue]],
+    getQueueActivity: [["seeOffsets", { ...queue, stepMs: 5_000 }]],
     peekJobs: [["consume", { ...queue, withoutRecords: true }]],
     reviveJobs: [["consume", { ...queue, dryRun: true }]],
     purgeJobs: [["deleteOffsets", { ...queue, dryRun: true }]],
-    getJob: [["seeOffsets", { ...queue, job: { offset: 1_000_000 } }]],
+    getJob: [["seeOffsets", { ...queue, withoutRecord: true, job: { offset: 1_000_000 } }]],
     cancelJobs: [["consume", { ...queue, job: { offset: 1_000_000 }, abort: true }]],
     cancelJob: [["consume", { ...queue, job: { offset: 1_000_000 } }]],
     setSchedule: [["write", { ...queue, name, cron: "never" }, { meets: "INVALID_REQUEST" }]],
-    listSchedules: [["seeSchedules", queue]],
+    listSchedules: [["seeSchedules", { ...queue, withoutJobs: true }]],
     deleteSchedule: [["write", { ...queue, name }]],
   };
 }

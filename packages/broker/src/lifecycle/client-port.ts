@@ -183,6 +183,7 @@ function servicesOf(parts: ClientPortParts, recoder: BatchRecoder): Services {
     elections: cluster.elections,
     stores: cluster.stores,
     queueLeaders: cluster.queueLeaders,
+    queueActivity: cluster.queueActivity,
     repairs,
     topicDefaults: {
       partitionCount: partitions,

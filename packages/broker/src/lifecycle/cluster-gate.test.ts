@@ -30,6 +30,7 @@ it("denies no topic before this broker has caught up with the others", async () 
     elections: fake,
     stores: fake,
     queueLeaders: fake,
+    queueActivity: fake.queueActivity,
     repairs: new ClusterGate().repairs,
   });
   const time = new ManualTime();
@@ -48,6 +49,7 @@ it("denies no topic before this broker has caught up with the others", async () 
     elections: late.elections,
     stores: late.stores,
     queueLeaders: late.queueLeaders,
+    queueActivity: late.queueActivity,
     leaders: fake,
     health: late.health,
     accessHost: fakeAccessHost,

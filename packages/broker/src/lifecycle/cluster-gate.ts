@@ -11,6 +11,7 @@ import type {
   Health,
   MemberSession,
   CommitRequest,
+  QueueActivity,
   QueueLeaders,
   Repairs,
   ReplicaLookup,
@@ -34,6 +35,7 @@ export interface ClusterServices {
   readonly repairs: Repairs;
   readonly stores: StoreReplacements;
   readonly queueLeaders: QueueLeaders;
+  readonly queueActivity: QueueActivity;
   readonly health: Health;
 }
 
@@ -67,6 +69,7 @@ export class ClusterGate {
   readonly repairs: Repairs;
   readonly stores: StoreReplacements;
   readonly queueLeaders: QueueLeaders;
+  readonly queueActivity: QueueActivity;
   readonly health: Health;
 
   constructor() {
@@ -130,6 +133,7 @@ export class ClusterGate {
     this.elections = { giveBack: async (...request) => formed().elections.giveBack(...request) };
     this.repairs = { request: async (...request) => formed().repairs.request(...request) };
     this.stores = { replaceStore: async (change) => formed().stores.replaceStore(change) };
+    this.queueActivity = { read: (...query) => formed().queueActivity.read(...query) };
     this.queueLeaders = { queuesAt: (...place) => formed().queueLeaders.queuesAt(...place) };
     this.health = healthGate(() => services()?.health);
     this.coordinator = new CoordinatorGate(() => services()?.coordinator);

@@ -1,6 +1,7 @@
 import type { QueueOptions, ScheduleOptions } from "@stratalog/queues";
 import { openQueueLeaders, type ReplicaRegistry } from "@stratalog/replicas";
-import type { QueueLeaders } from "@stratalog/services";
+import type { QueueActivity, QueueLeaders } from "@stratalog/services";
+import { QueueHistory } from "../telemetry/queue-history.ts";
 import { type LedQueueStatus, QueueMetrics } from "../telemetry/queue-metrics.ts";
 import { ScheduleMetrics } from "../telemetry/schedule-metrics.ts";
 import type { JoinedParts } from "./broker-parts.ts";
@@ -9,6 +10,7 @@ import type { JoinedParts } from "./broker-parts.ts";
 export interface QueueHost {
   /** For opening a replica. */
   readonly options: QueueOptions & Pick<ScheduleOptions, "onTimes">;
+  readonly activity: QueueActivity;
   /** Adds the metrics and answers other brokers. Called once. */
   serve(replicas: ReplicaRegistry): QueueLeaders;
 }
@@ -16,19 +18,24 @@ export interface QueueHost {
 /** Creates the shared parts of queues. None of them runs until a topic has a queue. */
 export function hostQueues(parts: JoinedParts): QueueHost {
   const { brokerId, environment, peers, stops, metrics, controller } = parts;
-  const { timers } = environment.steadyTime;
+  const { clock, timers } = environment.steadyTime;
   // Apart from the clients' recoder, so that no job waits behind a replay for an old client.
   const recoder = environment.openBatchRecoder();
   stops.add("queue recoder", () => recoder.stop());
   const queueMetrics = new QueueMetrics();
   const scheduleMetrics = new ScheduleMetrics();
+  const history = new QueueHistory(clock);
   return {
+    activity: history,
     options: {
       // Locks run on the clock of the partitions, which a test cluster moves.
       timers: environment.timers,
       random: environment.random,
       inflate: (batch) => recoder.recode(batch, Infinity),
-      onJobs: (queue, event, jobCount) => queueMetrics.count(queue, event, jobCount),
+      onJobs: ({ name, queueId = name }, event, jobCount) => {
+        queueMetrics.count(name, event, jobCount);
+        history.count(queueId, event, jobCount);
+      },
       onTimes: (queue, outcome, count) => scheduleMetrics.count(queue, outcome, count),
     },
     serve(replicas) {

@@ -20,6 +20,7 @@ import {
 import {
   type Drains,
   type PreferredElections,
+  type QueueActivity,
   type QueueLeaders,
   type Repairs,
   type StoreReplacements,
@@ -49,6 +50,7 @@ export interface HostedReplicas {
   readonly repairs: Repairs;
   readonly stores: StoreReplacements;
   readonly queueLeaders: QueueLeaders;
+  readonly queueActivity: QueueActivity;
   readonly health: ReplicaHealth;
   readonly archive: BrokerArchive;
 }
@@ -122,9 +124,9 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   });
   health.start();
   stops.add("replica reports", () => health.stop());
-  const queueLeaders = queues.serve(replicas);
+  const queuePorts = { queueLeaders: queues.serve(replicas), queueActivity: queues.activity };
   const upkeep = { drains, elections, repairs, stores, health, archive };
-  return { replicas, coordinator, transactions, queueLeaders, ...upkeep };
+  return { replicas, coordinator, transactions, ...queuePorts, ...upkeep };
 }
 
 /**

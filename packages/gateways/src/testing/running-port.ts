@@ -89,6 +89,7 @@ export async function fakeServices(
     drains: new FakeDrains(),
     elections: cluster,
     stores: cluster,
+    queueActivity: cluster.queueActivity,
     queueLeaders: cluster,
     repairs: new FakeRepairs(cluster),
     topicDefaults: { partitionCount: 1, config: {} },

@@ -44,6 +44,11 @@ export interface QueueService {
   readonly listQueues: UnaryMethod<ListQueuesRequest, ListQueuesResponse>;
   /** A queue's settings and its counts. */
   readonly describeQueue: UnaryMethod<DescribeQueueRequest, DescribeQueueResponse>;
+  /**
+   * What became of a queue's jobs over time, in the partitions that this broker led at the time.
+   * Add up the answers of all brokers for the whole queue. Since 0.4.0, at any level with queues.
+   */
+  readonly getQueueActivity: UnaryMethod<GetQueueActivityRequest, GetQueueActivityResponse>;
   /** Lists jobs without locking them. */
   readonly peekJobs: UnaryMethod<PeekJobsRequest, PeekJobsResponse>;
   /** Makes dead jobs wait again, with all their attempts. */
@@ -595,6 +600,32 @@ export interface QueueThrottle {
   readonly reason: string;
   /** When the hold ends or the rate allows the next job, in milliseconds since 1970, if known. */
   readonly untilMs?: number;
+}
+
+/** Asks one broker for its counts of a queue's jobs. */
+export interface GetQueueActivityRequest {
+  /** Name of the queue. */
+  readonly queue: string;
+  /** Its topic, as in TakeRequest. */
+  readonly topic: string;
+  /** The length of a step: 5,000, 60,000 or 720,000. */
+  readonly stepMs: number;
+  /** How many completed steps to return besides the current one. At most 120. */
+  readonly stepCount: number;
+}
+
+/** Jobs per step, newest first. The first step is still in progress. */
+export interface GetQueueActivityResponse {
+  /** Jobs that workers completed. */
+  readonly done: readonly number[];
+  /** Failed attempts that were not the job's last. */
+  readonly retried: readonly number[];
+  /** Jobs that became dead. */
+  readonly dead: readonly number[];
+  /** How much of the first step has passed. */
+  readonly elapsedMs: number;
+  /** How far back the counts are complete. A broker loses them when it restarts. */
+  readonly coveredMs: number;
 }
 
 /** Jobs that are not done, by state. */

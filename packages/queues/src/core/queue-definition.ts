@@ -4,6 +4,8 @@ export interface QueueDefinition {
   readonly number: number;
   /** For messages and metrics. */
   readonly name: string;
+  /** Tells the queue from others of its name, in statistics. */
+  readonly queueId?: string;
   /** Where the queue begins in this partition. It is used only once, when the queue is opened. */
   readonly from: "earliest" | "latest";
   /** Hands out one job per key at a time, in the order of the log. This setting never changes. */

@@ -19,7 +19,11 @@ export interface QueueOptions {
   /**
    * Counts job events for metrics. It is called before they commit, so some may never take effect.
    */
-  readonly onJobs?: (queue: string, event: JobEvent, jobCount: number) => void;
+  readonly onJobs?: (
+    queue: Pick<QueueDefinition, "name" | "queueId">,
+    event: JobEvent,
+    jobCount: number,
+  ) => void;
   /** Whether the cluster's feature level allows the extended format. Default: it does not. */
   readonly allowsExtendedFormat?: () => boolean;
   readonly limits?: Partial<QueueLimits>;
@@ -186,7 +190,7 @@ export class QueueLeader implements LeaderTools {
 
   #lead(queue: number): void {
     const definitionOf = (): QueueDefinition => this.#definitionOf(queue);
-    const { name } = definitionOf();
+    const identity = definitionOf();
     const { allowsExtendedFormat } = this.#options;
     const led = new LedQueue(this, {
       get allowsExtendedFormat() {
@@ -199,7 +203,7 @@ export class QueueLeader implements LeaderTools {
       state: present(this.draft.queues.get(queue), "the state of an opened queue"),
       set: this.draft,
       decide: (change) => this.#decide({ queue, ...change }),
-      count: (event, jobCount) => this.#options.onJobs?.(name, event, jobCount),
+      count: (event, jobCount) => this.#options.onJobs?.(identity, event, jobCount),
     });
     this.#queues.set(queue, led);
   }

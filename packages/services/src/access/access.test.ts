@@ -44,6 +44,7 @@ async function enforcing(...rights: string[]) {
     drains: new FakeDrains(),
     elections: cluster,
     stores: cluster,
+    queueActivity: cluster.queueActivity,
     queueLeaders: cluster,
     repairs: new FakeRepairs(cluster),
     topicDefaults: { partitionCount: 1, config: {} },

@@ -18,6 +18,7 @@ import { checkFormed, followChange } from "../cluster/metadata-wait.ts";
 import { checkGroupId } from "../groups/group-service.ts";
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
 import type { ClusterMetadata, Controller } from "../ports/cluster.ts";
+import type { ActivityCounts, ActivityWindow, QueueActivity } from "../ports/queue-activity.ts";
 import { existingTopic } from "../topics/partition-finder.ts";
 import type { TopicService } from "../topics/topic-service.ts";
 import type { JobAddress, JobChoice, JobListing, JobPage, JobTally } from "./job-query.ts";
@@ -58,6 +59,7 @@ export interface QueueServiceOptions extends QueuePartitionsOptions {
   readonly controller: Controller;
   readonly topics: Pick<TopicService, "creationCommand">;
   readonly recoder: BatchRecoder;
+  readonly queueActivity: QueueActivity;
   readonly random: Random;
 }
 
@@ -179,6 +181,12 @@ export class QueueService {
 
   async describe(name: QueueName, call: Call): Promise<QueueDetails> {
     return await this.#whole(name, "describeQueue", call).describe();
+  }
+
+  /** This broker's share of the queue's history. */
+  activity(name: QueueName, window: ActivityWindow, { principal }: Call): ActivityCounts {
+    const { finder, queueActivity } = this.#options;
+    return queueActivity.read(finder.named(name, "describeQueue", principal).queue.queueId, window);
   }
 
   /** One page of the jobs that are not done. */

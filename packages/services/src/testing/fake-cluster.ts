@@ -28,6 +28,7 @@ import { batchTasks } from "@stratalog/record-batch";
 import type { TransactionStatus } from "@stratalog/transactions";
 import type { PreferredElections } from "../ports/elections.ts";
 import type { StoreReplacement } from "../ports/store-replacements.ts";
+import type { QueueActivity } from "../ports/queue-activity.ts";
 import type { OperatedQueues, QueueLeaders } from "../ports/queue-leaders.ts";
 import { partitionSchedulesOf } from "../schedules/partition-schedules.ts";
 import type { LedPartition, ReplicaLookup, ReplicaPlace } from "../ports/replica-lookup.ts";
@@ -253,6 +254,10 @@ export class FakeCluster
     const leader = this.leaderOf(known.group);
     return { kind: "elsewhere", leader: leader?.leader, leaderEpoch: leader?.term };
   }
+
+  readonly queueActivity: QueueActivity = {
+    read: () => ({ done: [], retried: [], dead: [], elapsedMs: 0, coveredMs: 0 }),
+  };
 
   queuesAt(leader: BrokerId, group: GroupNumber): OperatedQueues {
     const isHere = leader === 1;

@@ -143,6 +143,7 @@ export async function scriptedQueue(partitionCount: number) {
     elections: cluster,
     stores: cluster,
     // The first topic's groups count from 1.
+    queueActivity: cluster.queueActivity,
     queueLeaders: {
       queuesAt: (_, group): OperatedQueues => partitions[group - 1] ?? new ScriptedPartition(),
     },

@@ -53,6 +53,7 @@ async function ordersCluster(
     drains: new FakeDrains(),
     elections: cluster,
     stores: cluster,
+    queueActivity: cluster.queueActivity,
     queueLeaders: cluster,
     topicDefaults: {
       partitionCount: 4,

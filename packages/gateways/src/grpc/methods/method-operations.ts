@@ -80,6 +80,7 @@ export const METHOD_OPERATIONS: {
     validateQueueChange: "manageQueue",
     listQueues: "describeQueue",
     describeQueue: "describeQueue",
+    getQueueActivity: "describeQueue",
     peekJobs: "handleJobs",
     reviveJobs: "handleJobs",
     purgeJobs: "manageQueue",

@@ -72,6 +72,7 @@ export function queueMethods(
         failures: failuresOf(details.failures),
       };
     }),
+    getQueueActivity: unary((request, call) => queues.activity(nameOf(request), request, call)),
     peekJobs: unary(async (request, call) => {
       const listing = {
         ...queryOf(request.filter),
