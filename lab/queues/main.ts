@@ -9,6 +9,8 @@
  *   urgent   an urgent job behind a million is among the next two
  *   delayed  a million delayed jobs take at most 50 MB a replica, and keep their times through a
  *            restart and a move
+ *   rate     five workers share 50 jobs per second: at least 45, and never more than 50 in a
+ *            window, also through kill -9 of three leaders
  *
  * Workers write down each run. Each job must end done or dead, have one holder at a time, not run
  * early, and keep the order of its key. --jobs replaces a part's number. The exit code is 1 when a
@@ -25,10 +27,11 @@ import { repositoryRoot } from "../../test/kit/skips.ts";
 import { delayed } from "./delayed.ts";
 import { faults } from "./faults.ts";
 import { inHand } from "./in-hand.ts";
+import { rate } from "./rate.ts";
 import type { Scenario } from "./scenario.ts";
 import { urgent } from "./urgent.ts";
 
-const PARTS = { faults, "in-hand": inHand, urgent, delayed };
+const PARTS = { faults, "in-hand": inHand, urgent, delayed, rate };
 const PROGRAM = join(import.meta.dirname, "weighed-strata.cjs");
 /** A bound and no claim: on a busy machine a call may have to outlast a restart of all brokers. */
 const REQUEST_MS_MAX = 120_000;
