@@ -4,8 +4,10 @@ import { expect, it } from "vitest";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 import { releasedClient, releasedProgram } from "../kit/repository/releases.ts";
 import { STRATA } from "../kit/strata/strata-program.ts";
+import { eventually } from "../kit/waits/eventually.ts";
 
 const OLD = releasedProgram("0.3.0", "queue settings during an upgrade from 0.3.0") ?? "";
+const HOUR_MS = 3_600_000;
 const LIMITS = { rate: { max: 10, perMs: 1_000 }, maxRunning: 3, keepDeadMs: 60_000 };
 const REFUSED = { code: "UNSUPPORTED_VERSION", message: expect.stringContaining("level 4") };
 
@@ -25,6 +27,14 @@ async function expectRefusals(brokers: string[], name: string): Promise<void> {
     await expect(admin.alterQueue(name, changes)).rejects.toMatchObject(REFUSED);
   }
   expect(await state()).toEqual(before);
+  const queue = log.queue({ name });
+  await queue.add({ value: "job" });
+  for await (const job of queue) {
+    await expect(job.release({ delayMs: HOUR_MS, holdQueue: true })).rejects.toMatchObject(REFUSED);
+    break;
+  }
+  await queue.resume();
+  expect(await queue.counts()).toMatchObject({ retrying: 1 });
 }
 
 it.skipIf(OLD === "")("queue settings wait for level 4, and then bind older clients", async () => {
@@ -46,6 +56,14 @@ it.skipIf(OLD === "")("queue settings wait for level 4, and then bind older clie
   await using released = await releasedClient(OLD, cluster.addresses);
   await released.admin().alterQueue("mail-0", { attempts: 2 });
   expect(await log.admin().describeQueue("mail-0")).toMatchObject({ ...LIMITS, attempts: 2 });
+  await log.admin().createQueue({ name: "slow", rate: { max: 2, perMs: HOUR_MS } });
+  const slow = released.queue({ name: "slow" });
+  await slow.addBatch([{ value: "a" }, { value: "b" }, { value: "c" }]);
+  await slow.work({ concurrency: 5, handler: () => {} });
+  await eventually("the older worker has used up the rate", async () => {
+    const { counts, throttle } = await log.admin().describeQueue("slow");
+    return counts.waiting === 1 && counts.locked === 0 && throttle?.reason === "rate";
+  });
   const kafka = new Kafka({ brokers: cluster.kafkaAddresses, logLevel: logLevel.NOTHING }).admin();
   await kafka.connect();
   await using _connection = { [Symbol.asyncDispose]: () => kafka.disconnect() };
