@@ -244,6 +244,7 @@ export const CLIENT_ROWS: Readonly<Record<string, CallRow>> = {
   "Queue.settings": reads((o, scene) => queue(scene).settings(o)),
   "Queue.counts": reads((o, scene) => queue(scene).counts(o)),
   "Queue.peek": reads((o, scene) => queue(scene).peek(o)),
+  "Queue.get": reads((o, scene) => queue(scene).get("0/0", o)),
   "Queue.cancel": hasDryRun((o, scene) => queue(scene).cancel({ partition: 0, offset: 0 }, o)),
   "Queue.revive": hasDryRun(
     (o, scene) => queue(scene).revive({ max: 1, ...o }),
@@ -303,6 +304,7 @@ export const WITHOUT_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   CodedError: ["from", "is", "withOutcomeUnknown"],
   ConsumedRecord: ["header", "json", "keyText", "text", "toJSON"],
   Consumer: ["batches", "on", "pause", "resume", "seek", "seekTo", "signalOf"],
+  Job: ["progress"],
   MaterializedView: ["entries", "get"],
   MemorySnapshotStore: ["clear", "load", "save"],
   Replay: ["batches"],

@@ -23,6 +23,8 @@ export const SUBCODE = {
   topicNotStored: "topic-not-stored",
   /** A handler has not finished within the `timeoutMs` of its worker or run. */
   handlerTimedOut: "handler-timed-out",
+  /** A running job was cancelled with `abort`. */
+  jobCancelled: "job-cancelled",
   /** QUEUE_FULL on a produce stream, where SDKs before 0.3.0 would take that code for INTERNAL. */
   queueFull: "queue-full",
   /** WRONG_PARTITION on a produce stream, for the same reason. */

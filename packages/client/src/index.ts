@@ -77,6 +77,20 @@ export { PartialBatchError, type SendOutcome } from "./core/partial-batch-error.
 export type { ProducerOptions } from "./io/producer/producer-options.ts";
 export type { HeadersInput, ProducerRecord, RecordContent } from "./io/producer/producer-record.ts";
 export type { JobError } from "./core/queue/job-error.ts";
+export type { JobProgress } from "./core/queue/job-progress.ts";
+export type {
+  CancelJobOptions,
+  GetJobOptions,
+  JobKey,
+  JobReference,
+} from "./io/queue/job-reference.ts";
+export type {
+  AddedJob,
+  FinishedJob,
+  JobLocation,
+  JobStatus,
+  UnfinishedJob,
+} from "./io/queue/job-status.ts";
 export type { AddJobOptions } from "./io/queue/add-options.ts";
 export type { JobTiming } from "./io/queue/job-timing.ts";
 export { Job } from "./io/queue/job.ts";

@@ -1,5 +1,5 @@
 import { toPublicOffset } from "./public-offset.ts";
-import { PublicResult, publicResult } from "./public-result.ts";
+import { PublicResult } from "./public-result.ts";
 
 /** Where a record was stored. */
 export interface SendResult {
@@ -33,9 +33,15 @@ export class StoredPlace extends PublicResult implements SendResult {
   get duplicate(): boolean {
     return false;
   }
+
+  /** Identifies the record as a job. */
+  get address(): string {
+    return `${this.partition}/${this.offset}`;
+  }
 }
 
 /** The result of a record whose message id was known. */
 export function duplicateAt(topic: string, partition: number, offset: number): SendResult {
-  return publicResult({ topic, partition, offset: toPublicOffset(offset), duplicate: true });
+  const field = { value: true, enumerable: true, writable: true, configurable: true };
+  return Object.defineProperty(new StoredPlace(topic, partition, offset), "duplicate", field);
 }

@@ -38,6 +38,7 @@ export class ScriptedQueue {
   damagesBatches = false;
   /** The jobs that a peek finds. */
   peeked: readonly object[] = [];
+  featureLevel = 3;
   #leader = { leaderId: 1, leaderEpoch: 1 };
   readonly #priorities: number[] = [];
   #takenCount = 0;
@@ -91,6 +92,13 @@ export class ScriptedQueue {
     this.#streams.get(this.#leader.leaderId)?.onMessage(decoded("WorkResponse", news));
   }
 
+  /** The leader tells the worker that a job was aborted. */
+  abort(job: { readonly token: number; readonly offset: number }): void {
+    this.#streams
+      .get(this.#leader.leaderId)
+      ?.onMessage(decoded("WorkResponse", { aborted: [job] }));
+  }
+
   endStream(broker: number, error: CodedError): void {
     this.#waiting = [];
     this.#streams.get(broker)?.onEnd(error);
@@ -104,6 +112,7 @@ export class ScriptedQueue {
         if (this.refusal !== undefined) throw this.refusal;
         if (method === "peekJobs") return decoded("PeekJobsResponse", { jobs: this.peeked });
         return decoded("DescribeQueueResponse", {
+          featureLevel: this.featureLevel,
           queue: { name: "mail", topic: "mail", attempts: 5 },
         });
       },

@@ -3,8 +3,10 @@ import type { JobError } from "./job-error.ts";
 
 /** What became of a job. */
 export interface Outcome {
-  /** "begin" is no end: it announces a suspect, and is sent like an outcome. */
-  readonly action: "done" | "retry" | "fail" | "release" | "begin";
+  /** "begin" announces a suspect. It and "progress" end nothing, but are sent like outcomes. */
+  readonly action: "done" | "retry" | "fail" | "release" | "begin" | "progress";
+  /** JSON text. */
+  readonly progress?: string | undefined;
   /** For a release: the job takes turns with the other waiting jobs, instead of going first. */
   readonly yields?: boolean | undefined;
   /** For a release: `delayMs` applies to the whole queue. */
@@ -35,6 +37,7 @@ const ACTIONS: Readonly<Record<Outcome["action"], JobAction>> = {
   fail: "JOB_ACTION_FAIL",
   release: "JOB_ACTION_RELEASE",
   begin: "JOB_ACTION_BEGIN",
+  progress: "JOB_ACTION_PROGRESS",
 };
 
 /** Sorts outcomes of one partition, and joins neighbours that are alike into runs. */
@@ -64,6 +67,7 @@ export function settlementOf(run: readonly Settling[]): Input<JobSettlement> {
     offset,
     count: run.length,
     action: ACTIONS[action],
+    progress: outcome.progress,
     delayMs,
     failure,
     yields,
@@ -87,6 +91,7 @@ export function lostOf<Item extends Settling>(
     const start = offset - (run[0]?.offset ?? 0);
     for (const item of run.slice(start, start + count)) {
       const { action } = item.outcome;
+      if (action === "progress") continue;
       const hasCounted = action === "done" ? finished : !expired && isLockValid(item);
       if (!item.isRepeated || action === "begin" || !hasCounted) lost.add(item);
     }

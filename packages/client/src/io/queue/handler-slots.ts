@@ -10,7 +10,8 @@ import type { Scope } from "../scope.ts";
 import { ErrorReports } from "./error-reports.ts";
 import type { HeldJob } from "./held-job.ts";
 import type { Job } from "./job.ts";
-import { JobSupply, type JobTaker, type SupplyOptions } from "./job-supply.ts";
+import { JobSupply, type SupplyOptions } from "./job-supply.ts";
+import type { JobTaker } from "./job-taker.ts";
 import { limitJob } from "./job-timeout.ts";
 import { SuspectLine } from "./suspect-line.ts";
 import type { JobContext, JobErrorHandler, JobHandler } from "./work-options.ts";
@@ -164,7 +165,7 @@ export class HandlerSlots implements JobTaker {
 
   #fail(job: HeldJob, error: unknown, startMs: number): void {
     const { abortReason, isSettled } = job;
-    const outcome = this.#failureOf(error);
+    const outcome = job.isCancelled ? JOB_RELEASED : this.#failureOf(error);
     this.#finish(job, outcome, startMs);
     // A handler that only passes on why its signal aborted has nothing to add to that warning.
     const isAborted = abortReason !== undefined && errorChain(error).includes(abortReason);

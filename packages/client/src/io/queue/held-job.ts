@@ -1,4 +1,11 @@
-import { CodedError, type Deferred, deferred, type Logger, type Timer } from "@stratalog/base";
+import {
+  CodedError,
+  type Deferred,
+  deferred,
+  type Logger,
+  SUBCODE,
+  type Timer,
+} from "@stratalog/base";
 import type { JobRange } from "@stratalog/protocol";
 import type { HeldLock } from "../../core/queue/held-lock.ts";
 import { type Outcome, JOB_RELEASED } from "../../core/queue/settlement.ts";
@@ -9,6 +16,7 @@ import type { Reported } from "./report-box.ts";
 export interface Settler {
   readonly logger: Logger;
   send(job: HeldJob): void;
+  sendProgress(job: HeldJob): void;
   releaseAndHold(job: HeldJob, outcome: Outcome): Promise<void>;
 }
 
@@ -28,6 +36,10 @@ export class HeldJob implements JobHandle, Reported {
   /** The application has got it. */
   isStarted = false;
   isSettled = false;
+  /** Its leader will remove it whatever its outcome is. */
+  isCancelled = false;
+  /** The newest progress, as a number or as JSON text. */
+  progress: number | string | undefined;
   /** Counts once it is settled. */
   outcome: Outcome = JOB_RELEASED;
   settledMs = 0;
@@ -84,6 +96,22 @@ export class HeldJob implements JobHandle, Reported {
   abort(reason: CodedError): void {
     this.abortReason ??= reason;
     this.#controller?.abort(reason);
+  }
+
+  setProgress(json: number | string): void {
+    if (this.isSettled || json === this.progress) return;
+    this.progress = json;
+    this.#settler.sendProgress(this);
+  }
+
+  /** A job that has started keeps its lock until it is settled, so that no successor overlaps it. */
+  cancel(queue: string): void {
+    const [{ partition }, { offset }] = [this.lock, this];
+    const details = { subcode: SUBCODE.jobCancelled, queue, partition, offset };
+    const message = `job ${partition}/${offset} of queue ${queue} was cancelled`;
+    this.isCancelled = true;
+    if (this.isStarted) this.abort(new CodedError("ABORTED", message, { details }));
+    else this.settle(JOB_RELEASED);
   }
 
   /** Sends the outcome, unless the job has one. */

@@ -1,10 +1,12 @@
 import { CodedError, type Deferred, deferred } from "@stratalog/base";
 import { drainShareOf } from "../../core/close-times.ts";
 import { jobErrorOf } from "../../core/queue/job-error.ts";
+import { JOB_RELEASED } from "../../core/queue/settlement.ts";
 import type { Cluster } from "../cluster.ts";
 import type { HeldJob } from "./held-job.ts";
 import type { Job } from "./job.ts";
-import { JobSupply, type JobTaker, type SupplyOptions } from "./job-supply.ts";
+import { JobSupply, type SupplyOptions } from "./job-supply.ts";
+import type { JobTaker } from "./job-taker.ts";
 import { limitJob } from "./job-timeout.ts";
 import { CLOSE_TIMEOUT_MS } from "./worker.ts";
 
@@ -12,6 +14,8 @@ import { CLOSE_TIMEOUT_MS } from "./worker.ts";
 const UNSETTLED_WARNED = 1_000;
 /** How often a loop that has ended looks whether its last jobs are settled. */
 const LINGER_MS = 50;
+/** A loop may just skip a job whose signal has aborted, so a cancelled one is held only this long. */
+const CANCELLED_MS_MAX = 30_000;
 
 /** Locks one job for each turn of a `for await` loop, and none ahead. */
 export class JobLoop implements JobTaker {
@@ -49,6 +53,11 @@ export class JobLoop implements JobTaker {
   }
 
   onSurplus(): void {}
+
+  onCancelled(job: HeldJob): void {
+    const { timers } = this.#cluster.environment;
+    job.timer ??= timers.after(CANCELLED_MS_MAX, () => job.settle(JOB_RELEASED));
+  }
 
   onJobs(): void {
     if (this.#turn === undefined) return;

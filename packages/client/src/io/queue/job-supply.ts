@@ -6,29 +6,15 @@ import { HeldLock } from "../../core/queue/held-lock.ts";
 import { JobPile } from "../../core/queue/job-pile.ts";
 import { type Outcome, JOB_RELEASED } from "../../core/queue/settlement.ts";
 import type { Cluster } from "../cluster.ts";
-import type { ErrorReports } from "./error-reports.ts";
 import { FailureLog } from "./failure-log.ts";
 import { HeldJob, type Settler } from "./held-job.ts";
+import type { JobTaker } from "./job-taker.ts";
 import { LeaderLinks } from "./leader-links.ts";
 import { LockWatch, TICK_MS } from "./lock-watch.ts";
+import { ProgressReports } from "./progress-reports.ts";
 import { emptyJob, loadCodecsOf, readJobs } from "./read-jobs.ts";
 import { QueueHolds } from "./queue-holds.ts";
 import { ReportBox, type Reported } from "./report-box.ts";
-
-/** Who runs the jobs of a supply. */
-export interface JobTaker {
-  /** Jobs that it could begin now. */
-  readonly freeCount: number;
-  /** Jobs to lock beyond those. */
-  aheadCount(nowMs: number, jobBytes: number): number;
-  /** `next` may have a job. */
-  onJobs(): void;
-  /** Jobs have waited too long, and were given back. */
-  onSurplus(): void;
-  /** Runs suspects alone. Without it, an expired lock costs each of its jobs an attempt. */
-  readonly suspects?: { readonly holdsOthers: boolean; add(job: HeldJob): void };
-  readonly errors?: ErrorReports | undefined;
-}
 
 /** Which jobs a supply locks, and in whose name. */
 export interface SupplyOptions {
@@ -57,6 +43,7 @@ export class JobSupply implements Settler {
   readonly #taker: JobTaker;
   readonly #links: LeaderLinks;
   readonly #reports: ReportBox<HeldLock<HeldJob>>;
+  readonly #progress: ProgressReports;
   readonly #pile = new JobPile<HeldJob>();
   readonly #holds = new QueueHolds();
   readonly #accepted = deferred<void>();
@@ -82,6 +69,7 @@ export class JobSupply implements Settler {
     this.logger = cluster.environment.logger;
     this.locks = new LockWatch(queue.name, this.logger, this.#now());
     this.failures = new FailureLog(queue.name, cluster.environment);
+    this.#progress = new ProgressReports(cluster, queue);
     const tooLate = "the broker has ended it";
     this.#reports = new ReportBox({
       onLockEnded: (lock) => this.locks.lose(lock, this.#now(), tooLate),
@@ -95,6 +83,10 @@ export class JobSupply implements Settler {
       onLayout: ({ layout }) => {
         this.#holds.isSupported ||= layout?.supportsHold === true;
         this.#accepted.resolve();
+        this.#progress.repeat(this.locks.jobs());
+      },
+      onAborted: (jobs) => {
+        for (const job of this.locks.cancel(jobs)) taker.onCancelled?.(job);
       },
       onHeld: () => this.#releaseUnstarted(),
       onReceipt: (_link, receipt) => this.#reports.onReceipt(receipt, this.#now()),
@@ -154,7 +146,7 @@ export class JobSupply implements Settler {
     if (this.#state === "ended") return;
     if (job.answer !== undefined) job.settledMs = this.#now();
     this.#reports.add(job);
-    this.#taker.errors?.noteSettled(job);
+    if (!job.isCancelled) this.#taker.errors?.noteSettled(job);
     this.flushSoon();
   }
 
@@ -162,6 +154,10 @@ export class JobSupply implements Settler {
     const answer = this.#holds.release(job, outcome);
     if (this.#holds.isPending) this.#releaseUnstarted();
     return answer;
+  }
+
+  sendProgress(job: HeldJob): void {
+    if (this.#progress.add(job)) this.flushSoon();
   }
 
   /** Sends outcomes and asks at the end of this turn, so that each broker gets one message. */
@@ -193,7 +189,7 @@ export class JobSupply implements Settler {
     for (const job of this.locks.jobs()) job.takeAway(JOB_RELEASED, reason);
     this.flushSoon();
     await cluster.scope.waitFor(this.ended, timeoutMs);
-    const count = this.#reports.outcomeCount;
+    const count = this.#reports.outcomeCount - this.#progress.unansweredCount;
     if (this.#state !== "ended" && count > 0) {
       const text = `no broker has confirmed the outcome of ${count} jobs: they may run again`;
       cluster.environment.logger.warn({ queue: queue.name, count }, text);
@@ -285,6 +281,7 @@ export class JobSupply implements Settler {
 
   #onRefused(jobs: readonly Reported[], why: string): CodedError {
     for (const job of jobs.filter((each) => each instanceof HeldJob)) {
+      if (job.isCancelled) continue;
       this.#taker.errors?.noteRefused(job, () => this.#explainRefusal(job, why));
     }
     return this.#explainRefusal(jobs[0] as Reported, why);
@@ -300,6 +297,7 @@ export class JobSupply implements Settler {
     if (this.#state === "ended") return;
     const nowMs = this.#now();
     const links = this.#links;
+    for (const report of this.#progress.take(nowMs)) this.#reports.add(report);
     this.#reports.send((partition) => links.linkOf(partition), nowMs);
     this.#ask(nowMs);
     let isIdle = this.#reports.outcomeCount === 0;
@@ -343,7 +341,12 @@ export class JobSupply implements Settler {
     const nowMs = this.#now();
     const isBehind = this.locks.isBehind(nowMs);
     if (isBehind) this.#catchUp(this.locks.catchUp(nowMs), nowMs);
-    for (const lock of this.locks.tick(nowMs)) this.#reports.renew(lock);
+    for (const lock of this.locks.tick(nowMs)) {
+      this.#reports.renew(lock);
+      // A leader that is elected again has lost the progress, and its layout may not show that.
+      this.#progress.repeat(lock.jobs);
+    }
+    this.#progress.tick();
     // A pause does not count as waiting, or a slow network would let no job begin at all.
     const surplus = this.#pile.takeOlder((this.#pause?.sinceMs ?? nowMs) - PILE_MS_MAX);
     for (const job of surplus) job.settle(JOB_RELEASED);

@@ -20,7 +20,7 @@ export function limitJob(
     const details = { subcode: SUBCODE.handlerTimedOut, timeoutMs };
     const reason = new CodedError("ABORTED", message, { details });
     job.takeAway({ action: "retry", failure: { code: TIMED_OUT, message }, error: reason }, reason);
-    failures.note(job, "has timed out", message);
+    if (!job.isCancelled) failures.note(job, "has timed out", message);
     onTimeout?.();
   });
   if (onTimeout === undefined) job.timer = timer;

@@ -6,6 +6,7 @@ import {
   type RecordOrigin,
 } from "../../core/consumed-record.ts";
 import { jobErrorOf } from "../../core/queue/job-error.ts";
+import { encodeProgress, type JobProgress } from "../../core/queue/job-progress.ts";
 import { JOB_DONE, type Outcome, JOB_YIELDED } from "../../core/queue/settlement.ts";
 import { checkDone, delayOf, errorOfFail, holdsQueue } from "./settle-options.ts";
 
@@ -17,6 +18,7 @@ export interface JobHandle {
   readonly signal: AbortSignal;
   readonly logger: Logger;
   settleByHand(outcome: Outcome): Promise<void>;
+  setProgress(json: number | string): void;
   releaseAndHold(outcome: Outcome): Promise<void>;
 }
 
@@ -35,6 +37,11 @@ export class Job<Key = Uint8Array, Value = Uint8Array> extends ConsumedRecord<Ke
   constructor(origin: RecordOrigin<Key, Value>, cursor: RecordFields, handle: JobHandle) {
     super(origin, cursor);
     this.#handle = handle;
+  }
+
+  /** The job's partition and offset as text, such as "0/17". `get` and `cancel` accept it. */
+  get address(): string {
+    return `${this.partition}/${this.offset}`;
   }
 
   /** The number of this attempt, starting at 1. */
@@ -70,9 +77,21 @@ export class Job<Key = Uint8Array, Value = Uint8Array> extends ConsumedRecord<Ke
     return timeMs === undefined ? undefined : new Date(timeMs);
   }
 
-  /** Aborts when this worker no longer holds the job. Its reason is a CodedError that says why. */
+  /**
+   * Aborts when this worker no longer holds the job, or the job is cancelled with `abort`. Its
+   * reason is a CodedError that says why.
+   */
   get signal(): AbortSignal {
     return this.#handle.signal;
+  }
+
+  /**
+   * Reports how far this attempt has got, for `get` and `peek`. Pass a finite number, or a JSON
+   * value of up to 1,024 bytes; anything else throws INVALID_REQUEST. The worker sends the newest
+   * value in the background, up to ten times a second, so you can call this in a tight loop.
+   */
+  progress(progress: JobProgress): void {
+    this.#handle.setProgress(encodeProgress(progress));
   }
 
   /** Marks the job as done, so that it is never delivered again. */

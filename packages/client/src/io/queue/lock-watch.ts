@@ -1,4 +1,5 @@
 import { CodedError, type Logger } from "@stratalog/base";
+import type { AbortedJob } from "@stratalog/protocol";
 import type { HeldLock } from "../../core/queue/held-lock.ts";
 import { JOB_RELEASED } from "../../core/queue/settlement.ts";
 import type { HeldJob } from "./held-job.ts";
@@ -95,6 +96,16 @@ export class LockWatch {
       if (job.isStarted) job.abort(error);
       else job.settle(JOB_RELEASED);
     }
+  }
+
+  /** Cancels those of the jobs that this worker holds. Returns the ones that are still running. */
+  cancel(aborted: readonly AbortedJob[]): readonly HeldJob[] {
+    const meant = new Set(aborted.map((job) => `${job.partition}/${job.offset}/${job.token}`));
+    const jobs = this.jobs().filter((job) =>
+      meant.has(`${job.lock.partition}/${job.offset}/${job.token}`),
+    );
+    for (const job of jobs) job.cancel(this.#queue);
+    return jobs.filter(({ isSettled }) => !isSettled);
   }
 
   /** Logs that a job's lock has ended, and returns that as an error. */

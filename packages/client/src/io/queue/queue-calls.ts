@@ -19,6 +19,7 @@ const REPEATABLE: readonly Method[] = [
   "listQueues",
   "describeQueue",
   "peekJobs",
+  "getJob",
   "listSchedules",
   "setSchedule",
 ];

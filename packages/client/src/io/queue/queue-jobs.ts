@@ -2,14 +2,19 @@ import { CodedError } from "@stratalog/base";
 import type { JobPlace as WirePlace, QueuedJob as WireJob } from "@stratalog/protocol";
 import type { ConsumerSerdes } from "../../core/consumed-record.ts";
 import { isDryRun } from "../../core/options/dry-run.ts";
+import { isPerRecord } from "../../core/per-record.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
 import { publicResult } from "../../core/public-result.ts";
+import type { JobProgress } from "../../core/queue/job-progress.ts";
 import { consumedRecordOf } from "../../core/queue/peeked-record.ts";
+import type { Serializer } from "../../core/serde.ts";
 import { takeChange, withTrailingDryRun } from "../admin/admin-call.ts";
-import { changeCall, readCall } from "../admin/admin-options.ts";
+import { readCall } from "../admin/admin-options.ts";
 import type { AdminCallOptions, AdminChangeOptions } from "../admin/admin-types.ts";
 import type { Cluster } from "../cluster.ts";
+import { serializerFor } from "../producer/producer-record.ts";
 import { takeOptions } from "../take-options.ts";
+import { serializeOnce } from "../transaction/serialized-bytes.ts";
 import {
   type JobSelection,
   PEEK_OPTIONS,
@@ -19,6 +24,17 @@ import {
   wirePlace,
 } from "./job-filter.ts";
 import {
+  CANCEL_OPTIONS,
+  type CancelJobOptions,
+  type CheckedReference,
+  checkReference,
+  GET_OPTIONS,
+  type GetJobOptions,
+  type JobReference,
+  topicOf,
+} from "./job-reference.ts";
+import { type JobStatus, statusOf } from "./job-status.ts";
+import {
   callQueue,
   countsOf,
   errorOf,
@@ -26,12 +42,11 @@ import {
   nameFields,
   readAllPartitions,
 } from "./queue-calls.ts";
-import type { JobPlace, JobState, QueueCounts, QueuedJob, QueueName } from "./queue-types.ts";
+import type { JobState, QueueCounts, QueuedJob, QueueName } from "./queue-types.ts";
 
 const PEEK_JOBS = 100;
 const PAGE_JOBS = 1_000;
 const COUNTS_OPTIONS = readCall("counts");
-const CANCEL_OPTIONS = changeCall("cancel");
 
 /** The result of `queue.cancel`. */
 type CancelOutcome = "cancelled" | "locked" | "not-found";
@@ -41,12 +56,19 @@ export class QueueJobs<Key, Value> {
   readonly #cluster: Cluster;
   readonly #name: QueueName;
   readonly #serdes: ConsumerSerdes<Key, Value>;
+  readonly #keySerde: Serializer<Key> | undefined;
 
   /** Use {@link Stratalog.queue} instead of calling this. */
-  constructor(cluster: Cluster, name: QueueName, serdes: ConsumerSerdes<Key, Value>) {
+  constructor(
+    cluster: Cluster,
+    name: QueueName,
+    serdes: ConsumerSerdes<Key, Value>,
+    keySerde?: Serializer<Key>,
+  ) {
     this.#cluster = cluster;
     this.#name = name;
     this.#serdes = serdes;
+    this.#keySerde = keySerde;
   }
 
   /**
@@ -73,7 +95,7 @@ export class QueueJobs<Key, Value> {
     const last = after === undefined ? undefined : wirePlace(after);
     let start: WirePlace | undefined = last && { ...last, offset: last.offset + 1 };
     const { name: queue, topic } = await findQueue(cluster, this.#name, signal);
-    if (after !== undefined) refuseForeignJob(after, { name: queue, topic });
+    if (after !== undefined) refuseForeignJob(topicOf(after), { name: queue, topic });
     const jobs: QueuedJob<Key, Value>[] = [];
     do {
       const maxJobs = Math.min(PAGE_JOBS, max - jobs.length);
@@ -105,25 +127,86 @@ export class QueueJobs<Key, Value> {
   }
 
   /**
+   * Looks up one job. Its state is "finished" once it has left the queue, and the result is
+   * undefined if there never was such a job. By key, it finds only unfinished and dead jobs.
+   */
+  async get(
+    job: JobReference<Key>,
+    options: GetJobOptions = {},
+  ): Promise<JobStatus<Key, Value> | undefined> {
+    const cluster = this.#cluster;
+    const { records, signal } = takeOptions(GET_OPTIONS, options, cluster.environment.logger);
+    const reference = checkReference(job);
+    const asked = {
+      ...(await this.#targetOf(reference, signal)),
+      withoutRecord: records === false,
+    };
+    const { job: found, topic } = await this.#onTopicOf(reference, signal, (name) =>
+      callQueue(cluster, "getJob", { ...name, ...asked }, signal),
+    );
+    if (found === null) return undefined;
+    return statusOf(this.#jobOf(topic, found), { topic, maxAttempts: found.attempts ?? 0 });
+  }
+
+  /**
+   * With `abort: true`, also cancels a running job, and then resolves with "aborted". The job's
+   * signal aborts, and the job never runs again. The call does not wait for its handler to return.
+   */
+  cancel(job: JobReference<Key>, options: CancelJobOptions): Promise<CancelOutcome | "aborted">;
+  /**
    * Removes one job. Resolves with "cancelled", with "locked" if a worker holds the job, or with
    * "not-found" if the job is done or does not exist. Rejects with INVALID_REQUEST if the job
    * belongs to another topic.
    */
-  async cancel(job: JobPlace, options: AdminChangeOptions = {}): Promise<CancelOutcome> {
+  cancel(job: JobReference<Key>, options?: AdminChangeOptions): Promise<CancelOutcome>;
+  async cancel(job: JobReference<Key>, given: Partial<CancelJobOptions> = {}): Promise<string> {
     const cluster = this.#cluster;
-    const { signal, isDryRun: isPlan } = takeChange(cluster, CANCEL_OPTIONS, options, job);
-    const place = wirePlace(job);
+    const reference = checkReference(job);
+    // `cancel({ key, abort: true })` is easy to write, and must not leave the job running.
+    const inline = takeOptions(
+      CANCEL_OPTIONS,
+      { abort: (job as Partial<CancelJobOptions>).abort },
+      cluster.environment.logger,
+    );
+    const { options, signal, isDryRun: dryRun } = takeChange(cluster, CANCEL_OPTIONS, given, job);
+    const abort = options.abort ?? inline.abort ?? false;
+    const target = await this.#targetOf(reference, signal);
+    return await this.#onTopicOf(reference, signal, async (name) => {
+      const request = { ...name, ...target };
+      if (abort || target.job === undefined) {
+        return (await callQueue(cluster, "cancelJobs", { ...request, abort, dryRun }, signal))
+          .outcome;
+      }
+      if (dryRun) return await this.#planCancel(name, target.job, signal);
+      return (await callQueue(cluster, "cancelJob", request, signal)).outcome;
+    });
+  }
+
+  /** The fields that identify a job in a request. A key is written as `add` writes it. */
+  async #targetOf(reference: CheckedReference, signal: AbortSignal | undefined) {
+    if ("place" in reference) return { job: reference.place };
+    let serde = this.#keySerde;
+    if (serde !== undefined && isPerRecord(serde)) {
+      serde = serializerFor(serde, (await findQueue(this.#cluster, this.#name, signal)).topic, {});
+    }
+    const key = (await serializeOnce(reference.key as Key, serde)) ?? undefined;
+    return { key, partition: reference.partition };
+  }
+
+  /** The broker looks for the queue on the job's topic, so a call cannot reach another job. */
+  async #onTopicOf<Result>(
+    { topic }: CheckedReference,
+    signal: AbortSignal | undefined,
+    call: (name: ReturnType<typeof nameFields>) => Promise<Result>,
+  ): Promise<Result> {
     const { queue, topic: ownTopic } = nameFields(this.#name);
-    if (ownTopic) refuseForeignJob(job, { name: queue, topic: ownTopic });
-    // The broker looks for the queue on the job's topic, so it cannot remove another job.
-    const name = { queue, topic: topicOf(job) ?? ownTopic };
+    if (ownTopic) refuseForeignJob(topic, { name: queue, topic: ownTopic });
+    const name = { queue, topic: topic ?? ownTopic };
     try {
-      if (isPlan) return await this.#planCancel(name, place, signal);
-      const { outcome } = await callQueue(cluster, "cancelJob", { ...name, job: place }, signal);
-      return outcome as CancelOutcome;
+      return await call(name);
     } catch (error) {
       if (name.topic !== ownTopic && CodedError.is(error) && error.code === "QUEUE_NOT_FOUND") {
-        refuseForeignJob(job, await findQueue(cluster, this.#name, signal));
+        refuseForeignJob(topic, await findQueue(this.#cluster, this.#name, signal));
       }
       throw error;
     }
@@ -134,6 +217,13 @@ export class QueueJobs<Key, Value> {
     { partition, offset }: WirePlace,
     signal: AbortSignal | undefined,
   ): Promise<CancelOutcome> {
+    try {
+      const plan = { ...name, job: { partition, offset }, dryRun: true };
+      return (await callQueue(this.#cluster, "cancelJobs", plan, signal)).outcome as CancelOutcome;
+    } catch (error) {
+      if (CodedError.from(error).code !== "UNSUPPORTED_VERSION") throw error;
+    }
+    // Below feature level 4 a peek has to do, although it misses jobs that are not scanned yet.
     const filter = { partition, fromOffset: offset, endOffset: offset + 1 };
     const request = { ...name, filter, maxJobs: 1, withoutRecords: true };
     const { jobs } = await readAllPartitions(this.#cluster, signal, () =>
@@ -180,25 +270,18 @@ export class QueueJobs<Key, Value> {
       error: failure === null ? undefined : { code: failure.code, message: failure.message },
       lock: lock === null ? undefined : { ...lock },
       behindOffset: behindOffset === undefined ? undefined : toPublicOffset(behindOffset),
+      ...(job.progress !== "" && { progress: JSON.parse(job.progress) as JobProgress }),
+      ...(job.isAborted && { isAborted: true }),
       record: record === null ? undefined : consumedRecordOf(origin, record),
     });
   }
 }
 
-/** The topic that a job names: results of `add` have it, and jobs of `peek` have it in their record. */
-function topicOf(
-  job: JobPlace & { readonly record?: { readonly topic?: unknown } },
-): string | undefined {
-  const topic = job.topic ?? job.record?.topic;
-  return typeof topic === "string" && topic !== "" ? topic : undefined;
-}
-
 /** The same partition and offset name another job in another topic. */
 function refuseForeignJob(
-  job: JobPlace,
+  topic: string | undefined,
   queue: { readonly name: string; readonly topic: string },
 ): void {
-  const topic = topicOf(job);
   if (topic === undefined || topic === queue.topic) return;
   throw new CodedError(
     "INVALID_REQUEST",

@@ -2,6 +2,7 @@ import type { CodedError } from "@stratalog/base";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import type { DryRunOptions } from "../../core/options/dry-run.ts";
 import type { JobError } from "../../core/queue/job-error.ts";
+import type { JobProgress } from "../../core/queue/job-progress.ts";
 
 /**
  * Identifies a queue. You only need `topic` if Kafka share groups use the same name on several
@@ -250,6 +251,10 @@ export interface QueuedJob<Key = Uint8Array, Value = Uint8Array> {
     | undefined;
   /** In a queue that is ordered by key, the offset of the job that this one is waiting for. */
   readonly behindOffset: bigint | undefined;
+  /** For a locked job, what its handler last passed to `job.progress`. */
+  readonly progress?: JobProgress;
+  /** True if the job was cancelled with `abort`, and its handler has not returned yet. */
+  readonly isAborted?: boolean;
   /** The job's record. It is undefined with `records: false`, or if the record cannot be read. */
   readonly record: ConsumedRecord<Key, Value> | undefined;
 }

@@ -5,7 +5,6 @@ import type { AdminCallOptions, AdminChangeOptions } from "../admin/admin-types.
 import type { Cluster } from "../cluster.ts";
 import { PRODUCER_OPTIONS, type ProducerOptions } from "../producer/producer-options.ts";
 import type { ProducerRecord } from "../producer/producer-record.ts";
-import type { SendResult } from "../../core/send-result.ts";
 import type { Scope } from "../scope.ts";
 import { closeChecked } from "../shutdown.ts";
 import { takeOptions } from "../take-options.ts";
@@ -22,6 +21,7 @@ import { HandlerSlots } from "./handler-slots.ts";
 import type { Job } from "./job.ts";
 import { JobLoop } from "./job-loop.ts";
 import { JobSender } from "./job-sender.ts";
+import type { AddedJob } from "./job-status.ts";
 import type { SupplyOptions } from "./job-supply.ts";
 import type { JobTiming } from "./job-timing.ts";
 import { hasOwnRetry, type NewJob, recordOf } from "./new-job.ts";
@@ -74,7 +74,7 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
   /** @internal */
   constructor(cluster: Cluster, options: QueueOptions<Key, Value>) {
     const { name, topic, key, value } = options;
-    super(cluster, { name, topic }, { key, value });
+    super(cluster, { name, topic }, { key, value }, key);
     const { logger } = cluster.environment;
     const producer = takeOptions(PRODUCER_OPTIONS, options.producer ?? {}, logger);
     if ((producer as ProducerOptions).transactionalId !== undefined) {
@@ -100,8 +100,8 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
     return this.#sender.producer.closed;
   }
 
-  /** Adds a job, and resolves once it is stored. You can pass the result to `cancel`. */
-  add(job: NewJob<Written<Key>, Written<Value>>, options: AddJobOptions = {}): Promise<SendResult> {
+  /** Adds a job, and resolves once it is stored. You can pass the result to `get` and `cancel`. */
+  add(job: NewJob<Written<Key>, Written<Value>>, options: AddJobOptions = {}): Promise<AddedJob> {
     try {
       this.#scope.check();
       const { clock, logger } = this.#cluster.environment;
@@ -110,7 +110,7 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
       const wait = waitOf(taken);
       const sender = this.#sender;
       return sender.withTopic(
-        (topic) => sender.producer.send({ topic, ...record }, wait),
+        (topic) => sender.producer.send({ topic, ...record }, wait) as Promise<AddedJob>,
         wait.signal,
         hasOwnRetry(record),
       );
@@ -129,7 +129,7 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
   async addBatch(
     jobs: readonly NewJob<Written<Key>, Written<Value>>[],
     options: AddJobOptions = {},
-  ): Promise<readonly SendResult[]> {
+  ): Promise<readonly AddedJob[]> {
     this.#scope.check();
     if (!Array.isArray(jobs)) throw new CodedError("INVALID_REQUEST", "pass a list of jobs");
     const { clock, logger } = this.#cluster.environment;
@@ -139,7 +139,8 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
     const wait = waitOf(taken);
     const sender = this.#sender;
     return await sender.withTopic(
-      (topic) => sender.producer.sendBatch({ topic, records }, wait),
+      (topic) =>
+        sender.producer.sendBatch({ topic, records }, wait) as Promise<readonly AddedJob[]>,
       wait.signal,
       records.some(hasOwnRetry),
     );

@@ -1,5 +1,6 @@
 import type { CodedError } from "@stratalog/base";
 import type {
+  AbortedJob,
   Input,
   JobStart,
   LockedJobs,
@@ -21,6 +22,7 @@ export interface LinkListener {
   onJobs(jobs: LockedJobs, askedMs: number): void;
   /** Some worker has put the queue on hold. */
   onHeld(): void;
+  onAborted(jobs: readonly AbortedJob[]): void;
   /** After each message. */
   onChange(): void;
   onEnd(link: WorkLink, error: CodedError): void;
@@ -133,7 +135,7 @@ export class WorkLink implements AskSource {
     return this.#next;
   }
 
-  #receive({ layout, receipts, deliveries, hasJobs, wasHeld }: WorkResponse): void {
+  #receive({ layout, receipts, deliveries, aborted, hasJobs, wasHeld }: WorkResponse): void {
     if (this.#isOver) return;
     const listener = this.#listener;
     this.#silentMs = 0;
@@ -157,6 +159,7 @@ export class WorkLink implements AskSource {
       }
       this.hasJobs = count >= ask.maxJobs && !this.isWaiting;
     }
+    if (aborted.length > 0) listener.onAborted(aborted);
     this.hasJobs ||= hasJobs;
     if (wasHeld) listener.onHeld();
     listener.onChange();

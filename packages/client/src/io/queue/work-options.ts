@@ -18,8 +18,8 @@ export interface JobContext {
    */
   readonly token: number;
   /**
-   * Aborts when this worker no longer holds the job. The reason has the code LOCK_LOST, CLOSED, or
-   * ABORTED after `timeoutMs`.
+   * Aborts when the handler should stop. The reason has the code LOCK_LOST, CLOSED, or ABORTED
+   * after `timeoutMs` or a cancellation. A cancellation has `details.subcode` "job-cancelled".
    */
   readonly signal: AbortSignal;
 }

@@ -1,0 +1,85 @@
+import { publicResult } from "../../core/public-result.ts";
+import type { JobProgress } from "../../core/queue/job-progress.ts";
+import type { SendResult } from "../../core/send-result.ts";
+import type { JobState, QueuedJob } from "./queue-types.ts";
+
+/** The result of `queue.add`. */
+export interface AddedJob extends SendResult {
+  /** The partition and the offset as text, such as "0/17". Store it to find the job later. */
+  readonly address: string;
+}
+
+/** Where a job is. You can pass it to `get` and `cancel`. */
+export interface JobLocation {
+  /** The topic of the job's queue. */
+  readonly topic: string;
+  /** The number of the partition, counted from 0. */
+  readonly partition: number;
+  /** The offset of the job's record. */
+  readonly offset: bigint;
+  /** The partition and the offset as text, such as "0/17". */
+  readonly address: string;
+}
+
+/** A job that is still in its queue, as `get` returns it. */
+export interface UnfinishedJob<Key = Uint8Array, Value = Uint8Array>
+  extends JobLocation,
+    Pick<
+      QueuedJob<Key, Value>,
+      "priority" | "failedCount" | "timeMs" | "error" | "lock" | "behindOffset"
+    > {
+  /** The job's current state. A running job is "locked". */
+  readonly state: JobState;
+  /** How many attempts the job has used, including the one that is running. */
+  readonly attempts: number;
+  /** How many attempts the job gets: its own limit, or else the queue's. */
+  readonly maxAttempts: number;
+  /** For a delayed or retrying job, when it becomes due, in milliseconds since 1970. */
+  readonly dueMs: number | undefined;
+  /** What the running attempt last passed to `job.progress`. */
+  readonly progress: JobProgress | undefined;
+  /** True if the job was cancelled with `abort`, and its handler has not returned yet. */
+  readonly isAborted: boolean;
+  /** The job's record. It is undefined with `records: false`, or if you may not read it. */
+  readonly record: QueuedJob<Key, Value>["record"];
+}
+
+/** A job that has left its queue: it was done, cancelled, purged, replaced or deleted. */
+export interface FinishedJob extends JobLocation {
+  /** The queue does not remember how the job has ended. */
+  readonly state: "finished";
+}
+
+/**
+ * The result of `queue.get`. You can read any field without checking `state` first. Those that a
+ * finished job lacks are undefined.
+ */
+export type JobStatus<Key = Uint8Array, Value = Uint8Array> =
+  | UnfinishedJob<Key, Value>
+  | (FinishedJob & { readonly [Name in Exclude<keyof UnfinishedJob, keyof FinishedJob>]?: never });
+
+/** The status of a job that a broker has described like those of `peek`. */
+export function statusOf<Key, Value>(
+  job: Omit<QueuedJob<Key, Value>, "state"> & { readonly state: JobState | "finished" },
+  { topic, maxAttempts }: { readonly topic: string; readonly maxAttempts: number },
+): JobStatus<Key, Value> {
+  const { partition, offset, state, failedCount, timeMs } = job;
+  const location = { topic, partition, offset, address: `${partition}/${offset}` };
+  if (state === "finished") return publicResult({ ...location, state });
+  return publicResult({
+    ...location,
+    state,
+    attempts: failedCount + (state === "locked" ? 1 : 0),
+    maxAttempts,
+    failedCount,
+    progress: job.progress,
+    isAborted: job.isAborted ?? false,
+    error: job.error,
+    dueMs: state === "delayed" || state === "retrying" ? timeMs : undefined,
+    timeMs,
+    priority: job.priority,
+    lock: job.lock,
+    behindOffset: job.behindOffset,
+    record: job.record,
+  });
+}
