@@ -70,6 +70,27 @@ async function queueOf(name: string, values: readonly string[], settings?: Parti
 }
 
 describe("strata queue", () => {
+  it("gets a job, and aborts the command that runs it", async () => {
+    const queue = await queueOf("renders", [], { unique: "key" });
+    await queue.add({ key: "intro", value: "a.mp4" });
+    expect((await run("queue get renders 0/0")).out).toMatch(/state +waiting.*value +a\.mp4/s);
+    const script = "trap 'echo tidied; exit 1' TERM; echo ready; while :; do sleep 0.1; done";
+    const worker = start("queue work renders --max 1", script);
+    await expect.poll(() => worker.result.out, { timeout: 20_000 }).toContain("ready");
+    const cancel = "queue cancel renders --key intro";
+    expect((await run(cancel)).code).toBe(6);
+    expect((await run(`${cancel} --abort --dry-run`)).out).toContain("would abort");
+    const json: unknown = JSON.parse((await run("queue get renders --key intro --json")).out);
+    expect(json).toMatchObject({ state: "locked", attempts: 1, isAborted: false });
+    expect((await run(`${cancel} --abort`)).out).toBe('aborted the job with key "intro"\n');
+    expect(await worker.finished).toMatchObject({
+      out: "ready\ntidied\n",
+      err: expect.stringContaining("1 aborted"),
+    });
+    expect((await run("queue get renders 0/0")).out).toContain("finished");
+    expect((await run("queue get renders 0/1")).code).toBe(3);
+  });
+
   it("creates, alters, pauses, lists and deletes a queue", async () => {
     const create = "queue create a --topic t -p 2 --order-by key --backoff 250ms --remove-done";
     expect((await run(create)).out).toBe("created a on the topic t: 2 partitions\n");

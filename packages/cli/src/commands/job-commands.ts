@@ -2,6 +2,7 @@ import type { JobState } from "@stratalog/client";
 import type { Command } from "commander";
 import type { CliContext } from "./cli-context.ts";
 import {
+  type DryRunFlag,
   dryRunOption,
   type FormatOptions,
   withClusterOption,
@@ -31,11 +32,18 @@ export interface SelectionOptions extends FormatOptions, QueueNameOptions, JobFi
   readonly yes?: boolean;
 }
 
+/** Options of `strata queue cancel`. */
+export interface CancelCommandOptions extends QueueNameOptions, DryRunFlag {
+  readonly key?: readonly string[];
+  readonly abort?: boolean;
+}
+
 const STATES: readonly JobState[] = ["waiting", "delayed", "locked", "retrying", "dead"];
 
-/** Adds `peek`, `revive`, `cancel` and `purge` to `strata queue`. */
+/** Adds `peek`, `get`, `revive`, `cancel` and `purge` to `strata queue`. */
 export function addJobCommands(queue: Command, context: CliContext): void {
   addPeek(queue, context);
+  addGet(queue, context);
   addRevive(queue, context);
   addCancel(queue, context);
   addPurge(queue, context);
@@ -62,6 +70,34 @@ truncates keys and values; -o json prints them in full.`,
       const { runPeek } = await import("../queue/run-jobs.ts");
       await runPeek(name, options, context);
     });
+}
+
+function addGet(queue: Command, context: CliContext): void {
+  type Options = FormatOptions & QueueNameOptions & { readonly key?: string };
+  withQueueTopic(withFormatOptions(queue.command("get <queue>")))
+    .argument("[job]", "the job's address (partition/offset), as `queue add` prints it", jobAddress)
+    .description("Shows the state, attempts, progress and last error of one job.")
+    .option("--key <key>", "find the job by its key, in a queue with --unique key")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  strata queue get mail 0/17
+  strata queue get reminders --key visit-17 -o json
+
+A job that is done, cancelled, purged or replaced has the state "finished". Exits with code 3 if
+there never was a job at the address, or if the key has no unfinished or dead job.`,
+    )
+    .action(
+      async (name: string, address: NamedJob | undefined, options: Options, command: Command) => {
+        const { key } = options;
+        if ((address === undefined) === (key === undefined)) {
+          command.error("error: give either the job's address, as in 0/17, or --key");
+        }
+        const { runGet } = await import("../queue/run-jobs.ts");
+        context.setExitCode(await runGet(name, address ?? { key }, options, context));
+      },
+    );
 }
 
 function addRevive(queue: Command, context: CliContext): void {
@@ -97,25 +133,41 @@ function addCancel(queue: Command, context: CliContext): void {
   ];
   withQueueTopic(withClusterOption(queue.command("cancel <queue>")))
     .argument(
-      "<jobs...>",
+      "[jobs...]",
       "job addresses (partition/offset), as `queue add` and `queue peek` print them",
       addJob,
     )
-    .description("Removes the given jobs, unless a worker has locked them.")
+    .description("Removes the given jobs. A job that a worker has locked needs --abort.")
+    .option(
+      "--key <key>",
+      "cancel the job with this key, in a queue with --unique key; can be repeated",
+      (key: string, previous?: readonly string[]) => [...(previous ?? []), key],
+    )
+    .option("--abort", "also cancel running jobs, and tell their workers to stop them")
     .addOption(dryRunOption())
     .addHelpText(
       "after",
       `
 Examples:
   strata queue cancel mail 0/17 2/5
+  strata queue cancel reminders --key visit-17 --abort
 
-Exits with code 6 if a worker has locked one of the jobs, and with code 3 if a job is already done
-or does not exist.`,
+Exits with code 6 if a job stays because a worker has locked it, and with code 3 if a job is already
+done or does not exist.`,
     )
-    .action(async (name: string, jobs: readonly NamedJob[], options: QueueNameOptions) => {
-      const { runCancel } = await import("../queue/run-jobs.ts");
-      context.setExitCode(await runCancel(name, jobs, options, context));
-    });
+    .action(
+      async (
+        name: string,
+        addresses: readonly NamedJob[],
+        options: CancelCommandOptions,
+        command: Command,
+      ) => {
+        const jobs = [...addresses, ...(options.key ?? []).map((key) => ({ key }))];
+        if (jobs.length === 0) command.error("error: give a job's address, as in 0/17, or --key");
+        const { runCancel } = await import("../queue/run-jobs.ts");
+        context.setExitCode(await runCancel(name, jobs, options, context));
+      },
+    );
 }
 
 function addPurge(queue: Command, context: CliContext): void {

@@ -1,4 +1,10 @@
-import { CodedError, decodeUtf8Strict, machineClock, machineTimers } from "@stratalog/base";
+import {
+  CodedError,
+  decodeUtf8Strict,
+  machineClock,
+  machineTimers,
+  SUBCODE,
+} from "@stratalog/base";
 import type { Job, JobError } from "@stratalog/client";
 import { whenAborted } from "../commands/when-aborted.ts";
 import { formatDuration } from "../output/figures.ts";
@@ -27,7 +33,7 @@ export interface AttemptPlan {
 
 /** What a worker says of a job. */
 type Verdict =
-  | { readonly action: "done" | "release" }
+  | { readonly action: "done" | "release" | "abort" }
   | { readonly action: "retry" | "fail"; readonly error: JobError };
 
 /** How an attempt has ended. "lost": the queue has not taken the worker's verdict. */
@@ -77,9 +83,10 @@ async function runCommand(job: Job, plan: AttemptPlan): Promise<Verdict> {
   const listeners = [
     whenAborted(plan.stop, impose({ action: "release" }, "stop")),
     whenAborted(plan.force, impose({ action: "release" }, "kill")),
-    // Another worker may have the job already, so there is no time for grace. The attempt counts.
     whenAborted(job.signal, () => {
-      const { code, message } = CodedError.from(job.signal.reason);
+      const { code, message, details } = CodedError.from(job.signal.reason);
+      if (details["subcode"] === SUBCODE.jobCancelled) return impose({ action: "abort" }, "stop")();
+      // Another worker may have the job already, so there is no time for grace. The attempt counts.
       impose({ action: "retry", error: { code, message } }, "kill")();
     }),
   ];
@@ -126,7 +133,8 @@ async function settle(job: Job, verdict: Verdict): Promise<CodedError | undefine
   try {
     if (verdict.action === "retry") await job.retry({ error: verdict.error });
     else if (verdict.action === "fail") await job.fail(verdict.error);
-    else await job[verdict.action]();
+    else if (verdict.action === "done") await job.done();
+    else await job.release();
     return undefined;
   } catch (error) {
     return CodedError.from(error);
@@ -136,6 +144,7 @@ async function settle(job: Job, verdict: Verdict): Promise<CodedError | undefine
 function verdictText(verdict: Verdict): string {
   if (verdict.action === "retry") return `failed with ${verdict.error.code}`;
   if (verdict.action === "fail") return `dead with ${verdict.error.code}`;
+  if (verdict.action === "abort") return "aborted";
   return verdict.action === "done" ? "done" : "given back";
 }
 

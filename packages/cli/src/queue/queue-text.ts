@@ -1,5 +1,6 @@
 import type {
   JobPlace,
+  JobProgress,
   JobState,
   QueueBound,
   QueueDescription,
@@ -8,6 +9,8 @@ import type {
 } from "@stratalog/client";
 import { formatCounted, formatSpan } from "../output/figures.ts";
 import { THROTTLE_WAITS } from "./throttle-text.ts";
+
+const PROGRESS_COLUMNS = 40;
 
 /** In the order of tables. */
 export const STATES: readonly JobState[] = ["waiting", "delayed", "locked", "retrying", "dead"];
@@ -54,13 +57,21 @@ function waitOf(job: QueuedJob, queue: QueueSummary, nowMs: number): string {
     return `someone to revive it, for ${since}${tried}`;
   }
   if (lock !== undefined) {
-    return `worker ${lock.worker}, for ${since} (${attempt}, lock ends in ${formatSpan(lock.leftMs)})`;
+    const what = job.isAborted === true ? " to abort it" : "";
+    const progress = job.progress === undefined ? "" : `progress ${progressText(job.progress)}, `;
+    return `worker ${lock.worker}${what}, for ${since} (${progress}${attempt}, lock ends in ${formatSpan(lock.leftMs)})`;
   }
   if (queue.isPaused) return `the queue to be resumed, for ${since}`;
   const isLimited = (queue.rate ?? queue.maxRunning) !== undefined;
   const worker = isLimited ? "a worker or the queue's limits" : "a worker";
   if (behindOffset === undefined) return `${worker}, for ${since}`;
   return `job ${addressOf({ partition, offset: behindOffset })} of its key, for ${since}`;
+}
+
+function progressText(progress: JobProgress): string {
+  const text = JSON.stringify(progress);
+  if (text.length <= PROGRESS_COLUMNS) return text;
+  return `${text.slice(0, PROGRESS_COLUMNS - 3).replace(/\p{Surrogate}$/u, "")}...`;
 }
 
 /** What a bound does to a queue, and what helps. */

@@ -1,18 +1,23 @@
 import { machineClock } from "@stratalog/base";
-import type { JobFilter, QueuedJob } from "@stratalog/client";
+import type { JobFilter, JobKey, JobStatus, QueuedJob } from "@stratalog/client";
 import type { CliContext } from "../commands/cli-context.ts";
 import {
   DRY_RUN_NOTE,
-  type DryRunFlag,
+  type FormatOptions,
   printFacts,
   useClient,
 } from "../commands/client-command.ts";
-import type { PeekCommandOptions, SelectionOptions } from "../commands/job-commands.ts";
+import type {
+  CancelCommandOptions,
+  PeekCommandOptions,
+  SelectionOptions,
+} from "../commands/job-commands.ts";
 import type { NamedJob, JobFilterOptions, QueueNameOptions } from "../commands/queue-options.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
-import { shownBytes } from "../output/terminal-text.ts";
+import { inertLine, shownBytes } from "../output/terminal-text.ts";
 import { recordAsJson } from "../records/record-text.ts";
+import { statusRows } from "./job-status-text.ts";
 import { addressOf, jobWaitText } from "./queue-text.ts";
 
 const KEY_COLUMNS = 20;
@@ -51,6 +56,30 @@ export async function runPeek(
     output.note(`there are more: --after ${addressOf(last)} lists the next page`);
 }
 
+/** Runs `strata queue get`; resolves to its exit code. */
+export async function runGet(
+  name: string,
+  job: NamedJob | JobKey,
+  options: FormatOptions & QueueNameOptions,
+  context: CliContext,
+): Promise<number> {
+  const { output, signal } = context;
+  const status = await useClient(options, (client) =>
+    client.queue({ name, topic: options.topic }).get(job, { signal }),
+  );
+  if (status === undefined) {
+    const why = "key" in job ? "is finished or never existed" : "does not exist";
+    output.note(`strata: ${nameOf(job)} ${why} in queue ${name}`);
+    return EXIT.notFound;
+  }
+  await printFacts(context, options, {
+    json: jobAsJson(status),
+    headings: ["job", status.address],
+    rows: statusRows(status, machineClock.wallMs()),
+  });
+  return EXIT.ok;
+}
+
 /** Runs `strata queue revive` or `strata queue purge`. */
 export async function runSelection(
   action: "revive" | "purge",
@@ -73,27 +102,32 @@ export async function runSelection(
 /** Runs `strata queue cancel`; resolves to its exit code. */
 export async function runCancel(
   name: string,
-  jobs: readonly NamedJob[],
-  options: QueueNameOptions & DryRunFlag,
+  jobs: readonly (NamedJob | JobKey)[],
+  options: CancelCommandOptions,
   { output, signal }: CliContext,
 ): Promise<number> {
-  const { dryRun = false } = options;
-  const verb = dryRun ? "would cancel" : "cancelled";
+  const { dryRun = false, abort } = options;
+  const planned = { cancelled: "would cancel", aborted: "would abort" };
   const outcomes = new Set<string>();
   await useClient(options, async (client) => {
     const queue = client.queue({ name, topic: options.topic });
     for (const job of jobs) {
-      const outcome = await queue.cancel(job, { signal, dryRun });
+      const outcome = await queue.cancel(job, { signal, dryRun, abort });
       outcomes.add(outcome);
       const why =
         outcome === "locked" ? "a worker has locked it" : "it is already done or does not exist";
-      if (outcome === "cancelled") output.line(`${verb} ${addressOf(job)}`);
-      else output.note(`strata: ${addressOf(job)} is not cancelled: ${why}`);
+      if (outcome === "cancelled" || outcome === "aborted") {
+        output.line(`${dryRun ? planned[outcome] : outcome} ${nameOf(job)}`);
+      } else output.note(`strata: ${nameOf(job)} is not cancelled: ${why}`);
     }
   });
   if (dryRun) output.note(DRY_RUN_NOTE);
   if (outcomes.has("locked")) return EXIT.conflict;
   return outcomes.has("not-found") ? EXIT.notFound : EXIT.ok;
+}
+
+function nameOf(job: NamedJob | JobKey): string {
+  return "key" in job ? inertLine(`the job with key ${JSON.stringify(job.key)}`) : addressOf(job);
 }
 
 function filterOf({ state, job, partition, code, since, until }: JobFilterOptions): JobFilter {
@@ -104,7 +138,7 @@ function filterOf({ state, job, partition, code, since, until }: JobFilterOption
   return { ...place, code, since, until, ...(state && { state }) };
 }
 
-function jobAsJson({ record, ...job }: QueuedJob): object {
+function jobAsJson({ record, ...job }: QueuedJob | JobStatus): object {
   if (record === undefined) return { ...job, record: null };
   const { topic, partition, offset, timestamp: timestampMs, key, value, headers } = record;
   const line = recordAsJson({ topic, partition, offset, timestampMs, key, value, headers });

@@ -22,6 +22,7 @@ const END_WORDS: Readonly<Record<AttemptEnd, string>> = {
   retry: "failed",
   fail: "dead",
   release: "given back",
+  abort: "aborted",
   lost: "not confirmed",
 };
 
