@@ -1,3 +1,4 @@
+import { silentLogger } from "@stratalog/base";
 import { json, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { startTestCluster, type TestCluster } from "./test-cluster.ts";
@@ -69,6 +70,16 @@ it("instances that set a schedule at once get the same one, and a change replace
   ]);
 });
 
+it("a topic with message ids takes the jobs of a schedule", async () => {
+  await log.admin().createTopic({ name: "with-ids", config: { "message.id.window.ms": "60000" } });
+  await log.admin().createQueue({ name: "with-ids" });
+  await using queue = log.queue({ name: "with-ids" });
+  await queue.schedule({ name: "tick", everyMs: 1_000, key: "same", value: "same" });
+  const times = new Set<unknown>();
+  await queue.work({ handler: (job) => times.add(job.scheduledAt?.getTime()) });
+  await expect.poll(() => times.size).toBeGreaterThan(1);
+});
+
 it("a dry run neither sets nor deletes a schedule", async () => {
   const queue = await newQueue();
   expect((await queue.schedule(HOURLY, { dryRun: true })).nextRunMs).toBeTypeOf("number");
@@ -107,6 +118,15 @@ it.each([
     message: expect.stringMatching(reason),
   });
   expect(await queue.schedules()).toEqual([]);
+});
+
+it("add points to schedule when it is asked to repeat a job", async () => {
+  const warnings: string[] = [];
+  const warn = (_: object, text: string) => void warnings.push(text);
+  await using watched = cluster.connect({ logger: { ...silentLogger, warn } });
+  const queue = watched.queue({ name: "empty" });
+  await queue.add({ value: 1, cron: "@daily" } as never, { repeat: { every: 5_000 } } as never);
+  expect(warnings.filter((text) => text.endsWith("call queue.schedule"))).toHaveLength(2);
 });
 
 it("schedule does not create a missing queue, just as add does not", async () => {

@@ -2,7 +2,7 @@ import type { Logger } from "@stratalog/base";
 import { changeOptions } from "../../core/options/call-options.ts";
 import { needsNoCheck, type OptionSet, type OptionSetOf } from "../../core/options/option-check.ts";
 import { checkedLater } from "../../core/options/option-kind.ts";
-import { conditionWords } from "../../core/options/write-words.ts";
+import { conditionWords, wordsWith } from "../../core/options/write-words.ts";
 import { withoutContextFields } from "../producer/context-fields.ts";
 import type { WaitOptions } from "../producer/producer-requests.ts";
 import { fieldOf, type CallPartition } from "../producer/send-options.ts";
@@ -21,6 +21,11 @@ const JOB_WORDS: Readonly<Record<string, readonly string[]>> = {
   headers: ["headers"],
   timestamp: ["timestamp"],
 };
+/** Advice for the words with which other libraries repeat a job. */
+export const REPEAT_HINTS = wordsWith(
+  ["repeat", "cron", "pattern", "every", "everyMs"],
+  "the job runs once; to repeat it, call queue.schedule",
+);
 const NO_CONDITION = "jobs cannot be added conditionally; give the job an id to deduplicate it";
 const NO_SIGNAL: WaitOptions = {};
 
@@ -49,6 +54,7 @@ function addOptions(owner: string): OptionSetOf<AddJobOptions> {
       ...base.hints,
       ...Object.fromEntries(advice),
       ...RETRY_HINTS,
+      ...REPEAT_HINTS,
     },
   };
 }

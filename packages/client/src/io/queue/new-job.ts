@@ -8,6 +8,7 @@ import { checkTimingHeader, type JobTiming, RETRY_HINTS, timingHeaders } from ".
 import { headerList, placed, type ProducerRecord } from "../producer/producer-record.ts";
 import type { CallPartition } from "../producer/send-options.ts";
 import { takeOptions } from "../take-options.ts";
+import { REPEAT_HINTS } from "./add-options.ts";
 
 /** A job to add: the content of a record, with an optional delay, priority and retry settings. */
 export interface NewJob<Key = unknown, Value = unknown>
@@ -47,7 +48,7 @@ const JOB_FIELDS: OptionSetOf<NewJob> = {
     keepIdHeader: ANY,
     ...TIMING_FIELDS.rules,
   },
-  hints: RETRY_HINTS,
+  hints: { ...RETRY_HINTS, ...REPEAT_HINTS },
   elsewhere: {
     attempts: 'write "attempts"',
     backoff: RETRY_HINTS.backoff,
