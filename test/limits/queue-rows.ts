@@ -9,6 +9,7 @@ import {
   WORKER_BYTES_MAX,
 } from "@stratalog/queues";
 import type { OtherLimit, Proof } from "./limit.ts";
+import { SCHEDULE_ROWS } from "./schedule-rows.ts";
 
 const proofsIn =
   (file: string) =>
@@ -107,4 +108,5 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
     file: "packages/broker/src/telemetry/queue-metrics.test.ts",
     claim: "100 queues have series",
   }),
+  ...SCHEDULE_ROWS,
 ];
