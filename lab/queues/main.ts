@@ -7,6 +7,8 @@
  *            restart of everything
  *   in-hand  two leaders are killed in turn while workers hold 1,000 jobs beyond a lock's time
  *   urgent   an urgent job behind a million is among the next two
+ *   schedule a schedule fires every second for two minutes, while each broker in turn is made
+ *            its leader and killed; it must resume each time, and fire no time twice
  *   delayed  a million delayed jobs take at most 50 MB a replica, and keep their times through a
  *            restart and a move
  *   rate     five workers share 50 jobs per second: at least 45, and never more than 50 in a
@@ -29,9 +31,10 @@ import { faults } from "./faults.ts";
 import { inHand } from "./in-hand.ts";
 import { rate } from "./rate.ts";
 import type { Scenario } from "./scenario.ts";
+import { schedule } from "./schedule.ts";
 import { urgent } from "./urgent.ts";
 
-const PARTS = { faults, "in-hand": inHand, urgent, delayed, rate };
+const PARTS = { faults, "in-hand": inHand, urgent, schedule, delayed, rate };
 const PROGRAM = join(import.meta.dirname, "weighed-strata.cjs");
 /** A bound and no claim: on a busy machine a call may have to outlast a restart of all brokers. */
 const REQUEST_MS_MAX = 120_000;
