@@ -159,9 +159,11 @@ export class ScheduleService {
   /** The queue, for a caller that may describe it or add jobs to it. */
   #find(name: QueueName, { principal }: Call): PlacedQueue {
     const { access, finder, metadata } = this.#options;
-    const found = finder.find(name);
-    const mayAdd = found !== undefined && access.allows(principal, "produce", found.topic.name);
-    const placed = mayAdd ? found : finder.named(name, "describeQueue", principal);
+    // A named topic is checked before any look-up, so that a refusal does not show if it exists.
+    const topic = name.topic ?? finder.find(name)?.topic.name;
+    const mayAdd = topic !== undefined && access.allows(principal, "produce", topic);
+    const found = mayAdd ? finder.find(name) : undefined;
+    const placed = found ?? finder.named(name, "describeQueue", principal);
     const tooEarly = refuseEarlySchedules(metadata.image);
     if (tooEarly === undefined) return placed;
     checkCurrent(metadata);
