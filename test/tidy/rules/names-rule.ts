@@ -26,6 +26,8 @@ export const SHARED_NAMES: Readonly<Record<string, string>> = {
   QueueName: PUBLIC_FORM,
   QueueOptions: PUBLIC_FORM,
   QueueSettings: PUBLIC_FORM,
+  ScheduledJob: PUBLIC_FORM,
+  ScheduleRun: PUBLIC_FORM,
   StoredHardState: FITS_BY_STRUCTURE,
   string: IN_BOTH_TABLES,
 };

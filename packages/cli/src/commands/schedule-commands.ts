@@ -12,7 +12,7 @@ import { withJobRetryOptions } from "./queue-add-command.ts";
 import { type QueueNameOptions, withQueueTopic } from "./queue-options.ts";
 
 /** Options of `strata queue schedule`. */
-export interface ScheduleOptions extends FormatOptions, QueueNameOptions, DryRunFlag {
+export interface QueueScheduleOptions extends FormatOptions, QueueNameOptions, DryRunFlag {
   readonly cron?: string;
   readonly timeZone?: string;
   readonly every?: number;
@@ -90,7 +90,7 @@ function addSchedule(queue: Command, context: CliContext): void {
   withQueueTopic(withJobRetryOptions(schedule))
     .addOption(dryRunOption())
     .addHelpText("after", SCHEDULE_EXAMPLES)
-    .action(async (queueName: string, name: string, options: ScheduleOptions) => {
+    .action(async (queueName: string, name: string, options: QueueScheduleOptions) => {
       if (options.cron === undefined && options.every === undefined) {
         schedule.error('error: say when it runs, such as --cron "30 2 * * *" or --every 5m');
       }

@@ -6,7 +6,7 @@ import {
   useClient,
 } from "../commands/client-command.ts";
 import type { QueueNameOptions } from "../commands/queue-options.ts";
-import type { ScheduleOptions, UnscheduleOptions } from "../commands/schedule-commands.ts";
+import type { QueueScheduleOptions, UnscheduleOptions } from "../commands/schedule-commands.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { scheduleAsJson, schedulesText, summaryText } from "./schedule-text.ts";
 
@@ -14,7 +14,7 @@ import { scheduleAsJson, schedulesText, summaryText } from "./schedule-text.ts";
 export async function runSchedule(
   queue: string,
   name: string,
-  options: ScheduleOptions,
+  options: QueueScheduleOptions,
   context: CliContext,
 ): Promise<void> {
   const { output, signal } = context;

@@ -28,8 +28,8 @@ export interface ScheduleSummary {
   /** The interval, or undefined for a cron pattern. */
   readonly everyMs: number | undefined;
   /**
-   * The next scheduled time, in milliseconds since 1970. Undefined if no time is left. In the result
-   * of `schedule`, it is also undefined if the partition's leader did not answer.
+   * The next scheduled time, in milliseconds since 1970. Undefined if no time is left. In the
+   * result of `schedule`, it is also undefined if the partition's leader did not answer.
    */
   readonly nextRunMs: number | undefined;
 }
