@@ -1,9 +1,12 @@
 import { QUEUE_RANGES } from "@stratalog/metadata";
 import {
+  ABORTED_JOBS_MAX,
   CODE_BYTES_MAX,
   CODES_MAX,
   FAILURES_MAX,
   MESSAGE_BYTES_MAX,
+  PROGRESS_BYTES_MAX,
+  PROGRESS_JOBS_MAX,
   QUEUE_LIMITS,
   TAKE_JOBS_MAX,
   WORKER_BYTES_MAX,
@@ -17,6 +20,7 @@ const proofsIn =
 const inMetadata = proofsIn("packages/metadata/src/core/commands/create-queue.test.ts");
 const inWork = proofsIn("packages/services/src/queues/work-service.test.ts");
 const inPart = proofsIn("packages/queues/src/io/queue-part.test.ts");
+const inLookup = proofsIn("packages/queues/src/io/job-lookup.test.ts");
 const inCounts = proofsIn("test/limits/queue-counts.test.ts");
 
 const NAMES = inMetadata("has a name of up to 249 characters, and up to 15 others beside it");
@@ -103,6 +107,22 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
       file: "packages/client/src/io/queue/worker-faults.test.ts",
       claim: "counts a flood with %s, and shows a different error in it",
     },
+  ),
+  row("bytes of a job's progress, as JSON", PROGRESS_BYTES_MAX, "INVALID_REQUEST", {
+    file: "packages/testing/src/job-status.slow.test.ts",
+    claim: "is a number, or JSON of up to 1,024 bytes",
+  }),
+  row(
+    "jobs of a queue that show their progress, per partition",
+    PROGRESS_JOBS_MAX,
+    "the oldest report is dropped",
+    inLookup("is kept for the 10,000 jobs that reported last"),
+  ),
+  row(
+    "aborted jobs of a queue that are still running, per partition",
+    ABORTED_JOBS_MAX,
+    "THROTTLED",
+    inLookup("is one of at most 10,000 that are still locked"),
   ),
   row("queues in the metrics of a broker", 100, "those with the youngest jobs are left out", {
     file: "packages/broker/src/telemetry/queue-metrics.test.ts",

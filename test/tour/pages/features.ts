@@ -10,6 +10,7 @@ const LAST_LINE = "await log.close();";
 /** What all the commands of a page print together. */
 const COMMAND_OUTPUT: Readonly<Record<string, RegExp>> = {
   "docs/guides/queues.md": /resizing cat\.jpg.*delayed.*dog\.jpg/s,
+  "docs/guides/queues/status-and-progress.md": /waiting.*cancelled the job with key/s,
   "docs/guides/queues/retries.md": /not an image.*revive 1 job.*purged 1 job/s,
   "docs/guides/queues/managing.md": /march\.csv.*paused.*purge 1 job.*purged 1 job.*deleted/s,
   "docs/guides/queues/other-languages.md": /attempt 1: intro\.mp4/,
