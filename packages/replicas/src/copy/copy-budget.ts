@@ -25,7 +25,7 @@ const IDLE_BURST_MS = 50;
  * Why copies are slowed: producers are writing, the disk syncs slowly, the event loop is late, or
  * the configured limit is reached.
  */
-export type Throttle = "producers" | "disk" | "loop" | "limit";
+export type ThrottleCause = "producers" | "disk" | "loop" | "limit";
 
 /**
  * The rate that all copies of replicas into one broker share. Copies fetch their bytes in pieces.
@@ -38,13 +38,18 @@ export type Throttle = "producers" | "disk" | "loop" | "limit";
  */
 export class CopyBudget {
   /** Time that copies have waited, by its cause. */
-  readonly throttledMs: Record<Throttle, number> = { producers: 0, disk: 0, loop: 0, limit: 0 };
+  readonly throttledMs: Record<ThrottleCause, number> = {
+    producers: 0,
+    disk: 0,
+    loop: 0,
+    limit: 0,
+  };
   readonly #limit: number;
   readonly #busyLimit: number;
   #rate: number;
   #floor = FLOOR_BYTES_PER_SECOND;
   #isIdle = false;
-  #cause: Throttle = "producers";
+  #cause: ThrottleCause = "producers";
   /** When the bytes that were granted so far will have been sent at the allowed rate. */
   #paidMs = Number.NEGATIVE_INFINITY;
   /** The same for the throttled copies, at their throttle. */

@@ -9,7 +9,7 @@ import {
 import type { GroupDescriptor } from "@stratalog/log-store";
 import type { CopyProgress } from "../hosting/incoming-copies.ts";
 import { CopyAttempt } from "./copy-attempt.ts";
-import type { Throttle } from "./copy-budget.ts";
+import type { ThrottleCause } from "./copy-budget.ts";
 import { CopyPacer } from "./copy-pacer.ts";
 import { LoadWatch } from "./load-watch.ts";
 import { type CopySources, serveCopies } from "./serve-copies.ts";
@@ -61,7 +61,7 @@ export class ReplicaCopies {
   }
 
   /** Time that incoming copies have waited for their budget. */
-  get throttledMs(): Readonly<Record<Throttle, number>> {
+  get throttledMs(): Readonly<Record<ThrottleCause, number>> {
     return this.#pacer.budget.throttledMs;
   }
 

@@ -8,7 +8,7 @@ import { needsLevel4 } from "./queue-calls.ts";
  * A worker's releases with `holdQueue`, until a leader has answered them.
  *
  * When a hold is refused, its job is still released with its delay. Otherwise a handler that passes
- * the error on would make the job dead, and one that ignores it would finish a job that is not done.
+ * the error on would make the job dead, and one that ignores it would mark the job as done.
  */
 export class QueueHolds {
   /** True once a broker has said so. A broker before 0.4.0 would ignore a hold. */
