@@ -24,3 +24,12 @@ it("100 queues have series: those that an alarm would be about, and no deleted o
     'stratalog_queue_job_events_total{queue="",event="done"} 100',
   ]);
 });
+
+it("only a throttled queue has a series that says why", async () => {
+  const [metrics, hooks] = [new BrokerMetrics(), led("hooks", 5)];
+  const limited = { ...hooks, status: { ...hooks.status, throttle: { reason: "rate" } } } as const;
+  new QueueMetrics().addTo(metrics, { image: emptyImage, led: () => [led("mail", 5), limited] });
+  expect((await metrics.registry.metrics()).match(/^stratalog_queue_throttled.*/gm)).toEqual([
+    'stratalog_queue_throttled{queue="hooks",topic="t",reason="rate"} 1',
+  ]);
+});

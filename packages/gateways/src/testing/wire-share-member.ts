@@ -46,7 +46,7 @@ export async function addJobs(
   await replica.produce({ batch: builder.build(), acks: "all", timeoutMs: 1_000 });
 }
 
-/** A member of a share group that reads partition 0 of "orders", one request at a time. */
+/** A member of a share group that reads partition 0 of a topic, one request at a time. */
 export class WireShareMember {
   readonly topicId: string;
   client: WireClient;
@@ -54,8 +54,13 @@ export class WireShareMember {
   readonly #name: { readonly groupId: string; readonly memberId: string };
   #memberEpoch = 0;
 
-  constructor({ cluster }: RunningKafkaPort, client: WireClient, memberId = "ann") {
-    this.topicId = present(topicByName(cluster.image, "orders"), "orders").topicId;
+  constructor(
+    { cluster }: RunningKafkaPort,
+    client: WireClient,
+    memberId = "ann",
+    topic = "orders",
+  ) {
+    this.topicId = present(topicByName(cluster.image, topic), topic).topicId;
     this.client = client;
     this.#name = { groupId: SHARE_GROUP, memberId };
   }

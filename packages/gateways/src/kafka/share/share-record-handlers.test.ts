@@ -1,6 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import { KAFKA_ERRORS, NO_UUID, produceApi } from "@stratalog/kafka-protocol";
-import { topicByName } from "@stratalog/metadata";
+import { LEVEL, topicByName } from "@stratalog/metadata";
 import { testBatch } from "@stratalog/partition/testing";
 import { describe, expect, it, vi } from "vitest";
 import { startKafkaPort } from "../../testing/running-kafka-port.ts";
@@ -38,10 +38,14 @@ async function startWithJobs(jobCount: number) {
     ...port,
     ann,
     bob,
-    counts: async () => (await port.services.queues.describe(name, call)).counts,
+    counts: async (topic?: string) =>
+      (await port.services.queues.describe({ ...name, topic }, call)).counts,
     peek: async () => {
       return (await port.services.queues.peek(name, { maxJobs: 100, hasRecords: false }, call))
         .jobs;
+    },
+    limitTo: (topic: string, maxRunning: number) => {
+      return port.services.queues.alter({ ...name, topic }, { maxRunning }, call);
     },
     deleteQueue: () => port.services.queues.delete(name, call),
   };
@@ -67,6 +71,24 @@ describe("ShareFetch", () => {
     expect((await port.bob.fetch()).acquired).toEqual([[2, 2, 1]]);
     const holders = (await port.peek()).map(({ lock }) => lock?.worker);
     expect(holders).toEqual(["wire/ann", "wire/ann", "wire/bob"]);
+  });
+
+  it("keeps to the queue's limits, and goes on as soon as they allow it", async () => {
+    await using port = await startWithJobs(0);
+    port.cluster.apply({ type: "feature-level-raised", level: LEVEL.queueOptions });
+    await port.cluster.addTopic("hooks", 1);
+    const member = new WireShareMember(port, await port.connect(), "eve", "hooks");
+    await member.join("hooks");
+    await port.limitTo("hooks", 2);
+    const { replica } = port.cluster.harness("hooks", 0);
+    const add = () => replica.produce({ batch: testBatch(), acks: "all", timeoutMs: 1_000 });
+    await Promise.all(Array.from({ length: 5 }, add));
+    await port.counts("hooks");
+    expect((await member.fetch()).acquired).toEqual([[0, 1, 1]]);
+    expect((await member.fetch(AT_ONCE)).acquired ?? []).toEqual([]);
+    const waiting = member.fetch();
+    await port.limitTo("hooks", 3);
+    expect((await waiting).acquired).toEqual([[2, 2, 1]]);
   });
 
   it("picks by priority, keeps delayed records back, and lists what it picked by offset", async () => {
