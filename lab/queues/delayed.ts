@@ -1,12 +1,10 @@
 import assert from "node:assert/strict";
-import { readFile, rm } from "node:fs/promises";
-import { join } from "node:path";
 import { present } from "@stratalog/base";
 import { jobHeaders, type Queue } from "@stratalog/client";
-import type { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
 import { crash } from "../../test/kit/faults/broker-faults.ts";
 import { patiently } from "../../test/kit/waits/eventually.ts";
 import { inBulks, moveLeader, type Scenario, type Stage } from "./scenario.ts";
+import { weigh } from "./weigh.ts";
 
 const TOPIC = "later";
 const MB_MAX = 50;
@@ -14,32 +12,6 @@ const MB_MAX = 50;
 const JOB_BYTES_MIN = 3;
 const DAY_MS = 86_400_000;
 const PAGE_JOBS = 50_000;
-
-/** The heap and the buffers of a broker after collections; see weighed-strata.cjs. */
-async function heldMB(broker: BrokerProcess): Promise<number> {
-  const path = join(broker.plan.directory, "held-bytes");
-  await rm(path, { force: true });
-  broker.signal("SIGUSR2");
-  let text = "";
-  await patiently("the broker has weighed itself", async () => {
-    text = await readFile(path, "utf8").catch(() => "");
-    return text !== "";
-  });
-  return Number(text) / 1e6;
-}
-
-/** Weighs the replicas' brokers, the leader first, once all are in sync. */
-async function weigh({ cluster, client }: Stage): Promise<Map<number, number>> {
-  await patiently("all replicas are in sync", async () => {
-    const { underReplicatedCount, leaderlessCount } = await client.admin().describeReplication();
-    return underReplicatedCount + leaderlessCount === 0;
-  });
-  const { partitions } = await client.admin().describeTopic(TOPIC);
-  const { replicas, leader } = present(partitions[0], "the partition");
-  const ids = replicas.toSorted((a, b) => Number(b === leader) - Number(a === leader));
-  const weighed = ids.map(async (id) => [id, await heldMB(cluster.broker(id))] as const);
-  return new Map(await Promise.all(weighed));
-}
 
 function compare(stage: Stage, when: string, full: Map<number, number>, bare: Map<number, number>) {
   const costs = [...full].map(([id, mb]) => mb - present(bare.get(id), "the same broker"));
@@ -83,12 +55,12 @@ export const delayed: Scenario = {
       });
       return producer.sendBatch({ topic: TOPIC, records: ids.map(recordOf) });
     });
-    const before = await weigh(stage);
+    const before = await weigh(stage, TOPIC);
 
     await admin.createQueue({ name: TOPIC });
     const queue = client.queue({ name: TOPIC });
     await patiently("all are delayed", async () => (await queue.counts()).delayed === jobCount);
-    compare(stage, `${jobCount} delayed jobs`, await weigh(stage), before);
+    compare(stage, `${jobCount} delayed jobs`, await weigh(stage, TOPIC), before);
 
     await crash(...stage.cluster.brokers);
     await checkTimes(queue, jobCount, dueMsOf);
@@ -103,8 +75,8 @@ export const delayed: Scenario = {
       break;
     }
 
-    const after = await weigh(stage);
+    const after = await weigh(stage, TOPIC);
     await admin.deleteQueue(TOPIC);
-    compare(stage, "after restart and move", after, await weigh(stage));
+    compare(stage, "after restart and move", after, await weigh(stage, TOPIC));
   },
 };

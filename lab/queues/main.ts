@@ -11,6 +11,9 @@
  *            its leader and killed; it must resume each time, and fire no time twice
  *   delayed  a million delayed jobs take at most 50 MB a replica, and keep their times through a
  *            restart and a move
+ *   unique   a million delayed jobs with distinct keys take at most 150 MB a replica, and can be
+ *            found and replaced after a restart
+ *   hot-keys workers keep running while their jobs are replaced constantly and a leader is killed
  *   rate     five workers share 50 jobs per second: at least 45, and never more than 50 in a
  *            window, also through kill -9 of three leaders
  *
@@ -28,10 +31,12 @@ import { start } from "../../test/kit/faults/broker-faults.ts";
 import { repositoryRoot } from "../../test/kit/skips.ts";
 import { delayed } from "./delayed.ts";
 import { faults } from "./faults.ts";
+import { hotKeys } from "./hot-keys.ts";
 import { inHand } from "./in-hand.ts";
 import { rate } from "./rate.ts";
 import type { Scenario } from "./scenario.ts";
 import { schedule } from "./schedule.ts";
+import { unique } from "./unique.ts";
 import { urgent } from "./urgent.ts";
 
 const PARTS = { faults, "in-hand": inHand, urgent, schedule, delayed, rate };

@@ -1,0 +1,35 @@
+import { readFile, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { present } from "@stratalog/base";
+import type { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
+import { patiently } from "../../test/kit/waits/eventually.ts";
+import type { Stage } from "./scenario.ts";
+
+/** The heap and the buffers of a broker after collections; see weighed-strata.cjs. */
+async function heldMB(broker: BrokerProcess): Promise<number> {
+  const path = join(broker.plan.directory, "held-bytes");
+  await rm(path, { force: true });
+  broker.signal("SIGUSR2");
+  let text = "";
+  await patiently("the broker has weighed itself", async () => {
+    text = await readFile(path, "utf8").catch(() => "");
+    return text !== "";
+  });
+  return Number(text) / 1e6;
+}
+
+/** Weighs the replicas' brokers, the leader first, once all are in sync. */
+export async function weigh(
+  { cluster, client }: Stage,
+  topic: string,
+): Promise<Map<number, number>> {
+  await patiently("all replicas are in sync", async () => {
+    const { underReplicatedCount, leaderlessCount } = await client.admin().describeReplication();
+    return underReplicatedCount + leaderlessCount === 0;
+  });
+  const { partitions } = await client.admin().describeTopic(topic);
+  const { replicas, leader } = present(partitions[0], "the partition");
+  const ids = replicas.toSorted((a, b) => Number(b === leader) - Number(a === leader));
+  const weighed = ids.map(async (id) => [id, await heldMB(cluster.broker(id))] as const);
+  return new Map(await Promise.all(weighed));
+}
