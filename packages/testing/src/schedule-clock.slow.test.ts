@@ -16,7 +16,8 @@ async function nightly(options: TestClusterOptions = {}) {
     ...options,
   });
   const log = cluster.connect({ logger: silentLogger });
-  onTestFinished(() => log.close({ timeoutMs: 200 }).finally(() => cluster.stop()));
+  onTestFinished(() => cluster.stop());
+  onTestFinished(() => log.close({ timeoutMs: 200 }));
   await log.admin().createQueue({ name: "reports", attempts: 3 });
   const queue = log.queue({ name: "reports" });
   await queue.schedule(NIGHTLY);
