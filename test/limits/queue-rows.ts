@@ -76,6 +76,15 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
     inPart("says when one key fills its look-ahead, and goes on after a purge"),
   ),
   row(
+    "keys that the leader of a unique queue caches, per partition",
+    `${QUEUE_LIMITS.keyCacheBytesMax / 2 ** 20} MiB, of which a quarter is spare`,
+    "the cache is emptied, and keys are read from the log as needed",
+    {
+      file: "packages/queues/src/io/unique/unique-keys.test.ts",
+      claim: "keys that do not fit into the cache are read from the log",
+    },
+  ),
+  row(
     "`locks` of a partition; the jobs of one take share one",
     QUEUE_LIMITS.locksMax,
     "no jobs are handed out until a lock ends",
