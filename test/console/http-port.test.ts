@@ -92,20 +92,29 @@ describe("the console's HTTP port", () => {
       await statusOf(101, "listTopics"),
       await statusOf(1, "fetch"),
       await statusOf(1, "peekJobs"),
-    ]).toEqual([200, 400, 400, 400]);
+      await statusOf(1, "getJob"),
+      await statusOf(1, "listSchedules"),
+    ]).toEqual([200, 400, 400, 400, 400, 400]);
   });
 
   it("refuses changes when it is read-only", async () => {
     await using other = await startTestCluster({ settings: { "console.mode": "read-only" } });
     const request = { queue: "q", maxJobs: 1, job: {}, settings: { paused: true } };
-    const onQueue = ["alterQueue", "reviveJobs", "cancelJob", "describeQueue"];
+    const onQueue = [
+      "alterQueue",
+      "reviveJobs",
+      "cancelJob",
+      "cancelJobs",
+      "deleteSchedule",
+      "describeQueue",
+    ];
     const calls = [
       create("a"),
       ...onQueue.map((method) => ({ method, request })),
       { method: "listTopics" },
     ];
     expect(await codesOf(other.consoleUrls[0]!, { calls })).toEqual([
-      ...Array.from({ length: 4 }, () => "INVALID_REQUEST"),
+      ...Array.from({ length: 6 }, () => "INVALID_REQUEST"),
       "QUEUE_NOT_FOUND",
       "OK",
     ]);

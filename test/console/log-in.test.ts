@@ -87,6 +87,8 @@ describe.skipIf(!canUseBrowser())("the console in mode enforce", () => {
       ["queues", /shipping-payments\s+payments\s+599/],
       ["queues/shipping-orders", "A worker"],
       ["queues/shipping-payments", "lacks read on topic payments"],
+      ["queues/shipping-payments/activity", "Jobs done"],
+      ["queues/shipping-payments/schedules", "No schedules"],
       ["queues/billing", "lacks describe on group billing"],
       ["settings", "lacks describe on the cluster"],
       ["topics/payments", "lacks read on topic payments"],

@@ -306,7 +306,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
       await tab.front.getByRole("link", { name: /^Offset 5/ }).click();
       await tab.press("Cancel job");
       await tab.press("Cancel job");
-      await tab.sees("The queue has no job at this offset");
+      await tab.sees("This job is finished");
       for (const [verb, isPaused] of [
         ["Pause", true],
         ["Resume", false],

@@ -10,9 +10,19 @@ export interface JobWait {
   readonly detail: string;
 }
 
+const THROTTLE_CAUSES: Readonly<Record<string, string>> = {
+  rate: "The rate limit",
+  maxRunning: "A running job to end",
+  held: "The end of the hold",
+};
+
 export function jobWait(
-  job: Pick<QueuedJob, "state" | "timeMs" | "failedCount" | "attempts" | "behindOffset">,
-  queue: Pick<QueueDescription, "paused" | "attempts">,
+  job: Pick<QueuedJob, "state" | "timeMs" | "failedCount" | "attempts" | "behindOffset"> & {
+    readonly isAborted?: boolean;
+  },
+  queue: Pick<QueueDescription, "paused" | "attempts"> & {
+    readonly throttle?: { readonly reason: string } | null;
+  },
   nowMs: number,
 ): JobWait {
   const { state, timeMs, failedCount, attempts = queue.attempts } = job;
@@ -27,6 +37,8 @@ export function jobWait(
     case "retrying":
       return { cause: "Its next attempt", detail: `${attempt}, ${due}` };
     case "locked":
+      if (job.isAborted)
+        return { cause: "Its handler to stop on", detail: `cancelled, held ${past}` };
       return { cause: "The result from", detail: `${attempt}, held ${past}` };
     case "dead": {
       const after = failedCount === 0 ? "" : `, after ${plural(failedCount, "attempt")}`;
@@ -35,7 +47,8 @@ export function jobWait(
     default:
       if (job.behindOffset !== undefined)
         return { cause: "An earlier job with its key", detail: past };
-      return { cause: queue.paused ? "The end of the pause" : "A worker", detail: past };
+      if (queue.paused) return { cause: "The end of the pause", detail: past };
+      return { cause: THROTTLE_CAUSES[queue.throttle?.reason ?? ""] ?? "A worker", detail: past };
   }
 }
 

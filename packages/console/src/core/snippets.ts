@@ -99,6 +99,24 @@ export function addJobSnippet(queue: { name: string; topic: string; joined: bool
   });
 }
 
+export function scheduleSnippet(queue: {
+  name: string;
+  topic: string;
+  joined: boolean;
+}): SnippetFor {
+  const { name, topic, joined } = queue;
+  const flags = ["--cron", "30 2 * * *", "--value", "hello", ...(joined ? ["--topic", topic] : [])];
+  const option = joined ? `, topic: ${visibleJson(topic)}` : "";
+  return (brokers) => ({
+    command: command(brokers, "queue", "schedule", name, "nightly", ...flags),
+    program: program(
+      brokers,
+      `const queue = log.queue({ name: ${visibleJson(name)}${option} });`,
+      'await queue.schedule({ name: "nightly", cron: "30 2 * * *", value: "hello" });',
+    ),
+  });
+}
+
 export function sendSnippet(topic: string, record: RecordParts, partition?: number): SnippetFor {
   return (brokers) => {
     const produce = command(brokers, "produce", topic, "--json", ...partitionFlag(partition));

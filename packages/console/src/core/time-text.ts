@@ -23,6 +23,7 @@ export function durationText(durationMs: number): string {
 
 /** A setting's duration, in the largest unit that needs no rounding. */
 export function exactDurationText(durationMs: number): string {
+  if (durationMs > 8.64e7 && durationMs % 8.64e7 === 0) return `${durationMs / 8.64e7} days`;
   const units = [
     ["h", 3.6e6],
     ["min", 6e4],

@@ -1,4 +1,4 @@
-import { present } from "@stratalog/base";
+import { encodeUtf8, present } from "@stratalog/base";
 import type {
   JobCounts,
   PeekJobsResponse,
@@ -6,7 +6,9 @@ import type {
   QueuedJob,
   QueueFailure,
   QueuePartition,
+  QueueThrottle,
 } from "@stratalog/protocol";
+import { base64Text } from "../core/byte-text.ts";
 import type { PlaceInTopic } from "../core/record-row.ts";
 import { type ApiRequest, callApi } from "./api.ts";
 import { may, type Wish } from "./session.ts";
@@ -14,14 +16,22 @@ import { may, type Wish } from "./session.ts";
 /** A broker waits half of a call's time for a partition without a leader. */
 const DESCRIBE_TIMEOUT_MS = 4_000;
 const PAGE_JOBS = 25;
+const JOB_OPTIONS_LEVEL = 4;
 
 /** Share groups can use one name on several topics, so it takes both to name a queue. */
 export type QueueName = Pick<QueueDescription, "name" | "topic">;
 export type JobFilter = NonNullable<ApiRequest<"peekJobs">["filter"]>;
 
+/** A queue's settings, with what currently applies to all of its jobs. */
+export interface LiveQueue extends QueueDescription {
+  readonly throttle: QueueThrottle | null;
+  /** Whether the cluster's feature level allows looking up and aborting a job. */
+  readonly hasJobOptions: boolean;
+}
+
 /** A queue and its jobs. The counts leave out the partitions in `failures`. */
 export interface QueuePicture {
-  readonly queue: QueueDescription;
+  readonly queue: LiveQueue;
   readonly counts: JobCounts;
   readonly partitions: readonly QueuePartition[];
   readonly failures: readonly QueueFailure[];
@@ -44,13 +54,17 @@ export async function listVisibleQueues(topic = ""): Promise<readonly QueueDescr
 }
 
 export async function loadQueue({ name, topic }: QueueName): Promise<QueuePicture> {
-  const { queue, counts, partitions, failures } = await callApi(
+  const { queue, counts, partitions, failures, throttle, featureLevel } = await callApi(
     "describeQueue",
     { queue: name, topic },
     { timeoutMs: DESCRIBE_TIMEOUT_MS },
   );
   return {
-    queue: present(queue ?? undefined, "an answer has the queue"),
+    queue: {
+      ...present(queue ?? undefined, "an answer has the queue"),
+      throttle,
+      hasJobOptions: featureLevel >= JOB_OPTIONS_LEVEL,
+    },
     counts: present(counts ?? undefined, "an answer has the counts"),
     partitions,
     failures,
@@ -73,9 +87,22 @@ export function filterOfPlace({ partition, offset }: PlaceInTopic): JobFilter {
 
 /** The job at a place; without a job and without a failure, the queue does not list it. */
 export async function loadJob(
-  queue: QueueName,
+  queue: LiveQueue,
   place: PlaceInTopic,
 ): Promise<{ readonly job: QueuedJob | undefined; readonly failures: readonly QueueFailure[] }> {
+  if (queue.hasJobOptions) {
+    const request = { queue: queue.name, topic: queue.topic, job: place, withoutRecord: true };
+    return { job: (await callApi("getJob", request)).job ?? undefined, failures: [] };
+  }
   const { jobs, failures } = await loadJobs(queue, filterOfPlace(place));
   return { job: jobs[0], failures };
+}
+
+/** The newest unfinished or dead job of a key, in a queue with unique keys. */
+export async function findJobByKey(
+  { name, topic }: QueueName,
+  text: string,
+): Promise<QueuedJob | null> {
+  const key = base64Text(encodeUtf8(text));
+  return (await callApi("getJob", { queue: name, topic, key, withoutRecord: true })).job;
 }

@@ -94,11 +94,12 @@ export function Meter({ share, isAlarming }: { share: number; isAlarming?: boole
   );
 }
 
-/** A line from zero to the trend's highest value, stretched to its box. */
-export function TrendLine({ trend }: { trend: Trend }) {
+/** A line from zero to `top` or the trend's highest value, stretched to its box. */
+export function TrendLine(props: { trend: Trend; top?: number }) {
+  const { trend } = props;
   const startMs = trend[0]?.atMs ?? 0;
   const spanMs = (trend.at(-1)?.atMs ?? 0) - startMs || 1;
-  const top = Math.max(1, ...trend.map(({ value }) => value));
+  const top = props.top ?? Math.max(1, ...trend.map(({ value }) => value));
   const y = (value = 0): number => 100 - (100 * value) / top;
   const steps = trend.map(({ atMs, value }) => `L${(100 * (atMs - startMs)) / spanMs} ${y(value)}`);
   const line = `M0 ${y(trend[0]?.value)}${steps.join("")}H100`;

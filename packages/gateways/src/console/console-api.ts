@@ -18,6 +18,12 @@ export const CONSOLE_CALLS_MAX = 100;
 const JSON_VALUES_MAX = 250_000;
 const READ_BYTES_MAX = 1024 * 1024;
 const TIMEOUT_MS = 10_000;
+/** The flag that keeps records out of a method's response. */
+const WITHOUT_RECORDS = new Map([
+  ["peekJobs", "withoutRecords"],
+  ["getJob", "withoutRecord"],
+  ["listSchedules", "withoutJobs"],
+]);
 
 /** The method's codec checks a request. */
 const unchecked: Shape<unknown> = { read: (value) => value ?? {} };
@@ -171,7 +177,8 @@ export class ConsoleApi {
 
 /** Decoding is left to the browser, and bytes would grow fourfold as JSON. */
 function decodesRecords({ method, request }: Call): boolean {
-  if (method === "peekJobs") return Reflect.get(Object(request), "withoutRecords") !== true;
+  const flag = WITHOUT_RECORDS.get(method);
+  if (flag !== undefined) return Reflect.get(Object(request), flag) !== true;
   return method === "fetch";
 }
 

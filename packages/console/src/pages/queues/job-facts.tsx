@@ -1,12 +1,13 @@
-import type { QueueDescription, QueuedJob } from "@stratalog/protocol";
+import type { QueuedJob } from "@stratalog/protocol";
 import { browserClock } from "../../browser/browser-time.ts";
 import { linkWith } from "../../browser/route.ts";
 import { jobWait } from "../../core/job-wait.ts";
 import { placeText } from "../../core/record-row.ts";
+import type { LiveQueue } from "../../data/queues.ts";
 import { ClientText } from "../../parts/texts.tsx";
 
 /** What a job waits for, and for how long. */
-export function WaitsFor({ job, queue }: { job: QueuedJob; queue: QueueDescription }) {
+export function WaitsFor({ job, queue }: { job: QueuedJob; queue: LiveQueue }) {
   const { partition, behindOffset, lock } = job;
   const { cause, detail } = jobWait(job, queue, browserClock.wallMs());
   return (

@@ -1,10 +1,10 @@
-import type { QueueDescription, QueuedJob } from "@stratalog/protocol";
+import type { QueuedJob } from "@stratalog/protocol";
 import { useLoaded } from "../../browser/loading.ts";
 import { setParameters } from "../../browser/route.ts";
 import { inWorker } from "../../browser/worker-client.ts";
 import { placeText, type PlaceInTopic } from "../../core/record-row.ts";
-import { durationText } from "../../core/time-text.ts";
-import { loadJob, queueWishes } from "../../data/queues.ts";
+import { durationText, exactDurationText } from "../../core/time-text.ts";
+import { type LiveQueue, loadJob, queueWishes } from "../../data/queues.ts";
 import { Button, CopyButton } from "../../parts/controls.tsx";
 import { openDialog } from "../../parts/dialog.tsx";
 import { FactList, SidePanel } from "../../parts/layout.tsx";
@@ -12,12 +12,13 @@ import { Callout, LoadNote } from "../../parts/notes.tsx";
 import { ClientText, Moment, RecordLink } from "../../parts/texts.tsx";
 import { RecordDetails } from "../records/record-panel.tsx";
 import { WaitsFor } from "./job-facts.tsx";
-import { CancelJobDialog, ReviveJobDialog } from "./queue-dialogs.tsx";
+import { ProgressView } from "./progress-view.tsx";
+import { AbortJobDialog, CancelJobDialog, ReviveJobDialog } from "./queue-dialogs.tsx";
 import { JobStateBadge, QUEUE_POLL_MS } from "./queue-facts.tsx";
 import { MissingPartitions } from "./queue-problems.tsx";
 
 /** One job with its record. Both are read by their place, so a link to a job needs no list. */
-export function JobPanel({ queue, place }: { queue: QueueDescription; place: PlaceInTopic }) {
+export function JobPanel({ queue, place }: { queue: LiveQueue; place: PlaceInTopic }) {
   const { topic } = queue;
   const loaded = useLoaded(() => loadJob(queue, place), [placeText(place)], QUEUE_POLL_MS);
   const read = useLoaded(() => inWorker("loadDecoded", topic, [place]), [placeText(place)]);
@@ -31,11 +32,18 @@ export function JobPanel({ queue, place }: { queue: QueueDescription; place: Pla
     >
       <LoadNote of={loaded} />
       <MissingPartitions things="These details" failures={failures} />
-      {job && <JobDetails queue={queue} job={job} />}
+      {job?.state === "finished" ? (
+        <Callout tone="plain">
+          This job is finished: it was done, cancelled, purged or replaced.
+        </Callout>
+      ) : (
+        job && <JobDetails queue={queue} job={job} />
+      )}
       {loaded.data && job === undefined && failures.length === 0 && (
         <Callout tone="plain">
-          The queue has no job at this offset. The job is done or was cancelled, or the queue has
-          not reached it yet.
+          The queue has no job at this offset.
+          {!queue.hasJobOptions &&
+            " The job is done or was cancelled, or the queue has not reached it yet."}
         </Callout>
       )}
       <hr />
@@ -48,9 +56,10 @@ export function JobPanel({ queue, place }: { queue: QueueDescription; place: Pla
   );
 }
 
-function JobDetails({ queue, job }: { queue: QueueDescription; job: QueuedJob }) {
-  const { state, failure, lock } = job;
+function JobDetails({ queue, job }: { queue: LiveQueue; job: QueuedJob }) {
+  const { state, failure, lock, progress, backoffMs, attempts = queue.attempts } = job;
   const needs = queueWishes("handleJobs", queue);
+  const CancelDialog = state === "locked" ? AbortJobDialog : CancelJobDialog;
   const isDue = state === "delayed" || state === "retrying";
   return (
     <>
@@ -66,12 +75,12 @@ function JobDetails({ queue, job }: { queue: QueueDescription; job: QueuedJob })
             onClick={() => openDialog(<ReviveJobDialog queue={queue} job={job} />)}
           />
         )}
-        {state !== "locked" && (
+        {(state !== "locked" || (queue.hasJobOptions && !job.isAborted)) && (
           <Button
             changesCluster
             label="Cancel job"
             needs={needs}
-            onClick={() => openDialog(<CancelJobDialog queue={queue} job={job} />)}
+            onClick={() => openDialog(<CancelDialog queue={queue} job={job} />)}
           />
         )}
       </div>
@@ -89,6 +98,7 @@ function JobDetails({ queue, job }: { queue: QueueDescription; job: QueuedJob })
       <FactList
         facts={{
           "Waits for": <WaitsFor job={job} queue={queue} />,
+          ...(progress !== "" && { Progress: <ProgressView json={progress} /> }),
           [isDue ? "Due at" : "Since"]: <Moment timeMs={job.timeMs} />,
           ...(lock && {
             Lock: `Ends in ${durationText(lock.leftMs)} unless it is renewed`,
@@ -96,6 +106,11 @@ function JobDetails({ queue, job }: { queue: QueueDescription; job: QueuedJob })
           }),
           Priority: job.priority,
           "Failed attempts": job.failedCount,
+          "Allowed attempts":
+            attempts === queue.attempts ? attempts : `${attempts}, set for this job`,
+          ...(backoffMs !== undefined && {
+            "Back-off": `${exactDurationText(backoffMs)}, set for this job`,
+          }),
         }}
       />
     </>

@@ -1,4 +1,4 @@
-import type { QueueDescription, QueuedJob } from "@stratalog/protocol";
+import type { QueuedJob } from "@stratalog/protocol";
 import { useRef } from "preact/hooks";
 import { useLoaded } from "../../browser/loading.ts";
 import {
@@ -12,15 +12,18 @@ import { useShortcuts } from "../../browser/shortcuts.ts";
 import { inWorker } from "../../browser/worker-client.ts";
 import { parsePlace, placeText, type RecordRow } from "../../core/record-row.ts";
 import { addJobSnippet } from "../../core/snippets.ts";
-import { type JobFilter, loadJobs } from "../../data/queues.ts";
+import { type JobFilter, type LiveQueue, loadJobs } from "../../data/queues.ts";
 import { CodeSample } from "../../parts/code-sample.tsx";
 import { Button, SearchBox, Segments, Select } from "../../parts/controls.tsx";
 import { DataTable, type TableColumn } from "../../parts/data-table.tsx";
+import { openDialog } from "../../parts/dialog.tsx";
 import { EmptyState, LoadNote } from "../../parts/notes.tsx";
 import { ClientText, PreviewText } from "../../parts/texts.tsx";
 import { useTyped } from "../records/query-controls.tsx";
+import { FindJobDialog } from "./find-job-dialog.tsx";
 import { WaitsFor } from "./job-facts.tsx";
 import { JobPanel } from "./job-panel.tsx";
+import { ProgressView } from "./progress-view.tsx";
 import { STATE_LOOKS, JobStateBadge, QUEUE_LIST_MS, QUEUE_POLL_MS } from "./queue-facts.tsx";
 import { MissingPartitions } from "./queue-problems.tsx";
 
@@ -41,7 +44,7 @@ function jobFilterInRoute(): JobFilter {
 }
 
 /** The jobs that the URL selects, and beside them the one that it names. */
-export function JobsTab({ queue }: { queue: QueueDescription }) {
+export function JobsTab({ queue }: { queue: LiveQueue }) {
   const filter = jobFilterInRoute();
   const start = parsePlace(parameter("start"));
   const loaded = useLoaded(
@@ -54,7 +57,7 @@ export function JobsTab({ queue }: { queue: QueueDescription }) {
   const isWhole = Object.keys(filter).length === 0 && start === undefined && failures.length === 0;
   return (
     <>
-      <JobFilterBar partitionCount={queue.partitionCount} />
+      <JobFilterBar queue={queue} />
       <MissingPartitions things="The listed jobs" failures={failures} />
       <div class="jobs">
         <div class="stack">
@@ -83,9 +86,9 @@ export function JobsTab({ queue }: { queue: QueueDescription }) {
   );
 }
 
-function JobFilterBar({ partitionCount }: { partitionCount: number }) {
+function JobFilterBar({ queue }: { queue: LiveQueue }) {
   const partitions = Array.from(
-    { length: partitionCount },
+    { length: queue.partitionCount },
     (_, number) => [`${number}`, `Partition ${number}`] as const,
   );
   return (
@@ -109,11 +112,16 @@ function JobFilterBar({ partitionCount }: { partitionCount: number }) {
         value={parameter("code")}
         onChange={(code) => select({ code })}
       />
+      <Button
+        icon="search"
+        label="Find a job"
+        onClick={() => openDialog(<FindJobDialog queue={queue} />)}
+      />
     </div>
   );
 }
 
-function NoJobs({ queue }: { queue: QueueDescription }) {
+function NoJobs({ queue }: { queue: LiveQueue }) {
   return (
     <div class="card">
       <EmptyState title="No jobs">
@@ -124,7 +132,7 @@ function NoJobs({ queue }: { queue: QueueDescription }) {
   );
 }
 
-function JobList({ queue, jobs }: { queue: QueueDescription; jobs: readonly QueuedJob[] }) {
+function JobList({ queue, jobs }: { queue: LiveQueue; jobs: readonly QueuedJob[] }) {
   const rows = useRecordRows(queue.topic, jobs);
   const step = (by: number): void => {
     const job = jobs[jobs.findIndex((each) => placeText(each) === parameter("job")) + by];
@@ -149,7 +157,15 @@ function JobList({ queue, jobs }: { queue: QueueDescription; jobs: readonly Queu
       ),
     },
     { title: "State", cell: ({ state }) => <JobStateBadge state={state} /> },
-    { title: "Waits for", cell: (job) => <WaitsFor job={job} queue={queue} /> },
+    {
+      title: "Waits for",
+      cell: (job) => (
+        <div class="lines">
+          <WaitsFor job={job} queue={queue} />
+          {job.progress !== "" && <ProgressView json={job.progress} isBrief />}
+        </div>
+      ),
+    },
     { title: "Last error", look: "extra", cell: (job) => job.failure && <LastError job={job} /> },
     {
       title: "Key and value",

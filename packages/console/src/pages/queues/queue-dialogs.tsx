@@ -17,16 +17,21 @@ interface JobProps {
   job: QueuedJob;
 }
 
-export function PauseDialog({ queue: { name, topic, paused } }: { queue: QueueDescription }) {
-  const verb = paused ? "Resume" : "Pause";
+/** Resuming also ends a worker's hold. */
+export function PauseDialog(props: { queue: QueueDescription; resumes: boolean }) {
+  const {
+    queue: { name, topic },
+    resumes,
+  } = props;
+  const verb = resumes ? "Resume" : "Pause";
   return (
     <FormDialog
       title={`${verb} ${visible(name)}`}
       verb={verb}
-      submit={() => callApi("alterQueue", { queue: name, topic, settings: { paused: !paused } })}
+      submit={() => callApi("alterQueue", { queue: name, topic, settings: { paused: !resumes } })}
     >
       <p>
-        {paused
+        {resumes
           ? "Workers get jobs again."
           : "Workers finish the jobs that they hold, and get no others until the queue is resumed. Jobs can still be added."}
       </p>
@@ -137,6 +142,33 @@ export function CancelJobDialog({ queue: { name, topic }, job: { partition, offs
       <p>
         The job at offset {offset} of partition {partition} leaves the queue as if it were done, and
         cannot be revived.
+      </p>
+    </FormDialog>
+  );
+}
+
+export function AbortJobDialog({ queue: { name, topic }, job: { partition, offset } }: JobProps) {
+  const submit = async (): Promise<void> => {
+    const job = { partition, offset };
+    const { outcome } = await callApi("cancelJobs", { queue: name, topic, job, abort: true });
+    if (outcome !== "not-found") return showToast("Cancelled 1 job");
+    const message = "this job was not cancelled: it has left the queue in the meantime";
+    throw new CodedError("INVALID_REQUEST", message);
+  };
+  return (
+    <FormDialog
+      title="Cancel this running job"
+      verb="Cancel job"
+      closeLabel="Let it run"
+      isDangerous
+      submit={submit}
+    >
+      <p>
+        The handler of the job at offset {offset} of partition {partition} is told to stop through{" "}
+        <code>job.signal</code>. What it has already done is not undone.
+      </p>
+      <p>
+        The job stays locked until the handler returns. It is not retried, and cannot be revived.
       </p>
     </FormDialog>
   );

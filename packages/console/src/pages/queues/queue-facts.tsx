@@ -1,8 +1,8 @@
 import type { CodedError } from "@stratalog/base";
-import type { JobCounts, QueueDescription } from "@stratalog/protocol";
+import type { JobCounts, QueueDescription, QueueRate } from "@stratalog/protocol";
 import { linkTo, type RouteParameters } from "../../browser/route.ts";
 import { countText, plural } from "../../core/count-text.ts";
-import { durationText } from "../../core/time-text.ts";
+import { durationText, exactDurationText } from "../../core/time-text.ts";
 import type { QueuePicture } from "../../data/queues.ts";
 import { Badge, EmptyState, type Tone } from "../../parts/notes.tsx";
 import { ClientText } from "../../parts/texts.tsx";
@@ -42,11 +42,20 @@ export function JobStateBadge({ state }: { state: string }) {
   return <Badge tone={known?.tone ?? "plain"}>{known?.label ?? state}</Badge>;
 }
 
+const THROTTLE_LABELS: Readonly<Record<string, string>> = {
+  rate: "Rate-limited",
+  maxRunning: "Concurrency-limited",
+  held: "Held",
+};
+
 /** What keeps a queue from its work; nothing for one that runs. */
 export function QueueBadges({ state: { queue, partitions, failures } }: { state: QueuePicture }) {
   return (
     <>
       {queue.paused && <Badge tone="warn">Paused</Badge>}
+      {!queue.paused && queue.throttle && (
+        <Badge>{THROTTLE_LABELS[queue.throttle.reason] ?? "Limited"}</Badge>
+      )}
       {partitions.some(({ bounds }) => bounds.length > 0) && <Badge tone="warn">At a limit</Badge>}
       {failures.length > 0 && (
         <Badge tone="bad">{plural(failures.length, "partition")} unavailable</Badge>
@@ -67,6 +76,10 @@ export function figureText(
 
 export function oldestText({ waiting, oldestMs }: JobCounts): string | undefined {
   return waiting === 0 ? undefined : durationText(oldestMs);
+}
+
+export function rateLimitText({ max, perMs }: QueueRate): string {
+  return `${plural(max, "job")} in ${exactDurationText(perMs)}`;
 }
 
 export function isTooOld(error: CodedError | undefined): boolean {

@@ -9,6 +9,7 @@ import { PageHead, Stat } from "../../parts/layout.tsx";
 import { EmptyState, LoadNote } from "../../parts/notes.tsx";
 import { IfAllowed } from "../../parts/rights.tsx";
 import { HeldReaders } from "../transactions/held-readers.tsx";
+import { ActivityTab } from "./activity-tab.tsx";
 import { JobsTab } from "./jobs-tab.tsx";
 import { PauseDialog, ReviveDialog } from "./queue-dialogs.tsx";
 import {
@@ -23,8 +24,15 @@ import {
 } from "./queue-facts.tsx";
 import { QueueProblems } from "./queue-problems.tsx";
 import { PartitionsTab, SettingsTab } from "./queue-tabs.tsx";
+import { SchedulesTab } from "./schedules-tab.tsx";
 
-const TABS = { "": "Jobs", partitions: "Partitions", settings: "Settings" };
+const TABS = {
+  "": "Jobs",
+  activity: "Activity",
+  schedules: "Schedules",
+  partitions: "Partitions",
+  settings: "Settings",
+};
 const PARENT = { label: "Queues", link: linkTo(["queues"]) };
 
 /** Finds the queue in the list, which tells its topic without the risk of a refusal. */
@@ -106,10 +114,12 @@ function FoundQueue({ listed, tab }: { listed: QueueDescription; tab: string }) 
           {tab === "" && (
             <IfAllowed to={onQueue}>
               <IfAllowed to={onTopic}>
-                <JobsTab queue={queue} />
+                <JobsTab queue={state.queue} />
               </IfAllowed>
             </IfAllowed>
           )}
+          {tab === "activity" && <ActivityTab queue={queue} />}
+          {tab === "schedules" && <SchedulesTab queue={queue} />}
           {tab === "partitions" && <PartitionsTab state={state} />}
           {tab === "settings" && <SettingsTab queue={queue} />}
         </>
@@ -121,12 +131,21 @@ function FoundQueue({ listed, tab }: { listed: QueueDescription; tab: string }) 
 function QueueActions({ state: { queue, counts } }: { state: QueuePicture }) {
   return (
     <>
+      {!queue.paused && queue.throttle?.reason === "held" && (
+        <Button
+          changesCluster
+          icon="play"
+          label="Resume"
+          needs={queueWishes("manageQueue", queue)}
+          onClick={() => openDialog(<PauseDialog queue={queue} resumes />)}
+        />
+      )}
       <Button
         changesCluster
         icon={queue.paused ? "play" : "pause"}
         label={queue.paused ? "Resume" : "Pause"}
         needs={queueWishes("manageQueue", queue)}
-        onClick={() => openDialog(<PauseDialog queue={queue} />)}
+        onClick={() => openDialog(<PauseDialog queue={queue} resumes={queue.paused} />)}
       />
       <Button
         changesCluster

@@ -1,11 +1,13 @@
-import type { QueueDescription, QueueFailure, QueuePartition } from "@stratalog/protocol";
+import type { QueueFailure, QueuePartition } from "@stratalog/protocol";
+import { browserClock } from "../../browser/browser-time.ts";
 import { linkTo } from "../../browser/route.ts";
 import { visible } from "../../core/byte-text.ts";
 import { plural, totalOf } from "../../core/count-text.ts";
 import { placeText } from "../../core/record-row.ts";
-import type { QueuePicture } from "../../data/queues.ts";
+import { durationText } from "../../core/time-text.ts";
+import type { LiveQueue, QueuePicture } from "../../data/queues.ts";
 import { Callout } from "../../parts/notes.tsx";
-import { queueLink } from "./queue-facts.tsx";
+import { queueLink, rateLimitText } from "./queue-facts.tsx";
 
 const PARTITIONS_NAMED = 8;
 
@@ -70,6 +72,11 @@ export function QueueProblems({ state: { queue, partitions, failures } }: { stat
           they hold.
         </Callout>
       )}
+      {!queue.paused && queue.throttle && (
+        <Callout tone="plain">
+          {throttleText(queue)} Waiting jobs use no attempts, and more workers would not help.
+        </Callout>
+      )}
       {[...new Set(partitions.flatMap(({ bounds }) => bounds))].map((bound) => (
         <ReachedBound
           key={bound}
@@ -89,8 +96,20 @@ export function QueueProblems({ state: { queue, partitions, failures } }: { stat
   );
 }
 
+function throttleText({ throttle, rate, maxRunning }: LiveQueue): string {
+  const { reason, untilMs = 0 } = throttle ?? {};
+  if (reason === "held") {
+    const leftMs = Math.max(1_000, untilMs - browserClock.wallMs());
+    return `A worker has put the queue on hold for another ${durationText(leftMs)}.`;
+  }
+  if (reason === "rate" && rate) return `The queue is at its rate limit of ${rateLimitText(rate)}.`;
+  if (reason === "maxRunning" && maxRunning !== undefined)
+    return `The queue is at its limit of ${plural(maxRunning, "running job")}.`;
+  return "A limit of the queue holds jobs back.";
+}
+
 function ReachedBound(props: {
-  queue: QueueDescription;
+  queue: LiveQueue;
   bound: string;
   partitions: readonly QueuePartition[];
 }) {
@@ -103,7 +122,7 @@ function ReachedBound(props: {
         <b>
           In {partitionsText(partitions)}, {meaning}.
         </b>{" "}
-        {remedy}
+        {queue.throttle && remedy.startsWith(UNSEEN) ? UNSEEN : remedy}
         {bound === "hold" && (
           <>
             {" "}

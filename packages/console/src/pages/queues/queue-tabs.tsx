@@ -6,7 +6,7 @@ import type { QueuePicture } from "../../data/queues.ts";
 import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
 import { FactList } from "../../parts/layout.tsx";
 import { Badge } from "../../parts/notes.tsx";
-import { STATE_LOOKS, oldestText, queueLink } from "./queue-facts.tsx";
+import { STATE_LOOKS, oldestText, queueLink, rateLimitText } from "./queue-facts.tsx";
 import { isLeaderless } from "./queue-problems.tsx";
 
 type Row = Partial<QueuePartition> & { partition: number; failure?: QueueFailure };
@@ -51,7 +51,7 @@ export function PartitionsTab({ state: { queue, partitions, failures } }: { stat
 }
 
 export function SettingsTab({ queue }: { queue: QueueDescription }) {
-  const { topic, backoffMs, maxBackoffMs } = queue;
+  const { topic, backoffMs, maxBackoffMs, rate, maxRunning, keepDeadMs } = queue;
   const facts = {
     Topic: (
       <p>
@@ -63,12 +63,22 @@ export function SettingsTab({ queue }: { queue: QueueDescription }) {
     Order: queue.orderedByKey
       ? "By key: the jobs of one key run one at a time, in the order they were added"
       : "By priority; jobs of one key may run concurrently",
+    Keys: queue.uniqueByKey
+      ? "Unique: a new job replaces the waiting, delayed or retrying one with its key"
+      : "Several jobs may have the same key",
+    "Rate limit": rate ? `${rateLimitText(rate)}, over all workers` : "None",
+    "Concurrency limit":
+      maxRunning === undefined ? "None" : `${plural(maxRunning, "running job")}, over all workers`,
     Lock: `${exactDurationText(queue.lockMs)}, unless the worker renews it or overrides it`,
     Attempts: `${countText(queue.attempts)}, then the job is dead`,
     "Back-off":
       backoffMs === 0
         ? "None"
         : `${exactDurationText(backoffMs)}, doubling up to ${exactDurationText(maxBackoffMs)}`,
+    "Dead jobs":
+      keepDeadMs === undefined
+        ? "Kept until they are revived, cancelled or purged"
+        : `Removed after ${exactDurationText(keepDeadMs)}`,
     Retention: queue.holdsRecords
       ? "Waits for the jobs that are not done"
       : "Does not wait: a job is lost with its record",

@@ -2,7 +2,9 @@ import type { QueueDescription } from "@stratalog/protocol";
 import { useLoaded } from "../../browser/loading.ts";
 import { linkTo } from "../../browser/route.ts";
 import { plural } from "../../core/count-text.ts";
+import { jobRateText } from "../../core/queue-activity.ts";
 import { firstQueueSnippet } from "../../core/snippets.ts";
+import { type ActivityPicture, loadActivities } from "../../data/activity.ts";
 import { answered } from "../../data/api.ts";
 import { listVisibleQueues, loadQueue, type QueuePicture } from "../../data/queues.ts";
 import { may } from "../../data/session.ts";
@@ -24,9 +26,13 @@ import {
   TooOldForQueues,
 } from "./queue-facts.tsx";
 
+/** The rates are averages over about half a minute. */
+const RATE_SPAN = { stepMs: 5_000, stepCount: 6 };
+
 interface Row {
   readonly queue: QueueDescription;
   readonly state: QueuePicture | undefined;
+  readonly activity: ActivityPicture | undefined;
 }
 
 const COLUMNS: readonly TableColumn<Row>[] = [
@@ -60,7 +66,15 @@ const COLUMNS: readonly TableColumn<Row>[] = [
     }),
   ),
   { title: "Oldest", look: "number", cell: ({ state }) => state && figureText(state, "oldestMs") },
+  { title: "Done/s", look: "number extra", cell: (row) => rateCell(row, "done") },
+  { title: "Failed/s", look: "number extra", cell: (row) => rateCell(row, "failed") },
 ];
+
+function rateCell({ activity }: Row, outcome: "done" | "failed"): string | undefined {
+  if (activity?.sums === undefined) return undefined;
+  const isPartial = activity.missing.length > 0 || activity.latest !== undefined;
+  return `${isPartial ? "≥ " : ""}${jobRateText(activity.sums[outcome].perSecond)}`;
+}
 
 export function QueuesPage() {
   const listed = useLoaded(listVisibleQueues, [], QUEUE_LIST_MS);
@@ -71,8 +85,10 @@ export function QueuesPage() {
   );
   const ids = rows.map(({ queueId }) => queueId).join();
   const states = useLoaded(() => answered(rows.map(loadQueue)), [ids], QUEUE_POLL_MS);
-  const shown = rows.map((queue) => ({
+  const activities = useLoaded(() => loadActivities(rows, RATE_SPAN), [ids], QUEUE_LIST_MS);
+  const shown = rows.map((queue, index) => ({
     queue,
+    activity: activities.data?.[index],
     state: states.data?.find((each) => each.queue.queueId === queue.queueId),
   }));
   return (
@@ -82,7 +98,7 @@ export function QueuesPage() {
         status={listed.data && <Badge>{plural(queues.length, "queue")}</Badge>}
       />
       {isTooOld(listed.error) ? <TooOldForQueues /> : <LoadNote of={listed} />}
-      <ErrorNote error={states.error} />
+      <ErrorNote error={states.error ?? activities.error} />
       {listed.data?.length === 0 && (
         <div class="card">
           <FirstQueue />

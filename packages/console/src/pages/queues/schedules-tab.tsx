@@ -1,0 +1,202 @@
+import type { QueueDescription, Schedule } from "@stratalog/protocol";
+import { browserClock } from "../../browser/browser-time.ts";
+import { momentText, utcText } from "../../browser/calendar.ts";
+import { useLoaded } from "../../browser/loading.ts";
+import { preferences } from "../../browser/preferences.ts";
+import { countText } from "../../core/count-text.ts";
+import { placeText } from "../../core/record-row.ts";
+import { scheduleSnippet } from "../../core/snippets.ts";
+import { durationText, exactDurationText } from "../../core/time-text.ts";
+import { apiSession, callApi } from "../../data/api.ts";
+import { may } from "../../data/session.ts";
+import { CodeSample } from "../../parts/code-sample.tsx";
+import { Button, isSearched, NameSearch } from "../../parts/controls.tsx";
+import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
+import { FormDialog, openDialog } from "../../parts/dialog.tsx";
+import { Badge, EmptyState, LoadNote, showToast } from "../../parts/notes.tsx";
+import { ClientText } from "../../parts/texts.tsx";
+import { isTooOld, QUEUE_POLL_MS, queueLink } from "./queue-facts.tsx";
+import { MissingPartitions } from "./queue-problems.tsx";
+
+export function SchedulesTab({ queue }: { queue: QueueDescription }) {
+  const request = { queue: queue.name, topic: queue.topic, withoutJobs: true };
+  const loaded = useLoaded(() => callApi("listSchedules", request), [], QUEUE_POLL_MS);
+  const { schedules = [], failures = [] } = loaded.data ?? {};
+  const { rows, pager } = paged(schedules.filter(({ name }) => isSearched(name)));
+  if (isTooOld(loaded.error)) return <TooOldForSchedules />;
+  return (
+    <>
+      <LoadNote of={loaded} />
+      <MissingPartitions things="The runs" failures={failures} />
+      {loaded.data && schedules.length === 0 && <NoSchedules queue={queue} />}
+      {schedules.length > 0 && (
+        <div class="stack schedules">
+          <div class="bar">
+            <NameSearch label="Find a schedule" />
+            {pager}
+          </div>
+          <DataTable label="Schedules" rows={rows} columns={columnsOf(queue)} />
+          <small>
+            Times are in {preferences.value.times === "UTC" ? "UTC" : "your time zone"}. A time is
+            skipped while the previous job is unfinished. It is missed during an outage, after which
+            one job stands for all such times.
+          </small>
+        </div>
+      )}
+    </>
+  );
+}
+
+function columnsOf(queue: QueueDescription): readonly TableColumn<Schedule>[] {
+  const removal: TableColumn<Schedule> = {
+    title: "Action",
+    look: "number",
+    cell: ({ name }) => (
+      <Button
+        label="Remove"
+        onClick={() => openDialog(<RemoveDialog queue={queue} name={name} />)}
+      />
+    ),
+  };
+  return [
+    { title: "Schedule", cell: (schedule) => <NameAndTiming schedule={schedule} /> },
+    { title: "Next run", cell: ({ status }) => status && <NextRun status={status} /> },
+    {
+      title: "Last run",
+      cell: ({ partition, status }) => {
+        if (!status?.lastRun) return status && <span class="muted">Not yet</span>;
+        const { offset, scheduledMs } = status.lastRun;
+        return (
+          <div class="lines">
+            <a href={queueLink(queue, "", { job: placeText({ partition, offset }) })}>
+              Job {partition}/{offset}
+            </a>
+            <RunTime timeMs={scheduledMs} />
+          </div>
+        );
+      },
+    },
+    { title: "Runs", look: "number extra", cell: ({ status }) => status?.runCount },
+    {
+      title: "Skipped",
+      look: "number",
+      cell: ({ status }) =>
+        status && (
+          <div class="lines">
+            {countText(status.skippedCount)}
+            {status.lastSkippedMs !== undefined && (
+              <small title={utcText(status.lastSkippedMs)}>
+                last {durationText(Math.max(1_000, browserClock.wallMs() - status.lastSkippedMs))}{" "}
+                ago
+              </small>
+            )}
+          </div>
+        ),
+    },
+    { title: "Missed", look: "number extra", cell: ({ status }) => status?.missedCount },
+    ...(!apiSession.isReadOnly && may("produce", queue.topic) ? [removal] : []),
+  ];
+}
+
+function NameAndTiming({ schedule }: { schedule: Schedule }) {
+  const { name, cron, timeZone = "UTC", everyMs = 0 } = schedule;
+  return (
+    <div class="lines">
+      <b>
+        <ClientText text={name} />
+      </b>
+      {cron === undefined ? (
+        <small>every {exactDurationText(everyMs)}</small>
+      ) : (
+        <small>
+          <code>
+            <ClientText text={cron} />
+          </code>{" "}
+          in <ClientText text={timeZone} />
+        </small>
+      )}
+    </div>
+  );
+}
+
+function NextRun({ status: { nextMs, failure } }: { status: NonNullable<Schedule["status"]> }) {
+  if (failure) {
+    return (
+      <div class="lines">
+        <p>
+          <Badge tone="bad">Failing</Badge>
+        </p>
+        <small>
+          <ClientText text={failure.message} /> <code>{failure.code}</code>
+        </small>
+      </div>
+    );
+  }
+  if (nextMs === undefined) return <span class="muted">Never again</span>;
+  const leftMs = nextMs - browserClock.wallMs();
+  return (
+    <div class="lines">
+      {leftMs > 0 ? `In ${durationText(Math.max(1_000, leftMs))}` : "Now"}
+      <RunTime timeMs={nextMs} />
+    </div>
+  );
+}
+
+/** Unlike `Moment`, it keeps the day on a small screen and has no milliseconds. */
+function RunTime({ timeMs }: { timeMs: number }) {
+  return (
+    <small>
+      <time title={utcText(timeMs)}>{momentText(timeMs).slice(0, -4)}</time>
+    </small>
+  );
+}
+
+function RemoveDialog({ queue, name }: { queue: QueueDescription; name: string }) {
+  const submit = async (): Promise<void> => {
+    const { existed } = await callApi("deleteSchedule", {
+      queue: queue.name,
+      topic: queue.topic,
+      name,
+    });
+    showToast(existed ? "Removed 1 schedule" : "The schedule was already removed");
+  };
+  return (
+    <FormDialog title="Remove this schedule" verb="Remove" isDangerous submit={submit}>
+      <div class="lines">
+        <p>
+          <b>
+            <ClientText text={name} />
+          </b>{" "}
+          will add no more jobs. Those that it has added stay in the queue.
+        </p>
+      </div>
+      <p>An application that sets the schedule at start-up will create it again.</p>
+    </FormDialog>
+  );
+}
+
+function NoSchedules({ queue }: { queue: QueueDescription }) {
+  return (
+    <div class="card">
+      <EmptyState title="No schedules">
+        <p>
+          A schedule adds a job by a cron pattern or at an interval, even while no application runs.
+        </p>
+        <CodeSample snippet={scheduleSnippet(queue)} />
+      </EmptyState>
+    </div>
+  );
+}
+
+function TooOldForSchedules() {
+  return (
+    <div class="card">
+      <EmptyState title="This cluster cannot have schedules yet">
+        <p>
+          Schedules need feature level 4, which requires 0.4.0 or later on every broker.{" "}
+          <code>strata cluster upgrade</code> shows what the cluster is waiting for.
+        </p>
+      </EmptyState>
+    </div>
+  );
+}
