@@ -39,7 +39,16 @@ import { schedule } from "./schedule.ts";
 import { unique } from "./unique.ts";
 import { urgent } from "./urgent.ts";
 
-const PARTS = { faults, "in-hand": inHand, urgent, schedule, delayed, rate };
+const PARTS = {
+  faults,
+  "in-hand": inHand,
+  urgent,
+  schedule,
+  delayed,
+  rate,
+  unique,
+  "hot-keys": hotKeys,
+};
 const PROGRAM = join(import.meta.dirname, "weighed-strata.cjs");
 /** A bound and no claim: on a busy machine a call may have to outlast a restart of all brokers. */
 const REQUEST_MS_MAX = 120_000;
