@@ -47,7 +47,8 @@ export async function callQueue<M extends Method>(
   request: MethodRequest<"QueueService", M>,
   signal: AbortSignal | undefined,
 ): Promise<MethodResponse<"QueueService", M>> {
-  const effect = REPEATABLE.includes(method) ? "read" : "change";
+  const isPlan = method === "cancelJobs" && Reflect.get(request, "dryRun") === true;
+  const effect = REPEATABLE.includes(method) || isPlan ? "read" : "change";
   const call = { service: "QueueService", method, request, effect, signal } as const;
   const limits = { backoff: LEADER_BACKOFF, leftMs: cluster.timeLeft(UNKNOWN_QUEUE_MS), signal };
   return await retryUntil(cluster, limits, async () => {
