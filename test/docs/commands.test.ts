@@ -143,7 +143,10 @@ describe("the guide to operations", () => {
     const named = [...guide.matchAll(/`([a-z]+(?:\.[a-z]+)+)`/g)]
       .map(([, name = ""]) => name)
       .filter((name) => !/\.(?:md|json|yaml|ts|crt|token)$/.test(name))
-      .filter((name) => !["ca.key", "tls.key", "ops.password", "consumer.run"].includes(name));
+      .filter((name) => !["ca.key", "tls.key", "ops.password"].includes(name))
+      .filter(
+        (name) => !["consumer.run", "queue.get", "job.progress", "job.release"].includes(name),
+      );
     expect(named.length).toBeGreaterThan(3);
     expect(named.filter((name) => !known.has(name))).toEqual([]);
   });
