@@ -81,7 +81,7 @@ export type { JobProgress } from "./core/queue/job-progress.ts";
 export type {
   CancelJobOptions,
   GetJobOptions,
-  JobKey,
+  JobByKey,
   JobReference,
 } from "./io/queue/job-reference.ts";
 export type {

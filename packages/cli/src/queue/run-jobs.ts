@@ -1,5 +1,5 @@
 import { machineClock } from "@stratalog/base";
-import type { JobFilter, JobKey, JobStatus, QueuedJob } from "@stratalog/client";
+import type { JobFilter, JobByKey, JobStatus, QueuedJob } from "@stratalog/client";
 import type { CliContext } from "../commands/cli-context.ts";
 import {
   DRY_RUN_NOTE,
@@ -59,7 +59,7 @@ export async function runPeek(
 /** Runs `strata queue get`; resolves to its exit code. */
 export async function runGet(
   name: string,
-  job: NamedJob | JobKey,
+  job: NamedJob | JobByKey,
   options: FormatOptions & QueueNameOptions,
   context: CliContext,
 ): Promise<number> {
@@ -102,7 +102,7 @@ export async function runSelection(
 /** Runs `strata queue cancel`; resolves to its exit code. */
 export async function runCancel(
   name: string,
-  jobs: readonly (NamedJob | JobKey)[],
+  jobs: readonly (NamedJob | JobByKey)[],
   options: CancelCommandOptions,
   { output, signal }: CliContext,
 ): Promise<number> {
@@ -126,7 +126,7 @@ export async function runCancel(
   return outcomes.has("not-found") ? EXIT.notFound : EXIT.ok;
 }
 
-function nameOf(job: NamedJob | JobKey): string {
+function nameOf(job: NamedJob | JobByKey): string {
   return "key" in job ? inertLine(`the job with key ${JSON.stringify(job.key)}`) : addressOf(job);
 }
 

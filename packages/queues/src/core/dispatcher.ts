@@ -14,7 +14,7 @@ import type {
 } from "./job.ts";
 import { backoffRange } from "./job-backoff.ts";
 import { JobPicker, waitingJobs } from "./job-picker.ts";
-import { JobProgress } from "./job-progress.ts";
+import { JobProgressTable } from "./job-progress.ts";
 import { attemptsOf, encodeRetry, retrySettings } from "./job-retry.ts";
 import {
   ascending,
@@ -71,7 +71,7 @@ export interface LockTimer {
  */
 export class Dispatcher {
   readonly keyOrder: KeyOrder | undefined;
-  readonly progress: JobProgress;
+  readonly progress: JobProgressTable;
   readonly #draft: QueueDraft;
   readonly #random: Random;
   readonly #timer: LockTimer;
@@ -94,7 +94,7 @@ export class Dispatcher {
     this.#timer = timer;
     this.#yielded = new YieldedJobs(draft);
     const { jobs, locks, isOrderedByKey } = draft.state;
-    this.progress = new JobProgress(jobs);
+    this.progress = new JobProgressTable(jobs);
     this.keyOrder = isOrderedByKey ? new KeyOrder(jobs, draft.limits.lookAheadMax) : undefined;
     const ranges = new Map([...locks.keys()].map((token): [number, JobRun[]] => [token, []]));
     for (const run of jobs.runs(["locked"])) ranges.get(lockTokenOf(run))?.push(run);

@@ -6,7 +6,7 @@ import { PROGRESS_JOBS_MAX } from "./queue-limits.ts";
  * The progress that workers have reported for their locked jobs. Only the leader has it. A value
  * counts while the lock that reported it holds the job, so a new attempt starts without one.
  */
-export class JobProgress {
+export class JobProgressTable {
   readonly #jobs: JobTable;
   /** By offset, with the most recent report last. */
   readonly #reports = new Map<number, { readonly token: number; readonly json: string }>();

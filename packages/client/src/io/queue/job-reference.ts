@@ -7,7 +7,7 @@ import { wirePlace } from "./job-filter.ts";
 import type { JobPlace } from "./queue-types.ts";
 
 /** Identifies a job by its key, in a queue with `unique: "key"`. */
-export interface JobKey<Key = Uint8Array> {
+export interface JobByKey<Key = Uint8Array> {
   /** The key, as you passed it to `add`. */
   readonly key: [Key] extends [Uint8Array] ? unknown : Key;
   /** Looks only in this partition. Default: in all. */
@@ -18,7 +18,7 @@ export interface JobKey<Key = Uint8Array> {
  * Identifies a job: by the result of `add` or a job itself, by an address such as "0/17", or by its
  * key. A partition and an offset take precedence over a key.
  */
-export type JobReference<Key = Uint8Array> = JobPlace | string | JobKey<Key>;
+export type JobReference<Key = Uint8Array> = JobPlace | string | JobByKey<Key>;
 
 /** Options of `queue.get`. */
 export interface GetJobOptions extends AdminCallOptions {
@@ -48,7 +48,7 @@ const PARTITION = wholeNumberFrom(0, 2 ** 31);
 /** Throws INVALID_REQUEST for something that identifies no job. */
 export function checkReference(job: unknown): CheckedReference {
   if (typeof job === "string") return { topic: undefined, place: parseAddress(job) };
-  const fields = (job ?? {}) as Partial<JobPlace & JobKey>;
+  const fields = (job ?? {}) as Partial<JobPlace & JobByKey>;
   const [topic, { partition, offset }] = [topicOf(fields), fields];
   // The key of a job is decoded when it is read, which may throw.
   const key = offset === undefined ? fields.key : undefined;

@@ -59,7 +59,7 @@ export type JobStatus<Key = Uint8Array, Value = Uint8Array> =
   | (FinishedJob & { readonly [Name in Exclude<keyof UnfinishedJob, keyof FinishedJob>]?: never });
 
 /** The status of a job that a broker has described like those of `peek`. */
-export function statusOf<Key, Value>(
+export function jobStatusOf<Key, Value>(
   job: Omit<QueuedJob<Key, Value>, "state"> & { readonly state: JobState | "finished" },
   { topic, maxAttempts }: { readonly topic: string; readonly maxAttempts: number },
 ): JobStatus<Key, Value> {

@@ -33,7 +33,7 @@ import {
   type JobReference,
   topicOf,
 } from "./job-reference.ts";
-import { type JobStatus, statusOf } from "./job-status.ts";
+import { type JobStatus, jobStatusOf } from "./job-status.ts";
 import {
   callQueue,
   countsOf,
@@ -145,7 +145,7 @@ export class QueueJobs<Key, Value> {
       callQueue(cluster, "getJob", { ...name, ...asked }, signal),
     );
     if (found === null) return undefined;
-    return statusOf(this.#jobOf(topic, found), { topic, maxAttempts: found.attempts ?? 0 });
+    return jobStatusOf(this.#jobOf(topic, found), { topic, maxAttempts: found.attempts ?? 0 });
   }
 
   /**
