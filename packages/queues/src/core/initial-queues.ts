@@ -18,7 +18,7 @@ export function initialQueueChunks(
   for (const { number: queue, isOrderedByKey, jobs } of queues) {
     set.apply({ type: "open", queue, offset: jobs.scannedTo, isOrderedByKey });
     addSavedJobs(present(set.queues.get(queue), "the opened queue"), jobs);
-    set.usesExtendedFormat ||= jobs.dead.some(({ retry }) => retry !== undefined);
+    set.usesExtendedFormat ||= jobs.dead.some(({ retry, isSuperseded }) => retry ?? isSuperseded);
   }
   return saveQueues(set);
 }

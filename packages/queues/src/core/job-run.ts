@@ -100,6 +100,7 @@ export function sliceOf(run: JobRun, from: number, end: number): JobRun {
 export function joined(a: JobRun, b: JobRun, toleranceMs: number): JobRun | undefined {
   const count = a.count + b.count;
   if (endOf(a) !== b.offset || a.state !== b.state || count > RUN_JOBS_MAX) return undefined;
+  if (a.isSuperseded !== b.isSuperseded) return undefined;
   const hasSameRetry = isSameRetry(a.retry, b.retry);
   if (a.state === "folded") {
     const stamp = Math.min(dueMsOf(a), dueMsOf(b));

@@ -53,7 +53,8 @@ export function saveJobs(state: QueueState, rangesMax = RANGES_MAX): SavedJobs {
       });
     }
   }
-  const unfinished = ascending(ranges);
+  // A restore ends every lock, and an aborted job ends with its lock.
+  const unfinished = without(ascending(ranges), state.aborted);
   const last = unfinished.at(-1);
   // A backlog at the end needs no range, because an ordinary scan finds it again.
   return last !== undefined && endOf(last) === scannedTo
@@ -78,6 +79,22 @@ export function addSavedJobs(state: QueueState, { unfinished, dead }: SavedJobs)
     }
   }
   for (const run of runs.toSorted((a, b) => a.offset - b.offset)) state.jobs.append(run);
+}
+
+/** Cuts single jobs out of ascending ranges. */
+function without(ranges: readonly JobRange[], offsets: ReadonlySet<number>): readonly JobRange[] {
+  const descending = [...offsets].toSorted((a, b) => b - a);
+  const kept: JobRange[] = [];
+  let cut = descending.pop() ?? Infinity;
+  for (const range of ranges) {
+    let { offset } = range;
+    for (; cut < endOf(range); cut = descending.pop() ?? Infinity) {
+      if (offset < cut) kept.push({ offset, count: cut - offset });
+      offset = Math.max(offset, cut + 1);
+    }
+    if (offset < endOf(range)) kept.push({ offset, count: endOf(range) - offset });
+  }
+  return kept;
 }
 
 function unfinishedIn(block: RunBlock): readonly JobRange[] {

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { initialQueueChunks } from "../core/initial-queues.ts";
+import { restoreQueues } from "../core/queue-snapshot.ts";
 import { QueueState } from "../core/queue-state.ts";
 import { addSavedJobs, saveJobs } from "../core/saved-jobs.ts";
 import { MAIL, offsetsOf, QueueHarness } from "../testing/queue-harness.ts";
@@ -26,6 +27,30 @@ test.for([false, true])(
     expect(offsetsOf(await rig.take())).toEqual(isOrderedByKey ? [2] : [2, 4]);
   },
 );
+
+test("an aborted job that was still running does not come back", async () => {
+  const rig = await QueueHarness.open();
+  await rig.add([{}, {}, {}, {}, {}]);
+  await rig.take();
+  for (const offset of [4, 0, 2]) await rig.run(rig.queues.cancelJobs(1, offset, { aborts: true }));
+  const [{ jobs }] = rig.queues.backup.save();
+  rig.queues.restore(initialQueueChunks([{ ...MAIL, jobs }]));
+  await rig.failOver();
+  expect(await rig.counts()).toEqual({ waiting: 2 });
+  expect(offsetsOf(await rig.take())).toEqual([1, 3]);
+});
+
+test("a dead job keeps its key beside the one that it superseded", async () => {
+  const rig = await QueueHarness.open({ isUniqueByKey: true });
+  const invalid = { key: "a", attempts: 0 };
+  await rig.add([invalid, invalid]);
+  const [{ jobs }] = rig.queues.backup.save();
+  const chunks = initialQueueChunks([{ ...MAIL, jobs }]);
+  rig.queues.restore(chunks);
+  await rig.failOver();
+  expect(await rig.run(rig.queues.revive(1, { states: ["dead"] }))).toBe(1);
+  expect(restoreQueues(chunks).usesExtendedFormat).toBe(true);
+});
 
 test("the jobs after too many ranges count as unfinished", () => {
   const state = new QueueState(10_000, false);
