@@ -130,6 +130,8 @@ export class QueueService {
     const changes = this.#checkedChanges(topic.name, wanted, call);
     const command = { type: "alter-queue", ...address, changes } as const;
     if (call.isDryRun === true) return this.#preview(topic.name, command);
+    // Its deadline counts from now, so that a silent leader cannot make the call time out.
+    const partitions = new QueuePartitions(this.#options, topic.name, call);
     const altered = await controller.submit(command, { timeoutMs: call.timeoutMs });
     await this.#follow(call, () => {
       const shown = finder.current(address);
@@ -137,7 +139,6 @@ export class QueueService {
     });
     const { featureLevel } = this.#options.metadata.image;
     if (changes.isPaused === false && featureLevel >= LEVEL.queueOptions) {
-      const partitions = new QueuePartitions(this.#options, topic.name, call);
       await new WholeQueue({ topic, queue }, partitions).endHold();
     }
     const info = queueInfo({ topic, queue: altered.queue });

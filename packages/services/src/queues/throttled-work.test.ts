@@ -1,4 +1,4 @@
-import { present } from "@stratalog/base";
+import { CodedError, present } from "@stratalog/base";
 import { LEVEL } from "@stratalog/metadata";
 import { expect, it, vi } from "vitest";
 import { ANONYMOUS } from "../access/principal.ts";
@@ -18,6 +18,17 @@ it("a request with a hold that cannot work settles nothing", async () => {
   await expect(settle({ delayMs: undefined })).rejects.toThrow("a delay");
   await expect(settle({ action: "retry" })).rejects.toThrow("the action release");
   expect(at(0).settled).toEqual([]);
+});
+
+it("a resume succeeds while the partition has no leader", async () => {
+  const { services, cluster, call, at, time } = await scriptedQueue(1);
+  cluster.apply({ type: "feature-level-raised", level: LEVEL.queueOptions });
+  const endHold = vi.spyOn(at(0), "endHold");
+  endHold.mockRejectedValue(new CodedError("LEADER_NOT_AVAILABLE", "an election"));
+  const resuming = services.queues.alter({ name: "mail" }, { isPaused: false }, call);
+  const [info] = await Promise.all([resuming, time.advanceAsync(5_000)]);
+  expect(info.isPaused).toBe(false);
+  expect(endHold).toHaveBeenCalled();
 });
 
 it("a stream hears of a hold at once, and of no jobs that it cannot get", async () => {

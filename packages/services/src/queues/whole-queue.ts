@@ -127,13 +127,11 @@ export class WholeQueue {
   }
 
   /**
-   * Ends a worker's hold as part of a resume. Only the first partition can have one. A queue that
-   * was paused, or has several partitions, counts as resumed even if that leader does not respond.
+   * Ends a worker's hold as part of a resume. Only the first partition can have one. A resume must
+   * not depend on that partition's leader, so without a response the hold ends at its own time.
    */
   async endHold(): Promise<void> {
-    const { queue, topic } = this.#placed;
-    const how = queue.isPaused || topic.partitions.length > 1 ? "try" : "ask";
-    await this.#partitions[how](this.#image(0), (queues) => queues.endHold(this.#number));
+    await this.#partitions.try(this.#image(0), (queues) => queues.endHold(this.#number));
   }
 
   async reset(to: QueueReset): Promise<{ readonly failures: readonly PartitionFailure[] }> {
