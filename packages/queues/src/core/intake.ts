@@ -1,6 +1,5 @@
 import type { FoundJobs, ScanRequest, ScanResult } from "./batch-scan.ts";
 import type { QueueBound } from "./job.ts";
-import { refuseOwnRetry } from "./job-options.ts";
 import { ascending, endOf, type JobRun, joined } from "./job-run.ts";
 import { hasRoomFor, isOverfull, type QueueDraft } from "./queue-draft.ts";
 
@@ -63,9 +62,7 @@ export function newRecordsScan(draft: QueueDraft, endOffset: number): ScanReques
 }
 
 /** Adds the jobs that a scan has found to the queue. */
-export function admit(draft: QueueDraft, scan: ScanResult, nowMs: number): void {
-  const isExtended = draft.allowsExtendedFormat || draft.set.usesExtendedFormat;
-  const found = isExtended ? scan.found : scan.found.map(refuseOwnRetry);
+export function admit(draft: QueueDraft, { found, endOffset }: ScanResult, nowMs: number): void {
   // Folded jobs lose their keys, and are unfolded one run at a time, which would reorder a key.
   const folds = !hasRoomFor(draft, found.length) && !usesKeys(draft);
   const runs: JobRun[] = [];
@@ -76,7 +73,7 @@ export function admit(draft: QueueDraft, scan: ScanResult, nowMs: number): void 
     if (both === undefined) runs.push(run);
     else runs[runs.length - 1] = both;
   }
-  draft.decide({ type: "scan", runs, endOffset: scan.endOffset });
+  draft.decide({ type: "scan", runs, endOffset });
   for (const { offset, count, failure } of found) {
     if (failure === undefined) continue;
     const ranges = [{ offset, count }];

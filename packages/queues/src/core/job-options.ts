@@ -29,6 +29,7 @@ export interface JobOptions {
 const NAMES = [DUE_HEADER, PRIORITY_HEADER, ATTEMPTS_HEADER, BACKOFF_HEADER].map((name) =>
   encodeUtf8(name),
 );
+const NAMES_WITHOUT_RETRY = NAMES.slice(0, 2);
 const SHOWN_BYTES_MAX = 40;
 const PLAIN: JobOptions = {
   priority: PRIORITY_DEFAULT,
@@ -36,14 +37,10 @@ const PLAIN: JobOptions = {
   retry: undefined,
   failure: undefined,
 };
-const LEVEL_TOO_LOW: JobFailure = {
-  code: INVALID_HEADER,
-  message: `the headers ${ATTEMPTS_HEADER} and ${BACKOFF_HEADER} need feature level 4`,
-};
 
 /** Reads the options of the cursor's current record. */
-export function readJobOptions(cursor: RecordCursor): JobOptions {
-  const values = cursor.headersNamed(NAMES);
+export function readJobOptions(cursor: RecordCursor, ignoresRetry = false): JobOptions {
+  const values = cursor.headersNamed(ignoresRetry ? NAMES_WITHOUT_RETRY : NAMES);
   return values === undefined ? PLAIN : parseOptions(values);
 }
 
@@ -65,15 +62,6 @@ function parseOptions(values: readonly (Uint8Array | null | undefined)[]): JobOp
     retry: jobRetry(attempts, backoffMs),
     failure,
   };
-}
-
-/**
- * Makes jobs with their own retry settings invalid, for a partition that cannot store those yet.
- * Ignoring the settings could repeat a job that must run only once.
- */
-export function refuseOwnRetry<Jobs extends JobOptions>(jobs: Jobs): Jobs {
-  if (jobs.retry === undefined) return jobs;
-  return { ...jobs, dueMs: 0, retry: undefined, failure: jobs.failure ?? LEVEL_TOO_LOW };
 }
 
 function failureOf(

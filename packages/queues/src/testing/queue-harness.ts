@@ -67,14 +67,14 @@ export function testPart(
   context: PartContext,
   time: ManualTime,
   limits?: Partial<QueueLimits>,
-  allowsExtendedFormat = true,
+  level = { allowsExtendedFormat: true },
 ) {
   return new QueuePart(context, {
     timers: time,
     random: new SeededRandom(1),
     inflate: (batch) => batchTasks.recode(batch, Infinity),
     limits: limits ?? {},
-    allowsExtendedFormat: () => allowsExtendedFormat,
+    allowsExtendedFormat: () => level.allowsExtendedFormat,
   });
 }
 
@@ -102,13 +102,13 @@ export class QueueHarness {
   static async open(
     queue: Partial<QueueDefinition> = {},
     limits?: Partial<QueueLimits>,
-    { allowsExtendedFormat = true } = {},
+    level = { allowsExtendedFormat: true },
   ) {
     const time = new ManualTime();
     let context: PartContext | undefined;
     const create = (given: PartContext): QueuePart => {
       context = given;
-      return testPart(given, time, limits, allowsExtendedFormat);
+      return testPart(given, time, limits, level);
     };
     const phases = new Map<number, Phase>();
     const status = {
