@@ -5,7 +5,6 @@ import { connect, type Stratalog } from "@stratalog/client";
 import { expect, onTestFinished, test } from "vitest";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 import { FakeS3 } from "../kit/faults/fake-s3.ts";
-import { replayAll } from "../kit/loads/acknowledged-load.ts";
 import {
   createPipeline,
   isPipelineIdle,
@@ -111,10 +110,10 @@ test("a restore repeats the work whose output is lost, and no other", async () =
   const shop = await openShop(STRATA);
   const idle = { billing: 0, audit: 0, mail: 0 };
   await shop.planned(idle);
-  await eventually(
-    "the done jobs are deleted",
-    async () => (await replayAll(shop.log, "mail")).size === 0,
-  );
+  await eventually("the done jobs are deleted", async () => {
+    const [start] = await shop.log.admin().listOffsets({ topic: "mail", at: "earliest" });
+    return start?.offset === 10n;
+  });
   await processWithoutUploadingResults(shop.log);
   await shop.planned({ billing: 5, audit: 0, mail: 0 }, "--keep-newest", "mail");
   await shop.planned(idle, "--keep-newest", "*");
