@@ -1,6 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import type { PartitionReplica } from "@stratalog/partition";
-import type { PartitionQueues } from "@stratalog/queues";
+import type { PartitionQueues, ScheduleReports } from "@stratalog/queues";
 import type { PartitionCluster } from "../partition/partition-cluster.ts";
 import type { PartitionMember } from "../partition/partition-process.ts";
 import type { Dice } from "./dice.ts";
@@ -10,6 +10,7 @@ export interface Served {
   readonly member: PartitionMember;
   readonly replica: PartitionReplica;
   readonly queues: PartitionQueues;
+  readonly schedules: ScheduleReports;
 }
 
 /** What a link needs of its run. */

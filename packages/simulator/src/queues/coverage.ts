@@ -1,3 +1,5 @@
+import { SCHEDULES_COVERED } from "./schedules/schedule-coverage.ts";
+
 /** Everything that a run counts. A sum over many seeds shows a zero for what never happened. */
 const COVERED = [
   "job",
@@ -56,6 +58,7 @@ const COVERED = [
   "backoff moved",
   "disk full",
   "fault at a step",
+  ...SCHEDULES_COVERED,
 ] as const;
 
 type Covered = (typeof COVERED)[number];

@@ -1,6 +1,11 @@
 import { present } from "@stratalog/base";
 import { decodePartitionCommand } from "@stratalog/partition/testing";
-import { isQueueCommand, type QueueChange, readChanges } from "@stratalog/queues/testing";
+import {
+  isQueueCommand,
+  isScheduleCommand,
+  type QueueChange,
+  readChanges,
+} from "@stratalog/queues/testing";
 import type { Frame } from "@stratalog/raft-host";
 import { must } from "../raft/violation.ts";
 import { type ChangeContext, ChangeRules } from "./change-rules.ts";
@@ -113,7 +118,7 @@ export class JobLedger implements ChangeContext {
     this.lastIndex = frame.index;
     this.lastTerm = frame.term;
     if (frame.kind === "data") this.#store(frame.payload, frame.baseOffset);
-    if (frame.kind !== "command") return;
+    if (frame.kind !== "command" || isScheduleCommand(frame.payload)) return;
     if (!isQueueCommand(frame.payload)) return this.#moveLogStart(frame.payload);
     const changes = readChanges(frame.payload);
     must(changes.length > 0, `no command without a change: index ${frame.index}`);

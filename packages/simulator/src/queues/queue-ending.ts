@@ -34,6 +34,7 @@ export class QueueEnding {
     await this.#until("queues are opened and dropped", () => {
       return numbersOf(jobs.queues.map((q) => q.definition)) === numbersOf(topic.newest.queues);
     });
+    if (topic.newest.revision > 0) await this.#endSchedules();
     await Promise.all(topic.newest.queues.map(({ number }) => this.#drain(number)));
     await this.#until("done records are removed", () => {
       const { removesDone, queues } = topic.newest;
@@ -57,25 +58,42 @@ export class QueueEnding {
     });
   }
 
+  /** Every schedule must fire again. It is then removed, so that the queues can empty. */
+  async #endSchedules(): Promise<void> {
+    const { schedules, jobs, clock } = this.#run;
+    const sinceMs = clock.wallMs();
+    while (!(await schedules.removeResumed(sinceMs))) {
+      // Parked jobs can fill the topic, or keep a schedule's previous job from finishing.
+      for (const queue of jobs.queues) if (this.#isAtRest(queue)) await this.#clearParked(queue);
+      await this.#until("every schedule fires again", () => true);
+    }
+  }
+
   async #drain(number: number): Promise<void> {
     const { jobs } = this.#run;
     const queue = (): LedgerQueue => present(jobs.queueOf(number), `queue ${number}`);
     do {
       await this.#until(`the jobs of queue ${number} are done`, () => this.#isAtRest(queue()));
       await this.#compareCounts(number);
-      const farMs = this.#run.clock.wallMs() + FAR_MS;
-      const left = [...queue().jobs.values()];
-      if (left.some(({ state }) => state === "dead")) {
-        await this.#order("revive", number, { states: ["dead"] });
-      }
-      // A folded job has the time of its earliest neighbour, so the time would not select it.
-      for (const { offset, dueMs, state } of left) {
-        if (dueMs <= farMs || state === "dead") continue;
-        const range = { fromOffset: offset, endOffset: offset + 1 };
-        await this.#order("purge", number, { states: ["delayed", "retrying"], ...range });
-      }
+      await this.#clearParked(queue());
       await this.#until(`queue ${number} empties`, () => true);
     } while (queue().jobs.size > 0);
+  }
+
+  /** Revives the dead jobs, and purges those of a far time. */
+  async #clearParked(queue: LedgerQueue): Promise<void> {
+    const { number } = queue.definition;
+    const farMs = this.#run.clock.wallMs() + FAR_MS;
+    const left = [...queue.jobs.values()];
+    if (left.some(({ state }) => state === "dead")) {
+      await this.#order("revive", number, { states: ["dead"] });
+    }
+    // A folded job has the time of its earliest neighbour, so the time would not select it.
+    for (const { offset, dueMs, state } of left) {
+      if (dueMs <= farMs || state === "dead") continue;
+      const range = { fromOffset: offset, endOffset: offset + 1 };
+      await this.#order("purge", number, { states: ["delayed", "retrying"], ...range });
+    }
   }
 
   /** Whether only an operator can move the queue on. */

@@ -1,5 +1,10 @@
 import { PartitionReplica, type PartitionReplicaOptions } from "@stratalog/partition";
-import { type QueueOptions, QueuePart } from "@stratalog/queues";
+import {
+  type QueueOptions,
+  QueuePart,
+  type ScheduleOptions,
+  SchedulePart,
+} from "@stratalog/queues";
 import type { Frame } from "@stratalog/raft-host";
 import { batchTasks } from "@stratalog/record-batch";
 import type { PartitionMember, ReplicaExtension } from "../partition/partition-process.ts";
@@ -7,11 +12,13 @@ import type { Served } from "./client-link.ts";
 import type { JobLedger } from "./job-ledger.ts";
 import type { QueueShape } from "./queue-shape.ts";
 import { ReplicaStates } from "./replica-states.ts";
+import type { SimSchedules } from "./schedules/sim-schedules.ts";
 import type { TopicHistory } from "./topic-history.ts";
 
 interface Opened {
   readonly replica: PartitionReplica;
   readonly queues: QueuePart;
+  readonly schedules: SchedulePart;
 }
 
 /** A comparison costs as much as many events, so only some states get one. */
@@ -30,12 +37,14 @@ export class QueueReplicas implements ReplicaExtension {
   readonly #shape: QueueShape;
   readonly #topic: TopicHistory;
   readonly #jobs: JobLedger;
+  readonly #schedules: SimSchedules;
   readonly #opened = new WeakMap<PartitionReplica, Opened & { appliedCount: number }>();
 
-  constructor(shape: QueueShape, topic: TopicHistory, jobs: JobLedger) {
+  constructor(shape: QueueShape, topic: TopicHistory, jobs: JobLedger, schedules: SimSchedules) {
     this.#shape = shape;
     this.#topic = topic;
     this.#jobs = jobs;
+    this.#schedules = schedules;
     this.states = new ReplicaStates(jobs);
   }
 
@@ -55,12 +64,22 @@ export class QueueReplicas implements ReplicaExtension {
         return await batchTasks.recode(batch, Infinity);
       },
     };
+    const scheduleOptions: ScheduleOptions = {
+      timers: node.timers,
+      queues: (): QueuePart => parts.queues,
+      isDiskFull: () => member.process?.store.takesRecords() === false,
+      onTimes: (_queue, outcome) => this.#schedules.onTime(member, outcome),
+    };
     const clock = this.#jobs.clocks.clockOf(member);
     const { replica, parts } = await PartitionReplica.open(
       { ...options, clock, config: { ...options.config, ...retention } },
-      { queues: { create: (context) => new QueuePart(context, queueOptions) } },
+      {
+        queues: { create: (context) => new QueuePart(context, queueOptions) },
+        schedules: { create: (context) => new SchedulePart(context, scheduleOptions) },
+      },
     );
     parts.queues.update({ topic: this.#topic.viewOf(member.id), retention });
+    parts.schedules.update(this.#topic.viewOf(member.id));
     this.#opened.set(replica, { replica, ...parts, appliedCount: 0 });
     if (replica.appliedIndex > 0) this.#jobs.coverage.add("restart from a snapshot");
     return replica;
@@ -68,6 +87,7 @@ export class QueueReplicas implements ReplicaExtension {
 
   onCommitted(frame: Frame): void {
     this.#jobs.commit(frame);
+    this.#schedules.firings.commit(frame);
   }
 
   onApplied(replica: PartitionReplica): void {

@@ -13,6 +13,7 @@ import { QueueReplicas } from "./queue-replicas.ts";
 import type { QueueShape } from "./queue-shape.ts";
 import type { QueueWorld } from "./queue-world.ts";
 import { RequestBook } from "./request-book.ts";
+import { SimSchedules } from "./schedules/sim-schedules.ts";
 import { TopicHistory } from "./topic-history.ts";
 import { type DeskWorld, WorkDesk } from "./work-desk.ts";
 
@@ -38,6 +39,7 @@ export class QueueRun implements QueueWorld, DeskWorld {
   readonly answers: AnswerRules;
   readonly desk = new WorkDesk(this);
   readonly replicas: QueueReplicas;
+  readonly schedules: SimSchedules;
   isCalm = false;
   readonly #shape: QueueShape;
   readonly #dice: Dice;
@@ -65,7 +67,8 @@ export class QueueRun implements QueueWorld, DeskWorld {
       hasRetention: retention.retentionMs >= 0 || retention.retentionBytes >= 0,
     });
     this.answers = new AnswerRules(this.jobs);
-    this.replicas = new QueueReplicas(shape, this.topic, this.jobs);
+    this.schedules = new SimSchedules(this, new Dice(kernel.random.fork("schedules")));
+    this.replicas = new QueueReplicas(shape, this.topic, this.jobs, this.schedules);
     this.cluster = new PartitionCluster(kernel, {
       nodeCount: shape.changesMembers ? 4 : 3,
       founderCount: 3,
@@ -137,8 +140,13 @@ export class QueueRun implements QueueWorld, DeskWorld {
     if (dice.oneIn(60)) {
       this.#staleUntilMs.set(member, this.clock.monotonicMs() + dice.below(STALE_MS));
     }
-    if (!this.#shape.hasClockJumps || !dice.oneIn(30)) return;
-    member.node.skew.wallMs = dice.pick([-DAY_MS, -2000, 0, 0, 2000, DAY_MS]);
+    if (this.#shape.hasClockJumps && dice.oneIn(30)) this.jumpClock(member);
+  }
+
+  /** Does nothing in a run whose clocks are right. */
+  jumpClock(member: PartitionMember): void {
+    if (!this.#shape.hasClockJumps || this.isCalm) return;
+    member.node.skew.wallMs = this.#dice.pick([-DAY_MS, -2000, 0, 0, 2000, DAY_MS]);
     this.jobs.clocks.isSkewed = true;
     this.coverage.add("clock jumped");
     this.clock.note(`clock ${member.id} ${member.node.skew.wallMs}`);
@@ -154,6 +162,7 @@ export class QueueRun implements QueueWorld, DeskWorld {
     }
     topic.inform(member.id);
     served.queues.update({ topic: topic.newest, retention: this.#shape.retention });
+    served.schedules.update(topic.newest);
   }
 
   #maintain(member: PartitionMember): void {

@@ -13,6 +13,7 @@ export interface QueueShape {
   readonly latencyMs: readonly [minimum: number, maximum: number];
   readonly hasFullDisks: boolean;
   readonly hasClockJumps: boolean;
+  readonly hasSchedules: boolean;
   /** When the feature level begins to allow marks on locks and jobs. */
   readonly marksFromMs: number;
   readonly limits: Partial<QueueLimits>;
@@ -25,7 +26,8 @@ export interface QueueShape {
 export function drawQueueShape(dice: Dice): QueueShape {
   const keeps = dice.pick(["all", "all", "all", "all", "undone", "undone", "bytes", "time"]);
   const hasFewEntries = dice.oneIn(4);
-  return {
+  const shape: QueueShape = {
+    hasSchedules: false,
     delayRate: hasFewEntries ? dice.pick([1, 2]) : dice.pick([3, 8, 1000]),
     names: dice.pick([["a"], ["a"], ["a"], ["a", "b"]]),
     workerCount: dice.pick([2, 2, 3]),
@@ -49,5 +51,14 @@ export function drawQueueShape(dice: Dice): QueueShape {
     removesDone: keeps === "undone",
     holdMaxBytes: dice.oneIn(3) ? 500 + dice.below(3000) : -1,
     marksFromMs: dice.oneIn(5) ? 2000 : 0,
+  };
+  if (dice.oneIn(2)) return shape;
+  // A schedule fires only a few times in a run, so it needs more time, moves and jumps.
+  return {
+    ...shape,
+    hasSchedules: true,
+    faultsMs: Math.max(shape.faultsMs, 6000),
+    changesMembers: shape.changesMembers || dice.oneIn(5),
+    hasClockJumps: shape.hasClockJumps || dice.oneIn(3),
   };
 }

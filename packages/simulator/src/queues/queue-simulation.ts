@@ -53,6 +53,7 @@ async function simulate(kernel: SimKernel): Promise<QueueSimulationReport> {
   for (const part of trouble) part.start();
   const operating = new SimOperator(run, shape.names).run();
   run.watch(new JobProducer(run, shape.delayRate).run());
+  if (shape.hasSchedules) run.watch(run.schedules.run());
   for (const name of shape.names) {
     for (let number = 1; number <= shape.workerCount; number++) {
       run.watch(new SimWorker(run, name, number).run());

@@ -1,5 +1,6 @@
 import type { PartitionReplica } from "@stratalog/partition";
 import { decodePartitionSnapshot } from "@stratalog/partition/testing";
+import { QUEUES_PART } from "@stratalog/queues";
 import { type QueueSet, restoreQueues, RUN_STATES } from "@stratalog/queues/testing";
 import { must } from "../raft/violation.ts";
 import type { JobLedger } from "./job-ledger.ts";
@@ -23,7 +24,7 @@ export class ReplicaStates {
     if (bytes === undefined) return undefined;
     const snapshot = decodePartitionSnapshot(bytes);
     must(typeof snapshot === "object", "a snapshot can be read");
-    const [part] = snapshot.parts?.values() ?? [];
+    const part = snapshot.parts?.get(QUEUES_PART);
     const set = part && restoreQueues(part.chunks);
     const index = part?.index ?? end.index;
     const expected = this.#jobs.stateAt(index);

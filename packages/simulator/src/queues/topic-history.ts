@@ -1,24 +1,26 @@
 import { present } from "@stratalog/base";
-import type { QueueDefinition, TopicQueues } from "@stratalog/queues";
+import type { PartitionSchedules, QueueDefinition, TopicQueues } from "@stratalog/queues";
 import type { Dice } from "./dice.ts";
+
+type TopicVersion = TopicQueues & PartitionSchedules;
 
 /** The controller's part: every version of a topic's queues. A broker's view never goes back. */
 export class TopicHistory {
   readonly #dice: Dice;
-  readonly #versions: TopicQueues[];
+  readonly #versions: TopicVersion[];
   readonly #knownVersions = new Map<number, number>();
   readonly #created: QueueDefinition[] = [];
 
   constructor(dice: Dice, settings: Pick<TopicQueues, "removesDone" | "holdMaxBytes">) {
     this.#dice = dice;
-    this.#versions = [{ ...settings, queues: [], nextNumber: 1 }];
+    this.#versions = [{ ...settings, queues: [], nextNumber: 1, schedules: [], revision: 0 }];
   }
 
-  get newest(): TopicQueues {
+  get newest(): TopicVersion {
     return present(this.#versions.at(-1), "topic");
   }
 
-  viewOf(broker: number): TopicQueues {
+  viewOf(broker: number): TopicVersion {
     return present(this.#versions[this.#knownVersions.get(broker) ?? 0], "topic");
   }
 
@@ -60,7 +62,14 @@ export class TopicHistory {
   }
 
   delete(name: string): void {
-    this.#change({ queues: this.newest.queues.filter((queue) => queue.name !== name) });
+    this.#change({
+      queues: this.newest.queues.filter((queue) => queue.name !== name),
+      schedules: this.newest.schedules.filter(({ queueName }) => queueName !== name),
+    });
+  }
+
+  setSchedules(schedules: TopicVersion["schedules"]): void {
+    this.#change({ schedules, revision: this.newest.revision + 1 });
   }
 
   setPaused(name: string, isPaused: boolean): void {
@@ -68,7 +77,7 @@ export class TopicHistory {
     this.#change({ queues: queues.map((q) => (q.name === name ? { ...q, isPaused } : q)) });
   }
 
-  #change(change: Partial<TopicQueues>): void {
+  #change(change: Partial<TopicVersion>): void {
     this.#versions.push({ ...this.newest, ...change });
   }
 }

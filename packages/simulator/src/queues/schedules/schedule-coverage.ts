@@ -1,0 +1,22 @@
+/** What a run counts about schedules. "After" means: since the same schedule's previous job. */
+export const SCHEDULES_COVERED = [
+  "schedule created",
+  "schedule changed",
+  "schedule removed",
+  "schedule recreated",
+  "schedule fenced",
+  "schedule fired",
+  "schedule fired by a cron pattern",
+  "schedule fired by stale metadata",
+  "schedule fired after a change",
+  "schedule fired after its recreation",
+  "schedule fired after a crash",
+  "schedule fired after an election",
+  "schedule fired after a replica move",
+  "schedule fired after a jump ahead",
+  "schedule fired after a jump back",
+  "schedule skipped a time",
+  "schedule missed a time",
+  "schedule announcement void",
+  "schedule resumed",
+] as const;
