@@ -130,6 +130,13 @@ groups:
         annotations:
           summary: A queue has reached a limit
           description: "Queue {{ $labels.queue }} has reached its {{ $labels.bound }} limit."
+      - alert: StratalogScheduleFails
+        # Aggregating over brokers keeps the timer running when a partition gets a new leader.
+        expr: sum by (job, queue, topic) (stratalog_queue_schedules_failing) > 0
+        for: 5m
+        annotations:
+          summary: A schedule cannot add its job
+          description: "Queue {{ $labels.queue }} has a schedule that cannot add its job."
       - alert: StratalogTransactionOpen
         # Aggregating over brokers keeps the timer running when the coordinator changes.
         expr: max by (job) (stratalog_transactions_oldest_open_seconds) > 300
