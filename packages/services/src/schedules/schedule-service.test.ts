@@ -26,6 +26,10 @@ const withHeaders = (...keys: string[]) => ({
 const sized = (bytes: number) => ({
   job: { key: null, value: new Uint8Array(bytes), headers: [] },
 });
+const KEYS = ["a", "b", "c", "d", "e"].map(encodeUtf8);
+const keyed = (partition: number) => ({
+  job: { ...JOB, key: KEYS.find((key) => partitionOfKey(key, 2) === partition)! },
+});
 
 describe("a schedule", () => {
   it.each<[string, Partial<ScheduleRequest>]>([
@@ -82,15 +86,31 @@ describe("a schedule", () => {
 
   it("takes its used times along when a new key moves it to another partition", async () => {
     const { set, at, stored } = await openQueue(2);
-    const keys = ["a", "b", "c", "d", "e"].map(encodeUtf8);
-    const keyed = (partition: number) => ({
-      job: { ...JOB, key: keys.find((key) => partitionOfKey(key, 2) === partition)! },
-    });
     expect(await set(keyed(0))).toMatchObject({ partition: 0 });
     const usedTimes = [{ fromMs: 5, endMs: 9 }];
     Object.assign(at(0), { schedules: async () => [{ name: "nightly", usedTimes }] });
     await set(keyed(1));
     expect(stored()).toMatchObject([{ partition: 1, usedTimes }]);
+  });
+
+  it("stays as it is if a new key would move it from a partition that is down", async () => {
+    const { set, at, stored } = await openQueue(2);
+    await set(keyed(0));
+    const before = stored();
+    vi.spyOn(at(0), "schedules").mockRejectedValue(new Error("silent"));
+    await expect(set(keyed(1))).rejects.toMatchObject({ code: "LEADER_NOT_AVAILABLE" });
+    expect(stored()).toEqual(before);
+  });
+
+  it("keeps the times of its interval when a new key moves it", async () => {
+    const { set, cluster, stored } = await openQueue(2);
+    const hourly = { cron: undefined, everyMs: 3_600_000 };
+    await set({ ...hourly, ...keyed(0) });
+    const timing = { type: "every", everyMs: hourly.everyMs, anchorMs: 17 } as const;
+    const { topicId } = topicByName(cluster.image, "jobs")!;
+    cluster.apply({ type: "schedule-set", topicId, schedule: { ...stored()[0]!, timing } });
+    await set({ ...hourly, ...keyed(1) });
+    expect(stored()).toMatchObject([{ partition: 1, timing }]);
   });
 
   it("counts as removed only once its partition has confirmed it, also in a repeated call", async () => {

@@ -91,11 +91,18 @@ export class ScheduleService {
     access.demand(call.principal, "produce", placed.topic.name);
     const [{ name, job }, { topicId }, rest] = [wanted, placed.topic, this.#remaining(call)];
     const nowMs = partitionClock.wallMs();
-    const schedule = checkedSchedule(placed, wanted, nowMs);
+    const before = findSchedule(schedulesOf(placed.topic), { queue: placed.queue.number, name });
+    const schedule = inPhaseWith(before, checkedSchedule(placed, wanted, nowMs));
     let command = { type: "set-schedule" as const, topicId, schedule, collectedRevision: 0 };
     if (call.isDryRun === true) {
       const topic = present(dryRun(this.#options, command).image.topics.get(topicId), "the topic");
       return { ...previewOf(findSchedule(schedulesOf(topic), schedule) ?? schedule, nowMs), job };
+    }
+    if (before !== undefined && before.job.key !== schedule.job.key) {
+      // A move to another partition removes the schedule first, so it must be able to finish.
+      const { collectFrom } = dryRun(this.#options, command).response;
+      const { failures } = await this.#ask(placed, collectFrom, { revision: 0, name }, rest);
+      checkReached(failures, "the schedule is unchanged, because a partition");
     }
     for (let attempt = 0; attempt < SET_ATTEMPTS_MAX; attempt++) {
       const { revision, partition, collectFrom } = await controller.submit(command, rest());
@@ -220,6 +227,14 @@ function checkedSchedule(
     usedTimes: [],
     job: imageOfJob(job),
   };
+}
+
+/** Keeps the times of an unchanged interval, which a move to another partition would restart. */
+function inPhaseWith(before: ScheduleImage | undefined, wanted: NewSchedule): NewSchedule {
+  if (before?.timing.type !== "every" || wanted.timing.type !== "every") return wanted;
+  const isMoved = before.job.key !== wanted.job.key && before.partition !== wanted.partition;
+  const isSameInterval = before.timing.everyMs === wanted.timing.everyMs;
+  return isMoved && isSameInterval ? { ...wanted, timing: before.timing } : wanted;
 }
 
 function infoOf({ name, partition, timing }: NewSchedule): ScheduleInfo {
