@@ -81,6 +81,15 @@ describe("a daily schedule on the virtual clock", () => {
     expect(await queue.counts()).toMatchObject({ dead: 30 });
   });
 
+  it("loses no day to a rate limit", async () => {
+    const { cluster, log, queue, runs, work } = await nightly();
+    await log.admin().alterQueue("reports", { rate: { max: 1, perMs: 60_000 } });
+    await queue.schedule({ ...NIGHTLY, name: "second" });
+    await work();
+    await cluster.advance(14 * DAY_MS);
+    expect(runs).toHaveLength(28);
+  });
+
   it("skips the days on which its handler blocks", async () => {
     const { cluster, queue, runs, work } = await nightly();
     const gate = deferred<void>();

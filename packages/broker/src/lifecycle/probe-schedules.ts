@@ -15,7 +15,7 @@ export interface ScheduleProbe {
   readonly isLed: boolean;
   /** Undefined if no time is left, and while the schedule cannot add its job. */
   readonly nextMs?: number | undefined;
-  /** The latest job, unless it is done or dead. */
+  /** The latest job, unless it is done or dead. A rate limit or a hold postpones its `timeMs`. */
   readonly job?: JobView | undefined;
 }
 
@@ -44,12 +44,14 @@ export async function probeSchedules(replicas: ReplicaRegistry): Promise<readonl
 async function stateOf(report: ScheduleReport | undefined, queues: PartitionQueues, queue: number) {
   const { nextMs, lastRun, failure } = report?.status ?? {};
   const range = lastRun && { fromOffset: lastRun.offset, endOffset: lastRun.offset + 1 };
+  // After the peek, the limit might be that which the start of this very job has caused.
+  const untilMs = queues.status(queue)?.throttle?.untilMs ?? 0;
   const job =
     range && (await queues.peek(queue, { ...range, states: UNFINISHED, maxJobs: 1 })).jobs[0];
   return {
     isLed: true,
     nextMs: failure === undefined ? nextMs : undefined,
-    job,
+    job: job?.state === "waiting" ? { ...job, timeMs: Math.max(job.timeMs, untilMs) } : job,
   };
 }
 
