@@ -170,6 +170,24 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
     replace: "undefined",
   },
   {
+    id: "a recreated schedule forgets the times that it has fired",
+    path: "packages/queues/src/core/schedules/schedule-mark.ts",
+    find: "before?.usedTimes ?? []",
+    replace: "isSameSchedule ? before.usedTimes : []",
+  },
+  {
+    id: "a new leader fires a schedule before it has applied the old leader's marks",
+    path: "packages/queues/src/io/schedules/schedule-part.ts",
+    find: " || !state.replication.isLeaderReady",
+    replace: "",
+  },
+  {
+    id: "a schedule stays silent after a clock was far ahead",
+    path: "packages/queues/src/core/schedules/used-times.ts",
+    find: "used.findLast(({ fromMs }) => fromMs <= timeMs)",
+    replace: "used.at(-1)",
+  },
+  {
     id: "waiting workers are not woken",
     path: "packages/queues/src/io/queue-leader.ts",
     find: "if (hasWork) this.#onWork();",
