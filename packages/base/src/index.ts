@@ -21,6 +21,7 @@ export { type ErrorCode, isErrorCode } from "./error-codes.ts";
 export { SUBCODE } from "./error-subcodes.ts";
 export { FIRST_FEATURE_LEVELS, type FeatureLevels } from "./feature-levels.ts";
 export * from "./ids.ts";
+export { inertLine, inertText } from "./inert-text.ts";
 export { formatBytes } from "./format-bytes.ts";
 export { groupBy } from "./group-by.ts";
 export {

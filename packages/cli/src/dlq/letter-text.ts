@@ -1,5 +1,6 @@
+import { inertLine } from "@stratalog/base";
 import { type ConsumedRecord, type DeadLetter, originalHeaders } from "@stratalog/client";
-import { inertLine, shownBytes } from "../output/terminal-text.ts";
+import { shownBytes } from "../output/terminal-text.ts";
 import { recordAsFields, recordAsJson } from "../records/record-text.ts";
 import type { DecodedParts } from "../schemas/record-decoding.ts";
 

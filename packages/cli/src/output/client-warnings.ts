@@ -1,5 +1,4 @@
-import type { Logger } from "@stratalog/base";
-import { inertText } from "./terminal-text.ts";
+import { inertText, type Logger } from "@stratalog/base";
 
 /**
  * Prints the SDK's log messages, one line each, to standard error: long waits, records that

@@ -1,4 +1,5 @@
-import { inertLine, inertText, shownBytes } from "./terminal-text.ts";
+import { inertLine, inertText } from "@stratalog/base";
+import { shownBytes } from "./terminal-text.ts";
 
 /**
  * Output of a command: data goes to standard output, messages go to standard error. Any text may

@@ -1,5 +1,5 @@
+import { inertLine } from "@stratalog/base";
 import CliTable from "cli-table3";
-import { inertLine } from "./terminal-text.ts";
 
 const NO_BORDERS = {
   top: "",

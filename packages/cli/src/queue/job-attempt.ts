@@ -1,6 +1,7 @@
 import {
   CodedError,
   decodeUtf8Strict,
+  inertLine,
   machineClock,
   machineTimers,
   SUBCODE,
@@ -9,7 +10,6 @@ import type { Job, JobError } from "@stratalog/client";
 import { whenAborted } from "../commands/when-aborted.ts";
 import { formatDuration } from "../output/figures.ts";
 import type { Output } from "../output/output.ts";
-import { inertLine } from "../output/terminal-text.ts";
 import { durationAsFlag } from "../records/duration-text.ts";
 import { type CommandEnd, JobProcess } from "./job-process.ts";
 import { addressOf } from "./queue-text.ts";

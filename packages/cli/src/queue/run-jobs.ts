@@ -1,4 +1,4 @@
-import { machineClock } from "@stratalog/base";
+import { inertLine, machineClock } from "@stratalog/base";
 import type { JobFilter, JobByKey, JobStatus, QueuedJob } from "@stratalog/client";
 import type { CliContext } from "../commands/cli-context.ts";
 import {
@@ -15,7 +15,7 @@ import type {
 import type { NamedJob, JobFilterOptions, QueueNameOptions } from "../commands/queue-options.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
-import { inertLine, shownBytes } from "../output/terminal-text.ts";
+import { shownBytes } from "../output/terminal-text.ts";
 import { recordAsJson } from "../records/record-text.ts";
 import { statusRows } from "./job-status-text.ts";
 import { addressOf, jobWaitText } from "./queue-text.ts";
