@@ -21,7 +21,6 @@ it("every way to add a job takes its own attempts, and onError knows the last on
   await log.admin().createQueue({ name: "mail", partitions: 1, attempts: 2, backoffMs: 3_600_000 });
   await using queue = log.queue({ name: "mail" });
   await queue.add({ value: "plain" });
-  // The second job must not overtake the first, which waits for the check of the feature level.
   await Promise.all([queue.add({ value: "once", attempts: 1 }), queue.add({ value: "next" })]);
   await queue.add({ value: "quick" }, { backoffMs: 0.5 });
   await queue.addBatch([{ value: "own", attempts: 4 }, { value: "batch" }], {
@@ -57,6 +56,16 @@ it("every way to add a job takes its own attempts, and onError knows the last on
     [5n, 3, 0],
     [6n, 3, 1],
   ]);
+}, 60_000);
+
+it("the first job with its own attempts keeps the value that it had in the call", async () => {
+  await log.admin().createQueue({ name: "reused", partitions: 1 });
+  await using fresh = connect({ brokers: cluster.addresses });
+  const [queue, value] = [fresh.queue({ name: "reused" }), { page: 1 }];
+  await queue.add({ value });
+  const adding = queue.add({ value, attempts: 2 });
+  value.page = 2;
+  expect((await queue.get(await adding))?.record?.json()).toEqual({ page: 1 });
 }, 60_000);
 
 it("peek shows a job's own attempts, whichever broker leads its partition", async () => {

@@ -1,7 +1,7 @@
 // A broker before 0.4.0 ignores the fields and headers that it does not know. So the client checks
 // the cluster's feature level before it uses them.
 import type { Cluster } from "../cluster.ts";
-import { callQueue, nameFields, needsLevel4 } from "./queue-calls.ts";
+import { callQueue, nameFields, needsLevel4, requiredPart } from "./queue-calls.ts";
 import type { QueueName } from "./queue-types.ts";
 
 const LEVEL = 4;
@@ -24,8 +24,18 @@ export async function requireQueueLevel(
   { what, signal }: { readonly what: string; readonly signal?: AbortSignal | undefined },
 ): Promise<void> {
   if (hasQueueLevel(cluster)) return;
+  await findTopicAndLevel(cluster, name, signal);
+  if (!hasQueueLevel(cluster)) throw needsLevel4(what);
+}
+
+/** Returns a queue's topic, and notes the feature level so that later calls need not ask. */
+export async function findTopicAndLevel(
+  cluster: Cluster,
+  name: QueueName,
+  signal: AbortSignal | undefined,
+): Promise<string> {
   const request = { ...nameFields(name), settingsOnly: true };
-  const { featureLevel } = await callQueue(cluster, "describeQueue", request, signal);
-  if (featureLevel < LEVEL) throw needsLevel4(what);
-  confirmed.add(cluster);
+  const { queue, featureLevel } = await callQueue(cluster, "describeQueue", request, signal);
+  if (featureLevel >= LEVEL) confirmed.add(cluster);
+  return requiredPart(queue).topic;
 }
