@@ -116,6 +116,14 @@ describe("a key", { timeout: 60_000 }, () => {
     expect(await queue.cancel({ key: "k" })).toBe("not-found");
   });
 
+  it("gives way to an address beside it", async () => {
+    await using queue = await newQueue({ name: "stored", unique: "key" });
+    const stored = { key: "k", address: (await queue.add({ key: "k", value: 1 })).address };
+    await queue.add({ key: "k", value: 2 });
+    expect(await queue.cancel(stored)).toBe("not-found");
+    expect(await queue.get(stored)).toMatchObject({ state: "finished" });
+  });
+
   it("names its waiting job before a running or dead one", async () => {
     await using queue = await newQueue({ name: "beside", unique: "key" });
     await queue.addBatch([

@@ -43,13 +43,18 @@ export type CheckedReference = { readonly topic: string | undefined } & (
   | { readonly key: unknown; readonly partition: number | undefined }
 );
 
+const ADDRESS = /^(\d{1,9})\/(\d{1,15})$/;
 const PARTITION = wholeNumberFrom(0, 2 ** 31);
 
 /** Throws INVALID_REQUEST for something that identifies no job. */
 export function checkReference(job: unknown): CheckedReference {
   if (typeof job === "string") return { topic: undefined, place: parseAddress(job) };
-  const fields = (job ?? {}) as Partial<JobPlace & JobByKey>;
-  const [topic, { partition, offset }] = [topicOf(fields), fields];
+  const fields = (job ?? {}) as Partial<JobPlace & JobByKey & { address: unknown }>;
+  const [topic, { partition, offset, address }] = [topicOf(fields), fields];
+  // A key beside an address may belong to a newer job by now. Other text may be a postal address.
+  if (offset === undefined && typeof address === "string" && ADDRESS.test(address)) {
+    return { topic, place: parseAddress(address) };
+  }
   // The key of a job is decoded when it is read, which may throw.
   const key = offset === undefined ? fields.key : undefined;
   if (key === undefined || key === null) return { topic, place: wirePlace(job as JobPlace) };
@@ -66,7 +71,7 @@ export function topicOf(
 }
 
 function parseAddress(text: string): WirePlace {
-  const [, partition, offset] = /^(\d{1,9})\/(\d{1,15})$/.exec(text) ?? [];
+  const [, partition, offset] = ADDRESS.exec(text) ?? [];
   if (offset !== undefined) return { partition: Number(partition), offset: Number(offset) };
   throw new CodedError(
     "INVALID_REQUEST",
