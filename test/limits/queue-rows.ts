@@ -137,5 +137,14 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
     file: "packages/broker/src/telemetry/queue-metrics.test.ts",
     claim: "100 queues have series",
   }),
+  row(
+    "queues whose activity a broker keeps for the console",
+    2_000,
+    "the least recently active queue loses its history",
+    {
+      file: "packages/broker/src/telemetry/queue-history.test.ts",
+      claim: "forgets the least recently active queue at its limit",
+    },
+  ),
   ...SCHEDULE_ROWS,
 ];
