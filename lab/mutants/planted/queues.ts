@@ -188,6 +188,36 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
     replace: "used.at(-1)",
   },
   {
+    id: "a unique job starts although an unscanned record replaces it",
+    path: "packages/queues/src/io/led-queue.ts",
+    find: "this.keys?.isUpToDate === false",
+    replace: "this.keys?.isStalled === true",
+  },
+  {
+    id: "a new leader forgets the keys of unique jobs",
+    path: "packages/queues/src/core/unique/keyed-jobs.ts",
+    find: "for (const run of jobs.runs(RUN_STATES)) this.#onChange(undefined, run);",
+    replace: "",
+  },
+  {
+    id: "a unique job replaces a stored one with the same hash",
+    path: "packages/queues/src/core/unique/keyed-jobs.ts",
+    find: "return isSameKey(key, read.get(other) ?? this.#table.cachedKey(keyHash, other));",
+    replace: "return true;",
+  },
+  {
+    id: "a unique job replaces one of its batch with the same hash",
+    path: "packages/queues/src/core/unique/keyed-jobs.ts",
+    find: "sameHash.find(({ key }) => isSameKey(key, job.key))",
+    replace: "sameHash[0]",
+  },
+  {
+    id: "maxRunning counts locks instead of jobs",
+    path: "packages/queues/src/core/throttle/throttle.ts",
+    find: "this.#draft.state.jobs.counts.locked",
+    replace: "this.#draft.state.locks.size",
+  },
+  {
     id: "waiting workers are not woken",
     path: "packages/queues/src/io/queue-leader.ts",
     find: "if (hasWork) this.#onWork();",

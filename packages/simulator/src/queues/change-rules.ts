@@ -12,6 +12,7 @@ import {
   type LockEnding,
 } from "./ledger-queue.ts";
 import { type LockLedger, offsetsOf } from "./lock-ledger.ts";
+import type { OptionRules } from "./options/option-rules.ts";
 import type { RequestBook, Verdict } from "./request-book.ts";
 import { TurnRules } from "./turn-rules.ts";
 
@@ -21,6 +22,7 @@ export interface ChangeContext {
   readonly clocks: LeaderClocks;
   readonly locks: LockLedger;
   readonly coverage: Coverage;
+  readonly optionRules: OptionRules;
   /** At its bound of entries a queue passes over jobs that would need another one. */
   readonly hasRoom: boolean;
   readonly lookAheadMax: number;
@@ -75,7 +77,8 @@ export class ChangeRules {
         for (const job of this.#jobsIn(change.ranges)) this.#revive(job);
         return;
       case "replace":
-        return must(false, "only a unique queue replaces jobs");
+        for (const offset of change.ranges.flatMap(offsetsOf)) this.#replace(offset);
+        return;
       case "skip":
         return this.#skip(change.offset);
     }
@@ -117,8 +120,21 @@ export class ChangeRules {
       }
     }
     for (const job of this.queue.inState("unseen")) {
-      must(job.offset >= endOffset, `no job is passed over: ${this.#name(job)}`);
+      if (job.offset >= endOffset) break;
+      // A scan leaves out the jobs that its own later records replace.
+      const mayBeReplaced = this.queue.definition.isUniqueByKey === true;
+      must(mayBeReplaced, `no job is passed over: ${this.#name(job)}`);
+      this.#replace(job.offset);
     }
+  }
+
+  #replace(offset: number): void {
+    const job = this.queue.jobs.get(offset);
+    // The job was cancelled before its scan, or that scan has left it out.
+    if (job === undefined) return;
+    this.#context.optionRules.checkReplaced(this.queue, job);
+    if (job.state === "locked" || job.state === "dead") job.isSuperseded = true;
+    else this.#finish(job);
   }
 
   #take({ ranges, token, worker, lockMs, start }: Change<"take">, term: number): void {
@@ -154,6 +170,7 @@ export class ChangeRules {
       job.state = "locked";
       job.lock = lock;
     }
+    this.#context.optionRules.checkRunning(this.queue, term);
   }
 
   #begin(job: LedgerJob): void {
@@ -219,6 +236,13 @@ export class ChangeRules {
     if (job.state === "dead")
       coverage.add(action === "fail" ? "dead by its worker" : "dead by attempts");
     else coverage.add(isExpired ? "expired" : action === "retry" ? "retried" : "released");
+    this.#dropIfSuperseded(job);
+  }
+
+  #dropIfSuperseded(job: LedgerJob): void {
+    if (job.isSuperseded !== true || job.state === "dead") return;
+    this.#context.coverage.add("replaced job left its lock");
+    this.#finish(job);
   }
 
   /** An expired lock is a retry for a job that can be blamed, and a release for any other. */

@@ -1,3 +1,4 @@
+import { OPTIONS_COVERED } from "./options/option-coverage.ts";
 import { SCHEDULES_COVERED } from "./schedules/schedule-coverage.ts";
 
 /** Everything that a run counts. A sum over many seeds shows a zero for what never happened. */
@@ -58,6 +59,7 @@ const COVERED = [
   "backoff moved",
   "disk full",
   "fault at a step",
+  ...OPTIONS_COVERED,
   ...SCHEDULES_COVERED,
 ] as const;
 

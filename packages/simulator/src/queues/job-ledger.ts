@@ -13,6 +13,7 @@ import type { Coverage } from "./coverage.ts";
 import type { LeaderClocks } from "./leader-clocks.ts";
 import { type LedgerLock, LedgerQueue } from "./ledger-queue.ts";
 import type { LockLedger } from "./lock-ledger.ts";
+import { OptionRules } from "./options/option-rules.ts";
 import type { RequestBook } from "./request-book.ts";
 import { jobIdsOf, type SimJob } from "./sim-job.ts";
 import type { TopicHistory } from "./topic-history.ts";
@@ -48,6 +49,7 @@ export class JobLedger implements ChangeContext {
   readonly clocks: LeaderClocks;
   readonly locks: LockLedger;
   readonly coverage: Coverage;
+  readonly optionRules: OptionRules;
   readonly hasRoom: boolean;
   readonly lookAheadMax: number;
   readonly allowsExtendedFormat: () => boolean;
@@ -70,6 +72,7 @@ export class JobLedger implements ChangeContext {
     this.clocks = options.clocks;
     this.locks = options.locks;
     this.coverage = options.coverage;
+    this.optionRules = new OptionRules(this.stored, options.coverage);
     this.hasRoom = options.hasRoom;
     this.lookAheadMax = options.lookAheadMax;
     this.allowsExtendedFormat = options.allowsExtendedFormat;

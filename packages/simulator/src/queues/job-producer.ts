@@ -1,6 +1,8 @@
 import { BatchBuilder, compressBatch, PRIORITY_DEFAULT } from "@stratalog/record-batch";
 import { ClientLink } from "./client-link.ts";
 import { Dice } from "./dice.ts";
+import { COLLIDING_KEYS } from "./options/colliding-keys.ts";
+import type { QueueShape } from "./queue-shape.ts";
 import type { QueueWorld } from "./queue-world.ts";
 import { recordOfJob, type SimJob } from "./sim-job.ts";
 
@@ -25,12 +27,13 @@ export class JobProducer {
   readonly #priorities: readonly number[];
   readonly #delayRate: number;
 
-  constructor(world: QueueWorld, delayRate: number) {
+  constructor(world: QueueWorld, { delayRate, hasQueueOptions }: QueueShape) {
     this.#world = world;
     const dice = new Dice(world.cluster.kernel.random.fork("producer"));
     this.#dice = dice;
     this.#link = new ClientLink(world, dice);
-    this.#keys = dice.pick([["a"], ["a", "b", undefined], ["a", "a", "b", "c", "d", "e"]]);
+    const keys = dice.pick([["a"], ["a", "b", undefined], ["a", "a", "b", "c", "d", "e"]]);
+    this.#keys = hasQueueOptions ? [...keys, ...COLLIDING_KEYS.flat()] : keys;
     this.#priorities = dice.pick([[PRIORITY_DEFAULT], [0, 4, 4, 9], [1, 8, 8, 9, 9, 9, 9, 9]]);
     this.#delayRate = delayRate;
   }

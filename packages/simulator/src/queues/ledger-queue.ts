@@ -1,5 +1,6 @@
 import type { JobStart, QueueDefinition, Settlement } from "@stratalog/queues";
 import type { RunState } from "@stratalog/queues/testing";
+import { hashGroupOf } from "./options/colliding-keys.ts";
 import type { SimJob } from "./sim-job.ts";
 
 /** The ledger knows a folded job as a delayed one. */
@@ -18,6 +19,8 @@ export interface LedgerJob {
   /** No worker may get it before this time. */
   dueMs: number;
   isRevived: boolean;
+  /** It was replaced while it was locked or dead, and must never wait again. */
+  isSuperseded?: boolean;
   /** Its present lock, or its last one. */
   lock: LedgerLock | undefined;
 }
@@ -85,7 +88,9 @@ export class LedgerQueue {
     const waiting = this.inState("waiting");
     if (!this.definition.isOrderedByKey) return waiting;
     const firsts = new Map<string | number, LedgerJob>();
-    const lineOf = ({ made, offset }: LedgerJob): string | number => made.key ?? offset;
+    // An ordered queue knows only hashes, so colliding keys wait for each other.
+    const lineOf = ({ made, offset }: LedgerJob): string | number =>
+      hashGroupOf(made.key) ?? offset;
     for (const job of waiting.toReversed()) firsts.set(lineOf(job), job);
     for (const job of this.inState("waiting", "locked", "retrying", "yielded", "resting")) {
       if (job.state !== "waiting" || job.failedCount > 0) firsts.set(lineOf(job), job);

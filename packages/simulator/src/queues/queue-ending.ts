@@ -80,7 +80,7 @@ export class QueueEnding {
     } while (queue().jobs.size > 0);
   }
 
-  /** Revives the dead jobs, and purges those of a far time. */
+  /** Revives the dead jobs, and purges those that are superseded or of a far time. */
   async #clearParked(queue: LedgerQueue): Promise<void> {
     const { number } = queue.definition;
     const farMs = this.#run.clock.wallMs() + FAR_MS;
@@ -89,10 +89,11 @@ export class QueueEnding {
       await this.#order("revive", number, { states: ["dead"] });
     }
     // A folded job has the time of its earliest neighbour, so the time would not select it.
-    for (const { offset, dueMs, state } of left) {
-      if (dueMs <= farMs || state === "dead") continue;
+    for (const { offset, dueMs, state, isSuperseded } of left) {
+      if (state === "dead" ? isSuperseded !== true : dueMs <= farMs) continue;
+      const states = state === "dead" ? [state] : (["delayed", "retrying"] as const);
       const range = { fromOffset: offset, endOffset: offset + 1 };
-      await this.#order("purge", number, { states: ["delayed", "retrying"], ...range });
+      await this.#order("purge", number, { states, ...range });
     }
   }
 

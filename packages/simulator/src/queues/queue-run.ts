@@ -46,14 +46,11 @@ export class QueueRun implements QueueWorld, DeskWorld {
   readonly #staleUntilMs = new Map<PartitionMember, number>();
 
   constructor(kernel: SimKernel, shape: QueueShape) {
-    const { removesDone, holdMaxBytes, retention } = shape;
+    const { retention } = shape;
     this.clock = kernel;
     this.#shape = shape;
     this.#dice = new Dice(kernel.random.fork("brokers"));
-    this.topic = new TopicHistory(new Dice(kernel.random.fork("topic")), {
-      removesDone,
-      holdMaxBytes,
-    });
+    this.topic = new TopicHistory(new Dice(kernel.random.fork("topic")), shape);
     this.locks = new LockLedger(kernel);
     this.jobs = new JobLedger({
       topic: this.topic,

@@ -14,6 +14,8 @@ export interface QueueShape {
   readonly hasFullDisks: boolean;
   readonly hasClockJumps: boolean;
   readonly hasSchedules: boolean;
+  /** Queues may have unique keys and `maxRunning`, and some keys have the same hash. */
+  readonly hasQueueOptions: boolean;
   /** When the feature level begins to allow marks on locks and jobs. */
   readonly marksFromMs: number;
   readonly limits: Partial<QueueLimits>;
@@ -28,6 +30,7 @@ export function drawQueueShape(dice: Dice): QueueShape {
   const hasFewEntries = dice.oneIn(4);
   const shape: QueueShape = {
     hasSchedules: false,
+    hasQueueOptions: false,
     delayRate: hasFewEntries ? dice.pick([1, 2]) : dice.pick([3, 8, 1000]),
     names: dice.pick([["a"], ["a"], ["a"], ["a", "b"]]),
     workerCount: dice.pick([2, 2, 3]),

@@ -5,6 +5,7 @@ import { SimulationFailure } from "../raft/simulation-failure.ts";
 import { must } from "../raft/violation.ts";
 import { Dice } from "./dice.ts";
 import { JobProducer } from "./job-producer.ts";
+import { withQueueOptions } from "./options/option-shape.ts";
 import { QueueEnding } from "./queue-ending.ts";
 import { QueueRun } from "./queue-run.ts";
 import { drawQueueShape } from "./queue-shape.ts";
@@ -41,7 +42,8 @@ export async function runQueueSimulation(seed: number): Promise<QueueSimulationR
 }
 
 async function simulate(kernel: SimKernel): Promise<QueueSimulationReport> {
-  const shape = drawQueueShape(new Dice(kernel.random.fork("shape")));
+  const dice = new Dice(kernel.random.fork("shape"));
+  const shape = withQueueOptions(drawQueueShape(dice), dice);
   kernel.note(JSON.stringify(shape));
   const run = new QueueRun(kernel, shape);
   const { cluster, faults, coverage } = run;
@@ -52,7 +54,7 @@ async function simulate(kernel: SimKernel): Promise<QueueSimulationReport> {
   run.start();
   for (const part of trouble) part.start();
   const operating = new SimOperator(run, shape.names).run();
-  run.watch(new JobProducer(run, shape.delayRate).run());
+  run.watch(new JobProducer(run, shape).run());
   if (shape.hasSchedules) run.watch(run.schedules.run());
   for (const name of shape.names) {
     for (let number = 1; number <= shape.workerCount; number++) {

@@ -1,17 +1,22 @@
 import { present } from "@stratalog/base";
 import type { PartitionSchedules, QueueDefinition, TopicQueues } from "@stratalog/queues";
 import type { Dice } from "./dice.ts";
+import { drawQueueOptions } from "./options/option-shape.ts";
+import type { QueueShape } from "./queue-shape.ts";
 
 type TopicVersion = TopicQueues & PartitionSchedules;
 
 /** The controller's part: every version of a topic's queues. A broker's view never goes back. */
 export class TopicHistory {
   readonly #dice: Dice;
+  readonly #hasQueueOptions: boolean;
   readonly #versions: TopicVersion[];
   readonly #knownVersions = new Map<number, number>();
   readonly #created: QueueDefinition[] = [];
 
-  constructor(dice: Dice, settings: Pick<TopicQueues, "removesDone" | "holdMaxBytes">) {
+  constructor(dice: Dice, { removesDone, holdMaxBytes, hasQueueOptions }: QueueShape) {
+    const settings = { removesDone, holdMaxBytes };
+    this.#hasQueueOptions = hasQueueOptions;
     this.#dice = dice;
     this.#versions = [{ ...settings, queues: [], nextNumber: 1, schedules: [], revision: 0 }];
   }
@@ -56,6 +61,7 @@ export class TopicHistory {
       attempts: dice.pick([1, 2, 3, 5]),
       backoffMs,
       backoffMaxMs: backoffMs * dice.pick([1, 4]),
+      ...(this.#hasQueueOptions && drawQueueOptions(dice)),
     };
     this.#created.push(queue);
     this.#change({ queues: [...queues, queue], nextNumber: nextNumber + 1 });

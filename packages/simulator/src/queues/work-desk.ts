@@ -45,6 +45,7 @@ export class WorkDesk {
     for (;;) {
       const call = world.locks.beginTake(queue, request.worker);
       const view = world.topic.viewOf(served.member.id).queues.find((q) => q.number === queue);
+      const { acknowledgedOffset } = world.answers;
       const taking = served.queues.take(queue, request);
       if (taking === undefined) {
         if (!(await this.#waitForWork(served, endMs))) return undefined;
@@ -56,6 +57,8 @@ export class WorkDesk {
       if (taken === undefined) return undefined;
       world.locks.onTaken(call, taken);
       world.answers.checkTaken(queue, request, taken);
+      const unique = view.isUniqueByKey === true ? taken.jobs.flatMap(offsetsOf) : [];
+      for (const offset of unique) world.jobs.optionRules.checkStarted(offset, acknowledgedOffset);
       world.onStep(served);
       return { taken, waitedMs: call.calledMs - arrivedMs };
     }

@@ -1,0 +1,77 @@
+import { present } from "@stratalog/base";
+import { must } from "../../raft/violation.ts";
+import type { Coverage } from "../coverage.ts";
+import type { LedgerJob, LedgerQueue } from "../ledger-queue.ts";
+import type { SimJob } from "../sim-job.ts";
+import { hashGroupOf } from "./colliding-keys.ts";
+
+/** The rules of unique keys and `maxRunning`. Keys come from the producer, not from the queue. */
+export class OptionRules {
+  readonly #stored: readonly SimJob[];
+  readonly #coverage: Coverage;
+
+  /** `stored` has the committed jobs by offset, and grows with the log. */
+  constructor(stored: readonly SimJob[], coverage: Coverage) {
+    this.#stored = stored;
+    this.#coverage = coverage;
+  }
+
+  /** The log says that a job has lost its key. */
+  checkReplaced(queue: LedgerQueue, { offset, made, state }: LedgerJob): void {
+    const name = `offset ${offset} of queue ${queue.definition.number}, key ${made.key}`;
+    must(queue.definition.isUniqueByKey === true, `only a unique queue replaces jobs: ${name}`);
+    // An invalid job replaces only a dead one, and gives way to an older job that can still run.
+    const successor = this.#stored.findIndex((other, at) => {
+      if (at === offset || !sharesKey(made, other)) return false;
+      if (at < offset) return made.hasBadHeader && state === "dead";
+      return !other.hasBadHeader || state === "dead";
+    });
+    const rule = this.#stored.slice(offset).some((other) => collides(made, other))
+      ? "keys with the same hash never replace each other"
+      : "only a job with the same key replaces another";
+    must(successor >= 0, `${rule}: ${name}`);
+    this.#coverage.add(`replaced while ${state}`);
+    if (state !== "unseen" && queue.jobs.get(successor)?.state === "unseen") {
+      this.#coverage.add("replaced ahead of the scan");
+    }
+  }
+
+  /** A worker gets a unique job. The records below `addedTo` were acknowledged before its take. */
+  checkStarted(offset: number, addedTo: number): void {
+    const made = present(this.#stored[offset], `offset ${offset}`);
+    const newer = this.#stored.slice(offset + 1, addedTo).filter((job) => !job.hasBadHeader);
+    const isReplaced = newer.some((other) => sharesKey(made, other));
+    must(!isReplaced, `a replaced job never starts: offset ${offset}, key ${made.key}`);
+    this.#coverage.add("unique job started");
+    if (newer.some((other) => collides(made, other))) {
+      this.#coverage.add("unique job started despite a collision");
+    }
+  }
+
+  /**
+   * A take has committed. The log's locks include all valid ones, because other rules check that a
+   * lock commits before its delivery and lasts as long as its worker was promised.
+   */
+  checkRunning(queue: LedgerQueue, term: number): void {
+    const { maxRunning, number } = queue.definition;
+    if (maxRunning === undefined) return;
+    const locked = queue.inState("locked");
+    must(
+      locked.length <= maxRunning,
+      `maxRunning is never exceeded: queue ${number} runs ${locked.length} of ${maxRunning}`,
+    );
+    if (locked.length < maxRunning || queue.ready().length === 0) return;
+    this.#coverage.add("maxRunning reached");
+    if (locked.some(({ lock }) => lock?.term !== term)) {
+      this.#coverage.add("maxRunning reached with an earlier leader's lock");
+    }
+  }
+}
+
+function sharesKey(a: SimJob, b: SimJob): boolean {
+  return a.key !== undefined && a.key === b.key;
+}
+
+function collides(a: SimJob, b: SimJob): boolean {
+  return a.key !== b.key && hashGroupOf(a.key) === hashGroupOf(b.key);
+}
