@@ -36,7 +36,7 @@ export class HeldJob implements JobHandle, Reported {
   /** The application has got it. */
   isStarted = false;
   isSettled = false;
-  /** Its leader will remove it whatever its outcome is. */
+  /** The job was cancelled while locked, so the broker removes it regardless of its outcome. */
   isCancelled = false;
   /** The newest progress, as a number or as JSON text. */
   progress: number | string | undefined;

@@ -14,7 +14,7 @@ interface Entry {
 }
 
 /**
- * When a queue has delivered its jobs. The history covers a day whatever the queue's rate is, so a
+ * The times of a queue's deliveries. The history covers a day regardless of the queue's rate, so a
  * changed rate also counts the jobs from before the change.
  */
 export class DeliveryHistory {
