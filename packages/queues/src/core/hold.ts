@@ -18,11 +18,22 @@ export function holdOf(topic: TopicQueues, set: QueueSet | undefined): RecordHol
   const holding = topic.queues.filter(({ holdsRecords }) => holdsRecords);
   let hold: RecordHold | undefined;
   for (const queue of [...holding.map(({ number }) => number), ...unknown]) {
-    const isDropped = set !== undefined && queue <= set.lastNumber && !set.queues.has(queue);
-    const offset = isDropped ? Infinity : (set?.queues.get(queue)?.doneOffset ?? 0);
+    const offset = isDropped(queue, set) ? Infinity : (set?.queues.get(queue)?.doneOffset ?? 0);
     if (offset < (hold?.offset ?? Infinity)) hold = { offset, queue };
   }
   return hold;
+}
+
+/**
+ * Whether a queue is known to hold records. Only then may done records be removed: the queues that
+ * `holdOf` assumes to hold theirs may turn out not to.
+ */
+export function hasKnownHolder(topic: TopicQueues, set: QueueSet | undefined): boolean {
+  return topic.queues.some(({ number, holdsRecords }) => holdsRecords && !isDropped(number, set));
+}
+
+function isDropped(queue: number, set: QueueSet | undefined): boolean {
+  return set !== undefined && queue <= set.lastNumber && !set.queues.has(queue);
 }
 
 /** Estimates the bytes from `offset` on that retention would delete if no queue held them. */

@@ -300,6 +300,20 @@ describe("records", () => {
 });
 
 describe("a leader whose metadata is behind", () => {
+  it("removes no done records when the only holding queue that it knows is deleted", async () => {
+    const queue = await QueueHarness.open();
+    const { raft, replica } = queue.partition;
+    await queue.add(plain(2));
+    const joined = { ...MAIL, number: 2, holdsRecords: false, from: "latest" } as const;
+    await queue.define({ queues: [joined], nextNumber: 3, removesDone: true });
+    raft.becomeFollower({ leader: 2, truncate: false });
+    await queue.define({ queues: [MAIL], nextNumber: 2, removesDone: true });
+    raft.becomeLeader();
+    await queue.pass(1_000);
+    await queue.pass(1_000);
+    expect(replica.logStartOffset).toBe(0);
+  });
+
   it("neither drops a queue that it does not know, nor opens a deleted one again", async () => {
     const queue = await QueueHarness.open();
     await queue.add(plain(2));

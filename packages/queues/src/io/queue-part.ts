@@ -12,7 +12,7 @@ import type { Frame } from "@stratalog/raft-host";
 import { abortedJobs } from "../core/aborted-jobs.ts";
 import { QUEUES_PART } from "../core/initial-queues.ts";
 import { isQueueCommand, readChanges } from "../core/command-codec.ts";
-import { holdOf } from "../core/hold.ts";
+import { hasKnownHolder, holdOf } from "../core/hold.ts";
 import type {
   AbortedJob,
   CancelOptions,
@@ -132,8 +132,8 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     const [topic, set] = [this.#topic, this.#committed];
     const hold = holdOf(topic, set);
     const { state, logger } = this.#context;
-    const isOwn = topic.queues.some(({ holdsRecords }) => holdsRecords);
-    const heldOffset = topic.removesDone && isOwn ? this.firstHeldOffset : undefined;
+    const removesDone = topic.removesDone && hasKnownHolder(topic, set);
+    const heldOffset = removesDone ? this.firstHeldOffset : undefined;
     if (heldOffset !== undefined) {
       const removable =
         this.#awaitsBackup?.() === true ? this.backup.removableOffset(topic) : Infinity;
