@@ -218,6 +218,18 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
     replace: "this.#draft.state.locks.size",
   },
   {
+    id: "an aborted job waits again when its lock expires",
+    path: "packages/queues/src/core/dispatcher.ts",
+    find: "const staying = removeAborted(this.#draft, held);",
+    replace: "const staying = held;",
+  },
+  {
+    id: "a scan drops a job's own attempts and backoff",
+    path: "packages/queues/src/core/intake.ts",
+    find: "retry: jobs.retry,",
+    replace: "",
+  },
+  {
     id: "waiting workers are not woken",
     path: "packages/queues/src/io/queue-leader.ts",
     find: "if (hasWork) this.#onWork();",

@@ -63,7 +63,10 @@ export class AnswerRules {
     if (reason === undefined) {
       // A job may have left its lock again before its `begin` is answered.
       if (action === "begin") return;
-      const isStored = locks.some(({ endings }) => endings.get(offset) === endingOf(action));
+      const isStored = locks.some(({ endings }) => {
+        const ending = endings.get(offset);
+        return ending === endingOf(action) || ending === "aborted";
+      });
       must(isStored, `an accepted settlement is committed: ${what}`);
     } else if (reason === "finished") {
       must(this.#jobs.hasFinished(queue, offset), `"finished" is true: ${what}`);

@@ -61,7 +61,7 @@ export class ChangeRules {
         for (const job of this.#jobsIn(change.ranges)) this.#begin(job);
         return;
       case "abort":
-        // The job stays locked, and a later "done" removes it.
+        for (const job of this.#jobsIn(change.ranges)) this.#abort(job);
         return;
       case "done":
         for (const job of this.#jobsIn(change.ranges)) this.#done(job, term);
@@ -181,7 +181,28 @@ export class ChangeRules {
     this.#context.coverage.add("begun alone");
   }
 
+  #abort(job: LedgerJob): void {
+    const isOrdered = this.#context.requests.isOrdered("abort", this.#number, job);
+    must(isOrdered, `only an operator aborts, and only a locked job: ${this.#name(job)}`);
+    job.isAborted = true;
+    this.#context.coverage.add("aborted");
+  }
+
+  /** The log does not say why an aborted job ends. Unless its holder let go, the lock expired. */
+  #endAborted(job: LedgerJob): void {
+    const { locks, coverage } = this.#context;
+    const { token, endings } = present(job.lock, "lock");
+    const isSettled = this.#verdictsOn(job).some(({ action }) => action !== "begin");
+    if (!isSettled && locks.isTold(this.#number, job.offset, token)) {
+      locks.onExpired(token);
+      coverage.add("aborted job expired");
+    }
+    endings.set(job.offset, "aborted");
+    this.#finish(job);
+  }
+
   #done(job: LedgerJob, term: number): void {
+    if (job.isAborted === true) return this.#endAborted(job);
     const { requests, coverage } = this.#context;
     if (job.state === "locked") {
       const isDone = this.#verdictsOn(job).some(({ action }) => action === "done");
@@ -207,6 +228,7 @@ export class ChangeRules {
       return;
     }
     must(job?.state === "locked", `only a locked job comes back: ${name} is ${job?.state}`);
+    must(job.isAborted !== true, `an aborted job never comes back: ${name}`);
     const lock = present(job.lock, "lock");
     const isCrash = change.isCrash === true;
     const isExpired = isCrash || change.failure?.code === "LOCK_EXPIRED";
@@ -226,7 +248,7 @@ export class ChangeRules {
     lock.endings.set(offset, isExpired ? "expired" : endingOf(action));
     job.state = change.state;
     job.dueMs = change.state === "retrying" || change.state === "resting" ? change.timeMs : 0;
-    if (change.isCounted) job.failedCount++;
+    if (change.isCounted) this.#countFailure(job);
     if (job.isAlone) job.crashCount = 2;
     if (isCrash) job.crashCount = Math.min(2, job.crashCount + 1);
     else if (change.isCounted) job.crashCount = 0;
@@ -239,6 +261,12 @@ export class ChangeRules {
     this.#dropIfSuperseded(job);
   }
 
+  #countFailure(job: LedgerJob): void {
+    job.failedCount++;
+    if (job.made.attempts === undefined && job.made.backoffMs === undefined) return;
+    this.#context.coverage.add("failed under its own retry settings");
+  }
+
   #dropIfSuperseded(job: LedgerJob): void {
     if (job.isSuperseded !== true || job.state === "dead") return;
     this.#context.coverage.add("replaced job left its lock");
@@ -246,8 +274,9 @@ export class ChangeRules {
   }
 
   /** An expired lock is a retry for a job that can be blamed, and a release for any other. */
-  #verdictOfExpiry({ isAlone, crashCount, failedCount }: LedgerJob, lock: LedgerLock): Verdict {
-    const { attempts } = this.queue.definition;
+  #verdictOfExpiry(job: LedgerJob, lock: LedgerLock): Verdict {
+    const { isAlone, crashCount, failedCount } = job;
+    const { attempts } = this.queue.retryOf(job);
     const mayFail =
       attempts === 1 ? crashCount === 0 : crashCount < 2 && failedCount + 1 < attempts;
     const isBlamed = lock.start === undefined || isAlone || (lock.start === "at-once" && mayFail);
@@ -257,7 +286,7 @@ export class ChangeRules {
   /** Whether a change is what a verdict asks for: the attempt, the state and the time. */
   #follows(job: LedgerJob, verdict: Verdict, change: Change<"back">): boolean {
     const { action, delayMs, askedMs } = verdict;
-    const { attempts, backoffMs, backoffMaxMs } = this.queue.definition;
+    const { attempts, backoffMs, backoffMaxMs } = this.queue.retryOf(job);
     if (action === "done" || action === "begin") return false;
     if (change.isCounted !== (action !== "release")) return false;
     const hasYielded = change.state === "yielded" || change.state === "resting";

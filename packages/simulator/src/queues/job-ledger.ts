@@ -13,7 +13,7 @@ import type { Coverage } from "./coverage.ts";
 import type { LeaderClocks } from "./leader-clocks.ts";
 import { type LedgerLock, LedgerQueue } from "./ledger-queue.ts";
 import type { LockLedger } from "./lock-ledger.ts";
-import { OptionRules } from "./options/option-rules.ts";
+import type { OptionRules } from "./options/option-rules.ts";
 import type { RequestBook } from "./request-book.ts";
 import { jobIdsOf, type SimJob } from "./sim-job.ts";
 import type { TopicHistory } from "./topic-history.ts";
@@ -25,6 +25,7 @@ export interface JobLedgerOptions
     | "clocks"
     | "locks"
     | "coverage"
+    | "optionRules"
     | "hasRoom"
     | "lookAheadMax"
     | "allowsExtendedFormat"
@@ -72,7 +73,7 @@ export class JobLedger implements ChangeContext {
     this.clocks = options.clocks;
     this.locks = options.locks;
     this.coverage = options.coverage;
-    this.optionRules = new OptionRules(this.stored, options.coverage);
+    this.optionRules = options.optionRules;
     this.hasRoom = options.hasRoom;
     this.lookAheadMax = options.lookAheadMax;
     this.allowsExtendedFormat = options.allowsExtendedFormat;
@@ -144,6 +145,7 @@ export class JobLedger implements ChangeContext {
     for (const [at, [, id]] of jobIdsOf(batch).entries()) {
       const made = present(this.#made[id], `job ${id}`);
       this.stored.push(made);
+      this.optionRules.onStored(made);
       for (const queue of this.queues) queue.add(baseOffset + at, made);
       this.coverage.add("job");
       if (made.dueMs !== undefined) this.coverage.add("job delayed");

@@ -26,6 +26,7 @@ export class JobProducer {
   readonly #keys: readonly (string | undefined)[];
   readonly #priorities: readonly number[];
   readonly #delayRate: number;
+  readonly #hasQueueOptions: boolean;
 
   constructor(world: QueueWorld, { delayRate, hasQueueOptions }: QueueShape) {
     this.#world = world;
@@ -36,6 +37,7 @@ export class JobProducer {
     this.#keys = hasQueueOptions ? [...keys, ...COLLIDING_KEYS.flat()] : keys;
     this.#priorities = dice.pick([[PRIORITY_DEFAULT], [0, 4, 4, 9], [1, 8, 8, 9, 9, 9, 9, 9]]);
     this.#delayRate = delayRate;
+    this.#hasQueueOptions = hasQueueOptions;
   }
 
   /** Resolves once faults have ended. */
@@ -69,11 +71,14 @@ export class JobProducer {
   #makeJob(nowMs: number): SimJob {
     const dice = this.#dice;
     const hasBadHeader = dice.oneIn(40);
+    const hasOwnRetry = this.#hasQueueOptions && !hasBadHeader && dice.oneIn(3);
     return this.#world.jobs.make({
       key: dice.pick(this.#keys),
       priority: hasBadHeader ? PRIORITY_DEFAULT : dice.pick(this.#priorities),
       dueMs: dice.oneIn(this.#delayRate) ? nowMs + dice.pick(DELAYS_MS) : undefined,
       hasBadHeader,
+      attempts: hasOwnRetry ? dice.pick([undefined, 1, 2, 4]) : undefined,
+      backoffMs: hasOwnRetry ? dice.pick([undefined, 0, 600]) : undefined,
     });
   }
 }

@@ -21,6 +21,8 @@ export interface LedgerJob {
   isRevived: boolean;
   /** It was replaced while it was locked or dead, and must never wait again. */
   isSuperseded?: boolean;
+  /** It was cancelled while it was locked, and ends with that lock. */
+  isAborted?: boolean;
   /** Its present lock, or its last one. */
   lock: LedgerLock | undefined;
 }
@@ -39,7 +41,7 @@ export interface LedgerLock {
 }
 
 /** How a job left its lock. */
-export type LockEnding = "done" | "failed" | "released" | "expired";
+export type LockEnding = "done" | "failed" | "released" | "expired" | "aborted";
 
 /** What the log shows of a worker's answer. */
 export function endingOf(action: Settlement["action"]): LockEnding {
@@ -77,6 +79,12 @@ export class LedgerQueue {
     const dueMs = made.hasBadHeader ? 0 : (made.dueMs ?? 0);
     const fresh = { state: "unseen", failedCount: 0, isRevived: false, lock: undefined } as const;
     this.jobs.set(offset, { offset, made, dueMs, ...fresh, crashCount: 0, isAlone: false });
+  }
+
+  /** A job's own settings override the queue's. */
+  retryOf({ made }: LedgerJob): Pick<QueueDefinition, "attempts" | "backoffMs" | "backoffMaxMs"> {
+    const { attempts = this.definition.attempts, backoffMs = this.definition.backoffMs } = made;
+    return { attempts, backoffMs, backoffMaxMs: Math.max(backoffMs, this.definition.backoffMaxMs) };
   }
 
   inState(...states: readonly LedgerJob["state"][]): LedgerJob[] {

@@ -9,6 +9,8 @@ import { Dice } from "./dice.ts";
 import { JobLedger } from "./job-ledger.ts";
 import { LeaderClocks } from "./leader-clocks.ts";
 import { LockLedger } from "./lock-ledger.ts";
+import type { FaultTally } from "./options/option-coverage.ts";
+import { OptionRules } from "./options/option-rules.ts";
 import { QueueReplicas } from "./queue-replicas.ts";
 import type { QueueShape } from "./queue-shape.ts";
 import type { QueueWorld } from "./queue-world.ts";
@@ -56,6 +58,7 @@ export class QueueRun implements QueueWorld, DeskWorld {
       topic: this.topic,
       locks: this.locks,
       coverage: this.coverage,
+      optionRules: new OptionRules(() => this.#tallyFaults(), this.coverage),
       requests: new RequestBook(() => kernel.wallMs()),
       clocks: new LeaderClocks(),
       hasRoom: shape.limits.entriesMax === undefined,
@@ -111,6 +114,15 @@ export class QueueRun implements QueueWorld, DeskWorld {
       this.coverage.add("fault at a step");
       this.faults.strike(member);
     });
+  }
+
+  #tallyFaults(): FaultTally {
+    return {
+      "a crash": this.cluster.members.reduce((sum, { node }) => sum + node.runNumber, 0),
+      "an election": this.jobs.lastTerm,
+      "a replica move": this.cluster.ledger().placements.settledCount,
+      "a clock jump": this.coverage.counts.get("clock jumped") ?? 0,
+    };
   }
 
   #crashForLong(member: PartitionMember): void {

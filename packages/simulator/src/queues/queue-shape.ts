@@ -14,7 +14,7 @@ export interface QueueShape {
   readonly hasFullDisks: boolean;
   readonly hasClockJumps: boolean;
   readonly hasSchedules: boolean;
-  /** Queues may have unique keys and `maxRunning`, and some keys have the same hash. */
+  /** Adds unique and colliding keys, `maxRunning`, aborts, and jobs with their own attempts. */
   readonly hasQueueOptions: boolean;
   /** When the feature level begins to allow marks on locks and jobs. */
   readonly marksFromMs: number;

@@ -53,7 +53,7 @@ async function simulate(kernel: SimKernel): Promise<QueueSimulationReport> {
   kernel.onEvent = () => must(kernel.eventCount < EVENTS_MAX, "no work repeats without a pause");
   run.start();
   for (const part of trouble) part.start();
-  const operating = new SimOperator(run, shape.names).run();
+  const operating = new SimOperator(run, shape).run();
   run.watch(new JobProducer(run, shape).run());
   if (shape.hasSchedules) run.watch(run.schedules.run());
   for (const name of shape.names) {

@@ -9,7 +9,7 @@ export interface Verdict extends Pick<Settlement, "action" | "delayMs" | "yields
 
 /** What an operator has asked for. A cancellation is a purge of one offset. */
 export type Order = { readonly queue: number } & (
-  | { readonly type: "purge" | "revive"; readonly selection: JobSelection }
+  | { readonly type: "purge" | "revive" | "abort"; readonly selection: JobSelection }
   | { readonly type: "reset"; readonly offset: number }
 );
 
@@ -55,7 +55,11 @@ export class RequestBook {
     return givenBack === undefined ? own : [...own, givenBack];
   }
 
-  isOrdered(type: "purge" | "revive", queue: number, { offset, state }: LedgerJob): boolean {
+  isOrdered(
+    type: "purge" | "revive" | "abort",
+    queue: number,
+    { offset, state }: LedgerJob,
+  ): boolean {
     return [...this.#orders].some((order) => {
       if (order.type !== type || order.queue !== queue) return false;
       const { states, fromOffset = 0, endOffset = Infinity } = order.selection;

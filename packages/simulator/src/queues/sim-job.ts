@@ -1,5 +1,7 @@
 import { decodeUtf8, encodeUtf8, present } from "@stratalog/base";
 import {
+  ATTEMPTS_HEADER,
+  BACKOFF_HEADER,
   decodeBatch,
   DUE_HEADER,
   PRIORITY_DEFAULT,
@@ -16,6 +18,8 @@ export interface SimJob {
   readonly priority: number;
   readonly dueMs: number | undefined;
   readonly hasBadHeader: boolean;
+  readonly attempts?: number | undefined;
+  readonly backoffMs?: number | undefined;
 }
 
 const BAD_HEADERS: readonly RecordHeader[] = [
@@ -29,7 +33,7 @@ const VALUE_BYTES = 48;
 
 /** The record of a job. */
 export function recordOfJob(job: SimJob, timestampMs: number): RecordInput {
-  const { id, key, priority, dueMs } = job;
+  const { id, key, priority, dueMs, attempts, backoffMs } = job;
   const headers: RecordHeader[] = [];
   if (priority !== PRIORITY_DEFAULT) {
     headers.push({ key: PRIORITY_HEADER, value: encodeUtf8(String(priority)) });
@@ -37,6 +41,12 @@ export function recordOfJob(job: SimJob, timestampMs: number): RecordInput {
   if (dueMs !== undefined) {
     const text = id % 4 === 0 ? new Date(dueMs).toISOString() : String(dueMs);
     headers.push({ key: DUE_HEADER, value: encodeUtf8(text) });
+  }
+  if (attempts !== undefined) {
+    headers.push({ key: ATTEMPTS_HEADER, value: encodeUtf8(String(attempts)) });
+  }
+  if (backoffMs !== undefined) {
+    headers.push({ key: BACKOFF_HEADER, value: encodeUtf8(String(backoffMs)) });
   }
   // Of two headers with one name the last counts.
   if (job.hasBadHeader) headers.push(present(BAD_HEADERS[id % BAD_HEADERS.length], "header"));

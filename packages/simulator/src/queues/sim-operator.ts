@@ -2,13 +2,14 @@ import { JOB_STATES, type JobSelection, type QueueDefinition } from "@stratalog/
 import { must } from "../raft/violation.ts";
 import { ClientLink, type Served } from "./client-link.ts";
 import { Dice } from "./dice.ts";
+import type { QueueShape } from "./queue-shape.ts";
 import type { QueueWorld } from "./queue-world.ts";
 import { jobIdsOf } from "./sim-job.ts";
 
 const TASKS = ["revive", "cancel", "purge", "describe", "peek", "pause"] as const;
 /** They end many jobs at once, so most runs do without each. */
 const ROUGH_TASKS = ["reset", "recreate", "delete-records"] as const;
-type Task = (typeof TASKS | typeof ROUGH_TASKS)[number];
+type Task = (typeof TASKS | typeof ROUGH_TASKS)[number] | "abort";
 
 const PAUSE_MS_MAX = 700;
 const TIMEOUT_MS = 1000;
@@ -21,12 +22,13 @@ export class SimOperator {
   readonly #link: ClientLink;
   readonly #tasks: readonly Task[];
 
-  constructor(world: QueueWorld, names: readonly string[]) {
+  constructor(world: QueueWorld, { names, hasQueueOptions }: QueueShape) {
     this.#world = world;
     this.#names = names;
     this.#dice = new Dice(world.cluster.kernel.random.fork("operator"));
     this.#link = new ClientLink(world, this.#dice);
-    this.#tasks = [...TASKS, "revive", ...ROUGH_TASKS.filter(() => this.#dice.oneIn(3))];
+    const aborts: readonly Task[] = hasQueueOptions ? ["abort", "abort"] : [];
+    this.#tasks = [...TASKS, "revive", ...aborts, ...ROUGH_TASKS.filter(() => this.#dice.oneIn(3))];
   }
 
   /** Resolves once faults have ended, with every queue there and none paused. */
@@ -79,6 +81,8 @@ export class SimOperator {
       }
       case "cancel":
         return await this.#cancel(served, queue, offset);
+      case "abort":
+        return await this.#abort(served, queue);
       case "describe":
         return await this.#describe(served, queue);
       case "peek":
@@ -125,6 +129,19 @@ export class SimOperator {
     if (result === "locked" || (result === "not-found" && !isStored)) return;
     const isGone = jobs.hasFinished(queue, offset) || offset < jobs.logStartOffset;
     must(isGone, `"${result}" is true: offset ${offset} of queue ${queue}`);
+  }
+
+  async #abort({ queues }: Served, queue: number): Promise<void> {
+    const { jobs } = this.#world;
+    const locked = jobs.queueOf(queue)?.inState("locked") ?? [];
+    if (locked.length === 0) return;
+    const { offset } = this.#dice.pick(locked);
+    const range = { fromOffset: offset, endOffset: offset + 1 };
+    const abort = { type: "abort", queue, selection: { ...range, states: ["locked"] } } as const;
+    // A job that has left its lock by then is simply cancelled.
+    const purge = { type: "purge", queue, selection: { ...range, states: JOB_STATES } } as const;
+    const call = () => queues.cancelJobs(queue, offset, { aborts: true });
+    await jobs.requests.carryOut(purge, () => jobs.requests.carryOut(abort, call));
   }
 
   async #describe({ queues }: Served, queue: number): Promise<void> {

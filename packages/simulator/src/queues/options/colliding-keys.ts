@@ -1,4 +1,4 @@
-/** The keys of each pair have the same 32-bit FNV-1a hash. The second pair has equal lengths too. */
+/** The keys of each pair have the same 32-bit FNV-1a hash. One pair has equal lengths too. */
 export const COLLIDING_KEYS = [
   ["costarring", "liquid"],
   ["declinate", "macallums"],

@@ -4,16 +4,24 @@ import type { Coverage } from "../coverage.ts";
 import type { LedgerJob, LedgerQueue } from "../ledger-queue.ts";
 import type { SimJob } from "../sim-job.ts";
 import { hashGroupOf } from "./colliding-keys.ts";
+import { type FaultTally, OPTION_FAULTS, type OptionCase } from "./option-coverage.ts";
 
 /** The rules of unique keys and `maxRunning`. Keys come from the producer, not from the queue. */
 export class OptionRules {
-  readonly #stored: readonly SimJob[];
+  /** The committed jobs, by offset. */
+  readonly #stored: SimJob[] = [];
+  readonly #faultsWhenStored: FaultTally[] = [];
+  readonly #faults: () => FaultTally;
   readonly #coverage: Coverage;
 
-  /** `stored` has the committed jobs by offset, and grows with the log. */
-  constructor(stored: readonly SimJob[], coverage: Coverage) {
-    this.#stored = stored;
+  constructor(faults: () => FaultTally, coverage: Coverage) {
+    this.#faults = faults;
     this.#coverage = coverage;
+  }
+
+  onStored(made: SimJob): void {
+    this.#stored.push(made);
+    this.#faultsWhenStored.push(this.#faults());
   }
 
   /** The log says that a job has lost its key. */
@@ -30,6 +38,7 @@ export class OptionRules {
       ? "keys with the same hash never replace each other"
       : "only a job with the same key replaces another";
     must(successor >= 0, `${rule}: ${name}`);
+    this.#cover("replaced", offset);
     this.#coverage.add(`replaced while ${state}`);
     if (state !== "unseen" && queue.jobs.get(successor)?.state === "unseen") {
       this.#coverage.add("replaced ahead of the scan");
@@ -44,7 +53,7 @@ export class OptionRules {
     must(!isReplaced, `a replaced job never starts: offset ${offset}, key ${made.key}`);
     this.#coverage.add("unique job started");
     if (newer.some((other) => collides(made, other))) {
-      this.#coverage.add("unique job started despite a collision");
+      this.#cover("unique job started despite a collision", offset);
     }
   }
 
@@ -61,9 +70,18 @@ export class OptionRules {
       `maxRunning is never exceeded: queue ${number} runs ${locked.length} of ${maxRunning}`,
     );
     if (locked.length < maxRunning || queue.ready().length === 0) return;
-    this.#coverage.add("maxRunning reached");
+    this.#cover("maxRunning reached", present(locked[0], "locked job").offset);
     if (locked.some(({ lock }) => lock?.term !== term)) {
       this.#coverage.add("maxRunning reached with an earlier leader's lock");
+    }
+  }
+
+  #cover(name: OptionCase, offset: number): void {
+    const before = present(this.#faultsWhenStored[offset], `offset ${offset}`);
+    const now = this.#faults();
+    this.#coverage.add(name);
+    for (const fault of OPTION_FAULTS) {
+      if (now[fault] > before[fault]) this.#coverage.add(`${name} after ${fault}`);
     }
   }
 }
