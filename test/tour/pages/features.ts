@@ -12,6 +12,7 @@ const COMMAND_OUTPUT: Readonly<Record<string, RegExp>> = {
   "docs/guides/queues.md": /resizing cat\.jpg.*delayed.*dog\.jpg/s,
   "docs/guides/queues/status-and-progress.md": /waiting.*cancelled the job with key/s,
   "docs/guides/queues/retries.md": /not an image.*revive 1 job.*purged 1 job/s,
+  "docs/guides/queues/schedules.md": /nightly.*30 2 \* \* \*.*Europe\/Berlin.*deleted.*nightly/s,
   "docs/guides/queues/managing.md": /march\.csv.*paused.*purge 1 job.*purged 1 job.*deleted/s,
   "docs/guides/queues/other-languages.md": /attempt 1: intro\.mp4/,
   "docs/guides/deduplication.md": /^[^{]*\{"scan":"s-1","parcel":"p-9"\}\n$/,
