@@ -5,6 +5,7 @@ import { readFile, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { loadBrokerConfig, readConfigFile } from "@stratalog/broker";
+import { JOB_HEADERS } from "@stratalog/record-batch";
 import { describe, expect, it } from "vitest";
 import { runStrata } from "../kit/strata/in-process-strata.ts";
 import { readSourceTree } from "../kit/repository/source-tree.ts";
@@ -144,6 +145,7 @@ describe("the guide to operations", () => {
       .map(([, name = ""]) => name)
       .filter((name) => !/\.(?:md|json|yaml|ts|crt|token)$/.test(name))
       .filter((name) => !["ca.key", "tls.key", "ops.password"].includes(name))
+      .filter((name) => !JOB_HEADERS.has(name))
       .filter(
         (name) => !["consumer.run", "queue.get", "job.progress", "job.release"].includes(name),
       );
