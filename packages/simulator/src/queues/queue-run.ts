@@ -82,6 +82,7 @@ export class QueueRun implements QueueWorld, DeskWorld {
     this.cluster.ownFaults.set("long-pause", (member) => this.#pause(member));
     // The machine is down until faults end, and may then find its log behind the leader's start.
     this.cluster.ownFaults.set("long-crash", (member) => this.#crashForLong(member));
+    this.cluster.onElected = (member) => this.#wakeSchedules(member);
     this.faults = new FaultPlan(this.cluster);
   }
 
@@ -113,6 +114,13 @@ export class QueueRun implements QueueWorld, DeskWorld {
       if (this.isCalm) return;
       this.coverage.add("fault at a step");
       this.faults.strike(member);
+    });
+  }
+
+  /** A tick rarely falls into the short time in which a new leader has not applied its log yet. */
+  #wakeSchedules(member: PartitionMember): void {
+    this.clock.schedule(0, () => {
+      if (member.node.state === "running") this.replicas.servedBy(member)?.schedules.maintain();
     });
   }
 
