@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, refusalError } from "@stratalog/base";
 import {
   checkQueueNumbers,
   limitsOf,
@@ -27,7 +27,7 @@ export function checkedChanges(
   const { rate, maxRunning, keepDeadMs, isUniqueByKey = false } = wanted;
   // The controller checks the level too, but one of an earlier release would drop these settings.
   const early = refuseEarlyQueueOptions(image, { ...limitsOf(wanted), isUniqueByKey });
-  if (early !== undefined) throw new CodedError(early.code, early.message);
+  if (early !== undefined) throw refusalError(early);
   const numbers = { lockMs, attempts, backoffMs, backoffMaxMs, rate, maxRunning, keepDeadMs };
   const all = { ...numbers, isPaused, holdsRecords, removesDone };
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
