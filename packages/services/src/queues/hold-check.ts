@@ -1,24 +1,16 @@
 import { CodedError } from "@stratalog/base";
-import { LEVEL } from "@stratalog/metadata";
 import type { Settlement } from "@stratalog/queues";
 
 interface HeldQueue {
   readonly name: string;
   readonly partitionCount: number;
-  readonly featureLevel: number;
 }
 
 /** Throws a CodedError unless a settlement that asks to hold its queue can do so. */
 export function checkHold({ action, delayMs }: Settlement, queue: HeldQueue): void {
-  const { name, partitionCount, featureLevel } = queue;
+  const { name, partitionCount } = queue;
   if (action !== "release" || delayMs === undefined) {
     throw new CodedError("INVALID_REQUEST", "holdQueue needs the action release, and a delay");
-  }
-  if (featureLevel < LEVEL.queueOptions) {
-    throw new CodedError(
-      "UNSUPPORTED_VERSION",
-      `holdQueue needs feature level ${LEVEL.queueOptions}, and the cluster is at ${featureLevel}`,
-    );
   }
   if (partitionCount > 1) {
     throw new CodedError(

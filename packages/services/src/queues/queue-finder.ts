@@ -123,7 +123,7 @@ export class QueueFinder {
     throw refusalError(tooEarly);
   }
 
-  /** Throws until the cluster can look up and abort jobs, and keep their progress. */
+  /** Throws until the cluster can look up and abort jobs, keep their progress, and hold queues. */
   checkJobLevel(what: string): void {
     const { featureLevel } = this.#metadata.image;
     if (featureLevel >= LEVEL.jobOptions) return;

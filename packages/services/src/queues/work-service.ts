@@ -153,8 +153,8 @@ export class WorkService {
     const holds = settlements.filter(({ holdsQueue }) => holdsQueue === true);
     if (holds.length === 0) return await queues.settle(queue.number, settlements);
     const { partitionCount } = this.layoutOf(queue, principal);
-    const { featureLevel } = this.#options.metadata.image;
-    for (const hold of holds) checkHold(hold, { name: queue.name, partitionCount, featureLevel });
+    this.#options.finder.checkJobLevel("holdQueue");
+    for (const hold of holds) checkHold(hold, { name: queue.name, partitionCount });
     const settling = queues.settle(queue.number, settlements);
     // Prefetched jobs start within milliseconds, so the workers hear of a hold before it commits.
     if (queues.status(queue.number)?.throttle?.reason === "held") this.#announceHold(queue);
