@@ -139,6 +139,12 @@ export class HostedGroup implements RaftGroup {
     return this.#leadership.isHeld && this.#delivery.term === this.#leadership.term;
   }
 
+  get reachesMajority(): boolean {
+    const { voters } = this.membership.confState;
+    const reached = voters.filter((id) => id === this.self || !this.isAbsent(id));
+    return reached.length > voters.length / 2;
+  }
+
   get membership(): Membership {
     return this.members.current;
   }

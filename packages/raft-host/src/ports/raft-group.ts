@@ -147,6 +147,8 @@ export interface Replication {
    * entry that an earlier leader acknowledged.
    */
   readonly isLeaderReady: boolean;
+  /** Whether a majority of the voters is connected. Only a hint that a proposal will commit. */
+  readonly reachesMajority: boolean;
   /** Appends on the leader, synchronously; replication begins at the end of the turn. */
   propose(proposal: Proposal): ProposalResult;
   /**

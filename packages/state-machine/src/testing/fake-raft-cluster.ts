@@ -14,6 +14,7 @@ export class FakeRaftGroup implements Replication {
   readonly self: number;
   /** Commands take no offsets. */
   readonly nextOffset = 0;
+  readonly reachesMajority = true;
   readonly listener: GroupListener;
   term = 0;
   role: GroupRole["role"] = "follower";
