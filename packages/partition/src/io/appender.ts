@@ -350,6 +350,7 @@ export class Appender {
     };
     this.#queue.push(pending);
     request.guard?.onProposed(baseOffset);
+    this.#state.onProposed?.(batch);
     if (request.acks === "none") reply.resolve(this.#result(pending, term, false));
     else this.#wait(pending, request, { reply, duplicate: false });
   }

@@ -30,6 +30,11 @@ export class ReplicaProgress {
   isClosed = false;
   /** Set by the part that archives the partition, while it does. */
   archive: ArchivedRecords | undefined;
+  /**
+   * Set by the part that acts on batches before they commit, while it leads. It is called in the
+   * middle of an append, so it must neither throw nor propose.
+   */
+  onProposed: ((batch: Uint8Array) => void) | undefined;
 
   constructor(options: {
     readonly topic: string;
