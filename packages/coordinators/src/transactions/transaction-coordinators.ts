@@ -82,8 +82,7 @@ export class TransactionCoordinators implements TransactionCoordinator {
   }
 
   async describe(transactionalId: string): Promise<TransactionDetails> {
-    const replica = this.#host.find(transactionalId);
-    const state = await this.#host.call(transactionalId, replica, replica.machine.read());
+    const state = await this.#call(transactionalId, (driver) => driver.read());
     const producer = state.producers.get(transactionalId);
     if (producer === undefined) throw refusalError(unknownId(transactionalId));
     return detailsOf(producer, this.#host.context.view.image);
@@ -92,7 +91,7 @@ export class TransactionCoordinators implements TransactionCoordinator {
   async list(): Promise<readonly TransactionDetails[]> {
     const states = await Promise.all(
       Array.from(this.#host.leading(), ([partition, replica]) =>
-        this.#host.call({ partition }, replica, replica.machine.read()),
+        this.#host.call({ partition }, replica, replica.driver.read()),
       ),
     );
     const { image } = this.#host.context.view;

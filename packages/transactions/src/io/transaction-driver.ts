@@ -8,7 +8,7 @@ import type {
   TransactionResponse,
 } from "../core/transaction-command.ts";
 import type { Joiner, TransactionStatus, TransactionWriter } from "../core/transaction-status.ts";
-import { transactionStatusOf, type TransactionalProducer } from "../core/transactions-state.ts";
+import { transactionStatusOf, type TransactionalProducer, type TransactionsState } from "../core/transactions-state.ts";
 import { TransactionWatch, type TransactionWatchOptions } from "./transaction-watch.ts";
 
 type Request = Exclude<TransactionCommand, { readonly type: "expire" }>;
@@ -92,6 +92,13 @@ export class TransactionDriver {
     return transactionStatusOf(machine.state, producerId, participant);
   }
 
+  /** The state, confirmed by a quorum. A transaction that has ended everywhere is idle in it. */
+  async read(): Promise<TransactionsState> {
+    const { machine, timers } = this.#options;
+    await isInTime(timers, this.#leading?.watch.finishEnded(), END_WAIT_MS);
+    return await machine.read();
+  }
+
   /** Ends its timers. */
   stop(): void {
     this.#leading?.watch.stop();
@@ -115,6 +122,7 @@ export class TransactionDriver {
       if (response.mustWait !== true) return response;
       const leftMs = deadlineMs - clock.monotonicMs();
       const settlement = this.#leading?.watch.settlementOf(transactionalId);
+      settlement?.finishSoon();
       if (leftMs > 0 && (await isInTime(timers, settlement?.stopped, leftMs))) continue;
       throw stillEnding(transactionalId);
     }
@@ -133,6 +141,8 @@ export class TransactionDriver {
 
   async #submit(command: Request): Promise<TransactionResponse> {
     const leading = this.#leading;
+    // The last transaction's `finish` goes ahead of the command, in the same entry.
+    leading?.watch.settlementOf(command.transactionalId)?.finishSoon();
     let response: TransactionResponse;
     try {
       response = await this.#options.machine.submit(command);

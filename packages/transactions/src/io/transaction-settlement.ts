@@ -32,6 +32,8 @@ export interface SettlementOptions {
 const BACKOFF: Backoff = { firstMs: 10, maxMs: 250 };
 /** Failures in a row, ten seconds or more, after which the log says who does not answer. */
 const FAILURES_LOGGED = 45;
+/** How long `finish` waits for the producer's next command, so that both share one log entry. */
+const FINISH_DELAY_MS = 25;
 
 /**
  * Carries out one decision that is applied: calls each participant until it has answered, and then
@@ -42,7 +44,9 @@ export class TransactionSettlement {
   readonly #options: SettlementOptions;
   readonly #ended = deferred<void>();
   readonly #stopped = deferred<void>();
-  readonly #retries = new Set<Timer>();
+  readonly #timers = new Set<Timer>();
+  #hasEnded = false;
+  #isFinishDue = false;
   #isStopped = false;
 
   constructor(producer: TransactionalProducer, options: SettlementOptions) {
@@ -56,22 +60,34 @@ export class TransactionSettlement {
     return this.#ended.promise;
   }
 
+  /** Whether every participant has ended, so that only `finish` is left. */
+  get hasEnded(): boolean {
+    return this.#hasEnded;
+  }
+
   /** Resolves with `stop`. */
   get stopped(): Promise<void> {
     return this.#stopped.promise;
   }
 
+  /** Submits `finish` without its delay: now, or as soon as every participant has ended. */
+  finishSoon(): void {
+    if (this.#isFinishDue) return;
+    this.#isFinishDue = true;
+    if (this.#hasEnded) this.#finish();
+  }
+
   /** The transaction has finished, or leadership has ended. */
   stop(): void {
     this.#isStopped = true;
-    for (const timer of this.#retries) timer.cancel();
+    for (const timer of this.#timers) timer.cancel();
     this.#ended.resolve();
     this.#stopped.resolve();
   }
 
   async #run(): Promise<void> {
-    const { machine, settle } = this.#options;
-    const { transactionalId, producerId, number, participants } = this.producer;
+    const { settle } = this.#options;
+    const { producerId, participants } = this.producer;
     await Promise.all(
       Array.from(participants, (group) => {
         const decided = statusFor(this.producer, group);
@@ -79,17 +95,23 @@ export class TransactionSettlement {
       }),
     );
     if (this.#isStopped) return;
-    // The producer need not wait for this entry: its next `add` is handled behind it.
-    const finish = { type: "finish", transactionalId, producerId, number } as const;
-    void this.#repeat(() => machine.submit(finish), {});
+    this.#hasEnded = true;
+    if (this.#isFinishDue) this.#finish();
+    else this.#schedule(FINISH_DELAY_MS, () => this.finishSoon());
     this.#ended.resolve();
+  }
+
+  #finish(): void {
+    const { transactionalId, producerId, number } = this.producer;
+    const finish = { type: "finish", transactionalId, producerId, number } as const;
+    void this.#repeat(() => this.#options.machine.submit(finish), {});
   }
 
   /** Resolves once an attempt has succeeded; after `stop`, perhaps never. */
   async #repeat(attempt: () => Promise<unknown>, about: { group?: number }): Promise<void> {
     try {
       await retry(() => (this.#isStopped ? Promise.resolve() : attempt()), {
-        timers: { after: (delayMs, task) => this.#scheduleRetry(delayMs, task) },
+        timers: { after: (delayMs, task) => this.#schedule(delayMs, task) },
         backoff: BACKOFF,
         onFailure: (error, failureCount) => {
           if (failureCount === FAILURES_LOGGED) this.#logStuck(about, CodedError.from(error));
@@ -102,12 +124,12 @@ export class TransactionSettlement {
   }
 
   /** Sets a timer that `stop` cancels. An abort signal would add its cost to every commit. */
-  #scheduleRetry(delayMs: number, task: () => void): Timer {
+  #schedule(delayMs: number, task: () => void): Timer {
     const timer = this.#options.timers.after(delayMs, () => {
-      this.#retries.delete(timer);
+      this.#timers.delete(timer);
       task();
     });
-    this.#retries.add(timer);
+    this.#timers.add(timer);
     return timer;
   }
 

@@ -39,7 +39,16 @@ export class TransactionWatch {
   }
 
   get active(): Iterable<TransactionalProducer> {
-    return this.#active.values();
+    return [...this.#active.values()].filter(
+      ({ transactionalId }) => this.settlementOf(transactionalId)?.hasEnded !== true,
+    );
+  }
+
+  /** Resolves once the transactions that have ended in all participants are stored as finished. */
+  async finishEnded(): Promise<void> {
+    const ended = [...this.#settlements.values()].filter(({ hasEnded }) => hasEnded);
+    for (const settlement of ended) settlement.finishSoon();
+    await Promise.all(ended.map(({ stopped }) => stopped));
   }
 
   settlementOf(transactionalId: string): TransactionSettlement | undefined {
