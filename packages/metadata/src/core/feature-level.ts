@@ -78,6 +78,8 @@ export const LEVEL = {
   jobOptions: 4,
   /** Schedules: their records in the metadata, and their last runs in partitions. */
   schedules: 4,
+  /** The call by which a coordinator tells a participant that a transaction lists it. */
+  announcedTransactions: 4,
 } as const;
 
 /** The release that introduced each level, the first one first. */
