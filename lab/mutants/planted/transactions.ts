@@ -12,6 +12,7 @@ export interface TransactionMutant extends Mutant {
 
 const PARTICIPANT = "packages/transactions/src/io/participant.ts";
 const DRIVER = "packages/transactions/src/io/transaction-driver.ts";
+const SETTLEMENT = "packages/transactions/src/io/transaction-settlement.ts";
 const APPENDER = "packages/partition/src/io/appender.ts";
 const PART = "packages/partition/src/io/parts/transactions.ts";
 const PART_SET = "packages/partition/src/io/parts/part-set.ts";
@@ -49,6 +50,42 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     find: "isAdmitted && told?.number === status?.number",
     replace: "isAdmitted",
     test: PART_TEST,
+  },
+  {
+    id: "a late announcement admits a transaction that has ended",
+    path: PARTICIPANT,
+    find: " || opened.number <= producer.status.number",
+    replace: "",
+    test: PART_TEST,
+  },
+  {
+    id: "an announcement is believed by a leader that knows no earlier transaction",
+    path: PARTICIPANT,
+    find: `this.#producers.get(producerId);
+    if (producer?.status === undefined || opened.number <= producer.status.number)`,
+    replace: "this.#track(producerId); if (opened.number <= producer.status?.number)",
+    test: PART_TEST,
+  },
+  {
+    id: "an announcement overtakes the answer to an earlier question",
+    path: PARTICIPANT,
+    find: "if (!this.#isIdle(producerId, producer)) return;",
+    replace: "",
+    test: PART_TEST,
+  },
+  {
+    id: "an announced transaction keeps the number of the one before",
+    path: PARTICIPANT,
+    find: "producer.status = opened;",
+    replace: "producer.status = { ...opened, number: producer.status.number };",
+    test: PART_TEST,
+  },
+  {
+    id: "the next command finishes a transaction that has not ended everywhere",
+    path: SETTLEMENT,
+    find: "if (this.#hasEnded) this.#finish();",
+    replace: "this.#finish();",
+    test: COORDINATOR_TEST,
   },
   {
     id: "an answer is used in a later term",

@@ -10,6 +10,13 @@ test(`transactions and transform keep their promises through faults (seeds ${SEE
     const { covered } = await runTransactions(seed);
     for (const [name, count] of covered) if (count > 0) seen.add(name);
   }
-  const wanted = ["committed", "aborted", "output of a pipeline", "job", "round of compaction"];
+  const wanted = [
+    "committed",
+    "aborted",
+    "output of a pipeline",
+    "job",
+    "round of compaction",
+    "repeated announcement",
+  ];
   expect(wanted.filter((name) => !seen.has(name))).toEqual([]);
 });

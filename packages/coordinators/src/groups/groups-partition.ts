@@ -168,6 +168,11 @@ export class GroupsPartition implements CoordinatorReplica {
     this.#onRole(false, undefined);
   }
 
+  /** Lets a transaction that its coordinator has announced write without a question. */
+  admitTransaction(producerId: number, opened: TransactionStatus): void {
+    this.transactions.admitTransaction(producerId, opened);
+  }
+
   /** Ends what the producer's decided transaction has here. Rejects unless this replica leads. */
   endTransaction(producerId: number, decided?: TransactionStatus): Promise<void> {
     return this.transactions.endTransaction(producerId, decided);

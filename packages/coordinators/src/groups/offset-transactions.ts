@@ -62,6 +62,11 @@ export class OffsetTransactions {
     });
   }
 
+  /** Lets a transaction that its coordinator has announced write without a question. */
+  admitTransaction(producerId: number, opened: TransactionStatus): void {
+    this.#participant.admitTransaction(producerId, opened);
+  }
+
   /** Resolves once no offset of the producer's decided transaction is pending, or can become so. */
   endTransaction(producerId: number, decided?: TransactionStatus): Promise<void> {
     return this.#participant.endTransaction(producerId, decided);

@@ -25,6 +25,7 @@ export interface HostedCoordinator {
   /** The group delivers committed frames after this index. */
   readonly appliedIndex: number;
   attach(group: RaftGroup): void;
+  admitTransaction?(producerId: number, opened: TransactionStatus): void;
   endTransaction?(producerId: number, decided?: TransactionStatus): Promise<void>;
   /** Saves a snapshot, unless the replica's files are about to be deleted. */
   close(reason: "stop" | "deleted"): Promise<void>;
@@ -89,6 +90,7 @@ export class CoordinatorHost<Settings, Replica extends CoordinatorReplica = Coor
       listener: machine,
       appliedIndex: machine.appliedIndex,
       attach: (raft) => machine.attach(raft),
+      admitTransaction: (producerId, opened) => replica.admitTransaction?.(producerId, opened),
       ...(replica.endTransaction && { endTransaction: replica.endTransaction.bind(replica) }),
       close: async (reason) => {
         if (this.#replicas.get(partition) === replica) this.#replicas.delete(partition);

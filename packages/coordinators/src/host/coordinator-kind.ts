@@ -52,6 +52,8 @@ export interface CoordinatorReplica {
   readonly machine: HostedMachine;
   /** Ends its timers and streams. The host then saves and closes `machine`. */
   stop(): void;
+  /** For a kind that takes part in transactions: admits one that its coordinator announces. */
+  admitTransaction?(producerId: number, opened: TransactionStatus): void;
   /** For a kind that takes part in transactions: ends what a producer's coordinator has decided. */
   endTransaction?(producerId: number, decided?: TransactionStatus): Promise<void>;
 }

@@ -56,6 +56,7 @@ export interface CoordinatorBroker extends Omit<BrokerCoordinators, "groups"> {
 /** A partition as a coordinator of transactions sees it. */
 interface StandInPartition {
   readonly leader: BrokerId;
+  admitTransaction?(producerId: number, opened: TransactionStatus): void;
   endTransaction(producerId: number, decided?: TransactionStatus): Promise<void>;
 }
 

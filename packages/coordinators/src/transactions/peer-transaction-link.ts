@@ -1,4 +1,5 @@
 import { CodedError, type GroupNumber, present } from "@stratalog/base";
+import { LEVEL } from "@stratalog/metadata";
 import { checkTransactionsLevel } from "@stratalog/services";
 import {
   coordinatorOfProducer,
@@ -6,10 +7,11 @@ import {
   type TransactionStatus,
 } from "@stratalog/transactions";
 import type { CoordinatorHost } from "../host/coordinator-host.ts";
+import type { CoordinatorReplica } from "../host/coordinator-kind.ts";
 import type { TransactionLink } from "../host/transaction-link.ts";
 import { LeaderQuestions, type LeaderQuestionsOptions } from "./leader-questions.ts";
 import { isDeleted } from "./partition-of-group.ts";
-import { type Question, SETTLE_CALL, STATE_CALL } from "./transaction-calls.ts";
+import { ANNOUNCE_CALL, type Question, SETTLE_CALL, STATE_CALL } from "./transaction-calls.ts";
 import type { TransactionsPartition, TransactionsSettings } from "./transactions-partition.ts";
 
 /** Both lookups are made on use, because the host and the replicas are built with the link. */
@@ -18,23 +20,25 @@ export interface PeerTransactionLinkOptions extends LeaderQuestionsOptions {
   /** The replica of a partition or of groups that runs on this broker. */
   replicaOf(
     group: GroupNumber,
-  ):
-    | { endTransaction?(producerId: number, decided?: TransactionStatus): Promise<void> }
-    | undefined;
+  ): Pick<CoordinatorReplica, "admitTransaction" | "endTransaction"> | undefined;
 }
 
 const TOPIC_WAIT_MS = 2_000;
 
-/** Makes and serves the calls `transaction.state` and `transaction.settle`. */
+/** Makes and serves the calls `transaction.state`, `transaction.announce` and `transaction.settle`. */
 export class PeerTransactionLink implements TransactionLink {
   readonly #options: PeerTransactionLinkOptions;
   readonly #states: LeaderQuestions<TransactionStatus>;
+  readonly #announcements: LeaderQuestions<object>;
   readonly #settles: LeaderQuestions<object>;
 
   constructor(options: PeerTransactionLinkOptions) {
     this.#options = options;
     this.#states = new LeaderQuestions(STATE_CALL, options, (question) =>
       this.#stateHere(question),
+    );
+    this.#announcements = new LeaderQuestions(ANNOUNCE_CALL, options, (question) =>
+      this.#admitHere(question),
     );
     this.#settles = new LeaderQuestions(SETTLE_CALL, options, (question) =>
       this.#settleHere(question),
@@ -57,6 +61,14 @@ export class PeerTransactionLink implements TransactionLink {
     return await this.#states.ask(group, { participant, producerId, joiner });
   }
 
+  announce(participant: number, producerId: number, opened: TransactionStatus): void {
+    const { featureLevel } = this.#options.host().context.view.image;
+    if (featureLevel < LEVEL.announcedTransactions) return;
+    const question = { participant, producerId, opened };
+    // A participant that misses the announcement asks.
+    this.#announcements.ask(participant as GroupNumber, question).catch(() => {});
+  }
+
   async settle(participant: number, producerId: number, decided: TransactionStatus): Promise<void> {
     try {
       await this.#settles.ask(participant as GroupNumber, { participant, producerId, decided });
@@ -72,6 +84,12 @@ export class PeerTransactionLink implements TransactionLink {
     const replica = count && host.replicaOf(coordinatorOfProducer(producerId, count));
     if (!replica) throw this.#notHere(`the coordinator of producer ${producerId}`);
     return await replica.driver.status(producerId, participant, joiner);
+  }
+
+  #admitHere({ participant, producerId, opened }: Question): Promise<undefined> {
+    const replica = this.#options.replicaOf(participant as GroupNumber);
+    if (opened !== undefined) replica?.admitTransaction?.(producerId, opened);
+    return Promise.resolve(undefined);
   }
 
   async #settleHere({ participant, producerId, decided }: Question): Promise<undefined> {

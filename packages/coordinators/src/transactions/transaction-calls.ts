@@ -1,4 +1,4 @@
-// The two calls between coordinators and participants. Each carries the questions of one turn.
+// The calls between coordinators and participants. Each carries the questions of one turn.
 import { type ErrorCode, isErrorCode, type Shape, shape } from "@stratalog/base";
 import { declareCall, jsonBody, type PeerCall } from "@stratalog/raft-host";
 import { type Joiner, TRANSACTION_PHASES, type TransactionStatus } from "@stratalog/transactions";
@@ -9,6 +9,8 @@ export interface Question {
   readonly producerId: number;
   /** Of `transaction.state`: the participant asks to be added to this instance's transaction. */
   readonly joiner?: Joiner | undefined;
+  /** Of `transaction.announce`: the open transaction that lists the participant. */
+  readonly opened?: TransactionStatus | undefined;
   /** Of `transaction.settle`: the transaction that was decided. */
   readonly decided?: TransactionStatus | undefined;
 }
@@ -39,6 +41,7 @@ const statusShape: Shape<TransactionStatus> = shape.object({
 const questionShape: Shape<Question> = shape.object({
   participant: count,
   producerId: count,
+  opened: shape.optional(statusShape),
   decided: shape.optional(statusShape),
   // The epoch is a client's word, and one bad number must not spoil the list.
   joiner: shape.optional(
@@ -61,6 +64,9 @@ function declareList<Answer>(method: string, answer: Shape<Answer>): ListCall<An
 
 /** From a participant to the producer's coordinator. No answer: it has no such producer. */
 export const STATE_CALL = declareList("transaction.state", statusShape);
+
+/** From a coordinator to a participant's leader, once it is stored that the participant is listed. */
+export const ANNOUNCE_CALL = declareList("transaction.announce", shape.object({}));
 
 /** From a coordinator to a participant's leader, once a decision is stored. */
 export const SETTLE_CALL = declareList("transaction.settle", shape.object({}));

@@ -15,9 +15,9 @@ class Rig extends CoordinatorCluster {
   readonly failing = new Set<number>();
   readonly groups: GroupNumber[] = [];
 
-  static async start(): Promise<Rig> {
+  static async start(level: number = LEVEL.transactions): Promise<Rig> {
     const rig = new Rig(3);
-    rig.allowKafkaClients(LEVEL.transactions);
+    rig.allowKafkaClients(level);
     rig.createTopic("orders", 3);
     for (const { group, partition } of topicByName(rig.view.image, "orders")!.partitions) {
       rig.groups.push(group);
@@ -162,7 +162,55 @@ describe("a commit", () => {
   });
 });
 
+describe("a transaction that has ended everywhere", () => {
+  async function setUpEnded() {
+    const rig = await Rig.start();
+    const writer = await rig.open();
+    await rig.commit(writer);
+    const { machine } = rig.coordinator.hosts.of(TRANSACTIONS_KIND).find(ID);
+    const stored: string[] = [];
+    machine.onChange(({ records = [] }) => stored.push(...records.map(({ type }) => type)));
+    return { rig, writer, machine, stored };
+  }
+
+  it("finishes in the entry that opens the next one", async () => {
+    const { rig, writer, machine, stored } = await setUpEnded();
+    await rig.run(5);
+    const index = machine.appliedIndex;
+    await rig.settled(rig.addNext(writer));
+    expect([stored, machine.appliedIndex]).toEqual([["finished", "added"], index + 1]);
+  });
+
+  it("finishes by itself when none follows", async () => {
+    const { rig, stored } = await setUpEnded();
+    await rig.run(100);
+    expect(stored).toEqual(["finished"]);
+  });
+
+  it("is idle for an operator at once", async () => {
+    const { rig } = await setUpEnded();
+    expect([...rig.coordinator.transactions.active()]).toEqual([]);
+    expect(await rig.phase()).toBe("idle");
+  });
+});
+
 describe("an open transaction", () => {
+  it("is announced to its participants, in one message for each broker", async () => {
+    const rig = await Rig.start(LEVEL.announcedTransactions);
+    const admitTransaction = vi.fn();
+    const group = rig.groups[0]!;
+    rig.partitions.set(group, { ...rig.partitions.get(group)!, admitTransaction });
+    const { producerId, number } = await rig.open();
+    expect(rig.calls).toEqual([{ to: 2, method: "transaction.announce" }]);
+    expect(admitTransaction.mock.calls).toMatchObject([[producerId, { phase: "open", number }]]);
+  });
+
+  it("is not announced while brokers may run a release without that call", async () => {
+    const rig = await Rig.start(LEVEL.announcedTransactions - 1);
+    await rig.open();
+    expect(rig.calls).toEqual([]);
+  });
+
   it("times out from its first add, and a new coordinator grants the full time", async () => {
     const rig = await Rig.start();
     const writer = await rig.open();

@@ -66,7 +66,7 @@ export async function openTransactionsPartition(
         partitionCount,
       }),
   });
-  const settle = link.settle.bind(link);
-  const driver = new TransactionDriver({ machine, settle, clock, timers, logger, onDecided });
+  const calls = { announce: link.announce.bind(link), settle: link.settle.bind(link) };
+  const driver = new TransactionDriver({ machine, ...calls, clock, timers, logger, onDecided });
   return { machine, driver, stop: () => driver.stop() };
 }

@@ -194,6 +194,11 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     return importRecords(this.#importing, range);
   }
 
+  /** Lets a transaction that its coordinator has announced write without a question. */
+  admitTransaction(producerId: number, opened: TransactionStatus): void {
+    this.#parts.transactions.admitTransaction(producerId, opened);
+  }
+
   /**
    * Ends a producer's transaction here if its coordinator has decided it. Rejects unless
    * this replica leads.

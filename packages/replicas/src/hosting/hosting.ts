@@ -48,6 +48,8 @@ export interface HostedReplica {
   attach(group: RaftGroup): void;
   /** Applies a changed configuration of the topic. */
   updateTopic?(topic: TopicImage): void;
+  /** Lets a transaction that its coordinator has announced write without a question. */
+  admitTransaction?(producerId: number, opened: TransactionStatus): void;
   /** Ends what the coordinator of a transactional producer has decided. Only a leader can. */
   endTransaction?(producerId: number, decided?: TransactionStatus): Promise<void>;
   /** Does periodic work, such as retention. Called about once a second. */

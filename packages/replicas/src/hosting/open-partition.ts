@@ -119,6 +119,7 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
         cleaning?.update(replica, config, partition);
       },
       maintain: () => replica.maintain(),
+      admitTransaction: (producerId, opened) => replica.admitTransaction(producerId, opened),
       endTransaction: (producerId, decided) => replica.endTransaction(producerId, decided),
       droppableOffset: () => replica.droppableOffset(),
       forgetBelow: (offset) => replica.forgetBelow(offset),

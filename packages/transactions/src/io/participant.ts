@@ -42,7 +42,7 @@ type Proceed = (refusal?: CodedError) => void;
 
 /** What a leader knows of one producer. */
 interface Producer {
-  /** The coordinator's last answer. */
+  /** The last that the coordinator has said, in this leadership. */
   status: TransactionStatus | undefined;
   isAdmitted: boolean;
   isAsking: boolean;
@@ -56,11 +56,14 @@ interface Producer {
 
 /** Interval of the questions about a transaction that nothing has ended. */
 const ASK_EVERY_MS = 10_000;
+/** With more producers than this, none is remembered between its transactions. */
+const REMEMBERED_MAX = 1_000;
 
 /**
- * A participant's side of transactions. It asks the coordinator before it opens a transaction. It
- * believes the decision in a `settle` only for the very transaction that it has admitted, and asks
- * otherwise. So a late or doubled message only causes another question.
+ * A participant's side of transactions. It asks the coordinator before it opens a transaction,
+ * unless that was announced in time. It believes the decision in a `settle` only for the very
+ * transaction that it has admitted, and asks otherwise. So a late or doubled message causes another
+ * question at most.
  *
  * The coordinator keeps a decision, and begins no next transaction, until every listed participant
  * has answered `settle`. So its answer is about the transaction that is open here. If another leader
@@ -107,6 +110,21 @@ export class Participant {
     void this.#askWhileNeeded(writer.producerId, producer);
   }
 
+  /**
+   * Admits a transaction that the coordinator has announced as open and listing this participant,
+   * if it is newer than the last one known here. It was then opened during this leadership and has
+   * not been settled here, so its `settle` is still to come. Any other announcement may be late.
+   */
+  admitTransaction(producerId: number, opened: TransactionStatus): void {
+    const producer = this.#producers.get(producerId);
+    if (producer?.status === undefined || opened.number <= producer.status.number) return;
+    // An answer in flight may be older than the announcement, and would abort what that admits.
+    if (!this.#isIdle(producerId, producer)) return;
+    producer.status = opened;
+    producer.isAdmitted = true;
+    producer.askedAtMs = this.#clock.monotonicMs();
+  }
+
   /** Resolves once nothing of a decided transaction is open here, or can be opened. */
   endTransaction(producerId: number, decided?: TransactionStatus): Promise<void> {
     const producer = this.#track(producerId);
@@ -121,7 +139,9 @@ export class Participant {
     for (const producerId of this.#host.openProducers()) this.#track(producerId);
     const dueMs = this.#clock.monotonicMs() - ASK_EVERY_MS;
     for (const [producerId, producer] of this.#producers) {
-      if (producer.askedAtMs <= dueMs) void this.#askWhileNeeded(producerId, producer);
+      if (producer.askedAtMs > dueMs) continue;
+      if (this.#isIdle(producerId, producer)) this.#producers.delete(producerId);
+      else void this.#askWhileNeeded(producerId, producer);
     }
   }
 
@@ -166,10 +186,15 @@ export class Participant {
       }
     } while (producer.held.length > 0 || producer.nextSettled !== undefined);
     producer.isAsking = false;
-    const isNeeded = producer.isAdmitted || this.#host.openEpoch(producerId) !== undefined;
-    if (!isNeeded && this.#producers.get(producerId) === producer) {
+    // The number of a producer's last transaction shows whether an announcement is new.
+    if (producer.status?.isListed === true && this.#producers.size <= REMEMBERED_MAX) return;
+    if (this.#isIdle(producerId, producer) && this.#producers.get(producerId) === producer) {
       this.#producers.delete(producerId);
     }
+  }
+
+  #isIdle(producerId: number, { isAsking, isAdmitted }: Producer): boolean {
+    return !isAsking && !isAdmitted && this.#host.openEpoch(producerId) === undefined;
   }
 
   async #askOnce(producerId: number, producer: Producer, isSettling: boolean): Promise<void> {

@@ -8,8 +8,17 @@ import type {
   TransactionResponse,
 } from "../core/transaction-command.ts";
 import type { Joiner, TransactionStatus, TransactionWriter } from "../core/transaction-status.ts";
-import { transactionStatusOf, type TransactionalProducer, type TransactionsState } from "../core/transactions-state.ts";
+import {
+  transactionStatusOf,
+  type TransactionalProducer,
+  type TransactionsState,
+} from "../core/transactions-state.ts";
 import { TransactionWatch, type TransactionWatchOptions } from "./transaction-watch.ts";
+
+interface TransactionDriverOptions extends TransactionWatchOptions {
+  /** Tells a participant's leader that it is listed. The message may be lost, late or doubled. */
+  readonly announce: (participant: number, producerId: number, opened: TransactionStatus) => void;
+}
 
 type Request = Exclude<TransactionCommand, { readonly type: "expire" }>;
 
@@ -34,10 +43,10 @@ const OUTDATED: ReadonlySet<string> = new Set([
  * transaction aborted that its successor commits, or take an `end` for a repeat of the last one.
  */
 export class TransactionDriver {
-  readonly #options: TransactionWatchOptions;
+  readonly #options: TransactionDriverOptions;
   #leading: { readonly term: number; readonly watch: TransactionWatch } | undefined;
 
-  constructor(options: TransactionWatchOptions) {
+  constructor(options: TransactionDriverOptions) {
     const { machine } = options;
     this.#options = options;
     machine.onChange(({ records = [] }) => this.#leading?.watch.onApplied(records));
@@ -55,8 +64,16 @@ export class TransactionDriver {
     return present(writer, "the writer that init hands out");
   }
 
+  /** Lists participants, and tells them, so that they need not ask when the first write comes. */
   async add(request: AddRequest): Promise<void> {
-    await this.#carryOut({ ...request, type: "add" });
+    const { machine, announce } = this.#options;
+    const { producerId, participants } = request;
+    const { isStored } = await this.#carryOut({ ...request, type: "add" });
+    if (!isStored) return;
+    for (const participant of new Set(participants)) {
+      const status = transactionStatusOf(machine.state, producerId, participant);
+      if (status?.phase === "open" && status.isListed) announce(participant, producerId, status);
+    }
   }
 
   /**

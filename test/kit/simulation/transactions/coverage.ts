@@ -21,6 +21,7 @@ export const COVERED = [
   "late call of a client",
   "late batch",
   "late call of a broker",
+  "repeated announcement",
   "lost answer",
   "round of compaction",
   "copy adopted",

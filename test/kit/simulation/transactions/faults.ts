@@ -10,7 +10,7 @@ import { RESERVE_BYTES, type Step, type World } from "./world.ts";
 /** The steps at which a fault may strike. A short delay reaches the proposals and commits between. */
 const STEPS = [
   ...["initTransactions", "addToTransaction", "batch", "commitTransactionOffsets", "endTransaction"]
-    .concat("transaction.state", "transaction.settle")
+    .concat("transaction.announce", "transaction.state", "transaction.settle")
     .flatMap((name) => [name, `${name} answered`]),
   "round of compaction",
   "copy adopted",

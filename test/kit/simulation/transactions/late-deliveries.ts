@@ -10,6 +10,7 @@ interface Held {
 }
 
 const HELD_MS_MAX = 2_500;
+const REPEATED_ANNOUNCEMENTS_MAX = 4;
 
 /** Holds messages back, and delivers each at some step one or two transactions later. */
 export class LateDeliveries {
@@ -17,14 +18,18 @@ export class LateDeliveries {
   readonly #held = new Set<Held>();
   /** The methods of unanswered calls between brokers, by caller and correlation. */
   readonly #methods = new Map<string, string>();
+  /** Each delivers one of the announcements so far again. */
+  readonly #announcements: (() => void)[] = [];
 
   constructor(world: World) {
     this.#world = world;
     world.onStep((step) => this.#releaseAt(step));
+    world.onStep(({ name }) => name === "endTransaction answered" && this.#repeatAnnouncements());
     world.cluster.network.detour = (from, to, { kind, payload }, deliver) => {
       const name = this.#nameOf(from, to, kind, payload);
       if (name === undefined) return false;
       world.step({ name, brokers: [from, to] });
+      if (name === "transaction.announce") this.#announcements.push(deliver);
       return this.isDue() && this.#delayCall(`${name} ${from} to ${to}`, deliver);
     };
   }
@@ -62,6 +67,16 @@ export class LateDeliveries {
       if (held.client !== undefined && held.client !== client) continue;
       if (held.endCount <= 0 && dice.oneIn(3)) kernel.schedule(dice.below(10), held.deliver);
       if (name === "endTransaction") held.endCount--;
+    }
+  }
+
+  /** A late announcement does most harm in the short time between two transactions. */
+  #repeatAnnouncements(): void {
+    const { coverage, dice, isStormy, kernel } = this.#world;
+    if (!isStormy || dice.oneIn(3)) return;
+    for (const deliver of this.#announcements.slice(-REPEATED_ANNOUNCEMENTS_MAX)) {
+      coverage.add("repeated announcement");
+      kernel.schedule(0, deliver);
     }
   }
 

@@ -422,3 +422,79 @@ describe("the decision that a settle brings", () => {
     expect(replica.stableOffset).toBe(0);
   });
 });
+
+describe("an announced transaction", () => {
+  const NEXT = { ...OPEN, number: 2 };
+  const IDLE = { ...NEXT, phase: "idle", isListed: false } as const;
+
+  /** The first transaction has committed, and a question would now get a batch refused. */
+  async function setUpCommitted() {
+    const rig = await setUp();
+    await rig.store(from(A, 0));
+    await rig.end(A, "committing");
+    rig.statuses.set(A, IDLE);
+    rig.coordinator.askedCount = 0;
+    return rig;
+  }
+
+  it("is written and ended without a question", async () => {
+    const { replica, store, commit, offsets, coordinator } = await setUpCommitted();
+    replica.admitTransaction(A, NEXT);
+    await store(from(A, 1));
+    await Promise.all([replica.endTransaction(A, { ...NEXT, phase: "committing" }), commit()]);
+    expect([await offsets(), coordinator.askedCount]).toEqual([[0, 1], 0]);
+  });
+
+  it("admits no batch of an earlier epoch", async () => {
+    const { replica, store, statuses } = await setUpCommitted();
+    statuses.set(A, { ...NEXT, epoch: 1 });
+    replica.admitTransaction(A, { ...NEXT, epoch: 1 });
+    expect(await store(from(A, 1))).toBe("INVALID_PRODUCER_EPOCH");
+  });
+
+  it("is not admitted after its end", async () => {
+    const { replica, store } = await setUpCommitted();
+    replica.admitTransaction(A, OPEN);
+    expect(await store(from(A, 1))).toBe("INVALID_TRANSACTION_STATE");
+  });
+
+  it("is not admitted by a leader that knows no earlier one", async () => {
+    const { replica, store, statuses } = await setUp();
+    statuses.set(A, IDLE);
+    replica.admitTransaction(A, OPEN);
+    expect(await store(from(A, 0))).toBe("INVALID_TRANSACTION_STATE");
+  });
+
+  it("is not aborted by the answer to an earlier question", async () => {
+    const { replica, send, commit, end, offsets, statuses, delayAnswers } = await setUpCommitted();
+    const gate = delayAnswers();
+    void replica.endTransaction(A);
+    statuses.set(A, NEXT);
+    replica.admitTransaction(A, NEXT);
+    void send(from(A, 1));
+    gate.resolve();
+    await commit();
+    await end(A, "committing");
+    expect(await offsets()).toEqual([0, 1]);
+  });
+
+  it("is asked about if nothing ends it", async () => {
+    const { replica, store, commit, time, offsets } = await setUpCommitted();
+    replica.admitTransaction(A, NEXT);
+    await store(from(A, 1));
+    await time.advanceAsync(10_000);
+    replica.maintain();
+    await commit();
+    expect([replica.stableOffset, await offsets()]).toEqual([2, [0]]);
+  });
+
+  it("needs a question again once its idle producer is forgotten", async () => {
+    const { replica, store, time, statuses, coordinator } = await setUpCommitted();
+    await time.advanceAsync(10_000);
+    replica.maintain();
+    expect(coordinator.askedCount).toBe(0);
+    statuses.set(A, NEXT);
+    replica.admitTransaction(A, NEXT);
+    expect([await store(from(A, 1)), coordinator.askedCount]).toEqual([1, 1]);
+  });
+});

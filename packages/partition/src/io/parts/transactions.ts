@@ -131,6 +131,11 @@ export class Transactions implements KeyedPart {
     throw new CodedError("INVALID_TRANSACTION_STATE", message, { details: { producerId } });
   }
 
+  /** Lets a transaction that its coordinator has announced write without a question. */
+  admitTransaction(producerId: number, opened: TransactionStatus): void {
+    this.#participant.admitTransaction(producerId, opened);
+  }
+
   /** Ends what the producer's coordinator has decided. */
   endTransaction(producerId: number, decided?: TransactionStatus): Promise<void> {
     return this.#participant.endTransaction(producerId, decided);
