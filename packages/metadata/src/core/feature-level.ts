@@ -62,6 +62,8 @@ export const LEVEL = {
   archive: 3,
   /** The history of a broker's wall clock, in its directory and in reports to the others. */
   clockHistory: 4,
+  /** Small unary calls of clients over a stream that stays open. */
+  callStreams: 4,
   /** Marks in a partition's queues: when a lock's jobs start, suspects, and released jobs. */
   jobMarks: 4,
   /** Backups of the progress of groups and queues, and the calls that collect them. */
