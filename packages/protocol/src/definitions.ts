@@ -18,7 +18,7 @@ import type { Input } from "./method.ts";
 /** The protobuf package of every service. */
 export const PROTOBUF_PACKAGE = "stratalog.v1";
 
-/** All services, by their names in the .proto files. */
+/** The services of a broker, by their names in the .proto files. */
 export interface Contract {
   readonly ProduceService: ProduceService;
   readonly FetchService: FetchService;
@@ -33,6 +33,9 @@ export interface Contract {
 
 /** Name of a service. */
 export type ServiceName = keyof Contract;
+
+/** Also the service that only carries calls of the others, and so exists on sockets alone. */
+export type WireServiceName = ServiceName | "CallService";
 
 /**
  * 64-bit integers become numbers. A value above 2^53 is rounded, but never to a safe integer, so
@@ -64,7 +67,7 @@ export function reflectionDefinition(): PackageDefinition {
 }
 
 /** The definition of a service as grpc-js expects it, for clients and servers. */
-export function serviceDefinition(name: ServiceName): ServiceDefinition {
+export function serviceDefinition(name: WireServiceName): ServiceDefinition {
   const definition = packageDefinition[`${PROTOBUF_PACKAGE}.${name}`];
   assert(
     definition !== undefined && !("format" in definition),
@@ -84,7 +87,7 @@ export function largeRequestBytes(request: object): number {
 }
 
 /** The definition for our servers: a malformed request becomes a {@link Malformed} value. */
-export function serverDefinition(name: ServiceName): ServiceDefinition {
+export function serverDefinition(name: WireServiceName): ServiceDefinition {
   const methods = Object.entries(serviceDefinition(name)).map(([key, method]) => {
     const requestDeserialize = (bytes: Buffer): unknown => {
       try {

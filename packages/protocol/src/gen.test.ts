@@ -42,7 +42,7 @@ describe("generated files", () => {
     const services = readProtoFiles().flatMap((file) =>
       file.declarations.filter((declaration) => declaration.kind === "service"),
     );
-    expect(services.length).toBe(9);
+    expect(services.length).toBe(10);
     for (const service of services) {
       const definition = serviceDefinition(service.name as ServiceName);
       expect(Object.keys(definition)).toEqual(service.methods.map((method) => method.name));

@@ -7,11 +7,13 @@ export {
   type Contract,
   serverDefinition,
   serviceDefinition,
+  type WireServiceName,
 } from "./definitions.ts";
 export { createServiceClient } from "./dial.ts";
 export type * from "./gen/access.ts";
 export type * from "./gen/admin.ts";
 export type * from "./gen/archive.ts";
+export type * from "./gen/calls.ts";
 export type * from "./gen/error.ts";
 export type * from "./gen/fetch.ts";
 export type * from "./gen/groups.ts";
@@ -41,13 +43,13 @@ export {
   writeMessage,
 } from "./message-parts.ts";
 export {
-  type CallStatus,
   fromCallError,
   fromWireError,
   toCallStatus,
   toWireAppendError,
   toWireError,
 } from "./status.ts";
+export { isStreamed, STREAMED_REQUEST_BYTES_MAX } from "./streamed-methods.ts";
 export { callUnary, type UnaryInvoke } from "./unary-call.ts";
 export { acksFromWire, acksToWire } from "./wire-acks.ts";
 export {

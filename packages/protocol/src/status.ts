@@ -113,7 +113,7 @@ const DETAIL_TEXT_BYTES_MAX = 1_024;
 const METADATA_BYTES_MAX = 4_096;
 
 /** The parts of a failed call that grpc-js reads. */
-export interface CallStatus {
+interface CallStatus {
   readonly code: Status;
   readonly details: string;
   readonly metadata: Metadata;

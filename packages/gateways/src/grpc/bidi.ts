@@ -1,6 +1,6 @@
 import type { handleBidiStreamingCall, ServerDuplexStream } from "@grpc/grpc-js";
 import { type CodedError, type ErrorCode, present } from "@stratalog/base";
-import { type Input, invalidRequest, Malformed } from "@stratalog/protocol";
+import { type Input, invalidRequest, Malformed, toCallStatus } from "@stratalog/protocol";
 import type { Principal } from "@stratalog/services";
 import { type CallEnvironment, failure } from "./call-environment.ts";
 import type { Identify } from "./connection-principals.ts";
@@ -121,11 +121,11 @@ class BidiCall<Request, Response> implements OpenStream<Response> {
   }
 
   fail(error: unknown): void {
-    const { status, code } = failure(this.#environment, this.#method, error);
+    const { reason, code } = failure(this.#environment, this.#method, error);
     if (!this.#finish(code)) return;
     // Emitting an error is how grpc-js ends a stream with a status; the "error" listener in `run`
     // receives it too.
-    this.#call.emit("error", status);
+    this.#call.emit("error", toCallStatus(reason));
   }
 
   /**

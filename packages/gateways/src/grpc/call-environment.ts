@@ -1,6 +1,5 @@
 import type { ErrorCode, Logger } from "@stratalog/base";
 import { CodedError } from "@stratalog/base";
-import { type CallStatus, toCallStatus } from "@stratalog/protocol";
 import { localized, type MethodEnvironment } from "./methods/method.ts";
 import type { OpenCalls } from "./open-calls.ts";
 import type { GuardedCalls } from "./guarded-calls.ts";
@@ -26,16 +25,16 @@ export interface CallEnvironment extends MethodEnvironment {
 }
 
 /**
- * Status and code of a failed call. Errors without a code are bugs: they are logged, and the client
+ * Reason and code of a failed call. Errors without a code are bugs: they are logged, and the client
  * does not get their text.
  */
 export function failure(
   environment: CallEnvironment,
   method: string,
   error: unknown,
-): { readonly status: CallStatus; readonly code: ErrorCode } {
+): { readonly reason: unknown; readonly code: ErrorCode } {
   const known = CodedError.is(error);
   if (!known) environment.logger.error({ err: error, method }, "a call failed because of a bug");
   const code = known ? error.code : "INTERNAL";
-  return { status: toCallStatus(localized(environment, error)), code };
+  return { reason: localized(environment, error), code };
 }

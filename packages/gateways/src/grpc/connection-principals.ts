@@ -30,10 +30,13 @@ export class ConnectionPrincipals {
   readonly withoutToken: Identify = (call) => this.#connectionOf(call).ofSocket;
 
   /** The user of the call's token, or else that of the connection's certificate. */
-  readonly withToken: Identify = (call) => {
-    const header = String(call.metadata.get("authorization")[0] ?? "");
+  readonly withToken: Identify = (call) =>
+    this.withHeader(call, String(call.metadata.get("authorization")[0] ?? ""));
+
+  /** The same for an `authorization` header that came in a message of the call. */
+  withHeader(call: IdentifiedCall, header: string): Principal | Promise<Principal> {
     return this.#connectionOf(call).identify(header);
-  };
+  }
 
   #connectionOf(call: IdentifiedCall): Connection {
     const { services, listener, guards } = this.#environment;

@@ -18,8 +18,8 @@ import {
 import {
   PROTOBUF_PACKAGE,
   reflectionDefinition,
-  type ServiceName,
   serverDefinition,
+  type WireServiceName,
 } from "@stratalog/protocol";
 import { HealthImplementation } from "grpc-health-check";
 import type { ClientPort } from "../client-port.ts";
@@ -121,7 +121,7 @@ export class GrpcListener implements ClientPort {
     this.#server = new Server({ ...serverOptions(this.#limits), interceptors });
     for (const [name, implementation] of Object.entries(options.services)) {
       // By its type the record has service names as keys.
-      this.#server.addService(serverDefinition(name as ServiceName), implementation);
+      this.#server.addService(serverDefinition(name as WireServiceName), implementation);
     }
     this.#health = new HealthImplementation();
     this.#health.addToServer(this.#server);

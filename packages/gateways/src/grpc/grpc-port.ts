@@ -3,7 +3,7 @@ import type { ClientPort } from "../client-port.ts";
 import type { ListenerTls } from "../sockets/listener-tls.ts";
 import type { CallEnvironment, CallMetrics } from "./call-environment.ts";
 import type { CallMemory } from "../sockets/call-memory.ts";
-import { GrpcListener, type ListenerLimits } from "./grpc-listener.ts";
+import { GrpcListener, LISTENER_LIMITS, type ListenerLimits } from "./grpc-listener.ts";
 import { GuardedCalls } from "./guarded-calls.ts";
 import { bindMethods } from "./method-binding.ts";
 import { contractMethods } from "./methods/contract-methods.ts";
@@ -66,7 +66,7 @@ export function createGrpcPort(options: GrpcPortOptions): ClientPort {
     host,
     port,
     tls,
-    services: bindMethods(environment, methods),
+    services: bindMethods(environment, methods, { ...LISTENER_LIMITS, ...limits }),
     guards,
     calls,
     clock,

@@ -1,9 +1,11 @@
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import { NEEDS } from "@stratalog/access";
 import { ByteBudget } from "@stratalog/base";
-import type { ServiceName } from "@stratalog/protocol";
+import type { WireServiceName } from "@stratalog/protocol";
 import { bidi } from "./bidi.ts";
 import type { CallEnvironment } from "./call-environment.ts";
+import { callService } from "./call-stream/call-service.ts";
+import type { CallStreamLimits } from "./call-stream/call-session.ts";
 import { ConnectionPrincipals } from "./connection-principals.ts";
 import { type ContractMethods, mapMethods } from "./methods/contract-methods.ts";
 import { unary } from "./unary.ts";
@@ -14,20 +16,24 @@ const REQUEST_BYTES_MAX = 256 * 1024 * 1024;
 const LOG_IN_BYTES_MAX = 1024 * 1024;
 
 /** Handlers by service. */
-export type ServiceImplementations = Readonly<Record<ServiceName, UntypedServiceImplementation>>;
+export type ServiceImplementations = Readonly<
+  Record<WireServiceName, UntypedServiceImplementation>
+>;
 
 /** Handlers for grpc-js of all methods. */
 export function bindMethods(
   environment: CallEnvironment,
   methods: ContractMethods,
+  limits: CallStreamLimits,
 ): ServiceImplementations {
   const principals = new ConnectionPrincipals(environment);
   const ofUsers = { identify: principals.withToken, memory: new ByteBudget(REQUEST_BYTES_MAX) };
   const ofLogIns = { identify: principals.withoutToken, memory: new ByteBudget(LOG_IN_BYTES_MAX) };
-  return mapMethods(methods, (method, operation) => {
+  const bound = mapMethods(methods, (method, operation) => {
     const { identify, memory } = NEEDS[operation].isPublic ? ofLogIns : ofUsers;
     return method.kind === "unary"
       ? unary(environment, identify, method.answer, memory)
       : bidi(environment, identify, method.serve);
   });
+  return { ...bound, CallService: callService(environment, principals, methods, limits) };
 }
