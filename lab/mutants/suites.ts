@@ -1,6 +1,7 @@
 import type { Mutant, MutantSuite } from "./mutant.ts";
 import { PLANTED_IN_ACCESS } from "./planted/access.ts";
 import { PLANTED_IN_ARCHIVE } from "./planted/archive.ts";
+import { PLANTED_IN_CALLS } from "./planted/calls.ts";
 import { PLANTED_IN_CLOCKS } from "./planted/clocks.ts";
 import { PLANTED_IN_COMPACTION, PLANTED_IN_REWRITES } from "./planted/compaction.ts";
 import { PLANTED_IN_MEMBERS } from "./planted/members.ts";
@@ -110,6 +111,7 @@ export const SUITES: readonly MutantSuite[] = [
     checks: [
       ["tsx", "-C", "@stratalog/source", "lab/mutants/queues-check.ts"],
       check("queues/src/io/queue-part"),
+      ["vitest", "run", "test/simulated/queues.test.ts", "-t", "a worker waits"],
     ],
   },
   {
@@ -129,6 +131,12 @@ export const SUITES: readonly MutantSuite[] = [
     planted: PLANTED_IN_STREAMS,
     dependsOn: ["packages", "test/simulated", "lab/mutants"],
     checks: [check("packages/key-index/src/io/index-part"), check("test/simulated/key-index")],
+  },
+  {
+    name: "calls",
+    planted: PLANTED_IN_CALLS,
+    dependsOn: [...packages("protocol", "client", "gateways"), "test", "lab/mutants"],
+    checks: [check("test/access/call-stream"), check("test/integration/call-stream")],
   },
   {
     name: "rollback",

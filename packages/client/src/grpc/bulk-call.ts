@@ -67,6 +67,11 @@ export class BulkCall<Request, Response> implements OutgoingStream<Request> {
     });
   }
 
+  /** Whether the call has ended, or its connection is about to be closed after a GOAWAY frame. */
+  get isClosing(): boolean {
+    return this.#isEnded || this.#stream.session?.closed !== false;
+  }
+
   /** Returns false when the caller should wait for `onDrain`. An ended call drops the request. */
   write(request: Request): boolean {
     if (this.#isEnded || this.#stream.closed || this.#stream.writableEnded) return true;

@@ -16,7 +16,7 @@ import {
   type Timers,
 } from "@stratalog/base";
 import { keepAlive } from "@stratalog/protocol";
-import type { OutgoingStream, StreamListener } from "../ports/transport.ts";
+import type { StreamListener } from "../ports/transport.ts";
 import { BulkCall } from "./bulk-call.ts";
 import type { BulkMethod } from "./bulk-methods.ts";
 import { hostOf } from "./client-tls.ts";
@@ -82,11 +82,12 @@ export class BulkChannel<Request, Response> {
   }
 
   /** Throws INVALID_REQUEST when the channel has as many streams as it may open. */
-  open(listener: StreamListener<Response>, token?: string): OutgoingStream<Request> {
+  open(listener: StreamListener<Response>, token?: string): BulkCall<Request, Response> {
     const { address } = this.#options;
     const dialled = this.#withRoom();
     dialled.idleTimer?.cancel();
-    dialled.session.ref();
+    if (this.#method.isBackground === true) dialled.session.unref();
+    else dialled.session.ref();
     const stream: ClientHttp2Stream = dialled.session.request(
       {
         ":method": "POST",

@@ -1,4 +1,6 @@
 import {
+  type CallsRequest,
+  type CallsResponse,
   type ConsumeRequest,
   type ConsumeResponse,
   encodeProduceParts,
@@ -22,6 +24,8 @@ export interface BulkMethod<Request, Response> {
   readonly openedBy: string | undefined;
   /** How long a connection without calls stays open. */
   readonly idleMs: number;
+  /** Whether an open stream lets the process exit. Default false. */
+  readonly isBackground?: boolean;
   /** The consecutive parts of a request's message. */
   encode(request: Request): readonly Uint8Array[];
   decode(message: Buffer): Response;
@@ -34,6 +38,8 @@ const groupRequests = messageCodec<GroupSessionRequest>("GroupSessionRequest");
 const groupResponses = messageCodec<GroupSessionResponse>("GroupSessionResponse");
 const workRequests = messageCodec<WorkRequest>("WorkRequest");
 const workResponses = messageCodec<WorkResponse>("WorkResponse");
+const callsRequests = messageCodec<CallsRequest>("CallsRequest");
+const callsResponses = messageCodec<CallsResponse>("CallsResponse");
 
 /** Batches to a broker. */
 export const PRODUCE_STREAM: BulkMethod<Input<ProduceStreamRequest>, ProduceStreamResponse> = {
@@ -75,4 +81,16 @@ export const WORK: BulkMethod<Input<WorkRequest>, WorkResponse> = {
   idleMs: 60_000,
   encode: (request) => [workRequests.encode(request)],
   decode: (message) => workResponses.decode(message),
+};
+
+/** Small unary calls, and their answers. */
+export const CALLS: BulkMethod<Input<CallsRequest>, CallsResponse> = {
+  path: `/${PROTOBUF_PACKAGE}.CallService/Calls`,
+  // The stream's owner decides that for each call.
+  isWrite: false,
+  openedBy: undefined,
+  idleMs: 0,
+  isBackground: true,
+  encode: (request) => [callsRequests.encode(request)],
+  decode: (message) => callsResponses.decode(message),
 };

@@ -1,8 +1,9 @@
-import { type Client, connectivityState, Metadata } from "@grpc/grpc-js";
+import { type Client, connectivityState, Metadata, type MethodDefinition } from "@grpc/grpc-js";
 import { type Clock, CodedError, type Logger, present, type Timers } from "@stratalog/base";
 import {
   callUnary,
   createServiceClient,
+  isStreamed,
   type ServiceName,
   serviceDefinition,
   type UnaryInvoke,
@@ -19,10 +20,13 @@ import type {
   StreamName,
   UnaryName,
 } from "../ports/transport.ts";
-import { BulkChannel, CONNECT_TIMEOUT_MS } from "./bulk-channel.ts";
+import { BulkChannel, type BulkChannelOptions, CONNECT_TIMEOUT_MS } from "./bulk-channel.ts";
 import { CONSUME, GROUP_SESSION, PRODUCE_STREAM, WORK } from "./bulk-methods.ts";
+import { CallChannel } from "./call-channel.ts";
 import { CallTurns } from "./call-turns.ts";
 import type { ChannelSecurity, SecurityOf } from "./client-tls.ts";
+
+type CallOptions = CallLimits & { readonly token?: string };
 
 /** Stands in for a stream that could not be opened. */
 const NO_STREAM: OutgoingStream<unknown> = {
@@ -50,6 +54,8 @@ class GrpcConnection implements TokenConnection {
   readonly #clock: Clock;
   readonly #timers: Timers;
   readonly #security: Partial<ChannelSecurity>;
+  readonly #channelOptions: BulkChannelOptions;
+  readonly #callChannels = new Map<ServiceName, CallChannel>();
   /** By service and method. */
   readonly #bulk: ReadonlyMap<string, BulkChannel<unknown, unknown>>;
   readonly #clients = new Map<ServiceName, Client>();
@@ -69,6 +75,7 @@ class GrpcConnection implements TokenConnection {
     const { timers, logger } = options;
     this.#timers = timers;
     const channel = { address, timers, logger, tls };
+    this.#channelOptions = channel;
     this.#bulk = new Map<string, BulkChannel<unknown, unknown>>([
       ["ProduceService.produceStream", new BulkChannel(PRODUCE_STREAM, channel)],
       ["FetchService.consume", new BulkChannel(CONSUME, channel)],
@@ -81,7 +88,7 @@ class GrpcConnection implements TokenConnection {
     service: S,
     method: M,
     request: MethodRequest<S, M>,
-    options: CallLimits & { readonly token?: string },
+    options: CallOptions,
   ): Promise<MethodResponse<S, M>> {
     const { totalMs } = options;
     if (totalMs === undefined) return this.#call(service, method, request, options);
@@ -93,20 +100,49 @@ class GrpcConnection implements TokenConnection {
     );
   }
 
-  async #call<S extends ServiceName, M extends UnaryName<S>>(
+  #call<S extends ServiceName, M extends UnaryName<S>>(
     service: S,
     method: M,
     request: MethodRequest<S, M>,
-    options: CallLimits & { readonly token?: string },
+    options: CallOptions,
+  ): Promise<MethodResponse<S, M>> {
+    return isStreamed(service, method)
+      ? this.#callOnStream(service, method, request, options)
+      : this.#callUnary(service, method, request, options);
+  }
+
+  /** Falls back to the unary method if the call stream has not sent the call. */
+  async #callOnStream<S extends ServiceName, M extends UnaryName<S>>(
+    service: S,
+    method: M,
+    request: MethodRequest<S, M>,
+    options: CallOptions,
+  ): Promise<MethodResponse<S, M>> {
+    if (this.#isClosed) throw closedError(this.address);
+    const deadlineMs = this.#clock.monotonicMs() + options.timeoutMs;
+    const { path, requestSerialize, responseDeserialize } = definitionOf(service, method);
+    const authorization = options.token === undefined ? "" : `Bearer ${options.token}`;
+    try {
+      const call = { method: path, request: requestSerialize(request), authorization };
+      const outcome = await this.#callChannel(service).call(call, options);
+      // The bytes of a decoded message are buffers.
+      if (outcome !== "unsent") return responseDeserialize(outcome as Buffer);
+    } catch (error) {
+      throw CodedError.from(error);
+    }
+    const timeoutMs = Math.max(1, deadlineMs - this.#clock.monotonicMs());
+    return await this.#callUnary(service, method, request, { ...options, timeoutMs });
+  }
+
+  async #callUnary<S extends ServiceName, M extends UnaryName<S>>(
+    service: S,
+    method: M,
+    request: MethodRequest<S, M>,
+    options: CallOptions,
   ): Promise<MethodResponse<S, M>> {
     if (this.#isClosed) throw closedError(this.address);
     const client = this.#client(SOCKET_OF[service] ?? service);
-    // The port's types are generated from this definition, whose names begin with a capital.
-    const name = String(method).replace(/^./, (first) => first.toUpperCase());
-    const { path, requestSerialize, responseDeserialize } = present(
-      serviceDefinition(service)[name],
-      "the definition of a method",
-    );
+    const { path, requestSerialize, responseDeserialize } = definitionOf(service, method);
     let cancel = (): void => {};
     const invoke: UnaryInvoke<unknown, MethodResponse<S, M>> = (message, _metadata, ...rest) => {
       const started = client.makeUnaryRequest(
@@ -178,6 +214,7 @@ class GrpcConnection implements TokenConnection {
     this.#clients.clear();
     for (const client of clients) client.close();
     for (const channel of this.#bulk.values()) channel.close();
+    for (const channel of this.#callChannels.values()) channel.close();
   }
 
   /**
@@ -190,6 +227,16 @@ class GrpcConnection implements TokenConnection {
     return new CodedError("REQUEST_TIMED_OUT", `${this.address}: ${error.message}`, {
       cause: error.cause,
     });
+  }
+
+  /** Each service has its own, so that a commit never waits behind a long read. */
+  #callChannel(service: ServiceName): CallChannel {
+    let channel = this.#callChannels.get(service);
+    if (channel === undefined) {
+      channel = new CallChannel(this.#clock, this.#channelOptions);
+      this.#callChannels.set(service, channel);
+    }
+    return channel;
   }
 
   #client(service: ServiceName): Client {
@@ -229,6 +276,15 @@ class GrpcConnection implements TokenConnection {
     };
     watch();
   }
+}
+
+function definitionOf<S extends ServiceName, M extends UnaryName<S>>(
+  service: S,
+  method: M,
+): MethodDefinition<unknown, MethodResponse<S, M>> {
+  // The port's types are generated from this definition, whose names begin with a capital.
+  const name = String(method).replace(/^./, (first) => first.toUpperCase());
+  return present(serviceDefinition(service)[name], "the definition of a method");
 }
 
 function metadataOf(token: string | undefined): Metadata {

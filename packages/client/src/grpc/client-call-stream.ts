@@ -1,0 +1,146 @@
+import { backgroundTimers, CodedError, type Timer, type Timers } from "@stratalog/base";
+import {
+  type CallsGreeting,
+  type CallsRequest,
+  type CallsResponse,
+  fromWireError,
+  type Input,
+} from "@stratalog/protocol";
+import { onAbort } from "../io/abort-watch.ts";
+import { abortedError } from "../io/scope.ts";
+import type { CallLimits } from "../ports/transport.ts";
+import type { BulkCall } from "./bulk-call.ts";
+import { type BulkChannel, CONNECT_TIMEOUT_MS } from "./bulk-channel.ts";
+
+/** An encoded call of a unary method. */
+export type EncodedCall = Pick<CallsRequest, "method" | "request" | "authorization">;
+
+/** The encoded response, or "unsent" for a call that has not left the client. */
+export type StreamOutcome = Uint8Array | "unsent";
+
+interface Pending {
+  readonly message: EncodedCall & Pick<CallsRequest, "id" | "timeoutMs">;
+  /** Only the first outcome counts. */
+  settle(outcome: StreamOutcome | CodedError): void;
+}
+
+interface CallStreamOptions {
+  readonly channel: BulkChannel<Input<CallsRequest>, CallsResponse>;
+  readonly timers: Timers;
+  /** Called when the broker, or a proxy in front of it, does not serve the stream. */
+  readonly onRefused: () => void;
+}
+
+const UINT32_MAX = 2 ** 32 - 1;
+
+/**
+ * One stream of stratalog.v1.CallService.
+ *
+ * Invariant: nothing is sent before the broker's greeting, and a call that was sent never ends as
+ * "unsent". So falling back to the unary method cannot run a call twice.
+ */
+export class ClientCallStream {
+  readonly #options: CallStreamOptions;
+  readonly #stream: BulkCall<Input<CallsRequest>, CallsResponse>;
+  readonly #greetingTimer: Timer;
+  /** The calls that wait for the greeting. */
+  readonly #waiting = new Set<Pending>();
+  /** By id. A cancelled call stays until its answer, because the broker counts it until then. */
+  readonly #sent = new Map<number, Pending>();
+  #greeting: CallsGreeting | undefined;
+  #lastId = 0;
+
+  constructor(options: CallStreamOptions) {
+    this.#options = options;
+    this.#stream = options.channel.open({
+      onMessage: (message) => this.#receive(message),
+      onEnd: (error) => this.#handleEnd(error),
+    });
+    this.#greetingTimer = backgroundTimers.after(CONNECT_TIMEOUT_MS, () => this.#stream.cancel());
+  }
+
+  get takesCalls(): boolean {
+    return !this.#stream.isClosing;
+  }
+
+  /** The call's timer keeps the process running, which the stream's connection does not. */
+  call(call: EncodedCall, { timeoutMs, signal }: CallLimits): Promise<StreamOutcome> {
+    if (signal?.aborted === true) return Promise.reject(abortedError(signal));
+    return new Promise((resolve, reject) => {
+      this.#lastId = (this.#lastId + 1) % UINT32_MAX;
+      const { method, request, authorization } = call;
+      const wholeMs = Math.min(Math.max(1, Math.ceil(timeoutMs)), UINT32_MAX);
+      const pending: Pending = {
+        message: { id: this.#lastId, method, request, authorization, timeoutMs: wholeMs },
+        settle: (outcome) => {
+          timer.cancel();
+          forget?.();
+          if (CodedError.is(outcome)) reject(outcome);
+          else resolve(outcome);
+        },
+      };
+      const timer = this.#options.timers.after(timeoutMs, () => {
+        this.#cancel(pending, new CodedError("REQUEST_TIMED_OUT", "no answer in time"));
+      });
+      const forget = signal && onAbort(signal, () => this.#cancel(pending, abortedError(signal)));
+      if (this.#greeting === undefined) this.#waiting.add(pending);
+      else this.#send(pending, this.#greeting);
+    });
+  }
+
+  /** Lets the broker end the stream, once it has answered the calls that were sent. */
+  end(): void {
+    this.#stream.end();
+    this.#settleWaiting("unsent");
+  }
+
+  #send(pending: Pending, { methods, maxCalls }: CallsGreeting): void {
+    const { message } = pending;
+    const isAccepted = this.#sent.size < maxCalls && methods.includes(message.method);
+    if (!isAccepted) return pending.settle("unsent");
+    this.#sent.set(message.id, pending);
+    this.#stream.write(message);
+  }
+
+  #cancel(pending: Pending, error: CodedError): void {
+    if (this.#waiting.delete(pending)) return pending.settle(error);
+    this.#stream.write({ id: pending.message.id, cancel: true });
+    pending.settle(error.withOutcomeUnknown());
+  }
+
+  #receive({ greeting, answers }: CallsResponse): void {
+    if (greeting !== null) {
+      this.#greeting = greeting;
+      this.#greetingTimer.cancel();
+      for (const pending of this.#waiting) this.#send(pending, greeting);
+      this.#waiting.clear();
+    }
+    for (const { id, response, error } of answers) {
+      this.#sent.get(id)?.settle(error === null ? response : fromWireError(error));
+      this.#sent.delete(id);
+    }
+  }
+
+  #handleEnd(error: CodedError): void {
+    this.#greetingTimer.cancel();
+    // A broker that is down or stopping would not take a unary call either.
+    const isRefused = this.#greeting === undefined && error.code !== "BROKER_NOT_AVAILABLE";
+    if (isRefused) this.#options.onRefused();
+    this.#settleWaiting(isRefused ? "unsent" : error);
+    for (const pending of this.#sent.values()) pending.settle(unansweredError(error));
+    this.#sent.clear();
+  }
+
+  #settleWaiting(outcome: "unsent" | CodedError): void {
+    for (const pending of this.#waiting) pending.settle(outcome);
+    this.#waiting.clear();
+  }
+}
+
+/** The error of a call that was sent, on a stream that ended before the answer. */
+function unansweredError(end: CodedError): CodedError {
+  // Only the broker's own errors have no cause. With this one, it has answered all that it ran.
+  if (end.code === "BROKER_NOT_AVAILABLE" && end.cause === undefined) return end;
+  if (end.code === "CLOSED") return end.withOutcomeUnknown();
+  return new CodedError("REQUEST_TIMED_OUT", end.message, { cause: end });
+}
