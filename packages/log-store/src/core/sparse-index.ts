@@ -96,6 +96,28 @@ export class SparseIndex {
     return this.#floor((at) => (this.#position[at] as number) <= position);
   }
 
+  /** First row after a byte of the segment. */
+  rowAfter(position: number): IndexEntry | undefined {
+    const next = this.#countWhile((at) => (this.#position[at] as number) <= position);
+    return next < this.#count ? this.entry(next) : undefined;
+  }
+
+  /**
+   * Size of the first read for one frame between `row` and the next row, or the segment's end. A
+   * frame that is alone there is read whole. Otherwise the read has at most `maxBytes`, because the
+   * wanted frame may be a small one in front of a large one.
+   */
+  lookupBytes(
+    row: IndexEntry,
+    segment: { readonly lastIndex: number; readonly sizeBytes: number },
+    maxBytes: number,
+  ): number {
+    const next = this.rowAfter(row.position);
+    const bytes = (next?.position ?? segment.sizeBytes) - row.position;
+    const frameCount = (next?.index ?? segment.lastIndex + 1) - row.index;
+    return frameCount === 1 ? bytes : Math.min(bytes, maxBytes);
+  }
+
   /**
    * Size of a read from `position` that ends at a row, and so between two frames. It is at most
    * `maxBytes`. When ending at a row would leave less than half of that, returns `maxBytes`.
@@ -106,8 +128,7 @@ export class SparseIndex {
     const bytes = (row?.position ?? 0) - position;
     if (bytes >= maxBytes / 2) return bytes;
     if (bytes !== 0) return maxBytes;
-    const next = this.#countWhile((at) => (this.#position[at] as number) <= position);
-    const toNextBytes = next < this.#count ? (this.#position[next] as number) - position : Infinity;
+    const toNextBytes = (this.rowAfter(position)?.position ?? Infinity) - position;
     return toNextBytes <= maxBytes * LARGER_FRAME_FACTOR ? toNextBytes : maxBytes;
   }
 

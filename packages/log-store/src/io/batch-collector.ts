@@ -8,7 +8,10 @@ export interface BatchRange {
   readonly fromOffset: number;
   /** Exclusive bound, such as the high watermark: batches that reach beyond it are not returned. */
   readonly endOffset: number;
-  /** Maximum bytes of all batches together. The first batch is returned whatever its size. */
+  /**
+   * Maximum bytes of all batches together. The first batch is returned whatever its size. 1 makes
+   * the read a lookup of one batch, which does not queue behind longer reads.
+   */
   readonly maxBytes: number;
   /**
    * The batches go unchanged to a reader that verifies their checksums, and that reads again

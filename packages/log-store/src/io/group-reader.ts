@@ -137,6 +137,7 @@ export class GroupReader {
     const blockBytes = Math.min(READ_BLOCK_BYTES_MAX, request.maxBytes + READ_MARGIN_BYTES);
     const { flushedIndex } = this.#state;
     const { readerChecks } = request;
+    const isLookup = request.maxBytes === 1;
     const kept = new PooledBlocks(this.#buffers, collector);
     let wantsMore = true;
     const first = this.#segments.segmentOfOffset(request.fromOffset);
@@ -144,7 +145,7 @@ export class GroupReader {
     const segments = start === -1 ? [] : this.#segments.list.slice(start);
     for (const segment of segments) {
       const key = { by: "offset", offset: request.fromOffset } as const;
-      await segment.scanFrom(key, { blockBytes, kept, readerChecks }, (frame) => {
+      await segment.scanFrom(key, { blockBytes, kept, readerChecks, isLookup }, (frame) => {
         wantsMore = frame.index <= flushedIndex && collector.take(frame);
         return wantsMore;
       });

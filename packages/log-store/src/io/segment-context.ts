@@ -13,6 +13,8 @@ export interface SegmentResources {
   readonly indexes: IndexCache;
   /** Limits concurrent reads from disk, so that the WAL's sync never queues behind them. */
   readonly readSemaphore: Semaphore;
+  /** Takes the place of `readSemaphore` for reads of a single batch. */
+  readonly lookupSemaphore: Semaphore;
   /**
    * Reads for log copies queue here before `readSemaphore`, so that a consumer waits for at most
    * one such read.

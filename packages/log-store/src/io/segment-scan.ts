@@ -27,6 +27,8 @@ export interface ScanRange {
   readonly kept?: KeptBlocks | undefined;
   /** As in `decodeFrame`. */
   readonly readerChecks?: boolean | undefined;
+  /** Whether the scan looks for a single frame. */
+  readonly isLookup?: boolean | undefined;
 }
 
 type ScannedFile = Pick<ScanRange, "path">;
@@ -78,16 +80,19 @@ export function factsWith(
 /** Reads the frames of a segment file in blocks. */
 export class SegmentScanner {
   readonly #handles: HandleCache;
-  readonly #semaphore: Semaphore;
+  readonly #readSemaphore: Semaphore;
+  readonly #lookupSemaphore: Semaphore;
   readonly #buffers: BufferPool;
 
   constructor(parts: {
     readonly handles: HandleCache;
     readonly readSemaphore: Semaphore;
+    readonly lookupSemaphore: Semaphore;
     readonly buffers: BufferPool;
   }) {
     this.#handles = parts.handles;
-    this.#semaphore = parts.readSemaphore;
+    this.#readSemaphore = parts.readSemaphore;
+    this.#lookupSemaphore = parts.lookupSemaphore;
     this.#buffers = parts.buffers;
   }
 
@@ -116,13 +121,15 @@ export class SegmentScanner {
           : visitFrames(await this.#read(range, start, () => kept.allocate(sizeBytes)));
       if (end.isDone || kept?.isAnswer === true) return;
       position = end.position;
-      wantedBytes = end.wantedBytes ?? range.blockBytes;
+      wantedBytes = Math.max(end.frameBytes, range.blockBytes);
     }
   }
 
   /** Calls `allocate` only once the semaphore admits the read: a waiting scan holds no memory. */
-  #read({ path }: ScannedFile, position: number, allocate: () => Uint8Array): Promise<Uint8Array> {
-    return this.#semaphore.run(() => readBytes(this.#handles, { path, position }, allocate()));
+  #read(range: ScanRange, position: number, allocate: () => Uint8Array): Promise<Uint8Array> {
+    const { path, isLookup } = range;
+    const semaphore = isLookup === true ? this.#lookupSemaphore : this.#readSemaphore;
+    return semaphore.run(() => readBytes(this.#handles, { path, position }, allocate()));
   }
 }
 
@@ -143,10 +150,10 @@ export async function readBytes(
   }
 }
 
-/** Where a scan continues, and how many bytes it needs there when one block is too small. */
+/** Where a scan continues, and the size of the frame there, or 0 if that is not known. */
 type BlockEnd =
   | { readonly isDone: true }
-  | { readonly isDone: false; readonly position: number; readonly wantedBytes?: number };
+  | { readonly isDone: false; readonly position: number; readonly frameBytes: number };
 
 function visitBlock(
   range: ScanRange,
@@ -166,12 +173,11 @@ function visitBlock(
   if (decoded.reason !== "truncated") throw damaged(range, start + at, decoded.reason);
   const isLastBlock = start + block.length >= range.endPosition;
   if (at === block.length && isLastBlock) return { isDone: true };
-  if (at > 0) return { isDone: false, position: start + at };
-  // The frame is larger than the block; its header contains the size to read.
-  const header = decodeFrameHeader(range.group, block, 0);
-  if (isLastBlock || !header.ok) throw damaged(range, start, "truncated");
-  const wantedBytes = FRAME_HEADER_BYTES + header.header.payloadBytes;
-  return { isDone: false, position: start, wantedBytes };
+  // The next frame may be larger than a block; its header contains the size to read.
+  const header = decodeFrameHeader(range.group, block, at);
+  if (at === 0 && (isLastBlock || !header.ok)) throw damaged(range, start, "truncated");
+  const frameBytes = header.ok ? FRAME_HEADER_BYTES + header.header.payloadBytes : 0;
+  return { isDone: false, position: start + at, frameBytes };
 }
 
 function damaged(range: ScannedFile, position: number, reason: string): CodedError {

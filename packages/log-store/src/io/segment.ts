@@ -29,7 +29,7 @@ const SCAN_BLOCK_BYTES = 256 * 1024;
 /** Whether written bytes stay in the page cache. */
 export type Caching = "cached" | "uncached";
 
-interface Reading extends Pick<ScanRange, "blockBytes" | "kept" | "readerChecks"> {
+interface Reading extends Pick<ScanRange, "blockBytes" | "kept" | "readerChecks" | "isLookup"> {
   /** The file's real size, which after a crash may be below `facts.sizeBytes`. */
   readonly fileBytes?: number;
 }
@@ -337,7 +337,11 @@ export class Segment {
     const sizeBytes = Math.min(this.#facts.sizeBytes, reading.fileBytes ?? Infinity);
     // Ends the read between two frames: a frame split by this read would be read again.
     const index = position + reading.blockBytes < sizeBytes ? this.#index : undefined;
-    const blockBytes = index?.wholeFrameBytes(position, reading.blockBytes) ?? reading.blockBytes;
+    const fittedBytes =
+      reading.isLookup === true && row !== undefined
+        ? index?.lookupBytes(row, this.#facts, reading.blockBytes)
+        : index?.wholeFrameBytes(position, reading.blockBytes);
+    const blockBytes = fittedBytes ?? reading.blockBytes;
     let isFirst = true;
     await this.#scanner.scan(
       { ...this.#range(position, sizeBytes), ...reading, blockBytes },

@@ -7,12 +7,13 @@ import type { StoreParts } from "./group-entry.ts";
 import type { DurablePoint } from "./group-writer.ts";
 import { HandleCache } from "./handle-cache.ts";
 import { IndexCache } from "./index-cache.ts";
+import { createLookupSemaphore } from "./lookup-semaphore.ts";
 import { BufferPool } from "./buffer-pool.ts";
 import type { RecoveryPoint } from "./recovery.ts";
 import { type LogStoreOptions, logStoreSettings } from "./store-options.ts";
 
 /**
- * Maximum number of concurrent reads from disk. One read delivers a gigabyte per second from the
+ * Maximum number of concurrent reads for scans. One read delivers a gigabyte per second from the
  * page cache, as much as the event loop can verify. A second one would only take the core that a
  * commit needs.
  */
@@ -107,6 +108,7 @@ export function createStoreParts(options: LogStoreOptions): OpenStoreParts {
       handles: new HandleCache(fileSystem, settings.openFilesMax, fail),
       indexes: new IndexCache(LOADED_INDEXES_MAX),
       readSemaphore: new Semaphore(COLD_READS_MAX),
+      lookupSemaphore: createLookupSemaphore(fileSystem),
       copyReadSemaphore: new Semaphore(COPY_READS_MAX),
       buffers: new BufferPool(BUFFERS_KEPT_MAX),
       indexIntervalBytes: indexInterval(settings.indexIntervalBytes),

@@ -7,6 +7,8 @@
  * second sync would succeed although the bytes are lost.
  */
 export interface FileSystem {
+  /** How many calls run at once, while further ones queue. Absent when there is no limit. */
+  readonly threadCount?: number;
   /** Opens a file. With `writes` "synced", each write is durable without a separate `dataSync`. */
   open(path: string, mode: OpenMode, writes?: WriteMode): Promise<FileHandle>;
   /** Names in a directory, sorted. Rejects with ENOENT when the directory does not exist. */
