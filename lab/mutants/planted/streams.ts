@@ -44,8 +44,38 @@ export const PLANTED_IN_STREAMS: readonly Mutant[] = [
   {
     id: "the log start is not looked at in a read's revision",
     path: `${SOURCES}/key-reader.ts`,
-    find: "this.#find(this.#readableSpan, 1),",
-    replace: "this.#find({ ...this.#readableSpan, fromOffset: 0 }, 1),",
+    find: "this.#find(this.#readableSpan, 1);",
+    replace: "this.#find({ ...this.#readableSpan, fromOffset: 0 }, 1);",
+  },
+  {
+    id: "the newest record of a page is taken for the key's revision",
+    path: `${SOURCES}/key-reader.ts`,
+    find: "span.endOffset === endOffset && recent.length > 0",
+    replace: "recent.length > 0",
+  },
+  {
+    id: "the recent postings of a long history are taken for all",
+    path: `${SOURCES}/key-reader.ts`,
+    find: "recent.length < RECENT_POSTINGS_MAX",
+    replace: "recent.length <= RECENT_POSTINGS_MAX",
+  },
+  {
+    id: "runs that are read together are joined oldest first",
+    path: `${SOURCES}/posting-store.ts`,
+    find: "run.mayHave(hash, span)).toReversed();",
+    replace: "run.mayHave(hash, span));",
+  },
+  {
+    id: "a batch that was read ahead is filed under the wrong offset",
+    path: `${SOURCES}/record-picker.ts`,
+    find: "this.#ahead.set(index, reading);",
+    replace: "this.#ahead.set(index + 1, reading);",
+  },
+  {
+    id: "a whole batch is returned in memory that the log reuses",
+    path: `${SOURCES}/record-picker.ts`,
+    find: "return Buffer.from(batch);",
+    replace: "return batch;",
   },
   {
     id: "a round of compaction goes beyond the index",

@@ -107,10 +107,27 @@ describe("reading a key", () => {
     let readCount = 0;
     log.readBatches = (range) => {
       readCount++;
-      return readBatches(range);
+      return Promise.resolve(readBatches(range));
     };
     expect((await index.read("a")).offsets).toHaveLength(400);
     expect(readCount).toBeLessThan(40);
+  });
+
+  it("reads each run once, all at the same time, and few at a time for many readers", async () => {
+    const index = await IndexHarness.open();
+    for (let run = 0; run < 3; run++) await index.append([a, ...others(10)]);
+    const stalled: (() => void)[] = [];
+    index.fileSystem.observer = async ({ operation }) => {
+      if (operation === "read") await new Promise<void>((resolve) => stalled.push(resolve));
+    };
+    const reading = index.read("a");
+    await index.settle();
+    expect(stalled).toHaveLength(3);
+    for (const resume of stalled.splice(0)) resume();
+    expect(await reading).toMatchObject({ offsets: [0, 11, 22], revision: 22 });
+    for (const { key } of others(10)) void index.read(key);
+    await index.settle();
+    expect(stalled).toHaveLength(4);
   });
 
   it("has nothing that is only proposed, nor what was lost with a leadership", async () => {

@@ -1,20 +1,15 @@
 import type { PartContext } from "@stratalog/partition";
-import {
-  BatchCutter,
-  baseOffsetOf,
-  compressionTypeOf,
-  endOffsetOf,
-  recordCountOf,
-} from "@stratalog/record-batch";
+import type { KeyHash } from "../core/key-hash.ts";
 import { isFlagged, offsetOfPosting, type IndexSpan, type Posting } from "../core/posting.ts";
 import type { KeyReadRequest, KeyReadResult } from "../ports/partition-keys.ts";
 import { revisionOf } from "./append-check.ts";
-import { orNotReady } from "./index-errors.ts";
+import { indexNotReady } from "./index-errors.ts";
 import type { IndexOptions } from "./index-options.ts";
+import { RecordPicker } from "./record-picker.ts";
 import type { ReplicaIndex } from "./replica-index.ts";
 
-/** How many reads of the log run concurrently, so that their waits for the disk overlap. */
-const PARALLEL_READS = 16;
+/** Most keys have fewer records than this, so one search of all runs finds all of them. */
+const RECENT_POSTINGS_MAX = 256;
 
 /** One read of a key's records. Its end offset must be committed and indexed. */
 export class KeyReader {
@@ -23,8 +18,7 @@ export class KeyReader {
   readonly #index: ReplicaIndex;
   readonly #request: KeyReadRequest;
   readonly #readableSpan: IndexSpan;
-  /** Callbacks that return the memory of read batches to the log. */
-  readonly #releases: (() => void)[] = [];
+  readonly #hash: KeyHash;
 
   constructor(
     { state }: PartContext,
@@ -36,21 +30,26 @@ export class KeyReader {
     this.#options = options;
     this.#index = index;
     this.#request = request;
+    this.#hash = index.rules.hasher.hash("key", request.key).slice();
     this.#readableSpan = { fromOffset: state.log.logStartOffset, endOffset: request.endOffset };
   }
 
   async read(): Promise<KeyReadResult> {
-    const { direction, maxRecords, findsDeletion } = this.#request;
-    const [[newest], postings] = await Promise.all([
-      this.#find(this.#readableSpan, 1),
-      direction === "forwards" ? this.#forwards() : this.#backwards(),
-    ]);
-    const offsets = postings.map(offsetOfPosting);
-    const { batches, count } = await this.#records(offsets.slice(0, maxRecords));
+    const { direction, maxRecords, maxBytes, findsDeletion } = this.#request;
     const { endOffset } = this.#readableSpan;
+    const span = this.#requestedSpan();
+    const isForwards = direction === "forwards";
+    const recent = await this.#find(span, isForwards ? RECENT_POSTINGS_MAX : maxRecords + 1);
+    const hasNewest = span.endOffset === endOffset && recent.length > 0;
+    const [newest] = hasNewest ? recent : await this.#find(this.#readableSpan, 1);
+    const postings = isForwards ? await this.#oldestFirst(span, recent) : recent;
+    const offsets = postings.slice(0, maxRecords + 1).map(offsetOfPosting);
+    const source = { log: this.#state.log, inflate: this.#options.inflate, endOffset };
+    const picker = new RecordPicker(source, offsets.slice(0, maxRecords));
+    const { batches, count } = await picker.pick(maxBytes);
     const page = { batches, revision: revisionOf(newest), endOffset, nextOffset: offsets[count] };
     if (findsDeletion !== true) return page;
-    const oldestOffset = offsets[direction === "forwards" ? 0 : count - 1] ?? endOffset;
+    const oldestOffset = offsets[isForwards ? 0 : count - 1] ?? endOffset;
     return { ...page, liveOffset: await this.#afterNewestTombstone(oldestOffset) };
   }
 
@@ -73,100 +72,34 @@ export class KeyReader {
     return 0;
   }
 
-  #backwards(): Promise<readonly Posting[]> {
-    const { fromOffset = Infinity, maxRecords } = this.#request;
-    const endOffset = Math.min(this.#readableSpan.endOffset, fromOffset + 1);
-    return this.#find({ ...this.#readableSpan, endOffset }, maxRecords + 1);
-  }
-
-  /** A run stores a key's postings newest first, so this reads whole runs and reverses each. */
-  async #forwards(): Promise<readonly Posting[]> {
-    const { fromOffset: wanted = 0, maxRecords } = this.#request;
-    const { endOffset: wholeEnd } = this.#readableSpan;
-    const ends = this.#index.store.runs.map(({ facts }) => Math.min(facts.endOffset, wholeEnd));
-    let found: readonly Posting[] = [];
-    let fromOffset = Math.max(wanted, this.#readableSpan.fromOffset);
-    for (const endOffset of [...ends, wholeEnd]) {
-      if (endOffset <= fromOffset || found.length > maxRecords) continue;
-      found = found.concat((await this.#find({ fromOffset, endOffset }, Infinity)).toReversed());
-      fromOffset = endOffset;
-    }
-    return found.slice(0, maxRecords + 1);
-  }
-
-  async #find(span: IndexSpan, countMax: number): Promise<readonly Posting[]> {
-    const { store, rules } = this.#index;
-    const lookup = store.lookUp(
-      rules.hasher.hash("key", this.#request.key).slice(),
-      span,
-      countMax,
-    );
-    await orNotReady(this.#state.name, lookup.ready);
-    return lookup.postings(span);
+  #requestedSpan(): IndexSpan {
+    const { direction, fromOffset: wanted } = this.#request;
+    const { fromOffset, endOffset } = this.#readableSpan;
+    return direction === "forwards"
+      ? { fromOffset: Math.max(fromOffset, wanted ?? 0), endOffset }
+      : { fromOffset, endOffset: Math.min(endOffset, (wanted ?? Infinity) + 1) };
   }
 
   /**
-   * Reads the records at `offsets` up to the byte limit, and returns how many offsets it covered.
-   * Some of the records may have been compacted away.
+   * Returns enough of a span's oldest postings for a page. A run stores a key's postings newest
+   * first, so if `recent` does not have them all, this reads whole runs and reverses each.
    */
-  async #records(offsets: readonly number[]) {
-    const batches: Uint8Array[] = [];
-    let [count, bytes] = [0, 0];
-    const stored: Uint8Array[] = [];
-    let parallelCount = PARALLEL_READS;
-    const storedAt = (offset: number) => stored.find((batch) => covers(batch, offset));
-    while (count < offsets.length && bytes < this.#request.maxBytes) {
-      const offset = offsets[count] as number;
-      if (storedAt(offset) === undefined) {
-        // Consecutive offsets usually come from one append, so read only the first one's batch.
-        const firsts = offsets
-          .slice(count, count + 4 * PARALLEL_READS)
-          .filter((one, at, all) => Math.abs(one - (all[at - 1] ?? Infinity)) > 1);
-        this.#releaseBatches();
-        const reads = firsts.slice(0, parallelCount).map((one) => this.#batchAt(one));
-        stored.splice(0, Infinity, ...(await Promise.all(reads)).flat());
-        // If several reads returned the same batch, parallel reads only repeat work for this key.
-        const distinct = new Set(stored.map((batch) => baseOffsetOf(batch, 0)));
-        if (distinct.size < stored.length) parallelCount = 1;
-      }
-      const batch = storedAt(offset);
-      const first = count++;
-      if (batch === undefined) continue;
-      while (covers(batch, offsets[count] ?? -1)) count++;
-      const cut = await this.#cut(batch, offsets.slice(first, count));
-      if (cut === undefined || recordCountOf(cut, 0) === 0) continue;
-      batches.push(cut);
-      bytes += cut.length;
+  async #oldestFirst(span: IndexSpan, recent: readonly Posting[]): Promise<readonly Posting[]> {
+    if (recent.length < RECENT_POSTINGS_MAX) return recent.toReversed();
+    const ends = this.#index.store.runs.map(({ facts }) => facts.endOffset);
+    let found: readonly Posting[] = [];
+    let { fromOffset } = span;
+    for (const endOffset of [...ends.filter((end) => end < span.endOffset), span.endOffset]) {
+      if (endOffset <= fromOffset || found.length > this.#request.maxRecords) continue;
+      found = found.concat((await this.#find({ fromOffset, endOffset }, Infinity)).toReversed());
+      fromOffset = endOffset;
     }
-    this.#releaseBatches();
-    return { batches, count };
+    return found;
   }
 
-  #releaseBatches(): void {
-    for (const release of this.#releases.splice(0)) release();
+  #find(span: IndexSpan, countMax: number): Promise<readonly Posting[]> {
+    return this.#index.store.findCommitted(this.#hash, span, countMax).catch((error: unknown) => {
+      throw indexNotReady(this.#state.name, error);
+    });
   }
-
-  async #batchAt(fromOffset: number): Promise<readonly Uint8Array[]> {
-    const { endOffset } = this.#readableSpan;
-    const read = await this.#state.log.readBatches({ fromOffset, endOffset, maxBytes: 1 });
-    if (read.kind !== "batches") return [];
-    if (read.release !== undefined) this.#releases.push(read.release);
-    return read.batches;
-  }
-
-  /** Copies the records at `offsets` into a new batch that shares no memory with the original. */
-  async #cut(batch: Uint8Array, offsets: readonly number[]): Promise<Uint8Array | undefined> {
-    const isPlain = compressionTypeOf(batch, 0) === "none";
-    const isWhole = offsets.length === endOffsetOf(batch, 0) - baseOffsetOf(batch, 0);
-    if (isPlain && isWhole) return new Uint8Array(batch);
-    const ascending = offsets.toSorted((a, b) => a - b);
-    const ranges = ascending.map((offset) => ({ offset, count: 1 }));
-    const plain = isPlain ? batch : await this.#options.inflate(batch);
-    const cutter = BatchCutter.of(plain, ascending[0], (ascending.at(-1) ?? Infinity) + 1);
-    return cutter?.cut(ranges, Infinity).batch;
-  }
-}
-
-function covers(batch: Uint8Array, offset: number): boolean {
-  return baseOffsetOf(batch, 0) <= offset && offset < endOffsetOf(batch, 0);
 }

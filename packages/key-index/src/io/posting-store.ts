@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { FileSystem } from "@stratalog/log-store";
+import type { FileSystem, Semaphore } from "@stratalog/log-store";
 import type { BatchPostings } from "../core/batch-postings.ts";
 import type { RunContent } from "../core/index-settings.ts";
 import type { HashSeed, KeyHash } from "../core/key-hash.ts";
@@ -16,6 +16,8 @@ export interface RunLocation {
   readonly fileSystem: FileSystem;
   readonly directory: string;
   readonly makeRun: MakeRun;
+  /** Limits the disk reads of `findCommitted` in all indexes of a broker. */
+  readonly lookupSemaphore: Semaphore;
 }
 
 /** Which stored runs can be used. */
@@ -140,6 +142,15 @@ export class PostingStore {
     this.#newest.shrinkIfSparse();
   }
 
+  /** Returns the newest `countMax` postings of a hash within a committed span, newest first. */
+  async findCommitted(hash: KeyHash, span: IndexSpan, countMax: number): Promise<Posting[]> {
+    const search: HashSearch = { hash, found: [], countMax };
+    findInTables(this.#oldest, search, span);
+    const runs = this.#runs.filter((run) => run.mayHave(hash, span)).toReversed();
+    if (runs.length > 0) await this.#trackSearch(this.#searchTogether(runs, search, span));
+    return search.found;
+  }
+
   /** Searches for the newest `countMax` postings of a hash within a span. */
   lookUp(hash: KeyHash, span: IndexSpan, countMax: number): Lookup {
     const { ready, postings } = this.lookUpAll([hash], span, countMax);
@@ -236,6 +247,24 @@ export class PostingStore {
   async close(): Promise<void> {
     await Promise.allSettled(this.#searches);
     await Promise.all(this.#runs.map((run) => run.close()));
+  }
+
+  /** Reads as many runs at once as postings are missing, since each probably has at least one. */
+  async #searchTogether(runs: RunFile[], search: HashSearch, span: IndexSpan): Promise<void> {
+    const { hash, found, countMax } = search;
+    const searchRun = async (run: RunFile): Promise<readonly Posting[]> => {
+      const own: HashSearch = { hash, found: [], countMax: countMax - found.length };
+      await this.#place.lookupSemaphore.run(() => this.#noteDamage(run, run.find([own], span)));
+      return own.found;
+    };
+    while (runs.length > 0 && found.length < countMax) {
+      const searches = runs.splice(0, countMax - found.length).map(searchRun);
+      // The files may be deleted as soon as this call ends, so wait for all even if one fails.
+      for (const outcome of await Promise.allSettled(searches)) {
+        if (outcome.status === "rejected") throw outcome.reason;
+        for (const posting of outcome.value) if (found.length < countMax) found.push(posting);
+      }
+    }
   }
 
   async #replace(old: readonly RunFile[], made: readonly RunFile[]): Promise<true> {

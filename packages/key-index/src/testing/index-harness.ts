@@ -1,5 +1,6 @@
 import { decodeUtf8, encodeUtf8, SeededRandom } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
+import { createLookupSemaphore } from "@stratalog/log-store";
 import { MemoryFileSystem } from "@stratalog/log-store/testing";
 import type { PartContext } from "@stratalog/partition";
 import {
@@ -62,6 +63,7 @@ export class IndexHarness {
       fileSystem,
       directory: INDEX_DIRECTORY,
       makeRun: makeRun.bind(undefined, fileSystem),
+      lookupSemaphore: createLookupSemaphore(fileSystem),
       timers: time,
       random: new SeededRandom(time.monotonicMs()),
       inflate: (batch: Uint8Array) => batchTasks.recode(batch, Infinity),

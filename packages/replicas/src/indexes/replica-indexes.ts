@@ -7,7 +7,7 @@ import {
   type MisplacedKey,
   shownKey,
 } from "@stratalog/key-index";
-import type { FileSystem } from "@stratalog/log-store";
+import { createLookupSemaphore, type FileSystem, type Semaphore } from "@stratalog/log-store";
 import {
   idWindowMsOf,
   keyIndexState,
@@ -38,9 +38,10 @@ interface BuildReport {
   misplaced?: MisplacedKeyImage;
 }
 
-/** What the key indexes of one broker share: a budget of memory, and reports to the controller. */
+/** What the key indexes of one broker share: memory, disk reads, and reports to the controller. */
 export class ReplicaIndexes {
   readonly #options: ReplicaIndexesOptions;
+  readonly #lookupSemaphore: Semaphore;
   /** The rows that each open index had at its last maintenance. */
   readonly #rowCounts = new Map<IndexPart, number>();
   #rowCount = 0;
@@ -49,6 +50,7 @@ export class ReplicaIndexes {
 
   constructor(options: ReplicaIndexesOptions) {
     this.#options = options;
+    this.#lookupSemaphore = createLookupSemaphore(options.fileSystem);
   }
 
   /** The indexes that are open. */
@@ -65,6 +67,7 @@ export class ReplicaIndexes {
     const create = (context: PartContext): IndexPart => {
       const part: IndexPart = new IndexPart(context, {
         ...options,
+        lookupSemaphore: this.#lookupSemaphore,
         isShortOfMemory,
         onMaintained: () => this.#onMaintained(part, topic(), context.state.partition),
         onClosing: () => this.#count(part, undefined),
