@@ -9,12 +9,14 @@
  *
  * Each gets a million keys with ten events of 80 bytes, in batches.
  *
- *   read     ten events of a key, after a restart and without the page cache; also at a tenth
+ *   read     ten events of a key, after a restart and without the page cache; once at a tenth
  *   append   conditional appends of one event, each to another key
  *   produce  Stratalog alone, on fresh brokers: a plain and an indexed topic take turns
  *
  *   --systems LIST  some of the systems, with commas between
  *   --phases LIST   some of the phases
+ *   --runs 1        how often the servers are restarted and read; the data is loaded once, and
+ *                   the other phases have four rounds, or this many if that is more
  *   --writers 512   appends that are open at a time
  *   --scale 1       multiplies keys, records and times
  *   --quick         little of everything, to see that it works
@@ -33,6 +35,7 @@ import { Workload } from "./workload.ts";
 const options = toolOptions({
   systems: String,
   phases: String,
+  runs: 1,
   writers: Number,
   scale: 1,
   quick: false,
@@ -46,10 +49,11 @@ const scale = options.quick ? 0.005 : options.scale;
 const scaled = (full: number, least: number): number => Math.max(least, Math.round(full * scale));
 const writerCount = Math.max(1, Math.floor(options.writers ?? (options.quick ? 64 : 512)));
 const keyCount = scaled(1_000_000, Math.max(5_000, 2 * writerCount));
+const runCount = Math.max(1, Math.floor(options.runs));
 const readRoundCount = scaled(40, 1);
 const appendSeconds = scaled(4_000, 500) / 1_000;
 /** After one that does not count. */
-const roundCount = options.quick ? 1 : 4;
+const roundCount = Math.max(runCount, options.quick ? 1 : 4);
 
 const stores: Sample[] = [];
 const topics: Sample[] = [];
@@ -68,7 +72,9 @@ async function measure(store: EventStore): Promise<void> {
     note(stores, { target: `${store.title}, a tenth`, measured });
   }
   add(await workload.load(keyCount));
-  if (phases.includes("read")) add(await workload.readCold(readRoundCount));
+  for (let run = 0; phases.includes("read") && run < runCount; run++) {
+    add(await workload.readCold(readRoundCount));
+  }
   if (!phases.includes("append")) return;
   await workload.append(writerCount, 2 * appendSeconds);
   for (let round = 0; round < roundCount; round++) {
