@@ -314,6 +314,12 @@ const ROWS: readonly Row[] = [
     "Math.min(flushedIndex, hardState.commit)",
   ],
   [
+    "a sweep of the tail cache evicts frames that are in no segment",
+    `${STORE}/core/group-state.ts`,
+    "this.evictThrough(this.tail.takeOldestUsedIndex() - 1)",
+    "this.tail.truncatePrefix(this.tail.takeOldestUsedIndex())",
+  ],
+  [
     "retention removes what is not committed",
     "partition/src/core/retention.ts",
     " || segment.nextOffset > now.highWatermark",

@@ -15,6 +15,7 @@ export class FrameTail {
   #head = 0;
   #nextIndex: number;
   #bytes = 0;
+  #oldestUsedIndex = 0;
 
   constructor(nextIndex: number) {
     this.#nextIndex = nextIndex;
@@ -39,6 +40,7 @@ export class FrameTail {
       () => `frame ${frame.index}, expected ${this.#nextIndex}`,
     );
     this.#frames.push(frame);
+    this.#markUsed(frame.index);
     this.#nextIndex++;
     this.#bytes += frame.byteLength;
   }
@@ -51,6 +53,7 @@ export class FrameTail {
 
   /** Frames [from, to) that fit in `maxBytes`, but at least one. Frame `from` must be held. */
   slice(from: number, to: number, maxBytes: number): readonly Frame[] {
+    this.#markUsed(from);
     const start = this.#head + (from - this.firstIndex);
     const limit = Math.min(start + (to - from), this.#frames.length);
     let end = start;
@@ -69,7 +72,11 @@ export class FrameTail {
    */
   indexOfOffset(offset: number): number | undefined {
     const oldest = this.#frames[this.#head];
-    if (oldest === undefined || oldest.baseOffset > offset) return undefined;
+    if (oldest === undefined || oldest.baseOffset > offset) {
+      // A reader of older frames is likely to need all of these next.
+      this.#markUsed(this.firstIndex);
+      return undefined;
+    }
     // Finds the first frame that ends after the offset. `span` is a frame's number of offsets.
     let low = this.#head;
     let high = this.#frames.length;
@@ -79,7 +86,20 @@ export class FrameTail {
       if (frame.baseOffset + frame.span <= offset) low = middle + 1;
       else high = middle;
     }
-    return low === this.#frames.length ? undefined : (this.#frames[low] as Frame).index;
+    const index = this.#frames[low]?.index;
+    if (index !== undefined) this.#markUsed(index);
+    return index;
+  }
+
+  /** The lowest index that was appended, or that a read began at, since the previous call. */
+  takeOldestUsedIndex(): number {
+    const index = this.#oldestUsedIndex;
+    this.#oldestUsedIndex = this.#nextIndex;
+    return index;
+  }
+
+  #markUsed(index: number): void {
+    if (index < this.#oldestUsedIndex) this.#oldestUsedIndex = index;
   }
 
   /** Removes the frames at `from` and above; returns their size in bytes. */

@@ -237,6 +237,11 @@ export class GroupState implements Evictable {
     return this.tail.truncatePrefix(Math.min(index, this.flushedIndex) + 1);
   }
 
+  /** Evicts the flushed frames that are older than all those used since the previous call. */
+  evictUnused(): void {
+    this.#budget.removed(this.evictThrough(this.tail.takeOldestUsedIndex() - 1));
+  }
+
   /** Frees the memory of a dropped group. */
   release(): void {
     this.#budget.removed(this.tail.reset(this.shape.lastIndex + 1));

@@ -31,6 +31,17 @@ test("a buffer grows with its use, and no more are kept than the limit, nor larg
   expect(buffers.take(10).length).toBeLessThan(large.length);
 });
 
+test("free buffers go when none was taken between two sweeps", () => {
+  const buffers = new BufferPool(1);
+  const buffer = buffers.take(10);
+  const isKeptAfter = (sweepCount: number): boolean => {
+    buffers.giveBack(buffer);
+    for (let sweep = 0; sweep < sweepCount; sweep++) buffers.evictUnused();
+    return buffers.take(10) === buffer;
+  };
+  expect([1, 1, 2].map(isKeptAfter)).toEqual([true, true, false]);
+});
+
 test("memory comes back from work that fails", async () => {
   const buffers = new BufferPool(1);
   const seen: ArrayBufferLike[] = [];

@@ -13,6 +13,7 @@ const BUFFER_BYTES_MAX = 4 * 1024 * 1024;
 export class BufferPool {
   readonly #limit: number;
   readonly #free: Uint8Array[] = [];
+  #wasUsed = false;
 
   /** `limit`: number of unused buffers to keep. */
   constructor(limit: number) {
@@ -21,6 +22,7 @@ export class BufferPool {
 
   /** Returns a buffer of at least `sizeBytes`. */
   take(sizeBytes: number): Uint8Array {
+    this.#wasUsed = true;
     const free = this.#free.pop();
     if (free !== undefined && free.length >= sizeBytes) return free;
     return Buffer.allocUnsafeSlow(Math.max(sizeBytes, BUFFER_BYTES_MIN));
@@ -29,6 +31,12 @@ export class BufferPool {
   giveBack(buffer: Uint8Array): void {
     if (buffer.length > BUFFER_BYTES_MAX || this.#free.length >= this.#limit) return;
     this.#free.push(buffer);
+  }
+
+  /** Drops the free buffers unless one was taken since the previous call. */
+  evictUnused(): void {
+    if (!this.#wasUsed) this.#free.length = 0;
+    this.#wasUsed = false;
   }
 
   /** Lends memory to `work`, which must not use it afterwards. */

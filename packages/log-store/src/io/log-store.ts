@@ -3,6 +3,7 @@ import type { SetAsideReplica } from "../core/file-names.ts";
 import type { Frame } from "../core/frame.ts";
 import type { GroupDescriptor } from "../core/group-descriptor.ts";
 import type { GroupChange } from "../core/group-state.ts";
+import { CacheSweeper } from "./cache-sweeper.ts";
 import { Checkpointer } from "./checkpointer.ts";
 import { LogCleaner } from "./compaction/log-cleaner.ts";
 import { COPIES_PER_BYTE, DiskReserve, type RecordUrgency } from "./disk-reserve.ts";
@@ -51,6 +52,7 @@ export class LogStore {
   readonly #parts: OpenStoreParts;
   readonly #wal: WalWriter;
   readonly #scheduler: FlushScheduler;
+  readonly #sweeper: CacheSweeper;
   readonly #reserve: DiskReserve;
   readonly #checkpointer: Checkpointer;
   readonly #groups: ReadonlyMap<number, GroupEntry>;
@@ -77,6 +79,7 @@ export class LogStore {
       durableBatch: () => wal.durableBatch,
       onFatal: parts.fail,
     });
+    this.#sweeper = new CacheSweeper(parts, groups);
     this.#reserve = reserve;
     const checkpointer = new Checkpointer({ ...settings, wal, groups });
     this.#checkpointer = checkpointer;
@@ -314,6 +317,7 @@ export class LogStore {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#checkpointTimer?.cancel();
+    this.#sweeper.stop();
     this.#reserve.stop();
     if (this.#parts.hasFailed) {
       // Nothing can be made durable any more. Everything acknowledged is in the WAL.

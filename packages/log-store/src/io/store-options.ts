@@ -58,6 +58,8 @@ export interface LogStoreOptions {
   readonly indexLagBytes?: number;
   /** Memory for the newest frames of all groups. Default 64 MiB. */
   readonly tailCacheBytes?: number;
+  /** Unused frames and buffers leave memory after one to two of these intervals. Default 15,000. */
+  readonly cacheSweepMs?: number;
   /**
    * A group's frames are written to its segment when this many bytes are pending. Default 64 KiB.
    */
@@ -99,6 +101,7 @@ export function logStoreSettings(options: LogStoreOptions): LogStoreSettings {
     indexIntervalBytes: 4 * KIB,
     indexLagBytes: 256 * KIB,
     tailCacheBytes: 64 * MIB,
+    cacheSweepMs: 15_000,
     flushBytes: 64 * KIB,
     flushMs: 1_000,
     openFilesMax: 4096,

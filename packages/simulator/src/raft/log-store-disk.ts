@@ -36,6 +36,7 @@ const TINY = {
   walBypassBytes: 150,
   segmentBytes: 2 * KIB,
   tailCacheBytes: 4 * KIB,
+  cacheSweepMs: 200,
   flushBytes: 500,
   flushMs: 50,
   indexIntervalBytes: 300,

@@ -1,0 +1,40 @@
+import type { Timer } from "@stratalog/base";
+import type { GroupEntry, StoreParts } from "./group-entry.ts";
+
+/** A tail cache that fills less than this share of its budget is not worth a read from disk. */
+const KEPT_SHARE = 1 / 64;
+
+/**
+ * Periodically evicts the frames and buffers that nobody uses. The budget alone would keep the last
+ * frames of a load for ever, and the objects of a small frame take several times its bytes.
+ */
+export class CacheSweeper {
+  readonly #parts: StoreParts;
+  readonly #groups: ReadonlyMap<number, GroupEntry>;
+  #timer: Timer;
+
+  constructor(parts: StoreParts, groups: ReadonlyMap<number, GroupEntry>) {
+    this.#parts = parts;
+    this.#groups = groups;
+    this.#timer = this.#schedule();
+  }
+
+  stop(): void {
+    this.#timer.cancel();
+  }
+
+  #schedule(): Timer {
+    const { timers, cacheSweepMs } = this.#parts.settings;
+    return timers.after(cacheSweepMs, () => {
+      this.#sweep();
+      this.#timer = this.#schedule();
+    });
+  }
+
+  #sweep(): void {
+    const { budget, resources } = this.#parts;
+    resources.buffers.evictUnused();
+    if (budget.usedBytes < budget.limitBytes * KEPT_SHARE) return;
+    for (const { state } of this.#groups.values()) state.evictUnused();
+  }
+}
