@@ -18,6 +18,8 @@ import { clientWarnings } from "../output/client-warnings.ts";
 import { errorLine } from "../output/error-line.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { diskFailure } from "./disk-failure.ts";
+import { IdleCollector } from "./idle-collector.ts";
+import { nodeProcess } from "./node-process.ts";
 
 const BOTH_PURPOSES = ["serverAuth", "clientAuth"] as const;
 /** Added to the broker's own limit for a graceful stop, in case the stop hangs. */
@@ -65,7 +67,10 @@ export async function runBroker(
   }
   // A stop during the start ends the process at once: recovery is the same as after a crash.
   if (broker === undefined) return EXIT.ok;
+  // Not part of `startBroker`: a program that embeds a broker manages its own heap.
+  const collector = new IdleCollector(machineTimers, nodeProcess);
   await Promise.race([stopAsked, broker.decommissioned]);
+  collector.stop();
   return stopWithin(broker, config, context);
 }
 
