@@ -1,7 +1,9 @@
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import process from "node:process";
 import type { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { ApacheKafka } from "../../test/kit/outside/kafka/apache-kafka.ts";
+import { kafkaJars } from "../../test/kit/outside/kafka/kafka-jars.ts";
 import { PRODUCTION_SETTINGS } from "../canonical/run.ts";
 import { CpuMeter } from "../process-cpu.ts";
 import { LoadClient } from "./load-client.ts";
@@ -17,6 +19,13 @@ const KAFKA_JVM = [
   "-XX:MaxGCPauseMillis=20",
   "-XX:InitiatingHeapOccupancyPercent=35",
 ];
+
+/** The jars of this folder's pom.xml. Each version has its own folder, or Java would mix them. */
+export async function comparedKafkaJars(): Promise<string> {
+  const pom = await readFile(join(import.meta.dirname, "pom.xml"), "utf8");
+  const version = /<version>(\d+\.\d+\.\d+)</.exec(pom)?.[1];
+  return await kafkaJars(import.meta.dirname, `kafka-${version}-jars`);
+}
 
 export function startKafka(
   jars: string,

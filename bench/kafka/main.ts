@@ -9,9 +9,14 @@
 import { spawnSync } from "node:child_process";
 import { toolOptions } from "../../scripts/tool-options.ts";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
-import { kafkaJars } from "../../test/kit/outside/kafka/kafka-jars.ts";
 import { describeMachine, machine } from "../report/machine.ts";
-import { STRATALOG_SETTINGS, startClient, startKafka, targetsOf } from "./clusters.ts";
+import {
+  comparedKafkaJars,
+  STRATALOG_SETTINGS,
+  startClient,
+  startKafka,
+  targetsOf,
+} from "./clusters.ts";
 import { comparison, type Sample } from "./comparison.ts";
 import { PARTITION_COUNT, temporaryTopic } from "./target.ts";
 import { figuresOf, type Measured, measureLatency, measureWork, type Pairing } from "./workload.ts";
@@ -43,7 +48,7 @@ const options = toolOptions({
   alone: false,
 });
 const where = machine();
-const jars = spawnSync("mvn", ["--version"]).status === 0 ? await kafkaJars() : undefined;
+const jars = spawnSync("mvn", ["--version"]).status === 0 ? await comparedKafkaJars() : undefined;
 if (jars === undefined) console.error("no Maven: Apache Kafka and the Java client are left out");
 const clients = CLIENTS.filter((name) => {
   return name === (options.client ?? name) && (name !== "java" || jars !== undefined);

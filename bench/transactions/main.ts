@@ -12,8 +12,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { toolOptions } from "../../scripts/tool-options.ts";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
-import { kafkaJars } from "../../test/kit/outside/kafka/kafka-jars.ts";
-import { STRATALOG_SETTINGS, startKafka, targetsOf } from "../kafka/clusters.ts";
+import { comparedKafkaJars, STRATALOG_SETTINGS, startKafka, targetsOf } from "../kafka/clusters.ts";
 import { LoadClient } from "../kafka/load-client.ts";
 import { PAUSE_SETTINGS, type Side, whilePaused } from "../versus-kafka/sides.ts";
 import { compareInTurns, warmUp } from "../versus-kafka/turns.ts";
@@ -22,7 +21,7 @@ import { measure, type Prepared, prepare } from "./workload.ts";
 const options = toolOptions({ minutes: 4, runs: 5, "warm-seconds": 45, quick: false });
 const [transactionCount, recordCount] = options.quick ? [20, 10_000] : [200, 300_000];
 
-const jars = await kafkaJars();
+const jars = await comparedKafkaJars();
 await using kafka = await startKafka(jars, PAUSE_SETTINGS);
 const settings = STRATALOG_SETTINGS;
 await using stratalog = await ProcessCluster.start({ brokers: 3, servesKafka: true, settings });

@@ -24,8 +24,13 @@ import { join } from "node:path";
 import process from "node:process";
 import { chosen, toolOptions } from "../../scripts/tool-options.ts";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
-import { kafkaJars } from "../../test/kit/outside/kafka/kafka-jars.ts";
-import { STRATALOG_SETTINGS, startClient, startKafka, targetsOf } from "../kafka/clusters.ts";
+import {
+  comparedKafkaJars,
+  STRATALOG_SETTINGS,
+  startClient,
+  startKafka,
+  targetsOf,
+} from "../kafka/clusters.ts";
 import type { Sample } from "../kafka/comparison.ts";
 import { hasConfluent } from "../kafka/confluent.ts";
 import { LoadClient } from "../kafka/load-client.ts";
@@ -62,7 +67,7 @@ const columns: readonly Column[] = chosen(
   return [];
 });
 
-const jars = columns.some(({ client }) => client !== "sdk") ? await kafkaJars() : undefined;
+const jars = columns.some(({ client }) => client !== "sdk") ? await comparedKafkaJars() : undefined;
 await using kafka = jars === undefined ? undefined : await startKafka(jars, PAUSE_SETTINGS);
 const settings = STRATALOG_SETTINGS;
 await using stratalog = await ProcessCluster.start({ brokers: 3, servesKafka: true, settings });
