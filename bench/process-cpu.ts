@@ -47,6 +47,15 @@ export async function stolenSeconds(): Promise<number> {
   return Number(stat.split(/\s+/, 9)[8] ?? 0) / TICKS_PER_SECOND;
 }
 
+/** The sum of the processes' resident memory, as `ps` shows it. */
+export async function residentMiB(processes: readonly HasPid[]): Promise<number> {
+  let kib = 0;
+  for (const { pid } of processes) {
+    kib += Number(/^VmRSS:\s*(\d+)/m.exec(await readFile(`/proc/${pid}/status`, "utf8"))?.[1]);
+  }
+  return kib / 1_024;
+}
+
 async function ticksOf(pid: number | undefined): Promise<number> {
   if (pid === undefined) return 0;
   const stat = await readFile(`/proc/${pid}/stat`, "utf8");

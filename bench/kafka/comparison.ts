@@ -9,7 +9,7 @@ export interface Sample {
 }
 
 /** A Markdown table of samples: a column for each target, medians with their spread. */
-export function comparison(samples: readonly Sample[]): string {
+export function comparison(samples: readonly Sample[], title = "figure"): string {
   const targets = [...new Set(samples.map(({ target }) => target))];
   const figures = [...new Set(samples.flatMap(({ measured }) => Object.keys(measured)))];
   const cellsOf = (figure: string): string[] => {
@@ -19,7 +19,7 @@ export function comparison(samples: readonly Sample[]): string {
     });
   };
   const rows = figures.map((figure) => [figure].concat(cellsOf(figure)));
-  return markdownTable(["figure", ...targets], rows);
+  return markdownTable([title, ...targets], rows);
 }
 
 /** The first column has names, and the others numbers. */

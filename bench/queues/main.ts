@@ -29,21 +29,15 @@ import { describeMachine, machine } from "../report/machine.ts";
 import { measureLatency, measureRate } from "./phases.ts";
 import type { Target } from "./queue-client.ts";
 import type { Roles } from "./roles.ts";
-import { type Servers, startNats, startRedis, startStratalog } from "./servers.ts";
+import { type Servers, SIDE_NAMES, startSide } from "./servers.ts";
 
 const options = toolOptions({ sides: String, phase: String, seconds: 25, partitions: 3, scale: 1 });
 
-const SIDES = {
-  stratalog: () => startStratalog(options.partitions),
-  "bullmq-always": () => startRedis("always"),
-  "bullmq-everysec": () => startRedis("everysec"),
-  nats: startNats,
-};
 const PHASES = { rate: measureRate, latency: measureLatency };
 
 const namesOf = <Table extends object>(table: Table) =>
   Object.keys(table) as (keyof Table & string)[];
-const sides = chosen(namesOf(SIDES), options.sides?.split(","));
+const sides = chosen(SIDE_NAMES, options.sides?.split(","));
 const phases = chosen(namesOf(PHASES), options.phase?.split(","));
 const samples: Sample[] = [];
 
@@ -67,12 +61,7 @@ async function measure(servers: Servers): Promise<void> {
 }
 
 for (const side of sides) {
-  const started = await SIDES[side]();
-  if (typeof started === "string") {
-    console.log(`${side} is skipped: ${started}`);
-    continue;
-  }
-  await using servers = started;
-  await measure(servers);
+  await using servers = await startSide(side, options.partitions);
+  if (servers !== undefined) await measure(servers);
 }
 if (samples.length > 0) console.log(`${describeMachine(machine())}\n\n${comparison(samples)}`);

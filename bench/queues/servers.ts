@@ -22,7 +22,24 @@ export interface Servers extends AsyncDisposable {
 
 const LOOPBACK = "127.0.0.1";
 
-export async function startStratalog(partitions: number): Promise<Servers> {
+const SIDES = {
+  stratalog: startStratalog,
+  "bullmq-always": () => startRedis("always"),
+  "bullmq-everysec": () => startRedis("everysec"),
+  nats: startNats,
+};
+type SideName = keyof typeof SIDES;
+export const SIDE_NAMES = Object.keys(SIDES) as readonly SideName[];
+
+/** Starts a side's servers, or prints why it is skipped. Only Stratalog has partitions. */
+export async function startSide(name: SideName, partitions: number): Promise<Servers | undefined> {
+  const started = await SIDES[name](partitions);
+  if (typeof started !== "string") return started;
+  console.log(`${name} is skipped: ${started}`);
+  return undefined;
+}
+
+async function startStratalog(partitions: number): Promise<Servers> {
   const cluster = await ProcessCluster.start({ brokers: 3, settings: PRODUCTION_SETTINGS });
   return await prepared(cluster, async () => {
     await using client = connect({ brokers: cluster.addresses });
@@ -33,7 +50,7 @@ export async function startStratalog(partitions: number): Promise<Servers> {
 }
 
 /** Resolves with a sentence when the program is missing. */
-export async function startRedis(appendfsync: "always" | "everysec"): Promise<Servers | string> {
+async function startRedis(appendfsync: "always" | "everysec"): Promise<Servers | string> {
   const version = versionOf("redis-server");
   if (version === undefined) return missing("redis-server", "Debian's or conda-forge's");
   const ports = await freePorts(1);
@@ -52,7 +69,7 @@ export async function startRedis(appendfsync: "always" | "everysec"): Promise<Se
 }
 
 /** Resolves with a sentence when the program is missing. */
-export async function startNats(): Promise<Servers | string> {
+async function startNats(): Promise<Servers | string> {
   const version = versionOf("nats-server");
   if (version === undefined) return missing("nats-server", "Debian's");
   const [ports, peerPorts] = [await freePorts(3), await freePorts(3)];
