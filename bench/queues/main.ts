@@ -1,6 +1,6 @@
 /**
  * The same jobs on Stratalog, BullMQ and NATS JetStream, in turn: `npm run bench -- queues`. It takes
- * about four minutes and needs Linux. A side whose server is not on the PATH is skipped. Progress
+ * about five minutes and needs Linux. A side whose server is not on the PATH is skipped. Progress
  * goes to standard error, and the table for docs/reference/performance.md to standard output.
  *
  *   stratalog        three brokers; an add, a lock and a done are each synced on a majority
@@ -11,13 +11,13 @@
  *
  * One process adds JSON documents of 1 KiB. Another works on them, and only parses them.
  *
- *   rate     up to 9 rounds of 50,000 jobs, from the first add until the servers have none left
+ *   rate     3 to 9 rounds of 50,000 jobs, from the first add until the servers have none left
  *   latency  1,000 single adds a second in an open loop, from the call of add to the handler
  *
  *   --sides LIST    some of the sides, with commas between
  *   --phase NAME    only one of the phases
- *   --seconds 25    no round begins that would end later; the first one always does
- *   --partitions 3  of Stratalog's queue
+ *   --seconds 25    no round begins that would end later; the first three always do
+ *   --partitions N  of Stratalog's queue; by default 3 for the rate, and 1 for the latency
  *   --scale 1       multiplies jobs and times; 0.02 shows whether the program works
  */
 import { join } from "node:path";
@@ -31,9 +31,22 @@ import type { Target } from "./queue-client.ts";
 import type { Roles } from "./roles.ts";
 import { type Servers, SIDE_NAMES, startSide } from "./servers.ts";
 
-const options = toolOptions({ sides: String, phase: String, seconds: 25, partitions: 3, scale: 1 });
+const options = toolOptions({
+  sides: String,
+  phase: String,
+  seconds: 25,
+  partitions: Number,
+  scale: 1,
+});
 
-const PHASES = { rate: measureRate, latency: measureLatency };
+/**
+ * A partition per broker spreads full batches over all of them. Single jobs share a replication
+ * round only within a partition, so their latency is measured with a queue's default of one.
+ */
+const PHASES = {
+  rate: { measure: measureRate, partitions: 3 },
+  latency: { measure: measureLatency, partitions: 1 },
+};
 
 const namesOf = <Table extends object>(table: Table) =>
   Object.keys(table) as (keyof Table & string)[];
@@ -46,22 +59,24 @@ function startLoad<Name extends keyof Roles>(target: Target, role: Name) {
   return LoadProcess.start<Roles[Name]>([program, role, JSON.stringify(target)]);
 }
 
-async function measure(servers: Servers): Promise<void> {
+async function measure(servers: Servers, phase: keyof typeof PHASES): Promise<void> {
   const { title, target, processes } = servers;
   await using adder = await startLoad(target, "adder");
   await using worker = await startLoad(target, "worker");
   const pids = { servers: processes.map(({ pid }) => pid), adder: adder.pid, worker: worker.pid };
   console.error(JSON.stringify({ side: title, pids }));
-  for (const phase of phases) {
-    for await (const measured of PHASES[phase]({ servers: processes, adder, worker }, options)) {
-      samples.push({ target: title, measured });
-      console.error(JSON.stringify({ seconds: Math.round(process.uptime()), phase, measured }));
-    }
+  const rig = { servers: processes, adder, worker };
+  for await (const measured of PHASES[phase].measure(rig, options)) {
+    samples.push({ target: title, measured });
+    console.error(JSON.stringify({ seconds: Math.round(process.uptime()), phase, measured }));
   }
 }
 
 for (const side of sides) {
-  await using servers = await startSide(side, options.partitions);
-  if (servers !== undefined) await measure(servers);
+  for (const phase of phases) {
+    await using servers = await startSide(side, options.partitions ?? PHASES[phase].partitions);
+    if (servers === undefined) break;
+    await measure(servers, phase);
+  }
 }
 if (samples.length > 0) console.log(`${describeMachine(machine())}\n\n${comparison(samples)}`);

@@ -16,6 +16,7 @@ interface Volume {
 }
 
 const ROUND_JOBS = 50_000;
+const ROUNDS_MIN = 3;
 const ROUNDS_MAX = 9;
 const WARM_ROUND_JOBS = 10_000;
 /** Before each phase, so that V8 has compiled what the phase uses. */
@@ -30,7 +31,7 @@ export async function* measureRate(rig: Rig, { seconds, scale }: Volume): AsyncG
 
   const count = Math.ceil(ROUND_JOBS * scale);
   const untilMs = performance.now() + seconds * scale * 1_000;
-  for (let done = 0; done < ROUNDS_MAX; done++) {
+  for (let done = 1; done <= ROUNDS_MAX; done++) {
     const [servers, clients] = [new CpuMeter(rig.servers), new CpuMeter([rig.adder, rig.worker])];
     const read = async (meter: CpuMeter): Promise<number> => (await meter.read()).brokersSeconds;
     const [serversBefore, clientsBefore] = [await read(servers), await read(clients)];
@@ -40,7 +41,7 @@ export async function* measureRate(rig: Rig, { seconds, scale }: Volume): AsyncG
       "servers, CPU µs a job": (((await read(servers)) - serversBefore) * 1e6) / count,
       "clients, CPU µs a job": (((await read(clients)) - clientsBefore) * 1e6) / count,
     };
-    if (performance.now() + tookMs > untilMs) return;
+    if (done >= ROUNDS_MIN && performance.now() + tookMs > untilMs) return;
   }
 }
 
