@@ -22,6 +22,7 @@ import {
   releasedClient,
   releasedProgram,
 } from "../kit/repository/releases.ts";
+import { SingleCallLoad } from "./single-call-load.ts";
 import { TransactionalLoad } from "./transactional-load.ts";
 
 // Brokers of a release and of this build in one cluster, as during an upgrade.
@@ -173,6 +174,8 @@ describe.each(OLD)(
         await using work = hasTransactions
           ? await TransactionalLoad.start([client, released])
           : undefined;
+        await using calls =
+          level >= LEVEL.queues ? await SingleCallLoad.start([client, released]) : undefined;
         const controllers = new Set<string>();
         const rollTo = async (program: string, tag: string): Promise<void> => {
           const onMixed = async (controller: string): Promise<void> => {
@@ -181,7 +184,7 @@ describe.each(OLD)(
             await expect(early).rejects.toThrow(
               `runs a release that knows level ${level}: start the new`,
             );
-            await work?.more();
+            await Promise.all([work?.more(), calls?.more()]);
           };
           acknowledged.push(...(await roll(cluster, client, { tag, program, onMixed })));
         };
@@ -200,8 +203,8 @@ describe.each(OLD)(
         if (!hasTransactions) await refusesTransactions(client);
         expect(await writesOnce(cluster, client, "before")).toBe(level > 1);
         acknowledged.push(...(await finishUnderLoad(client)));
-        await work?.more();
-        await work?.stopAndVerify();
+        await Promise.all([work?.more(), calls?.more()]);
+        await Promise.all([work?.stopAndVerify(), calls?.stopAndVerify()]);
         expect(await writesOnce(cluster, client, "after")).toBe(true);
         await refuseOld(cluster.broker(2), old);
         await settled(cluster);
