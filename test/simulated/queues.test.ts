@@ -1,7 +1,7 @@
-import { CodedError, decodeUtf8, type KeyValueStore, present } from "@stratalog/base";
+import { CodedError, decodeUtf8, encodeUtf8, type KeyValueStore, present } from "@stratalog/base";
 import { STORED_METADATA_PREFIX } from "@stratalog/controller";
 import type { Settlement } from "@stratalog/queues";
-import { decodeBatch } from "@stratalog/record-batch";
+import { BatchBuilder, decodeBatch } from "@stratalog/record-batch";
 import { ANONYMOUS, type PartitionJobs, type QueueCreation } from "@stratalog/services";
 import { describe, expect, it } from "vitest";
 import { CALL } from "../kit/simulation/changing-cluster.ts";
@@ -93,6 +93,30 @@ async function moveTo(cluster: OperatedCluster, brokers: readonly number[]): Pro
 }
 
 const large = (count: number) => Array.from({ length: count }, (_, at) => String(at).padEnd(1_000));
+
+describe("a job for which a worker waits", () => {
+  it("is not left locked when it is added to a leader that has lost its followers", async () => {
+    using cluster = await OperatedCluster.found(3, 0);
+    await create(cluster);
+    const leader = await cluster.leader(0);
+    const followers = [1, 2, 3].filter((id) => id !== cluster.leaderId(0));
+    const { work } = servicesOf(cluster, cluster.leaderId(0));
+    const sources = [{ queue: work.resolve(MAIL, ANONYMOUS) }];
+    const request = { sources, worker: "ann", maxJobs: 1, maxBytes: 1 << 20, maxWaitMs: 1_000 };
+    const waiting = work.take({ ...request, ...CALL }, ANONYMOUS);
+    for (const id of followers) cluster.crash(id);
+    await cluster.pass(100);
+    const builder = new BatchBuilder();
+    builder.append({ key: null, value: encodeUtf8("late"), timestampMs: 1_000 });
+    const batch = builder.build();
+    await cluster.settled(leader.produce({ batch, acks: "leader", timeoutMs: 1_000 }));
+    await cluster.pass(5_000);
+    expect((await waiting).taken).toEqual([]);
+    // With only one follower back, the former leader wins the election by its longer log.
+    await cluster.start(...followers.slice(0, 1));
+    expect(valuesOf(await take(cluster, 1))).toEqual(["late"]);
+  });
+});
 
 describe("jobs, locks and dead letters", () => {
   it("outlast the leader, and then a power cut of all brokers, and then a clean restart", async () => {

@@ -235,4 +235,47 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
     find: "if (hasWork) this.#onWork();",
     replace: "",
   },
+  {
+    id: "a job that is locked early goes out after any confirmation of its leader",
+    path: "packages/queues/src/io/led-queue.ts",
+    find: "commands.confirmed().then(readRecords)",
+    replace:
+      "Promise.race([commands.confirmed(), context.state.replication.confirmLeadership()]).then(readRecords)",
+  },
+  {
+    id: "a job that is locked early is read before its record commits",
+    path: "packages/queues/src/io/led-queue.ts",
+    find: "if (!isReadable)",
+    replace: "if (false)",
+  },
+  {
+    id: "an early scan passes over the records before its batch",
+    path: "packages/queues/src/core/proposed-scan.ts",
+    find: "offset !== state.scannedTo",
+    replace: "offset < state.scannedTo",
+  },
+  {
+    id: "an early scan takes a compressed batch for unreadable",
+    path: "packages/queues/src/core/proposed-scan.ts",
+    find: 'compressionTypeOf(batch, 0) !== "none"',
+    replace: "false",
+  },
+  {
+    id: "an early scan replaces no unique job",
+    path: "packages/queues/src/core/proposed-scan.ts",
+    find: "definition.isUniqueByKey === true",
+    replace: "false",
+  },
+  {
+    id: "an early scan makes jobs of an open transaction",
+    path: "packages/queues/src/io/queue-leader.ts",
+    find: "transactions.size > 0",
+    replace: "transactions.open.size > 0",
+  },
+  {
+    id: "a leader without followers locks a job early",
+    path: "packages/queues/src/io/queue-leader.ts",
+    find: "if (!replication.reachesMajority) return;",
+    replace: "",
+  },
 ];

@@ -14,7 +14,7 @@ import { ArchivedJobs } from "./archived-jobs.ts";
 import { DeadJobExpiry } from "./dead-job-expiry.ts";
 import { ExpiryLog } from "./expiry-log.ts";
 import { UnscannedAborts } from "./unscanned-aborts.ts";
-import type { JobRecords } from "./job-records.ts";
+import type { JobRecords, ReadRecords } from "./job-records.ts";
 import type { CommandStream } from "./command-stream.ts";
 import { Scanner } from "./scanner.ts";
 import { UniqueKeys } from "./unique/unique-keys.ts";
@@ -184,7 +184,7 @@ export class LedQueue {
     { token, lockMs, jobs: locked }: NewLock,
     maxBytes: number,
   ): Promise<TakenJobs | undefined> {
-    const { commands, records, context } = this.#leader;
+    const { context } = this.#leader;
     let [jobs, ranges] = [locked, ascending(locked)];
     this.#undelivered.add(token);
     const reservedCount = this.throttle.reserve(countOf(ranges));
@@ -196,8 +196,7 @@ export class LedQueue {
         if (current.length === 0 || this.isClosed) return undefined;
         [jobs, ranges] = [current, ascending(current)];
       }
-      const readRecords = () => this.#archived.read(ranges, () => records.read(ranges, maxBytes));
-      const [, read] = await Promise.all([commands.confirmed(), readRecords()]);
+      const read = await this.#commitAndRead(ranges, maxBytes);
       if (read === undefined || this.throttle.isHeld) {
         this.#release(token, ranges, 0);
         return undefined;
@@ -220,6 +219,20 @@ export class LedQueue {
       this.#undelivered.delete(token);
       if (!this.#isClosed) this.throttle.noteDelivered(reservedCount, deliveredCount);
     }
+  }
+
+  /** Resolves with the records of a new lock, once the lock has committed. */
+  async #commitAndRead(
+    ranges: readonly JobRange[],
+    maxBytes: number,
+  ): Promise<ReadRecords | undefined> {
+    const { commands, records, context } = this.#leader;
+    const readRecords = () => this.#archived.read(ranges, () => records.read(ranges, maxBytes));
+    // Records that were locked before their commit cannot be read yet.
+    const isReadable = ranges.every((range) => endOf(range) <= context.state.stableOffset);
+    if (!isReadable) return await commands.confirmed().then(readRecords);
+    const [, read] = await Promise.all([commands.confirmed(), readRecords()]);
+    return read;
   }
 
   /** Releases a lock's jobs from offset `from` on, because they will not be sent to the worker. */

@@ -46,10 +46,11 @@ export class Operations {
     await this.#catchUp();
     const { draft, facts } = this.#queue;
     const maxJobs = Math.min(request.maxJobs, draft.limits.stepJobsMax);
+    const filter = { ...request, endOffset: this.#endOffsetOf(request) };
     const jobs: JobView[] = [];
     let nextOffset: number | undefined = request.fromOffset ?? 0;
     for (;;) {
-      const step = select(draft, { ...request, fromOffset: nextOffset }, maxJobs - jobs.length);
+      const step = select(draft, { ...filter, fromOffset: nextOffset }, maxJobs - jobs.length);
       for (const run of step.runs) jobs.push(...viewsOf(draft.state, run, facts));
       nextOffset = step.nextOffset;
       if (nextOffset === undefined || jobs.length >= maxJobs) break;
@@ -142,8 +143,7 @@ export class Operations {
     const { draft, scanner } = this.#queue;
     checkSelection(selection);
     await this.#catchUp();
-    const { stableOffset } = this.#leader.context.state;
-    const endOffset = Math.min(selection.endOffset ?? Infinity, stableOffset);
+    const endOffset = this.#endOffsetOf(selection);
     const { maxJobs = Infinity } = selection;
     let [count, fromOffset] = [0, selection.fromOffset ?? 0];
     while (count < maxJobs) {
@@ -159,6 +159,11 @@ export class Operations {
       if (draft.state.scannedTo <= fromOffset) break;
     }
     return count;
+  }
+
+  /** The draft may have jobs whose records are not committed yet. No selection includes them. */
+  #endOffsetOf({ endOffset = Infinity }: JobSelection): number {
+    return Math.min(endOffset, this.#leader.context.state.stableOffset);
   }
 
   /**

@@ -54,6 +54,8 @@ export class QueueLeader implements LeaderTools {
   readonly #queues = new Map<number, LedQueue>();
   #definitions = new Map<number, QueueDefinition>();
   #dueTimer: { readonly dueMs: number; readonly deadline: Deadline } | undefined;
+  /** The batches that the partition has proposed in this step of the event loop. */
+  readonly #proposed: Uint8Array[] = [];
   #isAwake = false;
   #isClosed = false;
   #isMemoryShared = true;
@@ -131,7 +133,19 @@ export class QueueLeader implements LeaderTools {
   wake(): void {
     if (this.#isAwake) return;
     this.#isAwake = true;
-    this.timers.endOfTurn(() => this.#stepQueues());
+    this.timers.endOfTurn(() => {
+      this.#isAwake = false;
+      this.#stepQueues();
+    });
+  }
+
+  /**
+   * Offers a batch to the waiting workers before it commits. Raft replicates at the end of the
+   * event-loop iteration, so a lock from the end of this step shares its record's message and fsync.
+   */
+  onProposed(batch: Uint8Array): void {
+    if (this.#proposed.length === 0) this.timers.endOfStep(() => this.#scanProposed());
+    this.#proposed.push(batch);
   }
 
   /** Called once a second. */
@@ -156,12 +170,25 @@ export class QueueLeader implements LeaderTools {
     this.commands.close();
   }
 
-  /**
-   * Runs at the end of an event-loop iteration. Waiting workers take their jobs before the flush,
-   * so a new job and its lock share one command.
-   */
+  #scanProposed(): void {
+    const batches = this.#proposed.splice(0);
+    if (!this.isCurrent || this.commands.isBackedUp) return;
+    const { transactions, replication } = this.context.state;
+    // An open transaction may still abort, and holds back the records behind it too.
+    if (transactions.size > 0) return;
+    // A lock that commits only in a later term reaches no worker, and blocks its jobs until it expires.
+    if (!replication.reachesMajority) return;
+    let hasNewWork = false;
+    for (const queue of this.#queues.values()) {
+      if (queue.dispatcher.hasWork) continue;
+      queue.scanner.scanProposed(batches);
+      hasNewWork ||= queue.hasWork;
+    }
+    if (hasNewWork) this.#stepQueues();
+  }
+
+  /** Waiting workers take their jobs before the flush, so a new job and its lock share a command. */
   #stepQueues(): void {
-    this.#isAwake = false;
     if (!this.isCurrent) return;
     if (this.draft.backoffCount > 0) this.#checkClock("running");
     let [dueMs, hasWork] = [Infinity, false];

@@ -181,6 +181,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     this.#leader?.close();
     this.backup.stopWaiting();
     this.#stopListening?.();
+    this.#context.state.onProposed = undefined;
     this.#leader = this.#stopListening = this.refusal = undefined;
     if (this.#workCallbacks !== undefined) this.#options.timers.endOfTurn(() => this.#notify());
   }
@@ -301,6 +302,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     this.#stopListening = this.#replica?.onAvailable(() => {
       if (leader.queues.size > 0) leader.wake();
     });
+    state.onProposed = (batch) => leader.onProposed(batch);
     leader.update(this.#topic);
     return leader;
   }

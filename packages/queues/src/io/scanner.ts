@@ -3,6 +3,7 @@ import type { PartContext } from "@stratalog/partition";
 import { endOffsetOf } from "@stratalog/record-batch";
 import type { ScanRequest, ScanResult } from "../core/batch-scan.ts";
 import { admit, newRecordsScan, nextScan } from "../core/intake.ts";
+import { hasSpareAttempts, proposedScan } from "../core/proposed-scan.ts";
 import type { QueueDraft } from "../core/queue-draft.ts";
 import type { ArchivedJobs } from "./archived-jobs.ts";
 import type { JobRecords } from "./job-records.ts";
@@ -19,7 +20,7 @@ interface ScannerTools {
 
 /**
  * Turns the records below the stable offset into jobs of one queue, one read at a time. An aborted
- * record never becomes a job, and so counts as done.
+ * record never becomes a job, and so counts as done. Only `scanProposed` passes that offset.
  */
 export class Scanner {
   readonly #context: PartContext;
@@ -57,6 +58,21 @@ export class Scanner {
     if (request === undefined) return this.#endRound();
     this.#isBusy = true;
     void this.#scan(request);
+  }
+
+  /**
+   * Scans consecutive batches that are not committed yet. The result follows them in the log, so it
+   * never commits without them. Whatever cannot be decided now is left to `step`.
+   */
+  scanProposed(batches: readonly Uint8Array[]): void {
+    if (this.#isBusy) return;
+    const draft = this.#draft;
+    for (const batch of batches) {
+      const request = proposedScan(draft, batch);
+      const result = request && this.#gate.scan(batch, request);
+      if (result === undefined || !hasSpareAttempts(draft, result)) return;
+      admit(draft, result, this.#context.clock.wallMs());
+    }
   }
 
   /** Whether the records below `offset` are scanned, or a limit prevents scanning them. */

@@ -28,9 +28,9 @@ export interface PartitionQueues {
    */
   take(queue: number, request: TakeRequest): Promise<TakenJobs | undefined> | undefined;
   /**
-   * Calls back at the end of an event-loop iteration after which `take` may give a different
-   * result: jobs became ready, a queue was changed, or the leadership ended. Returns a function
-   * that unsubscribes.
+   * Calls back when `take` may give a different result: jobs became ready, a queue was changed, or
+   * the leadership ended. A `take` within the callback can lock a new job in the replication round
+   * of its record. Returns a function that unsubscribes.
    */
   onWork(callback: () => void): () => void;
   /**

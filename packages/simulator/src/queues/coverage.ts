@@ -11,6 +11,7 @@ const COVERED = [
   "batch cut",
   "taken",
   "taken again",
+  "taken before its record committed",
   "taken before an older job",
   "taken before a more urgent job",
   "taken ahead of its key",

@@ -46,6 +46,7 @@ export class WorkDesk {
       const call = world.locks.beginTake(queue, request.worker);
       const view = world.topic.viewOf(served.member.id).queues.find((q) => q.number === queue);
       const { acknowledgedOffset } = world.answers;
+      const { highWatermark } = served.replica;
       const taking = served.queues.take(queue, request);
       if (taking === undefined) {
         if (!(await this.#waitForWork(served, endMs))) return undefined;
@@ -57,7 +58,10 @@ export class WorkDesk {
       if (taken === undefined) return undefined;
       world.locks.onTaken(call, taken);
       world.answers.checkTaken(queue, request, taken);
-      const unique = view.isUniqueByKey === true ? taken.jobs.flatMap(offsetsOf) : [];
+      const offsets = taken.jobs.flatMap(offsetsOf);
+      const early = offsets.filter((offset) => offset >= highWatermark);
+      world.coverage.add("taken before its record committed", early.length);
+      const unique = view.isUniqueByKey === true ? offsets : [];
       for (const offset of unique) world.jobs.optionRules.checkStarted(offset, acknowledgedOffset);
       world.onStep(served);
       return { taken, waitedMs: call.calledMs - arrivedMs };
