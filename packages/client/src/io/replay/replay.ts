@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, type Timer } from "@stratalog/base";
 import { ConsumedBatch } from "../../core/consumed-batch.ts";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import { KeyFilter } from "../../core/key-filter.ts";
@@ -178,18 +178,11 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
    */
   async #waitFor(changed: Promise<void>): Promise<void> {
     const { requestTimeoutMs } = this.#cluster.options;
-    const waiting = new AbortController();
-    const isSilent = this.#silence(requestTimeoutMs, waiting.signal);
-    try {
-      const outcome = Promise.race([changed.then(() => false), isSilent]);
-      if (!(await this.#scope.race(outcome, this.#options.signal))) return;
-    } catch (error) {
-      throw withHold(error, this.#ends.keys());
-    } finally {
-      isSilent.catch(() => {
-        // Data arrived or the replay ended; the timeout no longer matters.
-      });
-      waiting.abort();
+    const { clock } = this.#cluster.environment;
+    const endMs = clock.monotonicMs() + requestTimeoutMs;
+    for (let leftMs = requestTimeoutMs; leftMs > 0; leftMs = endMs - clock.monotonicMs()) {
+      if (await this.#changesWithin(changed, Math.min(TOPIC_CHECK_MS, leftMs))) return;
+      this.#checkDeleted();
     }
     const unfinished = [...this.#ends.keys()].filter(({ state }) => state !== "removed");
     if (unfinished.every(isHeldUp)) return;
@@ -202,15 +195,20 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
     );
   }
 
-  /** Resolves after `forMs`; rejects when the topic is deleted meanwhile. */
-  async #silence(forMs: number, signal: AbortSignal): Promise<true> {
-    const { clock } = this.#cluster.environment;
-    const endMs = clock.monotonicMs() + forMs;
-    for (let remainingMs = forMs; remainingMs > 0; remainingMs = endMs - clock.monotonicMs()) {
-      await this.#scope.sleep(Math.min(TOPIC_CHECK_MS, remainingMs), signal);
-      this.#checkDeleted();
+  /** A fast reader waits for each message. Aborting a `sleep` would create two errors each time. */
+  async #changesWithin(changed: Promise<void>, forMs: number): Promise<boolean> {
+    let timer: Timer | undefined;
+    const outcome = new Promise<boolean>((resolve) => {
+      timer = this.#cluster.environment.timers.after(forMs, () => resolve(false));
+      void changed.then(() => resolve(true));
+    });
+    try {
+      return await this.#scope.race(outcome, this.#options.signal);
+    } catch (error) {
+      throw withHold(error, this.#ends.keys());
+    } finally {
+      timer?.cancel();
     }
-    return true;
   }
 
   async #start(): Promise<BatchQueue<Key, Value> | IndexedSource<Key, Value>> {
