@@ -4,6 +4,7 @@ import { PLANTED_IN_ARCHIVE } from "./planted/archive.ts";
 import { PLANTED_IN_CALLS } from "./planted/calls.ts";
 import { PLANTED_IN_CLOCKS } from "./planted/clocks.ts";
 import { PLANTED_IN_COMPACTION, PLANTED_IN_REWRITES } from "./planted/compaction.ts";
+import { PLANTED_IN_HANDLERS } from "./planted/handlers.ts";
 import { PLANTED_IN_MEMBERS } from "./planted/members.ts";
 import { PLANTED_IN_QUEUES } from "./planted/queues.ts";
 import { PLANTED_IN_RAFT_HOST } from "./planted/raft-host.ts";
@@ -103,6 +104,12 @@ export const SUITES: readonly MutantSuite[] = [
     planted: PLANTED_IN_CLOCKS,
     dependsOn: [...packages("broker", "key-index", "queues"), "test/kit/simulation"],
     checks: [["vitest", "run", "--bail=1", "test/simulated/clocks.test.ts"]],
+  },
+  {
+    name: "handlers",
+    planted: PLANTED_IN_HANDLERS,
+    dependsOn: [...packages("client"), "lab/mutants"],
+    checks: [check("packages/client/src/io/consume/run-chaos")],
   },
   {
     name: "queues",

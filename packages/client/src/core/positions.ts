@@ -54,7 +54,7 @@ export class PartitionPosition implements TopicPartition {
 
   /** Notes that the record at `offset` was delivered. */
   deliver(offset: number): void {
-    assert(offset >= this.#delivered, () => `offset ${offset} was delivered already`);
+    assert(offset >= this.#delivered, "an offset was delivered already");
     this.#delivered = offset + 1;
     this.#recordsEnd = offset + 1;
   }

@@ -188,8 +188,8 @@ describe("the scheduler", () => {
       for (const [offset, key] of ["a", "b", "a", "c"].entries()) {
         scheduler.offer(window.add(offset, key, key));
       }
-      while (scheduler.next() !== undefined) expect(scheduler.running.size).toBeGreaterThan(0);
-      return scheduler.running.size;
+      while (scheduler.next() !== undefined) expect(scheduler.running.length).toBeGreaterThan(0);
+      return scheduler.running.length;
     };
     expect([atOnce("partition"), atOnce("key"), atOnce("none")]).toEqual([1, 3, 4]);
   });
@@ -205,6 +205,6 @@ describe("the scheduler", () => {
     scheduler.finish(second);
     expect([window.isIdle, window.doneTo, scheduler.next()]).toEqual([false, 10, undefined]);
     scheduler.discard(first);
-    expect([window.isIdle, window.doneTo, scheduler.running.size]).toEqual([true, 10, 0]);
+    expect([window.isIdle, window.doneTo, scheduler.running.length]).toEqual([true, 10, 0]);
   });
 });

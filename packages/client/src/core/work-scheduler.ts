@@ -4,36 +4,40 @@ import type { Work, WorkWindow } from "./work-window.ts";
 /**
  * A "work" is one record to handle, and a "window" holds the works of one partition. This class
  * decides which works of all partitions start now: the ready ones, oldest first, at most
- * `concurrency` at a time.
+ * `concurrency` at a time. Every record passes through here, so the works themselves hold the
+ * queue's links, and nothing is allocated or hashed.
  */
 export class WorkScheduler<Item> {
   readonly #concurrency: number;
-  #ready: Work<Item>[] = [];
-  /** Index in `#ready` of the next work to take. */
-  #head = 0;
-  readonly #running = new Set<Work<Item>>();
+  #firstReady: Work<Item> | undefined;
+  #lastReady: Work<Item> | undefined;
+  readonly #running: Work<Item>[] = [];
 
   constructor(concurrency: number) {
     this.#concurrency = concurrency;
   }
 
-  /** The works that run. */
-  get running(): ReadonlySet<Work<Item>> {
+  /** The works that run, in no order. */
+  get running(): readonly Work<Item>[] {
     return this.#running;
   }
 
   /** Queues a work if it is ready. */
   offer(work: Work<Item> | undefined): void {
-    if (work?.state === "ready") this.#ready.push(work);
+    if (work?.state !== "ready") return;
+    if (this.#lastReady === undefined) this.#firstReady = work;
+    else this.#lastReady.nextReady = work;
+    this.#lastReady = work;
   }
 
   /** Starts the next work; undefined when none may be started now. */
   next(): Work<Item> | undefined {
-    if (this.#running.size >= this.#concurrency) return undefined;
+    if (this.#running.length >= this.#concurrency) return undefined;
     const work = this.#takeReady();
     if (work === undefined) return undefined;
     work.window.start(work);
-    this.#running.add(work);
+    work.slot = this.#running.length;
+    this.#running.push(work);
     return work;
   }
 
@@ -75,20 +79,21 @@ export class WorkScheduler<Item> {
   }
 
   #freeSlot(work: Work<Item>): void {
-    const wasRunning = this.#running.delete(work);
-    assert(wasRunning, "a work ended that did not run");
+    assert(this.#running[work.slot] === work, "a work ended that did not run");
+    const last = this.#running.pop();
+    if (last === undefined || last === work) return;
+    last.slot = work.slot;
+    this.#running[last.slot] = last;
   }
 
   /** The next ready work. Skips dropped works, and holds those of a paused window for `unpause`. */
   #takeReady(): Work<Item> | undefined {
     for (;;) {
-      const work = this.#ready[this.#head];
+      const work = this.#firstReady;
       if (work === undefined) return undefined;
-      this.#head++;
-      if (this.#head * 2 >= this.#ready.length) {
-        this.#ready = this.#ready.slice(this.#head);
-        this.#head = 0;
-      }
+      this.#firstReady = work.nextReady;
+      work.nextReady = undefined;
+      if (work === this.#lastReady) this.#lastReady = undefined;
       if (work.state !== "ready") continue;
       if (!work.window.isPaused) return work;
       work.window.held.push(work);

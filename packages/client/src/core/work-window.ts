@@ -8,39 +8,41 @@ export interface Work<Item> {
   readonly window: WorkWindow<Item>;
   readonly offset: number;
   readonly item: Item;
-  /**
-   * Works of one lane (one key, or the whole partition) run one after the other. Undefined for a
-   * work that waits for no other.
-   */
-  readonly lane: string | undefined;
-  /** The next work of its lane. */
+  /** Works with the same key run one after the other. Undefined unless the order is by key. */
+  readonly key: string | undefined;
+  /** The work that waits for this one. */
   follower: Work<Item> | undefined;
+  nextInWindow: Work<Item> | undefined;
+  /** The next work in the scheduler's queue, while this one is queued. */
+  nextReady: Work<Item> | undefined;
+  /** Its index among the scheduler's running works, while it runs. */
+  slot: number;
   /** Where to continue when this work and all before it are done. */
   nextOffset: number;
-  /** "waiting": for an earlier work of its lane. "suspended": until a retry. */
+  /** "waiting": for an earlier work. "suspended": until a retry. */
   state: "waiting" | "ready" | "running" | "suspended" | "done" | "dropped";
 }
-
-const WHOLE_PARTITION = "";
 
 /**
  * A sliding window over the records of one partition that are being handled. Decides which may
  * start, and tracks up to which offset all are done.
  *
- * Invariants: `doneTo` never passes a record that is not done. At most one work of a lane is ready,
- * running or suspended. The window begins at the oldest work that is not done and holds at most
- * `limit` works.
+ * Invariants: `doneTo` never passes a record that is not done. Of the works that must run in order,
+ * at most one is ready, running or suspended. The window begins at the oldest work that is not done
+ * and holds at most `limit` works.
+ *
+ * A work that has left the window links to no other. Otherwise one that has reached V8's old
+ * generation would keep every later record alive until the next full garbage collection.
  */
 export class WorkWindow<Item> {
   readonly #order: WorkOrder;
   readonly #limit: number;
   readonly #onDropped: ((item: Item) => void) | undefined;
   readonly #onPassed: ((item: Item) => void) | undefined;
-  /** The last work of each lane. */
-  readonly #lanes = new Map<string, Work<Item>>();
-  #works: Work<Item>[] = [];
-  /** Index in `#works` of the oldest work that is not done. */
-  #head = 0;
+  readonly #newestByKey = new Map<string, Work<Item>>();
+  #oldest: Work<Item> | undefined;
+  #newest: Work<Item> | undefined;
+  #size = 0;
   /** Every record below is done. */
   #doneTo: number;
   /** Every record below was added. */
@@ -87,9 +89,14 @@ export class WorkWindow<Item> {
     return this.#startedTo;
   }
 
+  /** The number of works from the oldest that is not done. */
+  get size(): number {
+    return this.#size;
+  }
+
   /** Whether another work may be added. */
   get hasRoom(): boolean {
-    return !this.#isClosed && this.#works.length - this.#head < this.#limit;
+    return !this.#isClosed && this.#size < this.#limit;
   }
 
   /** Whether every work is done or dropped. */
@@ -99,28 +106,33 @@ export class WorkWindow<Item> {
 
   /** Whether every record before an offset is done. */
   isDoneUpTo(offset: number): boolean {
-    const oldest = this.#works[this.#head];
-    return offset <= (oldest?.offset ?? this.#takenTo);
+    return offset <= (this.#oldest?.offset ?? this.#takenTo);
   }
 
   /** Adds a record; its work is "ready" unless it waits for another. */
-  add(offset: number, key: string | undefined, item: Item): Work<Item> {
+  add(offset: number, recordKey: string | undefined, item: Item): Work<Item> {
     assert(this.hasRoom, "a window takes no more than its limit");
-    assert(offset >= this.#takenTo, () => `offset ${offset} was taken already`);
-    const lane = this.#laneOf(key);
-    const before = lane === undefined ? undefined : this.#lanes.get(lane);
+    assert(offset >= this.#takenTo, "an offset was taken twice");
+    const key = this.#order === "key" ? recordKey : undefined;
+    const before = this.#predecessorOf(key);
     const work: Work<Item> = {
       window: this,
       offset,
       item,
-      lane,
+      key,
       follower: undefined,
+      nextInWindow: undefined,
+      nextReady: undefined,
+      slot: 0,
       nextOffset: offset + 1,
       state: before === undefined ? "ready" : "waiting",
     };
     if (before !== undefined) before.follower = work;
-    if (lane !== undefined) this.#lanes.set(lane, work);
-    this.#works.push(work);
+    if (key !== undefined) this.#newestByKey.set(key, work);
+    if (this.#newest === undefined) this.#oldest = work;
+    else this.#newest.nextInWindow = work;
+    this.#newest = work;
+    this.#size++;
     this.#unfinished++;
     this.#takenTo = offset + 1;
     return work;
@@ -130,25 +142,25 @@ export class WorkWindow<Item> {
   skipTo(offset: number): void {
     if (offset <= this.#takenTo) return;
     this.#takenTo = offset;
-    const last = this.#works.at(-1);
-    if (last === undefined || this.#head === this.#works.length) this.#doneTo = offset;
-    else last.nextOffset = offset;
+    if (this.#newest === undefined) this.#doneTo = offset;
+    else this.#newest.nextOffset = offset;
   }
 
   start(work: Work<Item>): void {
-    assert(work.state === "ready", () => `a work that is ${work.state} was started`);
+    assert(work.state === "ready", "a work was started that is not ready");
     work.state = "running";
     this.#startedTo = Math.max(this.#startedTo, work.offset + 1);
   }
 
   /** Finishes a work. Returns the work that waited for it and is ready now. */
   finish(work: Work<Item>): Work<Item> | undefined {
-    assert(work.state === "running", () => `a work that is ${work.state} was finished`);
+    assert(work.state === "running", "a work was finished that is not running");
     work.state = "done";
     this.#unfinished--;
     this.#advance();
-    const { follower, lane } = work;
-    if (lane !== undefined && this.#lanes.get(lane) === work) this.#lanes.delete(lane);
+    const { follower, key } = work;
+    work.follower = undefined;
+    if (key !== undefined && follower === undefined) this.#newestByKey.delete(key);
     if (follower === undefined || follower.state !== "waiting") return undefined;
     follower.state = "ready";
     return follower;
@@ -171,7 +183,7 @@ export class WorkWindow<Item> {
   }
 
   #drop(isDropped: (work: Work<Item>) => boolean): void {
-    for (const work of this.#works.slice(this.#head)) {
+    for (let work = this.#oldest; work !== undefined; work = work.nextInWindow) {
       const isOpen = work.state !== "done" && work.state !== "dropped";
       if (!isOpen || work.state === "running" || !isDropped(work)) continue;
       work.state = "dropped";
@@ -180,22 +192,19 @@ export class WorkWindow<Item> {
     }
   }
 
-  #laneOf(key: string | undefined): string | undefined {
-    if (this.#order === "partition") return WHOLE_PARTITION;
-    return this.#order === "key" ? key : undefined;
+  /** The unfinished work that a new one has to wait for. */
+  #predecessorOf(key: string | undefined): Work<Item> | undefined {
+    if (this.#order === "partition") return this.#newest;
+    return key === undefined ? undefined : this.#newestByKey.get(key);
   }
 
   #advance(): void {
-    for (;;) {
-      const oldest = this.#works[this.#head];
-      if (oldest?.state !== "done") break;
-      this.#doneTo = oldest.nextOffset;
-      this.#head++;
-      this.#onPassed?.(oldest.item);
+    for (let work = this.#oldest; work?.state === "done"; work = this.#oldest) {
+      this.#doneTo = work.nextOffset;
+      this.#oldest = work.nextInWindow;
+      work.nextInWindow = undefined;
+      if (--this.#size === 0) this.#newest = undefined;
+      this.#onPassed?.(work.item);
     }
-    // Copies the rest of the array, so this runs only when half of it is done.
-    if (this.#head * 2 < this.#works.length || this.#head === 0) return;
-    this.#works = this.#works.slice(this.#head);
-    this.#head = 0;
   }
 }

@@ -20,7 +20,12 @@ export class EventLoopYielder {
 
   /** Whether timers and sockets may not have run for half a second. */
   get isDue(): boolean {
-    return this.#environment.clock.monotonicMs() - this.#lastMs >= BUSY_MS;
+    return this.isDueAt(this.#environment.clock.monotonicMs());
+  }
+
+  /** Like `isDue`, for a caller that has just read the monotonic clock. */
+  isDueAt(nowMs: number): boolean {
+    return nowMs - this.#lastMs >= BUSY_MS;
   }
 
   /** Notes that timers and sockets have just run. */

@@ -27,11 +27,11 @@ export class HandlerCalls<Key, Value> {
   }
 
   /** Makes one attempt. The outcome of a synchronous handler is reported before this returns. */
-  call(work: RecordWork<Key, Value>): void {
-    const { time, handler, onDone, onFailed } = this.#options;
+  call(work: RecordWork<Key, Value>, nowMs: number): void {
+    const { handler, onDone, onFailed } = this.#options;
     const { item } = work;
     item.attempts++;
-    item.startedMs = time.clock.monotonicMs();
+    item.startedMs = nowMs;
     const context = new CallContext(item.attempts, item.lane.signal);
     let outcome: unknown;
     try {

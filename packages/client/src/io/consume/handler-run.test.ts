@@ -87,6 +87,31 @@ describe("a run", () => {
     expect(orders.storedOf(0)).toBe(500);
   });
 
+  test("decodes one record ahead, and fills its window before a pause drops the batches", async () => {
+    const records = numbers(50).map((n) => ({ partition: 0, value: String(n) }));
+    await orders.log.producer().sendBatch({ topic: "orders", records });
+    const consumer = orders.member();
+    const decodedTo = () => consumer.positions.find(({ partition }) => partition === 0)?.offset;
+    const seen: number[] = [];
+    const offsets: unknown[] = [];
+    const running = consumer.run({
+      readAhead: 20,
+      handler: ({ position }) => {
+        seen.push(position);
+        if (position !== 5) return;
+        offsets.push(decodedTo());
+        consumer.pause();
+        offsets.push(decodedTo());
+        consumer.resume();
+      },
+    });
+    await until(() => seen.length >= 50);
+    await consumer.close();
+    await running;
+    expect(offsets).toEqual([7n, 25n]);
+    expect(seen).toEqual(numbers(50));
+  });
+
   test("is the only reader while it runs", async () => {
     const consumer = orders.member();
     const running = consumer.run({ handler: () => {} });

@@ -12,7 +12,7 @@ import { HandlerCalls, type RecordWork } from "./handler-calls.ts";
 import type { PartitionReader } from "./partition-reader.ts";
 import type { PartitionTable } from "./partition-table.ts";
 import type { ResultSink } from "./result-sink.ts";
-import { type HandledRecord, RunLane } from "./run-lane.ts";
+import { type FillLevel, type HandledRecord, RunLane } from "./run-lane.ts";
 import type { RecordHandler, RunSettings } from "./run-options.ts";
 import { pauseStuckLanes, resumeIfUnstuck, STUCK_MS } from "./stuck-lanes.ts";
 
@@ -52,6 +52,8 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   /** Milliseconds that running handlers get when they must end. */
   #drainMs: number;
   #failure: unknown;
+  /** Repeats `#stop.signal.aborted`, whose getter is too slow to call for each record. */
+  #isStopped = false;
   #isStarting = false;
   #idle: Deferred<void> | undefined;
   #stuckTimer: Timer | undefined;
@@ -59,6 +61,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   constructor(options: HandlerRunOptions<Key, Value>) {
     this.#cluster = options.cluster;
     this.#options = options;
+    this.#stop.signal.addEventListener("abort", () => (this.#isStopped = true));
     this.#drainMs = options.settings.drainTimeoutMs ?? DRAIN_TIMEOUT_MS;
     this.#scheduler = new WorkScheduler(options.settings.concurrency);
     this.#calls = new HandlerCalls({
@@ -95,7 +98,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       }
     } catch (error) {
       // After a stop this error is only its consequence; `#failure` or the signal has the cause.
-      if (!this.#stop.signal.aborted) this.fail(error);
+      if (!this.#isStopped) this.fail(error);
     } finally {
       signal?.removeEventListener("abort", onAbort);
     }
@@ -145,7 +148,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     }
     // A run's end does not wait for handlers that ignore their signal. A revocation does, because a
     // partition must have one owner at a time.
-    if (!this.#stop.signal.aborted) await idle;
+    if (!this.#isStopped) await idle;
     for (const lane of lanes) this.#removeLane(lane, () => !lane.isDiscarded && lane.retire());
   }
 
@@ -163,6 +166,8 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   pause(key: string): void {
     const lane = this.#lanes.get(key);
     if (lane === undefined) return;
+    // Records in the window need no second fetch after the pause.
+    this.#fill(lane, "full");
     this.#scheduler.pause(lane.window);
     lane.dropWaiting();
   }
@@ -188,7 +193,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   }
 
   async idle(): Promise<void> {
-    while (this.#scheduler.running.size > 0) {
+    while (this.#scheduler.running.length > 0) {
       this.#idle ??= deferred<void>();
       await this.#idle.promise;
     }
@@ -238,10 +243,10 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   }
 
   /** Fills the lane's window with records. A record that cannot be read ends the run. */
-  #fill(lane: RunLane<Key, Value>): void {
-    if (this.#stop.signal.aborted || lane.window.isPaused) return;
+  #fill(lane: RunLane<Key, Value>, level: FillLevel = "needed"): void {
+    if (this.#isStopped || lane.window.isPaused) return;
     try {
-      for (let work = lane.admitNext(); work !== undefined; work = lane.admitNext()) {
+      for (let work = lane.admitNext(level); work !== undefined; work = lane.admitNext(level)) {
         this.#scheduler.offer(work);
       }
     } catch (error) {
@@ -261,11 +266,13 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     this.#isStarting = true;
     const { source, results } = this.#options;
     const { yielder } = source;
+    let nowMs: number | undefined;
     while (results?.isFull !== true) {
       const work = this.#scheduler.next();
       if (work === undefined) break;
-      this.#calls.call(work);
-      if (!yielder.isDue) continue;
+      this.#calls.call(work, nowMs ?? this.#nowMs());
+      nowMs = this.#nowMs();
+      if (!yielder.isDueAt(nowMs)) continue;
       void yielder.yield().finally(() => {
         this.#isStarting = false;
         this.proceed();
@@ -278,7 +285,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   #onDone(work: RecordWork<Key, Value>, result: unknown): void {
     const { lane } = work.item;
     // The handler's signal has aborted, so the handler may have stopped early.
-    if (lane.isDiscarded || lane.signal.aborted) {
+    if (lane.isOver) {
       this.#leaveUndone(work);
       return;
     }
@@ -292,7 +299,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     const { lane, record, attempts } = work.item;
     const { settings, deadLetters } = this.#options;
     // The outcome does not count any more.
-    if (lane.isDiscarded || lane.signal.aborted || this.#failure !== undefined) {
+    if (lane.isOver || this.#failure !== undefined) {
       this.#leaveUndone(work);
       return;
     }
@@ -346,8 +353,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
 
   /** The record failed permanently, so the run ends and no commit passes it. */
   #giveUp(work: RecordWork<Key, Value>, error: unknown): void {
-    const isOver = work.item.lane.isDiscarded || work.item.lane.signal.aborted;
-    if (!isOver) this.fail(error);
+    if (!work.item.lane.isOver) this.fail(error);
     this.#leaveUndone(work);
   }
 
@@ -364,7 +370,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       lane.passDoneRecords();
       this.#fill(lane);
     }
-    if (this.#scheduler.running.size === 0) {
+    if (this.#scheduler.running.length === 0) {
       this.#idle?.resolve();
       this.#idle = undefined;
     }
@@ -382,7 +388,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
 
   #watchStuck(): void {
     this.#stuckTimer = this.#cluster.environment.timers.after(STUCK_MS, () => this.#watchStuck());
-    pauseStuckLanes(this.#lanes.values(), this.#options.table);
+    pauseStuckLanes(this.#lanes.values(), this.#options.table, (lane) => this.#fill(lane, "full"));
   }
 
   #nowMs(): number {

@@ -4,6 +4,7 @@
 import { SeededRandom } from "@stratalog/base";
 import { testSeeds } from "@stratalog/base/testing";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import type { WorkOrder } from "../../core/work-window.ts";
 import { connect } from "../../grpc/connect.ts";
 import { delay, FakeCluster, FakeGroup, KillableClient } from "../../testing/index.ts";
 import type { Stratalog } from "../stratalog.ts";
@@ -59,7 +60,7 @@ class Member {
   readonly #over: Promise<void>;
   #isDead = false;
 
-  constructor(ledger: Ledger, random: SeededRandom) {
+  constructor(ledger: Ledger, random: SeededRandom, orderBy: WorkOrder) {
     this.consumer = this.#life.client.consumer({
       group: "billing",
       topics: ["orders"],
@@ -72,15 +73,15 @@ class Member {
     this.#over = this.consumer
       .run({
         concurrency: 1 + random.below(8),
-        orderBy: "key",
+        orderBy,
         readAhead: 5 + random.below(100),
         retry: { attempts: 50, backoffMs: 1, maxBackoffMs: 10 },
         drainTimeoutMs: random.below(2) === 0 ? 1 : 1_000,
         handler: async ({ topic, partition, position }, { signal, attempt }) => {
-          await delay(random.below(4));
+          if (orderBy === "key" || random.below(3) === 0) await delay(random.below(4));
           if (random.below(12) === 0) throw new Error("busy");
           if (signal.aborted) return;
-          const key = `${partition} ${position % KEYS}`;
+          const key = `${partition} ${orderBy === "key" ? position % KEYS : ""}`;
           const last = lasts.get(key) ?? -1;
           if (last > position) ledger.faults.push(`${key}: ${position} after ${last} #${attempt}`);
           lasts.set(key, position);
@@ -104,9 +105,11 @@ class Member {
   }
 }
 
-test.each(testSeeds(2))(
-  "seed %i: all is done in the end, in order, and committed",
-  async (seed) => {
+const ORDERS = ["key", "partition"] as const;
+
+test.each(testSeeds(2).flatMap((seed) => ORDERS.map((order) => [seed, order] as const)))(
+  "seed %i, by %s: all is done in the end, in order, and committed",
+  async (seed, order) => {
     const random = new SeededRandom(seed);
     const ledger = new Ledger();
     ledger.watch(group.offsets);
@@ -121,7 +124,7 @@ test.each(testSeeds(2))(
       if (committed() !== last.committed) last = { committed: committed(), step };
       const dice = random.below(100);
       if (members.length === 0 || (dice < 20 && members.length < 3 && step < 60)) {
-        members.push(new Member(ledger, random));
+        members.push(new Member(ledger, random, order));
       } else if (dice < 26 && step < 60) {
         const [member] = members.splice(random.below(members.length), 1);
         await member?.close();

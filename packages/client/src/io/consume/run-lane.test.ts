@@ -1,15 +1,18 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import { PartitionPosition } from "../../core/positions.ts";
 import { WorkScheduler } from "../../core/work-scheduler.ts";
+import type { WorkOrder } from "../../core/work-window.ts";
 import type { OpenedFeedBatch } from "../fetch/batch-queue.ts";
-import { type HandledRecord, RunLane } from "./run-lane.ts";
+import type { PartitionTable } from "./partition-table.ts";
+import { type FillLevel, type HandledRecord, RunLane } from "./run-lane.ts";
+import { pauseStuckLanes } from "./stuck-lanes.ts";
 
 /** A lane with a window of four records and batches of three; counts the releases of each batch. */
-function laneOf(batchCount: number) {
+function laneOf(batchCount: number, order: WorkOrder = "key") {
   const position = new PartitionPosition({ topic: "t", partition: 0 }, 0, -1);
   const owned = new AbortController().signal;
-  const lane = new RunLane<string, string>({ position, order: "key", readAhead: 4, owned });
+  const lane = new RunLane<string, string>({ position, order, readAhead: 4, owned });
   const scheduler = new WorkScheduler<HandledRecord<string, string>>(2);
   const released = Array.from({ length: batchCount }, () => 0);
   for (let at = 0; at < batchCount; at++) {
@@ -34,10 +37,31 @@ function laneOf(batchCount: number) {
     // A lane only uses these fields of a batch.
     lane.addBatch(batch as unknown as OpenedFeedBatch<string, string>);
   }
-  for (let work = lane.admitNext(); work !== undefined; work = lane.admitNext())
-    scheduler.offer(work);
-  return { lane, scheduler, released };
+  const fill = (level: FillLevel): void => {
+    for (let work = lane.admitNext(level); work !== undefined; work = lane.admitNext(level))
+      scheduler.offer(work);
+  };
+  fill("needed");
+  return { lane, scheduler, released, fill };
 }
+
+test.each([
+  { batchCount: 1, size: 3, isStuck: false },
+  { batchCount: 3, size: 4, isStuck: true },
+])(
+  "a lane that stands still is stuck only if its $batchCount batches overflow the window",
+  ({ batchCount, size, isStuck }) => {
+    const { lane, fill } = laneOf(batchCount, "partition");
+    const { position } = lane;
+    const table = { positions: () => [position, position], get: () => position, pause: vi.fn() };
+    const check = () =>
+      pauseStuckLanes([lane], table as unknown as PartitionTable, () => fill("full"));
+    check();
+    expect(lane.window.size).toBe(2);
+    check();
+    expect([lane.window.size, lane.isStuck]).toEqual([size, isStuck]);
+  },
+);
 
 test("a batch is released once, after its last record", () => {
   const { lane, scheduler, released } = laneOf(1);

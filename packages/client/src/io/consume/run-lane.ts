@@ -6,6 +6,15 @@ import type { OpenedFeedBatch } from "../fetch/batch-queue.ts";
 import { onAbort } from "../abort-watch.ts";
 import type { ResultSink } from "./result-sink.ts";
 
+/**
+ * How far to fill a window. "needed" stops at the records that can start soon, because decoded
+ * records that wait are costly to collect. "full" goes up to `readAhead`.
+ */
+export type FillLevel = "needed" | "full";
+
+/** In order by partition: the current record, and the next one, which reveals a gap before it. */
+const NEEDED_IN_ORDER = 2;
+
 /** A batch whose records are being handled. It occupies the fetch buffer until all are done. */
 export interface HeldBatch<Key, Value> {
   readonly batch: OpenedFeedBatch<Key, Value>;
@@ -48,10 +57,15 @@ export class RunLane<Key, Value> {
   readonly position: PartitionPosition;
   readonly window: WorkWindow<HandledRecord<Key, Value>>;
   readonly #isKeyed: boolean;
+  readonly #neededCount: number;
   readonly #waiting: HeldBatch<Key, Value>[] = [];
   readonly #controller = new AbortController();
+  /** Aborts when the outcome of its handlers no longer counts. */
+  readonly signal: AbortSignal = this.#controller.signal;
   readonly #unlink: () => void;
   #idle: Deferred<void> | undefined;
+  /** Repeats `signal.aborted`, whose getter is too slow to call for each record. */
+  #isAborted = false;
   /** Set by `discard`: handlers may still run, but their outcome no longer counts. */
   isDiscarded = false;
   /** Whether the consumer is giving up the partition and only finishes the work begun. */
@@ -72,6 +86,7 @@ export class RunLane<Key, Value> {
     const { position, order, readAhead, owned, results } = options;
     this.position = position;
     this.#isKeyed = order === "key";
+    this.#neededCount = order === "partition" ? NEEDED_IN_ORDER : readAhead;
     const offset = position.delivered;
     const onDropped = ({ batch }: HandledRecord<Key, Value>): void => this.finishRecord(batch);
     const onPassed =
@@ -82,9 +97,9 @@ export class RunLane<Key, Value> {
     this.#unlink = onAbort(owned, () => this.abort(CodedError.from(owned.reason)));
   }
 
-  /** Aborts when the outcome of its handlers no longer counts. */
-  get signal(): AbortSignal {
-    return this.#controller.signal;
+  /** Whether the outcome of its handlers no longer counts. */
+  get isOver(): boolean {
+    return this.isDiscarded || this.#isAborted;
   }
 
   get hasWaitingBatches(): boolean {
@@ -101,8 +116,9 @@ export class RunLane<Key, Value> {
     this.#waiting.push({ batch, unfinishedCount: 0, isExhausted: false });
   }
 
-  /** Adds the next record to the window; undefined when the window is full or no record is left. */
-  admitNext(): Work<HandledRecord<Key, Value>> | undefined {
+  /** Adds the next record to the window; undefined when it is filled or no record is left. */
+  admitNext(level: FillLevel): Work<HandledRecord<Key, Value>> | undefined {
+    if (level === "needed" && this.window.size >= this.#neededCount) return undefined;
     while (this.window.hasRoom && !this.isDiscarded) {
       const held = this.#waiting[0];
       if (held === undefined) return undefined;
@@ -156,6 +172,7 @@ export class RunLane<Key, Value> {
 
   /** Aborts the signals of its handlers. */
   abort(reason: CodedError): void {
+    this.#isAborted = true;
     this.#controller.abort(reason);
   }
 

@@ -4,18 +4,23 @@ import type { RunLane } from "./run-lane.ts";
 /** A partition is stuck when its window is full and has not advanced for this time. */
 export const STUCK_MS = 1_000;
 
-/** Pauses stuck partitions and drops their waiting batches, to free fetch buffer for others. */
+/**
+ * Pauses stuck partitions and drops their waiting batches, to free fetch buffer for others. `fill`
+ * moves as many of a lane's records into its window as fit; those need no second fetch.
+ */
 export function pauseStuckLanes<Key, Value>(
   lanes: Iterable<RunLane<Key, Value>>,
   table: PartitionTable,
+  fill: (lane: RunLane<Key, Value>) => void,
 ): void {
   const isAlone = table.positions().length < 2;
   for (const lane of lanes) {
     const { window, position } = lane;
-    const hasStopped =
-      window.doneTo === lane.doneToAtLastCheck && !window.hasRoom && lane.hasWaitingBatches;
+    const hasStopped = window.doneTo === lane.doneToAtLastCheck;
     lane.doneToAtLastCheck = window.doneTo;
     if (!hasStopped || isAlone || table.get(position) !== position) continue;
+    fill(lane);
+    if (window.hasRoom || !lane.hasWaitingBatches) continue;
     lane.isStuck = true;
     table.pause(position, "run");
     lane.dropWaiting();
