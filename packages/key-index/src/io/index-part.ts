@@ -139,7 +139,7 @@ export class IndexPart implements KeyedPart, PartitionKeys {
     if (!hasKeys || index === undefined || index.follower.committedOffset < endOffset) {
       throw indexNotReady(this.#context.state.name);
     }
-    const reader = new KeyReader(this.#context, this.#options, index, { ...request, endOffset });
+    const reader = new KeyReader(this.#context, this.#options, index, { endOffset, ...request });
     const result = await reader.read();
     // If the index was reopened, the files that were read may have been replaced, with another
     // seed.

@@ -190,11 +190,11 @@ export class Reader {
   #listed(found: Pick<ListedOffset, "offset" | "timestampMs">): ListedOffset {
     const { log, replication, stableOffset } = this.#state;
     return {
-      ...found,
       stableOffset,
       leaderEpoch: replication.term,
       recordEpoch: log.epochOf(found.offset),
       agreedCleanOffset: log.agreedCleanOffset,
+      ...found,
     };
   }
 

@@ -57,7 +57,7 @@ export class StreamService {
     const { finder, access, quotas, metrics } = this.#options;
     const topic = finder.topic(request.topic, "fetch", principal);
     const partition = partitionOfKey(request.key, topic.partitions.length);
-    const { keys } = finder.findParts({ ...request, partition }, "fetch", principal);
+    const { keys } = finder.findParts({ partition, ...request }, "fetch", principal);
     const refusal = refuseKeys(topic);
     if (refusal !== undefined) throw refusal;
     const result = await present(keys, "the index of a partition").read(request);
@@ -66,7 +66,7 @@ export class StreamService {
     const bytes = result.batches.reduce((sum, { length }) => sum + length, 0);
     quotas.charge(principal, "fetch", bytes);
     metrics.fetched(result.batches.length, bytes);
-    return { ...result, partition };
+    return { partition, ...result };
   }
 
   /** Stores all events or none. Rejects with a CodedError. */

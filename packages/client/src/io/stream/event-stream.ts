@@ -57,7 +57,7 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
       value: EVENT_WRITERS,
     });
     this.#reader = new EventReader(
-      (query) => readKey(cluster, { ...query, topic, serdes: this.#serdes }),
+      (query) => readKey(cluster, { topic, serdes: this.#serdes, ...query }),
       this.#scope,
     );
     this.#appender = new EventAppender({

@@ -61,11 +61,20 @@ export async function readKey<Key, Value>(
     const { leaders, topicId } = await cluster.topicWith(topic, { keyIndex: true }, signal);
     const partition = partitionOfKey(key, leaders.length);
     const leader = await cluster.leader(topic, partition, limits);
-    const request = { topic, topicId, key, backwards, fromOffset, maxRecords, maxBytes };
+    const request = {
+      topic,
+      topicId,
+      key,
+      backwards,
+      fromOffset,
+      maxRecords,
+      maxBytes,
+      wholeBatches: true,
+      findDeletion: query.findsDeletion,
+    };
     const timeoutMs = answerTimeoutMs(attempt, limits.leftMs());
     try {
-      const whole = { ...request, wholeBatches: true, findDeletion: query.findsDeletion };
-      const value = await leader.call("StreamService", "read", whole, {
+      const value = await leader.call("StreamService", "read", request, {
         timeoutMs,
         totalMs: limits.leftMs(),
         signal,

@@ -37,10 +37,12 @@ export function streamMethods({
         findsDeletion: request.findDeletion,
       } as const;
       const read = await streams.read(asked, call.principal);
-      const { batches, revision, ...place } = read;
-      const found = { ...place, revision: revision === "none" ? undefined : revision };
-      if (request.wholeBatches) return { ...found, batches };
-      return { ...found, records: recordsOfRead(read, direction).map(recordToWire) };
+      const { partition, batches, nextOffset, endOffset, liveOffset } = read;
+      const revision = read.revision === "none" ? undefined : read.revision;
+      const content = request.wholeBatches
+        ? { batches }
+        : { records: recordsOfRead(read, direction).map(recordToWire) };
+      return { partition, revision, nextOffset, endOffset, liveOffset, ...content };
     }),
     append: unary(async (request, call) => {
       const { topic, key } = request;
