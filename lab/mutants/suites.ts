@@ -137,7 +137,7 @@ export const SUITES: readonly MutantSuite[] = [
     name: "streams",
     planted: PLANTED_IN_STREAMS,
     dependsOn: ["packages", "test/simulated", "lab/mutants"],
-    checks: [check("packages/key-index/src/io/index-part"), check("test/simulated/key-index")],
+    checks: [check("packages/key-index/src/io"), check("test/simulated/key-index")],
   },
   {
     name: "calls",
