@@ -191,6 +191,12 @@ const HOST: readonly Row[] = [
     "    return isAsked && this.isSettled;\n",
     "    return isAsked;\n",
   ],
+  [
+    "a full slab of small messages is used again",
+    "node/slab-memory.ts",
+    "this.#slab = new ArrayBuffer(SLAB_BYTES);",
+    "if (this.#slab.byteLength === 0) this.#slab = new ArrayBuffer(SLAB_BYTES);",
+  ],
 ];
 
 /** The planted bugs of raft-host, a part of the suite `raft`. */

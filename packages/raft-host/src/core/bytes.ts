@@ -77,6 +77,8 @@ export class ByteReader {
 }
 
 const INITIAL_BYTES = 256;
+/** V8 keeps arrays up to this size in its heap. A view moves one out, which costs more than a copy. */
+const IN_HEAP_BYTES_MAX = 64;
 
 /**
  * Appends numbers and bytes to one growing buffer. Varints are unsigned LEB128 of whole numbers
@@ -124,8 +126,9 @@ export class ByteWriter {
     return this.varint(value.byteLength).bytes(value);
   }
 
-  /** The written bytes. It is a view: the writer must not be used afterwards. */
+  /** The written bytes. It may be a view: the writer must not be used afterwards. */
   finish(): Uint8Array {
+    if (this.#bytes.length <= IN_HEAP_BYTES_MAX) return this.#bytes.slice(0, this.#length);
     return this.#bytes.subarray(0, this.#length);
   }
 

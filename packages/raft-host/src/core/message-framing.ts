@@ -64,7 +64,7 @@ export class MessageAssembler {
   get target(): Uint8Array {
     if (this.#message !== undefined) return this.#message.subarray(this.#messageFilled);
     this.#scratch ??= new Uint8Array(SCRATCH_BYTES);
-    return this.#scratch.subarray(this.#scratchFilled);
+    return this.#scratchFilled === 0 ? this.#scratch : this.#scratch.subarray(this.#scratchFilled);
   }
 
   /**
@@ -125,7 +125,7 @@ export class MessageAssembler {
       this.#emit(this.#copied(scratch.subarray(position, position + total), total, total));
       position += total;
     }
-    scratch.copyWithin(0, position, end);
+    if (position < end) scratch.copyWithin(0, position, end);
     this.#scratchFilled = end - position;
   }
 
@@ -153,7 +153,7 @@ export class MessageAssembler {
 /**
  * Parts up to this size are copied together: one larger write costs less than several small ones.
  */
-const COPIED_BYTES_MAX = 1024;
+const COPIED_BYTES_MAX = 2048;
 const SLAB_BYTES = 64 * 1024;
 
 /**

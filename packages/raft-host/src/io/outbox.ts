@@ -48,6 +48,7 @@ export class Outbox {
 
   /** Sends all collected messages. */
   flush(): void {
+    if (this.#waiting.size === 0) return;
     for (const [to, lanes] of this.#waiting) {
       if (lanes.control.length > 0) this.#flushLane(to, "control", lanes.control);
       if (lanes.bulk.length > 0) this.#flushLane(to, "bulk", lanes.bulk);

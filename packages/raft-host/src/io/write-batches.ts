@@ -104,6 +104,7 @@ export class WriteBatches {
   }
 
   #wake(): void {
+    if (this.#waiters.length === 0) return;
     const done = this.#waiters.filter(({ isDone }) => isDone());
     this.#waiters = this.#waiters.filter((waiter) => !done.includes(waiter));
     for (const { resolve } of done) resolve();

@@ -17,6 +17,7 @@ import {
   type PeerMessageKind,
 } from "../ports/peer-link.ts";
 import { BLOCK_BYTES } from "./block-pool.ts";
+import { SlabMemory } from "./slab-memory.ts";
 import { readSocket } from "./socket-reader.ts";
 import type { TcpLimits } from "./tcp-options.ts";
 import { UncountedMemory } from "./uncounted-memory.ts";
@@ -77,11 +78,13 @@ export class IncomingConnection {
   constructor(options: IncomingOptions) {
     this.#options = options;
     const { limits, timers, events } = options;
+    const memory = new SlabMemory((sizeBytes) =>
+      (this.#sender?.lane === "copy" ? options.copyMemory : MESSAGE_MEMORY).take(sizeBytes),
+    );
     this.#assembler = new MessageAssembler(
       limits.messageBytesMax,
       (kind, payload) => this.#deliver(kind, payload),
-      (sizeBytes) =>
-        (this.#sender?.lane === "copy" ? options.copyMemory : MESSAGE_MEMORY).take(sizeBytes),
+      (sizeBytes) => memory.take(sizeBytes),
     );
     const socket = readSocket(options.socket, {
       target: () => (this.#sender === undefined ? this.#handshakeMemory : this.#assembler.target),

@@ -151,14 +151,8 @@ export class OutgoingLane {
     if (this.#state !== "open") return;
     const bytes = this.#batch.sizeBytes;
     const chunks = this.#batch.take();
-    const last = chunks.length - 1;
     this.#bytesInFlight += bytes;
-    this.#socket.cork();
-    for (const [index, chunk] of chunks.entries()) {
-      if (index < last) this.#socket.write(chunk);
-      else this.#socket.write(chunk, () => this.#handleWritten(chunks, bytes));
-    }
-    this.#socket.uncork();
+    writeTogether(this.#socket, chunks, () => this.#handleWritten(chunks, bytes));
   }
 
   #handleWritten(chunks: readonly Uint8Array[], bytes: number): void {
@@ -233,6 +227,14 @@ export class OutgoingLane {
     this.#handshakeTimer.cancel();
     this.#options.events.onClosed(this.#options.lane, this.#downReason, this.#problem);
   }
+}
+
+/** Writes chunks with one system call. A single chunk skips the stream's queue. */
+function writeTogether(socket: Socket, chunks: readonly Uint8Array[], onWritten: () => void): void {
+  const last = chunks.length - 1;
+  if (last > 0) socket.cork();
+  chunks.forEach((chunk, at) => socket.write(chunk, at === last ? onWritten : undefined));
+  if (last > 0) socket.uncork();
 }
 
 /** Connects. With TLS the other side's certificate must match its host name or address. */
