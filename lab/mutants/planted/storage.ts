@@ -104,6 +104,18 @@ const ROWS: readonly Row[] = [
     "",
   ],
   [
+    "the parts of a small uncached write overwrite each other",
+    `${STORE}/io/aligned-memory.ts`,
+    "slab.set(part, filled);",
+    "slab.set(part);",
+  ],
+  [
+    "a small group commit counts as durable before it is written",
+    `${STORE}/io/wal-writer.ts`,
+    "await this.#writeParts(file, parts);",
+    "void this.#writeParts(file, parts);",
+  ],
+  [
     "a write that bypasses the page cache begins with a stale block",
     `${STORE}/io/uncached-appender.ts`,
     "this.#endPosition === position",

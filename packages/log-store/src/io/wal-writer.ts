@@ -11,6 +11,8 @@ import type { WalMark } from "./wal-mark.ts";
 
 /** A batch of this size accepts no more records, which bounds the size of one commit. */
 const BATCH_BYTES_MAX = 16 * 1024 * 1024;
+/** Merging so few parts of a write costs more than it saves. */
+const UNMERGED_PARTS_MAX = 8;
 
 /**
  * Purpose of a batch:
@@ -261,12 +263,8 @@ export class WalWriter {
       head: fits && kind !== "complete-seal" ? undefined : this.#hardStates,
       isSeal: kind === "seal" || kind === "complete-seal",
     });
-    const memoryBytes = parts.reduce((sum, part) => sum + copiedBytes(part.length), 0);
-    await this.#buffers.lend(memoryBytes, (memory) => {
-      const merged = new WriteParts(memory);
-      for (const part of parts) merged.add(part);
-      return this.#writeParts(file, merged.finish());
-    });
+    if (parts.length <= UNMERGED_PARTS_MAX) await this.#writeParts(file, parts);
+    else await this.#writeMerged(file, parts);
     this.#count(this.#clock.monotonicMs() - startMs, sizeBytes);
     this.#position += sizeBytes;
     this.#files.used(this.#position / file.capacityBytes);
@@ -278,6 +276,15 @@ export class WalWriter {
       else this.#hardStates.set(group, hardState);
     }
     this.#onDurable(batch.batch);
+  }
+
+  #writeMerged(file: WalFile, parts: readonly Uint8Array[]): Promise<void> {
+    const memoryBytes = parts.reduce((sum, part) => sum + copiedBytes(part.length), 0);
+    return this.#buffers.lend(memoryBytes, (memory) => {
+      const merged = new WriteParts(memory);
+      for (const part of parts) merged.add(part);
+      return this.#writeParts(file, merged.finish());
+    });
   }
 
   /**
