@@ -1,9 +1,10 @@
+import { Writable } from "node:stream";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { messageCodec } from "./definitions.ts";
 import type { ConsumeResponse } from "./gen/fetch.ts";
 import type { ProduceStreamRequest } from "./gen/produce.ts";
-import { encodeConsumeParts, encodeProduceParts } from "./message-parts.ts";
+import { encodeConsumeParts, encodeProduceParts, writeMessage } from "./message-parts.ts";
 
 const codec = messageCodec<ProduceStreamRequest>("ProduceStreamRequest");
 
@@ -64,5 +65,28 @@ describe("encodeConsumeParts", () => {
         }
       }),
     );
+  });
+});
+
+describe("writeMessage", () => {
+  it.each([
+    { sizeBytes: 2_048, chunkCount: 1 },
+    { sizeBytes: 2_049, chunkCount: 3 },
+  ])("writes $sizeBytes bytes in $chunkCount chunk(s)", async ({ sizeBytes, chunkCount }) => {
+    const chunks: Buffer[] = [];
+    const stream = new Writable({
+      writev(written, done) {
+        for (const { chunk } of written) chunks.push(chunk);
+        done();
+      },
+    });
+    const parts = [Buffer.of(1, 2), Buffer.alloc(sizeBytes - 2, 3)];
+    const reportedBytes = await new Promise((resolve) => {
+      writeMessage(stream, parts, (_error, bytes) => resolve(bytes));
+    });
+    expect(reportedBytes).toBe(sizeBytes);
+    expect(chunks).toHaveLength(chunkCount);
+    const prefix = Buffer.of(0, 0, 0, sizeBytes >> 8, sizeBytes & 0xff);
+    expect(Buffer.concat(chunks)).toEqual(Buffer.concat([prefix, ...parts]));
   });
 });

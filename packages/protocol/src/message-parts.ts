@@ -22,6 +22,8 @@ const FIELD_PREFIX_BYTES_MAX = 1 + 5;
 
 /** Bytes in front of each gRPC message: a flag for compression and the length. */
 export const MESSAGE_PREFIX_BYTES = 5;
+/** Copying a message of up to this size into one chunk costs less than writing its parts. */
+const JOINED_BYTES_MAX = 2048;
 
 /** The part of a writable stream that `writeMessage` needs. */
 interface CorkedStream {
@@ -31,8 +33,8 @@ interface CorkedStream {
 }
 
 /**
- * Writes parts as one uncompressed gRPC message, from their own memory. Returns their size, which
- * `onWritten` gets too.
+ * Writes parts as one uncompressed gRPC message, a large one from their own memory. Returns their
+ * size, which `onWritten` gets too.
  */
 export function writeMessage(
   stream: CorkedStream,
@@ -40,11 +42,21 @@ export function writeMessage(
   onWritten?: (error: Error | null | undefined, sizeBytes: number) => void,
 ): number {
   const sizeBytes = sizeOfParts(parts);
-  const prefix = Buffer.allocUnsafe(MESSAGE_PREFIX_BYTES);
-  prefix.writeUInt32BE(sizeBytes, prefix.writeUInt8(0));
+  const done = (error?: Error | null): void => onWritten?.(error, sizeBytes);
+  const isJoined = sizeBytes <= JOINED_BYTES_MAX;
+  const first = Buffer.allocUnsafe(MESSAGE_PREFIX_BYTES + (isJoined ? sizeBytes : 0));
+  let position = first.writeUInt32BE(sizeBytes, first.writeUInt8(0));
+  if (isJoined) {
+    for (const part of parts) {
+      first.set(part, position);
+      position += part.length;
+    }
+    stream.write(first, done);
+    return sizeBytes;
+  }
   stream.cork();
   // Corked chunks are written together, so one callback stands for all of them.
-  stream.write(prefix, (error) => onWritten?.(error, sizeBytes));
+  stream.write(first, done);
   for (const part of parts) stream.write(part);
   stream.uncork();
   return sizeBytes;
@@ -58,8 +70,11 @@ export function sizeOfParts(parts: readonly Uint8Array[]): number {
 /** The parts of a ProduceStreamRequest. */
 export function encodeProduceParts(request: Input<ProduceStreamRequest>): readonly Uint8Array[] {
   const parts: Uint8Array[] = [];
-  for (const { batch, ...rest } of request.appends ?? []) {
-    addItem(parts, appendCodec.encode(rest), APPEND_BATCH_TAG, batch === undefined ? [] : [batch]);
+  for (const append of request.appends ?? []) {
+    const { batch } = append;
+    // V8 clones a whole object much faster than it collects the rest of one.
+    const fields = appendCodec.encode({ ...append, batch: undefined });
+    addItem(parts, fields, APPEND_BATCH_TAG, batch === undefined ? [] : [batch]);
   }
   return parts;
 }
