@@ -5,7 +5,7 @@ import type { GroupEntry, StoreParts } from "./group-entry.ts";
 const KEPT_SHARE = 1 / 64;
 
 /**
- * Periodically evicts the frames and buffers that nobody uses. The budget alone would keep the last
+ * Periodically evicts frames and buffers that are not in use. The budget alone would keep the last
  * frames of a load for ever, and the objects of a small frame take several times its bytes.
  */
 export class CacheSweeper {
