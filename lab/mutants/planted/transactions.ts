@@ -56,6 +56,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: PARTICIPANT,
     find: " || opened.number <= producer.status.number",
     replace: "",
+    seed: 23,
     test: PART_TEST,
   },
   {
@@ -85,6 +86,14 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: SETTLEMENT,
     find: "if (this.#hasEnded) this.#finish();",
     replace: "this.#finish();",
+    seed: 122,
+    test: COORDINATOR_TEST,
+  },
+  {
+    id: "finish waits for the next command without a limit",
+    path: SETTLEMENT,
+    find: "else this.#schedule(FINISH_DELAY_MS, () => this.finishSoon());",
+    replace: "",
     test: COORDINATOR_TEST,
   },
   {
