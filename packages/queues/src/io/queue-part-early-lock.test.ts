@@ -9,7 +9,7 @@ import {
   type TestJob,
 } from "../testing/queue-harness.ts";
 
-/** A queue with a worker that always waits, and a Raft group that commits only when told. */
+/** A queue with a worker that always waits, and a Raft group that commits only in `commit`. */
 async function awaitedQueue(definition: Partial<QueueDefinition> = {}) {
   const queue = await QueueHarness.open(definition);
   const { replica, raft, time } = queue.partition;
