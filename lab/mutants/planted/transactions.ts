@@ -56,7 +56,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: PARTICIPANT,
     find: " || opened.number <= producer.status.number",
     replace: "",
-    seed: 23,
+    seed: 64,
     test: PART_TEST,
   },
   {
@@ -86,7 +86,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: SETTLEMENT,
     find: "if (this.#hasEnded) this.#finish();",
     replace: "this.#finish();",
-    seed: 122,
+    seed: 198,
     test: COORDINATOR_TEST,
   },
   {
@@ -178,7 +178,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: APPENDER,
     find: "this.#checkSameTransaction(identity, verdict.batch);",
     replace: ";",
-    seed: 17,
+    seed: 9,
     test: PART_TEST,
   },
   {
@@ -202,7 +202,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     find: "const outdated = refuseInstance(producer, request);",
     replace: `const isLate = raisesEpoch && isSameInstance(producer.previous, request);
       const outdated = isLate && producer.phase === "open" ? undefined : refuseInstance(producer, request);`,
-    seed: 27,
+    seed: 56,
     test: CORE_TEST,
   },
   {
@@ -210,7 +210,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: "packages/transactions/src/core/transactions-state.ts",
     find: "(committed ?? producer).epoch",
     replace: "producer.epoch",
-    seed: 3,
+    seed: 5,
     test: CORE_TEST,
   },
   {
@@ -262,7 +262,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: TABLE,
     find: "this.aborted.has(producerIdOf(batch, 0), baseOffsetOf(batch, 0))",
     replace: "this.aborted.all().some(([id]) => this.aborted.has(id, baseOffsetOf(batch, 0)))",
-    seed: 2,
+    seed: 1,
     test: PART_TEST,
   },
   ofCompaction("a round passes the stable offset"),
