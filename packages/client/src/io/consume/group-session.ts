@@ -197,7 +197,6 @@ export class GroupSession {
         if (this.#lastAnswerMs > answerBefore) attempt = 0;
       } catch (thrown) {
         const error = CodedError.from(thrown);
-        this.#noteLeft(error);
         if (this.#isOver()) return;
         // CLOSED is not fatal: this class cancels its own stream in order to reconnect.
         if (!error.retriable && error.code !== "CLOSED") {
@@ -221,8 +220,8 @@ export class GroupSession {
   }
 
   /** The coordinator confirms a leave by closing the stream normally. */
-  #noteLeft(error: CodedError): void {
-    if (this.#isLeaving && this.#hasSentLeave && isEndOfStream(error)) this.#mayBeMember = false;
+  #confirmsLeave(error: CodedError): boolean {
+    return this.#isLeaving && this.#hasSentLeave && isEndOfStream(error);
   }
 
   /** Runs one stream. Rejects with the error that ended it. */
@@ -237,7 +236,8 @@ export class GroupSession {
         this.#onMessage(message);
       },
       onEnd: (error) => {
-        if (error.retriable) this.#cluster.suspect(brokerId, error.message);
+        if (this.#confirmsLeave(error)) this.#mayBeMember = false;
+        else if (error.retriable) this.#cluster.suspect(brokerId, error.message);
         ended.reject(error);
       },
     });

@@ -42,6 +42,18 @@ describe("a consumer that never reached a broker", () => {
 });
 
 describe("a group's consumer that was connected", () => {
+  it("does not take the confirmation of its leave for an outage", async () => {
+    const members = [orders.member({}, log), orders.member({}, log)];
+    const runs = members.map((member) => member.run({ handler: () => {} }));
+    await until(() => members.every(({ assignment }) => assignment.length === 2));
+    await members[0]?.close();
+    // The client logs a wait once it has lasted for two seconds.
+    await delay(2_100);
+    await members[1]?.close();
+    await Promise.all(runs);
+    expect(warnings.filter((line) => line.includes("ended the stream"))).toEqual([]);
+  });
+
   it("waits through an outage, and warns once", async () => {
     await orders.fill(1, 1);
     const consumer = log.consumer({ group: "billing", topics: ["orders"], fromBeginning: true });
