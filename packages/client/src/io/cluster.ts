@@ -50,7 +50,7 @@ const FIRST_CONTACT_MS = 5_000;
 /** A call that waits for longer logs the reason. */
 const WAIT_LOGGED_MS = 2_000;
 /** How long the client waits for an unknown topic: brokers learn of a new one with a delay. */
-const UNKNOWN_TOPIC_MS = 5_000;
+export const UNKNOWN_TOPIC_MS = 5_000;
 
 /** How often the client refreshes a topic before it reports what the topic lacks. */
 const NEED_REFRESHES_MAX = 3;

@@ -14,7 +14,7 @@ beforeEach(() => {
 
 /** The outcome of a call while broker 1 coordinates for a second, and broker 2 from then on. */
 async function outcomeOf(
-  method: "describeGroup" | "deleteGroup",
+  method: "describeGroup" | "deleteGroup" | "commitOffsets",
   answer: BrokerAnswer,
 ): Promise<PromiseSettledResult<unknown>> {
   const coordinate: BrokerAnswer = (address, asked, request) => {
@@ -42,5 +42,28 @@ describe("a call to a group's coordinator", () => {
     let count = 0;
     const answer: BrokerAnswer = () => Promise.reject(count++ === 0 ? lost : gone);
     expect(await outcomeOf("deleteGroup", answer)).toMatchObject({ reason: lost });
+  });
+});
+
+describe("a commit for a partition that the coordinator does not know", () => {
+  const unknown = new CodedError("UNKNOWN_TOPIC_OR_PARTITION", "there is no partition orders/7");
+
+  it("fails after a few seconds, long before its timeout", async () => {
+    let lastMs = 0;
+    const answer: BrokerAnswer = () => {
+      lastMs = time.monotonicMs();
+      return Promise.reject(unknown);
+    };
+    expect(await outcomeOf("commitOffsets", answer)).toMatchObject({ reason: unknown });
+    expect(lastMs).toBeLessThan(10_000);
+  });
+
+  it("gives a new coordinator time to learn of the partition", async () => {
+    const loading = new CodedError("COORDINATOR_NOT_AVAILABLE", "the coordinator is loading");
+    const answer: BrokerAnswer = () => {
+      if (time.monotonicMs() < 6_000) return Promise.reject(loading);
+      return time.monotonicMs() < 10_000 ? Promise.reject(unknown) : Promise.resolve("stored");
+    };
+    expect(await outcomeOf("commitOffsets", answer)).toMatchObject({ value: "stored" });
   });
 });

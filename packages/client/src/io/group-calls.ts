@@ -1,7 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import { RETRY_BACKOFF } from "../core/backoff.ts";
 import type { Connection, MethodRequest, MethodResponse, UnaryName } from "../ports/transport.ts";
-import type { Cluster } from "./cluster.ts";
+import { type Cluster, UNKNOWN_TOPIC_MS } from "./cluster.ts";
 import { answerTimeoutMs, retryUntil } from "./retry-until.ts";
 
 /**
@@ -53,6 +53,7 @@ export async function callCoordinator<M extends UnaryName<"GroupService">>(
   const leftMs = cluster.timeLeft();
   const startMs = cluster.environment.clock.monotonicMs();
   const isRead = READS.includes(method);
+  let topicLeftMs: (() => number) | undefined;
   return await retryUntil(cluster, { backoff: RETRY_BACKOFF, leftMs, signal }, async (attempt) => {
     try {
       const { connection } = await findCoordinator(cluster, groupId, signal);
@@ -65,6 +66,10 @@ export async function callCoordinator<M extends UnaryName<"GroupService">>(
       // A retry would fail with GROUP_NOT_FOUND if the first call had succeeded.
       const isFinal = method === "deleteGroup" && error.outcomeUnknown;
       if (isFinal || !error.retriable) throw error;
+      if (error.code === "UNKNOWN_TOPIC_OR_PARTITION") {
+        topicLeftMs ??= cluster.timeLeft(UNKNOWN_TOPIC_MS);
+        if (topicLeftMs() <= 0) throw error;
+      }
       if (isHeldByTransaction(error))
         cluster.waits.note(`offsets of ${groupId}`, heldText(groupId), startMs);
       return { ok: false, error };
