@@ -15,6 +15,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { NodeFileSystem } from "./node-file-system.ts";
+import { POOL_READS, POOL_THREAD_COUNT } from "./node-file-system/thread-pool.ts";
 
 test.runIf(process.platform === "linux")(
   "a directory that the system will not make is refused, not tried for ever",
@@ -49,6 +50,45 @@ async function openFlags(path: string): Promise<readonly number[]> {
   }
   return found;
 }
+
+function poolCallCount(): number {
+  return process.getActiveResourcesInfo().filter((name) => name.startsWith("FSReq")).length;
+}
+
+test.each(["read", "readUncached"] as const)(
+  "calls of %s leave two threads of the pool free, for all brokers of a process together",
+  async (method) => {
+    const path = `${await scratch()}/file`;
+    await writeFile(path, "abc");
+    const { threadCount } = new NodeFileSystem();
+    const files = await Promise.all(
+      Array.from({ length: threadCount }, () => new NodeFileSystem().open(path, "read")),
+    );
+    const countBefore = poolCallCount();
+    const reads = files.map((file) => file[method](new Uint8Array(3), 0));
+    const startedCount = poolCallCount() - countBefore;
+    expect(await Promise.all(reads)).toEqual(files.map(() => 3));
+    await Promise.all(files.map((file) => file.close()));
+    expect(startedCount).toBe(Math.max(1, threadCount - 2));
+  },
+);
+
+test("an append overtakes the reads that wait for a thread", async () => {
+  const path = `${await scratch()}/file`;
+  await writeFile(path, "abc");
+  const file = await new NodeFileSystem().open(path, "write");
+  const stalled: (() => void)[] = [];
+  const holders = Array.from({ length: Math.max(1, POOL_THREAD_COUNT - 2) }, () =>
+    POOL_READS.run(() => new Promise<void>((resolve) => stalled.push(resolve))),
+  );
+  const bytes = Buffer.alloc(4);
+  const reading = file.read(bytes, 0);
+  await file.appendUncached([Buffer.from("d")], 3);
+  const closing = file.close();
+  for (const resume of stalled) resume();
+  await Promise.all([...holders, reading, closing]);
+  expect(bytes.toString()).toBe("abcd");
+});
 
 test.runIf(isPosix)("what it makes is its user's alone", async () => {
   const fileSystem = new NodeFileSystem();

@@ -1,6 +1,5 @@
 import * as fs from "node:fs";
 import { dirname } from "node:path";
-import process from "node:process";
 import { promisify } from "node:util";
 import { machineTime } from "@stratalog/base";
 import { blockBytesOf } from "../core/block-bytes.ts";
@@ -16,6 +15,7 @@ import {
 import { GradualRemover } from "./gradual-remover.ts";
 import { FileCalls, mapError } from "./node-file-system/file-calls.ts";
 import { openFile, openHandle } from "./node-file-system/node-file-handle.ts";
+import { POOL_THREAD_COUNT } from "./node-file-system/thread-pool.ts";
 
 async function mapped<T>(operation: string, path: string, work: Promise<T>): Promise<T> {
   try {
@@ -33,15 +33,13 @@ const CAN_SYNC_DIRECTORIES = process.platform !== "win32";
 /** Other users of the machine can neither list nor change a broker's files. */
 const DIRECTORY_MODE = 0o700;
 
-const LIBUV_DEFAULT_THREADS = 4;
-
 /**
  * The file system of this machine. New files and directories are accessible to their owner alone
  * (0600, 0700); existing ones keep their mode. A symbolic link in place of a file is refused; a
  * directory may be one.
  */
 export class NodeFileSystem implements FileSystem {
-  readonly threadCount: number = Number(process.env["UV_THREADPOOL_SIZE"]) || LIBUV_DEFAULT_THREADS;
+  readonly threadCount: number = POOL_THREAD_COUNT;
   readonly #remover = new GradualRemover();
   readonly #calls = new FileCalls(machineTime);
 

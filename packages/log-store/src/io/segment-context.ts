@@ -15,10 +15,7 @@ export interface SegmentResources {
   readonly readSemaphore: Semaphore;
   /** Takes the place of `readSemaphore` for reads of a single batch. */
   readonly lookupSemaphore: Semaphore;
-  /**
-   * Reads for log copies queue here before `readSemaphore`, so that a consumer waits for at most
-   * one such read.
-   */
+  /** Takes the place of `readSemaphore` for the reads of log copies. */
   readonly copyReadSemaphore: Semaphore;
   readonly buffers: BufferPool;
   readonly clock: Clock;

@@ -1,4 +1,5 @@
 import * as fs from "node:fs";
+import { promisify } from "node:util";
 import { splitParts } from "../../core/write-parts.ts";
 import {
   type FileHandle,
@@ -10,6 +11,7 @@ import {
 import { AlignedMemory } from "../aligned-memory.ts";
 import { UncachedAppender } from "../uncached-appender.ts";
 import { type Callback, type FileCalls, mapError } from "./file-calls.ts";
+import { POOL_READS } from "./thread-pool.ts";
 import { tryUncachedRead } from "./uncached-read.ts";
 
 const { O_RDONLY, O_RDWR, O_CREAT, O_EXCL, O_NOFOLLOW, O_DSYNC, O_DIRECT } = fs.constants;
@@ -34,6 +36,14 @@ const ALIGNED_MEMORY = new AlignedMemory(32 * 1024 * 1024);
 
 /** Node passes the length of a read as a 32-bit number: a read of 4 GiB would read nothing. */
 const READ_BYTES_MAX = 1024 ** 3;
+
+/** Decides when a read enters the thread pool. */
+type StartRead = (read: (done: Callback<number>) => void, done: Callback<number>) => void;
+
+const startAtOnce: StartRead = (read, done) => read(done);
+const startLimited: StartRead = (read, done) => {
+  POOL_READS.run(promisify(read)).then((count) => done(null, count), done);
+};
 
 /** Opens a file of this machine. */
 export async function openHandle(
@@ -86,14 +96,19 @@ class NodeFileHandle implements FileHandle {
     }
   }
 
-  async read(target: Uint8Array, position: number): Promise<number> {
+  read(target: Uint8Array, position: number): Promise<number> {
+    return this.#fill(target, position, startLimited);
+  }
+
+  async #fill(target: Uint8Array, position: number, start: StartRead): Promise<number> {
     this.#check("read");
     let filled = 0;
     while (filled < target.length) {
       const wanted = Math.min(target.length - filled, READ_BYTES_MAX);
       const count = await this.#call<number>(
         "read",
-        (fd, done) => fs.read(fd, target, filled, wanted, position + filled, done),
+        (fd, done) =>
+          start((end) => fs.read(fd, target, filled, wanted, position + filled, end), done),
         (fd) => fs.readSync(fd, target, filled, wanted, position + filled),
       );
       if (count === 0) break;
@@ -105,7 +120,8 @@ class NodeFileHandle implements FileHandle {
   async readUncached(target: Uint8Array, position: number): Promise<number> {
     this.#check("read");
     const isFilled =
-      CAN_SKIP_CACHE && (await tryUncachedRead(this.path, ALIGNED_MEMORY, target, position));
+      CAN_SKIP_CACHE &&
+      (await POOL_READS.run(() => tryUncachedRead(this.path, ALIGNED_MEMORY, target, position)));
     return isFilled ? target.length : this.read(target, position);
   }
 
@@ -136,7 +152,8 @@ class NodeFileHandle implements FileHandle {
     if (!CAN_SKIP_CACHE) return this.write(parts, position);
     this.#appender ??= new UncachedAppender({
       memory: ALIGNED_MEMORY,
-      cached: this,
+      // A commit waits for this read, so it must not queue behind other reads.
+      cached: { read: (target, at) => this.#fill(target, at, startAtOnce) },
       openDirect: () => this.openDirect(),
     });
     if (!(await this.#appender.append(parts, position))) await this.write(parts, position);
