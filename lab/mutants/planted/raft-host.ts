@@ -12,7 +12,7 @@ const HOST: readonly Row[] = [
     "what waits for a write leaves before the write is durable",
     "io/turns.ts",
     "this.#batches.add(group, work.write, work.responses);",
-    "void (this.#batches.add(group, work.write, []), free.push({ group, responses: work.responses }));",
+    "void (this.#batches.add(group, work.write, []), unblocked.push({ group, responses: work.responses }));",
   ],
   ["a truncation does not reach the storage", "io/group-storage.ts", "      truncateFrom,\n", ""],
   [
