@@ -114,6 +114,30 @@ describe("a key index", () => {
     expect(await entities.append("a", {}, 30)).toMatchObject({ revision: 40 });
   });
 
+  it("looks up batches of all sizes in the segments after every broker has crashed", async () => {
+    const { cluster, entities } = await started();
+    using _ = cluster;
+    await entities.create({ ...INDEXED, "segment.bytes": "1048576" });
+    // Batches that share a row of the segment's index, and batches that have their own.
+    const sizes = [100, 20_000, 20_000];
+    for (let at = 0; at < 12; at++) {
+      await entities.append(at % 2 === 0 ? "a" : "b", {
+        value: new Uint8Array(sizes[at % 3] ?? 0),
+      });
+    }
+    await cluster.pass(2_000);
+    for (const id of [1, 2, 3]) cluster.crash(id);
+    await cluster.start(1, 2, 3);
+    expect(await entities.read("a")).toEqual({ offsets: [0, 2, 4, 6, 8, 10], revision: 10 });
+    let readCount = 0;
+    const { fileSystem } = cluster.diskOf(present(entities.leaderId, "a leader"));
+    fileSystem.observer = ({ operation, path }) => {
+      if (operation === "read" && path.endsWith(".seg")) readCount++;
+    };
+    expect(await entities.read("b")).toEqual({ offsets: [1, 3, 5, 7, 9, 11], revision: 11 });
+    expect(readCount).toBeGreaterThanOrEqual(6);
+  });
+
   it("follows the log that a recovery has left, whose lost offsets are used again", async () => {
     const { cluster, entities } = await started();
     using _ = cluster;

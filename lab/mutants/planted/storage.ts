@@ -332,6 +332,24 @@ const ROWS: readonly Row[] = [
     "this.tail.truncatePrefix(this.tail.takeOldestUsedIndex())",
   ],
   [
+    "a lookup gives up when its first read ends within the batch",
+    `${STORE}/io/segment-scan.ts`,
+    "if (end.isDone || kept?.isAnswer === true) return;",
+    "if (end.isDone || kept?.isAnswer === true || range.isLookup) return;",
+  ],
+  [
+    "a lookup does not verify its batch",
+    `${STORE}/io/group-reader.ts`,
+    "readerChecks, isLookup }",
+    "readerChecks: readerChecks || isLookup, isLookup }",
+  ],
+  [
+    "reads take every thread of the pool",
+    `${STORE}/io/node-file-system/thread-pool.ts`,
+    "POOL_THREAD_COUNT - RESERVED_THREADS",
+    "POOL_THREAD_COUNT",
+  ],
+  [
     "retention removes what is not committed",
     "partition/src/core/retention.ts",
     " || segment.nextOffset > now.highWatermark",
