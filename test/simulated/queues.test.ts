@@ -95,26 +95,46 @@ async function moveTo(cluster: OperatedCluster, brokers: readonly number[]): Pro
 const large = (count: number) => Array.from({ length: count }, (_, at) => String(at).padEnd(1_000));
 
 describe("a job for which a worker waits", () => {
-  it("is not left locked when it is added to a leader that has lost its followers", async () => {
-    using cluster = await OperatedCluster.found(3, 0);
+  /** Adds a job after `fault` has hit the leader at which a worker waits in vain. */
+  async function addAfter(
+    cluster: OperatedCluster,
+    acks: "leader" | "all",
+    fault: (leaderId: number) => void,
+  ): Promise<void> {
     await create(cluster);
     const leader = await cluster.leader(0);
-    const followers = [1, 2, 3].filter((id) => id !== cluster.leaderId(0));
     const { work } = servicesOf(cluster, cluster.leaderId(0));
     const sources = [{ queue: work.resolve(MAIL, ANONYMOUS) }];
     const request = { sources, worker: "ann", maxJobs: 1, maxBytes: 1 << 20, maxWaitMs: 1_000 };
     const waiting = work.take({ ...request, ...CALL }, ANONYMOUS);
-    for (const id of followers) cluster.crash(id);
+    await cluster.pass(100);
+    fault(present(cluster.leaderId(0), "a leader"));
     await cluster.pass(100);
     const builder = new BatchBuilder();
     builder.append({ key: null, value: encodeUtf8("late"), timestampMs: 1_000 });
-    const batch = builder.build();
-    await cluster.settled(leader.produce({ batch, acks: "leader", timeoutMs: 1_000 }));
+    await cluster.settled(leader.produce({ batch: builder.build(), acks, timeoutMs: 1_000 }));
     await cluster.pass(5_000);
-    expect((await waiting).taken).toEqual([]);
+    expect((await cluster.settled(waiting)).taken).toEqual([]);
+  }
+
+  it("is not left locked when it is added to a leader that has lost its followers", async () => {
+    using cluster = await OperatedCluster.found(3, 0);
+    let followers: number[] = [];
+    await addAfter(cluster, "leader", (leaderId) => {
+      followers = [1, 2, 3].filter((id) => id !== leaderId);
+      for (const id of followers) cluster.crash(id);
+    });
     // With only one follower back, the former leader wins the election by its longer log.
     await cluster.start(...followers.slice(0, 1));
     expect(valuesOf(await take(cluster, 1))).toEqual(["late"]);
+  });
+
+  it("is not left locked when it is added to a leader whose disk hangs", async () => {
+    using cluster = await OperatedCluster.found(3, 0);
+    await addAfter(cluster, "all", (leaderId) => {
+      cluster.diskOf(leaderId).fileSystem.observer = () => new Promise<void>(() => {});
+    });
+    expect((await take(cluster, 1))?.jobs).toMatchObject([{ attempt: 1 }]);
   });
 });
 

@@ -238,9 +238,8 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
   {
     id: "a job that is locked early goes out after any confirmation of its leader",
     path: "packages/queues/src/io/led-queue.ts",
-    find: "commands.confirmed().then(readRecords)",
-    replace:
-      "Promise.race([commands.confirmed(), context.state.replication.confirmLeadership()]).then(readRecords)",
+    find: "overdue.promise]",
+    replace: "overdue.promise, context.state.replication.confirmLeadership()]",
   },
   {
     id: "a job that is locked early is read before its record commits",

@@ -14,7 +14,7 @@ const NO_PAYLOAD = new Uint8Array(0);
 /** A Raft group whose elections, commits and losses the test controls. */
 export class FakeReplication implements Replication {
   readonly self = 1;
-  readonly reachesMajority = true;
+  reachesMajority = true;
   term = 0;
   role: GroupRole["role"] = "follower";
   leader: number | undefined;

@@ -1,4 +1,4 @@
-import { DeadlineHeap, type Random, type Timers } from "@stratalog/base";
+import { DeadlineHeap, deferred, type Random, type Timers } from "@stratalog/base";
 import type { PartContext } from "@stratalog/partition";
 import { Dispatcher, type NewLock } from "../core/dispatcher.ts";
 import { admitDue, reachedScanLimit, skipDeleted } from "../core/intake.ts";
@@ -24,6 +24,8 @@ import { UniqueKeys } from "./unique/unique-keys.ts";
  * apply. It waits at most this long.
  */
 const FIRST_SCAN_MS_MAX = 2_000;
+/** An early lock is withdrawn after this time, which is well below the default election timeout. */
+const EARLY_LOCK_MS_MAX = 250;
 
 /** What the queues of a leader share. */
 export interface LeaderTools {
@@ -57,6 +59,8 @@ export class LedQueue {
   /** The tokens of locks whose jobs have not been sent to the worker yet. */
   readonly #undelivered = new Set<number>();
   #firstScan: { readonly endOffset: number; readonly untilMs: number } | undefined;
+  /** The early locks below this offset are withdrawn. No job goes out until it is stable. */
+  #withdrawnTo = 0;
   #isClosed = false;
 
   constructor(leader: LeaderTools, draft: QueueDraft) {
@@ -96,6 +100,7 @@ export class LedQueue {
 
   get hasWork(): boolean {
     if (this.keys?.isStalled === true) return false;
+    if (this.#leader.context.state.stableOffset < this.#withdrawnTo) return false;
     return this.#firstScan === undefined && this.dispatcher.hasWork && this.throttle.allowance > 0;
   }
 
@@ -197,7 +202,8 @@ export class LedQueue {
         [jobs, ranges] = [current, ascending(current)];
       }
       const read = await this.#commitAndRead(ranges, maxBytes);
-      if (read === undefined || this.throttle.isHeld) {
+      if (this.#isClosed) return undefined;
+      if (read === undefined || this.throttle.isHeld || this.draft.definition.isPaused) {
         this.#release(token, ranges, 0);
         return undefined;
       }
@@ -206,7 +212,7 @@ export class LedQueue {
       // Records that were deleted meanwhile may be missing, so the worker gets none of this take.
       const isWhole = context.state.startOffset <= (ranges[0]?.offset ?? 0);
       if (!isWhole) this.#release(token, ranges, 0);
-      if (!isWhole || this.#isClosed || !this.dispatcher.renew(token)) return undefined;
+      if (!isWhole || !this.dispatcher.renew(token)) return undefined;
       const delivered = jobs
         .filter(({ offset }) => offset < stopOffset)
         .map((run) => (endOf(run) > stopOffset ? { ...run, count: stopOffset - run.offset } : run));
@@ -221,7 +227,7 @@ export class LedQueue {
     }
   }
 
-  /** Resolves with the records of a new lock, once the lock has committed. */
+  /** Resolves with the records of a new lock, once it has committed. Undefined: release it. */
   async #commitAndRead(
     ranges: readonly JobRange[],
     maxBytes: number,
@@ -230,9 +236,34 @@ export class LedQueue {
     const readRecords = () => this.#archived.read(ranges, () => records.read(ranges, maxBytes));
     // Records that were locked before their commit cannot be read yet.
     const isReadable = ranges.every((range) => endOf(range) <= context.state.stableOffset);
-    if (!isReadable) return await commands.confirmed().then(readRecords);
+    if (!isReadable) return (await this.#commitEarlyLock()) ? await readRecords() : undefined;
     const [, read] = await Promise.all([commands.confirmed(), readRecords()]);
     return read;
+  }
+
+  /**
+   * Resolves with false if a lock on uncommitted records must be withdrawn. A leader whose disk
+   * hangs, or that hears no follower, can replicate a lock but not deliver it. Without a release
+   * behind it in the log, the lock would expire under the next leader and cost an attempt.
+   */
+  async #commitEarlyLock(): Promise<boolean> {
+    const { commands, context } = this.#leader;
+    const withdrawnTo = this.#withdrawnTo;
+    const overdue = deferred<void>();
+    const deadline = context.deadlines.add(EARLY_LOCK_MS_MAX, () => {
+      this.#withdrawnTo = this.draft.state.scannedTo;
+      overdue.resolve();
+    });
+    try {
+      await Promise.race([commands.confirmed(), overdue.promise]);
+    } finally {
+      context.deadlines.remove(deadline);
+    }
+    // Later locks are withdrawn too, so that their jobs do not overtake the released ones.
+    if (this.#withdrawnTo === withdrawnTo) return true;
+    // The release is proposed at once only if a call waits for it.
+    commands.confirmed().catch(() => {});
+    return false;
   }
 
   /** Releases a lock's jobs from offset `from` on, because they will not be sent to the worker. */

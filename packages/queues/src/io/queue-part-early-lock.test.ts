@@ -3,6 +3,7 @@ import type { QueueDefinition } from "../core/queue-definition.ts";
 import type { TakenJobs } from "../ports/partition-queues.ts";
 import {
   jobBatch,
+  MAIL,
   offsetsOf,
   QueueHarness,
   recordOffsets,
@@ -87,6 +88,35 @@ describe("A job for which a worker waits", () => {
     await propose([{}]);
     expect(await commit()).toEqual([]);
     expect(await commit()).toEqual([0, 1]);
+  });
+
+  it("is locked only after its commit if no majority is connected", async () => {
+    const { raft, propose, commit } = await awaitedQueue();
+    raft.reachesMajority = false;
+    await propose([{}]);
+    expect(await commit()).toEqual([]);
+    expect(await commit()).toEqual([0]);
+  });
+
+  it("keeps its attempt and its place if its commit is slow", async () => {
+    const { queue, propose, commit, delivered } = await awaitedQueue();
+    for (const job of [{}, {}]) {
+      await propose([job]);
+      await queue.partition.time.advanceAsync(200);
+    }
+    expect(await commit()).toEqual([]);
+    expect(await commit()).toEqual([0, 1]);
+    expect(delivered.at(-1)?.jobs[0]?.attempt).toBe(1);
+    await propose([{}]);
+    expect(await commit()).toEqual([0, 1, 2]);
+  });
+
+  it("stays back if the leader learns of a pause before the commit", async () => {
+    const { queue, propose, commit } = await awaitedQueue();
+    await propose([{}]);
+    await queue.define({ queues: [{ ...MAIL, isPaused: true }] });
+    expect(await commit()).toEqual([]);
+    expect(await queue.counts()).toEqual({ waiting: 1 });
   });
 
   it("stays back in and behind an open transaction", async () => {
