@@ -28,6 +28,16 @@ export class AnswerQueue {
     this.#flush();
   }
 
+  /** Drops the waiting response of a cancelled call, which would delay the calls behind it. */
+  cancel(id: number): void {
+    const at = this.#waiting.findIndex((answer) => answer.id === id);
+    const dropped = this.#waiting[at];
+    if (dropped === undefined) return;
+    this.#waiting.splice(at, 1);
+    this.#waitingBytes -= sizeOf(dropped);
+    this.add({ id, error: { code: "ABORTED", message: "the call was cancelled after it ran" } });
+  }
+
   /** Ignores `isWritable`, which is false at the memory limit: only writing frees this memory. */
   #flush(): void {
     if (!this.#isWriting && this.count > 0) {

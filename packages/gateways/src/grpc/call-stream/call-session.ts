@@ -74,7 +74,10 @@ export class CallSession implements StreamHandler<CallsRequest> {
   }
 
   onMessage(call: CallsRequest): void {
-    if (call.cancel) return this.#running.get(call.id)?.abort();
+    if (call.cancel) {
+      this.#running.get(call.id)?.abort();
+      return this.#answers.cancel(call.id);
+    }
     const { definition, answer } = this.#accept(call);
     const { id, authorization } = call;
     const environment = this.#environment;
