@@ -26,8 +26,8 @@ async function reader(user: string) {
   const transport = grpcTransport({ ...machineTime, logger: silentLogger });
   const connection = transport.connect(rig.cluster.addresses[0]!);
   onTestFinished(() => connection.close());
-  const request = { topic: "bank", key: Buffer.from("a") };
-  const read = (token?: string) => {
+  const read = (token?: string, key = "a") => {
+    const request = { topic: "bank", key: Buffer.from(key) };
     const limits = { timeoutMs: 60_000, ...(token && { token }) };
     return codeOf(connection.call("StreamService", "read", request, limits));
   };
@@ -56,6 +56,15 @@ it("a token that is revoked fails, and the next one works", async () => {
   await rig.access.revokeToken(id);
   const next = await rig.access.createToken({ user: "leaver" });
   expect([await read(token), await read(next.token)]).toEqual(["AUTHENTICATION_FAILED", "OK"]);
+});
+
+it("a call that is too large for the stream needs no larger quota of connections", async () => {
+  const { read, token } = await reader("tight");
+  await rig.access.setQuota("tight", { connections: 1 });
+  expect(await read(token)).toBe("OK");
+  // The SDK retries a call that is throttled because the stream's connection is still closing.
+  await expect.poll(() => read(token, "k".repeat(20_000))).toBe("OK");
+  expect(await read(token)).toBe("OK");
 });
 
 it("calls count towards the quotas, and need one connection", async () => {

@@ -2,10 +2,11 @@
 import { CodedError, deferred, machineTime, silentLogger } from "@stratalog/base";
 import type { CallsRequest, CallsResponse, Input } from "@stratalog/protocol";
 import type { Call } from "@stratalog/services";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { BulkChannel } from "../../packages/client/src/grpc/bulk-channel.ts";
 import { CALLS } from "../../packages/client/src/grpc/bulk-methods.ts";
 import { grpcTransport } from "../../packages/client/src/grpc/grpc-connection.ts";
+import { StreamWriter } from "../../packages/gateways/src/grpc/stream-writer.ts";
 import type { ListenerLimits } from "../../packages/gateways/src/grpc/grpc-listener.ts";
 import { startPort } from "../../packages/gateways/src/testing/running-port.ts";
 
@@ -35,7 +36,9 @@ async function start(limits: Partial<ListenerLimits> = {}, featureLevel = 4) {
   const answered = (method: string, code: string) => counted.push(`${method} ${code}`);
   Object.assign(api.metrics, { answered });
   const options = { ...machineTime, logger: silentLogger, address: `127.0.0.1:${api.port}` };
-  const connection = grpcTransport(options).connect(options.address);
+  let skippedMs = 0;
+  const clock = { ...options.clock, monotonicMs: () => options.clock.monotonicMs() + skippedMs };
+  const connection = grpcTransport({ ...options, clock }).connect(options.address);
   const channel = new BulkChannel(CALLS, options);
   onTestFinished(async () => {
     connection.close();
@@ -47,6 +50,7 @@ async function start(limits: Partial<ListenerLimits> = {}, featureLevel = 4) {
     connection,
     runs,
     counted,
+    skip: (ms: number) => (skippedMs += ms),
     /** Resolves with the text of the response, or with the error. */
     call: (transactionalId: string, { timeoutMs = 60_000, signal }: Partial<Call> = {}) =>
       connection
@@ -63,7 +67,7 @@ async function start(limits: Partial<ListenerLimits> = {}, featureLevel = 4) {
       const onMessage = (message: CallsResponse) => answers.push(...message.answers);
       const stream = channel.open({ onMessage, onEnd: (error) => end.resolve(error) });
       for (const message of messages) stream.write({ method: PATH, ...message });
-      return { answers, ended: end.promise };
+      return { stream, answers, ended: end.promise };
     },
   };
 }
@@ -144,13 +148,45 @@ describe.each([
 });
 
 describe("a call stream", () => {
-  it("leaves large calls, and those beyond its limit, to the unary method", async () => {
-    const { call, runs, started } = await start({ streamsPerConnection: 2 });
-    const names = ["x".repeat(20_000), "a", "b", "c"];
+  it.each([
+    ["a large call", ["a", "x".repeat(20_000)]],
+    ["a call beyond its limit", ["a", "b", "c"]],
+  ])("gives up its connection for the unary one after %s", async (_, names) => {
+    const { api, call, runs, started } = await start({ streamsPerConnection: 2 });
     const calls = names.map((name) => call(name));
-    await started(4);
+    await started(names.length);
     for (const run of runs) run.answer();
     expect(await Promise.all(calls)).toEqual(names);
+    expect([await call("quick"), runs.length]).toEqual(["quick", names.length + 1]);
+    await expect.poll(() => api.listener.connectionCount).toBe(1);
+  });
+
+  it("replaces the unary connection after an upgrade, whose calls are answered", async () => {
+    const { api, call, runs, started, skip } = await start({}, 3);
+    const unary = call("unary");
+    await started(1);
+    api.cluster.apply({ type: "feature-level-raised", level: 4 });
+    skip(30_000);
+    expect([await call("quick"), api.metrics.openStreamCount]).toEqual(["quick", 1]);
+    runs[0]!.answer();
+    expect(await unary).toBe("unary");
+    await expect.poll(() => api.listener.connectionCount).toBe(1);
+  });
+
+  it("drops the response of a cancelled call that waits for a slow line", async () => {
+    const { send, runs, started, counted } = await start();
+    const { stream, answers } = send({ id: 1 }, { id: 2 });
+    await started(2);
+    const write = vi.spyOn(StreamWriter.prototype, "write").mockImplementationOnce(() => {});
+    onTestFinished(() => write.mockRestore());
+    for (const run of runs) run.answer("large");
+    await expect.poll(() => counted.length).toBe(2);
+    stream.write({ id: 2, cancel: true });
+    stream.write({ id: 3, method: PATH });
+    await started(3);
+    const [, onReleased] = write.mock.calls[0]!;
+    onReleased!();
+    await expect.poll(() => answers).toMatchObject([{ id: 2, error: { code: "ABORTED" } }]);
   });
 
   it("does not send a call that was aborted before the greeting", async () => {

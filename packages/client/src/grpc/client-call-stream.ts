@@ -27,8 +27,10 @@ interface Pending {
 interface CallStreamOptions {
   readonly channel: BulkChannel<Input<CallsRequest>, CallsResponse>;
   readonly timers: Timers;
-  /** Called when the broker, or a proxy in front of it, does not serve the stream. */
+  /** Called when the broker, or a proxy in front of it, does not serve the stream or a call. */
   readonly onRefused: () => void;
+  /** Called after the greeting, unless the stream is ending by then. */
+  readonly onInUse: () => void;
 }
 
 const UINT32_MAX = 2 ** 32 - 1;
@@ -49,6 +51,7 @@ export class ClientCallStream {
   readonly #sent = new Map<number, Pending>();
   #greeting: CallsGreeting | undefined;
   #lastId = 0;
+  #isEnding = false;
 
   constructor(options: CallStreamOptions) {
     this.#options = options;
@@ -88,16 +91,20 @@ export class ClientCallStream {
     });
   }
 
-  /** Lets the broker end the stream, once it has answered the calls that were sent. */
+  /** Ends the stream once the calls that were sent are answered; they can still be cancelled. */
   end(): void {
-    this.#stream.end();
+    this.#isEnding = true;
+    if (this.#sent.size === 0) this.#stream.end();
     this.#settleWaiting("unsent");
   }
 
   #send(pending: Pending, { methods, maxCalls }: CallsGreeting): void {
     const { message } = pending;
-    const isAccepted = this.#sent.size < maxCalls && methods.includes(message.method);
-    if (!isAccepted) return pending.settle("unsent");
+    const hasRoom = !this.#isEnding && this.#sent.size < maxCalls;
+    if (!hasRoom || !methods.includes(message.method)) {
+      this.#options.onRefused();
+      return pending.settle("unsent");
+    }
     this.#sent.set(message.id, pending);
     this.#stream.write(message);
   }
@@ -112,13 +119,17 @@ export class ClientCallStream {
     if (greeting !== null) {
       this.#greeting = greeting;
       this.#greetingTimer.cancel();
-      for (const pending of this.#waiting) this.#send(pending, greeting);
+      // Emptied first: a refusal ends the stream, and whatever waits then counts as unsent.
+      const waiting = [...this.#waiting];
       this.#waiting.clear();
+      for (const pending of waiting) this.#send(pending, greeting);
+      if (!this.#isEnding) this.#options.onInUse();
     }
     for (const { id, response, error } of answers) {
       this.#sent.get(id)?.settle(error === null ? response : fromWireError(error));
       this.#sent.delete(id);
     }
+    if (this.#isEnding) this.end();
   }
 
   #handleEnd(error: CodedError): void {

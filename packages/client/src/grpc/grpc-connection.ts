@@ -233,10 +233,19 @@ class GrpcConnection implements TokenConnection {
   #callChannel(service: ServiceName): CallChannel {
     let channel = this.#callChannels.get(service);
     if (channel === undefined) {
-      channel = new CallChannel(this.#clock, this.#channelOptions);
+      channel = new CallChannel(this.#clock, this.#channelOptions, () =>
+        this.#closeClient(service),
+      );
       this.#callChannels.set(service, channel);
     }
     return channel;
+  }
+
+  /** The calls that the client has sent still get their answers. */
+  #closeClient(service: ServiceName): void {
+    const client = this.#clients.get(service);
+    this.#clients.delete(service);
+    client?.close();
   }
 
   #client(service: ServiceName): Client {
@@ -262,10 +271,7 @@ class GrpcConnection implements TokenConnection {
     if (isReady() || this.#dialling.has(client)) return;
     this.#dialling.add(client);
     // A deadline of the library would depend on the date, which tests of applications fake.
-    const timer = this.#timers.after(CONNECT_TIMEOUT_MS, () => {
-      this.#clients.delete(service);
-      client.close();
-    });
+    const timer = this.#timers.after(CONNECT_TIMEOUT_MS, () => this.#closeClient(service));
     const watch = (): void => {
       if (this.#clients.get(service) === client && !isReady()) {
         channel.watchConnectivityState(channel.getConnectivityState(false), Infinity, watch);
