@@ -4,7 +4,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node:http2";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
+import { CallSession } from "../../packages/gateways/src/grpc/call-stream/call-session.ts";
 import {
   canMakeCertificates,
   makeCertificates,
@@ -125,7 +126,21 @@ it.skipIf(!canMakeCertificates("certificates as users"))(
       grants: grants("write topic orders"),
     });
     expect([await send("orders"), await send("payroll")]).toEqual(["OK", "ACCESS_DENIED"]);
+
+    const streamed = vi.spyOn(CallSession.prototype, "onMessage");
+    onTestFinished(() => streamed.mockRestore());
+    const config = { "index.keys": "true" };
+    await secure.root.admin().createTopic({ name: "bank", partitions: 1, config });
+    await secure.access.grant("stratalog-client", grants("describe topic bank"));
+    const bank = secure.connect().stream({ topic: "bank" });
+    expect(await codeOf(bank.read("a"))).toBe("ACCESS_DENIED");
+    expect(await codeOf(secure.root.stream({ topic: "bank" }).read("a"))).toBe("OK");
+    await secure.access.grant("stratalog-client", grants("read topic bank"));
+    expect(await codeOf(bank.read("a"))).toBe("OK");
+    expect(streamed.mock.calls.length).toBeGreaterThanOrEqual(3);
+
     await secure.access.disableUser("stratalog-client");
+    expect(await codeOf(bank.read("a"))).toBe("AUTHENTICATION_FAILED");
     expect(await send("orders")).toBe("AUTHENTICATION_FAILED");
   },
 );

@@ -1,7 +1,8 @@
 // The SDK's users against three brokers in mode enforce.
 import { inspect } from "node:util";
+import { machineClock, machineTime } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   codeOf,
   type EnforcedCluster,
@@ -180,13 +181,21 @@ describe("an administrator", () => {
   });
 
   it("logs in again when the brokers call its session expired", async () => {
-    const log = rig.connect({ user: "adm", password: PASSWORD });
+    // Access control ignores `advance`. Brokers read `machineTime`, and clients `machineClock`.
+    let behindMs = 2 * 3_600_000;
+    const clock = { ...machineClock, wallMs: () => machineClock.wallMs() - behindMs };
+    const brokersClock = vi.spyOn(machineTime, "clock", "get").mockReturnValue(clock);
+    const late = await startEnforced().finally(() => brokersClock.mockRestore());
+    onTestFinished(() => late.stop());
+    const log = late.connect({ user: "adm", password: PASSWORD });
     await log.admin().createTopic({ name: "late", partitions: 1 });
     await log.admin().listOffsets({ topic: "late", at: "latest" });
-    await rig.cluster.advance(2 * 3_600_000);
+    behindMs = 0;
     // Without idempotence the first use of the old token is a stream.
     await log.producer({ idempotent: false }).send({ topic: "late", value: "x" });
-    expect(await rig.access.describe()).toMatchObject({ user: "adm", credential: "password" });
+    const { refusals } = await log.access().describeActivity();
+    expect(refusals).toMatchObject([{ event: "log-in-failed", needs: "a newer token" }]);
+    expect(await late.access.describe()).toMatchObject({ user: "adm", credential: "password" });
   });
 
   it("logs in although the first broker is gone, and learns whose activity is missing", async () => {
