@@ -143,7 +143,11 @@ export const SUITES: readonly MutantSuite[] = [
     name: "calls",
     planted: PLANTED_IN_CALLS,
     dependsOn: [...packages("protocol", "client", "gateways"), "test", "lab/mutants"],
-    checks: [check("test/access/call-stream"), check("test/integration/call-stream")],
+    checks: [
+      check("protocol/src/message-parts"),
+      check("test/access/call-stream"),
+      check("test/integration/call-stream"),
+    ],
   },
   {
     name: "rollback",

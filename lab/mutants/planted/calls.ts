@@ -35,4 +35,10 @@ export const PLANTED_IN_CALLS: readonly Mutant[] = [
     find: "withHeader(call, authorization)",
     replace: 'withHeader(call, (call.last = authorization || call.last || ""))',
   },
+  {
+    id: "the parts of a small message overwrite each other",
+    path: "packages/protocol/src/message-parts.ts",
+    find: "position += part.length;",
+    replace: "",
+  },
 ];
