@@ -2,6 +2,7 @@ import type { handleBidiStreamingCall } from "@grpc/grpc-js";
 import { CodedError } from "@stratalog/base";
 import { LEVEL } from "@stratalog/metadata";
 import {
+  type CallService,
   type CallsRequest,
   type CallsResponse,
   type Input,
@@ -27,7 +28,10 @@ export function callService(
   principals: ConnectionPrincipals,
   contract: ContractMethods,
   limits: CallStreamLimits,
-): { readonly calls: handleBidiStreamingCall<CallsRequest | Malformed, Input<CallsResponse>> } {
+): Record<
+  keyof CallService,
+  handleBidiStreamingCall<CallsRequest | Malformed, Input<CallsResponse>>
+> {
   const methods = new Map(streamedMethods(contract));
   // Further streams would multiply the calls that one connection may have in flight.
   const connections = new Set<object | undefined>();
