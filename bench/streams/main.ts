@@ -96,5 +96,7 @@ if (systems.includes("stratalog") && phases.includes("produce")) {
   const volume = { roundCount, recordCount: scaled(1_500_000, 10_000) };
   for await (const sample of indexedProduce(store, volume)) note(topics, sample);
 }
-const tables = [stores, topics].filter((samples) => samples.length > 0).map(comparison);
+const tables = [stores, topics]
+  .filter((samples) => samples.length > 0)
+  .map((own) => comparison(own));
 if (tables.length > 0) console.log([`${describeMachine(machine())}\n`, ...tables].join("\n"));
