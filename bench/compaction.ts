@@ -2,7 +2,7 @@
  * How long compaction takes against one reading of the topic, and what it costs producers:
  * `npm run bench -- compaction [--mib N] [--keys N] [--value-bytes N] [--replicas N]
  * [--records-per-second N] [--seconds N] [--busy-percent N]`. Three broker processes. With 0 records
- * per second no producer runs meanwhile. docs/reference/performance.md has the method. Exit code 1
+ * per second no producer runs meanwhile. bench/README.md has the method. Exit code 1
  * when other records are left than one of each key.
  */
 import { randomBytes } from "node:crypto";

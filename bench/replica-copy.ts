@@ -3,7 +3,7 @@
  * whether memory stays constant: `npm run bench -- replica-copy [--mib N] [--rounds N] [--seconds N]
  * [--records-per-second N] [--source-dir DIR]`. Three broker processes; the temporary directory needs
  * room for three times the partition. With DIR on another device the source does not share the
- * target's disk. docs/reference/performance.md has the method.
+ * target's disk. bench/README.md has the method.
  */
 import { randomBytes } from "node:crypto";
 import { mkdtemp, readFile, rm, rmdir, symlink } from "node:fs/promises";

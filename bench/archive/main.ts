@@ -1,7 +1,7 @@
 /**
  * What an archive costs and gives: `npm run bench -- archive`. Three brokers and SeaweedFS, with a
  * delay before each request. It takes about four minutes, and needs Linux and temporary space for
- * twice the partition. docs/reference/performance.md has the method.
+ * twice the partition. bench/README.md has the method.
  *
  *   --mib 10240    size of the partition that is filled, moved and replayed
  *   --rounds 6     pairs of rounds for the producers' latency
