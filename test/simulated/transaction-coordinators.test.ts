@@ -137,6 +137,33 @@ describe("the coordinator of a transaction", () => {
     expect(await cluster.read(0)).toEqual(["before", "open"]);
   });
 
+  it("lets its id write again after a recovery has lost the id's last epoch", async () => {
+    const settings = ["auto.replica.rebalance.enable=false", `repair.after.ms=${HOUR_MS}`];
+    using cluster = await OperatedCluster.found(3, 1, settings);
+    // Broker 4 joins once the coordinators are placed, and gets replicas of the topic only.
+    await at(cluster, "payer", (each) => each.findCoordinator("payer", CALL));
+    await cluster.start(4);
+    const { topics } = cluster.services;
+    await cluster.settled(topics.delete({ name: "orders" }, CALL));
+    const topic = { name: "orders", partitionCount: 2, replicationFactor: 4, config: {} };
+    await cluster.settled(topics.create({ ...topic, isDryRun: false }, CALL));
+
+    // Broker 3 goes down with the decision in its log, but before the transaction has finished.
+    const first = await open(cluster, "payer");
+    await commit(cluster, first);
+    await cluster.pass(10);
+    cluster.crash(3);
+    await commit(cluster, await open(cluster, "payer"));
+    await cluster.pass(200);
+    for (const id of [1, 2, 4]) cluster.crash(id);
+    await recover(cluster, [3, 4]);
+    await cluster.start(3, 4);
+
+    await expect(commit(cluster, first)).resolves.toBeUndefined();
+    await commit(cluster, await open(cluster, "payer"));
+    expect(await cluster.read(0)).toEqual(["payer", "payer", "payer"]);
+  });
+
   it("takes timeouts up to transaction.max.timeout.ms", async () => {
     using cluster = await OperatedCluster.found(1, 0, ["transaction.max.timeout.ms=5000"]);
     const init = (timeoutMs: number) =>

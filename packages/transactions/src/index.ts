@@ -3,6 +3,7 @@ export { handleTransactionCommand } from "./core/handle-command.ts";
 export { TRANSACTION_LIMITS, type TransactionLimits } from "./core/limits.ts";
 export { coordinatorOfProducer } from "./core/producer-id.ts";
 export type { TransactionRecord } from "./core/records.ts";
+export { recoveryRecords } from "./core/recovery.ts";
 export { replayTransactions } from "./core/replay.ts";
 export type { TransactionCommand, TransactionResponse } from "./core/transaction-command.ts";
 export * from "./core/transaction-status.ts";

@@ -1,6 +1,7 @@
 import type { GroupId } from "@stratalog/base";
 import { coordinatorPartition } from "@stratalog/groups";
 import { entryPayloadOf } from "@stratalog/state-machine";
+import { recoveryRecords } from "@stratalog/transactions";
 import type { CoordinatorKind, CoordinatorRecovery } from "../host/coordinator-kind.ts";
 import { forgetSnapshot, readStored } from "../host/stored-coordinator.ts";
 import {
@@ -13,17 +14,11 @@ import {
 /** Name of the internal topic whose partitions coordinate transactions. */
 export const TRANSACTIONS_TOPIC = "__transactions";
 
-/**
- * A log that lost its majority may lack participants, decisions and epochs. Its commits are carried
- * out, since readers may have seen parts of them. All other ids are forgotten: their producers must
- * start over, and participants abort what a coordinator does not know.
- */
 const recover: CoordinatorRecovery = {
   highestOffsets: () => Promise.resolve([]),
   async rewind(stored) {
     const { state, index, term } = await readStored(TRANSACTIONS_FORMS, stored);
-    const isNeeded = [...state.producers.values()].some(({ phase }) => phase !== "committing");
-    const payloads = isNeeded ? [entryPayloadOf(TRANSACTIONS_FORMS, [{ type: "recovered" }])] : [];
+    const payloads = recoveryRecords(state).map((one) => entryPayloadOf(TRANSACTIONS_FORMS, [one]));
     return { after: { index, term }, payloads };
   },
 };

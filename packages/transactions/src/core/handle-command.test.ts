@@ -4,6 +4,7 @@ import { handleTransactionCommand } from "./handle-command.ts";
 import { TRANSACTION_LIMITS } from "./limits.ts";
 import { coordinatorOfProducer, EPOCH_MAX, nextProducerId } from "./producer-id.ts";
 import { toStored } from "./records.ts";
+import { recoveryRecords } from "./recovery.ts";
 import { replayTransactions } from "./replay.ts";
 import type { InstanceRequest, TransactionCommand } from "./transaction-command.ts";
 import type { TransactionOutcome } from "./transaction-status.ts";
@@ -315,12 +316,32 @@ describe("ids", () => {
     for (const writer of [open, committing, aborting]) core.add(writer!, 1);
     core.end(committing!);
     core.end(aborting!, "aborted");
-    const state = replayTransactions(core.state, { type: "recovered" });
+    const state = recoveryRecords(core.state).reduce(replayTransactions, core.state);
     expect([...state.producers.keys(), ...state.ids.values()]).toEqual([
       "committing",
       "committing",
     ]);
     expect(state.lastProducerId).toBe(aborting!.producerId);
+    expect(recoveryRecords(state)).toEqual([]);
+  });
+
+  it.each([
+    { next: "a new instance", resumes: false },
+    { next: "the running instance", resumes: true },
+  ])("finish their commit after a recovery, and give $next a new producer id", ({ resumes }) => {
+    const core = new Core();
+    const writer = core.init();
+    core.add(writer, 1);
+    core.end(writer);
+    const decided = transactionStatusOf(core.state, writer.producerId, 1);
+    core.state = recoveryRecords(core.state).reduce(replayTransactions, core.state);
+    expect(transactionStatusOf(core.state, writer.producerId, 1)).toEqual(decided);
+    expect(core.end(writer)).toBe("nothing");
+    expect(core.finish()).toBe("stored");
+    expect(core.add(next(writer), 1)).toBe("TRANSACTION_ABORTED");
+    const successor = core.init("billing", resumes ? writer : undefined);
+    expect(successor.producerId).toBeGreaterThan(writer.producerId);
+    core.commit(successor);
   });
 });
 

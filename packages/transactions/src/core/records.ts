@@ -23,7 +23,7 @@ export const storedProducerShape = shape.exact({
 type StoredProducer = Shaped<typeof storedProducerShape>;
 
 export const recordShape = shape.tagged({
-  /** A new id, or a new instance of an idle one. */
+  /** A new id, a new instance of an idle one, or a committing one after a recovery. */
   initialized: shape.exact({ producer: storedProducerShape }),
   /** Opens the transaction if it is not open. */
   added: shape.exact({ transactionalId, participants: shape.list(count), atMs: count }),
