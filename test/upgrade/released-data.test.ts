@@ -44,6 +44,10 @@ function dataOf(cluster: ProcessCluster, id: number): string {
   return join(cluster.broker(id).plan.directory, "data");
 }
 
+function recoverFrom(cluster: ProcessCluster, id: number) {
+  return strata(["cluster", "recover", dataOf(cluster, id), "--execute"]);
+}
+
 describe.for(OLD)("a cluster of release $version", ({ old }) => {
   const it = test.skipIf(old === "");
 
@@ -79,8 +83,9 @@ describe.for(OLD)("a cluster of release $version", ({ old }) => {
     await using cluster = await ProcessCluster.create({ brokers: 3 });
     const verify = await writeAndEnd(cluster, old);
     for (const id of [1, 3]) await rm(dataOf(cluster, id), { recursive: true });
-    const { stdout } = await strata(["cluster", "recover", dataOf(cluster, 2), "--execute"]);
+    const { stdout, stderr } = await recoverFrom(cluster, 2);
     expect(stdout).toMatch(/orders\/1 +minority +2 +offsets from \d+/);
+    expect(stderr).not.toContain("transaction");
     await cluster.startAll();
     await using client = connect({ brokers: cluster.addresses });
     await new Operator(cluster, client.admin()).allOn([1, 2, 3]);
@@ -88,3 +93,33 @@ describe.for(OLD)("a cluster of release $version", ({ old }) => {
     await verify();
   });
 });
+
+const { old: lastRelease } = OLD.at(-1)!;
+
+test.skipIf(lastRelease === "")(
+  "a recovery of the last release's transactions warns of their risks, and their id writes again",
+  async () => {
+    await using cluster = await ProcessCluster.create({ brokers: 3 });
+    const pay = async (value: string) => {
+      await using client = connect({ brokers: cluster.addresses });
+      await client.admin().createTopic({ name: TOPIC, partitions: 1, ifNotExists: true });
+      const producer = client.producer({ transactionalId: "payer" });
+      await producer.transaction((tx) => tx.send({ topic: TOPIC, value }));
+      return (await replayAll(client, TOPIC)).size;
+    };
+    for (const broker of cluster.brokers) broker.program = lastRelease;
+    await cluster.startAll();
+    await pay("first");
+    // Without broker 3, the next transaction needs broker 2 for its majority.
+    await cluster.broker(3).stop();
+    expect(await pay("second")).toBe(2);
+    await Promise.all(cluster.brokers.map((broker) => broker.kill()));
+    for (const broker of cluster.brokers) broker.program = STRATA;
+
+    const { stderr } = await recoverFrom(cluster, 2);
+    expect(stderr).toContain("the last transactions may be incomplete");
+    expect(stderr).toContain("never committed may get committed");
+    await cluster.broker(2).start();
+    expect(await pay("third")).toBe(3);
+  },
+);

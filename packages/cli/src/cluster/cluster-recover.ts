@@ -19,6 +19,9 @@ import { namesStore, useStore } from "./use-store.ts";
 const SKIPPED_WORK =
   "work may be skipped: groups and queues keep their progress, even if its output is among the " +
   "lost records. Set such groups back with `strata group reset-offsets`, and add such jobs again";
+const UNREQUESTED_COMMITS =
+  "a transaction that its producer never committed may get committed, if the surviving copy of " +
+  "its coordinator is older than that of a partition or group: check each producer's last records";
 
 /**
  * Runs `strata cluster recover`, which forms a new cluster from the surviving data directories. A
@@ -74,13 +77,17 @@ function sourceOf({ brokerId, fromArchive, backupAtMs }: RecoveredLog): number |
   return brokerId ?? ((fromArchive ?? backupAtMs) === undefined ? "-" : "archive");
 }
 
+function coordinatesTransactions({ name }: RecoveredLog): boolean {
+  return name.startsWith("__transactions/");
+}
+
 /** What a log may have lost. `left` says how many of its copies survive. */
 function lossOf(log: RecoveredLog): string {
-  const { name, kind, left, endOffset, committedOffset, fromArchive, backupAtMs } = log;
+  const { kind, left, endOffset, committedOffset, fromArchive, backupAtMs } = log;
   if (backupAtMs !== undefined) return `the commits of its groups after ${timeText(backupAtMs)}`;
   if (left === "majority") return "nothing";
   if (kind === "controller") return "the last changes of topics";
-  if (name.startsWith("__transactions/")) {
+  if (coordinatesTransactions(log)) {
     return left === "none" ? "all its transactions" : "its open transactions and last outcomes";
   }
   if (kind === "coordinator") {
@@ -103,6 +110,9 @@ function notesOf(report: RecoveryReport, isDryRun: boolean): readonly string[] {
     ];
   }
   const damaged = logs.filter((log) => log.damagedCount > 0 && log.left !== "majority");
+  const mayRepeatCommit = logs.some(
+    (log) => coordinatesTransactions(log) && log.left === "minority",
+  );
   const lists = [
     [
       "known only from their logs, without settings and perhaps without their last partitions",
@@ -134,6 +144,7 @@ function notesOf(report: RecoveryReport, isDryRun: boolean): readonly string[] {
     ...logs.flatMap(({ name, fromArchive }) => (fromArchive ? faultsOf(name, fromArchive) : [])),
     ...(report.maySkipWork ? [SKIPPED_WORK] : []),
     ...(report.mayTearTransactions ? [TORN_TRANSACTIONS] : []),
+    ...(mayRepeatCommit ? [UNREQUESTED_COMMITS] : []),
     isDryRun
       ? "nothing was changed: add --execute"
       : "done; when every directory is recovered, start the brokers and restart all clients",
