@@ -119,7 +119,7 @@ export class ClientCallStream {
     if (greeting !== null) {
       this.#greeting = greeting;
       this.#greetingTimer.cancel();
-      // Emptied first: a refusal ends the stream, and whatever waits then counts as unsent.
+      // The set is emptied first, because a refusal ends the stream and settles the calls in it.
       const waiting = [...this.#waiting];
       this.#waiting.clear();
       for (const pending of waiting) this.#send(pending, greeting);

@@ -9,7 +9,7 @@ export interface BatchRange {
   /** Exclusive bound, such as the high watermark: batches that reach beyond it are not returned. */
   readonly endOffset: number;
   /**
-   * Maximum bytes of all batches together. The first batch is returned whatever its size. 1 makes
+   * Maximum bytes of all batches together. The first batch is returned even if larger. 1 makes
    * the read a lookup of one batch, which does not queue behind longer reads.
    */
   readonly maxBytes: number;

@@ -62,7 +62,7 @@ export class Scanner {
 
   /**
    * Scans consecutive batches that are not committed yet. The result follows them in the log, so it
-   * never commits without them. Whatever cannot be decided now is left to `step`.
+   * never commits without them. A batch that cannot be decided now is left to `step`.
    */
   scanProposed(batches: readonly Uint8Array[]): void {
     if (this.#isBusy) return;

@@ -49,7 +49,7 @@ test.each([
   { batchCount: 1, size: 3, isStuck: false },
   { batchCount: 3, size: 4, isStuck: true },
 ])(
-  "a lane that stands still is stuck only if its $batchCount batches overflow the window",
+  "a lane that makes no progress is stuck only if its $batchCount batches overflow the window",
   ({ batchCount, size, isStuck }) => {
     const { lane, fill } = laneOf(batchCount, "partition");
     const { position } = lane;
