@@ -26,6 +26,7 @@ const PROGRAMS = {
     "cargo --version": "cargo",
     "cmake --version && c++ --version": "cmake g++ make",
   },
+  karapace: { "python3 -c 'import venv, ensurepip'": "python3-venv" },
   docker: {
     "docker version || command -v dockerd": "docker.io",
     "docker compose version || docker-compose --version": "docker-compose",
@@ -42,7 +43,10 @@ const INSTALLERS = {
   s3: { script: "install-seaweedfs.mjs", advice: "install micromamba, or SeaweedFS as `weed`" },
   minio: { script: "install-minio.mjs", advice: "install micromamba, or MinIO as `minio`" },
   kubernetes: { script: "install-kubernetes.mjs", advice: "install micromamba" },
-  karapace: { script: "install-schema-clients.mjs", advice: "install python3-venv" },
+  karapace: {
+    script: "install-schema-clients.mjs",
+    advice: "run `node scripts/install-schema-clients.mjs` to see why it fails",
+  },
 };
 
 const succeeds = (command) =>
