@@ -80,6 +80,8 @@ export class ProduceLane {
   #rewindSequence = 0;
   /** The highest number of a batch that was out of order after a send without an answer. */
   #straySequence: number | undefined;
+  /** The last failure that holds back later batches too, and the time of the send that had it. */
+  #obstacle: { readonly error: CodedError; readonly sentMs: number } | undefined;
   /** Earliest time of the next send after a failure, on the monotonic clock. */
   retryAtMs = 0;
 
@@ -105,6 +107,13 @@ export class ProduceLane {
   /** Batches in order, oldest first. */
   batches(): readonly ProduceBatch[] {
     return this.#batches;
+  }
+
+  /** Why a batch is not stored yet: its own last failure, or that of a batch which it waits for. */
+  failureOf({ lastError, createdMs }: ProduceBatch): CodedError | undefined {
+    if (lastError !== undefined && !BROKEN_ORDER.includes(lastError.code)) return lastError;
+    const obstacle = this.#obstacle;
+    return obstacle !== undefined && obstacle.sentMs >= createdMs ? obstacle.error : lastError;
   }
 
   /** Sets a new identity; sequence numbers start at 0. */
@@ -181,6 +190,7 @@ export class ProduceLane {
   onStored(batch: ProduceBatch): void {
     this.#knownUntilMs = batch.sentMs + KNOWN_MS;
     this.#isRepeating = false;
+    this.#obstacle = undefined;
     // A new leader may answer while earlier batches are in flight to the old one. More batches
     // would make the broker forget those, so none is sent until they have an outcome.
     const overtakenCount = this.#options.isIdempotent ? this.#batches.indexOf(batch) : 0;
@@ -202,8 +212,7 @@ export class ProduceLane {
   /** Handles an error that the broker returned for this batch. */
   onRefused(batch: ProduceBatch, error: CodedError): RefusalVerdict {
     const isFirst = this.#batches[0] === batch;
-    this.#endFlight(batch);
-    batch.lastError = error;
+    this.#fail(batch, error);
     if (this.#options.isIdempotent && BROKEN_ORDER.includes(error.code)) {
       return this.#onBrokenOrder(batch, { isFirst, error });
     }
@@ -225,8 +234,7 @@ export class ProduceLane {
    * tells whether anything can have reached the broker.
    */
   onUnanswered(batch: ProduceBatch, error: CodedError): void {
-    this.#endFlight(batch);
-    batch.lastError = error;
+    this.#fail(batch, error);
     if (error.outcomeUnknown) batch.mayBeStored = true;
   }
 
@@ -307,6 +315,12 @@ export class ProduceLane {
     if (this.#reset !== "none" || !isFirst) return "follow";
     this.#reset = "new-identity";
     return "retry";
+  }
+
+  #fail(batch: ProduceBatch, error: CodedError): void {
+    this.#endFlight(batch);
+    batch.lastError = error;
+    if (error.retriable) this.#obstacle = { error, sentMs: batch.sentMs };
   }
 
   /** Ends a batch's flight. It counts as failed unless the caller removes it. */

@@ -8,11 +8,14 @@ export function overdueError(
   batch: ProduceBatch,
   limitMs: number,
 ): CodedError {
-  const { lastError, mayBeStored } = batch;
-  const { topic, partition } = queue;
+  const { mayBeStored } = batch;
+  const { topic, partition, lane } = queue;
+  const lastError = lane.failureOf(batch);
   const why = lastError === undefined ? "" : `: ${lastError.message}`;
   const outcome = mayBeStored ? ". It may still have been stored" : "";
-  const code = mayBeStored || lastError === undefined ? "REQUEST_TIMED_OUT" : lastError.code;
+  // An earlier batch's unknown outcome is not that of a batch which only waited for it.
+  const isRefused = !mayBeStored && lastError !== undefined && lastError.code !== "OUTCOME_UNKNOWN";
+  const code = isRefused ? lastError.code : "REQUEST_TIMED_OUT";
   return new CodedError(
     code,
     `a batch for ${topic}/${partition} was not stored within ${limitMs} ms${why}${outcome}`,
