@@ -4,6 +4,9 @@ import type { BrokerId, FeatureLevels } from "@stratalog/base";
  * The feature levels. The cluster has one level, which only grows, and only when every broker
  * supports the next one. Code that writes something new first checks `image.featureLevel >=
  * LEVEL.name`. Code that reads does not: a build reads everything up to its own highest level.
+ *
+ * A released level is closed, because brokers of that release claim it without knowing anything
+ * that is added later. Levels 1 to 4 are released, so a new feature begins level 5.
  */
 export const LEVEL = {
   /** Disk format 1 and wire version 1. */
