@@ -9,7 +9,8 @@ packages:
 
 # Linked in the root's node_modules: our own packages, so that those that users install need not name the ones inside of
 # them; and the tools, which the root's manifest leaves out because npm installs what it names with every `npm install` of
-# this repository's git address.
+# this repository's git address. Of two versions pnpm hoists either, so test/tidy allows only names with one version here.
+# TypeScript has two, and is found through scripts/tools.mjs.
 publicHoistPattern:
   - "@stratalog/*"
   - raft-ts
@@ -21,7 +22,6 @@ publicHoistPattern:
   - rolldown
   - rolldown-plugin-dts
   - tsx
-  - typescript
   - vitest
 
 # @platformatic/kafka runs on Node 20, and parts of it ask for 22: pnpm warns of them and installs them.
@@ -30,8 +30,10 @@ engineStrict: false
 onlyBuiltDependencies: []
 strictDepBuilds: false
 
-# pnpm would install this optional peer. Once loaded it asks a cloud's metadata address for keys, which no test may do.
 overrides:
+  # Several dependencies accept any version, and would bring the newest beside ours.
+  "@types/node": "catalog:"
+  # pnpm would install this optional peer. Once loaded it asks a cloud's metadata address for keys, which no test may do.
   "@aws-sdk/credential-provider-node": "-"
 
 # One exact version of each dependency for the whole workspace. ARCHITECTURE.md gives the reason for each.

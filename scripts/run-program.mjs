@@ -1,13 +1,10 @@
 // Node programs of the checks, each ended with everything that it started.
 import { spawn } from "node:child_process";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import process from "node:process";
-import { fileURLToPath } from "node:url";
+import { root, toolPath } from "./tools.mjs";
 
-export const root = dirname(dirname(fileURLToPath(import.meta.url)));
-
-/** Gives a path of an installed package. */
-export const inModules = (...parts) => join(root, "node_modules", ...parts);
+export { root };
 
 /** The steps before the tests: a name and the arguments for Node. */
 export const SETUP = {
@@ -16,13 +13,13 @@ export const SETUP = {
 };
 export const LINT = {
   name: "lint",
-  args: [inModules("oxlint", "bin", "oxlint"), "--type-aware"],
+  args: [toolPath("oxlint/bin/oxlint"), "--type-aware"],
 };
 export const FORMAT = {
   name: "format",
-  args: [inModules("@biomejs", "biome", "bin", "biome"), "format"],
+  args: [toolPath("@biomejs/biome/bin/biome"), "format"],
 };
-export const VITEST = inModules("vitest", "vitest.mjs");
+export const VITEST = toolPath("vitest/vitest.mjs");
 
 /** From the request to end until the end. */
 const END_MS_MAX = 20_000;

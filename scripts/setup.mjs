@@ -1,4 +1,5 @@
-// Makes a fresh clone ready: dependencies exactly as locked, then the build. A second run finds the stamps and does nothing.
+// Makes a fresh clone ready: dependencies exactly as locked, then the build. A second run finds the stamp and does
+// nothing, unless `--build` asks for the build.
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import {
@@ -6,24 +7,33 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { join, relative } from "node:path";
 import process from "node:process";
-import { fileURLToPath } from "node:url";
+import { setTimeout as delay } from "node:timers/promises";
+import { root, toolPath } from "./tools.mjs";
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
-const stampPath = join(root, "node_modules", ".stratalog-setup.json");
+const modules = join(root, "node_modules");
+const STAMP = ".stratalog-setup.json";
+const stampPath = join(modules, STAMP);
 const PNPM = "pnpm@10.34.9";
 const NODE_MIN = [20, 19];
-/** As `npm run build`: all packages, then what users install. */
+/** All packages, then what users install. */
 const BUILD = [
   ["typescript/bin/tsc", "-b"],
   ["rolldown/bin/cli.mjs", "-c"],
 ];
+const BUNDLES = ["client/lib/index.cjs", "testing/lib/index.cjs", "cli/lib/strata/main.js"].map(
+  (path) => join(root, "packages", path),
+);
 const STEP_MS_MAX = 8 * 60_000;
+const POLL_MS = 250;
+
+const say = (message) => process.stderr.write(`setup: ${message}\n`);
 
 function checkNode() {
   const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
@@ -53,18 +63,21 @@ function run(command, args, options = {}) {
   });
 }
 
-function readStamp() {
+/** A file that is missing or half written counts as empty. */
+function readJson(path) {
   try {
-    return JSON.parse(readFileSync(stampPath, "utf8"));
+    return JSON.parse(readFileSync(path, "utf8"));
   } catch {
-    // No stamp, or half a stamp: everything is done again.
     return {};
   }
 }
 
 function writeStamp(stamp) {
-  mkdirSync(dirname(stampPath), { recursive: true });
-  writeFileSync(stampPath, `${JSON.stringify(stamp)}\n`);
+  mkdirSync(modules, { recursive: true });
+  // A set-up that waits for this one must never read half a stamp.
+  const draft = `${stampPath}.${process.pid}`;
+  writeFileSync(draft, `${JSON.stringify(stamp)}\n`);
+  renameSync(draft, stampPath);
 }
 
 function packageFolders() {
@@ -119,53 +132,110 @@ function seconds(startMs) {
   return `${((performance.now() - startMs) / 1000).toFixed(1)} s`;
 }
 
+function remove(path) {
+  rmSync(path, { recursive: true, force: true, maxRetries: 5 });
+}
+
+/** Whether every package has its dependencies. A stamp cannot tell that a folder was deleted. */
+function hasDependencies() {
+  return [root, ...packageFolders()].every((folder) => {
+    const { dependencies, devDependencies } = readJson(join(folder, "package.json"));
+    return Object.keys({ ...dependencies, ...devDependencies }).every((name) =>
+      existsSync(join(folder, "node_modules", name, "package.json")),
+    );
+  });
+}
+
+/** pnpm trusts what it finds in node_modules, so a doubtful installation has to go first. */
+function removeInstallation() {
+  for (const folder of packageFolders()) remove(join(folder, "node_modules"));
+  for (const name of readdirSync(modules)) {
+    // .cache has the outside programs of the tests, which take minutes to install.
+    if (name !== ".cache" && name !== STAMP) remove(join(modules, name));
+  }
+}
+
+/** The compiler trusts its earlier output in the same way. */
+function removeBuild() {
+  for (const folder of packageFolders()) remove(join(folder, "dist"));
+}
+
 async function install() {
   const startMs = performance.now();
-  // What npm has put there, for `npm install` in a clone or of its git address, has other versions.
-  const modules = join(root, "node_modules");
-  if (!existsSync(join(modules, ".modules.yaml")))
-    rmSync(modules, { recursive: true, force: true });
-  process.stderr.write("setup: installing dependencies (only when they change) ...\n");
-  const isWindows = process.platform === "win32";
-  const flags = ["--frozen-lockfile", "--prod=false", "--config.confirmModulesPurge=false"];
-  const { code, output } = await run(
-    isWindows ? "npx.cmd" : "npx",
-    ["--yes", PNPM, "install", ...flags],
-    { shell: isWindows, env: { ...process.env, CI: "true" } },
-  );
+  say("installing dependencies (only when they change) ...");
+  const flags = "--frozen-lockfile --prod=false --config.confirmModulesPurge=false";
+  // On Windows, npx is a batch file, which only a shell can run.
+  const { code, output } = await run(`npx --yes ${PNPM} install ${flags}`, [], {
+    shell: true,
+    env: { ...process.env, CI: "true" },
+  });
   if (code !== 0) {
-    fail(`the installation failed; is the npm registry in reach? (exit ${code})`, output);
+    fail(`the installation failed; is the npm registry reachable? (exit ${code})`, output);
   }
-  process.stderr.write(`setup: dependencies installed in ${seconds(startMs)}\n`);
+  say(`dependencies installed in ${seconds(startMs)}`);
 }
 
-async function build() {
+/** Builds, and calls `onErrors` before it fails if a tool has ended by itself with errors. */
+async function build(onErrors) {
   const startMs = performance.now();
-  process.stderr.write("setup: building ...\n");
+  say("building ...");
   for (const [program, ...args] of BUILD) {
-    const { code, output } = await run(process.execPath, [
-      join(root, "node_modules", program),
-      ...args,
-    ]);
+    const { code, output } = await run(process.execPath, [toolPath(program), ...args]);
+    if (code > 0) onErrors();
     if (code !== 0) fail(`the build failed (exit ${code})`, output);
   }
-  process.stderr.write(`setup: built in ${seconds(startMs)}\n`);
+  say(`built in ${seconds(startMs)}`);
 }
 
-// The root's `prepare` is this program, for npm. pnpm runs it too, at the end of an installation that was begun below.
+function isRunning(pid) {
+  try {
+    // Signal 0 only checks that the process exists.
+    return pid !== undefined && pid !== process.pid && process.kill(pid, 0);
+  } catch {
+    return false;
+  }
+}
+
+/** Waits for a set-up in another terminal, whose unfinished work must not be taken for damage. */
+async function waitForOtherSetup() {
+  for (let polls = 0; ; polls++) {
+    const { pid } = readJson(stampPath);
+    // The id in an old stamp may belong to another program by now.
+    if (!isRunning(pid) || Date.now() - statSync(stampPath).mtimeMs > STEP_MS_MAX) return;
+    if (polls === 0) say(`waiting for the set-up that process ${pid} is running ...`);
+    await delay(POLL_MS);
+  }
+}
+
+/**
+ * The stamp has a digest for each finished step. A step's digest is removed before the step begins,
+ * so that a run which fails or is killed leaves none, and the next run does that step from scratch.
+ */
+async function setUp(isBuildForced) {
+  await waitForOtherSetup();
+  const before = readJson(stampPath);
+  const wanted = { install: installDigest(), build: buildDigest() };
+  const isInstalled = before.install === wanted.install && hasDependencies();
+  const isBuilt = before.build === wanted.build && BUNDLES.every((path) => existsSync(path));
+  if (isInstalled && isBuilt && !isBuildForced) return;
+  if (!isInstalled) {
+    writeStamp({ build: before.build, pid: process.pid });
+    const isUpdate = before.install !== undefined && before.install !== wanted.install;
+    // `npm install` in a clone, or of its git address, installs other versions and no .modules.yaml.
+    if (!isUpdate || !existsSync(join(modules, ".modules.yaml"))) removeInstallation();
+    await install();
+  }
+  writeStamp({ install: wanted.install, pid: process.pid });
+  if (before.build === undefined) removeBuild();
+  // Errors in a clone that has been built before come from an edit, and the next build may be
+  // incremental. Otherwise the installation may be at fault.
+  await build(() => writeStamp(before.build === undefined ? {} : { ...wanted, build: "failed" }));
+  writeStamp(wanted);
+}
+
+// The root's `prepare` is this program, for npm. pnpm runs it too, at the end of an installation that was begun above.
 const { npm_lifecycle_event: event, npm_config_user_agent: agent = "" } = process.env;
 if (event === "prepare" && agent.startsWith("pnpm")) process.exit(0);
 
 checkNode();
-const before = readStamp();
-const wantedInstall = installDigest();
-if (before.install !== wantedInstall) {
-  await install();
-  writeStamp({ install: wantedInstall });
-}
-const wantedBuild = buildDigest();
-const isBuilt = existsSync(join(root, "packages", "cli", "lib", "strata", "main.js"));
-if (before.install !== wantedInstall || before.build !== wantedBuild || !isBuilt) {
-  await build();
-  writeStamp({ install: wantedInstall, build: wantedBuild });
-}
+await setUp(process.argv.includes("--build"));

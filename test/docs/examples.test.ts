@@ -102,7 +102,7 @@ it("the `ts` blocks of the manual compile", async () => {
     files: names,
   };
   await writeFile(join(folder, "tsconfig.json"), JSON.stringify(config));
-  const tsc = join(repositoryRoot, "node_modules/typescript/bin/tsc");
+  const tsc = join(repositoryRoot, "scripts/node_modules/typescript/bin/tsc");
   const said = await promisify(execFile)(process.execPath, [tsc, "-p", "."], { cwd: folder }).then(
     () => "",
     (error: { readonly stdout?: string }) => error.stdout ?? "no compiler",

@@ -68,7 +68,7 @@ async function makeProject(name: string): Promise<string> {
 
 /** Runs tsc with the options that the installation page asks for, and expects no complaint. */
 async function compile(project: string, args: readonly string[]): Promise<void> {
-  const tsc = join(repositoryRoot, "node_modules/typescript/bin/tsc");
+  const tsc = join(repositoryRoot, "scripts/node_modules/typescript/bin/tsc");
   const flags = ["--strict", "--target", "es2022", "--module", "nodenext", "--skipLibCheck"];
   const compiling = run(process.execPath, [tsc, ...flags, "--lib", "esnext,dom", ...args], {
     cwd: project,

@@ -57,7 +57,7 @@ export class UserProject implements AsyncDisposable {
   async compile(options: object = {}): Promise<readonly string[]> {
     const compilerOptions = { ...COMPILER_OPTIONS, rootDir: ".", outDir: "out", ...options };
     await this.write("tsconfig.json", JSON.stringify({ compilerOptions }));
-    const tsc = join(repositoryRoot, "node_modules/typescript/bin/tsc");
+    const tsc = join(repositoryRoot, "scripts/node_modules/typescript/bin/tsc");
     const { code, stdout, stderr } = await this.run(tsc, "--pretty", "false");
     // The further lines of an error are indented.
     return code === 0 ? [] : `${stdout}${stderr}`.trim().split(/\n(?=\S)/);
