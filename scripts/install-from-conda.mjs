@@ -8,18 +8,28 @@ const INSTALL_MS_MAX = 180_000;
 const succeeds = (program, args) =>
   spawnSync(program, args, { stdio: "ignore", timeout: INSTALL_MS_MAX }).status === 0;
 
+/** @typedef {{ name: string, program: string, spec: string }} CondaPackage */
+
 /**
- * Installs a package of conda-forge into node_modules/.cache, unless its program is there or on the
- * PATH. Sets the exit code to 1 if that fails.
- * @param {{ name: string, program: string, spec: string }} wanted
+ * Installs a package of conda-forge into node_modules/.cache, unless it is there, and returns the
+ * folder of its programs. If that fails, it sets the exit code to 1 and returns undefined.
+ * @param {CondaPackage} wanted
  */
-export function installFromConda({ name, program, spec }) {
+export function condaPackage({ name, program, spec }) {
   const prefix = join(root, "node_modules", ".cache", name.toLowerCase());
   const isThere =
     existsSync(join(prefix, "bin", program)) ||
-    succeeds("sh", ["-c", `command -v ${program}`]) ||
     succeeds("micromamba", ["create", "-y", "-p", prefix, "-c", "conda-forge", spec]);
-  if (isThere) return;
-  process.stdout.write(`${name} could not be installed: that needs micromamba and conda-forge.\n`);
+  if (isThere) return join(prefix, "bin");
+  process.stderr.write(`${name} could not be installed: that needs micromamba and conda-forge.\n`);
   process.exitCode = 1;
+  return undefined;
+}
+
+/**
+ * Like `condaPackage`, but any version of the program on the PATH will do.
+ * @param {CondaPackage} wanted
+ */
+export function installFromConda(wanted) {
+  if (!succeeds("sh", ["-c", `command -v ${wanted.program}`])) condaPackage(wanted);
 }
