@@ -6,7 +6,7 @@ import type { BrokerId, FeatureLevels } from "@stratalog/base";
  * LEVEL.name`. Code that reads does not: a build reads everything up to its own highest level.
  *
  * A released level is closed, because brokers of that release claim it without knowing anything
- * that is added later. Levels 1 to 4 are released, so a new feature begins level 5.
+ * that is added later. Levels 1 to 4 are released, so a new feature belongs to level 5.
  */
 export const LEVEL = {
   /** Disk format 1 and wire version 1. */
@@ -88,7 +88,7 @@ export const LEVEL = {
 } as const;
 
 /** The release that introduced each level, the first one first. */
-const RELEASES: readonly string[] = ["0.1.0", "0.2.0", "0.3.0", "0.4.0"];
+const RELEASES: readonly string[] = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"];
 
 /** The levels that this build supports. Every build opens the data of every release. */
 export const BUILD_FEATURE_LEVELS: FeatureLevels = {
