@@ -55,7 +55,8 @@ it("a follower without room for the last records gives up what its leader has gi
   await until(() => behind.logStartOffset === 40);
   expect(behind.logStartOffset).toBe(40);
   expect(behind.logEndOffset).toBe(50);
-  expect(behind.describe().sizeBytes).toBeLessThan(sizeBytes / 2);
+  // The files are given up some time after the start has moved.
+  await expect.poll(() => behind.describe().sizeBytes).toBeLessThan(sizeBytes / 2);
   full.clear();
   await until(() => behind.highWatermark === 52);
   expect(behind.logEndOffset).toBe(52);

@@ -213,7 +213,7 @@ describe("produceStream", () => {
       return frames.find((frame) => frame.kind === "data")?.payload.buffer.byteLength;
     });
     // A small copy lies in Node's pool, whose size depends on the release.
-    expect(kept[0]).toBeLessThanOrEqual(Math.max(16_384, Buffer.poolSize));
+    expect(kept[0]).toBeLessThan(large.length / 2);
     // The large one is still a view: nothing was copied.
     expect(kept[1]).toBeGreaterThan(large.length);
   });

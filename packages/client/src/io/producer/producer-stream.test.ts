@@ -30,6 +30,8 @@ beforeEach(() => {
           written.push(message);
           return true;
         },
+        // A stream is cancelled when its producer is garbage collected, which may be after the test.
+        cancel: () => {},
       };
     },
   };
