@@ -1,8 +1,7 @@
-import { fileURLToPath } from "node:url";
 import { setTimeout as delay } from "node:timers/promises";
 import { ClusterLife, type LifeOutcome } from "./cluster-life.ts";
 
-const PRELOAD = fileURLToPath(new URL("unsynced.mjs", import.meta.url));
+const PRELOAD = new URL("unsynced.mjs", import.meta.url).href;
 /** No checkpoint and no second file: what is not synced is then the end of the log, and torn off. */
 const SETTINGS = {
   "wal.file.bytes": 64 * 1024 * 1024,

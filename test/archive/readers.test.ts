@@ -2,6 +2,7 @@
 import { mkdtemp, readdir, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { Kafka, logLevel } from "kafkajs";
 import { connect } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -21,7 +22,7 @@ let bucket;
 beforeAll(async () => {
   bucket = await mkdtemp(join(tmpdir(), "stratalog-bucket-"));
   const settings = {
-    "remote.storage.url": `file://${bucket}`,
+    "remote.storage.url": pathToFileURL(bucket).href,
     "remote.storage.default": "true",
     "group.initial.rebalance.delay.ms": 0,
     "auto.replica.rebalance.enable": "false",

@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { canRun, isRequired, repositoryRoot } from "../kit/skips.ts";
@@ -141,7 +142,7 @@ describe.skipIf(!hasRegistry || !isClone || !installsFromGit)("git's address", (
   // npm installs and builds the whole repository in a clone of its own.
   it("gives all three packages", { timeout: 1_200_000 }, async () => {
     const project = await makeProject("by-git");
-    await run("npm", ["install", `git+file://${repositoryRoot}`], { cwd: project });
+    await run("npm", ["install", `git+${pathToFileURL(repositoryRoot).href}`], { cwd: project });
     expect(await printed(project)).toBe("12\n");
     const { stdout } = await run("npx", ["--no", "stratalog", "--version"], { cwd: project });
     expect(stdout).toMatch(/^\d+\.\d+\.\d+/);

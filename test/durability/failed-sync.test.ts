@@ -1,6 +1,5 @@
 // A sync that fails once ends the broker: what it had not synced is not acknowledged by it, ever, and nothing that was
 // acknowledged is lost. A second sync that succeeds proves nothing.
-import { fileURLToPath } from "node:url";
 import { EXIT_FATAL } from "@stratalog/broker";
 import { connect } from "@stratalog/client";
 import { describe, expect, test } from "vitest";
@@ -9,7 +8,7 @@ import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 import { DiskCluster, until, valuesOf } from "./disk-cluster.ts";
 
 const TOPIC = "orders";
-const PRELOAD = fileURLToPath(new URL("failing-sync.mjs", import.meta.url));
+const PRELOAD = new URL("failing-sync.mjs", import.meta.url).href;
 
 test("a broker alone whose sync fails acknowledges none of what waited for it", async () => {
   await using cluster = await DiskCluster.start(1);

@@ -57,7 +57,7 @@ describe("strata broker", () => {
 
   it.runIf(process.platform === "linux")("has 16 threads for disks and names", async () => {
     const probe = join(import.meta.dirname, "count-threads.cjs");
-    const env = { NODE_OPTIONS: `--require=${probe}`, UV_THREADPOOL_SIZE: "" };
+    const env = { NODE_OPTIONS: `--require=${JSON.stringify(probe)}`, UV_THREADPOOL_SIZE: "" };
     const args = [INSTALLED_STRATA, "broker", ...REQUIRED];
     const { stderr } = await new RunningProgram(process.execPath, args, { env }).finished;
     expect(Number(/(\d+) threads/.exec(stderr)?.[1])).toBeGreaterThan(16);

@@ -3,6 +3,7 @@
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { silentLogger } from "@stratalog/base";
 import { type Admin, connect, json, type Stratalog } from "@stratalog/client";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
@@ -20,7 +21,7 @@ let admin: Admin;
 beforeAll(async () => {
   archive = await mkdtemp(join(tmpdir(), "stratalog-archive-"));
   const settings = {
-    "remote.storage.url": `file://${archive}`,
+    "remote.storage.url": pathToFileURL(archive).href,
     "log.cleaner.backoff.ms": 200,
     "group.initial.rebalance.delay.ms": 0,
     "groups.topic.num.partitions": 3,

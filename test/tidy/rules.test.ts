@@ -7,6 +7,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { checkComments } from "./rules/comments-rule.ts";
 import { checkCores } from "./rules/core-rule.ts";
@@ -299,7 +300,7 @@ describe("the names rule", () => {
 });
 
 describe("the search for unused exports", () => {
-  const root = new URL("../..", import.meta.url).pathname;
+  const root = fileURLToPath(new URL("../..", import.meta.url));
   const search = (folder: string): ReturnType<typeof spawnSync> =>
     spawnSync(
       process.execPath,
@@ -336,7 +337,7 @@ describe("the search for unused exports", () => {
 describe("the linter", () => {
   it("refuses a function of more than 70 lines", () => {
     const folder = mkdtempSync(join(tmpdir(), "stratalog-tidy-"));
-    const root = new URL("../..", import.meta.url).pathname;
+    const root = fileURLToPath(new URL("../..", import.meta.url));
     try {
       const body = "  x();\n".repeat(71);
       writeFileSync(

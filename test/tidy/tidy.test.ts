@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { LAYERS, npmNameOf } from "./layers.ts";
 import { checkComments } from "./rules/comments-rule.ts";
@@ -18,7 +19,7 @@ import { checkShape } from "./rules/shape-rule.ts";
 import { checkWords } from "./rules/words-rule.ts";
 import { readSourceTree, type Violation } from "../kit/repository/source-tree.ts";
 
-const root = new URL("../..", import.meta.url).pathname;
+const root = fileURLToPath(new URL("../..", import.meta.url));
 const tree = readSourceTree(root);
 const packages = Object.keys(LAYERS);
 
