@@ -12,6 +12,7 @@ import { checkKit } from "./rules/kit-rule.ts";
 import { checkLayers } from "./rules/layers-rule.ts";
 import { checkLinks } from "./rules/links-rule.ts";
 import { checkNames, SHARED_NAMES } from "./rules/names-rule.ts";
+import { checkPortability } from "./rules/portability-rule.ts";
 import { checkReach } from "./rules/reach-rule.ts";
 import { checkRelease } from "./rules/release-rule.ts";
 import { checkSeeds } from "./rules/seeds-rule.ts";
@@ -40,6 +41,10 @@ describe("the repository", () => {
 
   it("shares code between tests, lab and benchmarks only through the kit", () => {
     expect(report(checkKit(tree))).toBe("");
+  });
+
+  it("assumes neither one realm nor paths that look like URLs", () => {
+    expect(report(checkPortability(tree))).toBe("");
   });
 
   it("keeps its cores pure", () => {

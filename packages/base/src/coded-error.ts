@@ -1,4 +1,5 @@
 import { ERROR_CODES, type ErrorCode, isErrorCode } from "./error-codes.ts";
+import { isError, messageOf } from "./is-error.ts";
 
 /** Structured facts for programs: numbers, names and addresses. */
 export type ErrorDetails = Readonly<Record<string, string | number | boolean>>;
@@ -54,10 +55,7 @@ export class CodedError extends Error {
    */
   static is(error: unknown): error is CodedError {
     return (
-      error instanceof Error &&
-      "code" in error &&
-      typeof error.code === "string" &&
-      isErrorCode(error.code)
+      isError(error) && "code" in error && typeof error.code === "string" && isErrorCode(error.code)
     );
   }
 
@@ -72,7 +70,7 @@ export class CodedError extends Error {
   /** Returns an error with a code unchanged; wraps any other in an INTERNAL error. */
   static from(error: unknown): CodedError {
     if (CodedError.is(error)) return error;
-    const message = error instanceof Error ? error.message : String(error);
+    const message = messageOf(error);
     return new CodedError("INTERNAL", message, { cause: error });
   }
 }

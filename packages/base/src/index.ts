@@ -22,6 +22,7 @@ export { SUBCODE } from "./error-subcodes.ts";
 export { FIRST_FEATURE_LEVELS, type FeatureLevels } from "./feature-levels.ts";
 export * from "./ids.ts";
 export { inertLine, inertText } from "./inert-text.ts";
+export { isError, messageOf } from "./is-error.ts";
 export { formatBytes } from "./format-bytes.ts";
 export { groupBy } from "./group-by.ts";
 export {

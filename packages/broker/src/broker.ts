@@ -7,6 +7,7 @@ import {
   type Deferred,
   deferred,
   type GroupNumber,
+  messageOf,
   sleep,
 } from "@stratalog/base";
 import {
@@ -210,7 +211,7 @@ class RunningBroker implements Broker {
         (error: unknown) => {
           this.#ready.reject(error);
           if (this.#stopping !== undefined) return;
-          const reason = error instanceof Error ? error.message : String(error);
+          const reason = messageOf(error);
           this.#environment.onFatal(`the broker cannot join its cluster: ${reason}`, error);
         },
       );

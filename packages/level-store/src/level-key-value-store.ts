@@ -1,6 +1,7 @@
 import { mkdir } from "node:fs/promises";
 import {
   CodedError,
+  isError,
   type KeyRange,
   type KeyValueChange,
   type KeyValueStore,
@@ -198,8 +199,8 @@ function unwrap(key: string, stored: Uint8Array): Uint8Array {
 
 /** `level` puts LevelDB's own message into the cause. */
 function reasonOf(error: unknown): string {
-  const cause = error instanceof Error ? error.cause : undefined;
-  return cause instanceof Error ? cause.message : String(error);
+  const cause = isError(error) ? error.cause : undefined;
+  return isError(cause) ? cause.message : String(error);
 }
 
 function damaged(where: string, cause: unknown): CodedError {
@@ -227,8 +228,8 @@ function unusable(directory: string, reason: string, cause: unknown): CodedError
 }
 
 function openFailure(directory: string, error: unknown, check: LevelCheck | undefined): CodedError {
-  const cause = error instanceof Error ? error.cause : undefined;
-  const code = cause instanceof Error && "code" in cause ? cause.code : undefined;
+  const cause = isError(error) ? error.cause : undefined;
+  const code = isError(cause) && "code" in cause ? cause.code : undefined;
   if (code === "LEVEL_LOCKED") {
     return new CodedError(
       "DIRECTORY_IN_USE",

@@ -1,7 +1,7 @@
 import type { ServiceDefinition } from "@grpc/grpc-js";
 import { loadFileDescriptorSetFromBuffer } from "@grpc/proto-loader";
 import type { MessageTypeDefinition, PackageDefinition } from "@grpc/proto-loader";
-import { assert } from "@stratalog/base";
+import { assert, messageOf } from "@stratalog/base";
 import type { AccessService } from "./gen/access.ts";
 import type { AdminService } from "./gen/admin.ts";
 import { DESCRIPTOR_SET_BASE64 } from "./gen/descriptor-set.ts";
@@ -95,7 +95,7 @@ export function serverDefinition(name: WireServiceName): ServiceDefinition {
         if (!method.requestStream && bytes.length > SMALL_BYTES) sizes.set(request, bytes.length);
         return request;
       } catch (error) {
-        return new Malformed(error instanceof Error ? error.message : String(error));
+        return new Malformed(messageOf(error));
       }
     };
     return [key, { ...method, requestDeserialize }] as const;

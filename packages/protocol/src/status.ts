@@ -5,6 +5,7 @@ import {
   encodeUtf8,
   type ErrorCode,
   type ErrorDetails,
+  isError,
   isErrorCode,
   SUBCODE,
 } from "@stratalog/base";
@@ -216,7 +217,7 @@ interface CallError extends Error {
 
 function isCallError(error: unknown): error is CallError {
   return (
-    error instanceof Error &&
+    isError(error) &&
     "code" in error &&
     typeof error.code === "number" &&
     "details" in error &&

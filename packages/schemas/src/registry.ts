@@ -1,4 +1,4 @@
-import { decodeJson, type Shape, type Shaped, shape } from "@stratalog/base";
+import { decodeJson, messageOf, type Shape, shape, type Shaped } from "@stratalog/base";
 
 /** A schema by its id, or by a subject and its version. */
 export type SchemaQuery =
@@ -103,6 +103,6 @@ const REASON_CHARACTERS_MAX = 300;
 
 /** The message of an error, cut short: it may quote a schema of any size. */
 export function reasonOf(error: unknown): string {
-  const text = error instanceof Error ? error.message : String(error);
+  const text = messageOf(error);
   return text.length > REASON_CHARACTERS_MAX ? `${text.slice(0, REASON_CHARACTERS_MAX)}…` : text;
 }

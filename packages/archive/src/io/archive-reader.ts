@@ -1,4 +1,4 @@
-import { CodedError, retry } from "@stratalog/base";
+import { CodedError, messageOf, retry } from "@stratalog/base";
 import type { BatchRange, BatchRead } from "@stratalog/log-store";
 import { skipGap } from "../core/archive-gaps.ts";
 import type { ArchiveState } from "../core/archive-state.ts";
@@ -168,7 +168,7 @@ export class ArchiveReader {
   }
 
   #fail(offset: number, cause: unknown): CodedError {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     const message = `offset ${offset} of ${this.#host.name} cannot be read now: ${reason}`;
     const error = new CodedError("STORAGE_DAMAGED", message, { cause, details: { offset } });
     if (this.trouble === undefined) {

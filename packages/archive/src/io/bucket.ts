@@ -3,6 +3,7 @@ import {
   decodeUtf8,
   encodeUtf8,
   type Logger,
+  messageOf,
   type Random,
   type Timers,
 } from "@stratalog/base";
@@ -144,7 +145,7 @@ export class Bucket {
       this.#note(undefined);
     } catch (error) {
       this.#verified = undefined;
-      this.#note(error instanceof Error ? error.message : String(error));
+      this.#note(messageOf(error));
       throw error;
     }
   }

@@ -1,3 +1,4 @@
+import { isError } from "@stratalog/base";
 import { isDamage } from "../core/sealed-json.ts";
 
 /** Reads again if the object seems damaged, to rule out bytes that changed in transit. */
@@ -16,7 +17,7 @@ export async function damageOf(read: () => Promise<unknown>): Promise<string | u
     await readTwice(read);
     return undefined;
   } catch (error) {
-    if (error instanceof Error && isDamage(error)) return error.message;
+    if (isError(error) && isDamage(error)) return error.message;
     throw error;
   }
 }

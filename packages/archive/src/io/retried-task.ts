@@ -1,4 +1,4 @@
-import { type Backoff, backoffDelayMs, type Clock, type Random } from "@stratalog/base";
+import { type Backoff, backoffDelayMs, type Clock, messageOf, type Random } from "@stratalog/base";
 
 const BACKOFF: Backoff = { firstMs: 500, maxMs: 60_000 };
 
@@ -41,7 +41,7 @@ export class RetriedTask {
       this.trouble = undefined;
       this.#failureCount = 0;
     } catch (error) {
-      this.trouble = error instanceof Error ? error.message : String(error);
+      this.trouble = messageOf(error);
       const boundMs = backoffDelayMs(BACKOFF, ++this.#failureCount);
       this.pause(boundMs * (0.5 + this.#random.fraction() / 2));
     } finally {

@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import { CodedError, decodeTextFile } from "@stratalog/base";
+import { CodedError, decodeTextFile, isError, messageOf } from "@stratalog/base";
 import { parse } from "yaml";
 import { refusePropertiesFile } from "./kafka-advice.ts";
 import { brokerSettings, SETTING_NAMES, type SettingName } from "./settings.ts";
@@ -79,7 +79,7 @@ export async function readConfigFile(path: string): Promise<ConfigFile> {
   try {
     return { path, text: decodeTextFile(await readFile(path)) };
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     throw new CodedError("INVALID_CONFIG", `cannot read the configuration file: ${reason}`, {
       cause: error,
       details: { path },
@@ -113,7 +113,7 @@ export function valuesOfFile(file: ConfigFile): GivenValue[] {
     asTexts = parse(text, { schema: "failsafe", logLevel: "error" });
   } catch (error) {
     refusePropertiesFile(file.path, text);
-    const reason = error instanceof Error ? (error.message.split("\n")[0] ?? "") : String(error);
+    const reason = isError(error) ? (error.message.split("\n")[0] ?? "") : String(error);
     // Text copied from a web page may have no-break spaces, which editors do not show.
     const hint = file.text.includes("\u00A0") ? " (the file has no-break spaces)" : "";
     throw new CodedError("INVALID_CONFIG", `${file.path} is not valid YAML: ${reason}${hint}`, {

@@ -1,5 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { checkServerIdentity } from "node:tls";
+import { messageOf } from "@stratalog/base";
 
 /** Object identifiers of the purposes of a certificate (RFC 5280, 4.2.1.12). */
 const PURPOSES = {
@@ -27,7 +28,7 @@ export function certificateProblems(pem: string, use: CertificateUse): readonly 
   try {
     certificate = new X509Certificate(pem);
   } catch (error) {
-    return [`it cannot be read: ${error instanceof Error ? error.message : String(error)}`];
+    return [`it cannot be read: ${messageOf(error)}`];
   }
   const problems: string[] = [];
   const { keyUsage, validFrom, validTo } = certificate;

@@ -1,6 +1,6 @@
 import { constants, openSync, writeSync } from "node:fs";
 import { isatty } from "node:tty";
-import { machineTimers, type Timer, type Timers } from "@stratalog/base";
+import { isError, machineTimers, type Timer, type Timers } from "@stratalog/base";
 
 const STANDARD_OUTPUT = 1;
 /**
@@ -93,7 +93,7 @@ export class LogOutput {
       }
       return undefined;
     } catch (error) {
-      return error instanceof Error && "code" in error ? String(error.code) : "";
+      return isError(error) && "code" in error ? String(error.code) : "";
     }
   }
 

@@ -1,6 +1,6 @@
 // The thread of `openThreadedStore`.
 import { parentPort, workerData } from "node:worker_threads";
-import { machineRandom, machineTime, present } from "@stratalog/base";
+import { isError, machineRandom, machineTime, present } from "@stratalog/base";
 import { RetryingObjectStore, type StoreAddress, StoreFailure } from "@stratalog/object-store";
 import { DirectoryObjectStore, S3ObjectStore } from "@stratalog/object-store/adapters";
 import type { Numbered } from "./task-thread.ts";
@@ -37,7 +37,7 @@ async function execute({ callId, call }: StoreTask): Promise<StoreAnswer> {
     return await perform(call, aborter.signal);
   } catch (error) {
     const trouble = error instanceof StoreFailure ? error.trouble : "other";
-    return { failure: { trouble, message: error instanceof Error ? error.message : "" } };
+    return { failure: { trouble, message: isError(error) ? error.message : "" } };
   } finally {
     running.delete(callId);
   }

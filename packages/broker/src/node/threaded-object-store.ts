@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import { CodedError, type Logger, machineTimers, present } from "@stratalog/base";
+import { CodedError, type Logger, machineTimers, messageOf, present } from "@stratalog/base";
 import {
   type ByteRange,
   type ListedObject,
@@ -123,7 +123,7 @@ class ThreadedObjectStore implements ObjectStore {
       const transferred = call.method === "put" ? [call.bytes.buffer] : [];
       answer = await this.#thread.run({ callId, call }, transferred);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       answer = { failure: { trouble: "other", message: `${this.url} cannot be used: ${reason}.` } };
     } finally {
       signal?.removeEventListener("abort", abort);

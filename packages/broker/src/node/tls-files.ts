@@ -1,6 +1,13 @@
 import { constants } from "node:crypto";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
-import { type Clock, CodedError, type Logger, type Timer, type Timers } from "@stratalog/base";
+import {
+  type Clock,
+  CodedError,
+  type Logger,
+  messageOf,
+  type Timer,
+  type Timers,
+} from "@stratalog/base";
 import type { TlsConfig } from "../config/broker-config.ts";
 import { hasPublicAuthority } from "./authorities.ts";
 import { type CertificatePurpose, certificateProblems } from "./certificate-problems.ts";
@@ -175,7 +182,7 @@ function checked(material: SecureContextOptions, config: TlsConfig): SecureConte
     createSecureContext(material);
     return material;
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     const { certFile, keyFile } = config;
     throw new CodedError(
       "INVALID_CONFIG",

@@ -1,4 +1,4 @@
-import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
+import { decodeUtf8, encodeUtf8, isError } from "@stratalog/base";
 import type { RecordHeader } from "@stratalog/record-batch";
 
 /** Where a record in a dead-letter topic came from, and why it failed. */
@@ -37,8 +37,8 @@ export function redriveGroupOf(topic: string): string {
 
 /** Text and code of what a handler threw. */
 export function describeFailure(error: unknown): Pick<DeadLetter, "error" | "code"> {
-  const text = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-  const isCoded = error instanceof Error && "code" in error && typeof error.code === "string";
+  const text = isError(error) ? `${error.name}: ${error.message}` : String(error);
+  const isCoded = isError(error) && "code" in error && typeof error.code === "string";
   return { error: text.slice(0, ERROR_LENGTH_MAX), code: isCoded ? String(error.code) : "" };
 }
 

@@ -60,7 +60,7 @@ function findLoss(value: unknown): string | undefined {
   if (typeof value === "number") return Number.isFinite(value) ? undefined : String(value);
   if (typeof value !== "object" || value === null) return undefined;
   if ("toJSON" in value && typeof value.toJSON === "function") {
-    const isInvalidDate = nameOf(value) === "Date" && Number.isNaN(Number(value));
+    const isInvalidDate = builtInClassOf(value) === "Date" && Number.isNaN(Number(value));
     return isInvalidDate ? "an invalid Date" : undefined;
   }
   const keys = Object.keys(value);
@@ -78,16 +78,17 @@ function findLoss(value: unknown): string | undefined {
  * Blob, Promise, Error, ArrayBuffer and so on.
  */
 export function hidesContent(value: object): boolean {
-  if (Array.isArray(value) || nameOf(value) === "Object") return false;
+  if (Array.isArray(value) || builtInClassOf(value) === "Object") return false;
   return !(ArrayBuffer.isView(value) && value.byteLength === 0);
 }
 
-function nameOf(value: unknown): string {
+/** The built-in class of a value, such as "Date". Unlike `instanceof`, it works across realms. */
+export function builtInClassOf(value: unknown): string {
   return Object.prototype.toString.call(value).slice(8, -1);
 }
 
 function describe(value: unknown): string {
-  return `a value of type ${typeof value === "object" ? nameOf(value) : typeof value}`;
+  return `a value of type ${typeof value === "object" ? builtInClassOf(value) : typeof value}`;
 }
 
 function noJson(what: string, cure = "convert it, or use a custom serde"): CodedError {

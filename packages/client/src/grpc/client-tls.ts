@@ -2,7 +2,7 @@ import type { SecureClientSessionOptions } from "node:http2";
 import { isIP } from "node:net";
 import { checkServerIdentity, createSecureContext, type SecureContext } from "node:tls";
 import { type ChannelCredentials, type ChannelOptions, credentials } from "@grpc/grpc-js";
-import { CodedError } from "@stratalog/base";
+import { CodedError, messageOf } from "@stratalog/base";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import { checkedLater } from "../core/options/option-kind.ts";
 
@@ -74,7 +74,7 @@ export function channelSecurity(tls: true | ClientTls): SecurityOf {
       ...(key !== undefined && { key: Buffer.from(key) }),
     });
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     throw new CodedError("INVALID_CONFIG", `tls is not usable: ${reason}`, { cause: error });
   }
   // Made from a context, because the library otherwise reads authorities and ciphers from

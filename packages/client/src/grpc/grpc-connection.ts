@@ -1,5 +1,12 @@
 import { type Client, connectivityState, Metadata, type MethodDefinition } from "@grpc/grpc-js";
-import { type Clock, CodedError, type Logger, present, type Timers } from "@stratalog/base";
+import {
+  type Clock,
+  CodedError,
+  type Logger,
+  messageOf,
+  present,
+  type Timers,
+} from "@stratalog/base";
 import {
   callUnary,
   createServiceClient,
@@ -185,7 +192,7 @@ class GrpcConnection implements TokenConnection {
     try {
       return this.#open(service, method, listener, token);
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
+      const why = messageOf(error);
       const failure = CodedError.is(error)
         ? error
         : new CodedError("BROKER_NOT_AVAILABLE", `${this.address}: ${why}`, { cause: error });

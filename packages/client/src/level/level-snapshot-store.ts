@@ -1,4 +1,4 @@
-import { CodedError, decodeUtf8, encodeUtf8 } from "@stratalog/base";
+import { CodedError, decodeUtf8, encodeUtf8, isError } from "@stratalog/base";
 import { crc32c } from "@stratalog/record-batch";
 import { Level } from "level";
 import type {
@@ -89,8 +89,8 @@ export async function openLevelSnapshotStore(directory: string): Promise<LevelSn
   try {
     await database.open();
   } catch (error) {
-    const cause = error instanceof Error ? error.cause : undefined;
-    const isLocked = cause instanceof Error && "code" in cause && cause.code === "LEVEL_LOCKED";
+    const cause = isError(error) ? error.cause : undefined;
+    const isLocked = isError(cause) && "code" in cause && cause.code === "LEVEL_LOCKED";
     throw new CodedError(
       isLocked ? "DIRECTORY_IN_USE" : "DIRECTORY_UNUSABLE",
       `${directory} cannot be opened for snapshots: ${String(cause ?? error)}`,

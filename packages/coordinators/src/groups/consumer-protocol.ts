@@ -1,3 +1,4 @@
+import { isError } from "@stratalog/base";
 import type { Base64, NamedPartitions } from "@stratalog/groups";
 
 // What consumers send each other in JoinGroup and SyncGroup: a version, then the fields below, then
@@ -45,7 +46,7 @@ function read<T>(bytes: Base64, fields: (source: ClientBytes) => readonly T[]): 
     source.int16();
     return fields(source);
   } catch (error) {
-    if (error instanceof RangeError) return [];
+    if (isError(error) && error.name === "RangeError") return [];
     throw error;
   }
 }

@@ -1,3 +1,4 @@
+import { isError } from "@stratalog/base";
 import { RE2JS } from "re2js";
 
 /** Maximum length of a regular expression of topic names. */
@@ -26,7 +27,7 @@ export function checkTopicPattern(text: string): string | undefined {
     return undefined;
   } catch (error) {
     // The compiler throws only for its input.
-    const reason = error instanceof Error ? error.message.slice(0, 200) : "";
+    const reason = isError(error) ? error.message.slice(0, 200) : "";
     return `${text.slice(0, 100)} is not a regular expression in RE2 syntax: ${reason}`;
   }
 }

@@ -3,10 +3,11 @@ import {
   decodeJson,
   encodeJson,
   type KeyValueStore,
+  messageOf,
   type Random,
   randomUuid,
-  SUBCODE,
   shape,
+  SUBCODE,
 } from "@stratalog/base";
 import { type BrokerIdentity, createIncarnation, type IdentityStore } from "@stratalog/controller";
 import { type FileSystem, FileSystemError, makeDurableDirectory } from "@stratalog/log-store";
@@ -283,7 +284,7 @@ async function writeMeta(fileSystem: FileSystem, path: string, content: Meta): P
 }
 
 function unusable(path: string, error: unknown): CodedError {
-  const reason = error instanceof Error ? error.message : String(error);
+  const reason = messageOf(error);
   return new CodedError(
     "DIRECTORY_UNUSABLE",
     `the data directory ${path} cannot be used: ${reason}`,

@@ -1,4 +1,5 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { isUint8Array } from "node:util/types";
 import {
   type ByteBudget,
   CodedError,
@@ -214,7 +215,7 @@ function decoded<T>(body: Uint8Array, of: Shape<T>): T {
 
 /** The records of a key are mostly bytes, which JSON would write as lists of numbers. */
 function withBase64(value: unknown): unknown {
-  if (value instanceof Uint8Array) return Buffer.from(value).toString("base64");
+  if (isUint8Array(value)) return Buffer.from(value).toString("base64");
   if (Array.isArray(value)) return value.map(withBase64);
   if (typeof value !== "object" || value === null) return value;
   return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, withBase64(each)]));

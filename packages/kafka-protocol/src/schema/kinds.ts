@@ -120,7 +120,7 @@ export const bytes = sized<Uint8Array, Uint8Array>(NO_BYTES, () => ({
 export const records = sized<Uint8Array, Uint8Array | readonly Uint8Array[]>(NO_BYTES, () => ({
   read: (reader, length) => reader.bytes(length),
   write: (writer, value, length) => {
-    const pieces = value instanceof Uint8Array ? [value] : value;
+    const pieces = ArrayBuffer.isView(value) ? [value] : value;
     const sizeBytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
     length.write(writer, sizeBytes);
     for (const piece of pieces) writer.bytes(piece);

@@ -1,5 +1,6 @@
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { isError } from "@stratalog/base";
 import { FormatError } from "./byte-cursor.ts";
 import { type LevelFinding, readLevelLog } from "./level-log.ts";
 import { liveFiles } from "./level-manifest.ts";
@@ -68,7 +69,7 @@ async function namesIn(directory: string): Promise<readonly string[]> {
   try {
     return await readdir(directory);
   } catch (error) {
-    const isMissing = error instanceof Error && "code" in error && error.code === "ENOENT";
+    const isMissing = isError(error) && "code" in error && error.code === "ENOENT";
     if (isMissing) return [];
     throw error;
   }

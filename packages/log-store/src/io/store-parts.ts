@@ -1,3 +1,4 @@
+import { isError } from "@stratalog/base";
 import { TailBudget } from "../core/tail-budget.ts";
 import { indexInterval } from "../core/index-file.ts";
 import { INITIAL_HARD_STATE, type StoredHardState } from "../core/hard-state.ts";
@@ -84,7 +85,7 @@ export function createStoreParts(options: LogStoreOptions): OpenStoreParts {
     if (isRefusedAtStop(error)) return;
     parts.isBroken = true;
     logger.error({ error }, "storage failed; the process must exit");
-    settings.onFatal(error instanceof Error ? error : new Error(String(error)));
+    settings.onFatal(isError(error) ? error : new Error(String(error)));
   };
   const parts: OpenStoreParts = {
     settings,

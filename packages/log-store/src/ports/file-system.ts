@@ -1,3 +1,5 @@
+import { isError } from "@stratalog/base";
+
 /**
  * All file operations that Stratalog uses on the data path. Paths are absolute.
  *
@@ -97,7 +99,7 @@ export class FileSystemError extends Error {
   readonly path: string;
 
   constructor(code: FileSystemErrorCode, operation: string, path: string, cause?: unknown) {
-    const reason = code === "OTHER" && cause instanceof Error ? cause.message : code;
+    const reason = code === "OTHER" && isError(cause) ? cause.message : code;
     super(`${operation} ${path}: ${reason}`, cause === undefined ? undefined : { cause });
     this.code = code;
     this.operation = operation;

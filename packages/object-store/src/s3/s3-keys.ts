@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { decodeTextFile } from "@stratalog/base";
+import { decodeTextFile, isError } from "@stratalog/base";
 import { systemCode } from "../io/system-code.ts";
 import type { KeySource } from "../ports/store-address.ts";
 import { StoreFailure } from "../ports/store-failure.ts";
@@ -86,7 +86,7 @@ export function keysOfRole(load: () => ProviderPackage): () => Promise<S3Keys> {
     try {
       return await provide();
     } catch (error) {
-      const kind = error instanceof Error ? error.name : "no reason";
+      const kind = isError(error) ? error.name : "no reason";
       const message = `AWS returned no keys (${kind}): check the role of this machine or pod.`;
       throw new StoreFailure("refused", message);
     }

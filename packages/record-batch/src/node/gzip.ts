@@ -1,5 +1,6 @@
 import { promisify } from "node:util";
 import zlib from "node:zlib";
+import { isError } from "@stratalog/base";
 import type { Codec } from "../core/codec.ts";
 import { batchFailure } from "../core/record.ts";
 
@@ -36,7 +37,7 @@ export function plainBytes(bytes: Uint8Array): Uint8Array {
 
 /** Maps an error of zlib: the output limit was exceeded, or the input is damaged. */
 export function zlibFailure(error: unknown, maxBytes: number): ReturnType<typeof batchFailure> {
-  const code = error instanceof Error && "code" in error ? String(error.code) : "";
+  const code = isError(error) && "code" in error ? String(error.code) : "";
   if (code === "ERR_BUFFER_TOO_LARGE") {
     return batchFailure("MESSAGE_TOO_LARGE", `the records decompress to over ${maxBytes} bytes`);
   }

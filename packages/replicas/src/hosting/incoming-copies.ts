@@ -1,4 +1,4 @@
-import { type GroupNumber, type Logger, sleep, type Timers } from "@stratalog/base";
+import { type GroupNumber, type Logger, messageOf, sleep, type Timers } from "@stratalog/base";
 import type { GroupDescriptor } from "@stratalog/log-store";
 import { descriptorOf, nameOf, type WantedReplica } from "./replica-plan.ts";
 
@@ -118,7 +118,7 @@ export class IncomingCopies {
         if (signal.aborted) return;
         if (attempt === 0) continue;
         if (copy.failure === undefined) logger.warn({ ...place, error }, "a copy failed; retrying");
-        copy.failure = error instanceof Error ? error.message : String(error);
+        copy.failure = messageOf(error);
       }
     }
     copy.failure = undefined;

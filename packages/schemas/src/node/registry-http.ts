@@ -1,7 +1,7 @@
 import { get, type IncomingMessage, type RequestOptions } from "node:http";
 import { get as getTls } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
-import { CodedError } from "@stratalog/base";
+import { CodedError, isError } from "@stratalog/base";
 import type { Registry, RegistryAnswer, SchemaQuery } from "../registry.ts";
 
 const ANSWER_MS_MAX = 5_000;
@@ -131,5 +131,5 @@ function nameOf(query: SchemaQuery): string {
 }
 
 function codeOf(error: unknown): string {
-  return error instanceof Error && "code" in error ? String(error.code) : "no cause is known";
+  return isError(error) && "code" in error ? String(error.code) : "no cause is known";
 }

@@ -1,3 +1,5 @@
+import { messageOf } from "@stratalog/base";
+
 /** A run that broke a rule, with its seed and the end of its trace. */
 export class SimulationFailure extends Error {
   override readonly name = "SimulationFailure";
@@ -5,7 +7,7 @@ export class SimulationFailure extends Error {
   readonly lastLines: readonly string[];
 
   constructor(seed: number, lastLines: readonly string[], cause: unknown) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     super(`seed ${seed}: ${reason}`, { cause });
     this.seed = seed;
     this.lastLines = lastLines;

@@ -1,3 +1,5 @@
+import { builtInClassOf } from "../json-form.ts";
+
 /** Which values an option accepts. */
 export interface OptionKind {
   /** Description for messages, after "it may be", and for docs/reference/client-options.md. */
@@ -100,7 +102,9 @@ export function listOf(kind: OptionKind, allowed: string): OptionKind {
     allowed,
     accepts: (value) => Array.isArray(value) && value.every(kind.accepts),
     convert: (value) =>
-      Array.isArray(value) || value instanceof Set ? Array.from(value, convertItem) : undefined,
+      Array.isArray(value) || builtInClassOf(value) === "Set"
+        ? Array.from(value as Iterable<unknown>, convertItem)
+        : undefined,
   };
 }
 

@@ -1,5 +1,5 @@
 import { beginScram } from "@stratalog/access/scram-client";
-import { type Clock, CodedError } from "@stratalog/base";
+import { type Clock, CodedError, isError } from "@stratalog/base";
 import type { TokenConnection } from "../../ports/token-connection.ts";
 import type { ClientAuth, PasswordAuth, TokenAuth } from "./client-auth.ts";
 
@@ -114,7 +114,7 @@ async function readToken(
     given = typeof source === "string" ? source : await source();
   } catch (error) {
     // Only the kind is shown: errors of HTTP libraries contain their request, with its secrets.
-    const kind = error instanceof Error ? (Reflect.get(error, "code") ?? error.name) : typeof error;
+    const kind = isError(error) ? (Reflect.get(error, "code") ?? error.name) : typeof error;
     throw new CodedError(codeOfThrow, `the function auth.token threw ${String(kind)}`);
   }
   const token = typeof given === "string" ? given.trim() : "";

@@ -1,3 +1,4 @@
+import { builtInClassOf } from "../../core/json-form.ts";
 import { type OptionKind, orForms, orLeftOut, placeOf } from "../../core/options/option-kind.ts";
 import type { ReplayPoint } from "../replay/replay-options.ts";
 
@@ -16,7 +17,8 @@ const PLACE = orForms(
 /** The values of a consumer's `from`. */
 export const START_POINT: OptionKind = orLeftOut({
   ...PLACE,
-  convert: (value) => (value instanceof Date ? { timestamp: value } : PLACE.convert?.(value)),
+  convert: (value) =>
+    builtInClassOf(value) === "Date" ? { timestamp: value } : PLACE.convert?.(value),
 });
 
 interface StartOptions {

@@ -1,4 +1,4 @@
-import { type CodedError, type Deferred, deferred } from "@stratalog/base";
+import { type CodedError, deferred, type Deferred, isError } from "@stratalog/base";
 import type { RecordWaiter } from "../../core/batch-waiters.ts";
 import { duplicateAt, type SendResult, StoredPlace } from "../../core/send-result.ts";
 
@@ -62,7 +62,7 @@ export class BatchSends implements RecordWaiter {
   readonly #answer = (): SendResult => {
     const tag = this.#answeredCount++;
     const other = this.#others?.get(tag);
-    if (other instanceof Error) throw other;
+    if (isError(other)) throw other;
     return other ?? new StoredPlace(this.#topic, this.#partition, this.#offsets?.[tag] as number);
   };
 }

@@ -76,7 +76,7 @@ export function checkTimingHeader(name: string, value: string | Uint8Array | nul
   const parse = JOB_HEADERS.get(name)?.parse;
   if (parse === undefined) return;
   const bytes = typeof value === "string" ? encodeUtf8(value) : value;
-  if (bytes instanceof Uint8Array && parse(bytes) !== undefined) return;
+  if (ArrayBuffer.isView(bytes) && parse(bytes) !== undefined) return;
   const option = OPTION_OF_HEADER[name];
   throw invalid(`the header ${name} cannot be read: set ${option} on the job instead`);
 }

@@ -1,4 +1,4 @@
-import { CodedError, type Logger } from "@stratalog/base";
+import { CodedError, isError, type Logger } from "@stratalog/base";
 import { DRY_RUN_RULES, turnsDryRunOff } from "../../core/options/dry-run.ts";
 import type { OptionSet } from "../../core/options/option-check.ts";
 import type { OptionKind } from "../../core/options/option-kind.ts";
@@ -36,7 +36,7 @@ const FAIL_OPTIONS: OptionSet = { ...FAILURE_FIELDS, rules: {} };
 
 /** `done` has no options, but JavaScript programs may pass a result or an error. */
 export function checkDone(options: unknown, logger: Logger): void {
-  if (options instanceof Error) {
+  if (isError(options)) {
     const text = "job.done ignores an error, and the job is done: call retry or fail instead";
     warnOnce(logger, { option: "error" }, text);
   } else takeOptions(DONE_OPTIONS, options as object, logger);
@@ -68,7 +68,7 @@ export function delayOf(
   logger: Logger,
 ): number | undefined {
   const usage = `${call} takes ${call === "retry" ? "{ delayMs, error }" : "{ delayMs, holdQueue }"}`;
-  if (typeof options !== "object" || options === null || options instanceof Error) {
+  if (typeof options !== "object" || options === null || isError(options)) {
     throw new CodedError("INVALID_REQUEST", usage);
   }
   for (const [name, value] of Object.entries(options)) {

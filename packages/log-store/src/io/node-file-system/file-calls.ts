@@ -1,4 +1,4 @@
-import type { Time } from "@stratalog/base";
+import { isError, type Time } from "@stratalog/base";
 import { FileSystemError, type FileSystemErrorCode } from "../../ports/file-system.ts";
 
 /** Ends a call of Node's callback interface, which costs a third of its promise interface. */
@@ -22,7 +22,7 @@ const BLOCKING_TURN_MS = 50;
 /** Maps Node's errors to the port's error codes. */
 export function mapError(error: unknown, operation: string, path: string): FileSystemError {
   const code =
-    error instanceof Error && "code" in error && typeof error.code === "string" ? error.code : "";
+    isError(error) && "code" in error && typeof error.code === "string" ? error.code : "";
   // EDQUOT is a full disk for this user; EPERM and EROFS are refusals like EACCES.
   if (code === "EDQUOT") return new FileSystemError("ENOSPC", operation, path, error);
   if (code === "EPERM" || code === "EROFS") {
