@@ -39,3 +39,14 @@ test.each(["/data", "/data/a", "/data/a/log"])(
     expect(third.store.group(group)?.lastIndex).toBe(3);
   },
 );
+
+test("the search for a parent ends at a root that is missing, like a drive on Windows", async () => {
+  const fileSystem = new MemoryFileSystem();
+  const unasked = new Set(["/data", "/"]);
+  fileSystem.exists = (path) => {
+    expect(unasked.delete(path)).toBe(true);
+    return Promise.resolve(false);
+  };
+  await makeDurableDirectory(fileSystem, "/data");
+  expect(unasked.size).toBe(0);
+});

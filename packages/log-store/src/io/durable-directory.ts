@@ -11,6 +11,8 @@ export async function makeDurableDirectory(
 ): Promise<void> {
   const created: string[] = [];
   for (let path = directory; !(await fileSystem.exists(path)); path = dirname(path)) {
+    // A root can be missing too, such as a drive on Windows. `makeDirectory` reports that.
+    if (path === dirname(path)) break;
     created.push(path);
   }
   await fileSystem.makeDirectory(directory);

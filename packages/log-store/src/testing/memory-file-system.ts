@@ -333,8 +333,9 @@ function removeAll(directory: MemoryDirectory): void {
   }
 }
 
+/** Callers build paths with `node:path`, which joins them with backslashes on Windows. */
 function parts(path: string): readonly string[] {
-  return path.split("/").filter((name) => name !== "");
+  return path.split(/[/\\]/).filter((name) => name !== "");
 }
 
 function failure(code: FileSystemError["code"], operation: string, path: string): FileSystemError {
