@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import process from "node:process";
+import { endProcessTree, HAS_PROCESS_GROUPS } from "./process-tree.mjs";
 import { root, toolPath } from "./tools.mjs";
 
 export { root };
@@ -21,8 +22,18 @@ export const FORMAT = {
 };
 export const VITEST = toolPath("vitest/vitest.mjs");
 
-/** From the request to end until the end. */
-const END_MS_MAX = 20_000;
+const INTERRUPTIONS = ["SIGINT", "SIGTERM", "SIGHUP"];
+/** For each running program that an interruption ends, the function that ends it. */
+const interruptible = new Set();
+let isInterrupted = false;
+
+async function interrupt(signal) {
+  // Ctrl-C arrives twice: from the terminal, and from npm.
+  if (isInterrupted) return;
+  isInterrupted = true;
+  await Promise.all([...interruptible].map((end) => end(signal)));
+  process.exit(1);
+}
 
 /**
  * Runs a Node program; resolves to its exit code, whether its time was over and, when captured, what
@@ -36,45 +47,38 @@ export function runProgram(args, { capture, timeoutMs, env = {}, stop }) {
       stdio: capture ? ["ignore", "pipe", "pipe"] : ["ignore", "inherit", "inherit"],
       env: { ...process.env, ...env },
       // A group of its own: vitest leaves its workers behind, and they their brokers.
-      detached: true,
+      detached: HAS_PROCESS_GROUPS,
     });
-    const signalAll = (signal) => {
-      const { pid } = child;
-      if (pid === undefined) return;
-      try {
-        process.kill(-pid, signal);
-      } catch {
-        // All of them have ended.
-      }
-    };
-    const passOn = (signal) => {
-      signalAll(signal);
-      // After the other programs have the signal too.
-      setImmediate(() => process.exit(1));
-    };
-    const kill = () => signalAll("SIGKILL");
-    if (stop === undefined) for (const name of ["SIGINT", "SIGTERM"]) process.once(name, passOn);
-    else if (stop.aborted) kill();
+    let ending = Promise.resolve();
+    const end = (signal) => (ending = Promise.all([ending, endProcessTree(child.pid, signal)]));
+    const kill = () => void end("SIGKILL");
+    const onSignal = (signal) => void interrupt(signal);
+    if (stop === undefined) {
+      interruptible.add(end);
+      for (const name of INTERRUPTIONS) process.on(name, onSignal);
+    } else if (stop.aborted) kill();
     else stop.addEventListener("abort", kill);
     let output = "";
     child.stdout?.on("data", (chunk) => (output += chunk));
     child.stderr?.on("data", (chunk) => (output += chunk));
     // Remembered, since vitest catches the signal and ends with a code.
     let isOverdue = false;
-    let timer = setTimeout(() => {
+    const timer = setTimeout(() => {
       isOverdue = true;
-      signalAll("SIGTERM");
-      timer = setTimeout(() => signalAll("SIGKILL"), END_MS_MAX);
+      void end("SIGTERM");
     }, timeoutMs);
-    child.on("close", (code, signal) => {
+    const finish = (code, signal) => {
+      // This process is about to exit, and the caller must not start its next step.
+      if (isInterrupted) return;
       clearTimeout(timer);
-      for (const name of ["SIGINT", "SIGTERM"]) process.off(name, passOn);
+      interruptible.delete(end);
+      for (const name of INTERRUPTIONS) process.off(name, onSignal);
       stop?.removeEventListener("abort", kill);
-      if (isOverdue) kill();
       const why = isOverdue ? `ended at its limit of ${timeoutMs / 1000} s` : `ended by ${signal}`;
       if (isOverdue || signal !== null) output += `${why}\n`;
       if (!capture) process.stdout.write(output);
       resolve({ code: code ?? -1, isOverdue, output });
-    });
+    };
+    child.on("close", (code, signal) => void ending.then(() => finish(code, signal)));
   });
 }

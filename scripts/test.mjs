@@ -25,7 +25,7 @@ const CLEAR_LINE = "\r\x1b[K";
 
 const words = process.argv.slice(2);
 const args = words.filter((word) => word !== "--system" && word !== "--times");
-const hasPaths = args.some((word) => word.includes("/") || existsSync(join(root, word)));
+const hasPaths = args.some((word) => /[/\\]/.test(word) || existsSync(join(root, word)));
 const tier = hasPaths ? "" : words.includes("--system") ? "system" : "quick";
 const { isTTY } = process.stdout;
 const say = (text) => process.stdout.write(`${isTTY ? CLEAR_LINE : ""}${text}\n`);
@@ -63,6 +63,10 @@ async function runTests() {
 }
 
 async function main() {
+  if (tier === "system" && process.platform === "win32") {
+    say("The system tests cannot run on Windows, because they need signals and `sh`. Use WSL.");
+    return 1;
+  }
   // Nothing else can be right without a build.
   if (!(await check(SETUP))) return 1;
   const checks = tier === "quick" ? await Promise.all([check(LINT), check(FORMAT)]) : [];

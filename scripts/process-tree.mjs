@@ -1,0 +1,84 @@
+// Ends a program with all that it has started. This runs before the set-up, so it uses no library.
+import { spawnSync } from "node:child_process";
+import { readdirSync, readFileSync } from "node:fs";
+import process from "node:process";
+import { setTimeout as sleep } from "node:timers/promises";
+
+/** Windows has neither process groups nor signals that a program can handle. */
+export const HAS_PROCESS_GROUPS = process.platform !== "win32";
+
+/** The time between the first signal and SIGKILL. */
+const GRACE_MS = 5_000;
+const POLL_MS = 100;
+
+/**
+ * Sends a signal to the process group that `pid` leads and to the groups of its descendants, such
+ * as the brokers of `strata dev`. Kills the processes that are left after a grace period.
+ */
+export async function endProcessTree(pid, signal) {
+  if (!HAS_PROCESS_GROUPS) {
+    spawnSync("taskkill", ["/pid", String(pid), "/t", "/f"], { stdio: "ignore" });
+    return;
+  }
+  // The search comes before the signal, because an orphan cannot be traced to its parent.
+  let groups = livingGroups([pid]);
+  signalGroups(new Set([pid, ...groups]), signal);
+  const deadlineMs = performance.now() + GRACE_MS;
+  while (groups.length > 0 && performance.now() < deadlineMs) {
+    await sleep(POLL_MS);
+    groups = livingGroups(groups);
+  }
+  signalGroups(groups, "SIGKILL");
+}
+
+function signalGroups(groups, signal) {
+  for (const group of groups) {
+    try {
+      process.kill(-group, signal);
+    } catch {
+      // All processes of the group have ended.
+    }
+  }
+}
+
+/** Those of the groups that still have a process, and the groups of their descendants. */
+function livingGroups(groups) {
+  const all = livingProcesses();
+  const found = new Set(all.filter(({ group }) => groups.includes(group)));
+  // The loop also visits the processes that it adds.
+  for (const { pid } of found) {
+    for (const each of all) if (each.parent === pid || each.group === pid) found.add(each);
+  }
+  return [...new Set([...found].map(({ group }) => group))];
+}
+
+/** The processes of this machine, without zombies. */
+export function livingProcesses() {
+  // Small Linux images have no `ps`, and macOS has no /proc.
+  return (process.platform === "linux" ? linesOfProc() : linesOfPs())
+    .map((line) => line.trim().split(/\s+/))
+    .filter(([, state]) => state !== undefined && !state.startsWith("Z"))
+    .map(([pid, , parent, group]) => ({
+      pid: Number(pid),
+      parent: Number(parent),
+      group: Number(group),
+    }));
+}
+
+function linesOfPs() {
+  const columns = ["pid=", "stat=", "ppid=", "pgid="].flatMap((column) => ["-o", column]);
+  return spawnSync("ps", ["-A", ...columns], { encoding: "utf8" }).stdout?.split("\n") ?? [];
+}
+
+/** Without the program's name, /proc/PID/stat begins with the same columns as `linesOfPs`. */
+function linesOfProc() {
+  const pids = readdirSync("/proc").filter((name) => /^\d+$/.test(name));
+  return pids.flatMap((pid) => {
+    try {
+      return [readFileSync(`/proc/${pid}/stat`, "utf8").replace(/\(.*\)/s, "")];
+    } catch {
+      // The process has ended since the listing.
+      return [];
+    }
+  });
+}
