@@ -1,7 +1,11 @@
 // `strata broker` with flags, variables of the shell, and signals.
-import { readFileSync } from "node:fs";
+import { fork } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describe, expect, it } from "vitest";
+import { runsOn } from "@stratalog/base/testing";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { freePorts } from "../kit/clusters/free-ports.ts";
 import { repositoryRoot } from "../kit/skips.ts";
 import { INSTALLED_STRATA } from "../kit/strata/strata-program.ts";
 import { RunningProgram, strata } from "../kit/strata/strata-process.ts";
@@ -55,7 +59,30 @@ describe("strata broker", () => {
     }
   });
 
-  it.runIf(process.platform === "linux")("has 16 threads for disks and names", async () => {
+  it("stops when its supervisor has gone before the program was loaded", async () => {
+    const folder = mkdtempSync(join(tmpdir(), "stratalog-orphan-"));
+    const ports = await freePorts(3);
+    const listeners = ["client", "peer", "http"].map(
+      (name, at) => `listeners.${name}.port=${ports[at]}`,
+    );
+    const flags = ["node.id=1", `data.dir=${folder}`, ...listeners].flatMap((each) => [
+      "--set",
+      each,
+    ]);
+    const broker = fork(INSTALLED_STRATA, ["broker", ...flags], {
+      stdio: "ignore",
+      execArgv: [],
+      env: {},
+    });
+    onTestFinished(() => {
+      broker.kill("SIGKILL");
+      rmSync(folder, { recursive: true });
+    });
+    broker.disconnect();
+    await expect.poll(() => broker.exitCode).toBe(0);
+  });
+
+  it.runIf(runsOn("Linux", "/proc"))("has 16 threads for disks and names", async () => {
     const probe = join(import.meta.dirname, "count-threads.cjs");
     const env = { NODE_OPTIONS: `--require=${JSON.stringify(probe)}`, UV_THREADPOOL_SIZE: "" };
     const args = [INSTALLED_STRATA, "broker", ...REQUIRED];

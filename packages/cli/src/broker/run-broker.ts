@@ -122,6 +122,9 @@ function whenStopAsked(context: CliContext): Promise<undefined> {
     const done = (): void => resolve(undefined);
     if (context.signal.aborted) done();
     context.signal.addEventListener("abort", done, { once: true });
-    if (process.send !== undefined) process.once("disconnect", done);
+    if (process.send === undefined) return;
+    // The channel may have closed while this program was loading.
+    if (process.connected) process.once("disconnect", done);
+    else done();
   });
 }

@@ -1,4 +1,5 @@
 import { relative } from "node:path";
+import { shellArgument } from "../output/shell-argument.ts";
 import { strataCommand } from "../output/strata-command.ts";
 import type { DevDirectory } from "./dev-directory.ts";
 
@@ -15,10 +16,5 @@ export function brokerCommandLine(
   const near = relative("", path);
   const flags = settings.flatMap((setting) => ["--set", setting]);
   const words = ["--config", near.startsWith("..") ? path : near, ...flags];
-  return `${strataCommand()} broker ${words.map(quote).join(" ")}`;
-}
-
-/** Quotes a word for a shell, where it needs quotes. */
-function quote(word: string): string {
-  return /^[\w./:=@,+-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+  return `${strataCommand()} broker ${words.map((word) => shellArgument(word)).join(" ")}`;
 }

@@ -74,6 +74,7 @@ export class BrokerProcess {
       const child = spawn(process.execPath, args, {
         stdio: ["ignore", log.fd, log.fd, "ipc"],
         detached: true,
+        windowsHide: true,
         env: environmentOfBrokers(),
       });
       return new BrokerProcess(plan, child, { path: logPath, startBytes });
@@ -120,7 +121,8 @@ export class BrokerProcess {
 
   /** Stops the broker gracefully, and kills it after a timeout. */
   async stop(): Promise<void> {
-    if (this.isRunning) this.#child.kill("SIGTERM");
+    // A broker stops when its IPC channel closes. On Windows, SIGTERM would kill it at once.
+    if (this.#child.connected) this.#child.disconnect();
     if (!(await this.#endsWithin(STOP_MS_MAX))) await this.kill();
   }
 

@@ -25,8 +25,8 @@ if (process.argv.includes("out=2") && text.includes("node.id: 2")) { console.err
 if (process.argv.includes("silent=true")) setInterval(() => {}, 1000);
 else createServer((_, response) => response.end("ok")).listen(port, "127.0.0.1");
 const stop = () => { console.error("stopped gracefully"); process.exit(0); };
-process.on("SIGTERM", stop);
 process.on("disconnect", stop);
+if (!process.connected) stop();
 console.error("settings: " + process.env.STRATALOG_NODE_ID);
 `;
 

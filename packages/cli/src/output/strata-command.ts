@@ -1,6 +1,7 @@
 import { readFileSync, realpathSync } from "node:fs";
 import { delimiter, dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { shellArgument } from "./shell-argument.ts";
 
 /** The program behind the commands `strata` and `stratalog`. */
 export const STRATA = fileURLToPath(new URL("../../bin/strata.js", import.meta.url));
@@ -28,7 +29,7 @@ export function strataCommand({ folder, path }: Place = herePlace()): string {
     .filter((each) => !each.endsWith(join("node_modules", ".bin")));
   if (folders.some((each) => isOurs(join(each, "strata")))) return "strata";
   const near = relative(folder, STRATA);
-  return `node ${near.startsWith("..") ? STRATA : near}`;
+  return `node ${shellArgument(near.startsWith("..") ? STRATA : near)}`;
 }
 
 function herePlace(): Place {

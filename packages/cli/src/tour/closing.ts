@@ -3,6 +3,7 @@ import type { DevCluster } from "../dev/dev-cluster.ts";
 import { LOOPBACK } from "../dev/dev-directory.ts";
 import { DEV_DIRECTORY_NAME } from "../dev/dev-directory-name.ts";
 import type { Output } from "../output/output.ts";
+import { shellArgument } from "../output/shell-argument.ts";
 import { strataCommand } from "../output/strata-command.ts";
 import { busiestPath } from "./step-stream.ts";
 import type { TourPlan } from "./tour-context.ts";
@@ -15,9 +16,13 @@ export function printClosing(output: Output, cluster: DevCluster, plan: TourPlan
   const brokers = isUsual ? "" : ` --brokers ${clientAddresses.join(",")}`;
   const strata = strataCommand();
   const record = `{ topic: "${plan.ordersTopic}", key: "mine", value: { hello: "world" } }`;
-  const file = `'${busiestPath(plan.history.events).replaceAll("'", "'\\''")}'`;
-  // Not indented: a here-document ends at a line with END alone. And not a file: lint would find it
-  // in the repository.
+  const file = shellArgument(busiestPath(plan.history.events));
+  const program = [
+    'import { connect } from "@stratalog/client";',
+    `const log = connect({ brokers: ${JSON.stringify(clientAddresses)} });`,
+    `console.log(await log.producer().send(${record}));`,
+    "await log.close();",
+  ];
   const text = `
 The cluster is still running. Its data and logs are in ${directory.path}
 See its records, groups and brokers at http://${LOOPBACK}:${cluster.plan.brokers[0]?.httpPort}/
@@ -31,12 +36,15 @@ ${strata} stream read ${plan.historyTopic} ${file} --backwards --max 5${brokers}
 
 or from a program:
 
-node --input-type=module <<'END'
-import { connect } from "@stratalog/client";
-const log = connect({ brokers: ${JSON.stringify(clientAddresses)} });
-console.log(await log.producer().send(${record}));
-await log.close();
-END
+${nodeCommand(program)}
 `;
   for (const line of text.split("\n")) output.line(line);
+}
+
+/** The command that runs these lines. It writes no file, which lint would find in the repository. */
+function nodeCommand(lines: readonly string[]): string {
+  const node = "node --input-type=module";
+  // The shells of Windows have no here-documents.
+  if (process.platform === "win32") return `${node} -e "${lines.join(" ").replaceAll('"', "'")}"`;
+  return [`${node} <<'END'`, ...lines, "END"].join("\n");
 }
