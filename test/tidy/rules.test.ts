@@ -9,6 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
+import { LINT } from "../../scripts/run-program.mjs";
 import { checkComments } from "./rules/comments-rule.ts";
 import { checkCores } from "./rules/core-rule.ts";
 import { checkDocuments } from "./rules/documents-rule.ts";
@@ -345,14 +346,10 @@ describe("the linter", () => {
         `declare function x(): void;\nexport function long(): void {\n${body}}\n`,
       );
       const run = (): string =>
-        execFileSync(
-          join(root, "node_modules/.bin/oxlint"),
-          ["-c", join(root, ".oxlintrc.json"), folder],
-          {
-            encoding: "utf8",
-            stdio: ["ignore", "pipe", "pipe"],
-          },
-        );
+        execFileSync(process.execPath, [LINT.args[0], "-c", join(root, ".oxlintrc.json"), folder], {
+          encoding: "utf8",
+          stdio: ["ignore", "pipe", "pipe"],
+        });
       expect(run).toThrow();
       writeFileSync(join(folder, "long.ts"), "export const short = 1;\n");
       expect(run()).toContain("0 errors");

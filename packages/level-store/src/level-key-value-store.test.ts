@@ -2,6 +2,7 @@ import { mkdtemp, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
+import { runsOn } from "@stratalog/base/testing";
 import { Level } from "level";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { LevelKeyValueStore } from "./level-key-value-store.ts";
@@ -23,11 +24,14 @@ const put = (key: string, value = key) => ({
 });
 
 describe("LevelKeyValueStore", () => {
-  it.runIf(process.platform !== "win32")("makes a directory that is its user's alone", async () => {
-    const store = await LevelKeyValueStore.open(join(directory, "kv"));
-    await store.close();
-    expect((await stat(join(directory, "kv"))).mode & 0o777).toBe(0o700);
-  });
+  it.runIf(runsOn("POSIX", "file permissions"))(
+    "makes a directory that is its user's alone",
+    async () => {
+      const store = await LevelKeyValueStore.open(join(directory, "kv"));
+      await store.close();
+      expect((await stat(join(directory, "kv"))).mode & 0o777).toBe(0o700);
+    },
+  );
 
   it("keeps values over a restart and reads ranges in key order, the end excluded", async () => {
     const first = await LevelKeyValueStore.open(directory);

@@ -1,4 +1,5 @@
 import { inspect } from "node:util";
+import { runsOn } from "@stratalog/base/testing";
 import { expect, it } from "vitest";
 import { loadBrokerConfig } from "./load-broker-config.ts";
 
@@ -13,7 +14,7 @@ it("there is no archive without a URL", () => {
   expect(load().archive).toBeUndefined();
 });
 
-it("a directory needs nothing but its URL", () => {
+it.runIf(runsOn("POSIX", "paths without a drive"))("a directory needs nothing but its URL", () => {
   expect(load("url=file:///mnt/old%20logs", "default=true").archive).toEqual({
     store: { kind: "directory", url: "file:///mnt/old%20logs", path: "/mnt/old logs" },
     isDefault: true,
@@ -39,7 +40,7 @@ it.each([
 it.each([
   [["default=true"], "default needs remote.storage.url"],
   [["endpoint=https://s3.example"], "endpoint needs a remote.storage.url that begins with s3://"],
-  [["url=file:///a", "credentials=aws"], "credentials needs a remote.storage.url that begins"],
+  [["url=file:///C:/a", "credentials=aws"], "credentials needs a remote.storage.url that begins"],
   [["url=/mnt/logs"], "url must be s3://bucket/prefix, or file:///path"],
   [["url=file://mnt/logs"], "with three slashes"],
   [["url=file:///a#b"], "%23"],
@@ -50,7 +51,7 @@ it.each([
   [[S3, "endpoint=http://127.0.0.1", "ca.file=c"], "ca.file needs a remote.storage.endpoint with"],
   [[S3, "endpoint=http://127.0.0.1", "path.style=false"], "an IP address"],
   [[S3, "credentials=aws", "keys.file=k"], "set only one"],
-  [["url=file:///a", "encryption=AES256"], "encryption needs a remote.storage.url that begins"],
+  [["url=file:///C:/a", "encryption=AES256"], "encryption needs a remote.storage.url that begins"],
   [[S3, "encryption=kms"], "aws:kms"],
   [[S3, "kms.key.id=k"], "kms.key.id needs remote.storage.encryption=aws:kms"],
   [[S3, "encryption=AES256", "kms.key.id=k"], "needs remote.storage.encryption=aws:kms"],

@@ -2,7 +2,7 @@ import { mkdtemp, readdir, readFile, rm, truncate } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { groupNumber, silentLogger, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
-import { ManualTime } from "@stratalog/base/testing";
+import { ManualTime, runsOn } from "@stratalog/base/testing";
 import { LevelKeyValueStore } from "@stratalog/level-store";
 import { type Frame, LogStore, NodeFileSystem } from "@stratalog/log-store";
 import { createFrame } from "@stratalog/log-store/testing";
@@ -138,7 +138,7 @@ it("refuses what is no data directory", async () => {
   await expect(report).rejects.toMatchObject({ code: "DIRECTORY_UNUSABLE" });
 });
 
-it.runIf(process.platform === "linux")("refuses a directory that is open", async () => {
+it.runIf(runsOn("Linux", "file locks"))("refuses a directory that is open", async () => {
   const open = await LevelKeyValueStore.open(join(directory, "kv"));
   await expect(inspectDataDirectory(directory)).rejects.toMatchObject({ code: "DIRECTORY_IN_USE" });
   await open.close();

@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { ManualTime } from "@stratalog/base/testing";
+import { ManualTime, runsOn } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
 import { LogOutput } from "./log-output.ts";
 
@@ -72,7 +72,7 @@ describe("the output of a log", () => {
     expect(disk.text).toBe("first\nsecond\n");
   });
 
-  it.runIf(process.platform !== "win32")("does not block on a pipe without a reader", async () => {
+  it.runIf(runsOn("POSIX", "pipes"))("does not block on a pipe without a reader", async () => {
     const program = `
       import { LogOutput } from ${JSON.stringify(new URL("log-output.ts", import.meta.url).href)};
       const output = new LogOutput();

@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rename, rm, symlink, writeFile } from "node:fs/promises
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Logger, silentLogger } from "@stratalog/base";
-import { ManualTime } from "@stratalog/base/testing";
+import { ManualTime, runsOn } from "@stratalog/base/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { TlsFiles } from "./tls-files.ts";
 
@@ -70,23 +70,26 @@ it("keep their authorities while that file is empty", async () => {
   expect(files.current.ca).toBe("an authority");
 });
 
-it("follow the swap of a symbolic link, by which Kubernetes changes a Secret", async () => {
-  const time = new ManualTime();
-  const path = (name: string): string => join(directory, name);
-  const publish = async (version: string): Promise<void> => {
-    await mkdir(path(version));
-    await writeFile(path(`${version}/ca.crt`), version);
-    await symlink(version, path("..new"));
-    await rename(path("..new"), path("..data"));
-  };
-  await publish("first");
-  await symlink("..data/ca.crt", path("ca.crt"));
-  const rules = { clientAuth: "required", advertisedHost: undefined } as const;
-  const config = { certFile, keyFile: certFile, caFile: path("ca.crt"), ...rules };
-  const parts = { clock: time, timers: time, logger: silentLogger };
-  const files = new TlsFiles({ config, purposes: [], ...parts });
-  files.onChange(() => {});
-  await publish("second");
-  time.advance(2_000);
-  expect(files.current.ca).toBe("second");
-});
+it.runIf(runsOn("POSIX", "symbolic links"))(
+  "follow the swap of a symbolic link, by which Kubernetes changes a Secret",
+  async () => {
+    const time = new ManualTime();
+    const path = (name: string): string => join(directory, name);
+    const publish = async (version: string): Promise<void> => {
+      await mkdir(path(version));
+      await writeFile(path(`${version}/ca.crt`), version);
+      await symlink(version, path("..new"));
+      await rename(path("..new"), path("..data"));
+    };
+    await publish("first");
+    await symlink("..data/ca.crt", path("ca.crt"));
+    const rules = { clientAuth: "required", advertisedHost: undefined } as const;
+    const config = { certFile, keyFile: certFile, caFile: path("ca.crt"), ...rules };
+    const parts = { clock: time, timers: time, logger: silentLogger };
+    const files = new TlsFiles({ config, purposes: [], ...parts });
+    files.onChange(() => {});
+    await publish("second");
+    time.advance(2_000);
+    expect(files.current.ca).toBe("second");
+  },
+);

@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { runsOn } from "@stratalog/base/testing";
 import { CodedError, type NewQueue, type Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -165,7 +166,7 @@ describe("strata queue", () => {
   });
 });
 
-describe.skipIf(process.platform === "win32")("strata queue work", () => {
+describe.runIf(runsOn("POSIX", "signals"))("strata queue work", () => {
   /** Starts a process that SIGTERM does not end and that holds no pipe, and prints its id. */
   const STUBBORN = `sh -c 'trap "" TERM; echo $$; exec sleep 600 >&- 2>&-' &`;
 

@@ -3,6 +3,7 @@ import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
+import { runsOn } from "@stratalog/base/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { readEventFile } from "./event-file.ts";
 import { decodeFileEvent, encodeFileEvent, type FileEvent } from "./file-event.ts";
@@ -121,7 +122,7 @@ describe("readEventFile", () => {
   });
 });
 
-describe("a git repository", () => {
+describe.runIf(runsOn("POSIX", "unusual file names"))("a git repository", () => {
   let project: string;
 
   function git(...args: readonly string[]): string {

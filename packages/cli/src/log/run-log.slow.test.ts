@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { verifiersOf } from "@stratalog/access/scram-client";
 import { CodedError, silentLogger } from "@stratalog/base";
+import { runsOn } from "@stratalog/base/testing";
 import { loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { connect } from "@stratalog/client";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
@@ -250,7 +251,7 @@ describe("strata log", () => {
     ]);
   });
 
-  it.runIf(process.platform === "linux")("ends with 6 while a broker runs", async () => {
+  it.runIf(runsOn("Linux", "file locks"))("ends with 6 while a broker runs", async () => {
     const { config, environment } = environmentOf(directory);
     const broker = await startBroker(environment, config);
     const { exitCode, notes } = await strata("log", "verify", directory);

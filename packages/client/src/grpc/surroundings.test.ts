@@ -8,6 +8,7 @@ import net, {
   createServer as createTcpServer,
 } from "node:net";
 import { machineClock, machineTimers, silentLogger } from "@stratalog/base";
+import { runsOn } from "@stratalog/base/testing";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { FakeCluster } from "../testing/index.ts";
 import { connect } from "./connect.ts";
@@ -76,7 +77,7 @@ it("finds a broker at its new address as soon as its host name resolves to it", 
 });
 
 // Only Linux can bind every address of 127.0.0.0/8.
-it.skipIf(process.platform !== "linux")("a host that says nothing is dialled anew", async () => {
+it.runIf(runsOn("Linux", "127.0.0.2"))("a host that says nothing is dialled anew", async () => {
   moveName("127.0.0.2", "127.0.0.1");
   const port = Number(new URL(`http://${cluster.addresses[0]}`).port);
   const mute = createTcpServer();

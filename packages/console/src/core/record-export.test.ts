@@ -1,5 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { encodeUtf8 } from "@stratalog/base";
+import { runsOn } from "@stratalog/base/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { base64Text, previewOf } from "./byte-text.ts";
@@ -7,7 +8,7 @@ import { csvLine } from "./record-export.ts";
 import { shellWord } from "./snippets.ts";
 
 describe("text that leaves the page", () => {
-  it("reaches a shell's command as the same words", () => {
+  it.runIf(runsOn("POSIX", "shell commands"))("reaches a shell's command as the same words", () => {
     const words = ["", "it's", "$0 `echo a` $(echo b)", "'; echo c #", "*", "~", "a\\", '"', "ü"];
     const script = `printf '%s\\n' ${words.map(shellWord).join(" ")}`;
     expect(execFileSync("sh", ["-c", script], { encoding: "utf8" })).toBe(`${words.join("\n")}\n`);

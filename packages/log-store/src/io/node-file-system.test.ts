@@ -13,11 +13,12 @@ import {
 } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { runsOn } from "@stratalog/base/testing";
 import { expect, onTestFinished, test } from "vitest";
 import { NodeFileSystem } from "./node-file-system.ts";
 import { POOL_READS, POOL_THREAD_COUNT } from "./node-file-system/thread-pool.ts";
 
-test.runIf(process.platform === "linux")(
+test.runIf(runsOn("Linux", "/proc"))(
   "a directory that the system will not make is refused, not tried for ever",
   async () => {
     const making = new NodeFileSystem().makeDirectory("/proc/strata/data");
@@ -27,7 +28,6 @@ test.runIf(process.platform === "linux")(
 
 /** With "exclusive" the file must not exist, and the link does. */
 const LINK_REFUSED = /^open .*: (?:ELOOP: too many symbolic links|EEXIST)/;
-const isPosix = process.platform !== "win32";
 
 async function scratch(): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), "stratalog-files-"));
@@ -90,7 +90,7 @@ test("an append overtakes the reads that wait for a thread", async () => {
   expect(bytes.toString()).toBe("abcd");
 });
 
-test.runIf(isPosix)("what it makes is its user's alone", async () => {
+test.runIf(runsOn("POSIX", "file permissions"))("what it makes is its user's alone", async () => {
   const fileSystem = new NodeFileSystem();
   const directory = await scratch();
   await fileSystem.makeDirectory(`${directory}/parent/child`);
@@ -103,7 +103,7 @@ test.runIf(isPosix)("what it makes is its user's alone", async () => {
   }
 });
 
-test.runIf(process.platform === "linux")("synced writes are the kernel's business", async () => {
+test.runIf(runsOn("Linux", "O_DSYNC"))("synced writes are the kernel's business", async () => {
   const fileSystem = new NodeFileSystem();
   const path = `${await scratch()}/file`;
   for (const writes of ["cached", "synced"] as const) {
@@ -116,39 +116,45 @@ test.runIf(process.platform === "linux")("synced writes are the kernel's busines
   }
 });
 
-test.runIf(isPosix)("what is there already keeps its mode", async () => {
-  const fileSystem = new NodeFileSystem();
-  const directory = await scratch();
-  await mkdir(`${directory}/wide`);
-  await chmod(`${directory}/wide`, 0o755);
-  await fileSystem.makeDirectory(`${directory}/wide`);
-  expect(await modeOf(`${directory}/wide`)).toBe(0o755);
-  await writeFile(`${directory}/file`, "kept");
-  await chmod(`${directory}/file`, 0o644);
-  await (await fileSystem.open(`${directory}/file`, "create")).close();
-  expect(await modeOf(`${directory}/file`)).toBe(0o644);
-  expect(await readFile(`${directory}/file`, "utf8")).toBe("kept");
-});
+test.runIf(runsOn("POSIX", "file permissions"))(
+  "what is there already keeps its mode",
+  async () => {
+    const fileSystem = new NodeFileSystem();
+    const directory = await scratch();
+    await mkdir(`${directory}/wide`);
+    await chmod(`${directory}/wide`, 0o755);
+    await fileSystem.makeDirectory(`${directory}/wide`);
+    expect(await modeOf(`${directory}/wide`)).toBe(0o755);
+    await writeFile(`${directory}/file`, "kept");
+    await chmod(`${directory}/file`, 0o644);
+    await (await fileSystem.open(`${directory}/file`, "create")).close();
+    expect(await modeOf(`${directory}/file`)).toBe(0o644);
+    expect(await readFile(`${directory}/file`, "utf8")).toBe("kept");
+  },
+);
 
-test.runIf(isPosix)("a link in the place of a file is refused, of a directory not", async () => {
-  const fileSystem = new NodeFileSystem();
-  const directory = await scratch();
-  await writeFile(`${directory}/other`, "somebody else's");
-  await symlink(`${directory}/other`, `${directory}/link`);
-  await symlink(`${directory}/missing`, `${directory}/dangling`);
-  for (const mode of ["read", "write", "create", "exclusive"] as const) {
-    await expect(fileSystem.open(`${directory}/link`, mode)).rejects.toThrow(LINK_REFUSED);
-    await expect(fileSystem.open(`${directory}/dangling`, mode)).rejects.toThrow(LINK_REFUSED);
-  }
+test.runIf(runsOn("POSIX", "symbolic links"))(
+  "a link in the place of a file is refused, of a directory not",
+  async () => {
+    const fileSystem = new NodeFileSystem();
+    const directory = await scratch();
+    await writeFile(`${directory}/other`, "somebody else's");
+    await symlink(`${directory}/other`, `${directory}/link`);
+    await symlink(`${directory}/missing`, `${directory}/dangling`);
+    for (const mode of ["read", "write", "create", "exclusive"] as const) {
+      await expect(fileSystem.open(`${directory}/link`, mode)).rejects.toThrow(LINK_REFUSED);
+      await expect(fileSystem.open(`${directory}/dangling`, mode)).rejects.toThrow(LINK_REFUSED);
+    }
 
-  expect(await fileSystem.exists(`${directory}/missing`)).toBe(false);
-  expect(await readFile(`${directory}/other`, "utf8")).toBe("somebody else's");
-  await mkdir(`${directory}/real`);
-  await symlink(`${directory}/real`, `${directory}/way`);
-  await fileSystem.makeDirectory(`${directory}/way`);
-  await (await fileSystem.open(`${directory}/way/file`, "exclusive")).close();
-  expect(await readFile(`${directory}/real/file`, "utf8")).toBe("");
-});
+    expect(await fileSystem.exists(`${directory}/missing`)).toBe(false);
+    expect(await readFile(`${directory}/other`, "utf8")).toBe("somebody else's");
+    await mkdir(`${directory}/real`);
+    await symlink(`${directory}/real`, `${directory}/way`);
+    await fileSystem.makeDirectory(`${directory}/way`);
+    await (await fileSystem.open(`${directory}/way/file`, "exclusive")).close();
+    expect(await readFile(`${directory}/real/file`, "utf8")).toBe("");
+  },
+);
 
 test("a read may be as large as a file of the write-ahead log can be", async () => {
   const path = `${await scratch()}/file`;

@@ -4,7 +4,7 @@ import { mkdtemp, readdir, rm, stat, utimes, writeFile } from "node:fs/promises"
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { machineTime, randomUuid } from "@stratalog/base";
-import { testRandom } from "@stratalog/base/testing";
+import { runsOn, testRandom } from "@stratalog/base/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { DirectoryObjectStore } from "./directory-object-store.ts";
 import { temporaryName } from "./object-files.ts";
@@ -35,7 +35,7 @@ it("leaves nothing of a failed write, and no empty folder", async () => {
   expect(await readdir(root)).toEqual([]);
 });
 
-it("keeps objects from other users", async () => {
+it.runIf(runsOn("POSIX", "file permissions"))("keeps objects from other users", async () => {
   const { root, store } = await setUp();
   await store.put("a/b", []);
   for (const name of ["a", "a/b"]) expect((await stat(join(root, name))).mode & 0o077).toBe(0);
