@@ -38,6 +38,7 @@ overrides:
 
 # One exact version of each dependency for the whole workspace. ARCHITECTURE.md gives the reason for each.
 catalog:
+  "@arethetypeswrong/cli": 0.18.5
   "@biomejs/biome": 2.6.8
   "@grpc/grpc-js": 1.14.7
   "@grpc/proto-loader": 0.8.1
@@ -83,6 +84,7 @@ catalog:
   preact: 11.3.0
   prom-client: 15.1.3
   protobufjs: 7.6.6
+  publint: 0.3.25
   re2js: 2.10.0
   reflect-metadata: 0.2.2
   rolldown: 1.2.19

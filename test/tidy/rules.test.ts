@@ -15,7 +15,7 @@ import { checkCores } from "./rules/core-rule.ts";
 import { checkDocuments } from "./rules/documents-rule.ts";
 import { checkDoors } from "./rules/doors-rule.ts";
 import { checkLayers } from "./rules/layers-rule.ts";
-import { checkLinks } from "./rules/links-rule.ts";
+import { checkLinks } from "../kit/repository/check-links.ts";
 import { checkNames } from "./rules/names-rule.ts";
 import { checkReach } from "./rules/reach-rule.ts";
 import { checkRelease } from "./rules/release-rule.ts";

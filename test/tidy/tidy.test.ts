@@ -10,7 +10,7 @@ import { checkDoors } from "./rules/doors-rule.ts";
 import { checkIndex } from "./rules/index-rule.ts";
 import { checkKit } from "./rules/kit-rule.ts";
 import { checkLayers } from "./rules/layers-rule.ts";
-import { checkLinks } from "./rules/links-rule.ts";
+import { checkLinks } from "../kit/repository/check-links.ts";
 import { checkNames, SHARED_NAMES } from "./rules/names-rule.ts";
 import { checkPortability } from "./rules/portability-rule.ts";
 import { checkReach } from "./rules/reach-rule.ts";

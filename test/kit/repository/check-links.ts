@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import type { SourceTree, TextFile, Violation } from "../../kit/repository/source-tree.ts";
+import type { SourceTree, TextFile, Violation } from "./source-tree.ts";
 
 const LINK = /\]\(([^)\s]+)\)/g;
 const URL_SCHEME = /^[a-z]+:/;
