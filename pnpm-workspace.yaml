@@ -54,6 +54,7 @@ catalog:
   "@types/pg-copy-streams": 1.2.5
   "@bokuweb/zstd-wasm": 0.0.27
   "@bomb.sh/tab": 0.0.22
+  "@bufbuild/buf": 1.76.0
   "@bufbuild/protobuf": 2.17.0
   "@cfworker/json-schema": 4.1.8
   avsc: 5.7.9
