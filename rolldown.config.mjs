@@ -1,6 +1,6 @@
 // Bundles what users install: in `lib` of each released package, its code and its types with our other packages inside.
 // Input is what `tsc -b` has made. What the package's manifest names stays outside.
-import { readFileSync } from "node:fs";
+import { cpSync, readFileSync, rmSync } from "node:fs";
 import { dts } from "rolldown-plugin-dts";
 import { quickStrataBuild } from "./packages/cli/build.mjs";
 import { consoleBuilds } from "./packages/console/build.mjs";
@@ -19,6 +19,16 @@ const structuralClasses = {
   renderChunk: (code) => code.replaceAll(/^ +#private;\n/gm, ""),
 };
 
+/** Copies the gRPC contract into the SDK's package, for those who generate clients in other languages. */
+const protoFiles = {
+  name: "proto-files",
+  writeBundle() {
+    const copy = `${import.meta.dirname}/packages/client/proto`;
+    rmSync(copy, { recursive: true, force: true });
+    cpSync(`${import.meta.dirname}/proto`, copy, { recursive: true });
+  },
+};
+
 function dependenciesOf(folder) {
   const manifest = JSON.parse(readFileSync(`${folder}/package.json`, "utf8"));
   const { dependencies, optionalDependencies, peerDependencies } = manifest;
@@ -35,7 +45,7 @@ const THREADS = {
 };
 
 /** `entries` are modules of the package's `dist`, by the names that they get in `lib`. */
-function bundle({ name, entries, format, below = "" }) {
+function bundle({ name, entries, format, below = "", plugins = [] }) {
   const folder = `${import.meta.dirname}/packages/${name}`;
   const external = dependenciesOf(folder);
   const [code, types] = format === "cjs" ? ["cjs", "d.cts"] : ["js", "d.ts"];
@@ -53,7 +63,7 @@ function bundle({ name, entries, format, below = "" }) {
     chunkFileNames: `[name].${ending}`,
   });
   return [
-    { ...from("js"), output: { ...to(code), format, comments: false, cleanDir: true } },
+    { ...from("js"), output: { ...to(code), format, comments: false, cleanDir: true }, plugins },
     {
       ...from("d.ts"),
       output: to(types),
@@ -68,6 +78,7 @@ export default [
     name: "client",
     entries: { index: "index", testing: "testing/index", level: "level/index" },
     format: "cjs",
+    plugins: [protoFiles],
   }),
   ...bundle({ name: "testing", entries: { index: "index", ...THREADS }, format: "cjs" }),
   // As deep as the modules in `src`, which find `data` and `bin` from where they are.

@@ -118,6 +118,8 @@ function buildDigest() {
   for (const name of readdirSync(root)) {
     if (/^(?:tsconfig|rolldown)/.test(name)) addFile(join(root, name));
   }
+  const proto = join(root, "proto");
+  if (existsSync(proto)) for (const path of sourceFiles(proto)) addFile(path);
   for (const folder of packageFolders()) {
     for (const name of existsSync(folder) ? readdirSync(folder) : []) {
       if (/^(?:tsconfig.*\.json|build\.mjs)$/.test(name)) addFile(join(folder, name));

@@ -1,7 +1,7 @@
 // Someone installs Stratalog in a project outside the clone and follows the tutorial. They get the
 // SDK with its types, a cluster for tests in three test runners, and the command line.
 import { execFile } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -84,6 +84,15 @@ async function printed(project: string): Promise<string> {
   return (await run(process.execPath, ["main.mjs"], { cwd: project })).stdout;
 }
 
+/** Expects the installed SDK to have the repository's .proto files. */
+function expectContract(project: string): void {
+  const filesIn = (root: string) => {
+    const folder = join(root, "proto/stratalog/v1");
+    return readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), "utf8")]);
+  };
+  expect(filesIn(join(project, "node_modules/@stratalog/client"))).toEqual(filesIn(repositoryRoot));
+}
+
 describe.skipIf(!hasRegistry)("a project with the archives", () => {
   const project = join(home, "shop");
   const [pack = "", install = ""] = codeOf(TUTORIAL, "sh");
@@ -105,6 +114,8 @@ describe.skipIf(!hasRegistry)("a project with the archives", () => {
     expect(files).toHaveLength(5);
     await compile(project, ["--noEmit", "--types", "node", ...files]);
   });
+
+  it("has the .proto files", () => expectContract(project));
 
   it("has a program that type-checks and runs", async () => {
     expect(await printed(project)).toBe("12\n");
@@ -143,6 +154,7 @@ describe.skipIf(!hasRegistry || !isClone || !installsFromGit)("git's address", (
   it("gives all three packages", { timeout: 1_200_000 }, async () => {
     const project = await makeProject("by-git");
     await run("npm", ["install", `git+${pathToFileURL(repositoryRoot).href}`], { cwd: project });
+    expectContract(project);
     expect(await printed(project)).toBe("12\n");
     const { stdout } = await run("npx", ["--no", "stratalog", "--version"], { cwd: project });
     expect(stdout).toMatch(/^\d+\.\d+\.\d+/);
