@@ -37,6 +37,17 @@ Writing to 10,000 idle partitions at once can stall it for long enough to start 
 such writes over a few seconds, or raise \`raft.election.ms\`.
 [Performance](performance.md#many-partitions-and-topics) shows what many partitions cost.
 
+## The size of gRPC responses
+
+Most gRPC libraries refuse a response above 4 MiB by default. \`Fetch\`, \`Read\`, \`Take\` and \`PeekJobs\`
+stay below that size, however well the records were compressed, and leave the rest for the next
+call. Raise your library's limit only in these cases:
+
+- A single record is larger. It is returned alone.
+- You set \`max_bytes\` above 4 MiB, or ask for \`whole_batches\`.
+- The jobs of one queue's schedules approach 4 MiB together. \`ListSchedules\` returns them all, unless
+  you set \`without_jobs\`.
+
 ## What has no limit of its own
 
 **Tiered storage.** A topic's [archive](../operations/tiered-storage.md) can have any size, and a

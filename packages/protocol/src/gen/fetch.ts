@@ -260,6 +260,8 @@ export interface FetchRequest {
   /**
    * Soft limit on the bytes of batches to read: at least one batch is read. 0: the default of
    * 1,048,576. At most 8,388,608.
+   * A response with `records` stays below 4 MiB, or below this limit if it is higher, unless its
+   * only record is larger.
    */
   readonly maxBytes: number;
   /** The wait ends once this many bytes are available. 0: the default of 1. At most 8,388,608. */

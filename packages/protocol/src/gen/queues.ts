@@ -88,6 +88,8 @@ export interface TakeRequest {
   /**
    * Soft limit on the bytes of records: the first job may exceed it. 0: the default of
    * 1,048,576. At most 8,388,608.
+   * Compressed records may count with their stored size. The response stays below 4 MiB, or below
+   * this limit if it is higher, unless its only job is larger.
    */
   readonly maxBytes: number;
   /**
@@ -719,7 +721,10 @@ export interface PeekJobsRequest {
 
 /** One page of jobs. */
 export interface PeekJobsResponse {
-  /** By partition, then by offset. */
+  /**
+   * By partition, then by offset. A page stays below 4 MiB unless its only job is larger, so it may
+   * have fewer than max_jobs although more follow.
+   */
   readonly jobs: readonly QueuedJob[];
   /** Where the next page begins; absent after the last one. */
   readonly next: JobPlace | null;

@@ -36,7 +36,8 @@ export interface ReadStreamRequest {
   readonly maxRecords: number;
   /**
    * No further batch is read once the response has this many bytes. 0: the default of 1 MiB. At
-   * most 8 MiB.
+   * most 8 MiB. A response with `records` stays below 4 MiB, or below this limit if it is higher,
+   * unless its only record is larger.
    */
   readonly maxBytes: number;
   /** Answers with `batches` in place of `records`. Default false. */

@@ -14,6 +14,7 @@ import type { PartitionFinder, PartitionName } from "../topics/partition-finder.
 import { TransactionRights } from "../transactions/transaction-rights.ts";
 import { abortedBelow } from "./aborted-below.ts";
 import type { RecodedReads } from "./recoded-reads.ts";
+import { ResponseBudget } from "./response-budget.ts";
 
 /** A request for the records of one partition. */
 export interface RecordsFetch extends PartitionName {
@@ -42,10 +43,6 @@ export interface FetchedRecords {
  * larger ones.
  */
 const DECOMPRESSED_BYTES_MAX = 16 * 1024 * 1024;
-/** Limit for keys and values in one answer; the first record is sent at any size. */
-const ANSWER_BYTES_MAX = 8 * 1024 * 1024;
-/** Size of a record in an answer besides its key and value. */
-const RECORD_OVERHEAD_BYTES = 32;
 
 /** Reads records for clients that ask for them, decoded or in batches. */
 export class FetchService {
@@ -121,7 +118,7 @@ export class FetchService {
  */
 function recordsOf(result: FetchResult, request: RecordsFetch): FetchedRecords {
   const records: RecordView[] = [];
-  let answerBytes = 0;
+  const budget = new ResponseBudget(request.maxBytes);
   for (const batch of result.batches) {
     const opened = openBatch(batch, { maxDecompressedBytes: DECOMPRESSED_BYTES_MAX });
     if (!opened.ok) {
@@ -132,10 +129,10 @@ function recordsOf(result: FetchResult, request: RecordsFetch): FetchedRecords {
     while (cursor.next()) {
       // The first batch may start below the requested offset.
       if (cursor.offset < request.offset) continue;
-      answerBytes += cursor.payloadBytes + RECORD_OVERHEAD_BYTES;
-      const isFull = records.length >= request.maxRecords || answerBytes > ANSWER_BYTES_MAX;
-      if (isFull && records.length > 0) return cutShort(result, records);
-      records.push(cursor.view());
+      const record = cursor.view();
+      const fits = records.length < request.maxRecords && budget.admit(record);
+      if (!fits) return cutShort(result, records);
+      records.push(record);
     }
     // A valid checksum does not prove that the records are well formed. Malformed records are
     // reported, not skipped.

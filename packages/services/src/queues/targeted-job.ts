@@ -1,4 +1,4 @@
-import { CodedError, present } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { PartitionImage, PlacedQueue } from "@stratalog/metadata";
 import {
   type CancelOptions,
@@ -10,8 +10,8 @@ import {
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
 import { partitionOutOfRange } from "../topics/partition-finder.ts";
 import type { JobAddress, ListedJob } from "./job-query.ts";
+import { JobRecords } from "./job-records.ts";
 import type { QueuePartitions } from "./queue-partitions.ts";
-import { listedJobs } from "./whole-queue.ts";
 import { checkWhole } from "./work-request.ts";
 
 /** Names a job by its address, or in a queue with unique keys by its key. */
@@ -58,10 +58,11 @@ export class TargetedJob {
       .filter((answer) => answer.type === "found")
       .toSorted((a, b) => rankOf(a.job) - rankOf(b.job));
     if (found !== undefined) {
-      const peeked = { jobs: [found.job], batches: found.batch ? [found.batch] : [] };
-      const [job] = await listedJobs(found.partition, peeked, recoder);
+      const records = new JobRecords(recoder, found.batch ? [found.batch] : []);
       return {
-        ...present(job, "the job that was found"),
+        ...found.job,
+        partition: found.partition,
+        record: await records.readableAt(found.job.offset),
         topic: topic.name,
         attempts: found.job.attempts ?? queue.attempts,
       };

@@ -4,10 +4,10 @@ import {
   JOB_STATES,
   type JobFilter,
   type JobState,
-  type PeekedJobs,
   type QueueBound,
   type QueueStatus,
 } from "@stratalog/queues";
+import { ResponseBudget } from "../fetch/response-budget.ts";
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
 import type { ResetTarget } from "../ports/queue-leaders.ts";
 import { partitionOutOfRange } from "../topics/partition-finder.ts";
@@ -20,7 +20,7 @@ import {
   type JobTally,
   type ListedJob,
 } from "./job-query.ts";
-import { jobRecords } from "./job-records.ts";
+import { JobRecords } from "./job-records.ts";
 import { type QueueInfo, queueInfo } from "./queue-info.ts";
 import type { PartitionFailure, QueuePartitions } from "./queue-partitions.ts";
 import { checkWhole } from "./work-request.ts";
@@ -28,6 +28,8 @@ import { checkWhole } from "./work-request.ts";
 const PAGE_JOBS_MAX = 1_000;
 /** Bytes of records after which a page ends. */
 const PAGE_BYTES_MAX = 1024 * 1024;
+/** An upper bound for the encoded fields of a job besides its record, such as its progress. */
+const JOB_OVERHEAD_BYTES = 2 * 1024;
 const UNLOCKED_STATES = JOB_STATES.filter((state) => state !== "locked");
 
 /** A queue in one partition, as its leader sees it. */
@@ -79,6 +81,7 @@ export class WholeQueue {
     checkWhole("offset", start.offset, 0);
     const { failures } = this.#partitions;
     const jobs: ListedJob[] = [];
+    const budget = new ResponseBudget();
     let leftBytes = PAGE_BYTES_MAX;
     for (const image of this.#images(listing.partition)) {
       const { partition } = image;
@@ -97,10 +100,15 @@ export class WholeQueue {
         queues.peek(this.#number, request),
       );
       if (peeked === undefined) continue;
-      const listed = await listedJobs(partition, peeked, recoder);
-      jobs.push(...listed);
-      for (const { record } of listed)
+      const records = new JobRecords(recoder, peeked.batches);
+      for (const job of peeked.jobs) {
+        const record = await records.readableAt(job.offset);
+        if (!budget.admit(record, JOB_OVERHEAD_BYTES)) {
+          return { jobs, next: { partition, offset: job.offset }, failures };
+        }
+        jobs.push({ ...job, partition, record });
         leftBytes -= (record?.key?.length ?? 0) + (record?.value?.length ?? 0);
+      }
       if (peeked.nextOffset !== undefined) {
         return { jobs, next: { partition, offset: peeked.nextOffset }, failures };
       }
@@ -213,22 +221,4 @@ export function sumOfStatuses(
   }
   const throttle = statuses.find((status) => status.throttle !== undefined)?.throttle;
   return { counts, oldestMs, bounds: [...bounds], ...(throttle && { throttle }) };
-}
-
-/** Joins jobs with their records. */
-export async function listedJobs(
-  partition: number,
-  { jobs, batches }: Pick<PeekedJobs, "jobs" | "batches">,
-  recoder: BatchRecoder,
-): Promise<readonly ListedJob[]> {
-  const records = new Map<number, ListedJob["record"]>();
-  for (const batch of batches) {
-    try {
-      for (const record of await jobRecords(recoder, [batch])) records.set(record.offset, record);
-    } catch (error) {
-      // A job that is dead because it cannot be read must still be listed.
-      if (CodedError.from(error).code === "THROTTLED") throw error;
-    }
-  }
-  return jobs.map((job) => ({ ...job, partition, record: records.get(job.offset) }));
 }

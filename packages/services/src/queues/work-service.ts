@@ -1,16 +1,16 @@
 import { type Clock, present, type Random, type Timers } from "@stratalog/base";
 import { LEVEL } from "@stratalog/metadata";
 import type { PartitionQueues, RefusedRange, Settlement } from "@stratalog/queues";
-import type { RecordView } from "@stratalog/record-batch";
 import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
 import type { Quotas } from "../access/quotas.ts";
 import type { Call } from "../call.ts";
+import { ResponseBudget } from "../fetch/response-budget.ts";
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
 import type { ClusterMetadata } from "../ports/cluster.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
+import { type DecodedJob, decodeJobs } from "./decode-jobs.ts";
 import { checkHold } from "./hold-check.ts";
-import { jobRecords } from "./job-records.ts";
 import { LongPoll, type LongPollOptions } from "./long-poll.ts";
 import type { QueueFinder } from "./queue-finder.ts";
 import { type QueueInfo, queueInfo, type QueueName, type QueueRef } from "./queue-info.ts";
@@ -213,9 +213,16 @@ export class WorkService {
     }
   }
 
-  /** Decodes the batches of taken jobs, in any codec. */
-  recordsOf(batches: readonly Uint8Array[]): Promise<readonly RecordView[]> {
-    return jobRecords(this.#options.recoder, batches);
+  /** Decodes the taken jobs that fit in one response, and releases the others. */
+  async decode(taken: readonly PartitionJobs[], maxBytes: number): Promise<readonly DecodedJob[]> {
+    const budget = new ResponseBudget(maxBytes);
+    const decoded: (readonly DecodedJob[])[] = [];
+    for (const locked of taken) {
+      const { jobs, surplus } = await decodeJobs(locked, this.#options.recoder, budget);
+      decoded.push(jobs);
+      if (surplus !== undefined) this.release([surplus]);
+    }
+    return decoded.flat();
   }
 
   #announceHold({ topicId, number }: QueueRef): void {

@@ -4,11 +4,13 @@ import {
   decodeBatch,
   partitionOfKey,
   type RecordInput,
+  type RecordView,
   withMessageId,
 } from "@stratalog/record-batch";
 import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
 import type { Quotas } from "../access/quotas.ts";
+import { ResponseBudget } from "../fetch/response-budget.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 import type { ProduceOptions, ProduceService } from "../produce/produce-service.ts";
 import type { PartitionFinder } from "../topics/partition-finder.ts";
@@ -94,12 +96,21 @@ export class StreamService {
   }
 }
 
-/** The records of a read, in its direction. */
-export function recordsOfRead({ batches }: KeyReadResult, direction: KeyReadRequest["direction"]) {
-  return batches.flatMap((batch) => {
-    const records = [...decodeBatch(batch)];
-    return direction === "forwards" ? records : records.toReversed();
-  });
+/** The records of a read that fit in one response, in its direction, and where the rest begins. */
+export function recordsOfRead(
+  { batches, nextOffset }: KeyReadResult,
+  { direction, maxBytes }: KeyReadRequest,
+): { readonly records: readonly RecordView[]; readonly nextOffset: number | undefined } {
+  const budget = new ResponseBudget(maxBytes);
+  const records: RecordView[] = [];
+  for (const batch of batches) {
+    const ascending = [...decodeBatch(batch)];
+    for (const record of direction === "forwards" ? ascending : ascending.toReversed()) {
+      if (!budget.admit(record)) return { records, nextOffset: record.offset };
+      records.push(record);
+    }
+  }
+  return { records, nextOffset };
 }
 
 function partlyKnown(knownCount: number, ids: readonly unknown[]): CodedError {

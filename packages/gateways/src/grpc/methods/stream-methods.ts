@@ -37,12 +37,12 @@ export function streamMethods({
         findsDeletion: request.findDeletion,
       } as const;
       const read = await streams.read(asked, call.principal);
-      const { partition, batches, nextOffset, endOffset, liveOffset } = read;
+      const { partition, batches, endOffset, liveOffset } = read;
       const revision = read.revision === "none" ? undefined : read.revision;
-      const content = request.wholeBatches
-        ? { batches }
-        : { records: recordsOfRead(read, direction).map(recordToWire) };
-      return { partition, revision, nextOffset, endOffset, liveOffset, ...content };
+      const position = { partition, revision, endOffset, liveOffset };
+      if (request.wholeBatches) return { ...position, batches, nextOffset: read.nextOffset };
+      const { records, nextOffset } = recordsOfRead(read, asked);
+      return { ...position, records: records.map(recordToWire), nextOffset };
     }),
     append: unary(async (request, call) => {
       const { topic, key } = request;

@@ -7,7 +7,7 @@ import {
   type TakeRequest,
   type WorkResponse,
 } from "@stratalog/protocol";
-import type { Call, PartitionJobs, QueueRef, Services } from "@stratalog/services";
+import type { Call, QueueRef, Services } from "@stratalog/services";
 import {
   MAX_JOBS,
   MAX_WAIT_MS,
@@ -81,22 +81,8 @@ async function take(
   };
   const { taken, failures } = await work.take(wanted, principal);
   if (taken.length === 0 && failures[0] !== undefined) throw failures[0].error;
-  // Unreadable jobs are not released, or they would come for ever. A lock that runs out counts.
-  const jobs = await Promise.all(taken.map((locked) => decoded(work, locked)));
-  if (!signal.aborted) return jobs.flat();
+  const jobs = await work.decode(taken, wanted.maxBytes);
+  if (!signal.aborted) return jobs.map((job) => ({ ...job, record: recordToWire(job.record) }));
   work.release(taken);
   return [];
-}
-
-async function decoded(work: Services["work"], locked: PartitionJobs): Promise<Input<TakenJob>[]> {
-  const { partition, token, lockMs, waitedMs } = locked;
-  const records = new Map((await work.recordsOf(locked.batches)).map((one) => [one.offset, one]));
-  return locked.jobs.flatMap(({ offset, count, attempt, priority }) =>
-    Array.from({ length: count }, (_, index) => records.get(offset + index) ?? [])
-      .flat()
-      .map((record) => {
-        const job = { partition, token, attempt, priority, lockMs, waitedMs };
-        return { ...job, record: recordToWire(record) };
-      }),
-  );
 }
