@@ -17,6 +17,11 @@ const PROGRAMS = {
     'command -v "${STRATALOG_CHROMIUM:-chromium}" || command -v chromium-browser || command -v google-chrome':
       "chromium",
   },
+  "grpc-tools": {
+    "protoc --version": "protobuf-compiler",
+    "python3 -c 'import venv, ensurepip'": "python3-venv",
+    "go version": "golang",
+  },
   "kafka-clients": {
     "kcat -V": "kcat",
     "javac -version": "default-jdk-headless",
@@ -39,6 +44,10 @@ const INSTALLERS = {
   "kafka-clients": {
     script: "install-kafka-clients.mjs",
     advice: "run `node scripts/install-kafka-clients.mjs` to see why it fails",
+  },
+  "grpc-tools": {
+    script: "install-grpc-tools.mjs",
+    advice: "check for Go 1.26, and run `node scripts/install-grpc-tools.mjs` to see why it fails",
   },
   s3: { script: "install-seaweedfs.mjs", advice: "install micromamba, or SeaweedFS as `weed`" },
   minio: { script: "install-minio.mjs", advice: "install micromamba, or MinIO as `minio`" },

@@ -12,6 +12,7 @@ export type Need =
   | "kubernetes"
   | "minio"
   | "git"
+  | "grpc-tools"
   | "docker"
   | "openssl"
   | "root"
