@@ -190,7 +190,10 @@ export class Stratalog implements AsyncDisposable {
    * it connects to any broker that responds. The connection closes with the client.
    */
   async connection(
-    options: { readonly brokerId?: number | undefined; readonly signal?: AbortSignal } = {},
+    options: {
+      readonly brokerId?: number | undefined;
+      readonly signal?: AbortSignal | undefined;
+    } = {},
   ): Promise<Connection> {
     const { brokerId, signal } = takeOptions(CONNECTION_OPTIONS, options, this.#logger);
     const cluster = this.#cluster;

@@ -374,7 +374,7 @@ export interface AdminChangeOptions extends AdminCallOptions, DryRunOptions {}
 /** The options that every admin call accepts. */
 export interface AdminCallOptions {
   /** Aborting this signal makes the call reject with ABORTED. The request may still take effect. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** Options of `changeUpgrade`. */

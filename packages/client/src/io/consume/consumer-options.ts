@@ -76,7 +76,7 @@ interface CommonOptions<Key, Value> {
   /** The deserializer for values. Default: values are bytes. */
   readonly value?: Deserializer<Value>;
   /** Aborting this signal ends the loop or the run with ABORTED. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /**
    * Where to start if there is no committed offset, as in Kafka. With "latest", a new group skips
    * the existing records. If retention has deleted the records at a committed offset, reading

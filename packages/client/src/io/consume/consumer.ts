@@ -259,7 +259,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
    */
   async commit(
     what?: ConsumedRecord<Key, Value> | readonly OffsetCommit[],
-    options: { readonly signal?: AbortSignal } = {},
+    options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<void> {
     const { signal } = takeOptions(COMMIT_OPTIONS, options, this.#cluster.environment.logger);
     this.#scope.check(signal);

@@ -113,7 +113,7 @@ export interface RunOptions<Key = Uint8Array, Value = Uint8Array> {
    */
   readonly drainTimeoutMs?: number;
   /** Aborting this signal makes the run reject with ABORTED. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 const RETRY_OPTIONS: OptionSetOf<RetryOptions> = {

@@ -61,7 +61,7 @@ export interface MaterializeOptions<State, Key = Uint8Array, Value = Uint8Array>
    * Aborting this signal stops reading with ABORTED. The view keeps the records that it has
    * applied.
    */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 const { topic, partitions, bufferBytes, onProgress, key, value, signal } = REPLAY_OPTIONS.rules;
@@ -101,7 +101,7 @@ export interface RefreshOptions {
   /** Where to stop reading, as in `materialize`. Default: "end". */
   readonly to?: ReplayEnd;
   /** Aborting this signal stops reading with ABORTED. Default: the view's signal. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 const WAITING = signalOptions("refresh");

@@ -42,7 +42,7 @@ export interface WaitOptions {
    * Aborting this signal makes the call reject with ABORTED. If the call writes records, those that
    * are already in a batch are still sent.
    */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** The options of {@link Producer.enqueue}. */

@@ -52,7 +52,7 @@ export interface ReplayOptions<Key = Uint8Array, Value = Uint8Array> {
   /** Also reads the records of open and aborted transactions. Default: false. */
   readonly uncommitted?: boolean;
   /** Aborting this signal ends the replay with ABORTED. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /**
    * How many bytes may be buffered or in flight for each broker, from 1 KiB to 64 MiB. Default: 8
    * MiB.

@@ -5,7 +5,7 @@ import { numberFrom, orLeftOut } from "../../core/options/option-kind.ts";
 /** Options of `Producer.transaction`. */
 export interface TransactionOptions {
   /** Aborting this signal aborts the transaction, unless it has already started to commit. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /**
    * How long the transaction may take before it starts to commit, in milliseconds. After that, it
    * is aborted. The time counts from the call, so it includes waiting for earlier transactions.
@@ -17,7 +17,7 @@ export interface TransactionOptions {
 /** Options of `Producer.initTransactions`. */
 export interface InitTransactionsOptions {
   /** Aborting this signal makes the call reject with ABORTED. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /** How long the call may take, in milliseconds. Default: the client's `requestTimeoutMs`. */
   readonly timeoutMs?: number;
 }
