@@ -94,7 +94,13 @@ async function run(file: string): Promise<void> {
 
 for (const file of process.argv.slice(2)) {
   let printed = "";
-  console.log = (...values) => void (printed += `${format(...values)}\n`);
+  const hasPrinted = new Promise<void>((resolve) => {
+    console.log = (...values) => {
+      printed += `${format(...values)}\n`;
+      resolve();
+    };
+  });
+  Object.assign(globalThis, { hasPrinted });
   const failure = await run(file).then(
     () => ({}),
     (error: unknown) => ({ error: format(error) }),

@@ -1,7 +1,8 @@
 import { execFileSync, spawnSync } from "node:child_process";
+import { examplesOf, fileNameOf, MANUAL, moduleOf } from "../kit/repository/manual-examples.ts";
 import { blocksOf } from "../kit/repository/told-commands.ts";
 import { canRun, repositoryRoot } from "../kit/skips.ts";
-import type { Release } from "../kit/repository/releases.ts";
+import { type Release, RELEASES } from "../kit/repository/releases.ts";
 
 /** A program on a page of a release. */
 export interface GuideProgram {
@@ -13,8 +14,16 @@ export interface GuideProgram {
 /** The pages for users. The other packages' pages show internal interfaces. */
 const GUIDE = /^(?:README|docs\/[^/]+|packages\/(?:client|testing)\/README)\.md$/;
 const ENDINGS: Readonly<Record<string, string>> = { ts: "ts", typescript: "ts", js: "js" };
+/** Since the release after this one, only `js` blocks are whole programs, and pages lie in folders. */
+const LAST_FLAT_MANUAL = RELEASES.find(({ version }) => version === "0.3.0")!;
+const GUIDE_IN_FOLDER = /^(?:README|docs\/guides\/.*)\.md$/;
 /** Pages whose later programs continue the first one, before its last line. */
-const CONTINUED = new Set(["docs/event-sourcing.md"]);
+const CONTINUED = new Set([
+  "docs/event-sourcing.md",
+  "docs/guides/compaction.md",
+  "docs/guides/event-sourcing.md",
+  "docs/guides/event-sourcing/projections.md",
+]);
 
 function git(...args: readonly string[]): string {
   return execFileSync("git", ["-C", repositoryRoot, ...args], { encoding: "utf8" });
@@ -36,10 +45,11 @@ export function filesOf({ commit }: Release, pattern: RegExp): ReadonlyMap<strin
 
 /** The programs in the README and the guides of a release. */
 export function guideProgramsOf(release: Release): readonly GuideProgram[] {
-  return [...filesOf(release, GUIDE)].flatMap(([page, text]) => {
+  const isFlat = release.level <= LAST_FLAT_MANUAL.level;
+  return [...filesOf(release, isFlat ? GUIDE : GUIDE_IN_FOLDER)].flatMap(([page, text]) => {
     const name = `${release.version}/${page.replace(".md", "").replaceAll("/", "-")}`;
     const programs = blocksOf(text)
-      .filter(({ language }) => language in ENDINGS)
+      .filter(({ language }) => (isFlat ? language in ENDINGS : language === "js"))
       .map(({ language, code }, index) => ({
         path: `${name}-${index + 1}.${ENDINGS[language]}`,
         code,
@@ -51,8 +61,26 @@ export function guideProgramsOf(release: Release): readonly GuideProgram[] {
   });
 }
 
-/** Declarations of the names that the guides take as given, from the release's own test. */
-export function givenDeclarationsOf(release: Release): string {
-  const [test = ""] = filesOf(release, /^test\/docs\/examples\.test\.ts$/).values();
+/** The `ts` blocks of a release's manual as modules to compile, with the names that they take as given. */
+export function fragmentsOf(release: Release): readonly GuideProgram[] {
+  if (release.level <= LAST_FLAT_MANUAL.level) return [];
+  const folder = /^test\/docs\/given\//;
+  const files = new Map(
+    [...filesOf(release, folder)].map(([path, text]) => [path.replace(folder, ""), text]),
+  );
+  const copies = new Set(filesOf(release, /^examples\//).values());
+  const modules = [...filesOf(release, MANUAL)]
+    .flatMap(([page, text]) => examplesOf(page, text))
+    .filter(({ language, code }) => language === "ts" && !copies.has(code))
+    .map((example) => [fileNameOf(example), moduleOf(example, { folder: ".", files })] as const);
+  return [...files, ...modules].map(([name, code]) => ({
+    path: `${release.version}/test/docs/given/${name}`,
+    code,
+  }));
+}
+
+/** Declarations of the names that the flat manuals take as given, from that release's own test. */
+export function givenDeclarations(): string {
+  const [test = ""] = filesOf(LAST_FLAT_MANUAL, /^test\/docs\/examples\.test\.ts$/).values();
   return /const GIVEN = `([^`]*)`/.exec(test)?.[1] ?? "";
 }

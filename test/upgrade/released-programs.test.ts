@@ -5,12 +5,13 @@ import { repositoryRoot } from "../kit/skips.ts";
 import type { Outcome } from "./guide-runner.ts";
 import {
   filesOf,
-  givenDeclarationsOf,
+  fragmentsOf,
+  givenDeclarations,
   type GuideProgram,
   guideProgramsOf,
   isInHistory,
 } from "./released-guides.ts";
-import { LAST_RELEASE, RELEASES } from "../kit/repository/releases.ts";
+import { RELEASES } from "../kit/repository/releases.ts";
 import { UserProject } from "./user-project.ts";
 
 // The examples and the programs in the guides of every release, taken from the history, are
@@ -23,6 +24,7 @@ const NOT_RUN: readonly (readonly [RegExp, string])[] = [
   [/from "vitest"/, "a copy of a test in examples, which runs from there"],
   [/connect\(\);\nawait log\.producer.*an old one/, "it lacks its topic, and failed on 0.1.0 too"],
   [/^beforeAll\(/m, "hooks without a test"],
+  [/from "node:test"/, "its report would mix with the runner's, and examples has the same test"],
 ];
 
 /** What the test changes in a program, apart from which it runs as it was printed. */
@@ -39,6 +41,11 @@ const EDITS: readonly (readonly [RegExp, string])[] = [
     /^setTimeout\(\(\) => log\.close\(\).*/gm,
     "while ((await queue.peek()).length > 0) await new Promise((go) => setTimeout(go, 50));\n" +
       "await log.close();",
+  ],
+  // A service that runs until Ctrl-C is stopped after its first line of output.
+  [
+    /(?<=connect\(.*\n+)process\.once\("SIGINT", \(\) => log\.close\(\)\);([^]*console\.log[^]*)/g,
+    "const stopped = hasPrinted.then(() => log.close());$1await stopped;",
   ],
 ];
 
@@ -95,12 +102,13 @@ describe.skipIf(!hasHistory)("the examples and guide programs of all releases", 
       for (const [path, text] of filesOf(release, /^examples\/.*\.ts$/)) {
         await project.write(join(release.version, path), text);
       }
+      for (const { path, code } of fragmentsOf(release)) await project.write(path, code);
     }
-    const given = `${givenDeclarationsOf(LAST_RELEASE)}\ndeclare global { var brokers: string[] }`;
+    const given = `${givenDeclarations()}\ndeclare global { var brokers: string[], hasPrinted: Promise<void> }`;
     await project.write("given.ts", given);
     const runner = await readFile(join(import.meta.dirname, "guide-runner.ts"), "utf8");
     await project.write("runner.ts", runner);
-    compileErrors = await project.compile({ allowJs: true });
+    compileErrors = await project.compile({ allowJs: true, experimentalDecorators: true });
   });
 
   afterAll(() => project[Symbol.asyncDispose]());

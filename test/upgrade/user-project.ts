@@ -5,11 +5,18 @@ import { repositoryRoot } from "../kit/skips.ts";
 import { type Finished, RunningProgram } from "../kit/strata/strata-process.ts";
 
 /** The project's dependencies, each with its folder in this repository. */
-const DEPENDENCIES = {
+const DEPENDENCIES: Readonly<Record<string, string>> = {
   "@stratalog/client": "packages/client",
   "@stratalog/testing": "packages/testing",
   "@types/node": "node_modules/@types/node",
   vitest: "node_modules/vitest",
+  // The libraries that the manual and the examples use.
+  ...Object.fromEntries(
+    ["@nestjs", "@types/pg", "node-sqlite3-wasm", "pg", "reflect-metadata"].map((name) => [
+      name,
+      `examples/node_modules/${name}`,
+    ]),
+  ),
 };
 
 /** Less than the timeout of a test, so that the test can show what the program printed. */
