@@ -52,6 +52,7 @@ catalog:
   "@types/node": 20.19.43
   "@types/pg": 8.23.1
   "@types/pg-copy-streams": 1.2.5
+  "@vitest/coverage-v8": 4.1.12
   "@bokuweb/zstd-wasm": 0.0.27
   "@bomb.sh/tab": 0.0.22
   "@bufbuild/buf": 1.76.0

@@ -107,6 +107,12 @@ export default defineConfig(({ mode }) => ({
     hookTimeout: 30_000,
     // The default of one second is less than a pause of a busy machine.
     expect: { poll: { timeout: 20_000 } },
+    coverage: {
+      reporter: ["text-summary", "html"],
+      reportOnFailure: true,
+      include: ["packages/*/src/**/*.ts"],
+      exclude: ["packages/*/src/{testing,gen}/**"],
+    },
     projects: projects(mode),
   },
 }));

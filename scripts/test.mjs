@@ -5,6 +5,7 @@ import process from "node:process";
 import { FORMAT, LINT, root, runProgram, SETUP } from "./run-program.mjs";
 import { durationText, failureText, skipsText, timesText } from "./tests/report.mjs";
 import { runVitest } from "./tests/run-vitest.mjs";
+import { toolPath } from "./tools.mjs";
 
 const HELP = `npm test [-- OPTIONS]              build, types, lint, format, fast unit tests, simulations, a smoke test
 npm run test:system [-- OPTIONS]   real processes, upgrades, installations, guides, browser, S3, slow unit tests
@@ -16,6 +17,10 @@ npm run test:system [-- OPTIONS]   real processes, upgrades, installations, guid
 TEST_SEED=N changes the seed of property tests and simulations.
 STRATALOG_REQUIRE=s3,browser runs the tests that need these, and fails if it cannot.
 `;
+const EXAMPLES = {
+  name: "types of the examples",
+  args: [toolPath("typescript/bin/tsc"), "-p", "examples"],
+};
 const CHECK_MS_MAX = 10 * 60_000;
 /** Ends a run that hangs. A slow machine needs several times the usual time. */
 const TESTS_MS_MAX = Number(process.env.TEST_MS_MAX ?? 60 * 60_000);
@@ -69,7 +74,7 @@ async function main() {
   }
   // Nothing else can be right without a build.
   if (!(await check(SETUP))) return 1;
-  const checks = tier === "quick" ? await Promise.all([check(LINT), check(FORMAT)]) : [];
+  const checks = tier === "quick" ? await Promise.all([LINT, FORMAT, EXAMPLES].map(check)) : [];
   const run = await runTests();
   const failed = run.failed + checks.filter((isFine) => !isFine).length;
   if (tier === "quick") say("`npm run test:system` runs the slower tests.");
