@@ -47,10 +47,7 @@ export type { PartitionFailure } from "./queues/queue-partitions.ts";
 export type { QueueChanges } from "./queues/queue-changes.ts";
 export type { QueueCreation } from "./queues/queue-service.ts";
 export { type QueueDetails, sumOfStatuses } from "./queues/whole-queue.ts";
-export type {
-  JobSource,
-  PartitionJobs,
-} from "./queues/work-request.ts";
+export type { JobSource } from "./queues/work-request.ts";
 export type { JobTarget } from "./queues/targeted-job.ts";
 export type { WorkSession } from "./queues/work-session.ts";
 export type { WorkNews } from "./queues/work-stream.ts";

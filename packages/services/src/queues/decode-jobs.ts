@@ -1,7 +1,7 @@
 import type { RecordView } from "@stratalog/record-batch";
 import type { ResponseBudget } from "../fetch/response-budget.ts";
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
-import { JobRecords } from "./job-records.ts";
+import { JobBatches } from "./job-batches.ts";
 import type { PartitionJobs } from "./work-request.ts";
 
 /** An upper bound for the encoded fields of a job besides its record. */
@@ -26,7 +26,7 @@ export async function decodeJobs(
   budget: ResponseBudget,
 ): Promise<{ readonly jobs: readonly DecodedJob[]; readonly surplus?: PartitionJobs }> {
   const { partition, token, lockMs, waitedMs } = locked;
-  const records = new JobRecords(recoder, locked.batches);
+  const records = new JobBatches(recoder, locked.batches);
   const jobs: DecodedJob[] = [];
   for (const [index, run] of locked.jobs.entries()) {
     const { attempt, priority } = run;

@@ -10,7 +10,7 @@ import {
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
 import { partitionOutOfRange } from "../topics/partition-finder.ts";
 import type { JobAddress, ListedJob } from "./job-query.ts";
-import { JobRecords } from "./job-records.ts";
+import { JobBatches } from "./job-batches.ts";
 import type { QueuePartitions } from "./queue-partitions.ts";
 import { checkWhole } from "./work-request.ts";
 
@@ -58,7 +58,7 @@ export class TargetedJob {
       .filter((answer) => answer.type === "found")
       .toSorted((a, b) => rankOf(a.job) - rankOf(b.job));
     if (found !== undefined) {
-      const records = new JobRecords(recoder, found.batch ? [found.batch] : []);
+      const records = new JobBatches(recoder, found.batch ? [found.batch] : []);
       return {
         ...found.job,
         partition: found.partition,

@@ -20,7 +20,7 @@ import {
   type JobTally,
   type ListedJob,
 } from "./job-query.ts";
-import { JobRecords } from "./job-records.ts";
+import { JobBatches } from "./job-batches.ts";
 import { type QueueInfo, queueInfo } from "./queue-info.ts";
 import type { PartitionFailure, QueuePartitions } from "./queue-partitions.ts";
 import { checkWhole } from "./work-request.ts";
@@ -100,7 +100,7 @@ export class WholeQueue {
         queues.peek(this.#number, request),
       );
       if (peeked === undefined) continue;
-      const records = new JobRecords(recoder, peeked.batches);
+      const records = new JobBatches(recoder, peeked.batches);
       for (const job of peeked.jobs) {
         const record = await records.readableAt(job.offset);
         if (!budget.admit(record, JOB_OVERHEAD_BYTES)) {

@@ -14,7 +14,7 @@ type RecordsByOffset = ReadonlyMap<number, RecordView>;
  * The records of jobs, in ascending batches. A batch is decoded when it is first needed, because
  * compressed batches can hold far more than fits in a response.
  */
-export class JobRecords {
+export class JobBatches {
   readonly #recoder: BatchRecoder;
   readonly #batches: readonly Uint8Array[];
   readonly #decoded = new Map<Uint8Array, Promise<RecordsByOffset>>();
