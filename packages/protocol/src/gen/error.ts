@@ -9,7 +9,8 @@
  * For a client that reads only the status: after UNAVAILABLE and RESOURCE_EXHAUSTED nothing was
  * done, and the same call may succeed later, on this broker or on the one that the hint names.
  * After DEADLINE_EXCEEDED and ABORTED the outcome is unknown. Other statuses are final for the same
- * call.
+ * call. A status without that trailer comes from gRPC itself, and leaves the outcome unknown: a
+ * connection that breaks after a write gives UNAVAILABLE too.
  */
 export interface WireError {
   /**
