@@ -2,7 +2,8 @@ import { CodedError, decodeUtf8, encodeUtf8, type KeyValueStore, present } from 
 import { STORED_METADATA_PREFIX } from "@stratalog/controller";
 import type { Settlement } from "@stratalog/queues";
 import { BatchBuilder, decodeBatch } from "@stratalog/record-batch";
-import { ANONYMOUS, type PartitionJobs, type QueueCreation } from "@stratalog/services";
+import { ANONYMOUS, type QueueCreation } from "@stratalog/services";
+import type { PartitionJobs } from "@stratalog/services/testing";
 import { describe, expect, it } from "vitest";
 import { CALL } from "../kit/simulation/changing-cluster.ts";
 import { OperatedCluster } from "./operated-cluster.ts";

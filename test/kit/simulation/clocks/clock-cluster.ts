@@ -2,7 +2,8 @@ import { encodeUtf8, present } from "@stratalog/base";
 import { KnownMessageIds } from "@stratalog/key-index";
 import type { Settlement } from "@stratalog/queues";
 import { BatchBuilder, MESSAGE_ID_HEADER } from "@stratalog/record-batch";
-import { ANONYMOUS, type PartitionJobs, type QueueCreation } from "@stratalog/services";
+import { ANONYMOUS, type QueueCreation } from "@stratalog/services";
+import type { PartitionJobs } from "@stratalog/services/testing";
 import { CALL, ChangingCluster } from "../changing-cluster.ts";
 
 export const HOUR_MS = 3_600_000;

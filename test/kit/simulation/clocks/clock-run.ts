@@ -1,5 +1,5 @@
 import { present } from "@stratalog/base";
-import type { PartitionJobs } from "@stratalog/services";
+import type { PartitionJobs } from "@stratalog/services/testing";
 import { Dice, must, SimulationFailure } from "@stratalog/simulator";
 import { Coverage } from "../transactions/coverage.ts";
 import type { TransactionRunReport } from "../transactions/transaction-run.ts";
