@@ -49,6 +49,10 @@ const INSTALLERS = {
     script: "install-grpc-tools.mjs",
     advice: "check for Go 1.26, and run `node scripts/install-grpc-tools.mjs` to see why it fails",
   },
+  runtimes: {
+    script: "install-runtimes.mjs",
+    advice: "run `node scripts/install-runtimes.mjs` to see why it fails",
+  },
   s3: { script: "install-seaweedfs.mjs", advice: "install micromamba, or SeaweedFS as `weed`" },
   minio: { script: "install-minio.mjs", advice: "install micromamba, or MinIO as `minio`" },
   kubernetes: { script: "install-kubernetes.mjs", advice: "install micromamba" },

@@ -16,6 +16,7 @@ export type Need =
   | "docker"
   | "openssl"
   | "root"
+  | "runtimes"
   | "s3"
   | "slow"
   | "python"
