@@ -1,3 +1,5 @@
+import type { Random } from "./ports/random.ts";
+
 /** How the delay between attempts grows. */
 export interface Backoff {
   /** The delay after the first failure. It must be above zero. */
@@ -12,4 +14,22 @@ export interface Backoff {
 export function backoffDelayMs(backoff: Backoff, failureCount: number): number {
   const { firstMs, maxMs = Infinity, factor = 2 } = backoff;
   return Math.min(maxMs, firstMs * factor ** (failureCount - 1));
+}
+
+/** How far a delay may vary at random, as fractions of the delay. */
+export interface Jitter {
+  readonly below: number;
+  readonly above: number;
+  /** The range of the result ends here at the latest. By default there is no limit. */
+  readonly maxMs?: number;
+}
+
+/** Half of the delay is fixed, and the other half is random. */
+export const EQUAL_JITTER: Jitter = { below: 0.5, above: 0 };
+
+/** Varies a delay evenly, so that parties that began to wait together do not continue together. */
+export function jitteredMs(delayMs: number, jitter: Jitter, random: Random): number {
+  const leastMs = delayMs * (1 - jitter.below);
+  const mostMs = Math.min(delayMs * (1 + jitter.above), jitter.maxMs ?? Infinity);
+  return leastMs + (mostMs - leastMs) * random.fraction();
 }

@@ -1,6 +1,6 @@
 export type { Acks } from "./acks.ts";
 export { assert, present, unreachable } from "./assert.ts";
-export { type Backoff, backoffDelayMs } from "./backoff.ts";
+export { type Backoff, backoffDelayMs, EQUAL_JITTER, type Jitter, jitteredMs } from "./backoff.ts";
 export { BoundedQueue } from "./bounded-queue.ts";
 export { looksBinary } from "./binary.ts";
 export type { Brand } from "./brand.ts";

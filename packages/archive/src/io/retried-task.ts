@@ -1,4 +1,12 @@
-import { type Backoff, backoffDelayMs, type Clock, messageOf, type Random } from "@stratalog/base";
+import {
+  type Backoff,
+  backoffDelayMs,
+  type Clock,
+  EQUAL_JITTER,
+  jitteredMs,
+  messageOf,
+  type Random,
+} from "@stratalog/base";
 
 const BACKOFF: Backoff = { firstMs: 500, maxMs: 60_000 };
 
@@ -42,8 +50,8 @@ export class RetriedTask {
       this.#failureCount = 0;
     } catch (error) {
       this.trouble = messageOf(error);
-      const boundMs = backoffDelayMs(BACKOFF, ++this.#failureCount);
-      this.pause(boundMs * (0.5 + this.#random.fraction() / 2));
+      const delayMs = backoffDelayMs(BACKOFF, ++this.#failureCount);
+      this.pause(jitteredMs(delayMs, EQUAL_JITTER, this.#random));
     } finally {
       this.#runningCount--;
     }

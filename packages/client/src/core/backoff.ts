@@ -1,12 +1,14 @@
-import type { CodedError, ErrorCode, Random } from "@stratalog/base";
+import {
+  type Backoff,
+  backoffDelayMs,
+  type CodedError,
+  type ErrorCode,
+  jitteredMs,
+  type Random,
+} from "@stratalog/base";
 
 /** How waiting times between attempts grow. */
-export interface BackoffLimits {
-  readonly firstMs: number;
-  readonly maxMs: number;
-  /** Each wait is this many times as long as the previous one. */
-  readonly factor: number;
-}
+export type BackoffLimits = Required<Backoff>;
 
 /** Kafka's numbers: 100 ms doubling to 1 s. */
 export const RETRY_BACKOFF: BackoffLimits = { firstMs: 100, maxMs: 1_000, factor: 2 };
@@ -18,10 +20,9 @@ export const LEADER_BACKOFF: BackoffLimits = { firstMs: 20, maxMs: 500, factor: 
  * either way, so that clients that failed together do not retry together, but never exceeds `maxMs`.
  */
 export function backoffMs(limits: BackoffLimits, attempt: number, random: Random): number {
-  const exponent = Math.min(Math.max(attempt, 1) - 1, 30);
-  const plain = Math.min(limits.maxMs, limits.firstMs * limits.factor ** exponent);
-  const [leastMs, mostMs] = [plain * 0.8, Math.min(plain * 1.2, limits.maxMs)];
-  return leastMs + (mostMs - leastMs) * random.fraction();
+  // A handler's first wait may be 0, which a power that has overflowed would turn into NaN.
+  const delayMs = backoffDelayMs(limits, Math.min(Math.max(attempt, 1), 31));
+  return jitteredMs(delayMs, { below: 0.2, above: 0.2, maxMs: limits.maxMs }, random);
 }
 
 /** Errors that pass once the partition has a leader again, or the client knows its leader. */

@@ -1,4 +1,4 @@
-import type { Random, Timer, Timers } from "@stratalog/base";
+import { type Jitter, jitteredMs, type Random, type Timer, type Timers } from "@stratalog/base";
 import { keepAlive } from "@stratalog/protocol";
 import { clientAddress } from "../sockets/client-address.ts";
 import type { ConnectionCounter } from "../sockets/connection-counter.ts";
@@ -18,7 +18,7 @@ export interface SessionLimits {
 }
 
 /** Spreads the ends of connections that were opened together. */
-const AGE_JITTER = 0.1;
+const AGE_JITTER: Jitter = { below: 0.1, above: 0.1 };
 
 export interface Http2SessionsOptions {
   readonly limits: SessionLimits;
@@ -95,8 +95,7 @@ export class Http2Sessions {
     const { limits, timers, random, onOld } = this.#options;
     const { ageMs, ageGraceMs } = limits;
     if (ageMs === 0) return;
-    const jitter = AGE_JITTER * (2 * random.fraction() - 1);
-    let timer: Timer = timers.after(Math.round(ageMs * (1 + jitter)), () => {
+    let timer: Timer = timers.after(Math.round(jitteredMs(ageMs, AGE_JITTER, random)), () => {
       timer = timers.after(ageGraceMs, () => session.destroy());
       session.close();
       onOld(session);

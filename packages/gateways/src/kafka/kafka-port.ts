@@ -3,6 +3,8 @@ import { TLSSocket } from "node:tls";
 import {
   afterPeriod,
   type Clock,
+  type Jitter,
+  jitteredMs,
   type LogFields,
   type Logger,
   type Random,
@@ -73,7 +75,7 @@ const SWEEP_MS = 1_000;
 /** A client chooses its id, and a refusal may quote its names. */
 const LOGGED_CHARACTERS_MAX = 500;
 /** Spreads the ends of connections that were opened together. */
-const AGE_JITTER = 0.1;
+const AGE_JITTER: Jitter = { below: 0.1, above: 0.1 };
 
 /** The port for Kafka's clients: Kafka's protocol over the same services as gRPC. */
 export class KafkaPort implements ClientPort {
@@ -173,8 +175,8 @@ export class KafkaPort implements ClientPort {
       environment: this.#environment,
     });
     const forget = this.#options.services.clients.add(connection.client);
-    const jitter = 1 + AGE_JITTER * (2 * random.fraction() - 1);
-    const ageMs = limits.ageMs === 0 ? Number.POSITIVE_INFINITY : limits.ageMs * jitter;
+    const ageMs =
+      limits.ageMs === 0 ? Number.POSITIVE_INFINITY : jitteredMs(limits.ageMs, AGE_JITTER, random);
     this.#connections.set(connection, clock.monotonicMs() + ageMs);
     socket.once("close", () => {
       forget();

@@ -1,4 +1,12 @@
-import { type Backoff, backoffDelayMs, type Random, sleep, type Timers } from "@stratalog/base";
+import {
+  type Backoff,
+  backoffDelayMs,
+  EQUAL_JITTER,
+  jitteredMs,
+  type Random,
+  retry,
+  type Timers,
+} from "@stratalog/base";
 import type {
   ByteRange,
   ListedObject,
@@ -66,26 +74,26 @@ export class RetryingObjectStore implements ObjectStore {
   async #retry<T>(call: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
     const wasDown = this.#isDown;
     let timeoutCount = 0;
-    for (let attempt = 1; ; attempt++) {
-      try {
-        const result = await call();
-        this.#isDown = false;
-        return result;
-      } catch (error) {
-        if (wasDown || !(error instanceof StoreFailure && error.isTransient)) throw error;
+    const result = await retry(call, {
+      timers: this.#ports.timers,
+      signal,
+      backoff: (error, failureCount) => this.#delayMs(error, failureCount),
+      shouldRetry: (error, failureCount) => {
+        if (wasDown || !(error instanceof StoreFailure && error.isTransient)) return false;
         if (error.trouble === "slow") timeoutCount++;
-        if (attempt === ATTEMPTS_MAX || timeoutCount === TIMEOUTS_MAX) {
-          this.#isDown = true;
-          throw error;
-        }
-        await sleep(this.#ports.timers, this.#delayMs(error, attempt), signal);
-      }
-    }
+        if (failureCount < ATTEMPTS_MAX && timeoutCount < TIMEOUTS_MAX) return true;
+        this.#isDown = true;
+        return false;
+      },
+    });
+    this.#isDown = false;
+    return result;
   }
 
   /** Only half of the delay is random, so the attempts always outlast an outage of three seconds. */
-  #delayMs({ trouble }: StoreFailure, failureCount: number): number {
-    const backoff = trouble === "overloaded" ? THROTTLED_BACKOFF : BACKOFF;
-    return backoffDelayMs(backoff, failureCount) * (0.5 + this.#ports.random.fraction() / 2);
+  #delayMs(error: unknown, failureCount: number): number {
+    const isThrottled = error instanceof StoreFailure && error.trouble === "overloaded";
+    const delayMs = backoffDelayMs(isThrottled ? THROTTLED_BACKOFF : BACKOFF, failureCount);
+    return jitteredMs(delayMs, EQUAL_JITTER, this.#ports.random);
   }
 }

@@ -1,4 +1,13 @@
-import type { BrokerId, Logger, Random, RefusalLog, Timer, Timers } from "@stratalog/base";
+import {
+  type BrokerId,
+  EQUAL_JITTER,
+  jitteredMs,
+  type Logger,
+  type Random,
+  type RefusalLog,
+  type Timer,
+  type Timers,
+} from "@stratalog/base";
 import {
   type CopyMemory,
   type Lane,
@@ -198,8 +207,8 @@ export class OutgoingPeer {
     this.#redialMs = Math.min(limits.redialMaxMs, Math.max(limits.redialMinMs, delayMs * 2));
     if (reason === "rejected") this.#redialMs = limits.redialMaxMs;
     // Half of the pause is random, so that many brokers do not dial one at the same moment.
-    const jitteredMs = delayMs / 2 + random.below(Math.floor(delayMs / 2) + 1);
-    this.#redialTimer = timers.after(jitteredMs, () => this.dialNow());
+    const pauseMs = jitteredMs(delayMs, EQUAL_JITTER, random);
+    this.#redialTimer = timers.after(pauseMs, () => this.dialNow());
   }
 
   #closeLanes(reason: PeerDownReason, problem?: string): void {
