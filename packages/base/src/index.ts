@@ -5,6 +5,7 @@ export { BoundedQueue } from "./bounded-queue.ts";
 export { looksBinary } from "./binary.ts";
 export type { Brand } from "./brand.ts";
 export { ByteBudget } from "./byte-budget.ts";
+export { ByteReader, ByteWriter } from "./bytes.ts";
 export { CodedError, type ErrorDetails } from "./coded-error.ts";
 export { DeadlineHeap } from "./deadline-heap.ts";
 export {
@@ -58,7 +59,7 @@ export { settingRisks } from "./setting-risks.ts";
 export { slowestWallMs } from "./slowest-wall-ms.ts";
 export { laterRelease, unreadable } from "./stored-format.ts";
 export { type Startable } from "./startable.ts";
-export { decodeUtf8, decodeUtf8Strict, encodeBase64, encodeUtf8 } from "./text.ts";
+export { decodeBase64, decodeUtf8, decodeUtf8Strict, encodeBase64, encodeUtf8 } from "./text.ts";
 export { decodeTextFile, textStart, utf8OfFile } from "./text-file.ts";
 export { holdsToken, withoutTokens } from "./token-text.ts";
 export { boundUnnamedId, newUnnamedId, userOfUnnamed } from "./unnamed-id.ts";

@@ -5,6 +5,7 @@ declare const TextDecoder: new (
   label: string,
   options: { fatal: boolean; ignoreBOM: boolean },
 ) => { decode(bytes: Uint8Array): string };
+declare const atob: (base64: string) => string;
 declare const btoa: (binary: string) => string;
 
 const encoder = new TextEncoder();
@@ -45,4 +46,17 @@ export function encodeBase64(bytes: Uint8Array): string {
     binary += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + 8_192));
   }
   return btoa(binary);
+}
+
+/** Decodes base64; undefined when it is malformed. */
+export function decodeBase64(text: string): Uint8Array<ArrayBuffer> | undefined {
+  try {
+    const binary = atob(text);
+    const bytes = new Uint8Array(binary.length);
+    for (let at = 0; at < bytes.length; at++) bytes[at] = binary.charCodeAt(at);
+    return bytes;
+  } catch {
+    // `atob` throws only for malformed text.
+    return undefined;
+  }
 }

@@ -1,6 +1,6 @@
 // The client's side of SCRAM (RFC 5802). It uses Web Crypto alone, so the SDK and the console share
 // it. Passwords are hashed as UTF-8 without SASLprep, as Kafka's clients do.
-import { encodeBase64 } from "@stratalog/base";
+import { decodeBase64, encodeBase64, present } from "@stratalog/base";
 import {
   SALT_BYTES,
   SCRAM_HASHES,
@@ -74,7 +74,7 @@ export function verifiersOf(password: string): Promise<Verifier[]> {
 async function keysOf(password: string, { mechanism, salt, iterations }: Hashing) {
   const { name: hash, bytes } = SCRAM_HASHES[mechanism];
   const key = await crypto.subtle.importKey("raw", utf8(password), "PBKDF2", false, ["deriveBits"]);
-  const saltBytes = Uint8Array.from(atob(salt), (character) => character.charCodeAt(0));
+  const saltBytes = present(decodeBase64(salt), "a salt in base64");
   const pbkdf2 = { name: "PBKDF2", hash, salt: saltBytes, iterations };
   const salted = new Uint8Array(await crypto.subtle.deriveBits(pbkdf2, key, bytes * 8));
   const clientKey = await sign(mechanism, salted, "Client Key");

@@ -1,8 +1,7 @@
-import { decodeUtf8Strict, encodeUtf8 } from "@stratalog/base";
+import { encodeUtf8 } from "@stratalog/base";
 import type { DecodedPart } from "@stratalog/schemas";
 import { unframed, plainText } from "./byte-content.ts";
 
-const BASE64_DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 const DUMP_ROW_BYTES = 8;
 /** Control and direction characters, which would hide or reorder text; not tab and line feed. */
 const INVISIBLE = /[^\P{Cc}\t\n]|[\p{Bidi_Control}\u200b\u2028\u2029\ufeff]/gu;
@@ -33,16 +32,6 @@ export function hexDump(bytes: Uint8Array, position: number): string {
     rows.push(`${place}  ${hexText(row, " ").padEnd(3 * DUMP_ROW_BYTES)} ${ascii}`);
   }
   return rows.join("\n");
-}
-
-export function base64Text(bytes: Uint8Array): string {
-  const digits = new Uint8Array(Math.ceil((bytes.length * 4) / 3));
-  for (let index = 0; index < digits.length; index++) {
-    const bit = 6 * index;
-    const pair = ((bytes[bit >> 3] ?? 0) << 8) | (bytes[(bit >> 3) + 1] ?? 0);
-    digits[index] = BASE64_DIGITS.charCodeAt((pair >> (10 - (bit & 7))) & 63);
-  }
-  return (decodeUtf8Strict(digits) ?? "").padEnd(4 * Math.ceil(bytes.length / 3), "=");
 }
 
 /** The beginning of a key or value. */

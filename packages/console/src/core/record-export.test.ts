@@ -1,9 +1,8 @@
 import { execFileSync } from "node:child_process";
 import { encodeUtf8 } from "@stratalog/base";
 import { runsOn } from "@stratalog/base/testing";
-import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { base64Text, previewOf } from "./byte-text.ts";
+import { previewOf } from "./byte-text.ts";
 import { csvLine } from "./record-export.ts";
 import { shellWord } from "./snippets.ts";
 
@@ -26,15 +25,6 @@ describe("text that leaves the page", () => {
     expect(csvLine(record)).toBe(`1,2,3,"'\t=1+1","'@a,""b""","[]"`);
     const negative = { ...record, key: encodeUtf8("-5"), value: encodeUtf8("-5+A1") };
     expect(csvLine(negative)).toBe(`1,2,3,"-5","'-5+A1","[]"`);
-  });
-
-  it("has the base64 of Node", () => {
-    fc.assert(
-      fc.property(
-        fc.uint8Array(),
-        (bytes) => base64Text(bytes) === Buffer.from(bytes).toString("base64"),
-      ),
-    );
   });
 
   it("is cut between characters", () => {

@@ -1,6 +1,6 @@
-import { decodeUtf8Strict } from "@stratalog/base";
+import { decodeUtf8Strict, encodeBase64 } from "@stratalog/base";
 import type { RecordView } from "@stratalog/record-batch";
-import { base64Text, visibleJson } from "./byte-text.ts";
+import { visibleJson } from "./byte-text.ts";
 import type { PlacedRecord } from "./record-row.ts";
 
 /** The parts of a record that its sender chooses. */
@@ -11,7 +11,7 @@ const NEGATIVE_NUMBER = /^-\d+(\.\d+)?(e[+-]?\d+)?$/i;
 
 /** Bytes as the command line has them in JSON: null, a string, or base64 in an object. */
 export function bytesAsJson(bytes: Uint8Array | null): string | { base64: string } | null {
-  return bytes && (decodeUtf8Strict(bytes) ?? { base64: base64Text(bytes) });
+  return bytes && (decodeUtf8Strict(bytes) ?? { base64: encodeBase64(bytes) });
 }
 
 export function partsAsJson({ key, value, headers }: RecordParts) {

@@ -1,7 +1,6 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, decodeBase64, encodeBase64, present } from "@stratalog/base";
 import type { TopicDescription } from "@stratalog/protocol";
 import { inWorker } from "../browser/worker-client.ts";
-import { base64Text } from "../core/byte-text.ts";
 import { totalOf } from "../core/count-text.ts";
 import { hasSchemaId, type PlacedRecord, payloadBytesOf } from "../core/record-row.ts";
 import { callApi } from "./api.ts";
@@ -40,7 +39,7 @@ export async function readKeyOn(
     totalOf(added, payloadBytesOf) < STEP_BYTES
   ) {
     const maxRecords = STEP_RECORDS - added.length;
-    const request = { topic, key: base64Text(key), fromOffset: nextOffset, maxRecords };
+    const request = { topic, key: encodeBase64(key), fromOffset: nextOffset, maxRecords };
     const page = await callApi("read", request);
     for (const { offset, timestampMs = -1, value, headers } of page.records) {
       const own = headers.map((header) => ({ key: header.key, value: bytesOf(header.value) }));
@@ -70,5 +69,5 @@ export async function indexedShare(topic: string): Promise<number> {
 
 function bytesOf(base64: string | undefined): Uint8Array | null {
   if (base64 === undefined) return null;
-  return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+  return present(decodeBase64(base64), "bytes in base64");
 }

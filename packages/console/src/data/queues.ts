@@ -1,4 +1,4 @@
-import { encodeUtf8, present } from "@stratalog/base";
+import { encodeBase64, encodeUtf8, present } from "@stratalog/base";
 import type {
   JobCounts,
   PeekJobsResponse,
@@ -8,7 +8,6 @@ import type {
   QueuePartition,
   QueueThrottle,
 } from "@stratalog/protocol";
-import { base64Text } from "../core/byte-text.ts";
 import type { PlaceInTopic } from "../core/record-row.ts";
 import { type ApiRequest, callApi } from "./api.ts";
 import { may, type Wish } from "./session.ts";
@@ -103,6 +102,6 @@ export async function findJobByKey(
   { name, topic }: QueueName,
   text: string,
 ): Promise<QueuedJob | null> {
-  const key = base64Text(encodeUtf8(text));
+  const key = encodeBase64(encodeUtf8(text));
   return (await callApi("getJob", { queue: name, topic, key, withoutRecord: true })).job;
 }

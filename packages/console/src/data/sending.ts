@@ -1,13 +1,13 @@
+import { encodeBase64 } from "@stratalog/base";
 import { partitionOfKey } from "@stratalog/client";
 import { browserClock } from "../browser/browser-time.ts";
-import { base64Text } from "../core/byte-text.ts";
 import type { RecordParts } from "../core/record-export.ts";
 import type { PlaceInTopic } from "../core/record-row.ts";
 import { callApi } from "./api.ts";
 
 /** A record as a request has it. */
 export function recordInRequest({ key, value, headers }: RecordParts) {
-  const encoded = (bytes: Uint8Array | null) => (bytes === null ? undefined : base64Text(bytes));
+  const encoded = (bytes: Uint8Array | null) => (bytes === null ? undefined : encodeBase64(bytes));
   return {
     key: encoded(key),
     value: encoded(value),

@@ -1,9 +1,9 @@
-import { decodeUtf8 } from "@stratalog/base";
+import { decodeUtf8, encodeBase64 } from "@stratalog/base";
 import { useMemo, useState } from "preact/hooks";
 import { parameter, setParameters } from "../browser/route.ts";
 import { saveFile } from "../browser/take-out.ts";
 import { unframed, contentText } from "../core/byte-content.ts";
-import { base64Text, hexDump, hexText, visible } from "../core/byte-text.ts";
+import { hexDump, hexText, visible } from "../core/byte-text.ts";
 import { indentJson, jsonIn } from "../core/json-text.ts";
 import { Button, CopyButton, Segments } from "./controls.tsx";
 import { Pager } from "./data-table.tsx";
@@ -48,8 +48,8 @@ function renderingOf({ bytes, json }: Value, format: Format): Rendering {
   if (format === "Base64")
     return {
       length,
-      part: (start, end) => base64Text(bytes.subarray(start, end)),
-      whole: () => base64Text(bytes),
+      part: (start, end) => encodeBase64(bytes.subarray(start, end)),
+      whole: () => encodeBase64(bytes),
     };
   const plain = json ?? decodeUtf8(unframed(bytes).payload);
   const text = format === "JSON" ? indentJson(plain) : plain;

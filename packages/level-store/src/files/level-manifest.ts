@@ -33,11 +33,11 @@ export function liveFiles(edits: readonly Uint8Array[]): LevelFiles {
   let previousLog = 0;
   for (const edit of edits) {
     const cursor = new ByteCursor(edit);
-    while (!cursor.isAtEnd) {
+    while (cursor.remaining > 0) {
       const tag = cursor.varint();
       switch (tag) {
         case TAGS.comparator:
-          cursor.text();
+          cursor.block();
           break;
         case TAGS.logNumber:
           log = cursor.varint();
@@ -51,7 +51,7 @@ export function liveFiles(edits: readonly Uint8Array[]): LevelFiles {
           break;
         case TAGS.compactPointer:
           cursor.varint();
-          cursor.text();
+          cursor.block();
           break;
         case TAGS.deletedFile:
           cursor.varint();
@@ -61,8 +61,8 @@ export function liveFiles(edits: readonly Uint8Array[]): LevelFiles {
           cursor.varint();
           tables.add(cursor.varint());
           cursor.varint();
-          cursor.text();
-          cursor.text();
+          cursor.block();
+          cursor.block();
           break;
         default:
           throw new FormatError(`an edit has the unknown tag ${tag}`);

@@ -29,8 +29,9 @@ export function findTableFlaw(
     const footer = new ByteCursor(bytes.subarray(footerPosition));
     const metaindex = blockPlace(footer);
     const index = blockPlace(footer);
-    footer.position = FOOTER_BYTES - MAGIC.length;
-    if (MAGIC.some((byte) => byte !== footer.byte())) throw new FormatError("no table ends here");
+    footer.skipTo(FOOTER_BYTES - MAGIC.length);
+    const isTable = footer.ok && MAGIC.every((byte) => byte === footer.uint8());
+    if (!isTable) throw new FormatError("no table ends here");
     for (const list of [index, metaindex]) {
       position = list.position;
       const block = readBlock(bytes, list);
@@ -82,8 +83,8 @@ function placesIn(block: Uint8Array): readonly BlockPlace[] {
     cursor.varint();
     const keyBytes = cursor.varint();
     const valueBytes = cursor.varint();
-    cursor.take(keyBytes);
-    places.push(blockPlace(new ByteCursor(cursor.take(valueBytes))));
+    cursor.bytes(keyBytes);
+    places.push(blockPlace(new ByteCursor(cursor.bytes(valueBytes))));
   }
   return places;
 }

@@ -1,3 +1,4 @@
+import { ByteReader, ByteWriter } from "@stratalog/base";
 import { readUint32, writeInt32 } from "@stratalog/record-batch";
 import { type Frame, LogFrame } from "./frame.ts";
 
@@ -91,43 +92,30 @@ function runsFrom(frame: Frame, fromIndex: number): { place: Place; runs: readon
 
 function runsOf({ kind, span, payload }: Frame): Run[] {
   if (kind !== "gap" || payload.length === 0) return [{ span, count: 1 }];
-  let position = COUNT_BYTES;
-  const readVarint = (): number => {
-    let value = 0;
-    for (let scale = 1; ; scale *= 0x80) {
-      const byte = payload[position++] ?? 0;
-      value += (byte & 0x7f) * scale;
-      if (byte < 0x80) return value;
-    }
-  };
+  const reader = new ByteReader(payload, COUNT_BYTES);
   const runs: Run[] = [];
-  while (position < payload.length) {
-    const head = readVarint();
-    runs.push({ span: head >>> 1, count: head % 2 === 1 ? readVarint() : 1 });
+  while (reader.remaining > 0) {
+    const head = reader.varint();
+    runs.push({ span: head >>> 1, count: head % 2 === 1 ? reader.varint() : 1 });
   }
   return runs;
 }
 
 function createGap({ term, index, baseOffset }: Place, runs: readonly Run[]): Frame {
-  const bytes: number[] = [];
-  const writeVarint = (value: number): void => {
-    let rest = value;
-    for (; rest >= 0x80; rest >>>= 7) bytes.push((rest & 0x7f) | 0x80);
-    bytes.push(rest);
-  };
+  const writer = new ByteWriter(2 * runs.length);
   let entryCount = 0;
   let span = 0;
   for (const run of runs) {
-    writeVarint(2 * run.span + Number(run.count > 1));
-    if (run.count > 1) writeVarint(run.count);
+    writer.varint(2 * run.span + Number(run.count > 1));
+    if (run.count > 1) writer.varint(run.count);
     entryCount += run.count;
     span += run.count * run.span;
   }
   let payload = NO_PAYLOAD;
   if (entryCount > 1) {
-    payload = new Uint8Array(COUNT_BYTES + bytes.length);
+    payload = new Uint8Array(COUNT_BYTES + writer.length);
     writeInt32(payload, 0, entryCount);
-    payload.set(bytes, COUNT_BYTES);
+    payload.set(writer.finish(), COUNT_BYTES);
   }
   return new LogFrame({ kind: "gap", term, index, baseOffset, span, payload });
 }

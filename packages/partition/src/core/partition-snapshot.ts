@@ -1,9 +1,6 @@
-import { decodeJson, encodeBase64, encodeJson, shape } from "@stratalog/base";
+import { decodeBase64, decodeJson, encodeBase64, encodeJson, shape } from "@stratalog/base";
 import { REMEMBERED_BATCHES } from "./producer-history.ts";
 import type { ProducerEntry } from "./producer-table.ts";
-
-// Every platform has it, but the ES library does not declare it.
-declare const atob: (base64: string) => string;
 
 /**
  * All state that a replica derives from its log. A restart loads it and replays only the frames
@@ -136,18 +133,6 @@ function decodeParts(bytes: Uint8Array, storedChunk: ChunkSource): PartitionSnap
     parts.set(part.name, { index: part.index, chunks });
   }
   return parts;
-}
-
-function decodeBase64(text: string): Uint8Array | undefined {
-  try {
-    const binary = atob(text);
-    const bytes = new Uint8Array(binary.length);
-    for (let at = 0; at < bytes.length; at++) bytes[at] = binary.charCodeAt(at);
-    return bytes;
-  } catch {
-    // `atob` throws only for malformed text.
-    return undefined;
-  }
 }
 
 /**

@@ -1,27 +1,21 @@
-import { assert, decodeUtf8, encodeUtf8 } from "@stratalog/base";
+import { assert, ByteReader, ByteWriter, decodeUtf8, encodeUtf8 } from "@stratalog/base";
 
 /** Writes non-negative integers of up to 53 bits as varints, and strings with a length prefix. */
 export class VarintWriter {
-  #bytes = new Uint8Array(64);
-  #length = 0;
+  readonly #writer = new ByteWriter(64);
 
   get length(): number {
-    return this.#length;
+    return this.#writer.length;
   }
 
   /** A copy of what was written. */
   toBytes(): Uint8Array {
-    return this.#bytes.slice(0, this.#length);
+    return this.#writer.copy();
   }
 
   number(value: number): this {
     assert(Number.isSafeInteger(value) && value >= 0, "a varint is a whole number");
-    this.#reserve(8);
-    let rest = value;
-    for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) {
-      this.#bytes[this.#length++] = (rest % 0x80) | 0x80;
-    }
-    this.#bytes[this.#length++] = rest;
+    this.#writer.varint(value);
     return this;
   }
 
@@ -30,42 +24,27 @@ export class VarintWriter {
   }
 
   text(value: string): this {
-    const bytes = encodeUtf8(value);
-    this.number(bytes.length).#reserve(bytes.length);
-    this.#bytes.set(bytes, this.#length);
-    this.#length += bytes.length;
+    this.#writer.block(encodeUtf8(value));
     return this;
-  }
-
-  #reserve(count: number): void {
-    if (this.#length + count <= this.#bytes.length) return;
-    const bytes = new Uint8Array(2 * (this.#length + count));
-    bytes.set(this.#bytes);
-    this.#bytes = bytes;
   }
 }
 
 /** Reads what `VarintWriter` wrote. The bytes have a checksum, so an overrun is a bug. */
 export class VarintReader {
-  readonly #bytes: Uint8Array;
-  #position = 0;
+  readonly #reader: ByteReader;
 
   constructor(bytes: Uint8Array) {
-    this.#bytes = bytes;
+    this.#reader = new ByteReader(bytes);
   }
 
   get isAtEnd(): boolean {
-    return this.#position === this.#bytes.length;
+    return this.#reader.remaining === 0;
   }
 
   number(): number {
-    let value = 0;
-    for (let scale = 1; ; scale *= 0x80) {
-      const byte = this.#bytes[this.#position++];
-      assert(byte !== undefined, "a varint ends within its bytes");
-      value += (byte & 0x7f) * scale;
-      if (byte < 0x80) return value;
-    }
+    const value = this.#reader.varint();
+    assert(this.#reader.ok, "a varint ends within its bytes");
+    return value;
   }
 
   flag(): boolean {
@@ -73,9 +52,7 @@ export class VarintReader {
   }
 
   text(): string {
-    const length = this.number();
-    this.#position += length;
-    return decodeUtf8(this.#bytes.subarray(this.#position - length, this.#position));
+    return decodeUtf8(this.#reader.bytes(this.number()));
   }
 
   /** Reads a count, and then that many items. */

@@ -6,13 +6,15 @@
  *   JSON `{ code, message, details }`.
  */
 import {
+  ByteReader,
+  ByteWriter,
   CodedError,
   decodeUtf8Strict,
   encodeUtf8,
   type ErrorDetails,
   isErrorCode,
 } from "@stratalog/base";
-import { ByteReader, ByteWriter, MalformedMessageError } from "./bytes.ts";
+import { MalformedMessageError } from "./malformed-message.ts";
 
 /** A decoded request. */
 export interface CallRequest {

@@ -1,4 +1,4 @@
-import { assert } from "@stratalog/base";
+import { assert, ByteReader, ByteWriter } from "@stratalog/base";
 import type {
   ConfChange,
   ConfChangeEntry,
@@ -11,7 +11,7 @@ import type {
 } from "raft-ts";
 import type { Frame } from "../ports/frame.ts";
 import type { Membership } from "../ports/membership.ts";
-import { ByteReader, ByteWriter, laterMessage, MalformedMessageError } from "./bytes.ts";
+import { laterMessage, MalformedMessageError } from "./malformed-message.ts";
 import { membershipAfter } from "./membership-codec.ts";
 
 /**

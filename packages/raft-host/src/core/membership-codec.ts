@@ -5,9 +5,10 @@
  * configuration entry, and the revision (the number of the controller's decision that caused the
  * entry). All numbers are varints.
  */
+import { ByteReader, ByteWriter } from "@stratalog/base";
 import type { ConfChangeEntry } from "raft-ts";
 import type { Membership } from "../ports/membership.ts";
-import { ByteReader, ByteWriter, laterMessage, MalformedMessageError } from "./bytes.ts";
+import { laterMessage, MalformedMessageError } from "./malformed-message.ts";
 
 /** Replicas of one group; no cluster has as many brokers. */
 const REPLICAS_MAX = 1_000;

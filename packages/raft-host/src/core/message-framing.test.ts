@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { MalformedMessageError } from "./bytes.ts";
+import { MalformedMessageError } from "./malformed-message.ts";
 import { MessageAssembler } from "./message-framing.ts";
 import { MessageBatch } from "./message-framing.ts";
 

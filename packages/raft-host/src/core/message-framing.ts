@@ -1,5 +1,5 @@
 import { assert } from "@stratalog/base";
-import { MalformedMessageError } from "./bytes.ts";
+import { MalformedMessageError } from "./malformed-message.ts";
 
 /**
  * Messages on a peer connection, after its handshake, one after the other:

@@ -3,7 +3,7 @@ import { brokerId, type GroupNumber, type ReplicaEpoch, replicaNumber } from "@s
 import { describe, expect, it } from "vitest";
 import type { Frame } from "../ports/frame.ts";
 import { plainFrameCodec as codec } from "../testing/plain-frame-codec.ts";
-import { MalformedMessageError } from "./bytes.ts";
+import { MalformedMessageError } from "./malformed-message.ts";
 import { encodeConfChange, entryOf } from "./entry-frames.ts";
 import { membershipContext } from "./membership-codec.ts";
 import { decodeWireMessages, encodeWireMessages } from "./wire-codec.ts";

@@ -13,6 +13,8 @@
 import {
   assert,
   type BrokerId,
+  ByteReader,
+  ByteWriter,
   type GroupNumber,
   type ReplicaEpoch,
   replicaIdentity,
@@ -21,7 +23,7 @@ import {
 } from "@stratalog/base";
 import type { AppendMessage } from "raft-ts";
 import type { Frame, FrameCodec } from "../ports/frame.ts";
-import { ByteReader, ByteWriter, laterMessage, MalformedMessageError } from "./bytes.ts";
+import { laterMessage, MalformedMessageError } from "./malformed-message.ts";
 import { entryOf } from "./entry-frames.ts";
 import { readMembership, writeMembership } from "./membership-codec.ts";
 import { NO_FRAMES, type SnapshotPart, type WireMessage } from "./wire-message.ts";

@@ -1,5 +1,12 @@
-import { assert, type BrokerId, decodeUtf8Strict, encodeUtf8 } from "@stratalog/base";
-import { ByteReader, ByteWriter, MalformedMessageError } from "../core/bytes.ts";
+import {
+  assert,
+  type BrokerId,
+  ByteReader,
+  ByteWriter,
+  decodeUtf8Strict,
+  encodeUtf8,
+} from "@stratalog/base";
+import { MalformedMessageError } from "../core/malformed-message.ts";
 import type { DirectGossipChannel, GossipHandler } from "../ports/gossip-channel.ts";
 import { PEER_MESSAGE, type PeerLink } from "../ports/peer-link.ts";
 

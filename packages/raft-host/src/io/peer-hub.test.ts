@@ -8,7 +8,7 @@ import {
 } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
-import { MalformedMessageError } from "../core/bytes.ts";
+import { MalformedMessageError } from "../core/malformed-message.ts";
 import { PEER_MESSAGE } from "../ports/peer-link.ts";
 import { MemoryPeerNetwork } from "../testing/memory-peer-network.ts";
 import { PeerHub } from "./peer-hub.ts";

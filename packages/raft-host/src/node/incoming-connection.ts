@@ -7,7 +7,7 @@ import {
   HANDSHAKE_HEADER_BYTES,
   HANDSHAKE_TEXT_BYTES_MAX,
 } from "../core/handshake.ts";
-import { MalformedMessageError } from "../core/bytes.ts";
+import { MalformedMessageError } from "../core/malformed-message.ts";
 import { MessageAssembler, PING_KIND } from "../core/message-framing.ts";
 import {
   type CopyMemory,

@@ -9,7 +9,7 @@ import {
 } from "@stratalog/base";
 import { testRandom, untilWithin } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
-import { MalformedMessageError } from "../core/bytes.ts";
+import { MalformedMessageError } from "../core/malformed-message.ts";
 import { decodeHandshake, encodeHandshake } from "../core/handshake.ts";
 import { PEER_MESSAGE, type PeerHello } from "../ports/peer-link.ts";
 import { peerLinkContract, testHello } from "../testing/peer-link-contract.ts";

@@ -19,7 +19,7 @@ export { membershipAfter, membershipContext } from "../core/membership-codec.ts"
 export { decodeHandshake, encodeHandshake } from "../core/handshake.ts";
 export { MessageAssembler, MessageBatch } from "../core/message-framing.ts";
 export { RIG_BROKERS, RIG_HOST, TcpRig } from "./tcp-rig.ts";
-export { MalformedMessageError } from "../core/bytes.ts";
+export { MalformedMessageError } from "../core/malformed-message.ts";
 export { type RaftHostOptions } from "../io/host-options.ts";
 export { type TcpPeerLinkOptions } from "../node/tcp-options.ts";
 export { PEER_MESSAGE } from "../ports/peer-link.ts";

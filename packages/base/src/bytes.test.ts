@@ -1,7 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { ByteReader } from "./bytes.ts";
-import { ByteWriter } from "./bytes.ts";
+import { ByteReader, ByteWriter } from "./bytes.ts";
 
 describe("ByteReader", () => {
   it("reads back every safe whole number and every block that a ByteWriter wrote", () => {

@@ -126,9 +126,14 @@ export class ByteWriter {
     return this.varint(value.byteLength).bytes(value);
   }
 
+  /** A copy of the bytes written so far. */
+  copy(): Uint8Array {
+    return this.#bytes.slice(0, this.#length);
+  }
+
   /** The written bytes. It may be a view: the writer must not be used afterwards. */
   finish(): Uint8Array {
-    if (this.#bytes.length <= IN_HEAP_BYTES_MAX) return this.#bytes.slice(0, this.#length);
+    if (this.#bytes.length <= IN_HEAP_BYTES_MAX) return this.copy();
     return this.#bytes.subarray(0, this.#length);
   }
 
@@ -139,22 +144,4 @@ export class ByteWriter {
     grown.set(this.#bytes.subarray(0, this.#length));
     this.#bytes = grown;
   }
-}
-
-/**
- * A peer sent bytes that are not a message of the protocol. The connection's owner closes it; no
- * part of the message took effect.
- */
-export class MalformedMessageError extends Error {
-  override readonly name = "MalformedMessageError";
-}
-
-/**
- * The error for a message that only a later release reads. Brokers send a new kind of message only
- * once the cluster has recorded that all of them read it. So this error means that a broker runs a
- * different release than recorded.
- */
-export function laterMessage(what: string): MalformedMessageError {
-  const message = `${what} of a later release: start this broker with the release of the other one`;
-  return new MalformedMessageError(message);
 }
