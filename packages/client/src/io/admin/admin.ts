@@ -1,10 +1,21 @@
 import { CodedError } from "@stratalog/base";
+import type { DryRunOptions } from "../../core/options/dry-run.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
 import { publicResult } from "../../core/public-result.ts";
+import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { MethodRequest, MethodResponse, UnaryName } from "../../ports/transport.ts";
 import type { Cluster } from "../cluster.ts";
 import type { OffsetCommit } from "../consume/consumer-options.ts";
 import { listOffsets, offsetSpecOf } from "../list-offsets.ts";
+import { QueueAdmin } from "../queue/queue-admin.ts";
+import type {
+  CreatedQueue,
+  NewQueue,
+  QueueDescription,
+  QueueName,
+  QueueSettings,
+  QueueSummary,
+} from "../queue/queue-types.ts";
 import type {
   AdminCallOptions,
   AdminChangeOptions,
@@ -30,6 +41,7 @@ import type {
 } from "./admin-types.ts";
 import type {
   ArchiveDescription,
+  ArchiveReplacement,
   ArchiveVerification,
   DescribeArchiveOptions,
   DescribeTopicArchiveOptions,
@@ -50,6 +62,8 @@ import { changeDrain, describeDrain } from "./drain.ts";
 import { askForGroup, commitOffsets, deleteEmptyGroup, resetOffsets } from "./group-changes.ts";
 import { groupLag } from "./group-offsets.ts";
 import { describeKeyIndex, type KeyIndexDescription } from "./key-index.ts";
+import { RepairAdmin } from "./repair-admin.ts";
+import type { RepairsDescription, ReplicaChangeOptions } from "./repair-types.ts";
 import { replicationOf, type ReplicationDescription } from "./replication.ts";
 import {
   addPartitions,
@@ -60,6 +74,13 @@ import {
 } from "./topic-changes.ts";
 import { listTopicClients } from "./topic-clients.ts";
 import { TransactionAdmin } from "./transaction-admin.ts";
+import type {
+  DescribeEndsOptions,
+  ListTransactionsOptions,
+  PartitionEnds,
+  TransactionDescription,
+  TransactionSummary,
+} from "./transaction-types.ts";
 import { changeUpgrade, describeUpgrade } from "./upgrade.ts";
 import { verifyArchive } from "./verify-archive.ts";
 import { brokerDescription } from "./describe.ts";
@@ -76,13 +97,18 @@ const PAGES_MAX = 100;
  * With `dryRun`, a call checks its change without making it. The few calls that cannot do this
  * reject the option.
  */
-export class Admin extends TransactionAdmin {
+export class Admin {
   readonly #cluster: Cluster;
+  readonly #queues: QueueAdmin;
+  readonly #transactions: TransactionAdmin;
+  readonly #repairs: RepairAdmin;
 
   /** Use {@link Stratalog.admin} instead of calling this. */
   constructor(cluster: Cluster) {
-    super(cluster);
     this.#cluster = cluster;
+    this.#queues = new QueueAdmin(cluster);
+    this.#transactions = new TransactionAdmin(cluster);
+    this.#repairs = new RepairAdmin(cluster);
   }
 
   /**
@@ -417,6 +443,199 @@ export class Admin extends TransactionAdmin {
       { groupId, offsets },
       this.#change("commitOffsets", options),
     );
+  }
+
+  /**
+   * Creates a queue, and also its topic if that is missing. If the queue exists, the call rejects
+   * with QUEUE_ALREADY_EXISTS, or with `ifNotExists` returns the existing queue.
+   *
+   * Unless `from` is "latest", the topic's existing records become jobs. That includes records that
+   * an earlier, deleted queue had already finished.
+   */
+  async createQueue(queue: NewQueue, options: AdminChangeOptions = {}): Promise<CreatedQueue> {
+    return await this.#queues.createQueue(queue, options);
+  }
+
+  /** Changes the given settings of a queue. `null` removes `rate`, `maxRunning` or `keepDeadMs`. */
+  async alterQueue(
+    name: QueueName,
+    changes: QueueSettings & DryRunOptions,
+    options: AdminChangeOptions = {},
+  ): Promise<QueueSummary> {
+    return await this.#queues.alterQueue(name, changes, options);
+  }
+
+  /**
+   * Stops a queue from delivering jobs. You can still add jobs, and workers can finish the ones
+   * that they hold.
+   */
+  async pauseQueue(name: QueueName, options: AdminChangeOptions = {}): Promise<QueueSummary> {
+    return await this.#queues.pauseQueue(name, options);
+  }
+
+  /** Lets a paused queue deliver jobs again. It also ends a worker's hold on the queue. */
+  async resumeQueue(name: QueueName, options: AdminChangeOptions = {}): Promise<QueueSummary> {
+    return await this.#queues.resumeQueue(name, options);
+  }
+
+  /** Deletes a queue and stops its workers. The topic and its records are kept. */
+  async deleteQueue(name: QueueName, options: AdminChangeOptions = {}): Promise<void> {
+    await this.#queues.deleteQueue(name, options);
+  }
+
+  /** Lists queues, sorted by name. With `topic`, it lists only the queues of that topic. */
+  async listQueues(
+    options: AdminCallOptions & { readonly topic?: string | undefined } = {},
+  ): Promise<readonly QueueSummary[]> {
+    return await this.#queues.listQueues(options);
+  }
+
+  /**
+   * Returns a queue's settings and its state in each partition. Rejects with QUEUE_NOT_FOUND if the
+   * queue does not exist.
+   */
+  async describeQueue(name: QueueName, options: AdminCallOptions = {}): Promise<QueueDescription> {
+    return await this.#queues.describeQueue(name, options);
+  }
+
+  /**
+   * Lists the transactions that have not ended, sorted by id. If a broker does not respond, the
+   * transactions that it coordinates are missing, and a warning is logged.
+   */
+  async listTransactions(
+    options: ListTransactionsOptions = {},
+  ): Promise<readonly TransactionSummary[]> {
+    return await this.#transactions.listTransactions(options);
+  }
+
+  /**
+   * Returns the state of a transactional id. Rejects with TRANSACTION_NOT_FOUND if it is unknown.
+   */
+  async describeTransaction(
+    transactionalId: string,
+    options: AdminCallOptions = {},
+  ): Promise<TransactionDescription> {
+    return await this.#transactions.describeTransaction(transactionalId, options);
+  }
+
+  /**
+   * Aborts the open transaction of a transactional id, as a timeout would. Its producer can still
+   * start the next one. Resolves with false if no transaction was open, and rejects with
+   * TRANSACTION_NOT_FOUND if the id is unknown.
+   */
+  async abortTransaction(
+    transactionalId: string,
+    options: AdminChangeOptions = {},
+  ): Promise<boolean> {
+    return await this.#transactions.abortTransaction(transactionalId, options);
+  }
+
+  /**
+   * Returns each partition's end offset and stable offset, and the open transaction that is
+   * blocking readers, if there is one.
+   */
+  async describeEnds(
+    topic: string,
+    options: DescribeEndsOptions = {},
+  ): Promise<readonly PartitionEnds[]> {
+    return await this.#transactions.describeEnds(topic, options);
+  }
+
+  /** Returns which replicas are moving, which are waiting to move, and why. */
+  async describeRepairs(options: AdminCallOptions = {}): Promise<RepairsDescription> {
+    return await this.#repairs.describeRepairs(options);
+  }
+
+  /** Replaces unreachable or damaged replicas now, without waiting for `repair.after.ms`. */
+  async repairNow(options: AdminCallOptions = {}): Promise<RepairsDescription> {
+    return await this.#repairs.repairNow(options);
+  }
+
+  /**
+   * Spreads replicas and preferred leaders evenly over the brokers. A dry run returns the planned
+   * moves in the state "waiting".
+   */
+  async rebalance(options: ReplicaChangeOptions = {}): Promise<RepairsDescription> {
+    return await this.#repairs.rebalance(options);
+  }
+
+  /**
+   * Moves a partition to the given brokers. List one broker for each replica, with the preferred
+   * leader first. Automatic balancing does not undo the move. Rejects with REASSIGNMENT_IN_PROGRESS
+   * if the partition is already moving to other brokers.
+   */
+  async movePartition(
+    move: TopicPartition & { readonly brokers: readonly number[] },
+    options: ReplicaChangeOptions = {},
+  ): Promise<void> {
+    await this.#repairs.movePartition(move, options);
+  }
+
+  /**
+   * Cancels a move, so that the partition keeps its previous replicas. Resolves with false if it
+   * was not moving.
+   */
+  async cancelMove(place: TopicPartition, options: ReplicaChangeOptions = {}): Promise<boolean> {
+    return await this.#repairs.cancelMove(place, options);
+  }
+
+  /**
+   * Moves all replicas off the given brokers, and then removes the brokers permanently. When that
+   * is complete, `describeCluster` lists them in `removedBrokers`. Rejects with
+   * INVALID_REPLICATION_FACTOR if too few brokers would remain.
+   */
+  async decommissionBrokers(
+    brokerIds: readonly number[],
+    options: ReplicaChangeOptions = {},
+  ): Promise<void> {
+    await this.#repairs.decommissionBrokers(brokerIds, options);
+  }
+
+  /** Cancels the decommissioning of the given brokers. */
+  async cancelDecommission(
+    brokerIds: readonly number[],
+    options: ReplicaChangeOptions = {},
+  ): Promise<void> {
+    await this.#repairs.cancelDecommission(brokerIds, options);
+  }
+
+  /**
+   * Permanently abandons the data directory of a broker that is down, so that the broker can rejoin
+   * with an empty one. Rejects if a partition would have no majority without that directory, unless
+   * you set `acceptLoss`.
+   */
+  async replaceBroker(
+    brokerId: number,
+    options: ReplicaChangeOptions & { readonly acceptLoss?: boolean } = {},
+  ): Promise<void> {
+    await this.#repairs.replaceBroker(brokerId, options);
+  }
+
+  /**
+   * Allows a restored cluster to delete the archived objects of the clusters that it was restored
+   * from. Those clusters must never run again. Resolves with their ids, or with an empty list if
+   * there was nothing to take over.
+   */
+  async takeOverArchive(options: ReplicaChangeOptions = {}): Promise<readonly string[]> {
+    return await this.#repairs.takeOverArchive(options);
+  }
+
+  /**
+   * Gives up a lost object store, and continues with the empty one that all brokers are configured
+   * with. Records that are on no broker's disk are gone for good, so preview them with `dryRun`.
+   * Rejects with INVALID_REQUEST if a broker or its store does not respond. Needs feature level 4.
+   */
+  async replaceArchive(options: ReplicaChangeOptions = {}): Promise<ArchiveReplacement> {
+    return await this.#repairs.replaceArchive(options);
+  }
+
+  /** Raises or lowers the replication factor of a topic, which may be an internal one. */
+  async alterReplicationFactor(
+    name: string,
+    replicationFactor: number,
+    options: ReplicaChangeOptions = {},
+  ): Promise<void> {
+    await this.#repairs.alterReplicationFactor(name, replicationFactor, options);
   }
 
   #read<Options extends object>(call: keyof typeof ADMIN_OPTIONS, options: Options): Options {

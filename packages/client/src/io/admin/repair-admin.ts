@@ -16,47 +16,35 @@ const UINT32_MAX = 2 ** 32 - 1;
 const DESCRIBE_TIMEOUT_MS = 5_000;
 
 /**
- * The methods of {@link Admin} that move replicas. Each resolves when the controller has accepted
+ * Implements the calls of `Admin` that move replicas. Each resolves when the controller has accepted
  * the change, before any data has moved, and is safe to repeat. They reject with
  * UNSUPPORTED_VERSION below feature level 2.
  */
 export class RepairAdmin {
   readonly #cluster: Cluster;
 
-  /** Use {@link Stratalog.admin} instead of calling this. */
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
   }
 
-  /** Returns which replicas are moving, which are waiting to move, and why. */
-  async describeRepairs(options: AdminCallOptions = {}): Promise<RepairsDescription> {
+  async describeRepairs(options: AdminCallOptions): Promise<RepairsDescription> {
     const { signal } = takeRead(this.#cluster, ADMIN_OPTIONS.describeRepairs, options);
     return repairsDescription(await this.#call("describeRepairs", {}, signal));
   }
 
-  /** Replaces unreachable or damaged replicas now, without waiting for `repair.after.ms`. */
-  async repairNow(options: AdminCallOptions = {}): Promise<RepairsDescription> {
+  async repairNow(options: AdminCallOptions): Promise<RepairsDescription> {
     const { signal } = takeChange(this.#cluster, ADMIN_OPTIONS.repairNow, options);
     return repairsDescription(await this.#call("repairNow", {}, signal));
   }
 
-  /**
-   * Spreads replicas and preferred leaders evenly over the brokers. A dry run returns the planned
-   * moves in the state "waiting".
-   */
-  async rebalance(options: ReplicaChangeOptions = {}): Promise<RepairsDescription> {
+  async rebalance(options: ReplicaChangeOptions): Promise<RepairsDescription> {
     const { signal, isDryRun } = takeChange(this.#cluster, ADMIN_OPTIONS.rebalance, options);
     return repairsDescription(await this.#call("rebalance", { validateOnly: isDryRun }, signal));
   }
 
-  /**
-   * Moves a partition to the given brokers. List one broker for each replica, with the preferred
-   * leader first. Automatic balancing does not undo the move. Rejects with REASSIGNMENT_IN_PROGRESS
-   * if the partition is already moving to other brokers.
-   */
   async movePartition(
     move: TopicPartition & { readonly brokers: readonly number[] },
-    options: ReplicaChangeOptions = {},
+    options: ReplicaChangeOptions,
   ): Promise<void> {
     const { signal, isDryRun } = takeChange(
       this.#cluster,
@@ -73,11 +61,7 @@ export class RepairAdmin {
     await this.#call("movePartition", request, signal);
   }
 
-  /**
-   * Cancels a move, so that the partition keeps its previous replicas. Resolves with false if it
-   * was not moving.
-   */
-  async cancelMove(place: TopicPartition, options: ReplicaChangeOptions = {}): Promise<boolean> {
+  async cancelMove(place: TopicPartition, options: ReplicaChangeOptions): Promise<boolean> {
     const { signal, isDryRun } = takeChange(
       this.#cluster,
       ADMIN_OPTIONS.cancelMove,
@@ -89,14 +73,9 @@ export class RepairAdmin {
     return (await this.#call("cancelMove", request, signal)).wasMoving;
   }
 
-  /**
-   * Moves all replicas off the given brokers, and then removes the brokers permanently. When that
-   * is complete, `describeCluster` lists them in `removedBrokers`. Rejects with
-   * INVALID_REPLICATION_FACTOR if too few brokers would remain.
-   */
   async decommissionBrokers(
     brokerIds: readonly number[],
-    options: ReplicaChangeOptions = {},
+    options: ReplicaChangeOptions,
   ): Promise<void> {
     const { signal, isDryRun } = takeChange(
       this.#cluster,
@@ -107,10 +86,9 @@ export class RepairAdmin {
     await this.#call("decommissionBrokers", request, signal);
   }
 
-  /** Cancels the decommissioning of the given brokers. */
   async cancelDecommission(
     brokerIds: readonly number[],
-    options: ReplicaChangeOptions = {},
+    options: ReplicaChangeOptions,
   ): Promise<void> {
     const { signal, isDryRun } = takeChange(
       this.#cluster,
@@ -121,14 +99,9 @@ export class RepairAdmin {
     await this.#call("decommissionBrokers", request, signal);
   }
 
-  /**
-   * Permanently abandons the data directory of a broker that is down, so that the broker can rejoin
-   * with an empty one. Rejects if a partition would have no majority without that directory, unless
-   * you set `acceptLoss`.
-   */
   async replaceBroker(
     brokerId: number,
-    options: ReplicaChangeOptions & { readonly acceptLoss?: boolean } = {},
+    options: ReplicaChangeOptions & { readonly acceptLoss?: boolean },
   ): Promise<void> {
     const change = takeChange(this.#cluster, ADMIN_OPTIONS.replaceBroker, options);
     const { signal, isDryRun: validateOnly } = change;
@@ -137,31 +110,20 @@ export class RepairAdmin {
     await this.#call("replaceBroker", request, signal);
   }
 
-  /**
-   * Allows a restored cluster to delete the archived objects of the clusters that it was restored
-   * from. Those clusters must never run again. Resolves with their ids, or with an empty list if
-   * there was nothing to take over.
-   */
-  async takeOverArchive(options: ReplicaChangeOptions = {}): Promise<readonly string[]> {
+  async takeOverArchive(options: ReplicaChangeOptions): Promise<readonly string[]> {
     const { signal, isDryRun } = takeChange(this.#cluster, ADMIN_OPTIONS.takeOverArchive, options);
     return (await this.#call("takeOverArchive", { validateOnly: isDryRun }, signal)).clusterIds;
   }
 
-  /**
-   * Gives up a lost object store, and continues with the empty one that all brokers are configured
-   * with. Records that are on no broker's disk are gone for good, so preview them with `dryRun`.
-   * Rejects with INVALID_REQUEST if a broker or its store does not respond. Needs feature level 4.
-   */
-  async replaceArchive(options: ReplicaChangeOptions = {}): Promise<ArchiveReplacement> {
+  async replaceArchive(options: ReplicaChangeOptions): Promise<ArchiveReplacement> {
     const change = takeChange(this.#cluster, ADMIN_OPTIONS.replaceArchive, options);
     return await replaceArchive(this.#cluster, change);
   }
 
-  /** Raises or lowers the replication factor of a topic, which may be an internal one. */
   async alterReplicationFactor(
     name: string,
     replicationFactor: number,
-    options: ReplicaChangeOptions = {},
+    options: ReplicaChangeOptions,
   ): Promise<void> {
     const { signal, isDryRun } = takeChange(
       this.#cluster,

@@ -4,7 +4,6 @@ import { RETRY_BACKOFF } from "../../core/backoff.ts";
 import { ungroup } from "../../core/topic-partition.ts";
 import type { Connection, MethodResponse } from "../../ports/transport.ts";
 import type { Cluster } from "../cluster.ts";
-import { QueueAdmin } from "../queue/queue-admin.ts";
 import { answerTimeoutMs, retryUntil } from "../retry-until.ts";
 import { takeChange, takeRead } from "./admin-call.ts";
 import { ADMIN_OPTIONS } from "./admin-options.ts";
@@ -28,25 +27,17 @@ const OUTCOMES = {
 } as const;
 
 /**
- * The methods of {@link Admin} for transactions. All except `describeEnds` reject with
+ * Implements the calls of `Admin` for transactions. All except `describeEnds` reject with
  * UNSUPPORTED_VERSION below feature level 3.
  */
-export class TransactionAdmin extends QueueAdmin {
+export class TransactionAdmin {
   readonly #cluster: Cluster;
 
-  /** Use {@link Stratalog.admin} instead of calling this. */
   constructor(cluster: Cluster) {
-    super(cluster);
     this.#cluster = cluster;
   }
 
-  /**
-   * Lists the transactions that have not ended, sorted by id. If a broker does not respond, the
-   * transactions that it coordinates are missing, and a warning is logged.
-   */
-  async listTransactions(
-    options: ListTransactionsOptions = {},
-  ): Promise<readonly TransactionSummary[]> {
+  async listTransactions(options: ListTransactionsOptions): Promise<readonly TransactionSummary[]> {
     const cluster = this.#cluster;
     const taken = takeRead(cluster, ADMIN_OPTIONS.listTransactions, options);
     await cluster.refresh([], taken.signal);
@@ -66,12 +57,9 @@ export class TransactionAdmin extends QueueAdmin {
     return [...byId.values()].sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1));
   }
 
-  /**
-   * Returns the state of a transactional id. Rejects with TRANSACTION_NOT_FOUND if it is unknown.
-   */
   async describeTransaction(
     transactionalId: string,
-    options: AdminCallOptions = {},
+    options: AdminCallOptions,
   ): Promise<TransactionDescription> {
     const { signal } = takeRead(this.#cluster, ADMIN_OPTIONS.describeTransaction, options);
     const answer = await this.#askCoordinator("describeTransaction", transactionalId, signal);
@@ -81,15 +69,7 @@ export class TransactionAdmin extends QueueAdmin {
     return { ...summary, partitions: ungroup(answer.partitions) };
   }
 
-  /**
-   * Aborts the open transaction of a transactional id, as a timeout would. Its producer can still
-   * start the next one. Resolves with false if no transaction was open, and rejects with
-   * TRANSACTION_NOT_FOUND if the id is unknown.
-   */
-  async abortTransaction(
-    transactionalId: string,
-    options: AdminChangeOptions = {},
-  ): Promise<boolean> {
+  async abortTransaction(transactionalId: string, options: AdminChangeOptions): Promise<boolean> {
     const { signal, isDryRun } = takeChange(this.#cluster, ADMIN_OPTIONS.abortTransaction, options);
     if (isDryRun) {
       const answer = await this.#askCoordinator("describeTransaction", transactionalId, signal);
@@ -98,13 +78,9 @@ export class TransactionAdmin extends QueueAdmin {
     return (await this.#askCoordinator("abortTransaction", transactionalId, signal)).aborted;
   }
 
-  /**
-   * Returns each partition's end offset and stable offset, and the open transaction that is
-   * blocking readers, if there is one.
-   */
   async describeEnds(
     topic: string,
-    options: DescribeEndsOptions = {},
+    options: DescribeEndsOptions,
   ): Promise<readonly PartitionEnds[]> {
     const taken = takeRead(this.#cluster, ADMIN_OPTIONS.describeEnds, options);
     return await describeEnds(this.#cluster, topic, taken);

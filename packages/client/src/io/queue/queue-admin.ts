@@ -23,7 +23,6 @@ import type {
   AdminChangeOptions,
   TopicDescription,
 } from "../admin/admin-types.ts";
-import { RepairAdmin } from "../admin/repair-admin.ts";
 import { type ComparedSetting, warnOfDifferences, warnOfRisks } from "../admin/setting-warnings.ts";
 import { askForTopic } from "../admin/topic-changes.ts";
 import type { Cluster } from "../cluster.ts";
@@ -67,24 +66,15 @@ const COMPARED = [
   "removeDone",
 ] as const;
 
-/** The methods of {@link Admin} for queues. They need feature level 3. */
-export class QueueAdmin extends RepairAdmin {
+/** Implements the calls of `Admin` for queues. They need feature level 3. */
+export class QueueAdmin {
   readonly #cluster: Cluster;
 
-  /** Use {@link Stratalog.admin} instead of calling this. */
   constructor(cluster: Cluster) {
-    super(cluster);
     this.#cluster = cluster;
   }
 
-  /**
-   * Creates a queue, and also its topic if that is missing. If the queue exists, the call rejects
-   * with QUEUE_ALREADY_EXISTS, or with `ifNotExists` returns the existing queue.
-   *
-   * Unless `from` is "latest", the topic's existing records become jobs. That includes records that
-   * an earlier, deleted queue had already finished.
-   */
-  async createQueue(queue: NewQueue, options: AdminChangeOptions = {}): Promise<CreatedQueue> {
+  async createQueue(queue: NewQueue, options: AdminChangeOptions): Promise<CreatedQueue> {
     const cluster = this.#cluster;
     const [settings, rest] = gatherSettings(NEW_QUEUE_OPTIONS, queue, options);
     const taken = takeOptions(NEW_QUEUE_OPTIONS, settings, cluster.environment.logger);
@@ -120,11 +110,10 @@ export class QueueAdmin extends RepairAdmin {
     }
   }
 
-  /** Changes the given settings of a queue. `null` removes `rate`, `maxRunning` or `keepDeadMs`. */
   async alterQueue(
     name: QueueName,
     changes: QueueSettings & DryRunOptions,
-    options: AdminChangeOptions = {},
+    options: AdminChangeOptions,
   ): Promise<QueueSummary> {
     const cluster = this.#cluster;
     const [settings, rest] = gatherSettings(QUEUE_SETTINGS, changes, options);
@@ -140,43 +129,32 @@ export class QueueAdmin extends RepairAdmin {
     return altered;
   }
 
-  /**
-   * Stops a queue from delivering jobs. You can still add jobs, and workers can finish the ones
-   * that they hold.
-   */
-  async pauseQueue(name: QueueName, options: AdminChangeOptions = {}): Promise<QueueSummary> {
+  async pauseQueue(name: QueueName, options: AdminChangeOptions): Promise<QueueSummary> {
     const change = takeChange(this.#cluster, ADMIN_OPTIONS.pauseQueue, options, name);
     return await this.#alter(name, { paused: true }, change);
   }
 
-  /** Lets a paused queue deliver jobs again. It also ends a worker's hold on the queue. */
-  async resumeQueue(name: QueueName, options: AdminChangeOptions = {}): Promise<QueueSummary> {
+  async resumeQueue(name: QueueName, options: AdminChangeOptions): Promise<QueueSummary> {
     const change = takeChange(this.#cluster, ADMIN_OPTIONS.resumeQueue, options, name);
     return await this.#alter(name, { paused: false }, change);
   }
 
-  /** Deletes a queue and stops its workers. The topic and its records are kept. */
-  async deleteQueue(name: QueueName, options: AdminChangeOptions = {}): Promise<void> {
+  async deleteQueue(name: QueueName, options: AdminChangeOptions): Promise<void> {
     const cluster = this.#cluster;
     const { signal, isDryRun } = takeChange(cluster, ADMIN_OPTIONS.deleteQueue, options, name);
     if (isDryRun) await this.#validate({ deleteQueue: nameFields(name) }, signal);
     else await callQueue(cluster, "deleteQueue", nameFields(name), signal);
   }
 
-  /** Lists queues, sorted by name. With `topic`, it lists only the queues of that topic. */
   async listQueues(
-    options: AdminCallOptions & { readonly topic?: string | undefined } = {},
+    options: AdminCallOptions & { readonly topic?: string | undefined },
   ): Promise<readonly QueueSummary[]> {
     const { topic, signal } = takeRead(this.#cluster, ADMIN_OPTIONS.listQueues, options);
     const { queues } = await callQueue(this.#cluster, "listQueues", { topic }, signal);
     return queues.map(summaryOf);
   }
 
-  /**
-   * Returns a queue's settings and its state in each partition. Rejects with QUEUE_NOT_FOUND if the
-   * queue does not exist.
-   */
-  async describeQueue(name: QueueName, options: AdminCallOptions = {}): Promise<QueueDescription> {
+  async describeQueue(name: QueueName, options: AdminCallOptions): Promise<QueueDescription> {
     const { signal } = takeRead(this.#cluster, ADMIN_OPTIONS.describeQueue, options);
     const answer = await callQueue(this.#cluster, "describeQueue", nameFields(name), signal);
     const partitions = answer.partitions.map((state) =>
