@@ -3,6 +3,7 @@ import { isIP } from "node:net";
 import { checkServerIdentity, createSecureContext, type SecureContext } from "node:tls";
 import { type ChannelCredentials, type ChannelOptions, credentials } from "@grpc/grpc-js";
 import { CodedError, messageOf } from "@stratalog/base";
+import { warn } from "../core/options/mistakes.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import { checkedLater } from "../core/options/option-kind.ts";
 
@@ -28,9 +29,11 @@ const PEM = { kind: checkedLater("PEM, as a string or bytes"), isSecret: true };
 export const TLS_OPTIONS: OptionSetOf<ClientTls> = {
   owner: "tls",
   code: "INVALID_CONFIG",
-  isLenient: true,
+  isOptional: true,
   rules: { ca: PEM, cert: PEM, key: PEM, serverName: { kind: checkedLater("a host name") } },
-  hints: { rejectUnauthorized: 'certificates are always verified; trust the broker\'s with "ca"' },
+  mistakes: warn({
+    rejectUnauthorized: 'certificates are always verified; trust the broker\'s with "ca"',
+  }),
 };
 
 /** Options of a gRPC channel and of the connections for batches. */

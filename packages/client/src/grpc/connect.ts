@@ -8,6 +8,7 @@ import {
   SUBCODE,
 } from "@stratalog/base";
 import { brokerAddresses } from "../core/broker-addresses.ts";
+import { guard, guardSpelling, warn } from "../core/options/mistakes.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import {
   aFunction,
@@ -63,21 +64,13 @@ export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
   code: "INVALID_CONFIG",
   refusesDryRun: true,
   rules: {
-    brokers: {
-      kind: listOf(aText, 'a list of "host:port"'),
-      isRequired: true,
-      otherWords: ["bootstrapServers", "servers", "hosts"],
-    },
+    brokers: { kind: listOf(aText, 'a list of "host:port"'), isRequired: true },
     clientId: { kind: aName },
     requestTimeoutMs: { kind: numberFrom(1, 300_000) },
-    logger: {
-      kind: objectWith("a logger with a warn method", "warn"),
-      otherWords: ["logCreator"],
-    },
+    logger: { kind: objectWith("a logger with a warn method", "warn") },
     now: { kind: aFunction },
     tls: {
       kind: either(flag, objectWith("{ ca, cert, key, serverName }")),
-      otherWords: ["ssl"],
       isSecret: true,
       parts: TLS_OPTIONS,
     },
@@ -87,8 +80,12 @@ export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
       parts: AUTH_OPTIONS,
     },
   },
-  hints: { sasl: 'write "auth"' },
-  harmless: { ssl: false, logCreator: "any" },
+  mistakes: {
+    ...warn({ sasl: 'write "auth"' }),
+    ...guardSpelling("clientId", "requestTimeoutMs", "now", "auth"),
+    ...guard({ brokers: ["bootstrapServers", "servers", "hosts"] }),
+    ...guard({ logger: ["logCreator"], tls: ["ssl"] }, { logCreator: "any", ssl: false }),
+  },
 };
 
 /**

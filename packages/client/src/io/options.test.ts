@@ -69,7 +69,7 @@ describe("an option that does not exist", () => {
     );
   });
 
-  test("and means nothing to anybody is one warning, and the program goes on", () => {
+  test("is ignored with one warning if it resembles no option", () => {
     const said: string[] = [];
     const logger = { ...silentLogger, warn: (_: object, text: string) => void said.push(text) };
     const options = { ...group, partitionsMeaning: 1 };
@@ -82,7 +82,7 @@ describe("an option that does not exist", () => {
     ]);
   });
 
-  test("and is kafkajs's name for one is a warning with the right name", () => {
+  test("gets a warning with the right name if kafkajs has it", () => {
     const said: string[] = [];
     const logger = { ...silentLogger, warn: (_: object, text: string) => void said.push(text) };
     const connecting = { brokers, logger, tls: true, sasl: {} };

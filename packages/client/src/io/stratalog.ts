@@ -1,7 +1,8 @@
 import { CodedError, type Logger } from "@stratalog/base";
 import { brokerAddresses } from "../core/broker-addresses.ts";
 import { signalOptions } from "../core/options/call-options.ts";
-import { wholeNumberFrom } from "../core/options/option-kind.ts";
+import { warn } from "../core/options/mistakes.ts";
+import { orAsGiven, wholeNumberFrom } from "../core/options/option-kind.ts";
 import type { ClientEnvironment } from "../ports/environment.ts";
 import type { Connection } from "../ports/transport.ts";
 import { AccessAdmin } from "./access/access-admin.ts";
@@ -48,13 +49,10 @@ export interface ClientOptions {
 }
 
 const REQUEST_TIMEOUT_MS = 30_000;
-const WITH_SIGNAL = signalOptions("connection");
+const WITH_SIGNAL = signalOptions("connection", warn({ brokerId: ["broker", "nodeId", "id"] }));
 const CONNECTION_OPTIONS = {
   ...WITH_SIGNAL,
-  rules: {
-    ...WITH_SIGNAL.rules,
-    brokerId: { kind: wholeNumberFrom(0), otherWords: ["broker", "nodeId", "id"] },
-  },
+  rules: { ...WITH_SIGNAL.rules, brokerId: { kind: orAsGiven(wholeNumberFrom(0)) } },
 };
 
 /**

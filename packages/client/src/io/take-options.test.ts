@@ -2,6 +2,7 @@ import { silentLogger } from "@stratalog/base";
 import { describe, expect, test } from "vitest";
 import { changeOptions, closeOptions, signalOptions } from "../core/options/call-options.ts";
 import { DRY_RUN_RULES, isDryRun } from "../core/options/dry-run.ts";
+import { guard, refuse, warn } from "../core/options/mistakes.ts";
 import type { OptionSet } from "../core/options/option-check.ts";
 import { flag, oneOf } from "../core/options/option-kind.ts";
 import { takeOptions } from "./take-options.ts";
@@ -14,18 +15,16 @@ function take(set: OptionSet, ...given: unknown[]) {
 }
 
 const READ = signalOptions("read");
-const SEND = changeOptions("send", { expectedOffset: "put it into the record" });
+const SEND = changeOptions("send", refuse({ expectedOffset: "put it into the record" }));
 const DELETE = { ...READ, owner: "delete", rules: { ...READ.rules, ...DRY_RUN_RULES } };
 const CLOSE = closeOptions("close");
 
-describe("an option that is newer than the check of its call", () => {
+describe("an option that is not guarded", () => {
   const set: OptionSet = {
     owner: "consumer",
     code: "INVALID_CONFIG",
-    rules: {
-      fromBeginning: { kind: flag, otherWords: ["start"] },
-      from: { kind: oneOf("earliest"), isNew: true, otherWords: ["position"] },
-    },
+    rules: { fromBeginning: { kind: flag }, from: { kind: oneOf("earliest") } },
+    mistakes: { ...warn({ from: ["position"] }), ...guard({ fromBeginning: ["start"] }) },
   };
 
   test.each(["form", "From", "fro", "position"])("is suggested for %s, in a warning", (name) => {
@@ -38,12 +37,13 @@ describe("an option that is newer than the check of its call", () => {
     expect(() => take(set, { [name]: true, from: "earliest" })).toThrow('write "fromBeginning"');
   });
 
-  test("refuses a value without a meaning", () => {
+  test("refuses a value without a meaning, in an optional argument too", () => {
+    expect(() => take({ ...set, isOptional: true }, { from: "soon" })).toThrow("it must be");
     expect(() => take(set, { from: "soon" })).toThrow('it must be "earliest"');
   });
 });
 
-describe("an argument that no release checked", () => {
+describe("an optional argument", () => {
   test("is returned as it is when it is correct, and may be absent", () => {
     const given = { signal: new AbortController().signal };
     expect(take(READ, given).options).toBe(given);

@@ -14,7 +14,7 @@ export function takeOptions<Options extends object>(
   given: Options | undefined,
   logger: Logger,
 ): Options {
-  const argument = (given === undefined && set.isLenient === true ? NO_OPTIONS : given) as Options;
+  const argument = (given === undefined && set.isOptional === true ? NO_OPTIONS : given) as Options;
   if (needsNoCheck(set, argument)) return argument;
   const { options, warnings } = checkOptions(set, argument);
   for (const { option, text } of warnings) warnOnce(logger, { option }, text);

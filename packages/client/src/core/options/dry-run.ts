@@ -18,8 +18,8 @@ const DRY_RUN_FLAG = orForms(flag, ["1", true], ["0", false]);
  * check then refuses other spellings, such as `dry_run`, because ignoring one would make the change.
  */
 export const DRY_RUN_RULES = {
-  dryRun: { kind: DRY_RUN_FLAG, isNew: true },
-  validateOnly: { kind: DRY_RUN_FLAG, isNew: true },
+  dryRun: { kind: DRY_RUN_FLAG },
+  validateOnly: { kind: DRY_RUN_FLAG },
 } as const;
 
 const SPELLINGS = ["dryrun", "isdryrun", "validateonly", "isvalidateonly"];

@@ -1,29 +1,12 @@
-import { CodedError, type ErrorCode, nearestName } from "@stratalog/base";
+import { CodedError, type ErrorCode } from "@stratalog/base";
 import { isDryRunName, turnsDryRunOff } from "./dry-run.ts";
+import { isGiven, judgeName, type Mistakes } from "./mistakes.ts";
 import type { OptionKind } from "./option-kind.ts";
 import { plainName } from "./plain-name.ts";
 
 /** One option, for the check and for docs/reference/client-options.md. */
 export interface OptionRule {
   readonly kind: OptionKind;
-  /**
-   * Names that other clients use for it. The check refuses them and suggests the right name; for a
-   * new option, and in a lenient set, it warns instead. Do not add to the list of an option that
-   * 0.3.0 checked, which would turn a warning into an error: use `hints`. Do not remove from it
-   * either: a name that has become an option can stay, because rules are looked up first.
-   */
-  readonly otherWords?: readonly string[];
-  /**
-   * The option was added after 0.3.0. Released programs may pass names that resemble it, so such a
-   * name gets a warning that suggests the option, and no refusal. A value of the wrong kind is
-   * refused, also in a lenient set; the kind's `convert` can return null to ignore it instead.
-   */
-  readonly isNew?: boolean;
-  /**
-   * The option limits what the call changes, so that a misspelt name would change more. Such a name
-   * is refused in a lenient set too.
-   */
-  readonly limitsChange?: boolean;
   readonly isRequired?: boolean;
   /** Messages do not show its value. */
   readonly isSecret?: boolean;
@@ -36,50 +19,27 @@ export interface OptionSet {
   /** Its name in messages. */
   readonly owner: string;
   readonly code: ErrorCode;
+  /** A rule decides only about its own name, so adding one never gets another name refused. */
   readonly rules: Readonly<Record<string, OptionRule>>;
+  /** Advice and severity for names without a rule. A name that matches no entry gets a warning. */
+  readonly mistakes?: Mistakes;
   /**
-   * No release up to 0.3.0 checked this argument, so whatever worked must go on working. Unknown
-   * names get a warning with a suggestion. An argument that is no object, such as the index that
-   * `Array.map` passes, counts as empty. A value of the wrong kind is converted if its meaning is
-   * evident, and otherwise passed on as it is. Each of these gets a warning. Only `refused`, a dry
-   * run, a missing required option and a bad value of a new option are refused.
+   * The argument may be left out. One that is no object, such as the index that `Array.map` passes,
+   * counts as empty, with a warning.
    */
-  readonly isLenient?: boolean;
+  readonly isOptional?: boolean;
   /**
    * The call stores or deletes something and has no dry run. `dryRun` and `validateOnly` are refused
    * in every spelling, unless their value is false. A call that has one spreads `DRY_RUN_RULES`
    * into its rules instead. A string is advice for the refusal.
    */
   readonly refusesDryRun?: boolean | string;
-  /**
-   * Names that are refused because ignoring them would change what is stored or deleted: advice, by
-   * name. Case and separators do not matter, but names that only resemble them are not refused. The
-   * values null, false and "any" ask for nothing, and pass.
-   */
-  readonly refused?: Readonly<Record<string, string>>;
-  /** Advice, by name, for the warning about an unknown name. It never causes a refusal. */
-  readonly hints?: Readonly<Record<string, string>>;
-  /**
-   * Options that other clients take in this call but this client does not: advice, by name. They
-   * and the names that resemble them are refused, so new entries belong in `hints` or `refused`.
-   */
-  readonly elsewhere?: Readonly<Record<string, string>>;
-  /**
-   * Options of other clients that get a warning and no refusal, because ignoring them changes no
-   * result: with any value, or with the one that asks for what happens anyway.
-   */
-  readonly harmless?: Readonly<Record<string, "any" | boolean | number>>;
 }
 
 /** The options of a call; the compiler checks that every option of the type has a rule. */
 export type OptionSetOf<Options> = OptionSet & {
   readonly rules: { readonly [Name in keyof Options]-?: OptionRule };
 };
-
-/** Edit distance that counts as a typing error, in a short name and in a longer one. */
-const EDITS_MAX = { short: 1, long: 2 };
-const SHORT_LENGTH = 5;
-const ASKS_FOR_NOTHING: readonly unknown[] = [null, false, "any"];
 
 /** Options that passed their check. */
 export interface CheckedOptions<Options> {
@@ -96,17 +56,16 @@ export interface OptionWarning {
 
 /**
  * Checks options against their rules, because JavaScript programs have no types. Throws for a
- * missing option, for a value without an evident meaning, and for an unknown name that resembles a
- * known one or must not be ignored. Other unknown names get a warning. Null counts as left out.
- * `isNew` and `isLenient` turn refusals into warnings where released programs need that.
+ * missing option, for a value without an evident meaning, and for an unknown name that the set
+ * refuses. Other unknown names get a warning. Null counts as left out.
  */
 export function checkOptions<Options>(set: OptionSet, options: Options): CheckedOptions<Options> {
   const { rules } = set;
   if (typeof options !== "object" || options === null || Array.isArray(options)) {
-    if (set.isLenient === true) return withoutOptions(set, options);
+    if (set.isOptional === true) return withoutOptions(set, options);
     throw refusal(set, `expected an options object, but got ${shown(options)}`);
   }
-  if (set.isLenient === true && isSignal(options)) return withoutOptions(set, options);
+  if (set.isOptional === true && isSignal(options)) return withoutOptions(set, options);
   const warnings: OptionWarning[] = [];
   const given: [string, unknown][] = Object.entries(options);
   const taken = given.map(([name, value]): [string, unknown] => {
@@ -148,7 +107,7 @@ export function needsNoCheck({ rules }: OptionSet, options: unknown): boolean {
   return true;
 }
 
-/** The result for an argument of a lenient set that holds no options. */
+/** The result for an optional argument that holds no options. */
 function withoutOptions<Options>(set: OptionSet, given: unknown): CheckedOptions<Options> {
   const { options } = checkOptions(set, {} as Options);
   if (given === undefined || given === null) return { options, warnings: [] };
@@ -172,33 +131,25 @@ function judgeUnknown(
   value: unknown,
   options: object,
 ): string | undefined {
-  const refuse = (advice: string): CodedError =>
+  const refuse = (advice = ""): CodedError =>
     refusal(set, `there is no option "${name}": ${advice}`);
-  const plain = plainName(name);
   const hasDryRun = Object.hasOwn(set.rules, "dryRun");
-  // A misspelt dry run must not make the change, but what 0.3.0 warned of stays a warning.
-  const editsMax = set.isLenient === true && value === true ? EDITS_MAX.long : 0;
-  if ((hasDryRun || Boolean(set.refusesDryRun)) && isDryRunName(plain, editsMax)) {
+  // A required argument may be spread from the program's own data, so no typing error is assumed.
+  const editsMax = set.isOptional === true && value === true ? 2 : 0;
+  if ((hasDryRun || Boolean(set.refusesDryRun)) && isDryRunName(plainName(name), editsMax)) {
     if (turnsDryRunOff(value)) return undefined;
     if (hasDryRun) throw refuse('write "dryRun"');
     const advice = typeof set.refusesDryRun === "string" ? `; ${set.refusesDryRun}` : "";
     throw refuse(`this call has no dry run, so nothing was done${advice}`);
   }
-  const ignored = `${set.owner} has no option "${name}": it is ignored`;
-  if (isHarmless(set, name, value)) return ignored;
-  const refused = Object.entries(set.refused ?? {}).find(([word]) => plainName(word) === plain);
-  if (refused !== undefined && !ASKS_FOR_NOTHING.includes(value)) throw refuse(refused[1]);
-  const isStrict = set.isLenient !== true;
-  const strictRules = Object.entries(set.rules).filter(([, rule]) =>
-    isStrict ? rule.isNew !== true : rule.limitsChange === true,
+  const { isRefused, advice } = judgeName(
+    set.mistakes ?? {},
+    Object.keys(set.rules),
+    name,
+    options,
   );
-  const correction = adviceFor(name, options, strictRules, isStrict ? set.elsewhere : {});
-  if (correction !== undefined) throw refuse(correction);
-  const others = { ...set.refused, ...set.elsewhere, ...set.hints };
-  const hint = adviceFor(name, options, Object.entries(set.rules), others);
-  // "form" is two edits away from "from", which is too far for a short name.
-  const swapped = Object.keys(set.rules).find((known) => hasSameLetters(plainName(known), plain));
-  const advice = hint ?? (swapped === undefined ? undefined : `write "${swapped}"`);
+  if (isRefused) throw refuse(advice);
+  const ignored = `${set.owner} has no option "${name}": it is ignored`;
   return advice === undefined ? ignored : `${ignored}; ${advice}`;
 }
 
@@ -215,7 +166,7 @@ function takeValue(
     const problem = `${name} is ${given}; it must be ${kind.allowed}`;
     taken = rule.isSecret === true ? undefined : kind.convert?.(value);
     if (taken === undefined || (taken !== null && !kind.accepts(taken))) {
-      if (set.isLenient !== true || rule.isNew === true) throw refusal(set, problem);
+      if (kind.passesOthers !== true) throw refusal(set, problem);
       warnings.push({ option: name, text: `${set.owner}: ${problem}` });
       return value;
     }
@@ -233,43 +184,6 @@ function takeValue(
 
 function refusal({ code, owner }: OptionSet, problem: string): CodedError {
   return new CodedError(code, `${owner}: ${problem}`);
-}
-
-function isHarmless({ harmless = {} }: OptionSet, name: string, value: unknown): boolean {
-  return Object.hasOwn(harmless, name) && (harmless[name] === "any" || harmless[name] === value);
-}
-
-/** What to write instead of an unknown name; undefined when it resembles no known name. */
-function adviceFor(
-  name: string,
-  options: object,
-  rules: readonly (readonly [string, OptionRule])[],
-  others: Readonly<Record<string, string>> = {},
-): string | undefined {
-  const adviceByName = new Map<string, string>();
-  for (const [known, { otherWords = [] }] of rules) {
-    // An option that is given already is not suggested: the unknown name must mean something else.
-    if (isGiven(options, known)) {
-      if (otherWords.includes(name)) return undefined;
-      continue;
-    }
-    for (const word of [known, ...otherWords]) adviceByName.set(word, `write "${known}"`);
-  }
-  for (const [word, advice] of Object.entries(others)) adviceByName.set(word, advice);
-  const plain = plainName(name);
-  const editsMax = plain.length < SHORT_LENGTH ? EDITS_MAX.short : EDITS_MAX.long;
-  const nearest = nearestName(plain, [...adviceByName.keys()], editsMax);
-  return nearest === undefined ? undefined : adviceByName.get(nearest);
-}
-
-function hasSameLetters(a: string, b: string): boolean {
-  return a.split("").sort().join("") === b.split("").sort().join("");
-}
-
-/** Reads the property, so that getters of a class count. */
-function isGiven(options: object, name: string): boolean {
-  const value: unknown = Reflect.get(options, name);
-  return value !== undefined && value !== null;
 }
 
 /** A value as messages show it: short, and without the content of objects, which may be secret. */

@@ -10,6 +10,8 @@ export interface OptionKind {
    * when the value means "left out". Undefined when it has no evident meaning.
    */
   readonly convert?: (value: unknown) => unknown;
+  /** Set by {@link orAsGiven}. */
+  readonly passesOthers?: boolean;
 }
 
 export const aText: OptionKind = {
@@ -73,10 +75,12 @@ export function orForms(
   };
 }
 
-/**
- * A kind whose unusable values count as left out, with a warning. It is for a new option whose name
- * earlier releases ignored, so that programs may pass it with any value.
- */
+/** A kind whose other values are passed on as they are, with a warning instead of a refusal. */
+export function orAsGiven(kind: OptionKind): OptionKind {
+  return { ...kind, passesOthers: true };
+}
+
+/** A kind whose other values count as left out, with a warning instead of a refusal. */
 export function orLeftOut(kind: OptionKind): OptionKind {
   return {
     ...kind,

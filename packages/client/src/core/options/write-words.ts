@@ -16,7 +16,7 @@ const CONDITION_WORDS = [
   "ifNotExists",
 ];
 
-const ID_WORDS = [
+export const ID_WORDS = [
   "id",
   "ids",
   "messageId",
@@ -28,7 +28,7 @@ const ID_WORDS = [
   "dedupeId",
 ];
 
-/** For an option set's `refused`: the words for a condition. A word with a rule is not refused. */
+/** The same advice for each word for a condition. A word with a rule is not refused. */
 export function conditionWords(advice: string): Readonly<Record<string, string>> {
   return wordsWith(CONDITION_WORDS, advice);
 }

@@ -9,6 +9,7 @@ import type {
   AccessRefusal as WireRefusal,
 } from "@stratalog/protocol";
 import { DRY_RUN_RULES, type DryRunOptions } from "../../core/options/dry-run.ts";
+import { guard, guardSpelling } from "../../core/options/mistakes.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import { aText, listOf, objectWith, type OptionKind } from "../../core/options/option-kind.ts";
 import type {
@@ -33,10 +34,14 @@ export const NEW_USER_OPTIONS: OptionSetOf<NewUser> = {
   owner: "user",
   code: "INVALID_REQUEST",
   rules: {
-    name: { kind: aText, isRequired: true, otherWords: ["user", "username"] },
+    name: { kind: aText, isRequired: true },
     password: { kind: aText, isSecret: true },
-    grants: { kind: grantList, otherWords: ["rights"] },
+    grants: { kind: grantList },
     ...DRY_RUN_RULES,
+  },
+  mistakes: {
+    ...guardSpelling("password"),
+    ...guard({ name: ["user", "username"], grants: ["rights"] }),
   },
 };
 
@@ -45,10 +50,13 @@ export const NEW_TOKEN_OPTIONS: OptionSetOf<NewToken> = {
   owner: "createToken",
   refusesDryRun: true,
   code: "INVALID_REQUEST",
-  rules: {
-    user: { kind: aText, otherWords: ["name", "username", "for"] },
-    label: { kind: aText },
-    lifetimeMs: { kind: count, otherWords: ["expires", "expiresIn", "ttl", "ttlMs"] },
+  rules: { user: { kind: aText }, label: { kind: aText }, lifetimeMs: { kind: count } },
+  mistakes: {
+    ...guardSpelling("label"),
+    ...guard({
+      user: ["name", "username", "for"],
+      lifetimeMs: ["expires", "expiresIn", "ttl", "ttlMs"],
+    }),
   },
 };
 
@@ -57,11 +65,15 @@ export const QUOTA_OPTIONS: OptionSetOf<UserQuota & DryRunOptions> = {
   owner: "quota",
   code: "INVALID_REQUEST",
   rules: {
-    produce: { kind: count, otherWords: ["producerByteRate"] },
-    fetch: { kind: count, otherWords: ["consume", "consumerByteRate"] },
+    produce: { kind: count },
+    fetch: { kind: count },
     requests: { kind: count },
     connections: { kind: count },
     ...DRY_RUN_RULES,
+  },
+  mistakes: {
+    ...guardSpelling("requests", "connections"),
+    ...guard({ produce: ["producerByteRate"], fetch: ["consume", "consumerByteRate"] }),
   },
 };
 

@@ -1,5 +1,6 @@
 import { signalOptions } from "../../core/options/call-options.ts";
 import { DRY_RUN_RULES } from "../../core/options/dry-run.ts";
+import { guard, guardSpelling, type Mistakes, refuse, warn } from "../../core/options/mistakes.ts";
 import type { OptionSet } from "../../core/options/option-check.ts";
 import {
   aFunction,
@@ -8,21 +9,22 @@ import {
   flag,
   listOf,
   objectWith,
+  orAsGiven,
   wholeNumberFrom,
 } from "../../core/options/option-kind.ts";
 
 type Rules = OptionSet["rules"];
 
 /** The rules of a call that changes nothing. */
-export function readCall(owner: string, rules: Rules = {}): OptionSet {
-  const base = signalOptions(owner);
+export function readCall(owner: string, rules: Rules = {}, mistakes?: Mistakes): OptionSet {
+  const base = signalOptions(owner, mistakes);
   return { ...base, rules: { ...rules, ...base.rules } };
 }
 
 /** The rules of a call that changes something, and has a dry run. */
-export function changeCall(owner: string, rules: Rules = {}): OptionSet {
+export function changeCall(owner: string, rules: Rules = {}, mistakes?: Mistakes): OptionSet {
   const { validateOnly = DRY_RUN_RULES.validateOnly } = rules;
-  return readCall(owner, { ...rules, ...DRY_RUN_RULES, validateOnly });
+  return readCall(owner, { ...rules, ...DRY_RUN_RULES, validateOnly }, mistakes);
 }
 
 /** The rules of a call that changes something, and has no dry run. */
@@ -31,26 +33,27 @@ export function finalCall(owner: string, advice: string, rules: Rules = {}): Opt
 }
 
 const NUMBER = wholeNumberFrom(0);
-const NUMBERS = listOf(NUMBER, "a list of integers");
-const PARTITIONS = { kind: NUMBERS, otherWords: ["partition", "partitionIds"] };
-const PREFIX = { kind: aText };
+const NUMBERS = { kind: orAsGiven(listOf(NUMBER, "a list of integers")) };
+const NAMES = { kind: orAsGiven(listOf(aText, "a list of names")) };
+const TEXT = { kind: orAsGiven(aText) };
+const FLAG = { kind: orAsGiven(flag) };
+const PARTITION_WORDS = warn({ partitions: ["partition", "partitionIds"] });
 
+const SELECTED_PARTITIONS: Rules = { partitions: NUMBERS, partition: { kind: NUMBER } };
 /** Without a misspelt selection of partitions, the call would change all of them. */
-const SELECTED_PARTITIONS: Rules = {
-  partitions: { kind: NUMBERS, otherWords: ["partitionIds"], limitsChange: true },
-  partition: { kind: NUMBER, isNew: true },
-};
+const SELECTION_MISTAKES = guard({ partitions: ["partitionIds"] });
+const RESET_MISTAKES = { ...guardSpelling("topics"), ...SELECTION_MISTAKES };
 
-/** These calls took any truthy `validateOnly` before their options were checked. */
-const REPLICA_CHANGE: Rules = { validateOnly: { kind: DRY_RUN_RULES.validateOnly.kind } };
+/** These calls take any truthy `validateOnly` as a dry run. */
+const REPLICA_CHANGE: Rules = { validateOnly: { kind: orAsGiven(DRY_RUN_RULES.dryRun.kind) } };
 
 const RESET: Rules = {
   to: {
     kind: checkedLater('"earliest", "latest", { offset }, { timestamp } or { shift }'),
     isRequired: true,
   },
-  topics: { kind: listOf(aText, "a list of names"), limitsChange: true },
-  topic: { kind: aText, isNew: true },
+  topics: NAMES,
+  topic: { kind: aText },
   ...SELECTED_PARTITIONS,
 };
 
@@ -61,40 +64,42 @@ export const ADMIN_OPTIONS = {
   createTopic: changeCall("createTopic"),
   deleteTopic: changeCall("deleteTopic"),
   describeTopic: readCall("describeTopic"),
-  listTopics: readCall("listTopics", {
-    prefix: PREFIX,
-    includeInternal: { kind: flag, otherWords: ["internal"] },
-  }),
+  listTopics: readCall(
+    "listTopics",
+    { prefix: TEXT, includeInternal: FLAG },
+    warn({ includeInternal: ["internal"] }),
+  ),
   addPartitions: changeCall("addPartitions"),
   alterConfig: changeCall("alterConfig"),
   listTopicClients: readCall("listTopicClients"),
   listOffsets: readCall("listOffsets"),
-  deleteRecords: {
-    ...changeCall("deleteRecords", {
+  deleteRecords: changeCall(
+    "deleteRecords",
+    {
       before: { kind: checkedLater('"latest", { offset } or { timestamp }'), isRequired: true },
       ...SELECTED_PARTITIONS,
-    }),
-    refused: { key: NOT_BY_KEY, keys: NOT_BY_KEY, after: NOT_BY_KEY },
-  },
+    },
+    { ...refuse({ key: NOT_BY_KEY, keys: NOT_BY_KEY, after: NOT_BY_KEY }), ...SELECTION_MISTAKES },
+  ),
   importBatches: finalCall("importBatches", "listOffsets tells where the partition ends"),
-  describeCompaction: readCall("describeCompaction", { partitions: PARTITIONS }),
+  describeCompaction: readCall("describeCompaction", { partitions: NUMBERS }, PARTITION_WORDS),
   describeKeyIndex: readCall("describeKeyIndex"),
-  describeEnds: readCall("describeEnds", { partitions: PARTITIONS }),
+  describeEnds: readCall("describeEnds", { partitions: NUMBERS }, PARTITION_WORDS),
 
-  describeTopicArchive: readCall("describeTopicArchive", { partitions: PARTITIONS }),
-  describeArchive: readCall("describeArchive", { topic: { kind: aText } }),
+  describeTopicArchive: readCall("describeTopicArchive", { partitions: NUMBERS }, PARTITION_WORDS),
+  describeArchive: readCall("describeArchive", { topic: TEXT }),
   verifyArchive: readCall("verifyArchive", {
-    deep: { kind: flag },
-    onProgress: { kind: aFunction },
+    deep: FLAG,
+    onProgress: { kind: orAsGiven(aFunction) },
   }),
   takeOverArchive: changeCall("takeOverArchive", REPLICA_CHANGE),
   replaceArchive: changeCall("replaceArchive", REPLICA_CHANGE),
 
-  listGroups: readCall("listGroups", { prefix: PREFIX }),
+  listGroups: readCall("listGroups", { prefix: TEXT }),
   describeGroup: readCall("describeGroup"),
   groupLag: readCall("groupLag"),
-  planOffsetReset: changeCall("planOffsetReset", RESET),
-  resetOffsets: changeCall("resetOffsets", RESET),
+  planOffsetReset: changeCall("planOffsetReset", RESET, RESET_MISTAKES),
+  resetOffsets: changeCall("resetOffsets", RESET, RESET_MISTAKES),
   deleteGroup: changeCall("deleteGroup"),
   commitOffsets: changeCall("commitOffsets"),
 
@@ -103,10 +108,10 @@ export const ADMIN_OPTIONS = {
   pauseQueue: changeCall("pauseQueue"),
   resumeQueue: changeCall("resumeQueue"),
   deleteQueue: changeCall("deleteQueue"),
-  listQueues: readCall("listQueues", { topic: { kind: aText } }),
+  listQueues: readCall("listQueues", { topic: TEXT }),
   describeQueue: readCall("describeQueue"),
 
-  listTransactions: readCall("listTransactions", { prefix: PREFIX, includeIdle: { kind: flag } }),
+  listTransactions: readCall("listTransactions", { prefix: TEXT, includeIdle: FLAG }),
   describeTransaction: readCall("describeTransaction"),
   abortTransaction: changeCall("abortTransaction"),
 
@@ -117,7 +122,7 @@ export const ADMIN_OPTIONS = {
   endDrain: changeCall("endDrain"),
   describeUpgrade: readCall("describeUpgrade"),
   changeUpgrade: finalCall("changeUpgrade", "describeUpgrade tells what an upgrade waits for", {
-    without: { kind: NUMBERS },
+    without: NUMBERS,
   }),
 
   describeRepairs: readCall("describeRepairs"),
@@ -127,7 +132,7 @@ export const ADMIN_OPTIONS = {
   cancelMove: changeCall("cancelMove"),
   decommissionBrokers: changeCall("decommissionBrokers", REPLICA_CHANGE),
   cancelDecommission: changeCall("cancelDecommission"),
-  replaceBroker: changeCall("replaceBroker", { acceptLoss: { kind: flag }, ...REPLICA_CHANGE }),
+  replaceBroker: changeCall("replaceBroker", { acceptLoss: FLAG, ...REPLICA_CHANGE }),
   alterReplicationFactor: changeCall("alterReplicationFactor", REPLICA_CHANGE),
 } as const satisfies Record<string, OptionSet>;
 
@@ -135,22 +140,23 @@ export const ADMIN_OPTIONS = {
 export const CONFIG_CHANGES: OptionSet = {
   owner: "alterConfig",
   code: "INVALID_REQUEST",
-  isLenient: true,
-  rules: {
-    set: { kind: objectWith("an object"), otherWords: ["config", "configEntries", "settings"] },
-    reset: { kind: listOf(aText, "a list of names"), otherWords: ["unset", "delete", "remove"] },
-    ...DRY_RUN_RULES,
-  },
+  isOptional: true,
+  rules: { set: { kind: orAsGiven(objectWith("an object")) }, reset: NAMES, ...DRY_RUN_RULES },
+  mistakes: warn({
+    set: ["config", "configEntries", "settings"],
+    reset: ["unset", "delete", "remove"],
+  }),
 };
 
 /** The rules of the first argument of `listOffsets`. */
 export const OFFSET_LOOKUP: OptionSet = {
   owner: "listOffsets",
   code: "INVALID_REQUEST",
-  isLenient: true,
+  isOptional: true,
   rules: {
-    topic: { kind: aText },
-    partitions: PARTITIONS,
+    topic: TEXT,
+    partitions: NUMBERS,
     at: { kind: checkedLater('"earliest", "latest" or { timestamp }') },
   },
+  mistakes: PARTITION_WORDS,
 };

@@ -1,4 +1,5 @@
 import { DRY_RUN_RULES } from "../../core/options/dry-run.ts";
+import { guard, guardSpelling, warn } from "../../core/options/mistakes.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import {
   aText,
@@ -19,8 +20,11 @@ const FLAG_OR_OBJECT = either(flag, objectWith("an object"));
 const DEDUPLICATION_OPTIONS: OptionSetOf<DeduplicationOptions> = {
   owner: "createTopic, deduplication",
   code: "INVALID_REQUEST",
-  rules: { windowMs: { kind: wholeNumberFrom(1), otherWords: ["window", "ttl", "ttlMs"] } },
-  elsewhere: { enabled: "write deduplication: true or false" },
+  rules: { windowMs: { kind: wholeNumberFrom(1) } },
+  mistakes: guard({
+    windowMs: ["window", "ttl", "ttlMs"],
+    enabled: "write deduplication: true or false",
+  }),
 };
 
 const TIERED_STORAGE_OPTIONS: OptionSetOf<TieredStorageOptions> = {
@@ -31,7 +35,10 @@ const TIERED_STORAGE_OPTIONS: OptionSetOf<TieredStorageOptions> = {
     localRetentionBytes: { kind: wholeNumberFrom(-2) },
     uploadIntervalMs: { kind: wholeNumberFrom(1_000, 86_400_000) },
   },
-  elsewhere: { enabled: "write tieredStorage: true or false" },
+  mistakes: {
+    ...guardSpelling("localRetentionMs", "localRetentionBytes", "uploadIntervalMs"),
+    ...guard({ enabled: "write tieredStorage: true or false" }),
+  },
 };
 
 /** Options of `createTopic`, with the names that other clients use for them. */
@@ -39,29 +46,34 @@ export const NEW_TOPIC_OPTIONS: OptionSetOf<NewTopic> = {
   owner: "createTopic",
   code: "INVALID_REQUEST",
   rules: {
-    name: { kind: aText, isRequired: true, otherWords: ["topic"] },
+    name: { kind: aText, isRequired: true },
     // The broker checks the upper limit.
-    partitions: { kind: COUNT, otherWords: ["numPartitions", "partitionCount"] },
-    replicationFactor: { kind: COUNT, otherWords: ["replicas"] },
-    config: { kind: objectWith("an object"), otherWords: ["configs", "configEntries", "settings"] },
-    keyIndex: { kind: flag, isNew: true, otherWords: ["indexKeys", "index"] },
-    deduplication: {
-      kind: FLAG_OR_OBJECT,
-      isNew: true,
-      otherWords: ["dedup", "deduplicate", "messageIds", "messageIdWindowMs"],
-      parts: DEDUPLICATION_OPTIONS,
-    },
-    removeDone: { kind: flag, isNew: true, otherWords: ["removeOnComplete"] },
-    tieredStorage: {
-      kind: FLAG_OR_OBJECT,
-      isNew: true,
-      otherWords: ["archive", "remoteStorage"],
-      parts: TIERED_STORAGE_OPTIONS,
-    },
+    partitions: { kind: COUNT },
+    replicationFactor: { kind: COUNT },
+    config: { kind: objectWith("an object") },
+    keyIndex: { kind: flag },
+    deduplication: { kind: FLAG_OR_OBJECT, parts: DEDUPLICATION_OPTIONS },
+    removeDone: { kind: flag },
+    tieredStorage: { kind: FLAG_OR_OBJECT, parts: TIERED_STORAGE_OPTIONS },
     ifNotExists: { kind: flag },
     ...DRY_RUN_RULES,
-    validateOnly: { kind: DRY_RUN_RULES.validateOnly.kind },
   },
-  elsewhere: { topics: "call it once for each topic" },
-  hints: { signal: "pass it in the second argument", retentionMs: 'set "retention.ms" in config' },
+  mistakes: {
+    ...warn({
+      keyIndex: ["indexKeys", "index"],
+      deduplication: ["dedup", "deduplicate", "messageIds", "messageIdWindowMs"],
+      removeDone: ["removeOnComplete"],
+      tieredStorage: ["archive", "remoteStorage"],
+      signal: "pass it in the second argument",
+      retentionMs: 'set "retention.ms" in config',
+    }),
+    ...guardSpelling("ifNotExists", "validateOnly"),
+    ...guard({
+      name: ["topic"],
+      partitions: ["numPartitions", "partitionCount"],
+      replicationFactor: ["replicas"],
+      config: ["configs", "configEntries", "settings"],
+      topics: "call it once for each topic",
+    }),
+  },
 };

@@ -1,4 +1,5 @@
 import { CodedError } from "@stratalog/base";
+import { guard, guardSpelling } from "../../core/options/mistakes.ts";
 import type { OptionSet } from "../../core/options/option-check.ts";
 import { aFunction, aText, either, flag } from "../../core/options/option-kind.ts";
 
@@ -42,10 +43,14 @@ export const AUTH_OPTIONS: OptionSet = {
   owner: "connect: auth",
   code: "INVALID_CONFIG",
   rules: {
-    user: { kind: aText, isSecret: true, otherWords: ["username"] },
-    password: { kind: aText, isSecret: true, otherWords: ["pass"] },
-    token: { kind: either(aText, aFunction), isSecret: true, otherWords: ["oauthBearerProvider"] },
+    user: { kind: aText, isSecret: true },
+    password: { kind: aText, isSecret: true },
+    token: { kind: either(aText, aFunction), isSecret: true },
     insecure: { kind: flag, isSecret: true },
+  },
+  mistakes: {
+    ...guardSpelling("insecure"),
+    ...guard({ user: ["username"], password: ["pass"], token: ["oauthBearerProvider"] }),
   },
 };
 

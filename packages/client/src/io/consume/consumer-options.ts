@@ -1,4 +1,5 @@
 import { CodedError, type Logger } from "@stratalog/base";
+import { guard, guardSpelling, warn } from "../../core/options/mistakes.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import {
   flag,
@@ -172,39 +173,53 @@ export const CONSUMER_OPTIONS: OptionSetOf<GroupConsumerOptions> = {
   owner: "consumer",
   code: "INVALID_CONFIG",
   rules: {
-    group: { kind: aName, otherWords: ["groupId", "consumerGroup"] },
-    topics: { kind: listOf(aText, "a list of names"), otherWords: ["topic", "subscribe"] },
+    group: { kind: aName },
+    topics: { kind: listOf(aText, "a list of names") },
     topicPrefixes: { kind: listOf(aText, "a list of strings") },
-    assign: {
-      kind: listOf(objectWith("a partition"), "a list of { topic, partition, offset }"),
-      otherWords: ["assignments"],
-    },
-    instanceId: { kind: aName, otherWords: ["groupInstanceId"] },
+    assign: { kind: listOf(objectWith("a partition"), "a list of { topic, partition, offset }") },
+    instanceId: { kind: aName },
     sessionTimeoutMs: { kind: numberFrom(1_000, 1_800_000) },
     rebalanceTimeoutMs: { kind: numberFrom(1_000, 1_800_000) },
     maxPollIntervalMs: { kind: numberFrom(100, 86_400_000) },
-    assignor: {
-      kind: oneOf("uniform", "range"),
-      otherWords: ["partitionAssigner", "partitionAssigners", "partitionAssignmentStrategy"],
-    },
+    assignor: { kind: oneOf("uniform", "range") },
     bufferBytes: { kind: BUFFER_BYTES },
-    key: { kind: objectWith("a serde", "deserialize"), otherWords: ["keyDeserializer"] },
-    value: { kind: objectWith("a serde", "deserialize"), otherWords: ["valueDeserializer"] },
-    signal: { kind: signal, otherWords: ["abortSignal"] },
-    from: { kind: START_POINT, isNew: true, otherWords: ["start", "fromOffset", "fromTimestamp"] },
+    key: { kind: objectWith("a serde", "deserialize") },
+    value: { kind: objectWith("a serde", "deserialize") },
+    signal: { kind: signal },
+    from: { kind: START_POINT },
     autoOffsetReset: { kind: oneOf("earliest", "latest", "none") },
     fromBeginning: { kind: flag },
     uncommitted: { kind: flag },
-    commit: {
-      kind: orForms(oneOf("before", "after", "manual"), [true, "after"]),
-      otherWords: ["autoCommit", "enableAutoCommit"],
-    },
-    commitIntervalMs: { kind: numberFrom(10, 3_600_000), otherWords: ["autoCommitInterval"] },
+    commit: { kind: orForms(oneOf("before", "after", "manual"), [true, "after"]) },
+    commitIntervalMs: { kind: numberFrom(10, 3_600_000) },
   },
   refusesDryRun: true,
-  elsewhere: { eachMessage: 'pass "handler" to consumer.run' },
-  hints: { readUncommitted: 'write "uncommitted"' },
-  harmless: { autoCommit: true, enableAutoCommit: true, clientId: "any" },
+  mistakes: {
+    ...warn({
+      from: ["start", "fromOffset", "fromTimestamp"],
+      clientId: "pass it to connect",
+      readUncommitted: 'write "uncommitted"',
+    }),
+    ...guardSpelling("topicPrefixes", "sessionTimeoutMs", "rebalanceTimeoutMs"),
+    ...guardSpelling("maxPollIntervalMs", "bufferBytes", "autoOffsetReset", "fromBeginning"),
+    ...guardSpelling("uncommitted"),
+    ...guard({
+      group: ["groupId", "consumerGroup"],
+      topics: ["topic", "subscribe"],
+      assign: ["assignments"],
+      instanceId: ["groupInstanceId"],
+      assignor: ["partitionAssigner", "partitionAssigners", "partitionAssignmentStrategy"],
+      key: ["keyDeserializer"],
+      value: ["valueDeserializer"],
+      signal: ["abortSignal"],
+      commitIntervalMs: ["autoCommitInterval"],
+      eachMessage: 'pass "handler" to consumer.run',
+    }),
+    ...guard(
+      { commit: ["autoCommit", "enableAutoCommit"] },
+      { autoCommit: true, enableAutoCommit: true },
+    ),
+  },
 };
 
 /** The options with defaults filled in. */

@@ -1,4 +1,5 @@
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
+import { guard, guardSpelling, type Mistakes, warn } from "../../core/options/mistakes.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import {
   aFunction,
@@ -120,10 +121,18 @@ const RETRY_OPTIONS: OptionSetOf<RetryOptions> = {
   owner: "run, retry",
   code: "INVALID_CONFIG",
   rules: {
-    attempts: { kind: numberFrom(1, 1_000_000), otherWords: ["retries", "maxRetries"] },
-    backoffMs: { kind: numberFrom(0, 86_400_000), otherWords: ["initialRetryTime"] },
-    maxBackoffMs: { kind: numberFrom(0, 86_400_000), otherWords: ["maxRetryTime"] },
+    attempts: { kind: numberFrom(1, 1_000_000) },
+    backoffMs: { kind: numberFrom(0, 86_400_000) },
+    maxBackoffMs: { kind: numberFrom(0, 86_400_000) },
     retriable: { kind: aFunction },
+  },
+  mistakes: {
+    ...guardSpelling("retriable"),
+    ...guard({
+      attempts: ["retries", "maxRetries"],
+      backoffMs: ["initialRetryTime"],
+      maxBackoffMs: ["maxRetryTime"],
+    }),
   },
 };
 
@@ -135,6 +144,19 @@ const DEAD_LETTER_OPTIONS: OptionSetOf<DeadLetterOptions> = {
     create: { kind: flag },
     timeoutMs: { kind: numberFrom(1, 600_000) },
   },
+  mistakes: guardSpelling("topic", "create", "timeoutMs"),
+};
+
+/** The mistakes that `run` and `transform` share. */
+export const HANDLER_MISTAKES: Mistakes = {
+  ...warn({ timeoutMs: ["timeout"] }),
+  ...guardSpelling("orderBy", "readAhead", "retry", "drainTimeoutMs"),
+  ...guard({
+    handler: ["eachMessage", "eachRecord"],
+    concurrency: ["partitionsConsumedConcurrently"],
+    deadLetter: ["dlq", "deadLetterQueue"],
+    signal: ["abortSignal"],
+  }),
 };
 
 /** The rules of the options, with the names that other clients use for them. */
@@ -142,37 +164,28 @@ export const RUN_OPTIONS: OptionSetOf<RunOptions> = {
   owner: "run",
   code: "INVALID_CONFIG",
   rules: {
-    handler: { kind: aFunction, isRequired: true, otherWords: ["eachMessage", "eachRecord"] },
-    concurrency: {
-      kind: numberFrom(1, 10_000),
-      otherWords: ["partitionsConsumedConcurrently"],
-    },
+    handler: { kind: aFunction, isRequired: true },
+    concurrency: { kind: numberFrom(1, 10_000) },
     orderBy: { kind: oneOf("partition", "key", "none") },
     readAhead: { kind: numberFrom(1, 100_000) },
-    timeoutMs: {
-      kind: orLeftOut(numberFrom(1, 2 ** 31 - 1)),
-      isNew: true,
-      otherWords: ["timeout"],
-    },
+    timeoutMs: { kind: orLeftOut(numberFrom(1, 2 ** 31 - 1)) },
     retry: {
       kind: orForms(objectWith("an object"), [true, null], [false, { attempts: 1 }]),
       parts: RETRY_OPTIONS,
     },
-    deadLetter: {
-      kind: either(flag, objectWith("an object")),
-      otherWords: ["dlq", "deadLetterQueue"],
-      parts: DEAD_LETTER_OPTIONS,
-    },
+    deadLetter: { kind: either(flag, objectWith("an object")), parts: DEAD_LETTER_OPTIONS },
     drainTimeoutMs: { kind: numberFrom(0, 1_800_000) },
-    signal: { kind: signal, otherWords: ["abortSignal"] },
+    signal: { kind: signal },
   },
   refusesDryRun: true,
-  elsewhere: {
-    eachBatch: "iterate consumer.batches()",
-    autoCommit: 'set "commit" in log.consumer',
-    autoCommitInterval: 'set "commitIntervalMs" in log.consumer',
+  mistakes: {
+    ...HANDLER_MISTAKES,
+    ...guard({
+      eachBatch: "iterate consumer.batches()",
+      autoCommitInterval: 'set "commitIntervalMs" in log.consumer',
+    }),
+    ...guard({ autoCommit: 'set "commit" in log.consumer' }, { autoCommit: true }),
   },
-  harmless: { autoCommit: true },
 };
 
 /** The options with defaults filled in. */

@@ -1,11 +1,19 @@
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
-import { signalOptions } from "../../core/options/call-options.ts";
+import { changeOptions } from "../../core/options/call-options.ts";
+import { guard, guardSpelling, warn } from "../../core/options/mistakes.ts";
 import type { OptionSet, OptionSetOf } from "../../core/options/option-check.ts";
-import { aFunction, numberFrom, objectWith, aText } from "../../core/options/option-kind.ts";
+import {
+  aFunction,
+  aText,
+  numberFrom,
+  objectWith,
+  orAsGiven,
+} from "../../core/options/option-kind.ts";
 import type { Deserializer, Serde } from "../../core/serde.ts";
 import {
   REPLAY_END,
   REPLAY_OPTIONS,
+  SOURCE_MISTAKES,
   type ReplayOptions,
   type ReplayEnd,
 } from "../replay/replay-options.ts";
@@ -78,18 +86,23 @@ export const MATERIALIZE_OPTIONS: OptionSetOf<MaterializeOptions<unknown>> = {
     key,
     value,
     signal,
-    fold: { kind: aFunction, isRequired: true, otherWords: ["reduce", "reducer"] },
+    fold: { kind: aFunction, isRequired: true },
     keyOf: { kind: aFunction },
     to: { kind: REPLAY_END },
-    store: { kind: objectWith("a snapshot store", "load", "save"), otherWords: ["snapshots"] },
+    store: { kind: objectWith("a snapshot store", "load", "save") },
     name: { kind: aText },
     version: { kind: numberFrom(0) },
     state: { kind: objectWith("a serde", "serialize", "deserialize") },
     snapshotEvery: { kind: numberFrom(1) },
   },
-  hints: {
-    initial: "fold gets undefined for a new key, so give its parameter a default",
-    from: "a view begins at its snapshot, or else at the earliest record",
+  mistakes: {
+    ...SOURCE_MISTAKES,
+    ...warn({
+      initial: "fold gets undefined for a new key, so give its parameter a default",
+      from: "a view begins at its snapshot, or else at the earliest record",
+    }),
+    ...guardSpelling("keyOf", "to", "name", "version", "state", "snapshotEvery"),
+    ...guard({ fold: ["reduce", "reducer"], store: ["snapshots"] }),
   },
 };
 
@@ -104,11 +117,10 @@ export interface RefreshOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-const WAITING = signalOptions("refresh");
+const WAITING = changeOptions("refresh", warn({ to: ["end", "until", "toOffset"] }));
 
 /** The rules of `refresh`, which changes the view and its snapshots. */
 export const REFRESH_OPTIONS: OptionSetOf<RefreshOptions> = {
   ...WAITING,
-  rules: { ...WAITING.rules, to: REPLAY_OPTIONS.rules.to },
-  refusesDryRun: true,
+  rules: { ...WAITING.rules, to: { kind: orAsGiven(REPLAY_END) } },
 };

@@ -2,6 +2,7 @@ import { CodedError } from "@stratalog/base";
 import type { Acks } from "@stratalog/base";
 import type { Compression } from "@stratalog/record-batch";
 import { BatchBuffers } from "../../core/batch-buffers.ts";
+import { guard, guardSpelling, type Mistakes, warn } from "../../core/options/mistakes.ts";
 import {
   aName,
   checkedLater,
@@ -95,35 +96,55 @@ export const PRODUCER_OPTIONS: OptionSetOf<ProducerOptions> = {
   refusesDryRun: true,
   rules: {
     // `sendSettings` checks the codec, because its error has another code.
-    compression: {
-      kind: checkedLater('"none" or "gzip" or "lz4" or "zstd"'),
-      otherWords: ["compressionType"],
-    },
-    idempotent: { kind: flag, otherWords: ["enableIdempotence"] },
-    acks: { kind: oneOf("all", "leader", "none"), otherWords: ["requiredAcks"] },
+    compression: { kind: checkedLater('"none" or "gzip" or "lz4" or "zstd"') },
+    idempotent: { kind: flag },
+    acks: { kind: oneOf("all", "leader", "none") },
     lingerMs: { kind: numberFrom(0, 60_000) },
-    maxBatchBytes: { kind: numberFrom(256, BATCH_BYTES_MAX), otherWords: ["batchSize"] },
-    maxBufferBytes: { kind: numberFrom(1_024, 16_384 * MIB), otherWords: ["bufferMemory"] },
+    maxBatchBytes: { kind: numberFrom(256, BATCH_BYTES_MAX) },
+    maxBufferBytes: { kind: numberFrom(1_024, 16_384 * MIB) },
     deliveryTimeoutMs: { kind: numberFrom(1, 86_400_000) },
     maxBlockMs: { kind: numberFrom(0, 86_400_000) },
-    maxInFlight: {
-      kind: numberFrom(1, IN_FLIGHT_MAX),
-      otherWords: ["maxInFlightRequests", "maxInFlightRequestsPerConnection"],
-    },
+    maxInFlight: { kind: numberFrom(1, IN_FLIGHT_MAX) },
     transactionalId: { kind: aName },
     transactionTimeoutMs: { kind: wholeNumberFrom(1, 2 ** 31 - 1) },
-    key: { kind: objectWith("a serde", "serialize"), otherWords: ["keySerializer"] },
-    value: { kind: objectWith("a serde", "serialize"), otherWords: ["valueSerializer"] },
+    key: { kind: objectWith("a serde", "serialize") },
+    value: { kind: objectWith("a serde", "serialize") },
   },
-  harmless: {
-    enableIdempotence: true,
-    clientId: "any",
-    // Earlier releases ignored these, so they are not refused as misspelt.
-    transactionTimeout: "any",
-    "transaction.timeout.ms": "any",
-    "transactional.id": "any",
+  mistakes: {
+    ...warn({ clientId: "pass it to connect" }),
+    ...warn({ transactionalId: ["transactional.id"] }, { "transactional.id": "any" }),
+    ...warn(
+      { transactionTimeoutMs: ["transactionTimeout", "transaction.timeout.ms"] },
+      { transactionTimeout: "any", "transaction.timeout.ms": "any" },
+    ),
+    ...guardSpelling("lingerMs", "deliveryTimeoutMs", "maxBlockMs", "transactionalId"),
+    ...guardSpelling("transactionTimeoutMs"),
+    ...guard({
+      compression: ["compressionType"],
+      acks: ["requiredAcks"],
+      maxBatchBytes: ["batchSize"],
+      maxBufferBytes: ["bufferMemory"],
+      maxInFlight: ["maxInFlightRequests", "maxInFlightRequestsPerConnection"],
+      key: ["keySerializer"],
+      value: ["valueSerializer"],
+    }),
+    ...guard({ idempotent: ["enableIdempotence"] }, { enableIdempotence: true }),
   },
 };
+
+/**
+ * For a call that takes a producer's options inside `producer`: the mistake of passing one outside.
+ * It is as severe as misspelling that option, so a new option only gets a warning.
+ */
+export function outsideProducer(except: readonly string[] = []): Mistakes {
+  const names = Object.keys(PRODUCER_OPTIONS.rules).filter((name) => !except.includes(name));
+  return Object.fromEntries(
+    names.map((name) => {
+      const severity = PRODUCER_OPTIONS.mistakes?.[name]?.severity ?? "warn";
+      return [name, { severity, advice: `write producer: { ${name} }` }];
+    }),
+  );
+}
 
 /** Whether a queue may send now. If not, the gate marks it dirty once it may. */
 export type SendGate = (

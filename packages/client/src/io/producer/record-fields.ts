@@ -1,7 +1,8 @@
 import { CodedError } from "@stratalog/base";
+import { guard, guardSpelling, refuse, warn } from "../../core/options/mistakes.ts";
 import { checkOptions, type OptionSet } from "../../core/options/option-check.ts";
 import { aText, checkedLater, flag } from "../../core/options/option-kind.ts";
-import { conditionWords, idWords } from "../../core/options/write-words.ts";
+import { conditionWords, ID_WORDS } from "../../core/options/write-words.ts";
 
 /** What the check of a producer's records keeps and uses. */
 export interface FieldCheck {
@@ -25,38 +26,36 @@ export const NOT_FOR_PRODUCERS = {
 };
 
 /** Fields of a record, with the names that other clients use for them. */
-const FIELDS_WITH_ID: OptionSet = {
+const RECORD_FIELDS: OptionSet = {
   owner: "a record",
   code: "INVALID_REQUEST",
   rules: {
     topic: { kind: aText },
     key: { kind: checkedLater("anything") },
-    value: { kind: checkedLater("anything"), otherWords: ["payload", "data"] },
+    value: { kind: checkedLater("anything") },
     headers: { kind: checkedLater("an object or a list") },
     timestamp: { kind: checkedLater("milliseconds or a Date") },
     id: { kind: checkedLater("a string") },
     partition: { kind: checkedLater("a number") },
-    keepIdHeader: { kind: flag, isNew: true },
+    keepIdHeader: { kind: flag },
   },
   refusesDryRun: true,
-  refused: NOT_FOR_PRODUCERS,
-  harmless: { delayMs: 0 },
-  // Records are often spread from objects that have a priority of their own.
-  hints: { priority: FOR_JOBS },
-  elsewhere: {
-    messages: "send one record, or several with sendBatch({ topic, records })",
-    records: "use sendBatch to send several records",
+  mistakes: {
+    // Records are often spread from objects that have a priority of their own.
+    ...warn({ priority: FOR_JOBS }),
+    ...refuse({ ...NOT_FOR_PRODUCERS, id: ID_WORDS }, { delayMs: 0 }),
+    ...guardSpelling("topic", "key", "headers", "timestamp", "id", "partition"),
+    ...guard({
+      value: ["payload", "data"],
+      messages: "send one record, or several with sendBatch({ topic, records })",
+      records: "use sendBatch to send several records",
+    }),
   },
-};
-
-/** Another word for an id is harmless only beside `id` itself. */
-const FIELDS_WITHOUT_ID: OptionSet = {
-  ...FIELDS_WITH_ID,
-  refused: { ...NOT_FOR_PRODUCERS, ...idWords('write "id"') },
 };
 
 const REFUSED_NAMES = new Set([
-  ...Object.keys(FIELDS_WITHOUT_ID.refused ?? {}),
+  ...Object.keys(NOT_FOR_PRODUCERS),
+  ...ID_WORDS,
   "dryRun",
   "validateOnly",
 ]);
@@ -70,13 +69,13 @@ export function checkFields(record: Fields, check: FieldCheck): void {
   for (const name in record) {
     if (name === "topic" || name === "key" || name === "value" || name === "id") continue;
     if (!REFUSED_NAMES.has(name)) continue;
-    checkOptions(fieldsOf(record), { id: record.id, [name]: Reflect.get(record, name) as unknown });
+    checkOptions(RECORD_FIELDS, { id: record.id, [name]: Reflect.get(record, name) as unknown });
   }
 }
 
 function checkAll(record: Fields, check: FieldCheck): void {
   check.checksLeft -= 1;
-  const { warnings } = checkOptions(fieldsOf(record), record);
+  const { warnings } = checkOptions(RECORD_FIELDS, record);
   if (record.value === undefined) checkDeletion(record, warnings[0]?.option, check);
   for (const { text } of warnings) check.warn(text);
   if (record.key === undefined && "key" in record) {
@@ -99,8 +98,4 @@ function checkDeletion(record: Fields, unknownField: string | undefined, check: 
   check.warn(
     "a record has no value, so it is sent as a tombstone: write value: null if you mean that",
   );
-}
-
-function fieldsOf({ id }: Fields): OptionSet {
-  return id === undefined || id === null ? FIELDS_WITHOUT_ID : FIELDS_WITH_ID;
 }

@@ -1,6 +1,7 @@
 import type { Logger } from "@stratalog/base";
 import { hidesContent } from "../../core/json-form.ts";
 import { changeOptions } from "../../core/options/call-options.ts";
+import { refuse, warn } from "../../core/options/mistakes.ts";
 import { needsNoCheck, type OptionSet, type OptionSetOf } from "../../core/options/option-check.ts";
 import { checkedLater } from "../../core/options/option-kind.ts";
 import { conditionWords, idWords, wordsWith } from "../../core/options/write-words.ts";
@@ -26,18 +27,15 @@ const REFUSED_BESIDE_RECORDS = {
   ...wordsWith(RECORD_FIELDS, IN_THE_RECORD),
   priority: FOR_JOBS,
 };
-const HINTS = wordsWith(["acks", "compression"], "it is an option of log.producer");
-const NO_TIMING = { delayMs: 0, priority: 0 };
+const MISTAKES = {
+  ...warn(wordsWith(["acks", "compression"], "it is an option of log.producer")),
+  ...refuse(REFUSED_BESIDE_RECORDS, { delayMs: 0, priority: 0 }),
+};
 
 /** The rules of the last argument of a call that sends records. */
 export function lastArgument(owner: string): OptionSet {
-  const set = changeOptions(owner, REFUSED_BESIDE_RECORDS);
-  return {
-    ...set,
-    rules: { ...set.rules, partition: ANY },
-    hints: { ...set.hints, ...HINTS },
-    harmless: NO_TIMING,
-  };
+  const set = changeOptions(owner, MISTAKES);
+  return { ...set, rules: { ...set.rules, partition: ANY } };
 }
 
 /** The rules of the last argument of `send`. */
@@ -47,14 +45,10 @@ export const SEND_OPTIONS = lastArgument("send");
 export const SEND_BATCH_OPTIONS = lastArgument("sendBatch");
 
 /** The same for `append`. */
-export const PRODUCER_APPEND_OPTIONS: OptionSet = {
-  ...lastArgument("append"),
-  rules: changeOptions("append").rules,
-  refused: {
-    ...REFUSED_BESIDE_RECORDS,
-    ...conditionWords('put "expectedOffset" into the first argument'),
-  },
-};
+export const PRODUCER_APPEND_OPTIONS: OptionSet = changeOptions("append", {
+  ...MISTAKES,
+  ...refuse(conditionWords('put "expectedOffset" into the first argument')),
+});
 
 const ENQUEUE = lastArgument("enqueue");
 
@@ -65,12 +59,13 @@ export const ENQUEUE_OPTIONS: OptionSet = { ...ENQUEUE, rules: { ...ENQUEUE.rule
 export const BATCH_FIELDS: OptionSetOf<SendBatch<unknown, unknown>> = {
   owner: "sendBatch",
   code: "INVALID_REQUEST",
-  isLenient: true,
-  rules: { topic: ANY, partition: ANY, records: { ...ANY, otherWords: ["messages"] } },
+  isOptional: true,
+  rules: { topic: ANY, partition: ANY, records: ANY },
   refusesDryRun: true,
-  refused: REFUSED_BESIDE_RECORDS,
-  harmless: NO_TIMING,
-  hints: { ...HINTS, signal: "it belongs in the second argument" },
+  mistakes: {
+    ...warn({ records: ["messages"], signal: "it belongs in the second argument" }),
+    ...MISTAKES,
+  },
 };
 
 /** The rules of the first argument of `append`. */
@@ -104,7 +99,8 @@ export function takeBesideRecords<Options extends object>(
   const words = [...RECORD_FIELDS.filter(allHave), ...(allHave("id") ? Object.keys(ID_WORDS) : [])];
   if (isEmpty(fieldOf(given, "headers"))) words.push("headers");
   const harmless = Object.fromEntries(words.map((word) => [word, "any"] as const));
-  return takeOptions({ ...set, harmless: { ...set.harmless, ...harmless } }, given, logger);
+  const covered = refuse(wordsWith(words, IN_THE_RECORD), harmless);
+  return takeOptions({ ...set, mistakes: { ...set.mistakes, ...covered } }, given, logger);
 }
 
 /** A field of a value that may be no object. */

@@ -1,5 +1,6 @@
 import type { Logger } from "@stratalog/base";
-import { changeOptions } from "../../core/options/call-options.ts";
+import { changeOptions, inTransaction } from "../../core/options/call-options.ts";
+import { refuse, warn } from "../../core/options/mistakes.ts";
 import { needsNoCheck, type OptionSet, type OptionSetOf } from "../../core/options/option-check.ts";
 import { checkedLater } from "../../core/options/option-kind.ts";
 import { conditionWords, wordsWith } from "../../core/options/write-words.ts";
@@ -31,32 +32,28 @@ const NO_SIGNAL: WaitOptions = {};
 
 /** `timingHeaders` checks these values. */
 const TIMING_RULES = {
-  delayMs: { kind: checkedLater("a number of at least 0"), isNew: true },
-  at: { kind: checkedLater("a Date, milliseconds since 1970, or ISO 8601"), isNew: true },
-  priority: { kind: checkedLater("an integer from 0 to 9"), isNew: true },
-  attempts: { kind: checkedLater("an integer from 1 to 10,000"), isNew: true },
-  backoffMs: { kind: checkedLater("a number of at least 0"), isNew: true },
+  delayMs: { kind: checkedLater("a number of at least 0") },
+  at: { kind: checkedLater("a Date, milliseconds since 1970, or ISO 8601") },
+  priority: { kind: checkedLater("an integer from 0 to 9") },
+  attempts: { kind: checkedLater("an integer from 1 to 10,000") },
+  backoffMs: { kind: checkedLater("a number of at least 0") },
 };
 
 const JOB_DEFAULTS = { ...TIMING_RULES, partition: { kind: checkedLater("a number") } };
 
+function adviceFor(field: string): string {
+  return field in TIMING_RULES ? `write "${field}"` : `set "${field}" on the job itself`;
+}
+
 function addOptions(owner: string): OptionSetOf<AddJobOptions> {
-  const base = changeOptions(owner);
-  const advice = Object.entries(JOB_WORDS).flatMap(([field, words]) => {
-    const text = field in TIMING_RULES ? `write "${field}"` : `set "${field}" on the job itself`;
-    return words.map((word) => [word, text] as const);
+  const advice = Object.entries(JOB_WORDS).flatMap(([field, words]) =>
+    words.map((word) => [word, adviceFor(field)] as const),
+  );
+  const base = changeOptions(owner, {
+    ...warn({ ...RETRY_HINTS, ...REPEAT_HINTS }),
+    ...refuse({ ...conditionWords(NO_CONDITION), ...Object.fromEntries(advice) }),
   });
-  return {
-    ...base,
-    rules: { ...base.rules, ...JOB_DEFAULTS },
-    refused: { ...conditionWords(NO_CONDITION), ...Object.fromEntries(advice) },
-    hints: {
-      ...base.hints,
-      ...Object.fromEntries(advice),
-      ...RETRY_HINTS,
-      ...REPEAT_HINTS,
-    },
-  };
+  return { ...base, rules: { ...base.rules, ...JOB_DEFAULTS } };
 }
 
 /** The rules of the last argument of `Queue.add`. */
@@ -64,10 +61,7 @@ export const ADD_OPTIONS = addOptions("add");
 /** The rules of the last argument of `Queue.addBatch`. */
 export const ADD_BATCH_OPTIONS = addOptions("addBatch");
 /** The rules of the last argument of `Transaction.add`. */
-export const TRANSACTION_ADD_OPTIONS: OptionSetOf<JobTiming> = {
-  ...addOptions("tx.add"),
-  rules: JOB_DEFAULTS,
-};
+export const TRANSACTION_ADD_OPTIONS = inTransaction(addOptions("tx.add"));
 
 /**
  * Checks the last argument of a call that adds `jobs`, a job or a list of them. A word such as
@@ -80,7 +74,7 @@ export function takeAddOptions(
   logger: Logger,
 ): AddJobOptions & CallPartition {
   if (needsNoCheck(set, given)) return given;
-  const refused = { ...set.refused };
+  const covered: Record<string, string> = {};
   for (const [field, words] of Object.entries(JOB_WORDS)) {
     const fields = field in TIMING_RULES ? ["delayMs", "at"] : [field];
     const isCovered = (holder: unknown): boolean =>
@@ -88,10 +82,11 @@ export function takeAddOptions(
     const isSet = [jobs].flat().every(isCovered) || (field in TIMING_RULES && isCovered(given));
     for (const word of words) {
       const isNoDelay = field in TIMING_RULES && fieldOf(given, word) === 0;
-      if (isSet || isNoDelay) delete refused[word];
+      if (isSet || isNoDelay) covered[word] = adviceFor(field);
     }
   }
-  return takeOptions({ ...set, refused }, withoutContextFields(set.owner, given, logger), logger);
+  const mistakes = { ...set.mistakes, ...warn(covered) };
+  return takeOptions({ ...set, mistakes }, withoutContextFields(set.owner, given, logger), logger);
 }
 
 /** The part of the options that the producer takes. */

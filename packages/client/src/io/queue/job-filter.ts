@@ -1,6 +1,7 @@
 import { CodedError, type Logger } from "@stratalog/base";
 import type { Input, JobFilter as WireFilter, JobPlace as WirePlace } from "@stratalog/protocol";
 import { DRY_RUN_RULES } from "../../core/options/dry-run.ts";
+import { guard, guardSpelling } from "../../core/options/mistakes.ts";
 import { checkOptions, type OptionSet, type OptionSetOf } from "../../core/options/option-check.ts";
 import {
   aText,
@@ -62,21 +63,23 @@ const PARTITION = wholeNumberFrom(0, 2 ** 31);
 const COUNT = wholeNumberFrom(1);
 const MAX = {
   kind: { ...COUNT, accepts: (value: unknown) => COUNT.accepts(value) || value === Infinity },
-  otherWords: ["count", "limit", "maxJobs"],
 };
 
 const FILTER_RULES: OptionSetOf<JobFilter>["rules"] = {
-  state: {
-    kind: either(STATE, listOf(STATE, "a list of these")),
-    otherWords: ["states", "status"],
-  },
+  state: { kind: either(STATE, listOf(STATE, "a list of these")) },
   partition: { kind: PARTITION },
-  fromOffset: { kind: checkedLater("an offset"), otherWords: ["offset"] },
+  fromOffset: { kind: checkedLater("an offset") },
   endOffset: { kind: checkedLater("an offset") },
-  code: { kind: aText, otherWords: ["error", "errorCode"] },
-  since: { kind: checkedLater("a time"), otherWords: ["sinceMs"] },
-  until: { kind: checkedLater("a time"), otherWords: ["untilMs"] },
+  code: { kind: aText },
+  since: { kind: checkedLater("a time") },
+  until: { kind: checkedLater("a time") },
   signal: { kind: signal },
+};
+
+const FILTER_MISTAKES = {
+  ...guardSpelling("partition", "endOffset", "signal"),
+  ...guard({ state: ["states", "status"], fromOffset: ["offset"], code: ["error", "errorCode"] }),
+  ...guard({ since: ["sinceMs"], until: ["untilMs"], max: ["count", "limit", "maxJobs"] }),
 };
 
 /** The rules of the options of `peek`. */
@@ -89,6 +92,7 @@ export const PEEK_OPTIONS: OptionSetOf<PeekOptions> = {
     records: { kind: flag },
     after: { kind: checkedLater("a job") },
   },
+  mistakes: { ...FILTER_MISTAKES, ...guardSpelling("records", "after") },
 };
 
 /** The rules of the options of `purge` and `revive`. */
@@ -100,7 +104,12 @@ export const SELECTION_RULES: OptionSetOf<JobSelection>["rules"] = {
 
 /** Checks a selection. An unknown field is refused, because without it more jobs would be hit. */
 export function takeSelection(owner: string, given: JobSelection, logger: Logger): JobSelection {
-  const set: OptionSet = { owner, code: "INVALID_REQUEST", rules: SELECTION_RULES };
+  const set: OptionSet = {
+    owner,
+    code: "INVALID_REQUEST",
+    rules: SELECTION_RULES,
+    mistakes: FILTER_MISTAKES,
+  };
   const unknown = checkOptions(set, given).warnings.find(({ option }) => !(option in set.rules));
   if (unknown === undefined) return takeOptions(set, given, logger);
   const known = Object.keys(set.rules).join(", ");

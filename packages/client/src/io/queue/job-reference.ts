@@ -1,6 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import type { JobPlace as WirePlace } from "@stratalog/protocol";
-import { flag, wholeNumberFrom } from "../../core/options/option-kind.ts";
+import { warn } from "../../core/options/mistakes.ts";
+import { flag, orAsGiven, wholeNumberFrom } from "../../core/options/option-kind.ts";
 import { changeCall, readCall } from "../admin/admin-options.ts";
 import type { AdminCallOptions, AdminChangeOptions } from "../admin/admin-types.ts";
 import { wirePlace } from "./job-filter.ts";
@@ -32,10 +33,13 @@ export interface CancelJobOptions extends AdminChangeOptions {
   readonly abort: boolean | undefined;
 }
 
-export const GET_OPTIONS = readCall("get", { records: { kind: flag, otherWords: ["record"] } });
-export const CANCEL_OPTIONS = changeCall("cancel", {
-  abort: { kind: flag, otherWords: ["force", "running", "kill"] },
-});
+const FLAG = { kind: orAsGiven(flag) };
+export const GET_OPTIONS = readCall("get", { records: FLAG }, warn({ records: ["record"] }));
+export const CANCEL_OPTIONS = changeCall(
+  "cancel",
+  { abort: FLAG },
+  warn({ abort: ["force", "running", "kill"] }),
+);
 
 /** A checked reference. `topic` is the one that the reference itself names. */
 export type CheckedReference = { readonly topic: string | undefined } & (

@@ -1,8 +1,9 @@
 import { CodedError, type Logger, machineClock } from "@stratalog/base";
 import { ATTEMPTS_HEADER, BACKOFF_HEADER } from "@stratalog/record-batch";
+import { guard, guardSpelling, refuse, warn } from "../../core/options/mistakes.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import { checkedLater } from "../../core/options/option-kind.ts";
-import { conditionWords, idWords } from "../../core/options/write-words.ts";
+import { conditionWords, ID_WORDS } from "../../core/options/write-words.ts";
 import { stderrLogger } from "../../grpc/stderr-logger.ts";
 import { checkTimingHeader, type JobTiming, RETRY_HINTS, timingHeaders } from "./job-timing.ts";
 import { headerList, placed, type ProducerRecord } from "../producer/producer-record.ts";
@@ -21,45 +22,44 @@ const ANY = { kind: checkedLater("anything") };
 const TIMING_FIELDS: OptionSetOf<JobTiming> = {
   owner: "jobHeaders",
   code: "INVALID_REQUEST",
-  rules: {
-    delayMs: { ...ANY, otherWords: ["delay", "delaySeconds"] },
-    at: { ...ANY, otherWords: ["runAt", "deliverAt", "startAfter"] },
-    priority: ANY,
-    attempts: { ...ANY, isNew: true },
-    backoffMs: { ...ANY, isNew: true },
+  rules: { delayMs: ANY, at: ANY, priority: ANY, attempts: ANY, backoffMs: ANY },
+  mistakes: {
+    ...warn(RETRY_HINTS),
+    ...guardSpelling("priority"),
+    ...guard({ delayMs: ["delay", "delaySeconds"], at: ["runAt", "deliverAt", "startAfter"] }),
   },
-  hints: RETRY_HINTS,
 };
 
 const JOB_FIELDS: OptionSetOf<NewJob> = {
   owner: "a job",
   code: "INVALID_REQUEST",
   refusesDryRun: true,
-  refused: conditionWords(
-    "jobs cannot be added conditionally; give the job an id to deduplicate it",
-  ),
   rules: {
     key: ANY,
-    value: { ...ANY, otherWords: ["payload", "data", "body"] },
+    value: ANY,
     headers: ANY,
     timestamp: ANY,
-    id: { ...ANY, otherWords: ["jobId", "deduplicationId", "singletonKey"] },
+    id: ANY,
     partition: ANY,
     keepIdHeader: ANY,
     ...TIMING_FIELDS.rules,
   },
-  hints: { ...RETRY_HINTS, ...REPEAT_HINTS },
-  elsewhere: {
-    attempts: 'write "attempts"',
-    backoff: RETRY_HINTS.backoff,
-    topic: "a job goes to the topic of its queue",
+  mistakes: {
+    ...TIMING_FIELDS.mistakes,
+    ...warn(REPEAT_HINTS),
+    ...refuse({ id: ID_WORDS }),
+    ...refuse(
+      conditionWords("jobs cannot be added conditionally; give the job an id to deduplicate it"),
+    ),
+    ...guardSpelling("key", "headers", "timestamp", "partition", "keepIdHeader"),
+    ...guard({
+      value: ["payload", "data", "body"],
+      id: ["jobId", "deduplicationId", "singletonKey"],
+      attempts: 'write "attempts"',
+      backoff: RETRY_HINTS.backoff,
+      topic: "a job goes to the topic of its queue",
+    }),
   },
-};
-
-/** Another word for an id is harmless only beside `id` itself. */
-const JOB_FIELDS_WITHOUT_ID: OptionSetOf<NewJob> = {
-  ...JOB_FIELDS,
-  refused: { ...JOB_FIELDS.refused, ...idWords('write "id"') },
 };
 
 /**
@@ -128,8 +128,7 @@ function hasTiming(timing: JobTiming): boolean {
 
 /** Leaves out the fields that the check has warned of, or the producer would warn of them again. */
 function withKnownFields<Key, Value>(job: NewJob<Key, Value>, logger: Logger): NewJob<Key, Value> {
-  const hasId = job?.id !== undefined && job.id !== null;
-  takeOptions(hasId ? JOB_FIELDS : JOB_FIELDS_WITHOUT_ID, job, logger);
+  takeOptions(JOB_FIELDS, job, logger);
   const names = Object.keys(JOB_FIELDS.rules).filter((name) => name in job);
   return Object.fromEntries(names.map((name) => [name, Reflect.get(job, name)]));
 }

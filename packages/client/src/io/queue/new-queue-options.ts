@@ -1,5 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import { DRY_RUN_RULES, type DryRunOptions } from "../../core/options/dry-run.ts";
+import { guard, guardSpelling, type Mistakes, refuse, warn } from "../../core/options/mistakes.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import {
   aText,
@@ -23,30 +24,45 @@ const RATE_OPTIONS: OptionSetOf<QueueRate> = {
   owner: "a queue's rate",
   code: "INVALID_CONFIG",
   rules: {
-    max: { kind: JOB_COUNT, isRequired: true, otherWords: ["limit"] },
-    perMs: {
-      kind: wholeNumberFrom(1, DAY_MS),
-      isRequired: true,
-      otherWords: ["duration", "per", "windowMs", "intervalMs"],
-    },
+    max: { kind: JOB_COUNT, isRequired: true },
+    perMs: { kind: wholeNumberFrom(1, DAY_MS), isRequired: true },
   },
+  mistakes: guard({ max: ["limit"], perMs: ["duration", "per", "windowMs", "intervalMs"] }),
 };
 
-const HINTS = {
-  limiter: "write rate: { max, perMs }",
-  removeOnFail: "write keepDeadMs, in milliseconds",
-};
 const REPLACING = 'to replace the waiting job of a key, write unique: "key"';
 
 const RETRY_OPTIONS: OptionSetOf<QueueRetryOptions> = {
   owner: "a queue's retry",
   code: "INVALID_CONFIG",
   rules: {
-    attempts: { kind: ATTEMPTS, isNew: true, otherWords: ["retries", "maxRetries", "maxAttempts"] },
-    backoffMs: { kind: WAIT_MS, isNew: true, otherWords: ["initialRetryTime", "delay"] },
-    maxBackoffMs: { kind: WAIT_MS, isNew: true, otherWords: ["maxRetryTime"] },
+    attempts: { kind: ATTEMPTS },
+    backoffMs: { kind: WAIT_MS },
+    maxBackoffMs: { kind: WAIT_MS },
   },
-  hints: { retriable: "a queue cannot store a function; throw an error with retriable: false" },
+  mistakes: warn({
+    attempts: ["retries", "maxRetries", "maxAttempts"],
+    backoffMs: ["initialRetryTime", "delay"],
+    maxBackoffMs: ["maxRetryTime"],
+    retriable: "a queue cannot store a function; throw an error with retriable: false",
+  }),
+};
+
+const SETTING_MISTAKES: Mistakes = {
+  ...warn({
+    rate: ["rateLimit"],
+    maxRunning: ["concurrency", "globalConcurrency", "maxAckPending"],
+    limiter: "write rate: { max, perMs }",
+    removeOnFail: "write keepDeadMs, in milliseconds",
+  }),
+  ...guard({
+    lockMs: ["lockDuration", "visibilityTimeout", "ackWait"],
+    attempts: ["maxAttempts", "retries", "maxDeliver", "maxReceiveCount"],
+    backoffMs: ["backoff"],
+    maxBackoffMs: ["backoffMaxMs"],
+    holdsRecords: ["hold"],
+    removeDone: ["removeOnComplete"],
+  }),
 };
 
 /** The rules of the changes of `alterQueue`. */
@@ -54,40 +70,26 @@ export const QUEUE_SETTINGS: OptionSetOf<QueueSettings & DryRunOptions> = {
   owner: "alterQueue",
   code: "INVALID_CONFIG",
   rules: {
-    lockMs: { kind: LOCK_MS, otherWords: ["lockDuration", "visibilityTimeout", "ackWait"] },
-    attempts: {
-      kind: ATTEMPTS,
-      otherWords: ["maxAttempts", "retries", "maxDeliver", "maxReceiveCount"],
-    },
-    backoffMs: { kind: WAIT_MS, otherWords: ["backoff"] },
-    maxBackoffMs: { kind: WAIT_MS, otherWords: ["backoffMaxMs"] },
+    lockMs: { kind: LOCK_MS },
+    attempts: { kind: ATTEMPTS },
+    backoffMs: { kind: WAIT_MS },
+    maxBackoffMs: { kind: WAIT_MS },
     retry: {
       kind: orForms(objectWith("an object"), [true, null], [false, { attempts: 1 }]),
-      isNew: true,
       parts: RETRY_OPTIONS,
     },
-    holdsRecords: { kind: flag, otherWords: ["hold"] },
-    removeDone: { kind: flag, otherWords: ["removeOnComplete"] },
-    rate: {
-      kind: orForms(objectWith("{ max, perMs }"), [false, null]),
-      isNew: true,
-      parts: RATE_OPTIONS,
-      otherWords: ["rateLimit"],
-    },
-    maxRunning: {
-      kind: orForms(JOB_COUNT, [Infinity, null]),
-      isNew: true,
-      otherWords: ["concurrency", "globalConcurrency", "maxAckPending"],
-    },
-    keepDeadMs: {
-      kind: orForms(wholeNumberFrom(1_000, 3_660 * DAY_MS), [Infinity, null]),
-      isNew: true,
-    },
+    holdsRecords: { kind: flag },
+    removeDone: { kind: flag },
+    rate: { kind: orForms(objectWith("{ max, perMs }"), [false, null]), parts: RATE_OPTIONS },
+    maxRunning: { kind: orForms(JOB_COUNT, [Infinity, null]) },
+    keepDeadMs: { kind: orForms(wholeNumberFrom(1_000, 3_660 * DAY_MS), [Infinity, null]) },
     ...DRY_RUN_RULES,
   },
-  elsewhere: { orderBy: FIXED, from: FIXED, paused: "call pauseQueue or resumeQueue" },
-  refused: { unique: FIXED },
-  hints: HINTS,
+  mistakes: {
+    ...SETTING_MISTAKES,
+    ...refuse({ unique: FIXED }),
+    ...guard({ orderBy: FIXED, from: FIXED, paused: "call pauseQueue or resumeQueue" }),
+  },
 };
 
 /** Options of `createQueue`, with the names that other clients use for them. */
@@ -95,32 +97,32 @@ export const NEW_QUEUE_OPTIONS: OptionSetOf<NewQueue> = {
   owner: "createQueue",
   code: "INVALID_CONFIG",
   rules: {
-    name: { kind: aText, isRequired: true, otherWords: ["queue"] },
+    name: { kind: aText, isRequired: true },
     topic: { kind: aText },
-    partitions: {
-      kind: wholeNumberFrom(1, 2_000),
-      otherWords: ["numPartitions", "partitionCount"],
-    },
-    replicationFactor: { kind: wholeNumberFrom(1, 65_535), otherWords: ["replicas"] },
+    partitions: { kind: wholeNumberFrom(1, 2_000) },
+    replicationFactor: { kind: wholeNumberFrom(1, 65_535) },
     from: { kind: oneOf("earliest", "latest") },
-    orderBy: {
-      kind: oneOf("key", "none"),
-      otherWords: ["fifo", "ordered", "order", "orderByKey", "orderedByKey", "fifoByKey"],
-    },
-    unique: {
-      kind: orForms(oneOf("key", "none"), [false, null]),
-      isNew: true,
-      otherWords: ["uniqueBy", "uniqueByKey"],
-    },
+    orderBy: { kind: oneOf("key", "none") },
+    unique: { kind: orForms(oneOf("key", "none"), [false, null]) },
     ...QUEUE_SETTINGS.rules,
     ifNotExists: { kind: flag },
   },
-  elsewhere: { config: "create the topic first, or call alterConfig" },
-  hints: {
-    ...HINTS,
-    deduplication: REPLACING,
-    debounce: REPLACING,
-    signal: "pass it in the second argument",
+  mistakes: {
+    ...SETTING_MISTAKES,
+    ...warn({
+      unique: ["uniqueBy", "uniqueByKey"],
+      deduplication: REPLACING,
+      debounce: REPLACING,
+      signal: "pass it in the second argument",
+    }),
+    ...guardSpelling("topic", "from", "ifNotExists"),
+    ...guard({
+      name: ["queue"],
+      partitions: ["numPartitions", "partitionCount"],
+      replicationFactor: ["replicas"],
+      orderBy: ["fifo", "ordered", "order", "orderByKey", "orderedByKey", "fifoByKey"],
+      config: "create the topic first, or call alterConfig",
+    }),
   },
 };
 

@@ -1,7 +1,8 @@
+import { guard, guardSpelling, warn } from "../../core/options/mistakes.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import { aText, objectWith } from "../../core/options/option-kind.ts";
 import type { Serde } from "../../core/serde.ts";
-import { PRODUCER_OPTIONS, type ProducerOptions } from "../producer/producer-options.ts";
+import { outsideProducer, type ProducerOptions } from "../producer/producer-options.ts";
 
 /** The options of {@link Stratalog.queue}. */
 export interface QueueOptions<Key = Uint8Array, Value = Uint8Array> {
@@ -29,30 +30,30 @@ export const QUEUE_OPTIONS: OptionSetOf<QueueOptions> = {
   code: "INVALID_CONFIG",
   refusesDryRun: true,
   rules: {
-    name: { kind: aText, isRequired: true, otherWords: ["queue"] },
+    name: { kind: aText, isRequired: true },
     topic: { kind: aText },
     key: { kind: SERDE },
     value: { kind: SERDE },
     producer: { kind: objectWith("an object") },
   },
-  elsewhere: {
-    ...Object.fromEntries(
-      Object.keys(PRODUCER_OPTIONS.rules)
-        .filter((name) => !NOT_FOR_JOBS.some((each) => each === name))
-        .map((name) => [name, `write producer: { ${name} }`]),
-    ),
-    attempts: OF_THE_QUEUE,
-    lockMs: OF_THE_QUEUE,
-    concurrency: "pass it to queue.work",
-  },
-  hints: {
-    retry: OF_THE_QUEUE,
-    orderBy: OF_THE_QUEUE,
-    unique: "it is a setting of the queue: pass it to createQueue",
-    rate: OF_THE_QUEUE,
-    maxRunning: OF_THE_QUEUE,
-    keepDeadMs: OF_THE_QUEUE,
-    limiter: "pass rate to createQueue or alterQueue",
-    defaultJobOptions: "pass delayMs, at and priority to queue.add",
+  mistakes: {
+    ...outsideProducer(NOT_FOR_JOBS),
+    ...warn({
+      retry: OF_THE_QUEUE,
+      orderBy: OF_THE_QUEUE,
+      unique: "it is a setting of the queue: pass it to createQueue",
+      rate: OF_THE_QUEUE,
+      maxRunning: OF_THE_QUEUE,
+      keepDeadMs: OF_THE_QUEUE,
+      limiter: "pass rate to createQueue or alterQueue",
+      defaultJobOptions: "pass delayMs, at and priority to queue.add",
+    }),
+    ...guardSpelling("topic", "key", "value", "producer"),
+    ...guard({
+      name: ["queue"],
+      attempts: OF_THE_QUEUE,
+      lockMs: OF_THE_QUEUE,
+      concurrency: "pass it to queue.work",
+    }),
   },
 };

@@ -1,5 +1,6 @@
 import { CodedError, isError, type Logger } from "@stratalog/base";
 import { DRY_RUN_RULES, turnsDryRunOff } from "../../core/options/dry-run.ts";
+import { warn } from "../../core/options/mistakes.ts";
 import type { OptionSet } from "../../core/options/option-check.ts";
 import type { OptionKind } from "../../core/options/option-kind.ts";
 import { takeOptions } from "../take-options.ts";
@@ -12,14 +13,14 @@ const LATER = "to run the job again later, call retry or release";
 const DONE_OPTIONS: OptionSet = {
   owner: "job.done",
   code: "INVALID_REQUEST",
-  isLenient: true,
+  isOptional: true,
   refusesDryRun: true,
   rules: {},
-  hints: {
+  mistakes: warn({
     delayMs: LATER,
     result: "a queue stores no results",
     error: "call retry or fail instead",
-  },
+  }),
 };
 
 /** The rules of a plain object that `fail` gets in place of an error. */
@@ -29,7 +30,7 @@ const FAILURE_FIELDS: OptionSet = {
   rules: Object.fromEntries(
     ["code", "name", "message", "error"].map((name) => [name, { kind: ANYTHING }]),
   ),
-  hints: { delayMs: LATER },
+  mistakes: warn({ delayMs: LATER }),
 };
 
 const FAIL_OPTIONS: OptionSet = { ...FAILURE_FIELDS, rules: {} };

@@ -1,3 +1,4 @@
+import { guard, guardSpelling, warn } from "../../core/options/mistakes.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import {
   aFunction,
@@ -113,12 +114,20 @@ export const JOBS_OPTIONS: OptionSetOf<JobsOptions> = {
   owner: "jobs",
   code: "INVALID_CONFIG",
   refusesDryRun: true,
-  hints: { ...HINTS, onError: "catch errors inside the loop, or pass onError to work" },
   rules: {
-    timeoutMs: { kind: numberFrom(1, TIMEOUT_MS_MAX), otherWords: ["timeout"] },
-    lockMs: { kind: LOCK_MS, otherWords: ["lockDuration", "visibilityTimeout", "ackWait"] },
-    name: { kind: aName, otherWords: ["worker"] },
-    signal: { kind: signal, otherWords: ["abortSignal"] },
+    timeoutMs: { kind: numberFrom(1, TIMEOUT_MS_MAX) },
+    lockMs: { kind: LOCK_MS },
+    name: { kind: aName },
+    signal: { kind: signal },
+  },
+  mistakes: {
+    ...warn({ ...HINTS, onError: "catch errors inside the loop, or pass onError to work" }),
+    ...guard({
+      timeoutMs: ["timeout"],
+      lockMs: ["lockDuration", "visibilityTimeout", "ackWait"],
+      name: ["worker"],
+      signal: ["abortSignal"],
+    }),
   },
 };
 
@@ -127,19 +136,25 @@ export const WORK_OPTIONS: OptionSetOf<WorkOptions> = {
   owner: "work",
   code: "INVALID_CONFIG",
   refusesDryRun: true,
-  hints: { ...HINTS, onFailed: 'write "onError"', onFailure: 'write "onError"' },
   rules: {
-    handler: { kind: aFunction, isRequired: true, otherWords: ["processor", "handleMessage"] },
-    onError: { kind: aFunction, isNew: true },
-    concurrency: { kind: wholeNumberFrom(1, 10_000), otherWords: ["prefetch"] },
+    handler: { kind: aFunction, isRequired: true },
+    onError: { kind: aFunction },
+    concurrency: { kind: wholeNumberFrom(1, 10_000) },
     drainTimeoutMs: { kind: numberFrom(0, 1_800_000) },
     ...JOBS_OPTIONS.rules,
   },
-  elsewhere: {
-    attempts: OF_QUEUE_OR_JOB,
-    backoffMs: OF_QUEUE_OR_JOB,
-    orderBy: "it is a setting of the queue: pass it to createQueue",
-    retry: "pass attempts and backoffMs to createQueue or alterQueue",
-    deadLetter: "dead jobs stay in the queue; see peek and revive",
+  mistakes: {
+    ...JOBS_OPTIONS.mistakes,
+    ...warn({ onError: ["onFailed", "onFailure"] }),
+    ...guardSpelling("drainTimeoutMs"),
+    ...guard({
+      handler: ["processor", "handleMessage"],
+      concurrency: ["prefetch"],
+      attempts: OF_QUEUE_OR_JOB,
+      backoffMs: OF_QUEUE_OR_JOB,
+      orderBy: "it is a setting of the queue: pass it to createQueue",
+      retry: "pass attempts and backoffMs to createQueue or alterQueue",
+      deadLetter: "dead jobs stay in the queue; see peek and revive",
+    }),
   },
 };

@@ -1,3 +1,4 @@
+import { guard, guardSpelling, type Mistakes } from "../../core/options/mistakes.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import {
   aFunction,
@@ -73,26 +74,38 @@ const PLACE_FIELDS = ["offset", "offsets", "timestamp"];
 /** Where a replay or a fold may end. */
 export const REPLAY_END = placeOf(["end", "stable"], PLACE_FIELDS);
 
+/** The mistakes that `replay` and `materialize` share. */
+export const SOURCE_MISTAKES: Mistakes = {
+  ...guardSpelling("bufferBytes", "onProgress"),
+  ...guard({ topic: ["topics"], partitions: ["partition"], signal: ["abortSignal"] }),
+  ...guard({ key: ["keyDeserializer"], value: ["valueDeserializer"] }),
+};
+
 /** The rules of the options, with the names that other clients use for them. */
 export const REPLAY_OPTIONS: OptionSetOf<ReplayOptions> = {
   owner: "replay",
   code: "INVALID_REQUEST",
   rules: {
-    topic: { kind: aText, isRequired: true, otherWords: ["topics"] },
-    partitions: { kind: listOf(numberFrom(0), "a list of numbers"), otherWords: ["partition"] },
+    topic: { kind: aText, isRequired: true },
+    partitions: { kind: listOf(numberFrom(0), "a list of numbers") },
     keys: { kind: listOf(either(aText, objectWith("bytes")), "a list of strings or bytes") },
-    from: {
-      kind: placeOf(["earliest"], PLACE_FIELDS),
-      otherWords: ["start", "fromBeginning", "fromOffset", "fromTimestamp", "offset", "timestamp"],
-    },
-    to: { kind: REPLAY_END, otherWords: ["end", "until", "toOffset"] },
+    from: { kind: placeOf(["earliest"], PLACE_FIELDS) },
+    to: { kind: REPLAY_END },
     uncommitted: { kind: flag },
-    signal: { kind: signal, otherWords: ["abortSignal"] },
+    signal: { kind: signal },
     bufferBytes: { kind: BUFFER_BYTES },
     onProgress: { kind: aFunction },
     progressIntervalMs: { kind: numberFrom(0) },
-    key: { kind: objectWith("a serde", "deserialize"), otherWords: ["keyDeserializer"] },
-    value: { kind: objectWith("a serde", "deserialize"), otherWords: ["valueDeserializer"] },
+    key: { kind: objectWith("a serde", "deserialize") },
+    value: { kind: objectWith("a serde", "deserialize") },
   },
-  harmless: { fromBeginning: true, offset: 0, fromOffset: 0 },
+  mistakes: {
+    ...SOURCE_MISTAKES,
+    ...guardSpelling("keys", "uncommitted", "progressIntervalMs"),
+    ...guard({ to: ["end", "until", "toOffset"] }),
+    ...guard(
+      { from: ["start", "fromBeginning", "fromOffset", "fromTimestamp", "offset", "timestamp"] },
+      { fromBeginning: true, offset: 0, fromOffset: 0 },
+    ),
+  },
 };

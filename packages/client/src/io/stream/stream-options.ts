@@ -1,3 +1,4 @@
+import { guard, guardSpelling, refuse, warn } from "../../core/options/mistakes.ts";
 import type { OptionSet, OptionSetOf } from "../../core/options/option-check.ts";
 import {
   aFunction,
@@ -28,14 +29,22 @@ export const STREAM_OPTIONS: OptionSetOf<StreamOptions> = {
   owner: "stream",
   code: "INVALID_CONFIG",
   rules: {
-    topic: { kind: aText, isRequired: true, otherWords: ["name", "stream"] },
+    topic: { kind: aText, isRequired: true },
     value: { kind: objectWith("a serde", "serialize", "deserialize") },
-    readBack: { kind: flag, isNew: true },
+    readBack: { kind: flag },
     producer: { kind: objectWith("an object") },
   },
   refusesDryRun: true,
-  refused: conditionWords('pass "expected" to each append'),
-  elsewhere: { key: "pass the key to each call, as a string or bytes" },
+  mistakes: {
+    ...refuse(conditionWords('pass "expected" to each append')),
+    ...guardSpelling("value", "producer"),
+    ...guard({ topic: ["name", "stream"], key: "pass the key to each call, as a string or bytes" }),
+  },
+};
+
+const LAST_MISTAKES = {
+  ...warn(USE_A_SIGNAL),
+  ...guard({ from: ["fromRevision", "fromOffset", "revision"], signal: [] }),
 };
 
 /** The rules of `read`, with the names that other event stores use. */
@@ -43,15 +52,15 @@ export const READ_OPTIONS: OptionSetOf<ReadOptions> = {
   owner: "read",
   code: "INVALID_REQUEST",
   rules: {
-    direction: { kind: oneOf("forwards", "backwards"), otherWords: ["backwards", "reverse"] },
-    from: {
-      kind: checkedLater("a revision"),
-      otherWords: ["fromRevision", "fromOffset", "revision"],
-    },
-    max: { kind: wholeNumberFrom(1), otherWords: ["maxCount", "limit", "count"] },
+    direction: { kind: oneOf("forwards", "backwards") },
+    from: { kind: checkedLater("a revision") },
+    max: { kind: wholeNumberFrom(1) },
     signal: { kind: signal },
   },
-  hints: USE_A_SIGNAL,
+  mistakes: {
+    ...LAST_MISTAKES,
+    ...guard({ direction: ["backwards", "reverse"], max: ["maxCount", "limit", "count"] }),
+  },
 };
 
 /** The rules of `last`. */
@@ -59,11 +68,12 @@ export const LAST_OPTIONS: OptionSetOf<Pick<ReadOptions, "from" | "signal">> = {
   ...READ_OPTIONS,
   owner: "last",
   rules: { from: READ_OPTIONS.rules.from, signal: READ_OPTIONS.rules.signal },
+  mistakes: LAST_MISTAKES,
 };
 
 const WRITE_RULES = {
-  id: { kind: checkedLater("a string"), otherWords: ["messageId", "idempotencyKey"] },
-  headers: { kind: checkedLater("headers, or a function"), otherWords: ["metadata"] },
+  id: { kind: checkedLater("a string") },
+  headers: { kind: checkedLater("headers, or a function") },
   signal: { kind: signal },
 };
 
@@ -77,10 +87,15 @@ const OTHER_EXPECTED_WORDS = [
   "version",
 ];
 
-/** What no write may ignore. */
-const REFUSED_IN_WRITES = {
-  ...without(idWords('write "id"'), WRITE_RULES.id.otherWords),
-  timestamp: "an event gets the time of its append; put another time into the event or a header",
+/** What no write may ignore. A guard alone would let `ID` pass beside `id`. */
+const WRITE_MISTAKES = {
+  ...warn(USE_A_SIGNAL),
+  ...refuse({
+    ...idWords('write "id"'),
+    ID: 'write "id"',
+    timestamp: "an event gets the time of its append; put another time into the event or a header",
+  }),
+  ...guard({ id: ["messageId", "idempotencyKey"], headers: ["metadata"], signal: [] }),
 };
 
 /** The rules of `append`. A condition under another name must not be ignored. */
@@ -88,19 +103,22 @@ export const APPEND_OPTIONS: OptionSetOf<AppendOptions<unknown>> = {
   owner: "append",
   code: "INVALID_REQUEST",
   rules: {
-    expected: {
-      kind: checkedLater('a revision, "none", "some" or "any"'),
-      otherWords: OTHER_EXPECTED_WORDS,
-    },
+    expected: { kind: checkedLater('a revision, "none", "some" or "any"') },
     ids: { kind: listOf(checkedLater("a string"), "a list of strings") },
     ...WRITE_RULES,
   },
   refusesDryRun: true,
-  refused: {
-    ...without(conditionWords('write "expected"'), OTHER_EXPECTED_WORDS),
-    ...REFUSED_IN_WRITES,
+  mistakes: {
+    ...WRITE_MISTAKES,
+    ...warn({ eventId: 'write "id"' }),
+    ...refuse({
+      ...conditionWords('write "expected"'),
+      Expected: 'write "expected"',
+      IDs: 'write "ids"',
+    }),
+    ...guardSpelling("ids"),
+    ...guard({ expected: OTHER_EXPECTED_WORDS }),
   },
-  hints: { ...USE_A_SIGNAL, eventId: 'write "id"' },
 };
 
 /** The rules of `delete`. */
@@ -113,33 +131,42 @@ export const UPDATE_OPTIONS: OptionSetOf<UpdateOptions<unknown, unknown>> = {
   owner: "update",
   code: "INVALID_REQUEST",
   rules: {
-    initial: { kind: checkedLater("anything"), otherWords: ["initialState"] },
-    fold: { kind: aFunction, isRequired: true, otherWords: ["evolve", "reduce", "apply"] },
-    decide: { kind: aFunction, isRequired: true, otherWords: ["handler"] },
-    from: {
-      kind: objectWith("{ state, revision }"),
-      otherWords: ["state", "revision", "snapshot"],
-    },
-    attempts: { kind: wholeNumberFrom(1), otherWords: ["retries", "maxAttempts"] },
+    initial: { kind: checkedLater("anything") },
+    fold: { kind: aFunction, isRequired: true },
+    decide: { kind: aFunction, isRequired: true },
+    from: { kind: objectWith("{ state, revision }") },
+    attempts: { kind: wholeNumberFrom(1) },
     ...WRITE_RULES,
   },
   refusesDryRun: true,
-  refused: { ...conditionWords(CHECKS_ITSELF), ...REFUSED_IN_WRITES },
-  elsewhere: { expected: CHECKS_ITSELF },
-  hints: { ...USE_A_SIGNAL, retry: 'write "attempts"' },
+  mistakes: {
+    ...WRITE_MISTAKES,
+    ...warn({ retry: 'write "attempts"' }),
+    ...refuse(conditionWords(CHECKS_ITSELF)),
+    ...guard({
+      initial: ["initialState"],
+      fold: ["evolve", "reduce", "apply"],
+      decide: ["handler"],
+      from: ["state", "revision", "snapshot"],
+      attempts: ["retries", "maxAttempts"],
+      expected: CHECKS_ITSELF,
+    }),
+  },
 };
 
 const IN_THE_COMMAND = 'put it into the second argument, beside "decide"';
 
-/** The rules of a third argument of `update`, which has none: `append` takes its options there. */
+/** `append` takes its options in a third argument, so programs pass one to `update` by mistake. */
 export const AFTER_UPDATE_OPTIONS: OptionSet = {
   owner: "the third argument of update",
   code: "INVALID_REQUEST",
-  isLenient: true,
+  isOptional: true,
   rules: {},
   refusesDryRun: true,
-  refused: { ...conditionWords(CHECKS_ITSELF), ...idWords(IN_THE_COMMAND) },
-  hints: { signal: IN_THE_COMMAND, headers: IN_THE_COMMAND },
+  mistakes: {
+    ...warn({ signal: IN_THE_COMMAND, headers: IN_THE_COMMAND }),
+    ...refuse({ ...conditionWords(CHECKS_ITSELF), ...idWords(IN_THE_COMMAND) }),
+  },
 };
 
 /** The rules of `follow`. */
@@ -152,9 +179,5 @@ export const FOLLOW_OPTIONS: OptionSetOf<FollowOptions> = {
     from: { kind: placeOf(["earliest", "latest"], ["offset", "offsets", "timestamp"]) },
     signal: { kind: signal },
   },
+  mistakes: guardSpelling("keys", "prefix", "from", "signal"),
 };
-
-/** A rule's `otherWords` are refused already, except beside the option that they stand for. */
-function without(advice: Readonly<Record<string, string>>, words: readonly string[]) {
-  return Object.fromEntries(Object.entries(advice).filter(([word]) => !words.includes(word)));
-}

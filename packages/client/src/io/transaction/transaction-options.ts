@@ -1,4 +1,5 @@
 import { changeOptions } from "../../core/options/call-options.ts";
+import { warn } from "../../core/options/mistakes.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import { numberFrom, orLeftOut } from "../../core/options/option-kind.ts";
 
@@ -23,16 +24,14 @@ export interface InitTransactionsOptions {
 }
 
 const TIMEOUT = orLeftOut(numberFrom(1, 2 ** 31 - 1));
+const MISTAKES = warn({
+  timeoutMs: ["timeout", "transactionTimeout", "transactionTimeoutMs"],
+  transactionalId: "pass it to log.producer",
+});
 
 function withTimeout(owner: string): OptionSetOf<TransactionOptions> {
-  const set = changeOptions(owner);
-  const otherWords = ["timeout", "transactionTimeout", "transactionTimeoutMs"];
-  const hints = { transactionalId: "pass it to log.producer" };
-  return {
-    ...set,
-    rules: { ...set.rules, timeoutMs: { kind: TIMEOUT, isNew: true, otherWords } },
-    hints,
-  };
+  const set = changeOptions(owner, MISTAKES);
+  return { ...set, rules: { ...set.rules, timeoutMs: { kind: TIMEOUT } } };
 }
 
 /** The rules of the options of `transaction`. */

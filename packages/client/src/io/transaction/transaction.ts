@@ -1,7 +1,6 @@
 import { CodedError, type Logger } from "@stratalog/base";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
-import { changeOptions } from "../../core/options/call-options.ts";
-import type { OptionSet } from "../../core/options/option-check.ts";
+import { changeOptions, inTransaction } from "../../core/options/call-options.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { Uninferred } from "../../core/uninferred.ts";
 import type { OffsetCommit } from "../consume/consumer-options.ts";
@@ -34,18 +33,9 @@ interface JobQueue<Job> {
   recordFor(job: Job, options?: JobTiming): Promise<ProducerRecord>;
 }
 
-const FOR_THE_TRANSACTION = "pass it to producer.transaction, for the whole transaction";
-
-/** Programs pass the options of the producer's and the consumer's calls, but these have no signal. */
-function withoutSignal(set: OptionSet): OptionSet {
-  const rules = Object.entries(set.rules).filter(([name]) => name !== "signal");
-  const hints = { signal: FOR_THE_TRANSACTION, timeoutMs: FOR_THE_TRANSACTION };
-  return { ...set, rules: Object.fromEntries(rules), hints };
-}
-
-const SEND_OPTIONS = withoutSignal(lastArgument("tx.send"));
-const SEND_BATCH_OPTIONS = withoutSignal(lastArgument("tx.sendBatch"));
-const COMMIT_OFFSETS_OPTIONS = withoutSignal(changeOptions("tx.commitOffsets"));
+const SEND_OPTIONS = inTransaction(lastArgument("tx.send"));
+const SEND_BATCH_OPTIONS = inTransaction(lastArgument("tx.sendBatch"));
+const COMMIT_OFFSETS_OPTIONS = inTransaction(changeOptions("tx.commitOffsets"));
 
 /**
  * The `tx` object that {@link Producer.transaction} passes to your function. You do not have to

@@ -1,11 +1,17 @@
 import { CodedError } from "@stratalog/base";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
+import { guardSpelling } from "../../core/options/mistakes.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import { numberFrom, objectWith } from "../../core/options/option-kind.ts";
 import type { Uninferred } from "../../core/uninferred.ts";
 import type { ConsumerSettings } from "../consume/consumer-options.ts";
-import { type HandlerContext, RUN_OPTIONS, type RunOptions } from "../consume/run-options.ts";
-import { PRODUCER_OPTIONS, type ProducerOptions } from "../producer/producer-options.ts";
+import {
+  type HandlerContext,
+  HANDLER_MISTAKES,
+  RUN_OPTIONS,
+  type RunOptions,
+} from "../consume/run-options.ts";
+import { outsideProducer, type ProducerOptions } from "../producer/producer-options.ts";
 import type { ProducerRecord } from "../producer/producer-record.ts";
 import { TRANSACTION_TIMEOUT_MS } from "./transaction-runner.ts";
 
@@ -54,9 +60,11 @@ export const TRANSFORM_OPTIONS: OptionSetOf<TransformOptions> = {
     commitIntervalMs: { kind: numberFrom(0, 3_600_000) },
     producer: { kind: objectWith("an object") },
   },
-  elsewhere: Object.fromEntries(
-    Object.keys(PRODUCER_OPTIONS.rules).map((name) => [name, `write producer: { ${name} }`]),
-  ),
+  mistakes: {
+    ...outsideProducer(),
+    ...HANDLER_MISTAKES,
+    ...guardSpelling("commitIntervalMs", "producer"),
+  },
 };
 
 /** The interval of commits. Throws INVALID_CONFIG for options that contradict exactly once. */

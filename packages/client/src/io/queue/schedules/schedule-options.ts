@@ -1,4 +1,5 @@
 import { DRY_RUN_RULES } from "../../../core/options/dry-run.ts";
+import { guardSpelling, refuse } from "../../../core/options/mistakes.ts";
 import type { OptionSet, OptionSetOf } from "../../../core/options/option-check.ts";
 import { aName, checkedLater, wholeNumberFrom } from "../../../core/options/option-kind.ts";
 import { conditionWords, idWords, wordsWith } from "../../../core/options/write-words.ts";
@@ -41,6 +42,20 @@ const REFUSED = {
   topic: "a job goes to the topic of its queue",
 };
 
+/** These fields are refused when they are misspelt, or put into the last argument. */
+const GUARDED = [
+  "name",
+  "cron",
+  "timeZone",
+  "everyMs",
+  "key",
+  "value",
+  "headers",
+  "priority",
+  "attempts",
+  "backoffMs",
+];
+
 const DEFINITION_RULES: OptionSetOf<NewSchedule>["rules"] = {
   name: { kind: aName, isRequired: true },
   cron: { kind: aName },
@@ -59,17 +74,15 @@ export const SCHEDULE_FIELDS: OptionSet = {
   owner: "a schedule",
   code: "INVALID_REQUEST",
   rules: { ...DEFINITION_RULES, ...DRY_RUN_RULES },
-  refused: REFUSED,
+  mistakes: { ...refuse(REFUSED), ...guardSpelling(...GUARDED) },
 };
 
 /** The rules of the last argument of `Queue.schedule`. */
-export const SCHEDULE_OPTIONS: OptionSet = {
-  ...changeCall("schedule"),
-  refused: {
-    ...REFUSED,
-    ...wordsWith(Object.keys(DEFINITION_RULES), "set it on the schedule itself"),
-  },
-};
+export const SCHEDULE_OPTIONS = changeCall(
+  "schedule",
+  {},
+  refuse({ ...REFUSED, ...wordsWith(GUARDED, "set it on the schedule itself") }),
+);
 
 /** The rules of the argument of `Queue.schedules`. */
 export const SCHEDULES_OPTIONS = readCall("schedules");
