@@ -163,7 +163,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
       ["groups", {}, /shipping[^]*960/],
       ["groups/shipping", {}, /960\s+records behind/],
       ["dead-letters", {}, "1 waiting"],
-      ["dead-letters/orders.dlq", { record: "0-0" }, /the card has expired[^]*Origin/],
+      ["dead-letters/orders.dlq", { record: "0-0" }, /the card has expired\n +at [^]*Origin/],
       ["settings", { q: "node.id" }, /Broker 3\s+3/],
     ])("shows /%s without a barrier", async (path, parameters, text) => {
       await tab.go(path, parameters);

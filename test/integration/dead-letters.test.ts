@@ -85,9 +85,14 @@ describe("dead letters", () => {
     const first: unknown = JSON.parse(shown.split("\n")[0] ?? "");
     expect(first).toMatchObject({
       origin: { topic: "orders", group: "billing" },
-      failure: { error: "Error: no price", attempts: 2 },
+      failure: {
+        error: "Error: no price",
+        attempts: 2,
+        stack: expect.stringContaining("dead-letters.test"),
+      },
       record: { headers: [{ key: "trace" }] },
     });
+    expect(await dlq("show", "orders.dlq", "--stack")).toMatch(/^ {4}Error: no price\n {8}at /m);
     expect(await dlq("redrive", "orders.dlq", "--dry-run")).toMatch(/^orders +4$/m);
     expect((await recordsOf("orders")).length).toBe(10);
 

@@ -15,6 +15,7 @@ export type DlqListOptions = FormatOptions;
 export interface DlqShowOptions extends ConnectionOptions {
   readonly all?: boolean;
   readonly max?: number;
+  readonly stack?: boolean;
   readonly json?: boolean;
 }
 
@@ -75,6 +76,7 @@ function addShow(dlq: Command, context: CliContext): void {
     .description("Prints each dead letter with its origin and the error that caused it.")
     .option("--all", "include dead letters that were already redriven")
     .option("--max <count>", "stop after this many dead letters", wholeNumber(1, COUNT_MAX))
+    .option("--stack", "print the stack trace and causes of each error, as --json always does")
     .option("--json", "print one JSON object per line")
     .addHelpText(
       "after",

@@ -26,6 +26,7 @@ export function letterAsJson(
       : {
           error: letter.error,
           code: letter.code,
+          stack: letter.stack,
           attempts: letter.attempts,
           at: letter.failedAtMs,
         };
@@ -53,6 +54,11 @@ export function letterAsText(
   const why = error.replaceAll(/\s*\n\s*/g, " ");
   const failure = `${topic}/${partition} at ${offset}, tried ${often}${who}: ${why}`;
   return `${place}  ${when}  ${inertLine(failure)}\n  ${text}`;
+}
+
+/** The stack of a dead letter's error, as lines that are indented further than its record. */
+export function stackLines(letter: DeadLetter | undefined): readonly string[] {
+  return letter?.stack?.split("\n").map((line) => `    ${inertLine(line)}`) ?? [];
 }
 
 function printedOf(record: ConsumedRecord): Parameters<typeof recordAsJson>[0] {

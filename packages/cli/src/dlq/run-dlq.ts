@@ -8,7 +8,7 @@ import { formatTable } from "../output/table.ts";
 import { describeQueues, queuesIfAny } from "../queue/find-queues.ts";
 import { holdLines } from "../transaction/hold-text.ts";
 import { type DeadLetterTopic, describeDeadLetters, waitingCount } from "./dead-letter-topic.ts";
-import { letterAsJson, letterAsText } from "./letter-text.ts";
+import { letterAsJson, letterAsText, stackLines } from "./letter-text.ts";
 import { redrive } from "./redrive.ts";
 import { recordDecoding } from "../schemas/record-decoding.ts";
 
@@ -83,7 +83,11 @@ export async function runDlqShow(
     };
     let left = options.max ?? Number.POSITIVE_INFINITY;
     for await (const record of client.replay({ topic, from, to, signal })) {
-      output.line(format(record, readDeadLetter(record.headers), await decode?.(record)));
+      const letter = readDeadLetter(record.headers);
+      output.line(format(record, letter, await decode?.(record)));
+      if (options.stack === true && options.json !== true) {
+        for (const line of stackLines(letter)) output.line(line);
+      }
       left--;
       if (left === 0) break;
     }

@@ -17,6 +17,7 @@ const letters: fc.Arbitrary<DeadLetter> = fc.record({
   group: fc.string(),
   error: fc.string(),
   code: fc.string(),
+  stack: fc.option(fc.string(), { nil: undefined }),
   attempts: fc.nat(),
   failedAtMs: fc.maxSafeNat(),
 });
@@ -48,13 +49,20 @@ describe("a dead letter", () => {
   });
 
   test("names the error, its code, and no more than a thousand characters of it", () => {
-    expect(describeFailure(new TypeError("no price"))).toEqual({
+    expect(describeFailure(new TypeError("no price"))).toMatchObject({
       error: "TypeError: no price",
       code: "",
     });
     const coded = Object.assign(new Error("x".repeat(5_000)), { code: "E_PRICE" });
     expect(describeFailure(coded).code).toBe("E_PRICE");
     expect(describeFailure(coded).error).toHaveLength(1_000);
-    expect(describeFailure("plain")).toEqual({ error: "plain", code: "" });
+    expect(describeFailure("plain")).toEqual({ error: "plain", code: "", stack: "plain" });
+    expect(describeFailure({ status: 503 }).error).toBe('{"status":503}');
+  });
+
+  test("keeps the frames and the cause of an error with a huge message", () => {
+    const { stack } = describeFailure(new Error("x".repeat(50_000), { cause: new Error("why") }));
+    expect(stack).toMatch(/^Error: x+\n +at .*dead-letter\.test[^]*\nCaused by: Error: why\n +at/);
+    expect(stack?.length).toBeLessThan(4_100);
   });
 });

@@ -1,5 +1,6 @@
 import { decodeUtf8, encodeUtf8, isError } from "@stratalog/base";
 import type { RecordHeader } from "@stratalog/record-batch";
+import { chainStack, errorText } from "./error-chain.ts";
 
 /** Where a record in a dead-letter topic came from, and why it failed. */
 export interface DeadLetter {
@@ -15,6 +16,11 @@ export interface DeadLetter {
   readonly error: string;
   /** The error's code, or an empty string if it had none. */
   readonly code: string;
+  /**
+   * The stack traces of the error and its causes, each cut to 2,000 characters. It is missing if
+   * the dead letter had no room for it, or was written by an older SDK.
+   */
+  readonly stack?: string | undefined;
   /** How many times the handler was called. */
   readonly attempts: number;
   /** When the last attempt failed, in milliseconds since 1970. */
@@ -24,6 +30,8 @@ export interface DeadLetter {
 /** Begins the block of `dlq.*` headers, which follows the record's own headers. */
 const TOPIC_HEADER = "dlq.topic";
 const ERROR_LENGTH_MAX = 1_000;
+const STACK_HEADER = "dlq.stack";
+const STACK_LENGTH_MAX = 2_000;
 
 /** Returns the name of a topic's default dead-letter topic, `<topic>.dlq`. */
 export function deadLetterTopicOf(topic: string): string {
@@ -35,11 +43,15 @@ export function redriveGroupOf(topic: string): string {
   return `${topic}.redrive`;
 }
 
-/** Text and code of what a handler threw. */
-export function describeFailure(error: unknown): Pick<DeadLetter, "error" | "code"> {
-  const text = isError(error) ? `${error.name}: ${error.message}` : String(error);
+/** Text, code and stack of what a handler threw. */
+export function describeFailure(error: unknown): Pick<DeadLetter, "error" | "code" | "stack"> {
+  const text = isError(error) ? `${error.name}: ${error.message}` : errorText(error);
   const isCoded = isError(error) && "code" in error && typeof error.code === "string";
-  return { error: text.slice(0, ERROR_LENGTH_MAX), code: isCoded ? String(error.code) : "" };
+  return {
+    error: text.slice(0, ERROR_LENGTH_MAX),
+    code: isCoded ? String(error.code) : "",
+    stack: chainStack(error, STACK_LENGTH_MAX),
+  };
 }
 
 /** A record's headers, followed by those that describe its origin and the failure. */
@@ -56,6 +68,7 @@ export function withDeadLetterHeaders(
     ["dlq.code", letter.code],
     ["dlq.attempts", letter.attempts],
     ["dlq.failed.at", letter.failedAtMs],
+    ...(letter.stack === undefined ? [] : [[STACK_HEADER, letter.stack] as const]),
   ];
   const own = headers.map(({ key, value }) => ({ key, value }));
   return [...own, ...facts.map(([key, value]) => ({ key, value: encodeUtf8(String(value)) }))];
@@ -83,6 +96,7 @@ export function readDeadLetter(headers: readonly RecordHeader[]): DeadLetter | u
     code: text("dlq.code"),
     attempts: count("dlq.attempts"),
     failedAtMs: count("dlq.failed.at"),
+    ...(texts.has(STACK_HEADER) && { stack: text(STACK_HEADER) }),
   };
   const numbers = [letter.partition, letter.offset, letter.attempts, letter.failedAtMs];
   const isWhole = numbers.every((each) => Number.isSafeInteger(each) && each >= 0);

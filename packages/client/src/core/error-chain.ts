@@ -31,6 +31,35 @@ export function errorStack(thrown: unknown): string | undefined {
   return typeof stack === "string" ? stack : undefined;
 }
 
+/** A thrown value and its causes in one sentence. */
+export function chainText(thrown: unknown): string {
+  return errorChain(thrown).map(errorText).join("; caused by ");
+}
+
+/** The stacks of a thrown value and its causes. `lengthMax` limits each of them. */
+export function chainStack(thrown: unknown, lengthMax = Infinity): string {
+  const stacks = errorChain(thrown).map((error) => {
+    const stack = errorStack(error) ?? errorText(error);
+    if (stack.length <= lengthMax) return stack;
+    // A long message must leave room for the frames.
+    const frames = stack.match(/\n +at .*/g) ?? [];
+    return `${errorText(error)}${frames.join("")}`.slice(0, lengthMax);
+  });
+  return stacks.join("\nCaused by: ");
+}
+
+/** The fields of a log line. pino reads `err`, and `stack` serves loggers that write plain JSON. */
+export function errorFields(err: unknown): { readonly err: unknown; readonly stack: string } {
+  return { err, stack: chainStack(err) };
+}
+
+/** Attaches an earlier failure that is not the error's cause. Node and pino print `errors` too. */
+export function withEarlierError<Later extends Error>(error: Later, earlier: unknown): Later {
+  return earlier === undefined
+    ? error
+    : Object.defineProperty(error, "errors", { value: [earlier] });
+}
+
 /** Describing an error must not throw another, whatever its getters do. */
 function fieldOf(value: unknown, name: string): unknown {
   try {

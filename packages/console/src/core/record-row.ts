@@ -35,6 +35,7 @@ export interface RecordRow extends PlaceInTopic {
 
 export function recordRow(partition: number, record: DecodedRecord): RecordRow {
   const { offset, timestampMs, key, value, headers, decoded } = record;
+  const letter = readDeadLetter(headers);
   return {
     partition,
     offset,
@@ -42,7 +43,8 @@ export function recordRow(partition: number, record: DecodedRecord): RecordRow {
     key: withShortZeros(previewOf(key, KEY_PREVIEW_BYTES, decoded?.key)),
     value: previewOf(value, VALUE_PREVIEW_BYTES, decoded?.value),
     sizeBytes: payloadBytesOf(record),
-    letter: readDeadLetter(headers),
+    // A list has many rows, and shows no stacks.
+    letter: letter && { ...letter, stack: undefined },
   };
 }
 

@@ -6,6 +6,7 @@ import {
   describeFailure,
   withDeadLetterHeaders,
 } from "../../core/dead-letter.ts";
+import { chainText, errorFields, withEarlierError } from "../../core/error-chain.ts";
 import { Admin } from "../admin/admin.ts";
 import type { Cluster } from "../cluster.ts";
 import { Producer } from "../producer/producer.ts";
@@ -20,6 +21,8 @@ const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 export interface Failure {
   readonly error: unknown;
   readonly attempts: number;
+  /** Set when the dead letter was too large with the stack of the error. */
+  readonly omitsStack?: boolean;
 }
 
 type FailedRecord = ConsumedRecord<unknown, unknown>;
@@ -53,6 +56,9 @@ export class DeadLetterSink implements DeadLetterSender {
     try {
       await this.#store(letter);
     } catch (thrown) {
+      if (CodedError.from(thrown).code === "MESSAGE_TOO_LARGE" && failure.omitsStack !== true) {
+        return await this.send(record, { ...failure, omitsStack: true });
+      }
       throw unwritable({ topic, record, thrown, failure: failure.error });
     }
     this.#warn(record, topic, failure);
@@ -95,6 +101,7 @@ export class DeadLetterSink implements DeadLetterSender {
         attempts: failure.attempts,
         failedAtMs: this.#cluster.environment.clock.wallMs(),
         ...describeFailure(failure.error),
+        ...(failure.omitsStack === true && { stack: undefined }),
       });
       return {
         topic,
@@ -121,8 +128,16 @@ export class DeadLetterSink implements DeadLetterSender {
     const { error } = describeFailure(failure.error);
     const times = failure.attempts === 1 ? "once" : `${failure.attempts} times`;
     this.#cluster.environment.logger.warn(
-      { topic: origin, partition, offset, deadLetterTopic: topic, error },
-      `${origin}/${partition} at ${offset} went to ${topic}: its handler failed ${times}: ${error}`,
+      {
+        topic: origin,
+        partition,
+        offset,
+        deadLetterTopic: topic,
+        error,
+        ...errorFields(failure.error),
+      },
+      `${origin}/${partition} at ${offset} went to ${topic}: its handler failed ${times}: ` +
+        chainText(failure.error),
     );
   }
 
@@ -160,8 +175,8 @@ function unwritable(what: {
   const { topic, record, failure } = what;
   const error = CodedError.from(what.thrown);
   const where = `${record.topic}/${record.partition} at ${record.position}`;
-  const why = describeFailure(failure).error;
-  return new CodedError(
+  const why = chainText(failure);
+  const unwritten = new CodedError(
     error.code,
     `${where} could not be copied to ${topic}: ${error.message}. It is not done; its handler had ` +
       `failed with ${why}`,
@@ -170,4 +185,5 @@ function unwritable(what: {
       details: { topic: record.topic, partition: record.partition, offset: record.position },
     },
   );
+  return withEarlierError(unwritten, failure);
 }

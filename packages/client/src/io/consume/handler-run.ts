@@ -1,9 +1,9 @@
 import { CodedError, deferred, type Deferred, type Timer } from "@stratalog/base";
-import { MORE_TIME_ADVICE } from "../../core/close-times.ts";
 import { retryDelayMs } from "../../core/retry-policy.ts";
 import { partitionName } from "../../core/topic-partition.ts";
 import { WorkScheduler } from "../../core/work-scheduler.ts";
 import type { Cluster } from "../cluster.ts";
+import { FailureLog } from "../failure-log.ts";
 import type { Scope } from "../scope.ts";
 import type { BatchSource, OwnedBatch } from "./batch-source.ts";
 import type { CommitOffset } from "./committer.ts";
@@ -12,9 +12,14 @@ import { HandlerCalls, type RecordWork } from "./handler-calls.ts";
 import type { PartitionReader } from "./partition-reader.ts";
 import type { PartitionTable } from "./partition-table.ts";
 import type { ResultSink } from "./result-sink.ts";
-import { type FillLevel, type HandledRecord, RunLane } from "./run-lane.ts";
+import { type FillLevel, type HandledRecord, recordWording, RunLane } from "./run-lane.ts";
 import type { RecordHandler, RunSettings } from "./run-options.ts";
-import { pauseStuckLanes, resumeIfUnstuck, STUCK_MS } from "./stuck-lanes.ts";
+import {
+  pauseStuckLanes,
+  resumeIfUnstuck,
+  STUCK_MS,
+  warnOfRunningHandlers,
+} from "./stuck-lanes.ts";
 
 /** The parts that a run uses. */
 export interface HandlerRunOptions<Key, Value> {
@@ -44,6 +49,8 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   readonly #options: HandlerRunOptions<Key, Value>;
   readonly #scheduler: WorkScheduler<HandledRecord<Key, Value>>;
   readonly #calls: HandlerCalls<Key, Value>;
+  /** Logs the errors that end up neither in a dead letter nor in the rejection of the run. */
+  readonly #failures: FailureLog<HandledRecord<Key, Value>>;
   readonly #lanes = new Map<string, RunLane<Key, Value>>();
   /** Timers of the records that wait for a retry. */
   readonly #backoffs = new Map<RecordWork<Key, Value>, Timer>();
@@ -64,6 +71,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     this.#stop.signal.addEventListener("abort", () => (this.#isStopped = true));
     this.#drainMs = options.settings.drainTimeoutMs ?? DRAIN_TIMEOUT_MS;
     this.#scheduler = new WorkScheduler(options.settings.concurrency);
+    this.#failures = new FailureLog(recordWording(), options.cluster.environment);
     this.#calls = new HandlerCalls({
       time: options.cluster.environment,
       handler: options.handler,
@@ -115,6 +123,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     for (const timer of this.#backoffs.values()) timer.cancel();
     this.#backoffs.clear();
     this.#calls.stop();
+    this.#failures.close();
   }
 
   /**
@@ -138,7 +147,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     const idle = Promise.all(lanes.map((lane) => lane.whenIdle()));
     const drainMs = this.#drainMs;
     await this.#options.scope.waitFor(idle, drainMs);
-    this.#warnOfRunningHandlers(lanes, drainMs);
+    warnOfRunningHandlers(this.#cluster.environment.logger, lanes, drainMs);
     for (const lane of lanes.filter(({ isDiscarded }) => !isDiscarded)) {
       lane.abort(
         new CodedError("ABORTED", `the consumer is giving up ${partitionName(lane.position)}`),
@@ -210,17 +219,6 @@ export class HandlerRun<Key, Value> implements PartitionReader {
           "records whose handlers have not finished",
       );
     }
-  }
-
-  #warnOfRunningHandlers(lanes: readonly RunLane<Key, Value>[], drainMs: number): void {
-    const busy = lanes.filter((lane) => !lane.signal.aborted && lane.isBusy);
-    if (busy.length === 0) return;
-    const partitions = busy.map(({ position }) => partitionName(position));
-    this.#cluster.environment.logger.warn(
-      { partitions },
-      `the consumer gives up ${partitions.join(", ")} while handlers still run after ` +
-        `${Math.round(drainMs)} ms, so their records will be handled again. ${MORE_TIME_ADVICE}`,
-    );
   }
 
   #addBatch(taken: OwnedBatch<Key, Value>): void {
@@ -300,6 +298,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     const { settings, deadLetters } = this.#options;
     // The outcome does not count any more.
     if (lane.isOver || this.#failure !== undefined) {
+      if (!lane.isOver) this.#failures.note(work.item, "has failed", error);
       this.#leaveUndone(work);
       return;
     }
@@ -309,10 +308,12 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       delayMs = retryDelayMs(settings.retry, { attempt: attempts, error }, random);
     } catch (thrown) {
       // The application's `retriable` threw, so the record's fate is unknown and the run ends.
+      this.#failures.note(work.item, "has failed", error);
       this.#giveUp(work, thrown);
       return;
     }
     if (delayMs !== undefined) {
+      this.#failures.note(work.item, "has failed", error);
       if (lane.isLeaving) this.#leaveUndone(work);
       else this.#retryAfter(work, delayMs);
       return;
@@ -353,7 +354,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
 
   /** The record failed permanently, so the run ends and no commit passes it. */
   #giveUp(work: RecordWork<Key, Value>, error: unknown): void {
-    if (!work.item.lane.isOver) this.fail(error);
+    if (!work.item.lane.isOver) this.fail(error ?? new Error("a handler failed without an error"));
     this.#leaveUndone(work);
   }
 

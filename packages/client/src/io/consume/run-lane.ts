@@ -2,6 +2,7 @@ import { CodedError, deferred, type Deferred } from "@stratalog/base";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import type { PartitionPosition } from "../../core/positions.ts";
 import { type Work, type WorkOrder, WorkWindow } from "../../core/work-window.ts";
+import type { FailureWording } from "../failure-log.ts";
 import type { OpenedFeedBatch } from "../fetch/batch-queue.ts";
 import { onAbort } from "../abort-watch.ts";
 import type { ResultSink } from "./result-sink.ts";
@@ -199,4 +200,19 @@ export class RunLane<Key, Value> {
   #releaseIfDone(held: HeldBatch<Key, Value>): void {
     if (held.isExhausted && held.unfinishedCount === 0) held.batch.release();
   }
+}
+
+/** How the log of failures names the records of a run. */
+export function recordWording<Key, Value>(): FailureWording<HandledRecord<Key, Value>> {
+  return {
+    fields: {},
+    items: "a consumer's records",
+    describe: ({ record: { topic, partition, position: offset }, attempts: attempt }) => ({
+      name: `the handler of ${topic}/${partition} at ${offset}`,
+      topic,
+      partition,
+      offset,
+      attempt,
+    }),
+  };
 }

@@ -1,3 +1,6 @@
+import type { Logger } from "@stratalog/base";
+import { MORE_TIME_ADVICE } from "../../core/close-times.ts";
+import { partitionName } from "../../core/topic-partition.ts";
 import type { PartitionTable } from "./partition-table.ts";
 import type { RunLane } from "./run-lane.ts";
 
@@ -35,4 +38,20 @@ export function resumeIfUnstuck<Key, Value>(
   if (!lane.isStuck || lane.hasWaitingBatches || !lane.window.hasRoom || lane.isDiscarded) return;
   lane.isStuck = false;
   table.resume(lane.position, "run");
+}
+
+/** Warns about the lanes whose handlers have not finished within `drainMs`. */
+export function warnOfRunningHandlers<Key, Value>(
+  logger: Logger,
+  lanes: readonly RunLane<Key, Value>[],
+  drainMs: number,
+): void {
+  const busy = lanes.filter((lane) => !lane.signal.aborted && lane.isBusy);
+  if (busy.length === 0) return;
+  const partitions = busy.map(({ position }) => partitionName(position));
+  logger.warn(
+    { partitions },
+    `the consumer gives up ${partitions.join(", ")} while handlers still run after ` +
+      `${Math.round(drainMs)} ms, so their records will be handled again. ${MORE_TIME_ADVICE}`,
+  );
 }

@@ -9,6 +9,7 @@ import {
 import type { JobRange } from "@stratalog/protocol";
 import type { HeldLock } from "../../core/queue/held-lock.ts";
 import { type Outcome, JOB_RELEASED } from "../../core/queue/settlement.ts";
+import type { FailureWording } from "../failure-log.ts";
 import type { Job, JobHandle } from "./job.ts";
 import type { Reported } from "./report-box.ts";
 
@@ -154,4 +155,19 @@ export class HeldJob implements JobHandle, Reported {
     refusal.catch(() => {});
     return refusal;
   }
+}
+
+/** How the log of failures names the jobs of a queue. */
+export function jobWording(queue: string): FailureWording<HeldJob> {
+  return {
+    fields: { queue },
+    items: `jobs of queue ${queue}`,
+    advice: "peek shows each job's error",
+    describe: ({ lock: { partition }, offset, attempt }) => ({
+      name: `job ${partition}/${offset} of queue ${queue}`,
+      partition,
+      offset,
+      attempt,
+    }),
+  };
 }

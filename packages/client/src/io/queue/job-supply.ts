@@ -6,8 +6,8 @@ import { HeldLock } from "../../core/queue/held-lock.ts";
 import { JobPile } from "../../core/queue/job-pile.ts";
 import { type Outcome, JOB_RELEASED } from "../../core/queue/settlement.ts";
 import type { Cluster } from "../cluster.ts";
-import { FailureLog } from "./failure-log.ts";
-import { HeldJob, type Settler } from "./held-job.ts";
+import { FailureLog } from "../failure-log.ts";
+import { HeldJob, jobWording, type Settler } from "./held-job.ts";
 import type { JobTaker } from "./job-taker.ts";
 import { LeaderLinks } from "./leader-links.ts";
 import { LockWatch, TICK_MS } from "./lock-watch.ts";
@@ -37,7 +37,7 @@ const CATCH_UP_TICKS = 10;
 /** Locks jobs for a worker, keeps their locks, and brings their outcomes to the brokers. */
 export class JobSupply implements Settler {
   readonly locks: LockWatch;
-  readonly failures: FailureLog;
+  readonly failures: FailureLog<HeldJob>;
   readonly logger: Logger;
   readonly #options: SupplyOptions;
   readonly #taker: JobTaker;
@@ -68,7 +68,7 @@ export class JobSupply implements Settler {
     this.#taker = taker;
     this.logger = cluster.environment.logger;
     this.locks = new LockWatch(queue.name, this.logger, this.#now());
-    this.failures = new FailureLog(queue.name, cluster.environment);
+    this.failures = new FailureLog(jobWording(queue.name), cluster.environment);
     this.#progress = new ProgressReports(cluster, queue);
     const tooLate = "the broker has ended it";
     this.#reports = new ReportBox({

@@ -1,5 +1,5 @@
 import { CodedError, SUBCODE, type Timer, type Timers } from "@stratalog/base";
-import type { FailureLog } from "./failure-log.ts";
+import type { FailureLog } from "../failure-log.ts";
 import type { HeldJob } from "./held-job.ts";
 
 /** The code of an attempt that `timeoutMs` has ended. */
@@ -11,7 +11,11 @@ const TIMED_OUT = "HANDLER_TIMED_OUT";
  */
 export function limitJob(
   job: HeldJob,
-  limit: { readonly timers: Timers; readonly timeoutMs: number; readonly failures: FailureLog },
+  limit: {
+    readonly timers: Timers;
+    readonly timeoutMs: number;
+    readonly failures: FailureLog<HeldJob>;
+  },
   onTimeout?: () => void,
 ): Timer {
   const { timers, timeoutMs, failures } = limit;

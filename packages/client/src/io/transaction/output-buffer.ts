@@ -6,6 +6,8 @@ import type { EncodedOutput } from "./output-encoder.ts";
 export interface Outputs extends ReadonlyArray<EncodedOutput> {
   /** Only a dead letter has it. Called when the letter's transaction has committed. */
   readonly onCommitted?: () => void;
+  /** Why the input became a dead letter. */
+  readonly handlerError?: unknown;
 }
 
 /** The outputs of the record at `offset`. */

@@ -1,4 +1,5 @@
 import { CodedError } from "@stratalog/base";
+import { withEarlierError } from "../../core/error-chain.ts";
 import type { PartitionPosition } from "../../core/positions.ts";
 import { partitionName } from "../../core/topic-partition.ts";
 import type { RecordOutputs } from "./output-buffer.ts";
@@ -73,16 +74,17 @@ export class OutputWriter {
 }
 
 /** The failure of an output, with the place of the record that it was made from. */
-function namingInput({ position, offset }: RecordOutputs, cause: CodedError): CodedError {
+function namingInput({ position, offset, outputs }: RecordOutputs, cause: CodedError): CodedError {
   const { code, message, details, outcomeUnknown } = cause;
   if (code === "TRANSACTION_ABORTED" || code === "PRODUCER_FENCED") return cause;
   const input = `${partitionName(position)} at offset ${offset}`;
   const place = { inputTopic: position.topic, inputPartition: position.partition };
-  return new CodedError(code, `a result for ${input} was not stored: ${message}`, {
+  const error = new CodedError(code, `a result for ${input} was not stored: ${message}`, {
     cause,
     details: { ...details, ...place, inputOffset: offset },
     outcomeUnknown,
   });
+  return withEarlierError(error, outputs.handlerError);
 }
 
 function ignore(): void {}

@@ -19,6 +19,8 @@ export class TransformHandler<Key, Value> {
   readonly #encoder: OutputEncoder;
   /** Why a broker has refused an output, by the place of its input. */
   readonly #refusals = new Map<string, CodedError>();
+  /** The places of inputs whose dead letters were too large with a stack. */
+  readonly #largeLetters = new Set<string>();
 
   constructor(handler: RecordHandler<Key, Value>, encoder: OutputEncoder) {
     this.#handler = handler;
@@ -37,14 +39,23 @@ export class TransformHandler<Key, Value> {
 
   /** Makes a refused output the failure of its record's next attempt, if it is that record's fault. */
   readonly blame = ({ position, offset, outputs }: RecordOutputs, error: CodedError): boolean => {
+    const place = `${partitionName(position)}@${offset}`;
     const isDeadLetter = outputs.onCommitted !== undefined;
+    if (isDeadLetter) return error.code === "MESSAGE_TOO_LARGE" && this.#dropStack(place);
     const isTopicsFault = error.details["subcode"] === SUBCODE.settingMissing;
-    if (isDeadLetter || isTopicsFault || !OWN_FAULTS.includes(error.code)) return false;
-    const [oldest] = this.#refusals.keys();
-    if (oldest !== undefined && this.#refusals.size >= REFUSALS_MAX) this.#refusals.delete(oldest);
-    this.#refusals.set(`${partitionName(position)}@${offset}`, error);
+    if (isTopicsFault || !OWN_FAULTS.includes(error.code)) return false;
+    makeRoom(this.#refusals);
+    this.#refusals.set(place, error);
     return true;
   };
+
+  /** Leaves the stack out of an input's next dead letter. Returns false if that was tried. */
+  #dropStack(place: string): boolean {
+    if (this.#largeLetters.has(place)) return false;
+    makeRoom(this.#largeLetters);
+    this.#largeLetters.add(place);
+    return true;
+  }
 
   /** Dead letters as outputs. The search for their topic outlasts an outage. */
   lettersOf(sink: DeadLetterSink, reading: Scope) {
@@ -52,10 +63,11 @@ export class TransformHandler<Key, Value> {
       record: ConsumedRecord<unknown, unknown>,
       failure: Failure,
     ): Promise<Outputs> => {
+      const omitsStack = this.#largeLetters.has(`${partitionName(record)}@${record.position}`);
       for (;;) {
         try {
-          const { letter, onStored } = await sink.letterOf(record, failure);
-          return Object.assign([letter], { onCommitted: onStored });
+          const { letter, onStored } = await sink.letterOf(record, { ...failure, omitsStack });
+          return Object.assign([letter], { onCommitted: onStored, handlerError: failure.error });
         } catch (thrown) {
           const { retriable, code } = CodedError.from(thrown);
           if (!retriable || code === "UNKNOWN_TOPIC_OR_PARTITION") throw thrown;
@@ -65,4 +77,9 @@ export class TransformHandler<Key, Value> {
     };
     return { send };
   }
+}
+
+function makeRoom(places: Set<string> | Map<string, unknown>): void {
+  const [oldest] = places.keys();
+  if (oldest !== undefined && places.size >= REFUSALS_MAX) places.delete(oldest);
 }

@@ -21,6 +21,7 @@ import { ValueView } from "../../parts/value-view.tsx";
 
 const FIELD_BYTES = 2_000;
 const HEADERS_SHOWN = 200;
+const STACK_LENGTH_SHOWN = 20_000;
 
 /** One whole record. It is read by its place, so a link to it needs no list. */
 export function RecordPanel({
@@ -134,6 +135,11 @@ function LetterFailure({ letter }: { letter: DeadLetter }) {
           </code>
         </p>
       </div>
+      {letter.stack !== undefined && (
+        <pre class="value" tabIndex={0} role="group" aria-label="Stack trace">
+          <ClientText text={letter.stack} lengthMax={STACK_LENGTH_SHOWN} />
+        </pre>
+      )}
       <FactList
         facts={{
           Origin: <RecordLink topic={letter.topic} place={letter} />,
