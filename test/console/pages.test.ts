@@ -241,6 +241,18 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     });
   });
 
+  it("warns before it sends a message id or an event again", async () => {
+    const topic = "webhooks";
+    await log
+      .admin()
+      .createTopic({ name: topic, partitions: 1, deduplication: true, keyIndex: true });
+    await log.producer().send({ topic, key: "k", value: "paid", id: "hook-1" });
+    await tab.go(`topics/${topic}`, { record: "0-0" });
+    await tab.press("Send again");
+    await tab.sees(/message id twice[^]*second event of its key/);
+    await tab.page.keyboard.press("Escape");
+  });
+
   describe("over a queue", () => {
     const counts = () => log.queue({ name: "mail" }).counts();
 

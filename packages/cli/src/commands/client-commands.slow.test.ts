@@ -327,6 +327,40 @@ describe("strata produce", () => {
   });
 });
 
+describe("a command that writes a message id again", () => {
+  const warningsIn = ({ err }) => err.match(/\S+(?= has deduplication, but)/g);
+
+  it("warns once in a redrive and its dry run, for topics with deduplication", async () => {
+    await run(`topic create paid -p 1 ${WITH_IDS}`);
+    for (const name of ["unchecked", "paid.dlq"]) await run(`topic create ${name} -p 1`);
+    await log.producer().send({ topic: "paid", value: 1, id: "i" });
+    const records = ["unchecked", "paid", "paid"].map((topic) => {
+      const facts = { topic, partition: 0, offset: 0, attempts: 1, "failed.at": 0 };
+      const origin = Object.entries(facts).map(([name, value]) => [`dlq.${name}`, `${value}`]);
+      return { value: 1, headers: Object.fromEntries([["message.id", "i"], ...origin]) };
+    });
+    await log.producer().sendBatch({ topic: "paid.dlq", records });
+    expect(warningsIn(await run("dlq redrive paid.dlq --dry-run"))).toEqual(["paid"]);
+    expect(warningsIn(await run("dlq redrive paid.dlq"))).toEqual(["paid"]);
+    expect(await log.admin().listOffsets({ topic: "paid", at: "latest" })).toMatchObject([
+      { offset: 3n },
+    ]);
+  }, 60_000);
+
+  it.each([
+    ["produce", "copies"],
+    ["queue add", "copied-jobs"],
+  ])("warns once in %s, unless the records have ids of their own", async (command, name) => {
+    await run(`topic create ${name} -p 1 ${WITH_IDS}`);
+    await log.admin().createQueue({ name });
+    const warnings = async (header) =>
+      warningsIn(await runOn("1\n2\n", `${command} ${name} --header ${header}`));
+    expect(await warnings("message.id=i")).toEqual([name]);
+    expect(await warnings("message.id=i --id j")).toBeNull();
+    expect(await warnings("other=i")).toBeNull();
+  });
+});
+
 describe("strata topic", () => {
   const turnOn = (topic: string) => `topic alter ${topic} --set index.keys=true`;
 

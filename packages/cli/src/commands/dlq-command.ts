@@ -117,6 +117,9 @@ the command runs are left for the next redrive.
 If no redrive runs for offsets.retention.ms (a week by default), the cluster deletes that group, and
 the next redrive starts again from the oldest dead letter. Check with --dry-run first.
 
+A topic with deduplication stores a redriven record although it knows its message id. The command
+warns about this, also in a dry run.
+
 In a topic with a key index, a redriven record would be stored as a second event of its key, so the
 command stops before such a record. "--indexed skip" marks these records as done without sending
 them. "--indexed append" sends them anyway.`,

@@ -10,6 +10,7 @@ import {
 } from "@stratalog/client";
 import { whenAborted } from "../commands/when-aborted.ts";
 import { formatCounted } from "../output/figures.ts";
+import type { CopiedIds } from "../records/copied-ids.ts";
 import {
   type DeadLetterTopic,
   describeDeadLetters,
@@ -36,6 +37,7 @@ export interface RedriveOptions {
   readonly isDryRun: boolean;
   /** What to do with the letters of topics with a key index. Undefined: stop at the first. */
   readonly indexed: IndexedPolicy | undefined;
+  readonly copiedIds: CopiedIds;
   readonly signal: AbortSignal;
   readonly onStart: (state: DeadLetterTopic) => void;
   readonly onProgress: (sentCount: number, waiting: bigint) => void;
@@ -108,7 +110,7 @@ class Redrive implements RedriveResult {
     const from = { offsets: Object.fromEntries(starts) };
     const to = { offsets: Object.fromEntries(ends) };
     for await (const record of this.#client.replay({ topic, from, to, signal })) {
-      await this.#origins.check([record]);
+      await this.#check([record]);
       this.#tally(record);
       if (this.#isAtMax) break;
     }
@@ -185,7 +187,7 @@ class Redrive implements RedriveResult {
     let done = 0n;
     const sends: Promise<unknown>[] = [];
     const records = chunk.slice(0, max - this.#seenCount);
-    await this.#origins.check(records);
+    await this.#check(records);
     for (const record of records) {
       done = record.offset + 1n;
       const letter = this.#tally(record);
@@ -199,6 +201,16 @@ class Redrive implements RedriveResult {
     await Promise.all(sends);
     onProgress(this.#seenCount, this.#waiting);
     return done;
+  }
+
+  /** Refuses, or warns about, letters that their topics are meant to have only once. */
+  async #check(records: readonly ConsumedRecord[]): Promise<void> {
+    await this.#origins.check(records);
+    for (const { headers } of records) {
+      const topic = readDeadLetter(headers)?.topic;
+      if (topic === undefined || this.#origins.skips(topic)) continue;
+      await this.#options.copiedIds.check(topic, headers);
+    }
   }
 
   /** Counts a record, and returns its origin if it is to be sent back. */

@@ -13,6 +13,7 @@ import {
   formatRate,
   progressBar,
 } from "../output/figures.ts";
+import { CopiedIds } from "./copied-ids.ts";
 import type { InputHeaders, InputRecord } from "./input-record.ts";
 import { LineSet } from "./line-set.ts";
 import { idOfLine } from "./record-id.ts";
@@ -84,6 +85,7 @@ class ProduceRun {
   readonly #wanted: LineSet;
   readonly #sent: SentLines;
   readonly #placement: RecordPlacement;
+  readonly #copiedIds: CopiedIds;
   /** The next line to read. */
   #next = 1;
   #emptyCount = 0;
@@ -94,6 +96,7 @@ class ProduceRun {
     this.#request = request;
     this.#wanted = options.lines ?? LineSet.all;
     this.#sent = new SentLines(client.producer({ compression: options.compression }));
+    this.#copiedIds = new CopiedIds(client, context);
     this.#placement = new RecordPlacement(topic, options, {
       partitionCount: async () =>
         (await client.admin().describeTopic(topic, { signal })).partitions.length,
@@ -181,7 +184,10 @@ class ProduceRun {
           const prepared = this.#placement.prepare(record);
           if (prepared !== undefined) await prepared;
           if (sizeBytes === 0) this.#emptyCount++;
-          this.#sent.send(line, addFields(record, this.#placement.partitionOf(record, line), line));
+          const sent = addFields(record, this.#placement.partitionOf(record, line), line);
+          const checked = this.#checkCopy(sent);
+          if (checked !== undefined) await checked;
+          this.#sent.send(line, sent);
           const room = this.#sent.room();
           if (room !== undefined) await room;
         }
@@ -192,6 +198,11 @@ class ProduceRun {
     }
   }
 
+  /** A record with an id of its own is deduplicated, whatever its headers say. */
+  #checkCopy({ topic, id, headers }: LineRecord): Promise<void> | undefined {
+    return id === undefined ? this.#copiedIds.check(topic, headers) : undefined;
+  }
+
   /**
    * Returns a function that adds the fields that all records share. It copies fields one by one,
    * because spreading an object costs more than a send.
@@ -200,14 +211,14 @@ class ProduceRun {
     record: InputRecord,
     partition: number | undefined,
     line: number,
-  ) => ProducerRecord {
+  ) => LineRecord {
     const { topic, options, headersOf } = this.#request;
     const { header = [] } = options;
     const common = header.map(([key, value]) => ({ key, value: encodeUtf8(value) }));
     return ({ key, value, headers = [], timestamp, id }, partition, line) => {
       const own = common.length === 0 ? headers : [...common, ...headers];
       const all = headersOf === undefined ? own : headersOf(own, line);
-      const record: Writable<ProducerRecord> = { topic, key, value, headers: all };
+      const record: Writable<LineRecord> = { topic, key, value, headers: all };
       // The input may be a copy of a topic, whose message ids are in its headers.
       if (all.length > 0) record.keepIdHeader = true;
       if (partition !== undefined) record.partition = partition;
@@ -219,6 +230,7 @@ class ProduceRun {
   }
 }
 
+type LineRecord = ProducerRecord & { readonly headers: InputHeaders };
 type Writable<T> = { -readonly [Name in keyof T]: T[Name] };
 
 /** Size of a file for the progress bar; undefined for a pipe. */

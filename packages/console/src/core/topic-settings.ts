@@ -1,4 +1,4 @@
-import type { ConfigEntry } from "@stratalog/protocol";
+import type { ConfigEntry, TopicDescription } from "@stratalog/protocol";
 
 /** The defaults of the settings that turn features on. Brokers list these only once they are set. */
 const FEATURE_DEFAULTS = {
@@ -15,4 +15,12 @@ export function withFeatureSettings(config: readonly ConfigEntry[]): readonly Co
       config.find((each) => each.name === name) ?? { name, value, source: "CONFIG_SOURCE_DEFAULT" },
   );
   return [...config.filter((each) => !features.includes(each)), ...features];
+}
+
+export function hasIdWindow({ config }: TopicDescription): boolean {
+  return config.some(({ name, value }) => name === "message.id.window.ms" && Number(value) !== 0);
+}
+
+export function hasKeyIndex({ keyIndex }: TopicDescription): boolean {
+  return keyIndex === "KEY_INDEX_STATE_READY" || keyIndex === "KEY_INDEX_STATE_BUILDING";
 }

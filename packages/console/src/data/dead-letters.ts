@@ -4,6 +4,7 @@ import type { DescribeGroupResponse } from "@stratalog/protocol";
 import { inWorker } from "../browser/worker-client.ts";
 import { totalOf } from "../core/count-text.ts";
 import type { PlacedRecord } from "../core/record-row.ts";
+import { hasKeyIndex } from "../core/topic-settings.ts";
 import { type ApiCall, CALLS_PER_REQUEST, callApi, callInOrder, demandUnlocked } from "./api.ts";
 import { membersInTheWay } from "./groups.ts";
 import { lookUpBounds, placesOf } from "./offsets.ts";
@@ -144,8 +145,8 @@ export async function sendOneBack(topic: string, record: PlacedRecord): Promise<
 async function refuseEvents(records: readonly PlacedRecord[]): Promise<void> {
   const origins = new Set(records.flatMap(({ headers }) => readDeadLetter(headers)?.topic ?? []));
   for (const name of origins) {
-    const keyIndex = (await callApi("describeTopic", { name })).topic?.keyIndex;
-    if (keyIndex !== "KEY_INDEX_STATE_READY" && keyIndex !== "KEY_INDEX_STATE_BUILDING") continue;
+    const { topic } = await callApi("describeTopic", { name });
+    if (!topic || !hasKeyIndex(topic)) continue;
     const message =
       `${name} has a key index, so a letter that is sent back would be stored as a second event ` +
       'of its key. "strata dlq redrive --indexed" can skip such letters, or send them anyway';

@@ -7,6 +7,7 @@ import { FormDialog } from "../../parts/dialog.tsx";
 import { Meter } from "../../parts/layout.tsx";
 import { Callout, showToast } from "../../parts/notes.tsx";
 import { ClientText } from "../../parts/texts.tsx";
+import { CopyWarnings } from "../records/copy-warnings.tsx";
 
 export function SendAllDialog({ mailbox }: { mailbox: Mailbox }) {
   const { waitingCount } = mailbox;
@@ -33,8 +34,8 @@ export function SendAllDialog({ mailbox }: { mailbox: Mailbox }) {
     >
       <p>
         Every waiting dead letter is sent back unchanged to its original partition, even if the
-        filter hides it. Every group that reads the topic receives it again. You can stop and
-        continue later.
+        filter hides it. Every group that reads the topic receives it again, even if the topic has
+        deduplication and knows its message id. You can stop and continue later.
       </p>
       <div class="stack tight">
         <Meter share={(done.sentCount + done.skippedCount) / waitingCount} />
@@ -65,6 +66,7 @@ export function SendOneDialog({
         It returns unchanged to partition {letter.partition} of <ClientText text={letter.topic} />.
         All groups that read the topic get it again.
       </p>
+      <CopyWarnings topic={letter.topic} record={record} />
       {record.offset !== nextLetter(mailbox, record.partition) && (
         <Callout tone="warn">
           Older dead letters are still waiting, so this one stays in the list, and “Send all back”

@@ -12,6 +12,7 @@ import { Button, TextField } from "../../parts/controls.tsx";
 import { FormDialog } from "../../parts/dialog.tsx";
 import { showToast } from "../../parts/notes.tsx";
 import { RecordLink } from "../../parts/texts.tsx";
+import { CopyWarnings } from "./copy-warnings.tsx";
 
 /** A text field with more would freeze the page. */
 const EDITED_BYTES_MAX = 256 * 1024;
@@ -48,6 +49,7 @@ export function SendAgainDialog(props: SendProps & { record: PlacedRecord }) {
         The same key, value and headers are appended to partition {record.partition} of {topic}.
         Every group that reads the topic gets them again.
       </p>
+      <CopyWarnings topic={topic} record={record} repeatsKey />
     </FormDialog>
   );
 }
@@ -120,6 +122,7 @@ export function SendDialog(props: SendProps & { record?: RecordParts & { partiti
           Null value (a deletion)
         </label>
       </div>
+      <CopyWarnings topic={props.topic} record={record} repeatsKey={isSameKey} />
     </FormDialog>
   );
 }
