@@ -2,7 +2,7 @@ import { silentLogger } from "@stratalog/base";
 import { describe, expect, test } from "vitest";
 import { changeOptions, closeOptions, signalOptions } from "../core/options/call-options.ts";
 import { DRY_RUN_RULES, isDryRun } from "../core/options/dry-run.ts";
-import { guard, refuse, warn } from "../core/options/mistakes.ts";
+import { forbid, guard, warn } from "../core/options/mistakes.ts";
 import type { OptionSet } from "../core/options/option-check.ts";
 import { flag, oneOf } from "../core/options/option-kind.ts";
 import { takeOptions } from "./take-options.ts";
@@ -15,7 +15,7 @@ function take(set: OptionSet, ...given: unknown[]) {
 }
 
 const READ = signalOptions("read");
-const SEND = changeOptions("send", refuse({ expectedOffset: "put it into the record" }));
+const SEND = changeOptions("send", forbid({ expectedOffset: "put it into the record" }));
 const DELETE = { ...READ, owner: "delete", rules: { ...READ.rules, ...DRY_RUN_RULES } };
 const CLOSE = closeOptions("close");
 

@@ -1,10 +1,10 @@
 // What a call does with a name that is none of its options. Each call has one table, built from
-// `warn`, `refuse` and `guard` in that order, so that the stricter entry of a name is kept.
+// `warn`, `forbid` and `guard` in that order, so that the stricter entry of a name is kept.
 import { nearestName } from "@stratalog/base";
 import { plainName } from "./plain-name.ts";
 
 interface Mistake {
-  readonly severity: "warn" | "refuse" | "guard";
+  readonly severity: "warn" | "forbid" | "guard";
   readonly advice: string;
   /** The option that the name stands for. Beside that option, the name must mean something else. */
   readonly option?: string;
@@ -30,7 +30,7 @@ export const warn = tableOf("warn");
  * Refuses these names, whatever their case and separators, because ignoring them would change what
  * is stored or deleted. The values null, false and "any" ask for nothing, and pass.
  */
-export const refuse = tableOf("refuse");
+export const forbid = tableOf("forbid");
 
 /**
  * Refuses these names and all similar ones. In a released call, a new entry would break programs
@@ -78,7 +78,7 @@ export function judgeName(
     words.filter(([, mistake]) => mistake.severity === severity).map(([word]) => word);
   const nearest = (names: readonly string[]): string | undefined =>
     nearestName(plain, names, plain.length < SHORT_LENGTH ? 1 : 2);
-  const exact = ASKS_FOR_NOTHING.includes(value) ? [] : wordsTo("refuse");
+  const exact = ASKS_FOR_NOTHING.includes(value) ? [] : wordsTo("forbid");
   const refused = exact.find((word) => plainName(word) === plain) ?? nearest(wordsTo("guard"));
   if (refused !== undefined) return { isRefused: true, advice: mistakes[refused]?.advice };
   const unused = known.filter((option) => !isGiven(options, option));

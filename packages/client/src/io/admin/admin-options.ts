@@ -1,6 +1,6 @@
 import { signalOptions } from "../../core/options/call-options.ts";
 import { DRY_RUN_RULES } from "../../core/options/dry-run.ts";
-import { guard, guardSpelling, type Mistakes, refuse, warn } from "../../core/options/mistakes.ts";
+import { forbid, guard, guardSpelling, type Mistakes, warn } from "../../core/options/mistakes.ts";
 import type { OptionSet } from "../../core/options/option-check.ts";
 import {
   aFunction,
@@ -79,7 +79,7 @@ export const ADMIN_OPTIONS = {
       before: { kind: checkedLater('"latest", { offset } or { timestamp }'), isRequired: true },
       ...SELECTED_PARTITIONS,
     },
-    { ...refuse({ key: NOT_BY_KEY, keys: NOT_BY_KEY, after: NOT_BY_KEY }), ...SELECTION_MISTAKES },
+    { ...forbid({ key: NOT_BY_KEY, keys: NOT_BY_KEY, after: NOT_BY_KEY }), ...SELECTION_MISTAKES },
   ),
   importBatches: finalCall("importBatches", "listOffsets tells where the partition ends"),
   describeCompaction: readCall("describeCompaction", { partitions: NUMBERS }, PARTITION_WORDS),

@@ -1,5 +1,5 @@
 import { CodedError } from "@stratalog/base";
-import { guard, guardSpelling, refuse, warn } from "../../core/options/mistakes.ts";
+import { forbid, guard, guardSpelling, warn } from "../../core/options/mistakes.ts";
 import { checkOptions, type OptionSet } from "../../core/options/option-check.ts";
 import { aText, checkedLater, flag } from "../../core/options/option-kind.ts";
 import { conditionWords, ID_WORDS } from "../../core/options/write-words.ts";
@@ -43,7 +43,7 @@ const RECORD_FIELDS: OptionSet = {
   mistakes: {
     // Records are often spread from objects that have a priority of their own.
     ...warn({ priority: FOR_JOBS }),
-    ...refuse({ ...NOT_FOR_PRODUCERS, id: ID_WORDS }, { delayMs: 0 }),
+    ...forbid({ ...NOT_FOR_PRODUCERS, id: ID_WORDS }, { delayMs: 0 }),
     ...guardSpelling("topic", "key", "headers", "timestamp", "id", "partition"),
     ...guard({
       value: ["payload", "data"],

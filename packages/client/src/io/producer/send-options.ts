@@ -1,7 +1,7 @@
 import type { Logger } from "@stratalog/base";
 import { hidesContent } from "../../core/json-form.ts";
 import { changeOptions } from "../../core/options/call-options.ts";
-import { refuse, warn } from "../../core/options/mistakes.ts";
+import { forbid, warn } from "../../core/options/mistakes.ts";
 import { needsNoCheck, type OptionSet, type OptionSetOf } from "../../core/options/option-check.ts";
 import { checkedLater } from "../../core/options/option-kind.ts";
 import { conditionWords, idWords, wordsWith } from "../../core/options/write-words.ts";
@@ -29,7 +29,7 @@ const REFUSED_BESIDE_RECORDS = {
 };
 const MISTAKES = {
   ...warn(wordsWith(["acks", "compression"], "it is an option of log.producer")),
-  ...refuse(REFUSED_BESIDE_RECORDS, { delayMs: 0, priority: 0 }),
+  ...forbid(REFUSED_BESIDE_RECORDS, { delayMs: 0, priority: 0 }),
 };
 
 /** The rules of the last argument of a call that sends records. */
@@ -47,7 +47,7 @@ export const SEND_BATCH_OPTIONS = lastArgument("sendBatch");
 /** The same for `append`. */
 export const PRODUCER_APPEND_OPTIONS: OptionSet = changeOptions("append", {
   ...MISTAKES,
-  ...refuse(conditionWords('put "expectedOffset" into the first argument')),
+  ...forbid(conditionWords('put "expectedOffset" into the first argument')),
 });
 
 const ENQUEUE = lastArgument("enqueue");
@@ -99,7 +99,7 @@ export function takeBesideRecords<Options extends object>(
   const words = [...RECORD_FIELDS.filter(allHave), ...(allHave("id") ? Object.keys(ID_WORDS) : [])];
   if (isEmpty(fieldOf(given, "headers"))) words.push("headers");
   const harmless = Object.fromEntries(words.map((word) => [word, "any"] as const));
-  const covered = refuse(wordsWith(words, IN_THE_RECORD), harmless);
+  const covered = forbid(wordsWith(words, IN_THE_RECORD), harmless);
   return takeOptions({ ...set, mistakes: { ...set.mistakes, ...covered } }, given, logger);
 }
 

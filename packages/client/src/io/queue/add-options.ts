@@ -1,6 +1,6 @@
 import type { Logger } from "@stratalog/base";
 import { changeOptions, inTransaction } from "../../core/options/call-options.ts";
-import { refuse, warn } from "../../core/options/mistakes.ts";
+import { forbid, warn } from "../../core/options/mistakes.ts";
 import { needsNoCheck, type OptionSet, type OptionSetOf } from "../../core/options/option-check.ts";
 import { checkedLater } from "../../core/options/option-kind.ts";
 import { conditionWords, wordsWith } from "../../core/options/write-words.ts";
@@ -51,7 +51,7 @@ function addOptions(owner: string): OptionSetOf<AddJobOptions> {
   );
   const base = changeOptions(owner, {
     ...warn({ ...RETRY_HINTS, ...REPEAT_HINTS }),
-    ...refuse({ ...conditionWords(NO_CONDITION), ...Object.fromEntries(advice) }),
+    ...forbid({ ...conditionWords(NO_CONDITION), ...Object.fromEntries(advice) }),
   });
   return { ...base, rules: { ...base.rules, ...JOB_DEFAULTS } };
 }

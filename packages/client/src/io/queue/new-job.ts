@@ -1,6 +1,6 @@
 import { CodedError, type Logger, machineClock } from "@stratalog/base";
 import { ATTEMPTS_HEADER, BACKOFF_HEADER } from "@stratalog/record-batch";
-import { guard, guardSpelling, refuse, warn } from "../../core/options/mistakes.ts";
+import { forbid, guard, guardSpelling, warn } from "../../core/options/mistakes.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import { checkedLater } from "../../core/options/option-kind.ts";
 import { conditionWords, ID_WORDS } from "../../core/options/write-words.ts";
@@ -47,8 +47,8 @@ const JOB_FIELDS: OptionSetOf<NewJob> = {
   mistakes: {
     ...TIMING_FIELDS.mistakes,
     ...warn(REPEAT_HINTS),
-    ...refuse({ id: ID_WORDS }),
-    ...refuse(
+    ...forbid({ id: ID_WORDS }),
+    ...forbid(
       conditionWords("jobs cannot be added conditionally; give the job an id to deduplicate it"),
     ),
     ...guardSpelling("key", "headers", "timestamp", "partition", "keepIdHeader"),

@@ -1,6 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import { DRY_RUN_RULES, type DryRunOptions } from "../../core/options/dry-run.ts";
-import { guard, guardSpelling, type Mistakes, refuse, warn } from "../../core/options/mistakes.ts";
+import { forbid, guard, guardSpelling, type Mistakes, warn } from "../../core/options/mistakes.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import {
   aText,
@@ -87,7 +87,7 @@ export const QUEUE_SETTINGS: OptionSetOf<QueueSettings & DryRunOptions> = {
   },
   mistakes: {
     ...SETTING_MISTAKES,
-    ...refuse({ unique: FIXED }),
+    ...forbid({ unique: FIXED }),
     ...guard({ orderBy: FIXED, from: FIXED, paused: "call pauseQueue or resumeQueue" }),
   },
 };

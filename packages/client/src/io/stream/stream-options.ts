@@ -1,4 +1,4 @@
-import { guard, guardSpelling, refuse, warn } from "../../core/options/mistakes.ts";
+import { forbid, guard, guardSpelling, warn } from "../../core/options/mistakes.ts";
 import type { OptionSet, OptionSetOf } from "../../core/options/option-check.ts";
 import {
   aFunction,
@@ -36,7 +36,7 @@ export const STREAM_OPTIONS: OptionSetOf<StreamOptions> = {
   },
   refusesDryRun: true,
   mistakes: {
-    ...refuse(conditionWords('pass "expected" to each append')),
+    ...forbid(conditionWords('pass "expected" to each append')),
     ...guardSpelling("value", "producer"),
     ...guard({ topic: ["name", "stream"], key: "pass the key to each call, as a string or bytes" }),
   },
@@ -90,7 +90,7 @@ const OTHER_EXPECTED_WORDS = [
 /** What no write may ignore. A guard alone would let `ID` pass beside `id`. */
 const WRITE_MISTAKES = {
   ...warn(USE_A_SIGNAL),
-  ...refuse({
+  ...forbid({
     ...idWords('write "id"'),
     ID: 'write "id"',
     timestamp: "an event gets the time of its append; put another time into the event or a header",
@@ -111,7 +111,7 @@ export const APPEND_OPTIONS: OptionSetOf<AppendOptions<unknown>> = {
   mistakes: {
     ...WRITE_MISTAKES,
     ...warn({ eventId: 'write "id"' }),
-    ...refuse({
+    ...forbid({
       ...conditionWords('write "expected"'),
       Expected: 'write "expected"',
       IDs: 'write "ids"',
@@ -142,7 +142,7 @@ export const UPDATE_OPTIONS: OptionSetOf<UpdateOptions<unknown, unknown>> = {
   mistakes: {
     ...WRITE_MISTAKES,
     ...warn({ retry: 'write "attempts"' }),
-    ...refuse(conditionWords(CHECKS_ITSELF)),
+    ...forbid(conditionWords(CHECKS_ITSELF)),
     ...guard({
       initial: ["initialState"],
       fold: ["evolve", "reduce", "apply"],
@@ -165,7 +165,7 @@ export const AFTER_UPDATE_OPTIONS: OptionSet = {
   refusesDryRun: true,
   mistakes: {
     ...warn({ signal: IN_THE_COMMAND, headers: IN_THE_COMMAND }),
-    ...refuse({ ...conditionWords(CHECKS_ITSELF), ...idWords(IN_THE_COMMAND) }),
+    ...forbid({ ...conditionWords(CHECKS_ITSELF), ...idWords(IN_THE_COMMAND) }),
   },
 };
 

@@ -1,5 +1,5 @@
 import { DRY_RUN_RULES } from "../../../core/options/dry-run.ts";
-import { guardSpelling, refuse } from "../../../core/options/mistakes.ts";
+import { forbid, guardSpelling } from "../../../core/options/mistakes.ts";
 import type { OptionSet, OptionSetOf } from "../../../core/options/option-check.ts";
 import { aName, checkedLater, wholeNumberFrom } from "../../../core/options/option-kind.ts";
 import { conditionWords, idWords, wordsWith } from "../../../core/options/write-words.ts";
@@ -74,14 +74,14 @@ export const SCHEDULE_FIELDS: OptionSet = {
   owner: "a schedule",
   code: "INVALID_REQUEST",
   rules: { ...DEFINITION_RULES, ...DRY_RUN_RULES },
-  mistakes: { ...refuse(REFUSED), ...guardSpelling(...GUARDED) },
+  mistakes: { ...forbid(REFUSED), ...guardSpelling(...GUARDED) },
 };
 
 /** The rules of the last argument of `Queue.schedule`. */
 export const SCHEDULE_OPTIONS = changeCall(
   "schedule",
   {},
-  refuse({ ...REFUSED, ...wordsWith(GUARDED, "set it on the schedule itself") }),
+  forbid({ ...REFUSED, ...wordsWith(GUARDED, "set it on the schedule itself") }),
 );
 
 /** The rules of the argument of `Queue.schedules`. */
