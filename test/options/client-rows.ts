@@ -307,7 +307,7 @@ export const WITHOUT_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   Job: ["progress"],
   MaterializedView: ["entries", "get"],
   MemorySnapshotStore: ["clear", "load", "save"],
-  Replay: ["batches"],
+  Replay: ["batches", "start"],
   Stratalog: ["access", "admin", "metrics"],
 };
 

@@ -165,8 +165,8 @@ export class Cluster {
   }
 
   /** Refreshes a topic whose metadata is old: it may have more partitions now. */
-  refreshIfOld(topic: KnownTopic, nowMs: number): void {
-    if (nowMs - topic.askedMs < METADATA_AGE_MS) return;
+  refreshIfOld(topic: KnownTopic, nowMs: number, ageMs = METADATA_AGE_MS): void {
+    if (nowMs - topic.askedMs < ageMs) return;
     topic.askedMs = nowMs;
     this.refresh([topic.name]).catch(() => {
       // The known metadata still works; the next refresh is due after the same time.

@@ -113,8 +113,12 @@ describe("an option of the wrong kind", () => {
     ["consumer", { group: "billing", topics: "orders" }, "it must be a list of names"],
     ["consumer", { topics: ["orders"] }, "a consumer needs group and topics, or assign"],
     ["run", {}, "handler is missing"],
-    ["replay", { topic: "orders", from: "latest" }, 'it must be "earliest" or { offset }'],
-    ["replay", { topic: "orders", from: 0 }, 'it must be "earliest" or { offset }'],
+    [
+      "replay",
+      { topic: "orders", from: "newest" },
+      'it must be "earliest" or "latest" or { offset }',
+    ],
+    ["replay", { topic: "orders", from: 0 }, 'it must be "earliest" or "latest" or { offset }'],
     ["createTopic", "orders", "expected an options object"],
     ["createTopic", { name: "orders", config: { "retention.ms": null } }, "has no value"],
   ])("of %s is refused with what it may be: %o", async (call, options, says) => {

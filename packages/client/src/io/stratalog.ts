@@ -138,8 +138,8 @@ export class Stratalog implements AsyncDisposable {
   }
 
   /**
-   * Creates a replay, which reads the existing records of a topic and then ends. Reading starts
-   * when you iterate over it.
+   * Creates a replay, which reads the existing records of a topic and then ends or, with `follow`,
+   * waits for new ones. Reading starts when you iterate over it.
    */
   replay<Key = Uint8Array, Value = Uint8Array>(
     options: ReplayOptions<Key, Value>,

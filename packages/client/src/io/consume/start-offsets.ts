@@ -1,9 +1,11 @@
 import { CodedError } from "@stratalog/base";
 import { fromPublicOffset } from "../../core/public-offset.ts";
+import { type CursorOffsets, offsetsOfCursor } from "../../core/topic-cursor.ts";
 import { groupByTopic, partitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import type { Cluster } from "../cluster.ts";
 import { callCoordinator } from "../group-calls.ts";
 import { listOffsets, type OffsetSpec, offsetSpecOf } from "../list-offsets.ts";
+import { newestTopic } from "../replay/newest-topic.ts";
 import type { OffsetReset } from "./consumer-options.ts";
 import type { StartPoint } from "./start-point.ts";
 
@@ -102,6 +104,15 @@ async function resetOffsets(
     return earliest.map((each) => {
       return { ...each, offset: fromPublicOffset(from.offsets[each.partition] ?? each.offset) };
     });
+  }
+  if (typeof from === "object" && !("timestamp" in from)) {
+    let offsets: CursorOffsets = [];
+    // A cursor belongs to one topic, so this throws for every other one.
+    for (const topic of new Set(partitions.map((each) => each.topic))) {
+      offsets = offsetsOfCursor(from.cursor, await newestTopic(cluster, topic, signal));
+    }
+    const earliest = await resetOffsets(cluster, partitions, { ...rules, from: "earliest" });
+    return earliest.map((each) => ({ ...each, offset: offsets[each.partition] ?? each.offset }));
   }
   const at = startSpecOf(offsetSpecOf(from), rules);
   const questions = partitions.map(({ topic, partition }) => ({ topic, partition, at }));

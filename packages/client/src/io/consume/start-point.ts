@@ -1,13 +1,13 @@
 import { builtInClassOf } from "../../core/json-form.ts";
-import { type OptionKind, orForms, orLeftOut, placeOf } from "../../core/options/option-kind.ts";
-import type { ReplayPoint } from "../replay/replay-options.ts";
+import { type OptionKind, orForms, orLeftOut } from "../../core/options/option-kind.ts";
+import { REPLAY_START, type ReplayPoint } from "../replay/replay-options.ts";
 
 /** Where a consumer starts in a partition for which its group has no committed offset. */
 export type StartPoint = "earliest" | "latest" | ReplayPoint;
 
 /** With the words that the command line takes. */
 const PLACE = orForms(
-  placeOf(["earliest", "latest"], ["offset", "offsets", "timestamp"]),
+  REPLAY_START,
   ["start", "earliest"],
   ["beginning", "earliest"],
   ["end", "latest"],

@@ -38,6 +38,9 @@ export class ProgressMeter {
   readonly #onProgress: ((progress: ReplayProgress) => void) | undefined;
   readonly #ranges = new Map<number, PartitionRange>();
   readonly #positions = new Map<number, number>();
+  /** The partitions that have not been read to their end. */
+  readonly #unfinished = new Set<number>();
+  #isFinished = false;
   #reportedMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: {
@@ -51,19 +54,28 @@ export class ProgressMeter {
   }
 
   begin(ranges: readonly PartitionRange[]): void {
-    for (const range of ranges) this.#ranges.set(range.partition, range);
+    for (const range of ranges) {
+      this.#ranges.set(range.partition, range);
+      if (range.start < range.end) this.#unfinished.add(range.partition);
+    }
     this.#report();
   }
 
   /** Notes that every record before `position` was read. */
   pass(partition: number, position: number): void {
+    if (!this.#unfinished.has(partition)) return;
     this.#positions.set(partition, position);
+    if (position >= (this.#ranges.get(partition)?.end ?? 0)) this.#unfinished.delete(partition);
     if (this.#onProgress === undefined) return;
-    if (this.#clock.monotonicMs() - this.#reportedMs >= this.#intervalMs) this.#report();
+    if (this.#unfinished.size === 0) this.finish();
+    else if (this.#clock.monotonicMs() - this.#reportedMs >= this.#intervalMs) this.#report();
   }
 
   /** Notes that every partition was read to its end. */
   finish(): void {
+    if (this.#isFinished) return;
+    this.#isFinished = true;
+    this.#unfinished.clear();
     for (const { partition, end } of this.#ranges.values()) this.#positions.set(partition, end);
     this.#report();
   }

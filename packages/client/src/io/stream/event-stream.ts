@@ -166,7 +166,7 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
    * events of each entity are in order. It ends when you leave the loop, the signal aborts, or this
    * object closes.
    */
-  follow(options: Stream.FollowOptions = {}): AsyncGenerator<Stream.FollowItem<Event>, void, void> {
+  follow(options: Stream.FollowOptions = {}): Stream.Following<Event> {
     const taken = takeOptions(FOLLOW_OPTIONS, options, this.#cluster.environment.logger);
     this.#scope.check();
     const source = { topic: this.topic, serdes: this.#serdes, parent: this.#scope };

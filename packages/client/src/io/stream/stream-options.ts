@@ -9,10 +9,10 @@ import {
   listOf,
   objectWith,
   oneOf,
-  placeOf,
   signal,
   wholeNumberFrom,
 } from "../../core/options/option-kind.ts";
+import { REPLAY_START } from "../replay/replay-options.ts";
 import { conditionWords, idWords } from "../../core/options/write-words.ts";
 import type {
   AppendOptions,
@@ -176,7 +176,7 @@ export const FOLLOW_OPTIONS: OptionSetOf<FollowOptions> = {
   rules: {
     keys: { kind: listOf(either(aText, objectWith("bytes")), "a list of strings or bytes") },
     prefix: { kind: aText },
-    from: { kind: placeOf(["earliest", "latest"], ["offset", "offsets", "timestamp"]) },
+    from: { kind: REPLAY_START },
     signal: { kind: signal },
   },
   mistakes: guardSpelling("keys", "prefix", "from", "signal"),

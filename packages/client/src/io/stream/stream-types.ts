@@ -198,3 +198,11 @@ export type FollowItem<Event> =
     }
   | { readonly kind: "deleted"; readonly key: string; readonly record: EventRecord<Event> }
   | { readonly kind: "caughtUp" };
+
+/** What `follow` returns: its items, and the position after the last one that you received. */
+export interface Following<Event> extends AsyncGenerator<FollowItem<Event>, void, void> {
+  /** Pass it as `from: { cursor }` to continue with the next event. See {@link Replay.cursor}. */
+  readonly cursor: string | undefined;
+  /** Fixes the start without waiting for an item, and returns the cursor. See {@link Replay.start}. */
+  start(): Promise<string>;
+}
