@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { POSITION_HELP } from "../records/topic-position.ts";
 import { type ConnectionOptions, withClusterOption } from "./client-command.ts";
 import type { CliContext } from "./cli-context.ts";
@@ -9,6 +9,8 @@ import { withDecodingOptions } from "./schema-options.ts";
 export interface ReplayCommandOptions extends ConnectionOptions {
   readonly from: string;
   readonly to: string;
+  readonly follow?: boolean;
+  readonly printCursor?: boolean;
   readonly partition?: number;
   readonly key?: readonly string[];
   readonly max?: number;
@@ -24,11 +26,12 @@ Examples:
   strata replay orders --from -100                            the last 100 of each partition
   strata replay orders --partition 3 --from 100 --max 10
   strata replay orders --key order-17 --key order-18          fast if the topic has a key index
+  strata replay orders --follow --print-cursor                all records, then new ones
   strata replay orders --schema-registry http://localhost:8081    Avro and Protobuf as JSON
 
-The replay stops at the end that each partition had when it started. Records are in order within
-each partition. An offset outside a partition's range is moved to the nearest end; with --partition
-it is an error.
+Without --follow, the replay stops at the end that each partition had when it started. Records are
+in order within each partition. An offset outside a partition's range is moved to the nearest end;
+with --partition it is an error.
 
 A replay waits for open transactions in its range to end. Use --to stable to stop before them
 instead.`;
@@ -41,7 +44,18 @@ export function addReplayCommand(program: Command, context: CliContext): void {
       "Prints a range of a topic's records without joining a consumer group, then exits.",
     )
     .option("--from <where>", POSITION_HELP, "start")
-    .option("--to <where>", "stop before this position: end, stable, an offset, or @time", "end")
+    .option(
+      "--to <where>",
+      "stop before this position: end, stable, an offset, @time, or a cursor",
+      "end",
+    )
+    .addOption(
+      new Option(
+        "--follow",
+        "keep printing new records, also of new partitions, until Ctrl-C",
+      ).conflicts("to"),
+    )
+    .option("--print-cursor", "at the end, print a cursor to standard error, for a later --from")
     .option("--partition <number>", "only this partition", wholeNumber(0, 9999))
     .option("--key <key>", "only records with this key (repeatable)", collect)
     .option("--max <count>", "stop after this many records", wholeNumber(1, 1_000_000_000))

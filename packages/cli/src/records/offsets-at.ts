@@ -1,5 +1,5 @@
 import type { PartitionEnds, PartitionOffset, Stratalog } from "@stratalog/client";
-import type { TopicPosition } from "./topic-position.ts";
+import type { ReadPosition } from "./topic-position.ts";
 
 /** Who reads a topic, and how. */
 export interface TopicReading {
@@ -18,10 +18,19 @@ const STEP_RECORDS_MAX = 20_000;
  */
 export async function offsetsAt(
   client: Pick<Stratalog, "admin" | "replay">,
-  start: TopicPosition,
+  start: ReadPosition,
   reading: TopicReading,
 ): Promise<readonly PartitionOffset[]> {
   const { topic, uncommitted = false, signal } = reading;
+  if (start.kind === "cursor") {
+    const replay = client.replay({ topic, from: { cursor: start.cursor }, signal });
+    await replay.start();
+    return replay.progress.partitions.map(({ partition, start: offset }) => ({
+      topic,
+      partition,
+      offset,
+    }));
+  }
   const admin = client.admin();
   if (start.kind === "time") {
     return await admin.listOffsets({ topic, at: { timestamp: start.timestampMs } }, { signal });

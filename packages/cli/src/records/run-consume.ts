@@ -8,16 +8,16 @@ import { EXIT } from "../output/exit-codes.ts";
 import { noteWait } from "../output/note-wait.ts";
 import {
   POSITION_HELP,
-  type TopicPosition,
-  parsePosition,
+  type ReadPosition,
+  parseReadPosition,
   warnOfPositions,
 } from "./topic-position.ts";
 import { printRecords } from "./print-records.ts";
 import { offsetsAt, type TopicReading } from "./offsets-at.ts";
 
 /** Parses `--from`; returns a message when it is invalid. */
-export function parseStart(options: ConsumeCommandOptions): TopicPosition | string {
-  const start = parsePosition(options.from, machineClock.wallMs());
+export function parseStart(options: ConsumeCommandOptions): ReadPosition | string {
+  const start = parseReadPosition(options.from, machineClock.wallMs());
   if (start === undefined) return `--from ${options.from}: write ${POSITION_HELP}`;
   if (options.group !== undefined && start.kind !== "earliest" && start.kind !== "latest") {
     return (
@@ -32,7 +32,7 @@ export function parseStart(options: ConsumeCommandOptions): TopicPosition | stri
 export async function runConsume(
   consume: {
     readonly topic: string;
-    readonly start: TopicPosition;
+    readonly start: ReadPosition;
     readonly options: ConsumeCommandOptions;
   },
   context: CliContext,
@@ -71,12 +71,12 @@ export async function runConsume(
   return isCutShort ? EXIT.interrupted : EXIT.ok;
 }
 
-function waitText(topic: string, start: TopicPosition): string {
+function waitText(topic: string, start: ReadPosition): string {
   if (start.kind !== "latest") return `Waiting for records of ${topic}.`;
   return `Waiting for new records of ${topic}; --from start prints the existing ones.`;
 }
 
-function inGroup(group: string, topic: string, start: TopicPosition): ConsumerOptions {
+function inGroup(group: string, topic: string, start: ReadPosition): ConsumerOptions {
   const autoOffsetReset = start.kind === "earliest" ? "earliest" : "latest";
   return { group, topics: [topic], autoOffsetReset };
 }
@@ -84,7 +84,7 @@ function inGroup(group: string, topic: string, start: TopicPosition): ConsumerOp
 /** Options of a consumer without a group that reads every partition from `start`. */
 async function withoutGroup(
   client: Stratalog,
-  start: TopicPosition,
+  start: ReadPosition,
   reading: TopicReading,
 ): Promise<ConsumerOptions> {
   const found = await offsetsAt(client, start, reading);

@@ -1,4 +1,4 @@
-import { machineClock } from "@stratalog/base";
+import { CodedError, machineClock } from "@stratalog/base";
 import type { ReplayPoint, Stratalog } from "@stratalog/client";
 import { useClient } from "../commands/client-command.ts";
 import type { CliContext } from "../commands/cli-context.ts";
@@ -6,8 +6,8 @@ import type { ReplayCommandOptions } from "../commands/replay-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import {
   POSITION_HELP,
-  type TopicPosition,
-  parsePosition,
+  type ReadPosition,
+  parseReadPosition,
   warnOfPositions,
 } from "./topic-position.ts";
 import { printRecords } from "./print-records.ts";
@@ -15,7 +15,7 @@ import { offsetsAt } from "./offsets-at.ts";
 
 /** The range that `--from` and `--to` select. */
 export interface ReplayBounds {
-  readonly from: TopicPosition;
+  readonly from: ReadPosition;
   /** Undefined: the end. */
   readonly to: Place | "stable" | undefined;
 }
@@ -23,14 +23,16 @@ export interface ReplayBounds {
 /** Parses `--from` and `--to`; returns a message when one is invalid. */
 export function parseReplay(options: ReplayCommandOptions): ReplayBounds | string {
   const nowMs = machineClock.wallMs();
-  const from = parsePosition(options.from, nowMs);
+  const from = parseReadPosition(options.from, nowMs);
   if (from === undefined) return `--from ${options.from}: write ${POSITION_HELP}`;
-  if (from.kind === "latest") return `--from ${options.from}: a replay has nothing after the end`;
+  if (from.kind === "latest" && options.follow !== true && options.printCursor !== true) {
+    return `--from ${options.from}: a replay has nothing after the end, unless you add --follow`;
+  }
   if (options.to === "stable") return { from, to: "stable" };
-  const to = parsePosition(options.to, nowMs);
+  const to = parseReadPosition(options.to, nowMs);
   if (to?.kind === "latest") return { from, to: undefined };
-  if (to?.kind === "offset" || to?.kind === "time") return { from, to };
-  return `--to ${options.to}: write end, stable, an offset, or @time (@2026-01-31T12:00, @-1h)`;
+  if (to?.kind === "offset" || to?.kind === "time" || to?.kind === "cursor") return { from, to };
+  return `--to ${options.to}: write end, stable, an offset, a cursor, or @time (@2026-01-31T12:00, @-1h)`;
 }
 
 /** Runs `strata replay` and resolves to its exit code. */
@@ -43,7 +45,7 @@ export async function runReplay(
   context: CliContext,
 ): Promise<number> {
   const { topic, range, options } = replay;
-  const { partition, key: keys, uncommitted = false } = options;
+  const { partition, key: keys, uncommitted = false, follow = false } = options;
   const { signal } = context;
   warnOfPositions(context.output, range.from, range.to === "stable" ? undefined : range.to);
   const to = typeof range.to === "object" ? pointOf(range.to) : (range.to ?? "end");
@@ -53,15 +55,29 @@ export async function runReplay(
     const records = client.replay({
       topic,
       from,
-      to,
+      ...(follow ? { follow } : { to }),
       ...partitions,
       ...(keys && { keys }),
       uncommitted,
       signal,
     });
-    await printRecords(records, options, context);
+    let cursor: string | undefined = await records.start();
+    // The replay's own cursor may have passed a record that Ctrl-C kept from being printed.
+    const onPrinted = (): void => {
+      if (options.printCursor === true) cursor = records.cursor;
+    };
+    try {
+      await printRecords(records, { ...options, onPrinted }, context);
+      if (!signal.aborted) cursor = records.cursor;
+    } catch (error) {
+      if (!follow || CodedError.from(error).code !== "ABORTED") throw error;
+    } finally {
+      if (options.printCursor === true) context.output.note(`cursor: ${cursor}`);
+    }
   });
-  return signal.aborted ? EXIT.interrupted : EXIT.ok;
+  // Ctrl-C is the regular end of a command that has no other.
+  const hasEnd = !follow || options.max !== undefined;
+  return signal.aborted && hasEnd ? EXIT.interrupted : EXIT.ok;
 }
 
 /**
@@ -72,18 +88,19 @@ async function startOf(
   client: Stratalog,
   replay: { topic: string; range: ReplayBounds; options: ReplayCommandOptions },
   signal: AbortSignal,
-): Promise<"earliest" | ReplayPoint> {
+): Promise<"earliest" | "latest" | ReplayPoint> {
   const { from } = replay.range;
   const isOfOne = from.kind === "offset" && replay.options.partition !== undefined;
-  if (from.kind === "time" || isOfOne) return pointOf(from);
-  if (from.kind !== "offset" && from.kind !== "last") return "earliest";
+  if (from.kind === "time" || from.kind === "cursor" || isOfOne) return pointOf(from);
+  if (from.kind !== "offset" && from.kind !== "last") return from.kind;
   const { uncommitted } = replay.options;
   const found = await offsetsAt(client, from, { topic: replay.topic, uncommitted, signal });
   return { offsets: Object.fromEntries(found.map((each) => [each.partition, each.offset])) };
 }
 
-type Place = Extract<TopicPosition, { kind: "offset" | "time" }>;
+type Place = Extract<ReadPosition, { kind: "offset" | "time" | "cursor" }>;
 
 function pointOf(place: Place): ReplayPoint {
+  if (place.kind === "cursor") return { cursor: place.cursor };
   return place.kind === "offset" ? { offset: place.offset } : { timestamp: place.timestampMs };
 }

@@ -15,12 +15,16 @@ export type TopicPosition =
       readonly warning?: string;
     };
 
+/** A position of a command that reads records, which may also be the cursor of an earlier read. */
+export type ReadPosition = TopicPosition | { readonly kind: "cursor"; readonly cursor: string };
+
 /**
  * Help text for positions. `earliest` and `latest`, Kafka's words, are the same as start and end. A
  * time without a zone is local; milliseconds since 1970 are accepted too.
  */
 export const POSITION_HELP =
-  "start, end, an offset, -10 (the last ten of each partition), or @time (@2026-01-31T12:00, @-1h)";
+  "start, end, an offset, -10 (the last ten of each partition), " +
+  "@time (@2026-01-31T12:00, @-1h), or a cursor";
 
 /** Parses a position; undefined when it is malformed. `nowMs` is the reference for `@-1h`. */
 export function parsePosition(text: string, nowMs: number): TopicPosition | undefined {
@@ -35,8 +39,13 @@ export function parsePosition(text: string, nowMs: number): TopicPosition | unde
   return { kind: "time", timestampMs, warning: `strata: @${unitText(timestampMs)}` };
 }
 
+/** Parses a position or a cursor. The SDK checks what follows a cursor's prefix. */
+export function parseReadPosition(text: string, nowMs: number): ReadPosition | undefined {
+  return /^c\d+\./.test(text) ? { kind: "cursor", cursor: text } : parsePosition(text, nowMs);
+}
+
 /** Prints the warnings of these positions. */
-export function warnOfPositions(output: Output, ...positions: (TopicPosition | undefined)[]): void {
+export function warnOfPositions(output: Output, ...positions: (ReadPosition | undefined)[]): void {
   for (const position of positions) {
     if (position?.kind === "time" && position.warning !== undefined) output.note(position.warning);
   }
