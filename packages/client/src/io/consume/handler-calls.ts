@@ -1,6 +1,7 @@
 import { CodedError, SUBCODE, type Time, type Timer } from "@stratalog/base";
 import { isPromiseLike } from "../../core/json-form.ts";
 import type { Work } from "../../core/work-window.ts";
+import { isolateCalls } from "../isolate-calls.ts";
 import { CallContext } from "./call-context.ts";
 import type { HandledRecord } from "./run-lane.ts";
 import type { RecordHandler } from "./run-options.ts";
@@ -23,7 +24,7 @@ export class HandlerCalls<Key, Value> {
   readonly #timers = new Set<Timer>();
 
   constructor(options: HandlerCallsOptions<Key, Value>) {
-    this.#options = options;
+    this.#options = { ...options, handler: isolateCalls(options.handler) };
   }
 
   /** Makes one attempt. The outcome of a synchronous handler is reported before this returns. */

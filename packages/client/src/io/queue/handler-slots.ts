@@ -6,6 +6,7 @@ import { JOB_DONE, JOB_RELEASED, type Outcome } from "../../core/queue/settlemen
 import { WorkPace } from "../../core/queue/work-pace.ts";
 import { isRetriable } from "../../core/retry-policy.ts";
 import type { ClientEnvironment } from "../../ports/environment.ts";
+import { isolateCalls } from "../isolate-calls.ts";
 import type { Scope } from "../scope.ts";
 import { ErrorReports } from "./error-reports.ts";
 import type { HeldJob } from "./held-job.ts";
@@ -48,7 +49,7 @@ export class HandlerSlots implements JobTaker {
   constructor(supply: SupplyOptions, options: SlotOptions) {
     this.#environment = supply.cluster.environment;
     this.#scope = supply.cluster.scope;
-    this.#options = options;
+    this.#options = { ...options, handler: isolateCalls(options.handler) };
     this.#pace = new WorkPace(options.concurrency);
     this.#queue = supply.queue.name;
     this.suspects = new SuspectLine(supply.cluster, {
@@ -62,7 +63,8 @@ export class HandlerSlots implements JobTaker {
       },
     });
     this.errors =
-      options.onError && new ErrorReports(supply.cluster, supply.queue, options.onError);
+      options.onError &&
+      new ErrorReports(supply.cluster, supply.queue, isolateCalls(options.onError));
     this.supply = new JobSupply(supply, this);
     void this.supply.ended.then(() => {
       for (const job of this.#running.keys()) this.#free(job);
