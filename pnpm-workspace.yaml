@@ -48,6 +48,8 @@ catalog:
   "@nestjs/common": 11.2.14
   "@nestjs/core": 11.2.14
   "@node-rs/crc32": 1.10.8
+  "@opentelemetry/api": 1.10.0
+  "@opentelemetry/sdk-trace-node": 2.12.2
   "@platformatic/kafka": 1.34.0
   "@types/node": 20.19.43
   "@types/pg": 8.23.1

@@ -76,7 +76,12 @@ export default [
   // CommonJS alone: `import` and `require`, jest and every bundler get the same classes from it.
   ...bundle({
     name: "client",
-    entries: { index: "index", testing: "testing/index", level: "level/index" },
+    entries: {
+      index: "index",
+      testing: "testing/index",
+      level: "level/index",
+      opentelemetry: "opentelemetry/index",
+    },
     format: "cjs",
     plugins: [protoFiles],
   }),

@@ -15,7 +15,12 @@ import { load, type PluginOptions } from "typedoc-plugin-markdown";
 import { finishPages, linkByName } from "./api-markdown.ts";
 import { API_SUBJECTS } from "./api-subjects.ts";
 
-const ENTRY_POINTS = ["client/src/index.ts", "client/src/level/index.ts", "testing/src/index.ts"];
+const ENTRY_POINTS = [
+  "client/src/index.ts",
+  "client/src/level/index.ts",
+  "client/src/opentelemetry/index.ts",
+  "testing/src/index.ts",
+];
 
 /** The classes that users construct. The client makes all others, from internal arguments. */
 const CONSTRUCTED = new Set(["CodedError", "MemorySnapshotStore", "Stratalog"]);

@@ -17,7 +17,8 @@ export const API_SUBJECTS: readonly ApiSubject[] = [
     title: "Client",
     summary: "Connecting to a cluster, authentication, TLS and telemetry.",
     guide: "guides/connecting.md",
-    declarations: /^client\/src\/(?:grpc\/|ports\/|io\/(?:auth\/|stratalog|telemetry))/,
+    declarations:
+      /^client\/src\/(?:grpc\/|ports\/|opentelemetry\/|io\/(?:auth\/|stratalog|telemetry))/,
   },
   {
     name: "producing",

@@ -122,6 +122,13 @@ export type {
   RebalanceEvent,
   StoredEvent,
 } from "./io/telemetry.ts";
+export type {
+  ClientTelemetry,
+  SpanOutcome,
+  TelemetrySpan,
+  TraceCarrier,
+  TracedOperation,
+} from "./ports/client-telemetry.ts";
 export { Transaction } from "./io/transaction/transaction.ts";
 export type {
   InitTransactionsOptions,

@@ -10,6 +10,7 @@ import {
 const ENTRIES = [
   /^packages\/[^/]+\/src\/(?:testing\/)?index\.ts$/,
   /^packages\/object-store\/src\/adapters\.ts$/,
+  /^packages\/client\/src\/opentelemetry\/index\.ts$/,
   /(?:^|\/)main\.tsx?$/,
   /-thread\.ts$/,
   /\.test\.ts$/,

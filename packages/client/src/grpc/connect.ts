@@ -18,6 +18,7 @@ import {
   listOf,
   numberFrom,
   objectWith,
+  orLeftOut,
   aText,
 } from "../core/options/option-kind.ts";
 import { authTransport } from "../io/auth/auth-transport.ts";
@@ -26,6 +27,7 @@ import { logInBy } from "../io/auth/log-in.ts";
 import { type ClientOptions, Stratalog } from "../io/stratalog.ts";
 import { takeOptions } from "../io/take-options.ts";
 import { warnOnce } from "../io/warn-once.ts";
+import type { ClientTelemetry } from "../ports/client-telemetry.ts";
 import type { TokenTransport } from "../ports/token-connection.ts";
 import type { Transport } from "../ports/transport.ts";
 import { channelSecurity, type ClientTls, hostOf, TLS_OPTIONS } from "./client-tls.ts";
@@ -54,6 +56,11 @@ export interface ConnectOptions extends ClientOptions {
    * else `anonymous`.
    */
   readonly auth?: ClientAuth;
+  /**
+   * Traces writes and handlers, and carries the trace context in the headers of records. Pass
+   * `openTelemetry()` of `@stratalog/client/opentelemetry`. Default: no tracing.
+   */
+  readonly telemetry?: ClientTelemetry | undefined;
 }
 
 const LOOPBACK = /^(?:localhost|::1|127(?:\.\d{1,3}){3})$/i;
@@ -69,6 +76,7 @@ export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
     requestTimeoutMs: { kind: numberFrom(1, 300_000) },
     logger: { kind: objectWith("a logger with a warn method", "warn") },
     now: { kind: aFunction },
+    telemetry: { kind: orLeftOut(objectWith("the result of openTelemetry()", "startSpan")) },
     tls: {
       kind: either(flag, objectWith("{ ca, cert, key, serverName }")),
       isSecret: true,
@@ -116,6 +124,7 @@ export function connect(options: ConnectOptions): Stratalog {
       timers: machineTimers,
       backgroundTimers,
       random: machineRandom,
+      telemetry: checked.telemetry,
       transport: auth === undefined ? transport : withAuth(transport, auth, taken),
       logger,
     },

@@ -16,7 +16,7 @@ import {
   STORED_VIEW_OPTIONS,
 } from "./materialize/materialize-options.ts";
 import { MaterializedView } from "./materialize/materialized-view.ts";
-import { Producer } from "./producer/producer.ts";
+import type { Producer } from "./producer/producer.ts";
 import { PRODUCER_OPTIONS, type ProducerOptions } from "./producer/producer-options.ts";
 import { Queue } from "./queue/queue.ts";
 import { QUEUE_OPTIONS, type QueueOptions } from "./queue/queue-options.ts";
@@ -29,6 +29,7 @@ import { STREAM_OPTIONS } from "./stream/stream-options.ts";
 import type { EventSerde, StreamOptions } from "./stream/stream-types.ts";
 import type { ClientMetrics } from "./telemetry.ts";
 import { takeOptions } from "./take-options.ts";
+import { newProducer } from "./tracing/traced-producer.ts";
 import { watchBrokers } from "./watch-brokers.ts";
 import { WeakMembers } from "./weak-members.ts";
 
@@ -99,7 +100,7 @@ export class Stratalog implements AsyncDisposable {
   ): Producer<Key, Value> {
     this.#scope.check();
     const taken = takeOptions(PRODUCER_OPTIONS, options, this.#logger);
-    return this.#keep(new Producer(this.#cluster, taken));
+    return this.#keep(newProducer(this.#cluster, taken));
   }
 
   /**

@@ -1,4 +1,5 @@
 import type { Clock, Logger, Random, Timers } from "@stratalog/base";
+import type { ClientTelemetry } from "./client-telemetry.ts";
 import type { Transport } from "./transport.ts";
 
 /**
@@ -21,4 +22,6 @@ export interface ClientEnvironment {
   readonly transport: Transport;
   /** Receives warnings and diagnostic messages. */
   readonly logger: Logger;
+  /** Creates the spans of writes and handlers. Default: no tracing. */
+  readonly telemetry?: ClientTelemetry | undefined;
 }

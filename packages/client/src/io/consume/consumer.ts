@@ -358,6 +358,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
     const signals = [options.signal, this.#signal].filter((each) => each !== undefined);
     return {
       cluster,
+      group,
       scope: this.#scope,
       source: this.#source,
       table: this.#table,

@@ -11,6 +11,8 @@ import { Admin } from "../admin/admin.ts";
 import type { Cluster } from "../cluster.ts";
 import { Producer } from "../producer/producer.ts";
 import type { ProducerRecord } from "../producer/producer-record.ts";
+import { endAfter } from "../tracing/end-after.ts";
+import { Tracer } from "../tracing/tracer.ts";
 import type { DeadLetterOptions } from "./run-options.ts";
 
 const TIMEOUT_MS = 30_000;
@@ -53,8 +55,9 @@ export class DeadLetterSink implements DeadLetterSender {
   async send(record: FailedRecord, failure: Failure): Promise<void> {
     const letter = await this.#copy(record, failure);
     const { topic } = letter;
+    const span = Tracer.of(this.#cluster)?.start({ type: "send", topic, parent: record });
     try {
-      await this.#store(letter);
+      await (span === undefined ? this.#store(letter) : endAfter(span, () => this.#store(letter)));
     } catch (thrown) {
       if (CodedError.from(thrown).code === "MESSAGE_TOO_LARGE" && failure.omitsStack !== true) {
         return await this.send(record, { ...failure, omitsStack: true });

@@ -1,7 +1,10 @@
-import { CodedError, SUBCODE, type Time, type Timer } from "@stratalog/base";
+import { CodedError, SUBCODE, type Timer } from "@stratalog/base";
 import { isPromiseLike } from "../../core/json-form.ts";
 import type { Work } from "../../core/work-window.ts";
+import type { TelemetrySpan } from "../../ports/client-telemetry.ts";
+import type { Cluster } from "../cluster.ts";
 import { isolateCalls } from "../isolate-calls.ts";
+import { Tracer } from "../tracing/tracer.ts";
 import { CallContext } from "./call-context.ts";
 import type { HandledRecord } from "./run-lane.ts";
 import type { RecordHandler } from "./run-options.ts";
@@ -10,7 +13,8 @@ import type { RecordHandler } from "./run-options.ts";
 export type RecordWork<Key, Value> = Work<HandledRecord<Key, Value>>;
 
 interface HandlerCallsOptions<Key, Value> {
-  readonly time: Time;
+  readonly cluster: Cluster;
+  readonly group: string | undefined;
   readonly handler: RecordHandler<Key, Value>;
   readonly timeoutMs: number | undefined;
   readonly onDone: (work: RecordWork<Key, Value>, result: unknown) => void;
@@ -24,7 +28,9 @@ export class HandlerCalls<Key, Value> {
   readonly #timers = new Set<Timer>();
 
   constructor(options: HandlerCallsOptions<Key, Value>) {
-    this.#options = { ...options, handler: isolateCalls(options.handler) };
+    const tracer = Tracer.of(options.cluster);
+    const calls = tracer === undefined ? options : withSpans(options, tracer);
+    this.#options = { ...calls, handler: isolateCalls(calls.handler) };
   }
 
   /** Makes one attempt. The outcome of a synchronous handler is reported before this returns. */
@@ -72,9 +78,9 @@ export class HandlerCalls<Key, Value> {
   }
 
   #limit(work: RecordWork<Key, Value>, context: CallContext, timeoutMs: number): Timer {
-    const { time, onFailed } = this.#options;
+    const { cluster, onFailed } = this.#options;
     const { topic, partition, position: offset } = work.item.record;
-    const timer = time.timers.after(timeoutMs, () => {
+    const timer = cluster.environment.timers.after(timeoutMs, () => {
       this.#timers.delete(timer);
       const message =
         `the handler of ${topic}/${partition} at offset ${offset} did not finish within ` +
@@ -87,4 +93,31 @@ export class HandlerCalls<Key, Value> {
     this.#timers.add(timer);
     return timer;
   }
+}
+
+/** Runs each call in a span. The span ends with the call's outcome, which may be its timeout. */
+function withSpans<Key, Value>(
+  options: HandlerCallsOptions<Key, Value>,
+  tracer: Tracer,
+): HandlerCallsOptions<Key, Value> {
+  const { group, handler, onDone, onFailed } = options;
+  const spans = new WeakMap<object, TelemetrySpan>();
+  return {
+    ...options,
+    handler(record, context) {
+      const span = tracer.startProcess(record, group, context.attempt);
+      spans.set(record, span);
+      return span.run(() => handler(record, context));
+    },
+    onDone(work, result) {
+      const { record } = work.item;
+      spans.get(record)?.end({ record });
+      onDone(work, result);
+    },
+    onFailed(work, error) {
+      const { record } = work.item;
+      spans.get(record)?.end({ record, failure: { error } });
+      onFailed(work, error);
+    },
+  };
 }

@@ -24,6 +24,7 @@ import {
 /** The parts that a run uses. */
 export interface HandlerRunOptions<Key, Value> {
   readonly cluster: Cluster;
+  readonly group: string | undefined;
   readonly scope: Scope;
   readonly source: BatchSource<Key, Value>;
   readonly table: PartitionTable;
@@ -73,7 +74,8 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     this.#scheduler = new WorkScheduler(options.settings.concurrency);
     this.#failures = new FailureLog(recordWording(), options.cluster.environment);
     this.#calls = new HandlerCalls({
-      time: options.cluster.environment,
+      cluster: options.cluster,
+      group: options.group,
       handler: options.handler,
       timeoutMs: options.settings.timeoutMs,
       onDone: (work, result) => this.#onDone(work, result),

@@ -34,6 +34,8 @@ export interface AtomicAppend<Key, Value> {
   readonly partition?: number;
   readonly records: readonly RecordContent<Key, Value>[];
   readonly condition: AppendCondition;
+  /** The append only asks a question and is meant to be refused, so it gets no span. */
+  readonly isProbe?: boolean;
 }
 
 /** The options of a call that can be aborted. */

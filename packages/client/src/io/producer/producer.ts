@@ -97,7 +97,8 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
         // `transaction` has the types of the serdes.
         options: options as ProducerOptions,
         scope: this.#scope,
-        newWriter: (...settings) => new Producer(cluster, ...settings),
+        // The writer is of this producer's class, so it is traced if this producer is.
+        newWriter: (...settings) => new new.target(cluster, ...settings),
       });
   }
 

@@ -5,9 +5,11 @@ import { jobErrorOf } from "../../core/queue/job-error.ts";
 import { JOB_DONE, JOB_RELEASED, type Outcome } from "../../core/queue/settlement.ts";
 import { WorkPace } from "../../core/queue/work-pace.ts";
 import { isRetriable } from "../../core/retry-policy.ts";
+import type { TelemetrySpan } from "../../ports/client-telemetry.ts";
 import type { ClientEnvironment } from "../../ports/environment.ts";
 import { isolateCalls } from "../isolate-calls.ts";
 import type { Scope } from "../scope.ts";
+import { Tracer } from "../tracing/tracer.ts";
 import { ErrorReports } from "./error-reports.ts";
 import type { HeldJob } from "./held-job.ts";
 import type { Job } from "./job.ts";
@@ -40,6 +42,9 @@ export class HandlerSlots implements JobTaker {
   readonly #scope: Scope;
   readonly #options: SlotOptions;
   readonly #pace: WorkPace;
+  readonly #tracer: Tracer | undefined;
+  readonly #spans = new Map<HeldJob, TelemetrySpan>();
+  readonly #call = isolateCalls(this.#callHandler.bind(this));
   /** With the timer of `timeoutMs`. */
   readonly #running = new Map<HeldJob, Timer | undefined>();
   /** Undefined until a handler begins in this turn. */
@@ -49,7 +54,8 @@ export class HandlerSlots implements JobTaker {
   constructor(supply: SupplyOptions, options: SlotOptions) {
     this.#environment = supply.cluster.environment;
     this.#scope = supply.cluster.scope;
-    this.#options = { ...options, handler: isolateCalls(options.handler) };
+    this.#options = options;
+    this.#tracer = Tracer.of(supply.cluster);
     this.#pace = new WorkPace(options.concurrency);
     this.#queue = supply.queue.name;
     this.suspects = new SuspectLine(supply.cluster, {
@@ -130,7 +136,7 @@ export class HandlerSlots implements JobTaker {
   }
 
   #run(job: HeldJob, startMs: number): void {
-    const { handler, timeoutMs } = this.#options;
+    const { timeoutMs } = this.#options;
     const { timers } = this.#environment;
     const { failures } = this.supply;
     const timer =
@@ -144,7 +150,7 @@ export class HandlerSlots implements JobTaker {
     if (this.errors === undefined) job.record = undefined;
     let result: unknown;
     try {
-      result = handler(record, new HandlerContext(job));
+      result = this.#call(job, record);
     } catch (error) {
       this.#fail(job, error, startMs);
       return;
@@ -163,6 +169,28 @@ export class HandlerSlots implements JobTaker {
         this.onJobs();
       },
     );
+  }
+
+  #callHandler(job: HeldJob, record: Job<unknown, unknown>): unknown {
+    const { handler } = this.#options;
+    const context = new HandlerContext(job);
+    if (this.#tracer === undefined) return handler(record, context);
+    const span = this.#tracer.startProcess(record, this.#queue, job.attempt);
+    this.#spans.set(job, span);
+    return span.run(() => handler(record, context));
+  }
+
+  /** A span fails if the handler threw, called `retry` or `fail`, or had its job taken away. */
+  #endSpan(job: HeldJob, ofHandler: Outcome | undefined): void {
+    const failed = [ofHandler, job.isSettled ? job.outcome : undefined].find(
+      (outcome) => outcome?.action === "retry" || outcome?.action === "fail",
+    );
+    const error = failed ? (failed.error ?? "the attempt has failed") : job.abortReason;
+    this.#spans.get(job)?.end({
+      record: { partition: job.lock.partition, offset: job.offset },
+      failure: error === undefined ? undefined : { error },
+    });
+    this.#spans.delete(job);
   }
 
   #fail(job: HeldJob, error: unknown, startMs: number): void {
@@ -192,7 +220,7 @@ export class HandlerSlots implements JobTaker {
   }
 
   #finish(job: HeldJob, outcome: Outcome, startMs: number): void {
-    if (!this.#free(job)) return;
+    if (!this.#free(job, outcome)) return;
     const nowMs = this.#environment.clock.monotonicMs();
     this.#pace.noteFinished(nowMs - startMs, nowMs);
     // A handler whose signal aborted may have returned without doing its work. One that has only
@@ -207,9 +235,10 @@ export class HandlerSlots implements JobTaker {
   }
 
   /** Returns false when the job's slot has been freed before. */
-  #free(job: HeldJob): boolean {
+  #free(job: HeldJob, ofHandler?: Outcome): boolean {
     this.#running.get(job)?.cancel();
     if (!this.#running.delete(job)) return false;
+    if (this.#tracer !== undefined) this.#endSpan(job, ofHandler);
     this.supply.flushSoon();
     this.suspects.wake();
     if (this.#running.size === 0) this.#idle?.resolve();

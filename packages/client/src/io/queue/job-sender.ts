@@ -2,9 +2,11 @@ import { CodedError } from "@stratalog/base";
 import { isPerRecord } from "../../core/per-record.ts";
 import type { Serializer } from "../../core/serde.ts";
 import type { Cluster } from "../cluster.ts";
-import { Producer } from "../producer/producer.ts";
+import { isolateCalls } from "../isolate-calls.ts";
+import type { Producer } from "../producer/producer.ts";
 import type { ProducerOptions } from "../producer/producer-options.ts";
 import { type ProducerRecord, serializerFor } from "../producer/producer-record.ts";
+import { newProducer } from "../tracing/traced-producer.ts";
 import { serializeOnce } from "../transaction/serialized-bytes.ts";
 import { hasOwnRetry } from "./new-job.ts";
 import { hasQueueLevel, requireQueueLevel } from "./queue-level.ts";
@@ -37,7 +39,7 @@ export class JobSender<Key, Value> {
     this.#name = name;
     this.#options = options;
     this.#topic = new QueueTopic(cluster, name);
-    this.producer = new Producer(cluster, options);
+    this.producer = newProducer(cluster, options);
   }
 
   /**
@@ -106,8 +108,10 @@ export class JobSender<Key, Value> {
     signal: AbortSignal | undefined,
     needsLevel = false,
   ): Promise<T> {
+    // One search serves all waiting calls, but each job belongs to the trace of its own caller.
+    const resume = this.#cluster.environment.telemetry === undefined ? send : isolateCalls(send);
     const result = new Promise<T>((resolve, fail) => {
-      this.#waiting.push({ needsLevel, go: (topic) => resolve(send(topic)), fail });
+      this.#waiting.push({ needsLevel, go: (topic) => resolve(resume(topic)), fail });
     });
     this.#search ??= this.#find();
     return signal === undefined ? result : this.#cluster.scope.race(result, signal);

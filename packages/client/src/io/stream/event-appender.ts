@@ -1,6 +1,6 @@
 import { CodedError, type ErrorCode, type Logger, present } from "@stratalog/base";
 import type { Producer } from "../producer/producer.ts";
-import type { WaitOptions } from "../producer/producer-requests.ts";
+import type { AtomicAppend, WaitOptions } from "../producer/producer-requests.ts";
 import { warnOnce } from "../warn-once.ts";
 import { appendOf } from "./append-request.ts";
 import { type EventWriter, eventWriter } from "./event-codec.ts";
@@ -72,7 +72,7 @@ export class EventAppender<Event> {
     const options = { id, expected: IMPOSSIBLE_REVISION, ...(signal && { signal }) };
     const probe = appendOf(key, [null], options, () => () => new Uint8Array());
     try {
-      return (await this.#send(probe, options)).duplicate === true;
+      return (await this.#send({ ...probe, isProbe: true }, options)).duplicate === true;
     } catch (error) {
       if (CodedError.is(error) && MEANS_UNKNOWN.includes(error.code)) return false;
       throw error;
@@ -80,7 +80,10 @@ export class EventAppender<Event> {
   }
 
   /** Resolves with the place of the last record. */
-  async #send(append: ReturnType<typeof appendOf<unknown, EventWriter | null>>, wait: WaitOptions) {
+  async #send(
+    append: Omit<AtomicAppend<Uint8Array, EventWriter | null>, "topic">,
+    wait: WaitOptions,
+  ) {
     const { topic, producer } = this.#options;
     const results = await producer.appendAtomically({ topic, ...append }, wait);
     return present(results.at(-1), "a result");

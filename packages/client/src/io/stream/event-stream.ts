@@ -2,12 +2,13 @@ import type { OptionSet } from "../../core/options/option-check.ts";
 import { publicResult } from "../../core/public-result.ts";
 import { type Deserializer, json, string } from "../../core/serde.ts";
 import type { Cluster } from "../cluster.ts";
-import { Producer } from "../producer/producer.ts";
+import type { Producer } from "../producer/producer.ts";
 import { PRODUCER_OPTIONS } from "../producer/producer-options.ts";
 import type { WaitOptions } from "../producer/producer-requests.ts";
 import type { Scope } from "../scope.ts";
 import { closeChecked } from "../shutdown.ts";
 import { takeOptions } from "../take-options.ts";
+import { newProducer } from "../tracing/traced-producer.ts";
 import { EventAppender } from "./event-appender.ts";
 import { EVENT_WRITERS, type EventWriter } from "./event-codec.ts";
 import { EventReader } from "./event-reader.ts";
@@ -50,7 +51,7 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
     this.#scope = cluster.scope.droppableChild("stream");
     // The value of a record may be a promise, which `read` and `follow` await for their events.
     this.#serdes = { key: string, value: value as Deserializer<Event> };
-    this.#producer = new Producer(cluster, {
+    this.#producer = newProducer(cluster, {
       ...sending,
       // Retries rely on idempotence, so a JavaScript caller cannot turn it off.
       idempotent: true,

@@ -5,6 +5,7 @@ import { HandlerRun, type HandlerRunOptions } from "../consume/handler-run.ts";
 import type { PartitionOwner } from "../consume/partition-owner.ts";
 import { PRODUCER_OPTIONS } from "../producer/producer-options.ts";
 import { takeOptions } from "../take-options.ts";
+import { Tracer } from "../tracing/tracer.ts";
 import { OutputEncoder } from "./output-encoder.ts";
 import { Transform } from "./transform.ts";
 import { TransformHandler } from "./transform-handler.ts";
@@ -31,7 +32,8 @@ export function newTransform<Key, Value>(
   const commitIntervalMs = checkTransform({ ...options, producer }, consumer);
   const { committer, reading } = owner;
   assert(committer !== undefined, "a member of a group has a committer");
-  const handler = new TransformHandler(options.handler, new OutputEncoder(producer, logger));
+  const encoder = new OutputEncoder(producer, logger, Tracer.of(run.cluster));
+  const handler = new TransformHandler(options.handler, encoder);
   const { key: _key, value: _value, ...sending } = producer;
   const transform = new Transform(run.cluster, {
     scope: run.scope,

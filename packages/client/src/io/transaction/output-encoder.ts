@@ -9,6 +9,7 @@ import {
   RECORDS_CHECKED,
   type RecordEncoding,
 } from "../producer/producer-record.ts";
+import type { Tracer } from "../tracing/tracer.ts";
 import { warnOnce } from "../warn-once.ts";
 
 /** A record to send whose key and value are bytes of its own. */
@@ -23,8 +24,10 @@ const NO_OUTPUTS: readonly EncodedOutput[] = [];
 export class OutputEncoder {
   readonly #encoding: RecordEncoding<unknown, unknown>;
   readonly #input = emptyInput();
+  readonly #tracer: Tracer | undefined;
 
-  constructor({ key, value }: ProducerOptions, logger: Logger) {
+  constructor({ key, value }: ProducerOptions, logger: Logger, tracer?: Tracer) {
+    this.#tracer = tracer;
     this.#encoding = {
       checksLeft: RECORDS_CHECKED,
       key,
@@ -40,9 +43,15 @@ export class OutputEncoder {
   encode(result: unknown): readonly EncodedOutput[] | Promise<readonly EncodedOutput[]> {
     if (result === undefined || result === null) return NO_OUTPUTS;
     const records: readonly unknown[] = Array.isArray(result) ? result : [result];
-    const outputs = records.map((record) => this.#encodeOne(checked(record)));
+    const outputs = records.map((record) => this.#encodeTraced(checked(record)));
     if (!outputs.some((each) => each instanceof Promise)) return outputs as EncodedOutput[];
     return Promise.all(outputs.map(async (each) => await each));
+  }
+
+  /** An output gets its trace context here, because it is sent outside its handler's span. */
+  #encodeTraced(record: ProducerRecord): EncodedOutput | Promise<EncodedOutput> {
+    if (this.#tracer === undefined) return this.#encodeOne(record);
+    return this.#tracer.create(record, (traced) => this.#encodeOne(traced));
   }
 
   #encodeOne(record: ProducerRecord): EncodedOutput | Promise<EncodedOutput> {

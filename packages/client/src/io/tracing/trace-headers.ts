@@ -1,0 +1,61 @@
+import type { TraceCarrier } from "../../ports/client-telemetry.ts";
+import { headerList, type ProducerRecord } from "../producer/producer-record.ts";
+
+type Sent = Pick<ProducerRecord, "headers">;
+
+/** The fields that a producer reads from a record or a batch. */
+const FIELDS = Object.keys({
+  topic: true,
+  partition: true,
+  key: true,
+  value: true,
+  headers: true,
+  timestamp: true,
+  id: true,
+  keepIdHeader: true,
+} satisfies Record<keyof ProducerRecord, true>);
+
+/**
+ * A copy of the record with the trace headers that it lacks. A record with its own trace context
+ * stays as it is, as the semantic conventions ask. So does an invalid one, which is then refused.
+ */
+export function withTraceHeaders<Given extends Sent>(
+  record: Given,
+  trace: Readonly<Record<string, string>>,
+): Given {
+  const own = headersOf(record);
+  if (own === undefined || hasContext(own)) return record;
+  const added = headerList(trace).filter(({ key }) => !own.some((header) => header?.key === key));
+  // The trace comes first, because a redrive drops everything after a dead letter's `dlq.topic`.
+  return added.length === 0 ? record : copyWith(record, { headers: [...added, ...own] });
+}
+
+/** The records that the application has given a trace context. */
+export function ownContexts(records: readonly Sent[]): readonly TraceCarrier[] {
+  return records
+    .map((record) => ({ headers: headersOf(record) ?? [] }))
+    .filter(({ headers }) => hasContext(headers));
+}
+
+/** A spread alone would lose fields that are getters of a class, and so make a tombstone. */
+export function copyWith<Given extends object>(given: Given, changes: object): Given {
+  const copy = { ...changes, ...given };
+  for (const name of FIELDS) {
+    if (name in given && !(name in copy)) Reflect.set(copy, name, Reflect.get(given, name));
+  }
+  return Object.assign(copy, changes);
+}
+
+function hasContext(headers: TraceCarrier["headers"]): boolean {
+  return headers.some((header) => header?.key === "traceparent");
+}
+
+/** Undefined if the record or its headers are invalid. */
+function headersOf(record: Sent): TraceCarrier["headers"] | undefined {
+  if (typeof record !== "object" || record === null) return undefined;
+  try {
+    return record.headers ? headerList(record.headers) : [];
+  } catch {
+    return undefined;
+  }
+}
