@@ -60,6 +60,7 @@ catalog:
   "@bufbuild/buf": 1.76.0
   "@bufbuild/protobuf": 2.17.0
   "@cfworker/json-schema": 4.1.8
+  arktype: 3.0.7
   avsc: 5.7.9
   aws4fetch: 1.0.20
   axe-core: 4.14.1
@@ -98,6 +99,7 @@ catalog:
   typedoc: 0.28.20
   typedoc-plugin-markdown: 4.14.1
   typescript: 7.0.2
+  valibot: 1.6.0
   vitest: 4.1.12
   yaml: 2.9.1
   zod: 4.6.7
