@@ -7,7 +7,14 @@ import {
   type OnModuleDestroy,
   type OnModuleInit,
 } from "@nestjs/common";
-import { type Consumer, json, type Producer, Stratalog, type Worker } from "@stratalog/client";
+import {
+  type Consumer,
+  json,
+  nonNull,
+  type Producer,
+  Stratalog,
+  type Worker,
+} from "@stratalog/client";
 
 /** The value of a record in the topic "orders", and of a job in the queue "receipts". */
 export interface Order {
@@ -80,10 +87,11 @@ export class ReceiptsWorker implements OnApplicationBootstrap, OnModuleDestroy {
   }
 
   async onApplicationBootstrap(): Promise<void> {
-    this.#worker = await this.#log.queue({ name: "receipts", value: json<Order>() }).work({
+    const receipts = this.#log.queue({ name: "receipts", value: nonNull(json<Order>()) });
+    this.#worker = await receipts.work({
       concurrency: 10,
       handler: async ({ value }) => {
-        if (value !== null) await this.#mailer.sendReceipt(value);
+        await this.#mailer.sendReceipt(value);
       },
     });
   }

@@ -11,7 +11,7 @@ export type OrderEvent =
 /** Name of the topic. */
 export const ORDERS = "orders";
 
-/** The serde of the events. Pass a zod, valibot or arktype schema to validate them at run time. */
+/** The serde of the events. To validate them too, write `json(schema, { roundTrip: true })`. */
 export const orderEvent = json<OrderEvent>();
 
 /** An order in the read model. */

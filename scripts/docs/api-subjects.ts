@@ -67,7 +67,7 @@ export const API_SUBJECTS: readonly ApiSubject[] = [
     title: "Serdes",
     summary: "Serializers and deserializers for keys and values.",
     guide: "guides/serdes.md",
-    declarations: /\/core\/(?:serde|per-record)/,
+    declarations: /\/core\/(?:serde|per-record|non-null|standard-schema)/,
   },
   {
     name: "access",

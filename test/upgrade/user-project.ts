@@ -10,6 +10,9 @@ const DEPENDENCIES: Readonly<Record<string, string>> = {
   "@stratalog/testing": "packages/testing",
   "@types/node": "node_modules/@types/node",
   vitest: "node_modules/vitest",
+  arktype: "test/node_modules/arktype",
+  valibot: "test/node_modules/valibot",
+  zod: "test/node_modules/zod",
   // The libraries that the manual and the examples use.
   ...Object.fromEntries(
     ["@nestjs", "@types/pg", "node-sqlite3-wasm", "pg", "reflect-metadata"].map((name) => [

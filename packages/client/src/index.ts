@@ -18,11 +18,15 @@ export {
   bytes,
   type Deserializer,
   json,
+  type JsonOptions,
+  type SchemaSerde,
   type Serde,
   type Serializer,
-  type StandardSchema,
   string,
 } from "./core/serde.ts";
+export { nonNull, type NonNullSerde } from "./core/non-null.ts";
+export type { InferInputs, InferNull, InputOf } from "./core/serde-types.ts";
+export type { StandardSchema } from "./core/standard-schema.ts";
 export { perRecord, type SerdeContext } from "./core/per-record.ts";
 export type { ClientTls } from "./grpc/client-tls.ts";
 export { type ConnectOptions, connect } from "./grpc/connect.ts";

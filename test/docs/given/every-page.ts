@@ -15,6 +15,7 @@ export interface OrderState {
 
 export declare const connect: typeof import("@stratalog/client").connect;
 export declare const json: typeof import("@stratalog/client").json;
+export declare const nonNull: typeof import("@stratalog/client").nonNull;
 export declare const startTestCluster: typeof import("@stratalog/testing").startTestCluster;
 export declare const log: Stratalog;
 export declare const producer: Producer;

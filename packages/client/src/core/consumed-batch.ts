@@ -21,8 +21,8 @@ export interface ConsumedBatchSource<Key, Value> extends BatchExtent {
  * A second iteration continues where the first one stopped. The exception is that records which a
  * failed transaction has read are delivered again.
  */
-export class ConsumedBatch<Key = Uint8Array, Value = Uint8Array>
-  implements Iterable<ConsumedRecord<Key, Value>>
+export class ConsumedBatch<Key = Uint8Array, Value = Uint8Array, Null extends null = null>
+  implements Iterable<ConsumedRecord<Key, Value, Null>>
 {
   readonly #source: ConsumedBatchSource<Key, Value>;
 
@@ -68,12 +68,12 @@ export class ConsumedBatch<Key = Uint8Array, Value = Uint8Array>
   }
 
   /** Iterates over the records that have not been read yet. */
-  [Symbol.iterator](): Iterator<ConsumedRecord<Key, Value>> {
+  [Symbol.iterator](): Iterator<ConsumedRecord<Key, Value, Null>> {
     const source = this.#source;
     const read = source.beginPass?.() ?? (() => source.next());
     return {
-      next(): IteratorResult<ConsumedRecord<Key, Value>> {
-        const value = read();
+      next(): IteratorResult<ConsumedRecord<Key, Value, Null>> {
+        const value = read() as ConsumedRecord<Key, Value, Null> | undefined;
         return value === undefined ? { done: true, value: undefined } : { done: false, value };
       },
     };

@@ -1,5 +1,6 @@
 import { CodedError, decodeUtf8, decodeUtf8Strict, encodeBase64 } from "@stratalog/base";
 import type { RecordCursor, RecordHeader } from "@stratalog/record-batch";
+import { checkNull, isNonNull } from "./non-null.ts";
 import { showAs } from "./inspect.ts";
 import { isPromiseLike } from "./json-form.ts";
 import { toPublicOffset } from "./public-offset.ts";
@@ -31,8 +32,10 @@ export type RecordFields = Pick<
  * The key and value are decoded each time you access them, so fields that you do not use cost
  * nothing. Their bytes are views that keep the whole batch in memory. Copy them if you hold on to
  * them for long.
+ *
+ * `Null` is `never` if the serde for values comes from {@link nonNull}.
  */
-export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array> {
+export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends null = null> {
   /**
    * The record's time, in milliseconds since 1970. The producer sets it, unless the topic is
    * configured to use the broker's clock.
@@ -91,10 +94,10 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array> {
 
   /**
    * The value, decoded by the reader's serde, or as bytes if there is none. It is null for a
-   * tombstone. Throws SERDE_FAILED if it cannot be decoded.
+   * tombstone. Throws SERDE_FAILED if it cannot be decoded, or is null despite {@link nonNull}.
    */
-  get value(): Value | null {
-    return this.#decode("value", this.valueBytes, this.#origin.serdes.value);
+  get value(): Value | Null {
+    return this.#decode("value", this.valueBytes, this.#origin.serdes.value) as Value | Null;
   }
 
   /** The raw bytes of the key, or null if the record has no key. */
@@ -163,14 +166,15 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array> {
   }
 
   #decode<T>(what: string, bytes: Uint8Array | null, serde: Deserializer<T> | undefined): T | null {
-    if (bytes === null) return null;
     // Without a serde the type parameter is its default, bytes.
-    if (serde === undefined) return bytes as T;
+    if (serde === undefined) return bytes as T | null;
     try {
+      if (bytes === null) return checkNull(null, serde);
       const decoded = serdeFor(serde, this).deserialize(bytes);
-      if (!isPromiseLike(decoded)) return decoded;
+      if (!isPromiseLike(decoded)) return checkNull(decoded, serde);
+      const checked = isNonNull(serde) ? decoded.then((each) => checkNull(each, serde)) : decoded;
       // The serde's promise, with a failure that names the record.
-      return decoded.then(undefined, (error: unknown) => {
+      return checked.then(undefined, (error: unknown) => {
         throw this.#failure(what, error);
       }) as T;
     } catch (error) {

@@ -1,6 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import type { RecordHeader } from "@stratalog/record-batch";
-import type { Deserializer, Serializer } from "./serde.ts";
+import { isNonNull } from "./non-null.ts";
+import type { AnySerde } from "./serde.ts";
 
 /** The information about a record that {@link perRecord} passes to its function. */
 export interface SerdeContext {
@@ -9,9 +10,6 @@ export interface SerdeContext {
   /** The record's headers, in order. A name may occur more than once. */
   readonly headers: readonly RecordHeader[];
 }
-
-/** A serializer, a deserializer, or both. */
-type AnySerde = Pick<Serializer<never>, "serialize"> | Pick<Deserializer<unknown>, "deserialize">;
 
 /** Registered, because the SDK of a test cluster is another copy of this module. */
 const MAKE = Symbol.for("stratalog.perRecord");
@@ -36,5 +34,9 @@ export function isPerRecord(serde: object | undefined): boolean {
 /** The serde for one record: the given one, unless it comes from `perRecord`. */
 export function serdeFor<Given extends object>(serde: Given, record: SerdeContext): Given {
   const make = (serde as { [MAKE]?: (context: SerdeContext) => Given })[MAKE];
-  return make === undefined ? serde : make({ topic: record.topic, headers: record.headers });
+  if (make === undefined) return serde;
+  const made = make({ topic: record.topic, headers: record.headers });
+  // `make` is not called for null, so a `nonNull` inside it could not keep its promise.
+  if (!isNonNull(made)) return made;
+  throw new CodedError("SERDE_FAILED", "put nonNull outside: write nonNull(perRecord(...))");
 }

@@ -4,7 +4,8 @@ import { CodedError, encodeUtf8 } from "@stratalog/base";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { fromPublicOffset, toPublicOffset } from "./public-offset.ts";
-import { bytes, json, serializePlain, type StandardSchema, string } from "./serde.ts";
+import { bytes, json, serializePlain, string } from "./serde.ts";
+import type { StandardSchema } from "./standard-schema.ts";
 
 /** A validator of positive numbers, as any Standard Schema library would offer it. */
 const positive: StandardSchema<number> = {

@@ -2,10 +2,12 @@ import { CodedError, decodeUtf8Strict } from "@stratalog/base";
 import { schemaFrameOf } from "@stratalog/record-batch";
 import { bufferBytes } from "./buffer-source.ts";
 import { jsonForm } from "./json-form.ts";
+import { schemaWriter } from "./schema-writer.ts";
+import { type StandardSchema, validated } from "./standard-schema.ts";
 
 /**
  * A serializer and deserializer, which converts keys or values to bytes and back. `null` is passed
- * through in both directions without calling the serde.
+ * through in both directions without calling the serde, unless you wrap it in {@link nonNull}.
  */
 export interface Serde<T> {
   /**
@@ -41,15 +43,29 @@ export interface Deserializer<T> {
   serialize?(value: T | Awaited<T>): Serialized | PromiseLike<Serialized>;
 }
 
-/** A validator that implements Standard Schema, such as a zod schema. It must be synchronous. */
-export interface StandardSchema<Output = unknown> {
-  /** The properties that the Standard Schema specification defines. */
-  readonly "~standard": {
-    readonly version: 1;
-    readonly vendor: string;
-    readonly validate: (value: unknown) => unknown;
-    readonly types?: { readonly input: unknown; readonly output: Output } | undefined;
-  };
+/** A serializer, a deserializer, or both. */
+export type AnySerde =
+  | Pick<Serializer<never>, "serialize">
+  | Pick<Deserializer<unknown>, "deserialize">;
+
+/** A serde whose writers pass a schema's input type, and whose readers get its output type. */
+export interface SchemaSerde<Output, Input> extends Serde<Output> {
+  /** Validates a value and converts it to JSON. */
+  serialize(value: Input): string;
+  /** Lets this serde stand wherever a `Serde<Output>` is expected. */
+  serialize(value: Output): string;
+  /** Exists only in the type, and tells producers, queues and streams what they accept. */
+  readonly "~input"?: { readonly input: Input };
+}
+
+/** The options of {@link json}. */
+export interface JsonOptions {
+  /**
+   * Pass true if readers use the same schema. Values are then stored untransformed, and one that
+   * could not be read back is rejected. Pass false to store the schema's output, for readers that do
+   * not use the schema.
+   */
+  readonly roundTrip: boolean;
 }
 
 /** A serde that passes bytes through unchanged. */
@@ -69,14 +85,25 @@ export const string: Serde<string> = {
 };
 
 /**
- * Creates a serde for JSON. If you pass a Standard Schema validator (zod, valibot, arktype and
- * others), values are validated both when they are written and when they are read.
+ * Creates a serde for JSON with a Standard Schema validator (zod, valibot, arktype and others).
+ * Values are validated both when they are written and when they are read.
  */
-export function json<T = unknown>(schema?: StandardSchema<T>): Serde<T> {
+export function json<Output, Input = Output>(
+  schema: StandardSchema<Output, Input>,
+  options: JsonOptions,
+): SchemaSerde<Output, Input>;
+/**
+ * Creates a serde for JSON. Without a schema, the type `T` is not checked. With one, the serde stores
+ * the schema's output, and warns if the same schema would reject or change that output.
+ */
+export function json<T = unknown>(schema?: StandardSchema<T>): Serde<T>;
+export function json<T>(schema?: StandardSchema<T>, options?: JsonOptions): Serde<T> {
+  const roundTrip = roundTripOf(schema, options);
   return {
-    serialize(value) {
-      return jsonForm(schema === undefined ? value : validated(schema, value), "refused");
-    },
+    serialize:
+      schema === undefined
+        ? (value) => jsonForm(value, "refused")
+        : schemaWriter(schema, roundTrip),
     deserialize(value) {
       const parsed = parseJson(string.deserialize(withoutSchemaId(value)));
       // Without a validator the type is not checked.
@@ -105,19 +132,13 @@ export function parseJson(text: string): unknown {
   }
 }
 
-function validated<T>(schema: StandardSchema<T>, value: unknown): T {
-  const result = schema["~standard"].validate(value);
-  if (typeof result !== "object" || result === null || "then" in result) {
-    throw new CodedError("SERDE_FAILED", "the validator must be synchronous");
-  }
-  if ("issues" in result && Array.isArray(result.issues) && result.issues.length > 0) {
-    const first: unknown = result.issues[0];
-    const message =
-      typeof first === "object" && first !== null && "message" in first
-        ? String(first.message)
-        : "invalid";
-    throw new CodedError("SERDE_FAILED", `the validator rejected the value: ${message}`);
-  }
-  // A result without issues has the output in `value`, by the Standard Schema.
-  return ("value" in result ? result.value : undefined) as T;
+function roundTripOf(schema: unknown, options: JsonOptions | undefined): boolean | undefined {
+  // `schemas.map(json)` passes an index, and the same call over an object's fields a name.
+  if (typeof options !== "boolean" && (typeof options !== "object" || options === null))
+    return undefined;
+  const { roundTrip, ...others } = options;
+  const isValid = typeof roundTrip === "boolean" && Object.keys(others).length === 0;
+  if (isValid && schema !== undefined) return roundTrip;
+  const message = "json: pass a schema, and then { roundTrip: true } or { roundTrip: false }";
+  throw new CodedError("INVALID_CONFIG", message);
 }

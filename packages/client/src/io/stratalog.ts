@@ -1,4 +1,6 @@
 import { CodedError, type Logger } from "@stratalog/base";
+import type { InferInputs, InferNull, InputOf } from "../core/serde-types.ts";
+import type { Uninferred } from "../core/uninferred.ts";
 import { brokerAddresses } from "../core/broker-addresses.ts";
 import { signalOptions } from "../core/options/call-options.ts";
 import { warn } from "../core/options/mistakes.ts";
@@ -95,24 +97,24 @@ export class Stratalog implements AsyncDisposable {
    * buffered records are sent. A producer that you drop without closing is garbage-collected once
    * its records are stored.
    */
-  producer<Key = unknown, Value = unknown>(
-    options: ProducerOptions<Key, Value> = {},
-  ): Producer<Key, Value> {
+  producer<Key = unknown, Value = unknown, ValueIn = unknown, KeyIn = unknown>(
+    options: ProducerOptions<Key, Value> & InferInputs<ValueIn, KeyIn> = {},
+  ): Producer<InputOf<KeyIn, Key>, InputOf<ValueIn, Value>> {
     this.#scope.check();
     const taken = takeOptions(PRODUCER_OPTIONS, options, this.#logger);
-    return this.#keep(newProducer(this.#cluster, taken));
+    return this.#keep(newProducer(this.#cluster, taken as ProducerOptions));
   }
 
   /**
    * Creates a consumer. It connects and joins its group when you start to iterate over it or call
    * `run`.
    */
-  consumer<Key = Uint8Array, Value = Uint8Array>(
-    options: ConsumerOptions<Key, Value>,
-  ): Consumer<Key, Value> {
+  consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = null>(
+    options: ConsumerOptions<Key, Value> & InferNull<Null>,
+  ): Consumer<Key, Value, Null> {
     this.#scope.check();
     const taken = takeOptions(CONSUMER_OPTIONS, options, this.#logger);
-    const consumer = new Consumer(this.#cluster, taken);
+    const consumer = new Consumer<Key, Value, Null>(this.#cluster, taken);
     this.#consumers.add(consumer);
     void consumer.closed.then(() => this.#consumers.delete(consumer));
     return consumer;
@@ -122,9 +124,15 @@ export class Stratalog implements AsyncDisposable {
    * Returns an object for adding jobs to an existing queue and for processing them. To create the
    * queue itself, use `admin().createQueue`.
    */
-  queue<Key = Uint8Array, Value = Uint8Array>(
-    options: QueueOptions<Key, Value>,
-  ): Queue<Key, Value> {
+  queue<
+    Key = Uint8Array,
+    Value = Uint8Array,
+    Null extends null = null,
+    ValueIn = unknown,
+    KeyIn = unknown,
+  >(
+    options: QueueOptions<Key, Value> & InferNull<Null> & InferInputs<ValueIn, KeyIn>,
+  ): Queue<Key, Value, Null, InputOf<ValueIn, Value>, InputOf<KeyIn, Key>> {
     this.#scope.check();
     return this.#keep(new Queue(this.#cluster, takeOptions(QUEUE_OPTIONS, options, this.#logger)));
   }
@@ -132,7 +140,9 @@ export class Stratalog implements AsyncDisposable {
   /**
    * Returns an object that uses a topic as an event store, with one stream of events for each key.
    */
-  stream<Event = unknown>(options: StreamOptions<Event, EventSerde<Event>>): EventStream<Event> {
+  stream<Event = unknown, EventIn = unknown>(
+    options: StreamOptions<Event, EventSerde<Event>> & Pick<InferInputs<EventIn>, "value">,
+  ): EventStream<Event, InputOf<EventIn, Event>> {
     this.#scope.check();
     const taken = takeOptions(STREAM_OPTIONS, options, this.#logger);
     return this.#keep(new EventStream(this.#cluster, taken));
@@ -142,9 +152,9 @@ export class Stratalog implements AsyncDisposable {
    * Creates a replay, which reads the existing records of a topic and then ends or, with `follow`,
    * waits for new ones. Reading starts when you iterate over it.
    */
-  replay<Key = Uint8Array, Value = Uint8Array>(
-    options: ReplayOptions<Key, Value>,
-  ): Replay<Key, Value> {
+  replay<Key = Uint8Array, Value = Uint8Array, Null extends null = null>(
+    options: ReplayOptions<Key, Value> & InferNull<Null>,
+  ): Replay<Key, Value, Null> {
     this.#scope.check();
     const taken = takeOptions(REPLAY_OPTIONS, options, this.#logger);
     return new Replay(this.#cluster, taken);
@@ -155,13 +165,16 @@ export class Stratalog implements AsyncDisposable {
    * there is one. Resolves when the view includes every record that was acknowledged before the
    * call.
    */
-  async materialize<State, Key = Uint8Array, Value = Uint8Array>(
-    options: MaterializeOptions<State, Key, Value>,
+  async materialize<State, Key = Uint8Array, Value = Uint8Array, Null extends null = null>(
+    options: MaterializeOptions<State, Key, Value, Uninferred<Null>> & InferNull<Null>,
   ): Promise<MaterializedView<State, Key, Value>> {
     const set = options?.store ? STORED_VIEW_OPTIONS : MATERIALIZE_OPTIONS;
     const taken = takeOptions(set, options, this.#logger);
     this.#scope.check(taken.signal);
-    const view = new MaterializedView(this.#cluster, taken);
+    const view = new MaterializedView(
+      this.#cluster,
+      taken as MaterializeOptions<State, Key, Value>,
+    );
     await view.load();
     await view.refresh({ to: taken.to ?? "end" });
     return view;

@@ -2,10 +2,10 @@ import type { WireRecord } from "@stratalog/protocol";
 import { ConsumedRecord, type RecordOrigin } from "../consumed-record.ts";
 
 /** A record that a broker has decoded, in the form of those that come in batches. */
-export function consumedRecordOf<Key, Value>(
+export function consumedRecordOf<Key, Value, Null extends null = null>(
   origin: RecordOrigin<Key, Value>,
   record: WireRecord,
-): ConsumedRecord<Key, Value> {
+): ConsumedRecord<Key, Value, Null> {
   const fields = [record.key, record.value];
   return new ConsumedRecord(origin, {
     offset: record.offset,

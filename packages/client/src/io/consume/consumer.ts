@@ -1,4 +1,5 @@
 import { CodedError } from "@stratalog/base";
+import type { InferInputs, InputOf } from "../../core/serde-types.ts";
 import { type CloseTimes, closeTimes } from "../../core/close-times.ts";
 import type { ConsumedBatch } from "../../core/consumed-batch.ts";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
@@ -55,8 +56,8 @@ interface Run<Key, Value> {
  * with a handler that you pass to `run` or `transform`. In a loop, a record is done, and may be
  * committed, when the loop asks for the next one.
  */
-export class Consumer<Key = Uint8Array, Value = Uint8Array>
-  implements AsyncIterable<ConsumedRecord<Key, Value>>, AsyncDisposable
+export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = null>
+  implements AsyncIterable<ConsumedRecord<Key, Value, Null>>, AsyncDisposable
 {
   readonly #cluster: Cluster;
   readonly #scope: Scope;
@@ -173,16 +174,16 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   }
 
   /** Iterates over the records one by one, until the consumer closes. */
-  [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord<Key, Value>> {
-    return this.#loop.records();
+  [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord<Key, Value, Null>> {
+    return this.#loop.records() as AsyncIterator<ConsumedRecord<Key, Value, Null>>;
   }
 
   /**
    * Iterates over whole batches, which is the fastest way to read. A batch is done when the loop
    * asks for the next one.
    */
-  batches(): AsyncGenerator<ConsumedBatch<Key, Value>, void, void> {
-    return this.#loop.batches();
+  batches(): AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void> {
+    return this.#loop.batches() as AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void>;
   }
 
   /**
@@ -194,10 +195,10 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
    *
    * Resolves after the consumer has closed and the running handlers have finished.
    */
-  run(options: RunOptions<Key, Value>): Promise<void> {
+  run(options: RunOptions<Key, Value, Null>): Promise<void> {
     const taken = takeOptions(RUN_OPTIONS, options, this.#cluster.environment.logger);
     this.#checkNoRun();
-    const { handler } = taken;
+    const { handler } = taken as RunOptions<Key, Value>;
     const parts = this.#runParts(taken);
     const reader = new HandlerRun<Key, Value>({ ...parts, handler });
     return this.#start(reader, undefined, async () => {
@@ -216,8 +217,16 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
    * After a crash or an abort, the handler is called again for uncommitted records, so its other
    * side effects may repeat. The consumer must be a member of a group.
    */
-  transform<OutKey = unknown, OutValue = unknown>(
-    options: TransformOptions<Key, Value, OutKey, OutValue>,
+  transform<OutKey = unknown, OutValue = unknown, ValueIn = unknown, KeyIn = unknown>(
+    options: TransformOptions<
+      Key,
+      Value,
+      OutKey,
+      OutValue,
+      Null,
+      InputOf<ValueIn, OutValue>,
+      InputOf<KeyIn, OutKey>
+    > & { readonly producer?: InferInputs<ValueIn, KeyIn> },
   ): Promise<void> {
     const taken = takeOptions(TRANSFORM_OPTIONS, options, this.#cluster.environment.logger);
     this.#checkNoRun();

@@ -30,8 +30,8 @@ export interface HandlerContext {
 }
 
 /** Processes one record. The record is done when the function returns, or its promise resolves. */
-export type RecordHandler<Key, Value> = (
-  record: ConsumedRecord<Key, Value>,
+export type RecordHandler<Key, Value, Null extends null = null> = (
+  record: ConsumedRecord<Key, Value, Null>,
   context: HandlerContext,
 ) => unknown;
 
@@ -73,11 +73,11 @@ export interface DeadLetterOptions {
 }
 
 /** The options of {@link Consumer.run}. */
-export interface RunOptions<Key = Uint8Array, Value = Uint8Array> {
+export interface RunOptions<Key = Uint8Array, Value = Uint8Array, Null extends null = null> {
   /**
    * Called for each record. The record is done when the handler returns, or its promise resolves.
    */
-  readonly handler: RecordHandler<Key, Value>;
+  readonly handler: RecordHandler<Key, Value, Null>;
   /**
    * How many records are processed at a time, across all partitions, from 1 to 10,000. Default: 1.
    */

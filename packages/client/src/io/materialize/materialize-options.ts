@@ -20,8 +20,12 @@ import {
 import type { SnapshotStore } from "./snapshot-store.ts";
 
 /** The options of {@link Stratalog.materialize}. */
-export interface MaterializeOptions<State, Key = Uint8Array, Value = Uint8Array>
-  extends Pick<ReplayOptions<Key, Value>, "topic" | "partitions" | "bufferBytes" | "onProgress"> {
+export interface MaterializeOptions<
+  State,
+  Key = Uint8Array,
+  Value = Uint8Array,
+  Null extends null = null,
+> extends Pick<ReplayOptions<Key, Value>, "topic" | "partitions" | "bufferBytes" | "onProgress"> {
   /**
    * Returns the next state of a record's key, or undefined to remove the key. `state` is undefined
    * for a new key. The function must be synchronous, and is called in the order of each partition.
@@ -30,13 +34,13 @@ export interface MaterializeOptions<State, Key = Uint8Array, Value = Uint8Array>
    */
   readonly fold: (
     state: State | undefined,
-    record: ConsumedRecord<Key, Value>,
+    record: ConsumedRecord<Key, Value, Null>,
   ) => State | undefined;
   /**
    * Returns the view's key for a record, or null to skip the record. Default: the record's own key;
    * a record without one fails with INVALID_REQUEST.
    */
-  readonly keyOf?: (record: ConsumedRecord<Key, Value>) => string | null;
+  readonly keyOf?: (record: ConsumedRecord<Key, Value, Null>) => string | null;
   /**
    * Where to stop reading, exclusive. "end" is the current end of each partition. "stable" does not
    * wait for open transactions. Default: "end".

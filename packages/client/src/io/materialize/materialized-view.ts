@@ -73,6 +73,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
       name,
       foldVersion: version,
       serde,
+      warn: (text) => warnOnce(cluster.environment.logger, { topic }, text),
       // A snapshot in memory could not be loaded by a later process, so none is saved.
       isKept: store !== undefined,
     });

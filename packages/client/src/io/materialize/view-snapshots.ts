@@ -1,4 +1,7 @@
 import { CodedError, encodeUtf8 } from "@stratalog/base";
+import { roundTrips, serializeWith, type Warn } from "../../core/schema-writer.ts";
+import { atField } from "../../core/standard-schema.ts";
+import { firstDifference } from "../../core/value-shape.ts";
 import type { Serde } from "../../core/serde.ts";
 import { decodeViewHeader, encodeViewHeader } from "../../core/view-header.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
@@ -13,6 +16,7 @@ export class ViewSnapshots<State> {
   readonly #name: string;
   readonly #foldVersion: number;
   readonly #serde: Serde<State>;
+  readonly #warn: Warn;
   readonly #isKept: boolean;
   readonly #changed = new Set<string>();
   #changeCount = 0;
@@ -22,6 +26,7 @@ export class ViewSnapshots<State> {
     readonly name: string;
     readonly foldVersion: number;
     readonly serde: Serde<State>;
+    readonly warn: Warn;
     /** False when the view has no store, so that nothing is saved. */
     readonly isKept: boolean;
   }) {
@@ -29,6 +34,7 @@ export class ViewSnapshots<State> {
     this.#name = options.name;
     this.#foldVersion = options.foldVersion;
     this.#serde = options.serde;
+    this.#warn = options.warn;
     this.#isKept = options.isKept;
   }
 
@@ -91,12 +97,27 @@ export class ViewSnapshots<State> {
   }
 
   #serialize(key: string, state: State): Uint8Array {
-    const bytes = this.#serde.serialize(state);
-    if (typeof bytes === "string") return encodeUtf8(bytes);
+    const bytes = serializeWith(this.#serde, state, () => this.#warn(this.#changedState("")));
+    if (typeof bytes === "string") return this.#checked(state, encodeUtf8(bytes));
     if (bytes !== null) return bytes;
     throw new CodedError(
       "SERDE_FAILED",
       `the state of ${key} was serialized as null, so it cannot be saved`,
+    );
+  }
+
+  /** A state is not a schema's input, so even one transform would change it at every restart. */
+  #checked(state: State, bytes: Uint8Array): Uint8Array {
+    if (!roundTrips(this.#serde)) return bytes;
+    const path = firstDifference(this.#serde.deserialize(bytes), state);
+    if (path === undefined) return bytes;
+    throw new CodedError("SERDE_FAILED", this.#changedState(path.join(".")));
+  }
+
+  #changedState(field: string): string {
+    return (
+      `a state of the view ${this.#name} would not be loaded as it was saved${atField(field)}: ` +
+      "the schema of the option state must accept a state's JSON, and return the same state"
     );
   }
 }

@@ -1,4 +1,6 @@
 import { CodedError, encodeUtf8 } from "@stratalog/base";
+import { checkNull } from "../../core/non-null.ts";
+import { serializeWith, type Warn } from "../../core/schema-writer.ts";
 import { bufferBytes } from "../../core/buffer-source.ts";
 import { isPromiseLike } from "../../core/json-form.ts";
 import { type Serializer, serializePlain } from "../../core/serde.ts";
@@ -11,26 +13,39 @@ export function encodeField<T>(
   field: T | null | undefined,
   serde: Serializer<T> | undefined,
   text: (text: string) => Uint8Array,
+  warn?: Warn,
 ): EncodedField {
-  if (field === null || field === undefined) return null;
+  if (field === null || field === undefined)
+    return serde === undefined ? null : checkNull(null, serde);
   // The common cases stand apart, so that this function is small enough to be inlined.
   if (serde === undefined) {
     if (typeof field === "string") return text(field);
     if (field instanceof Uint8Array && field.length > 0) return field;
   }
-  return serializeField(field, serde, text);
+  return serializeField(field, serde, text, warn);
+}
+
+/** Like `encodeField`, but the bytes are always in memory of their own. */
+export async function encodeFieldCopy<T>(
+  field: T | null | undefined,
+  serde: Serializer<T> | undefined,
+  warn?: Warn,
+): Promise<Uint8Array | null> {
+  const encoded = encodeField(field, serde, encodeUtf8, warn);
+  return encoded instanceof Promise ? await encoded : encoded && new Uint8Array(encoded);
 }
 
 function serializeField<T>(
   field: T,
   serde: Serializer<T> | undefined,
   text: (text: string) => Uint8Array,
+  warn?: Warn,
 ): EncodedField {
-  const serialized = serde === undefined ? serializePlain(field) : serialize(field, serde);
+  const serialized = serde === undefined ? serializePlain(field) : serialize(field, serde, warn);
   if (typeof serialized === "string") return text(serialized);
   const bytes = bytesOrNull(serialized);
-  if (bytes !== undefined) return bytes;
-  if (isPromiseLike(serialized)) return handled(awaitBytes(serialized));
+  if (bytes !== undefined) return checkNull(bytes, serde);
+  if (isPromiseLike(serialized)) return handled(awaitBytes(serialized, serde));
   throw noBytes();
 }
 
@@ -50,15 +65,22 @@ export function handled<T>(promise: Promise<T>): Promise<T> {
   return promise;
 }
 
-function serialize<T>(field: T, serde: Serializer<T>): ReturnType<Serializer<T>["serialize"]> {
+function serialize<T>(
+  field: T,
+  serde: Serializer<T>,
+  warn: Warn | undefined,
+): ReturnType<Serializer<T>["serialize"]> {
   try {
-    return serde.serialize(field);
+    return serializeWith(serde, field, warn);
   } catch (error) {
     throw serdeFailure(error);
   }
 }
 
-async function awaitBytes(promised: PromiseLike<unknown>): Promise<Uint8Array | null> {
+async function awaitBytes(
+  promised: PromiseLike<unknown>,
+  serde: object | undefined,
+): Promise<Uint8Array | null> {
   const serialized = await Promise.resolve(promised).catch((error: unknown) => {
     throw serdeFailure(error);
   });
@@ -66,7 +88,7 @@ async function awaitBytes(promised: PromiseLike<unknown>): Promise<Uint8Array | 
   const bytes = bytesOrNull(serialized);
   if (bytes === undefined) throw noBytes();
   // The serde may use its buffer again while the record waits for its turn.
-  return bytes === null ? null : new Uint8Array(bytes);
+  return bytes === null ? checkNull(null, serde) : new Uint8Array(bytes);
 }
 
 function serdeFailure(error: unknown): CodedError {

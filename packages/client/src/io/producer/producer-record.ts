@@ -7,6 +7,7 @@ import {
   type RecordInput,
   withMessageId,
 } from "@stratalog/record-batch";
+import { serializeWith, type Warn } from "../../core/schema-writer.ts";
 import { hidesContent } from "../../core/json-form.ts";
 import { fromPublicTime } from "../../core/public-time.ts";
 import type { Serializer } from "../../core/serde.ts";
@@ -123,13 +124,15 @@ export function encodeRecord<Key, Value>(
   checkFields(record, encoding);
   const key = encodeField(
     record.key,
-    encoding.key && serializerFor(encoding.key, topic, record),
+    encoding.key && serializerFor(encoding.key, topic, record, encoding.warn),
     encoding.text,
+    encoding.warn,
   );
   const value = encodeField(
     record.value,
-    encoding.value && serializerFor(encoding.value, topic, record),
+    encoding.value && serializerFor(encoding.value, topic, record, encoding.warn),
     encoding.text,
+    encoding.warn,
   );
   const timestampMs = timestamp === undefined ? encoding.time.wallMs : timestampOf(timestamp);
   const id = record.id === undefined || record.id === null ? null : encodeId(record.id);
@@ -150,15 +153,23 @@ export function encodeRecord<Key, Value>(
   return undefined;
 }
 
+/** Marks a record that the serdes of a queue have written, so that those of a producer skip it. */
+export const SERIALIZED = Symbol("serialized");
+
 /** The serde for this record: one of `perRecord` gets its topic and headers. */
 export function serializerFor<T>(
   serde: Serializer<T>,
   topic: string,
   record: Pick<RecordContent<unknown, unknown>, "headers">,
-): Serializer<T> {
+  warn?: Warn,
+): Serializer<T> | undefined {
+  if (SERIALIZED in record) return undefined;
   if (!isPerRecord(serde)) return serde;
   const headers = record.headers ? encodeHeaders(record.headers) : NO_HEADERS;
-  return { serialize: (field) => serdeFor(serde, { topic, headers }).serialize(field) };
+  return {
+    ...serde,
+    serialize: (field) => serializeWith(serdeFor(serde, { topic, headers }), field, warn),
+  };
 }
 
 /** Copies what is there already before it waits, because the caller may change its buffers. */

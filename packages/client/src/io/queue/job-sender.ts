@@ -5,9 +5,10 @@ import type { Cluster } from "../cluster.ts";
 import { isolateCalls } from "../isolate-calls.ts";
 import type { Producer } from "../producer/producer.ts";
 import type { ProducerOptions } from "../producer/producer-options.ts";
-import { type ProducerRecord, serializerFor } from "../producer/producer-record.ts";
+import { type ProducerRecord, SERIALIZED, serializerFor } from "../producer/producer-record.ts";
+import { encodeFieldCopy } from "../producer/field-encoding.ts";
 import { newProducer } from "../tracing/traced-producer.ts";
-import { serializeOnce } from "../transaction/serialized-bytes.ts";
+import { warnOnce } from "../warn-once.ts";
 import { hasOwnRetry } from "./new-job.ts";
 import { hasQueueLevel, requireQueueLevel } from "./queue-level.ts";
 import { QueueTopic } from "./queue-topic.ts";
@@ -69,19 +70,21 @@ export class JobSender<Key, Value> {
   /** The record with its topic, and with key and value as this producer would write them. */
   async serialized(
     record: Omit<ProducerRecord<Key, Value>, "topic">,
-  ): Promise<ProducerRecord<Uint8Array, Uint8Array>> {
+  ): Promise<ProducerRecord<Uint8Array, Uint8Array> & { readonly [SERIALIZED]: true }> {
     const check = this.#topic.check();
     const find = (): Promise<string> => this.#whenFound((name) => Promise.resolve(name), undefined);
     const known = check === undefined ? this.#topic.known : undefined;
     const found =
       known ?? (check === undefined ? find() : check.then(() => this.#topic.known ?? find()));
+    const warn = (text: string): void => warnOnce(this.#cluster.environment.logger, {}, text);
     // Other serdes run at once, because the caller may change its objects meanwhile.
     const serialize = async <T>(field: T | null | undefined, serde: Serializer<T> | undefined) =>
-      await serializeOnce(
+      await encodeFieldCopy(
         field,
         serde && isPerRecord(serde)
-          ? serializerFor(serde, this.#topic.known ?? (await found), record)
+          ? serializerFor(serde, this.#topic.known ?? (await found), record, warn)
           : serde,
+        warn,
       );
     const [key, value, topic] = await Promise.all([
       serialize(record.key, this.#options.key),
@@ -89,7 +92,7 @@ export class JobSender<Key, Value> {
       found,
       hasOwnRetry(record) ? this.checkLevel() : undefined,
     ]);
-    return { ...record, topic, key, value };
+    return { ...record, topic, key, value, [SERIALIZED]: true };
   }
 
   /** Waits up to `timeoutMs` until every job is stored. */

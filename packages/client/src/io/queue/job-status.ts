@@ -22,10 +22,10 @@ export interface JobLocation {
 }
 
 /** A job that is still in its queue, as `get` returns it. */
-export interface UnfinishedJob<Key = Uint8Array, Value = Uint8Array>
+export interface UnfinishedJob<Key = Uint8Array, Value = Uint8Array, Null extends null = null>
   extends JobLocation,
     Pick<
-      QueuedJob<Key, Value>,
+      QueuedJob<Key, Value, Null>,
       "priority" | "failedCount" | "timeMs" | "error" | "lock" | "behindOffset"
     > {
   /** The job's current state. A running job is "locked". */
@@ -41,7 +41,7 @@ export interface UnfinishedJob<Key = Uint8Array, Value = Uint8Array>
   /** True if the job was cancelled with `abort`, and its handler has not returned yet. */
   readonly isAborted: boolean;
   /** The job's record. It is undefined with `records: false`, or if you may not read it. */
-  readonly record: QueuedJob<Key, Value>["record"];
+  readonly record: QueuedJob<Key, Value, Null>["record"];
 }
 
 /** A job that has left its queue: it was done, cancelled, purged, replaced or deleted. */
@@ -54,15 +54,15 @@ export interface FinishedJob extends JobLocation {
  * The result of `queue.get`. You can read any field without checking `state` first. Those that a
  * finished job lacks are undefined.
  */
-export type JobStatus<Key = Uint8Array, Value = Uint8Array> =
-  | UnfinishedJob<Key, Value>
+export type JobStatus<Key = Uint8Array, Value = Uint8Array, Null extends null = null> =
+  | UnfinishedJob<Key, Value, Null>
   | (FinishedJob & { readonly [Name in Exclude<keyof UnfinishedJob, keyof FinishedJob>]?: never });
 
 /** The status of a job that a broker has described like those of `peek`. */
-export function jobStatusOf<Key, Value>(
-  job: Omit<QueuedJob<Key, Value>, "state"> & { readonly state: JobState | "finished" },
+export function jobStatusOf<Key, Value, Null extends null>(
+  job: Omit<QueuedJob<Key, Value, Null>, "state"> & { readonly state: JobState | "finished" },
   { topic, maxAttempts }: { readonly topic: string; readonly maxAttempts: number },
-): JobStatus<Key, Value> {
+): JobStatus<Key, Value, Null> {
   const { partition, offset, state, failedCount, timeMs } = job;
   const location = { topic, partition, offset, address: `${partition}/${offset}` };
   if (state === "finished") return publicResult({ ...location, state });

@@ -30,7 +30,11 @@ export interface JobHandle {
  * LOCK_LOST if the worker no longer holds the job. That error has `outcomeUnknown` set if the
  * request had to be resent, because the first request may have succeeded.
  */
-export class Job<Key = Uint8Array, Value = Uint8Array> extends ConsumedRecord<Key, Value> {
+export class Job<
+  Key = Uint8Array,
+  Value = Uint8Array,
+  Null extends null = null,
+> extends ConsumedRecord<Key, Value, Null> {
   readonly #handle: JobHandle;
 
   /** @internal */

@@ -14,7 +14,7 @@ import type { AdminCallOptions, AdminChangeOptions } from "../admin/admin-types.
 import type { Cluster } from "../cluster.ts";
 import { serializerFor } from "../producer/producer-record.ts";
 import { takeOptions } from "../take-options.ts";
-import { serializeOnce } from "../transaction/serialized-bytes.ts";
+import { encodeFieldCopy } from "../producer/field-encoding.ts";
 import {
   type JobSelection,
   PEEK_OPTIONS,
@@ -52,7 +52,7 @@ const COUNTS_OPTIONS = readCall("counts");
 type CancelOutcome = "cancelled" | "locked" | "not-found";
 
 /** The methods of {@link Queue} for inspecting and managing jobs. */
-export class QueueJobs<Key, Value> {
+export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
   readonly #cluster: Cluster;
   readonly #name: QueueName;
   readonly #serdes: ConsumerSerdes<Key, Value>;
@@ -87,7 +87,7 @@ export class QueueJobs<Key, Value> {
   /**
    * Lists unfinished jobs and their states without locking them, sorted by partition and offset.
    */
-  async peek(options: PeekOptions = {}): Promise<readonly QueuedJob<Key, Value>[]> {
+  async peek(options: PeekOptions = {}): Promise<readonly QueuedJob<Key, Value, Null>[]> {
     const cluster = this.#cluster;
     const taken = takeOptions(PEEK_OPTIONS, options, cluster.environment.logger);
     const { max = PEEK_JOBS, after, signal } = taken;
@@ -96,7 +96,7 @@ export class QueueJobs<Key, Value> {
     let start: WirePlace | undefined = last && { ...last, offset: last.offset + 1 };
     const { name: queue, topic } = await findQueue(cluster, this.#name, signal);
     if (after !== undefined) refuseForeignJob(topicOf(after), { name: queue, topic });
-    const jobs: QueuedJob<Key, Value>[] = [];
+    const jobs: QueuedJob<Key, Value, Null>[] = [];
     do {
       const maxJobs = Math.min(PAGE_JOBS, max - jobs.length);
       const request = { ...asked, queue, topic, maxJobs, start };
@@ -131,9 +131,9 @@ export class QueueJobs<Key, Value> {
    * undefined if there never was such a job. By key, it finds only unfinished and dead jobs.
    */
   async get(
-    job: JobReference<Key>,
+    job: JobReference<KeyInput>,
     options: GetJobOptions = {},
-  ): Promise<JobStatus<Key, Value> | undefined> {
+  ): Promise<JobStatus<Key, Value, Null> | undefined> {
     const cluster = this.#cluster;
     const { records, signal } = takeOptions(GET_OPTIONS, options, cluster.environment.logger);
     const reference = checkReference(job);
@@ -152,14 +152,20 @@ export class QueueJobs<Key, Value> {
    * With `abort: true`, also cancels a running job, and then resolves with "aborted". The job's
    * signal aborts, and the job never runs again. The call does not wait for its handler to return.
    */
-  cancel(job: JobReference<Key>, options: CancelJobOptions): Promise<CancelOutcome | "aborted">;
+  cancel(
+    job: JobReference<KeyInput>,
+    options: CancelJobOptions,
+  ): Promise<CancelOutcome | "aborted">;
   /**
    * Removes one job. Resolves with "cancelled", with "locked" if a worker holds the job, or with
    * "not-found" if the job is done or does not exist. Rejects with INVALID_REQUEST if the job
    * belongs to another topic.
    */
-  cancel(job: JobReference<Key>, options?: AdminChangeOptions): Promise<CancelOutcome>;
-  async cancel(job: JobReference<Key>, given: Partial<CancelJobOptions> = {}): Promise<string> {
+  cancel(job: JobReference<KeyInput>, options?: AdminChangeOptions): Promise<CancelOutcome>;
+  async cancel(
+    job: JobReference<KeyInput>,
+    given: Partial<CancelJobOptions> = {},
+  ): Promise<string> {
     const cluster = this.#cluster;
     const reference = checkReference(job);
     // `cancel({ key, abort: true })` is easy to write, and must not leave the job running.
@@ -189,7 +195,7 @@ export class QueueJobs<Key, Value> {
     if (serde !== undefined && isPerRecord(serde)) {
       serde = serializerFor(serde, (await findQueue(this.#cluster, this.#name, signal)).topic, {});
     }
-    const key = (await serializeOnce(reference.key as Key, serde)) ?? undefined;
+    const key = (await encodeFieldCopy(reference.key as Key, serde)) ?? undefined;
     return { key, partition: reference.partition };
   }
 
@@ -255,7 +261,7 @@ export class QueueJobs<Key, Value> {
     });
   }
 
-  #jobOf(topic: string, job: WireJob): QueuedJob<Key, Value> {
+  #jobOf(topic: string, job: WireJob): QueuedJob<Key, Value, Null> {
     const { partition, failure, lock, behindOffset, record } = job;
     const origin = { topic, partition, serdes: this.#serdes };
     return publicResult({

@@ -218,7 +218,7 @@ export interface JobPlace {
 }
 
 /** An unfinished job, as `peek` returns it. */
-export interface QueuedJob<Key = Uint8Array, Value = Uint8Array> {
+export interface QueuedJob<Key = Uint8Array, Value = Uint8Array, Null extends null = null> {
   /** The number of the partition, counted from 0. */
   readonly partition: number;
   /** The offset of the job's record. */
@@ -256,5 +256,5 @@ export interface QueuedJob<Key = Uint8Array, Value = Uint8Array> {
   /** True if the job was cancelled with `abort`, and its handler has not returned yet. */
   readonly isAborted?: boolean;
   /** The job's record. It is undefined with `records: false`, or if the record cannot be read. */
-  readonly record: ConsumedRecord<Key, Value> | undefined;
+  readonly record: ConsumedRecord<Key, Value, Null> | undefined;
 }

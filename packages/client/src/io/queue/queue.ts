@@ -52,9 +52,15 @@ const CLIENT_ID_CHARACTERS = 40;
 const SETTINGS_OPTIONS = signalOptions("settings");
 
 /** Adds jobs to a queue, processes them and inspects them. Created by {@link Stratalog.queue}. */
-export class Queue<Key = Uint8Array, Value = Uint8Array>
-  extends QueueJobs<Key, Value>
-  implements AsyncIterable<Job<Key, Value>>, AsyncDisposable
+export class Queue<
+    Key = Uint8Array,
+    Value = Uint8Array,
+    Null extends null = null,
+    ValueInput = Value,
+    KeyInput = Key,
+  >
+  extends QueueJobs<Key, Value, Null, KeyInput>
+  implements AsyncIterable<Job<Key, Value, Null>>, AsyncDisposable
 {
   /** The name of the queue. */
   readonly name: string;
@@ -101,7 +107,10 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
   }
 
   /** Adds a job, and resolves once it is stored. You can pass the result to `get` and `cancel`. */
-  add(job: NewJob<Written<Key>, Written<Value>>, options: AddJobOptions = {}): Promise<AddedJob> {
+  add(
+    job: NewJob<Written<KeyInput>, Written<ValueInput>>,
+    options: AddJobOptions = {},
+  ): Promise<AddedJob> {
     try {
       this.#scope.check();
       const { clock, logger } = this.#cluster.environment;
@@ -127,7 +136,7 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
    * {@link PartialBatchError} that has the outcome of each. To add all or none, use a transaction.
    */
   async addBatch(
-    jobs: readonly NewJob<Written<Key>, Written<Value>>[],
+    jobs: readonly NewJob<Written<KeyInput>, Written<ValueInput>>[],
     options: AddJobOptions = {},
   ): Promise<readonly AddedJob[]> {
     this.#scope.check();
@@ -153,7 +162,7 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
 
   /** @internal The record that a transaction sends for a job. */
   async recordFor(
-    job: NewJob<Written<Key>, Written<Value>>,
+    job: NewJob<Written<KeyInput>, Written<ValueInput>>,
     options: JobTiming = {},
   ): Promise<ProducerRecord> {
     const { clock, logger } = this.#cluster.environment;
@@ -167,7 +176,7 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
    * service can call this at start-up. A time is skipped while the previous job is unfinished.
    */
   async schedule(
-    schedule: NewSchedule<Written<Key>, Written<Value>>,
+    schedule: NewSchedule<Written<KeyInput>, Written<ValueInput>>,
     options: AdminChangeOptions = {},
   ): Promise<ScheduleSummary> {
     this.#scope.check();
@@ -192,7 +201,7 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
    * closed. Unlike `consumer.run`, this resolves as soon as the worker has started. Await
    * `worker.finished` to wait until it stops.
    */
-  async work(options: WorkOptions<Key, Value>): Promise<Worker> {
+  async work(options: WorkOptions<Key, Value, Null>): Promise<Worker> {
     const cluster = this.#cluster;
     const { logger, timers } = cluster.environment;
     const taken = takeOptions(WORK_OPTIONS, options, logger);
@@ -222,7 +231,7 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
    * iteration or later. Locks are renewed for as long as the loop runs. The loop ends when this
    * queue object is closed.
    */
-  async *jobs(options: JobsOptions = {}): AsyncGenerator<Job<Key, Value>, void, void> {
+  async *jobs(options: JobsOptions = {}): AsyncGenerator<Job<Key, Value, Null>, void, void> {
     const taken = takeOptions(JOBS_OPTIONS, options, this.#cluster.environment.logger);
     const { signal } = taken;
     const supply = await this.#supplyOptions(taken);
@@ -231,7 +240,7 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
     this.#keep(loop, loop.supply.ended);
     try {
       for (let job = await loop.next(signal); job !== undefined; job = await loop.next(signal)) {
-        yield job as Job<Key, Value>;
+        yield job as Job<Key, Value, Null>;
       }
     } finally {
       void loop.leave();
@@ -239,7 +248,7 @@ export class Queue<Key = Uint8Array, Value = Uint8Array>
   }
 
   /** The same as `jobs()` without options. */
-  [Symbol.asyncIterator](): AsyncGenerator<Job<Key, Value>, void, void> {
+  [Symbol.asyncIterator](): AsyncGenerator<Job<Key, Value, Null>, void, void> {
     return this.jobs();
   }
 

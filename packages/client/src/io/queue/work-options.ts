@@ -26,7 +26,10 @@ export interface JobContext {
 }
 
 /** Processes one job. The job is done when the function returns, or its promise resolves. */
-export type JobHandler<Key, Value> = (job: Job<Key, Value>, context: JobContext) => unknown;
+export type JobHandler<Key, Value, Null extends null = null> = (
+  job: Job<Key, Value, Null>,
+  context: JobContext,
+) => unknown;
 
 /** The third argument of `onError`. */
 export interface JobErrorContext {
@@ -35,9 +38,9 @@ export interface JobErrorContext {
 }
 
 /** Gets a failed attempt. `error` is what the handler threw, so it need not be an Error. */
-export type JobErrorHandler<Key, Value> = (
+export type JobErrorHandler<Key, Value, Null extends null = null> = (
   error: unknown,
-  job: Job<Key, Value>,
+  job: Job<Key, Value, Null>,
   context: JobErrorContext,
 ) => unknown;
 
@@ -60,19 +63,20 @@ export interface JobsOptions {
 }
 
 /** Options of `queue.work`. */
-export interface WorkOptions<Key = Uint8Array, Value = Uint8Array> extends JobsOptions {
+export interface WorkOptions<Key = Uint8Array, Value = Uint8Array, Null extends null = null>
+  extends JobsOptions {
   /**
    * Called for each job. The job is done when the handler returns, and the attempt fails when it
    * throws. An error with `retriable: false` makes the job dead immediately. A call to `job.retry`,
    * `job.fail` or `job.release` overrides the handler's outcome.
    */
-  readonly handler: JobHandler<Key, Value>;
+  readonly handler: JobHandler<Key, Value, Null>;
   /**
    * Called once for each failed attempt of this worker: a throw, a timeout, `job.retry`, `job.fail`
    * or a lost lock. It cannot change the job's outcome, and the next job does not wait for it. If it
    * throws, that is logged. Default: failures are only logged.
    */
-  readonly onError?: JobErrorHandler<Key, Value> | undefined;
+  readonly onError?: JobErrorHandler<Key, Value, Null> | undefined;
   /**
    * How many jobs are processed at a time. It does not depend on the number of partitions. Default:
    * 1.

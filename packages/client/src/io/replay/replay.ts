@@ -21,8 +21,8 @@ import { type TopicBatch, TopicReader } from "./topic-reader.ts";
  * In a compacted topic, a key can be missing completely if a record after the replay's end has
  * replaced its last record. `materialize` handles that case by reading further.
  */
-export class Replay<Key = Uint8Array, Value = Uint8Array>
-  implements AsyncIterable<ConsumedRecord<Key, Value>>
+export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = null>
+  implements AsyncIterable<ConsumedRecord<Key, Value, Null>>
 {
   readonly #reader: TopicReader<Key, Value>;
   readonly #filter: KeyFilter | undefined;
@@ -80,7 +80,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
    * Iterates over whole batches, which is the fastest way to read. With `keys`, a batch's `count`
    * includes records that do not match, but iterating over the batch skips them.
    */
-  async *batches(): AsyncGenerator<ConsumedBatch<Key, Value>, void, void> {
+  async *batches(): AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void> {
     try {
       for (let batch = await this.#next(); batch !== undefined; batch = await this.#next()) {
         const { feed, from, end, count } = batch;
@@ -94,15 +94,15 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
   }
 
   /** Iterates over the records one by one. */
-  [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord<Key, Value>> {
+  [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord<Key, Value, Null>> {
     let current: TopicBatch<Key, Value> | undefined;
     let isDone = false;
-    const finish = (): IteratorResult<ConsumedRecord<Key, Value>> => {
+    const finish = (): IteratorResult<ConsumedRecord<Key, Value, Null>> => {
       isDone = true;
       this.#reader.scope.close();
       return { done: true, value: undefined };
     };
-    const nextBatch = async (): Promise<IteratorResult<ConsumedRecord<Key, Value>>> => {
+    const nextBatch = async (): Promise<IteratorResult<ConsumedRecord<Key, Value, Null>>> => {
       for (;;) {
         current = await this.#next();
         if (current === undefined || isDone) return finish();
@@ -137,10 +137,12 @@ export class Replay<Key = Uint8Array, Value = Uint8Array>
     return this.#follows ? this.#reader.nextLive() : this.#reader.nextStored();
   }
 
-  #nextOf({ feed, reader }: TopicBatch<Key, Value>): ConsumedRecord<Key, Value> | undefined {
+  #nextOf({ feed, reader }: TopicBatch<Key, Value>): ConsumedRecord<Key, Value, Null> | undefined {
     for (let record = reader.next(); record !== undefined; record = reader.next()) {
       this.#reader.pass(feed.partition, record.position + 1);
-      if (this.#filter === undefined || this.#filter.accepts(record)) return record;
+      if (this.#filter === undefined || this.#filter.accepts(record)) {
+        return record as ConsumedRecord<Key, Value, Null>;
+      }
     }
     return undefined;
   }

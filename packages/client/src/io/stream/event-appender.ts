@@ -27,7 +27,7 @@ const MEANS_UNKNOWN: readonly ErrorCode[] = [
 ];
 
 /** Turns the writes of a stream, whose options are checked, into atomic appends of its producer. */
-export class EventAppender<Event> {
+export class EventAppender<Event, Input = Event> {
   readonly #options: AppenderOptions<Event>;
 
   constructor(options: AppenderOptions<Event>) {
@@ -36,8 +36,8 @@ export class EventAppender<Event> {
 
   async append(
     key: Uint8Array,
-    events: readonly Event[],
-    options: AppendOptions<Event>,
+    events: readonly Input[],
+    options: AppendOptions<Input>,
   ): Promise<Appended<Event>> {
     if (!Array.isArray(events) || events.length === 0 || events.includes(null)) {
       const advice =
@@ -47,11 +47,14 @@ export class EventAppender<Event> {
     if (events.includes(undefined)) {
       throw new CodedError("INVALID_REQUEST", "append: an event is undefined");
     }
-    const { serde, readsBack } = this.#options;
-    const stored = [...(events as readonly Event[])];
-    const append = appendOf(key, stored, options, (event, at) => {
+    const { serde, readsBack, topic, logger } = this.#options;
+    const warn = (text: string): void => warnOnce(logger, { topic }, text);
+    // The serde takes the inputs, and each is replaced by the event that it reads back.
+    const given = [...(events as readonly (Input & Event)[])];
+    const stored: Event[] = given;
+    const append = appendOf(key, given, options, (event, at) => {
       const onEvent = (read: Event): void => void (stored[at] = read);
-      const readBack = { onEvent, onWriteOnly: () => this.#warnOfWriteOnly() };
+      const readBack = { onEvent, warn, onWriteOnly: () => this.#warnOfWriteOnly() };
       return eventWriter(serde, event, readsBack ? readBack : undefined);
     });
     const { offset, duplicate = false } = await this.#send(append, options);

@@ -1,4 +1,5 @@
 import { CodedError, encodeUtf8 } from "@stratalog/base";
+import type { Warn } from "../../core/schema-writer.ts";
 import { isPromiseLike } from "../../core/json-form.ts";
 import { perRecord, type SerdeContext, serdeFor } from "../../core/per-record.ts";
 import type { Serializer } from "../../core/serde.ts";
@@ -18,6 +19,7 @@ export interface ReadBack<Event> {
   readonly onEvent: (event: Event) => void;
   /** Called instead when the serde can only write. */
   readonly onWriteOnly: () => void;
+  readonly warn: Warn;
 }
 
 /**
@@ -36,7 +38,7 @@ export function eventWriter<Event>(
         throw unreadable("the serde has turned it into null, which is a deletion");
       return readBack === undefined ? bytes : checkReadable(serde, bytes, readBack);
     };
-    const encoded = encodeField(event, serde, encodeUtf8);
+    const encoded = encodeField(event, serde, encodeUtf8, readBack?.warn);
     return encoded instanceof Promise ? encoded.then(check) : check(encoded);
   };
 }

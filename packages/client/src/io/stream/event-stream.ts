@@ -1,3 +1,5 @@
+import { nullable } from "../../core/non-null.ts";
+import { roundTrips } from "../../core/schema-writer.ts";
 import type { OptionSet } from "../../core/options/option-check.ts";
 import { publicResult } from "../../core/public-result.ts";
 import { type Deserializer, json, string } from "../../core/serde.ts";
@@ -30,7 +32,7 @@ import { Updates } from "./updates.ts";
  * Uses a topic as an event store, in which each key is an entity with its own stream of events and
  * a revision. Created by {@link Stratalog.stream}.
  */
-export class EventStream<Event = unknown> implements AsyncDisposable {
+export class EventStream<Event = unknown, Input = Event> implements AsyncDisposable {
   /** The name of the topic. */
   readonly topic: string;
   readonly #cluster: Cluster;
@@ -38,8 +40,8 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
   readonly #serdes: { readonly key: Deserializer<string>; readonly value: Deserializer<Event> };
   readonly #producer: Producer<Uint8Array, EventWriter | null>;
   readonly #reader: EventReader<Event>;
-  readonly #appender: EventAppender<Event>;
-  readonly #updates: Updates<Event>;
+  readonly #appender: EventAppender<Event, Input>;
+  readonly #updates: Updates<Event, Input>;
 
   /** @internal Use `Stratalog.stream`. */
   constructor(cluster: Cluster, options: Stream.StreamOptions<Event, Stream.EventSerde<Event>>) {
@@ -50,7 +52,8 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
     this.#cluster = cluster;
     this.#scope = cluster.scope.droppableChild("stream");
     // The value of a record may be a promise, which `read` and `follow` await for their events.
-    this.#serdes = { key: string, value: value as Deserializer<Event> };
+    // Null is a deletion here and never an event, so `nonNull` must not refuse it.
+    this.#serdes = { key: string, value: nullable(value) as Deserializer<Event> };
     this.#producer = newProducer(cluster, {
       ...sending,
       // Retries rely on idempotence, so a JavaScript caller cannot turn it off.
@@ -64,11 +67,12 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
     this.#appender = new EventAppender({
       topic,
       serde: value,
-      readsBack: readBack,
+      // `update` folds what was read back, and must not get the input of a schema instead.
+      readsBack: readBack || roundTrips(value),
       producer: this.#producer,
       logger: environment.logger,
     });
-    this.#updates = new Updates<Event>(
+    this.#updates = new Updates<Event, Input>(
       {
         read: (...call) => this.#reader.read(...call),
         append: (...call) => this.#appender.append(...call),
@@ -114,8 +118,8 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
    */
   async append(
     key: Stream.StreamKey,
-    events: readonly Event[],
-    options: Stream.AppendOptions<Event> = {},
+    events: readonly Input[],
+    options: Stream.AppendOptions<Input> = {},
   ): Promise<Stream.AppendResult> {
     const taken = this.#takeWrite(APPEND_OPTIONS, options);
     const { revision, duplicate } = await this.#appender.append(streamKey(key), events, taken);
@@ -144,17 +148,17 @@ export class EventStream<Event = unknown> implements AsyncDisposable {
    */
   update<State>(
     key: Stream.StreamKey,
-    options: Stream.UpdateOptions<Event, State> & { readonly initial: State },
-  ): Promise<Stream.UpdateResult<Event, State>>;
+    options: Stream.UpdateOptions<Event, State, State, Input> & { readonly initial: State },
+  ): Promise<Stream.UpdateResult<Input, State>>;
   update<State>(
     key: Stream.StreamKey,
-    options: Stream.UpdateOptions<Event, State, State | undefined>,
-  ): Promise<Stream.UpdateResult<Event, State | undefined>>;
+    options: Stream.UpdateOptions<Event, State, State | undefined, Input>,
+  ): Promise<Stream.UpdateResult<Input, State | undefined>>;
   async update<State>(
     key: Stream.StreamKey,
-    options: Stream.UpdateOptions<Event, State>,
+    options: Stream.UpdateOptions<Event, State, State, Input>,
     further?: object,
-  ): Promise<Stream.UpdateResult<Event, State>> {
+  ): Promise<Stream.UpdateResult<Input, State>> {
     takeOptions(AFTER_UPDATE_OPTIONS, further, this.#cluster.environment.logger);
     const taken = takeOptions(UPDATE_OPTIONS, options, this.#cluster.environment.logger);
     this.#scope.check(taken.signal);

@@ -142,7 +142,8 @@ export interface Aggregate<State> {
 type Decision<Event> = readonly Event[] | undefined | void;
 
 /** The options of `update`. `Before` is the type of the state that `fold` and `decide` receive. */
-export interface UpdateOptions<Event, State, Before = State> extends WriteOptions<Event> {
+export interface UpdateOptions<Event, State, Before = State, Input = Event>
+  extends WriteOptions<Input> {
   /**
    * The state of an entity that has no events. You can share one plain object between entities,
    * because it is restored if `fold` modifies it. Default: undefined.
@@ -157,7 +158,7 @@ export interface UpdateOptions<Event, State, Before = State> extends WriteOption
    * Returns the events to append, or nothing. If it throws, the call rejects with that error. It
    * runs again after each conflict, so it must not have side effects.
    */
-  readonly decide: (state: Before) => Decision<Event> | PromiseLike<Decision<Event>>;
+  readonly decide: (state: Before) => Decision<Input> | PromiseLike<Decision<Input>>;
   /**
    * A cached state to start from, such as the result of the previous update. Default: all events
    * are read.
@@ -169,7 +170,7 @@ export interface UpdateOptions<Event, State, Before = State> extends WriteOption
 
 /** The result of `update`: the entity's new state and revision. */
 export interface UpdateResult<Event, State> extends Aggregate<State> {
-  /** The events that this call appended. */
+  /** The events that this call appended, as `decide` returned them. */
   readonly events: readonly Event[];
   /** True if the call's `id` was a duplicate, so that nothing was decided or stored. */
   readonly duplicate: boolean;

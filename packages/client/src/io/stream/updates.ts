@@ -11,12 +11,12 @@ const ATTEMPTS = 100;
 const CONFLICT_BACKOFF: BackoffLimits = { firstMs: 2, maxMs: 100, factor: 1.5 };
 
 /** What an update needs of its stream. */
-interface Store<Event> {
+interface Store<Event, Input> {
   read(key: Uint8Array, options: Stream.ReadOptions): Promise<Stream.ReadResult<Event>>;
   append(
     key: Uint8Array,
-    events: readonly Event[],
-    options: Stream.AppendOptions<Event>,
+    events: readonly Input[],
+    options: Stream.AppendOptions<Input>,
   ): Promise<Appended<Event>>;
   /** Whether the topic's window has a message id for this key. It stores nothing. */
   hasId(key: Uint8Array, id: string, signal: AbortSignal | undefined): Promise<boolean>;
@@ -32,24 +32,26 @@ interface UpdateContext {
   readonly random: Random;
 }
 
-type Command<Event, State> = Stream.UpdateOptions<Event, State> & { readonly initial: State };
+type Command<Event, Input, State> = Stream.UpdateOptions<Event, State, State, Input> & {
+  readonly initial: State;
+};
 
 /** Runs the updates of a stream. Those of one key take turns, since all but one would conflict. */
-export class Updates<Event> {
-  readonly #store: Store<Event>;
+export class Updates<Event, Input = Event> {
+  readonly #store: Store<Event, Input>;
   readonly #context: UpdateContext;
   /** Settles when the newest update of a key has ended. */
   readonly #newest = new Map<string, Promise<unknown>>();
 
-  constructor(store: Store<Event>, context: UpdateContext) {
+  constructor(store: Store<Event, Input>, context: UpdateContext) {
     this.#store = store;
     this.#context = context;
   }
 
   run<State>(
     key: Uint8Array,
-    command: Command<Event, State>,
-  ): Promise<Stream.UpdateResult<Event, State>> {
+    command: Command<Event, Input, State>,
+  ): Promise<Stream.UpdateResult<Input, State>> {
     const name = decodeUtf8(key);
     const start = () => new Update(this.#store, this.#context, key, command).run();
     const earlier = this.#newest.get(name);
@@ -70,20 +72,20 @@ export class Updates<Event> {
 }
 
 /** One command on one entity: read, decide, append, and again after a conflict. */
-class Update<Event, State> {
-  readonly #store: Store<Event>;
+class Update<Event, Input, State> {
+  readonly #store: Store<Event, Input>;
   readonly #context: UpdateContext;
   readonly #key: Uint8Array;
-  readonly #command: Command<Event, State>;
+  readonly #command: Command<Event, Input, State>;
   readonly #entity: EntityState<Event, State>;
   /** Whether a record that was read has the command's id. */
   #isKnown = false;
 
   constructor(
-    store: Store<Event>,
+    store: Store<Event, Input>,
     context: UpdateContext,
     key: Uint8Array,
-    command: Command<Event, State>,
+    command: Command<Event, Input, State>,
   ) {
     this.#store = store;
     this.#context = context;
@@ -92,7 +94,7 @@ class Update<Event, State> {
     this.#entity = new EntityState(command);
   }
 
-  async run(): Promise<Stream.UpdateResult<Event, State>> {
+  async run(): Promise<Stream.UpdateResult<Input, State>> {
     const { scope, random } = this.#context;
     const { attempts = ATTEMPTS, from, signal } = this.#command;
     let events = from === undefined ? undefined : await this.#decideOnKeptState();
@@ -117,7 +119,7 @@ class Update<Event, State> {
    * Saves the read, because the append checks the revision. Nothing would check a refusal or a
    * decision to do nothing, so those give undefined, and are made again on the present state.
    */
-  async #decideOnKeptState(): Promise<readonly Event[] | undefined> {
+  async #decideOnKeptState(): Promise<readonly Input[] | undefined> {
     const events = await this.#decide().catch(() => []);
     return events.length > 0 ? events : undefined;
   }
@@ -126,7 +128,7 @@ class Update<Event, State> {
    * A kept state may already have the command's events, whose id is then in no record that was read.
    * An append would find it out, but a refusal or a decision to do nothing makes none.
    */
-  async #decideUnlessRepeat(): Promise<readonly Event[]> {
+  async #decideUnlessRepeat(): Promise<readonly Input[]> {
     const decision = this.#decide();
     const events = await decision.catch(() => []);
     const { id, from, signal } = this.#command;
@@ -139,9 +141,9 @@ class Update<Event, State> {
     return [];
   }
 
-  async #decide(): Promise<readonly Event[]> {
+  async #decide(): Promise<readonly Input[]> {
     const events = (await this.#command.decide(this.#entity.state)) ?? [];
-    if (Array.isArray(events)) return events as readonly Event[];
+    if (Array.isArray(events)) return events as readonly Input[];
     throw new CodedError("INVALID_REQUEST", "decide must return a list of events, or nothing");
   }
 
@@ -164,7 +166,7 @@ class Update<Event, State> {
     this.#isKnown ||= records.some((record) => record.header(MESSAGE_ID_HEADER) === String(id));
   }
 
-  async #append(events: readonly Event[]): Promise<void> {
+  async #append(events: readonly Input[]): Promise<void> {
     const { id, headers, signal } = this.#command;
     const options = { expected: this.#entity.revision, id, headers, ...(signal && { signal }) };
     const { revision, duplicate, stored } = await this.#store.append(this.#key, events, options);
@@ -176,7 +178,7 @@ class Update<Event, State> {
     await this.#entity.apply(stored, revision);
   }
 
-  #result(events: readonly Event[]): Stream.UpdateResult<Event, State> {
+  #result(events: readonly Input[]): Stream.UpdateResult<Input, State> {
     const { state, revision } = this.#entity;
     return publicResult({ state, revision, events, duplicate: this.#isKnown });
   }

@@ -8,7 +8,6 @@ import type { LinkLimits } from "./coordinator-link.ts";
 import { closeWhenDropped } from "./dropped-sessions.ts";
 import { abortedBy, isUnanswered, timedOut, TIMEOUT_HINTS } from "./endings.ts";
 import { RunningTransaction, type RecordWriter } from "./running-transaction.ts";
-import { unlessSerialized } from "./serialized-bytes.ts";
 import type { InitTransactionsOptions, TransactionOptions } from "./transaction-options.ts";
 import { WriterSession } from "./writer-session.ts";
 
@@ -308,13 +307,5 @@ export class TransactionRunner {
 
 /** A transaction needs the acknowledgement of a majority, and its commit waits for no linger. */
 function writerOptions(options: ProducerOptions): ProducerOptions {
-  const { key, value, ...rest } = options;
-  return {
-    ...rest,
-    acks: "all",
-    idempotent: true,
-    lingerMs: 0,
-    ...(key && { key: unlessSerialized(key) }),
-    ...(value && { value: unlessSerialized(value) }),
-  };
+  return { ...options, acks: "all", idempotent: true, lingerMs: 0 };
 }

@@ -29,17 +29,20 @@ export interface TransformOptions<
   Value = Uint8Array,
   OutKey = unknown,
   OutValue = unknown,
+  Null extends null = null,
+  ValueInput = OutValue,
+  KeyInput = OutKey,
 > extends Omit<RunOptions<Key, Value>, "handler"> {
   /**
    * Returns the records to send for one input record. It may be called more than once for the same
    * record, but only one result is committed.
    */
   readonly handler: (
-    record: ConsumedRecord<Key, Value>,
+    record: ConsumedRecord<Key, Value, Null>,
     context: HandlerContext,
   ) =>
-    | TransformResult<Uninferred<OutKey>, Uninferred<OutValue>>
-    | PromiseLike<TransformResult<Uninferred<OutKey>, Uninferred<OutValue>>>;
+    | TransformResult<Uninferred<KeyInput>, Uninferred<ValueInput>>
+    | PromiseLike<TransformResult<Uninferred<KeyInput>, Uninferred<ValueInput>>>;
   /**
    * The time between commits while there are more records to read, in milliseconds. Default: 100.
    */

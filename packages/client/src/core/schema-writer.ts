@@ -1,0 +1,112 @@
+import { CodedError } from "@stratalog/base";
+import { jsonForm } from "./json-form.ts";
+import { atField, type StandardSchema, validated } from "./standard-schema.ts";
+import { firstDifference, inShapeOf } from "./value-shape.ts";
+
+/** Logs a warning. A serde belongs to no client, so its caller brings the logger. */
+export type Warn = (text: string) => void;
+
+/**
+ * These marks are on the `serialize` function, so that a copy of a serde with another function loses
+ * them. They are registered, because the SDK of a test cluster is another copy of this module.
+ */
+const WITH_WARNINGS = Symbol.for("stratalog.withWarnings");
+const ROUND_TRIPS = Symbol.for("stratalog.roundTrips");
+
+interface Writer<T, Result> {
+  (value: T): Result;
+  readonly [WITH_WARNINGS]?: (value: T, warn: Warn) => Result;
+  readonly [ROUND_TRIPS]?: true;
+}
+
+/** Reading back costs more than writing, so after this many values only one in as many is read. */
+const SAMPLE = 100;
+
+/** Returns the `serialize` function of `json(schema, { roundTrip })`. */
+export function schemaWriter(
+  schema: StandardSchema,
+  roundTrip: boolean | undefined,
+): Writer<unknown, string> {
+  if (roundTrip === true) {
+    const writeInput = (value: unknown): string => inputText(schema, value);
+    return Object.assign(writeInput, { [ROUND_TRIPS]: true } as const);
+  }
+  const writeOutput = (value: unknown): string => jsonForm(validated(schema, value), "refused");
+  if (roundTrip === false) return writeOutput;
+  // Stored output is right for readers without the schema, so a misreading is only a warning.
+  let count = 0;
+  let problem: string | undefined;
+  const withWarnings = (value: unknown, warn: Warn): string => {
+    const text = writeOutput(value);
+    count += 1;
+    if (count > SAMPLE && count % SAMPLE !== 0) return text;
+    problem ??= misreading(schema, text);
+    if (problem !== undefined) {
+      warn(
+        `json(schema) writes the schema's output, which ${problem}: ` +
+          "pass { roundTrip: true } if readers use this schema, or { roundTrip: false } if they do not",
+      );
+    }
+    return text;
+  };
+  return Object.assign(writeOutput, { [WITH_WARNINGS]: withWarnings });
+}
+
+/** Calls `serialize`, and lets `json(schema)` warn of a value that it would not read back. */
+export function serializeWith<T, Result>(
+  serde: { readonly serialize: Writer<T, Result> },
+  value: T,
+  warn: Warn | undefined,
+): Result {
+  const withWarnings = serde.serialize[WITH_WARNINGS];
+  return withWarnings && warn ? withWarnings(value, warn) : serde.serialize(value);
+}
+
+/** Whether a serde was made with `roundTrip: true`. */
+export function roundTrips(serde: { readonly serialize: Writer<never, unknown> }): boolean {
+  return serde.serialize[ROUND_TRIPS] === true;
+}
+
+/**
+ * Validates the value as a reader will see it, and returns it untransformed. Unknown fields may be
+ * secrets and defaults may be random, so the writer settles both. A schema does not say which
+ * fields those are, so each guess is used only if a reader gets the same output from it.
+ */
+function inputText(schema: StandardSchema, value: unknown): string {
+  const given = jsonForm(value, "refused");
+  const output = outputOf(schema, given, value);
+  for (const addsDefaults of [true, false]) {
+    try {
+      // The text is parsed again, because a validator may change its argument.
+      const text = jsonForm(inShapeOf(JSON.parse(given), output, addsDefaults), "refused");
+      if (text === given) return text;
+      if (firstDifference(validated(schema, JSON.parse(text)), output) === undefined) return text;
+    } catch {
+      // The guess was wrong, as it is when a transform renames fields.
+    }
+  }
+  return given;
+}
+
+function outputOf(schema: StandardSchema, text: string, value: unknown): unknown {
+  try {
+    return validated(schema, JSON.parse(text));
+  } catch (error) {
+    if (!CodedError.is(error) || firstDifference(JSON.parse(text), value) === undefined)
+      throw error;
+    const message = `${error.message}; the value is validated as JSON, where a date is a string`;
+    throw new CodedError("SERDE_FAILED", message, { details: error.details });
+  }
+}
+
+/** Says what goes wrong when the schema reads its own output. It quotes no data, since it is logged. */
+function misreading(schema: StandardSchema, text: string): string | undefined {
+  try {
+    const again = jsonForm(validated(schema, JSON.parse(text)), "refused");
+    const path = again === text ? undefined : firstDifference(JSON.parse(again), JSON.parse(text));
+    return path && `the same schema transforms a second time${atField(path.join("."))}`;
+  } catch (error) {
+    const field = CodedError.is(error) ? error.details["field"] : undefined;
+    return `the same schema cannot read${atField(String(field ?? ""))}`;
+  }
+}

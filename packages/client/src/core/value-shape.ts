@@ -1,0 +1,56 @@
+import { builtInClassOf } from "./json-form.ts";
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/**
+ * Returns the path of the first field in which two values differ, or undefined if they are equal.
+ * Objects that show nothing of their content count as different.
+ */
+export function firstDifference(one: unknown, other: unknown): readonly string[] | undefined {
+  if (one === other) return undefined;
+  if (builtInClassOf(one) !== builtInClassOf(other)) return [];
+  const [left, right] = [contentOf(one), contentOf(other)];
+  if (!isObject(left) || !isObject(right)) return left === right ? undefined : [];
+  const keys = Object.keys({ ...left, ...right });
+  if (keys.length === 0 && !Array.isArray(left) && !isPlain(left)) return [];
+  for (const key of keys) {
+    const path = firstDifference(left[key], right[key]);
+    if (path !== undefined) return [key, ...path];
+  }
+  return undefined;
+}
+
+/**
+ * Returns a schema's input without the fields that its output lacks. With `addsDefaults`, the result
+ * also gets the fields that only the output has.
+ */
+export function inShapeOf(input: unknown, output: unknown, addsDefaults: boolean): unknown {
+  if (Array.isArray(input) && Array.isArray(output) && input.length === output.length) {
+    return input.map((item, at) => inShapeOf(item, output[at], addsDefaults));
+  }
+  if (!isPlain(input) || !isPlain(output)) return input;
+  return Object.fromEntries(
+    Object.entries(output).map(([key, field]) => {
+      if (Object.hasOwn(input, key)) return [key, inShapeOf(input[key], field, addsDefaults)];
+      return [key, addsDefaults ? field : undefined];
+    }),
+  );
+}
+
+function contentOf(value: unknown): unknown {
+  if (!isObject(value) || Array.isArray(value)) return value;
+  const { toJSON } = value;
+  if (typeof toJSON === "function") return toJSON.call(value) as unknown;
+  return Symbol.iterator in value ? [...(value as Fields & Iterable<unknown>)] : value;
+}
+
+function isObject(value: unknown): value is Fields {
+  return typeof value === "object" && value !== null;
+}
+
+/** Whether a value is an object literal, of any realm. */
+function isPlain(value: unknown): value is Fields {
+  if (!isObject(value)) return false;
+  const prototype: unknown = Object.getPrototypeOf(value);
+  return prototype === null || Object.getPrototypeOf(prototype) === null;
+}
