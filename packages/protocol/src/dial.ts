@@ -7,7 +7,7 @@ import {
 } from "@grpc/grpc-js";
 import { type ServiceName, type Contract, serviceDefinition } from "./definitions.ts";
 import type { ServiceClient } from "./method.ts";
-import { WatchedCredentials } from "./watched-credentials.ts";
+import { type SessionListener, WatchedCredentials } from "./watched-credentials.ts";
 
 /** Address and options of a connection. */
 interface DialOptions {
@@ -17,6 +17,7 @@ interface DialOptions {
   readonly credentials?: ChannelCredentials;
   /** Overrides {@link CLIENT_CHANNEL_OPTIONS}. */
   readonly channelOptions?: ChannelOptions;
+  readonly onSession?: SessionListener;
 }
 
 /** Interval of keepalive pings to a broker. */
@@ -69,7 +70,7 @@ export function createServiceClient<Name extends ServiceName>(
   }
   const channelOptions = { ...CLIENT_CHANNEL_OPTIONS, ...options.channelOptions };
   const plain = options.credentials ?? credentials.createInsecure();
-  const secrets = new WatchedCredentials(plain, KEEPALIVE_MS);
+  const secrets = new WatchedCredentials(plain, KEEPALIVE_MS, options.onSession);
   const client: Client = new constructor(options.address, secrets, channelOptions);
   // The constructor creates the methods from the definition that the service's type is generated
   // from.

@@ -1,3 +1,4 @@
+import type { Http2Session } from "node:http2";
 import { ChannelCredentials } from "@grpc/grpc-js";
 import { backgroundTimers } from "@stratalog/base";
 import { keepAlive } from "./keepalive.ts";
@@ -5,6 +6,9 @@ import { keepAlive } from "./keepalive.ts";
 type ConnectorArguments = Parameters<ChannelCredentials["_createSecureConnector"]>;
 type Connector = ReturnType<ChannelCredentials["_createSecureConnector"]>;
 type Socket = Parameters<Connector["connect"]>[0];
+
+/** Receives each HTTP/2 connection that grpc-js opens. */
+export type SessionListener = (session: Http2Session, socket: Socket) => void;
 
 /**
  * Credentials that watch their connections. grpc-js closes a connection whose ping is not answered
@@ -15,12 +19,14 @@ type Socket = Parameters<Connector["connect"]>[0];
 export class WatchedCredentials extends ChannelCredentials {
   readonly #inner: ChannelCredentials;
   readonly #silentMs: number;
+  readonly #onSession: SessionListener | undefined;
 
   /** `silentMs`: interval of the pings of grpc-js. */
-  constructor(inner: ChannelCredentials, silentMs: number) {
+  constructor(inner: ChannelCredentials, silentMs: number, onSession?: SessionListener) {
     super();
     this.#inner = inner;
     this.#silentMs = silentMs;
+    this.#onSession = onSession;
   }
 
   override _isSecure(): boolean {
@@ -34,14 +40,29 @@ export class WatchedCredentials extends ChannelCredentials {
   override _createSecureConnector(...options: ConnectorArguments): Connector {
     const connector = this.#inner._createSecureConnector(...options);
     return {
-      connect: (socket) => {
+      connect: async (socket) => {
         this.#watch(socket);
-        return connector.connect(socket);
+        const connected = await connector.connect(socket);
+        // grpc-js creates the session as soon as it has this result.
+        backgroundTimers.endOfTurn(() => this.#reportSession(connected.socket));
+        return connected;
       },
       waitForReady: () => connector.waitForReady(),
       getCallCredentials: () => connector.getCallCredentials(),
       destroy: () => connector.destroy(),
     };
+  }
+
+  /**
+   * grpc-js has no call that sends a ping, and hides its session. Node keeps the session in a
+   * property of the socket, whose key depends on the version. Without one, nothing is reported, and
+   * only the keepalive watches the connection.
+   */
+  #reportSession(socket: Socket): void {
+    const session = Reflect.ownKeys(socket)
+      .map((key) => Reflect.get(socket, key) as Http2Session | undefined)
+      .find((value) => typeof value?.ping === "function");
+    if (session !== undefined && !socket.destroyed) this.#onSession?.(session, socket);
   }
 
   #watch(socket: Socket): void {

@@ -1,7 +1,7 @@
 import { type ClientHttp2Stream, constants, type IncomingHttpHeaders } from "node:http2";
 import { Metadata, status as Status } from "@grpc/grpc-js";
 import { CodedError } from "@stratalog/base";
-import { fromCallError, writeMessage } from "@stratalog/protocol";
+import { fromCallError, sizeOfParts, writeMessage } from "@stratalog/protocol";
 import { endOfStream } from "../core/end-of-stream.ts";
 import type { OutgoingStream, StreamListener } from "../ports/transport.ts";
 import type { BulkMethod } from "./bulk-methods.ts";
@@ -14,6 +14,8 @@ export interface BulkCallOptions<Request, Response> {
   readonly listener: StreamListener<Response>;
   /** Whether anything can have reached the broker. */
   readonly wasConnected: () => boolean;
+  /** Called before a message is written. */
+  readonly onSend: (sizeBytes: number) => void;
   /** Called when the stream is closed. */
   readonly onClosed: () => void;
 }
@@ -76,6 +78,7 @@ export class BulkCall<Request, Response> implements OutgoingStream<Request> {
   write(request: Request): boolean {
     if (this.#isEnded || this.#stream.closed || this.#stream.writableEnded) return true;
     const parts = this.#options.method.encode(request);
+    this.#options.onSend(sizeOfParts(parts));
     this.#pendingBytes += writeMessage(this.#stream, parts, (_error, sizeBytes) =>
       this.#handleWritten(sizeBytes),
     );

@@ -20,6 +20,7 @@ import type { StreamListener } from "../ports/transport.ts";
 import { BulkCall } from "./bulk-call.ts";
 import type { BulkMethod } from "./bulk-methods.ts";
 import { hostOf } from "./client-tls.ts";
+import type { DropWatch } from "./drop-watch.ts";
 
 /** How a channel reaches its broker. */
 export interface BulkChannelOptions {
@@ -29,6 +30,8 @@ export interface BulkChannelOptions {
   readonly logger: Logger;
   /** Default: no encryption. */
   readonly tls?: SecureClientSessionOptions | undefined;
+  /** Watches each new connection. Default: only the keepalive does. */
+  readonly probe?: { watch(session: ClientHttp2Session, socket: Socket): DropWatch };
 }
 
 /** Time without received bytes before the client sends a keepalive ping. */
@@ -56,6 +59,7 @@ interface Dialled {
   /** Whether the connection was ever established; nothing can have been sent before. */
   wasConnected: boolean;
   idleTimer?: Timer;
+  dropWatch?: DropWatch | undefined;
 }
 
 /**
@@ -104,6 +108,7 @@ export class BulkChannel<Request, Response> {
       address,
       listener,
       wasConnected: () => dialled.wasConnected,
+      onSend: (sizeBytes) => void dialled.dropWatch?.noteSend(sizeBytes),
       onClosed: () => {
         dialled.calls.delete(call);
         if (dialled.calls.size === 0) this.#rest(dialled);
@@ -158,6 +163,10 @@ export class BulkChannel<Request, Response> {
       const watch = { timers: backgroundTimers, silentMs: this.#keepaliveMs };
       const stop = keepAlive(session, socket, watch);
       session.on("close", stop);
+      // A proxy that has complained of too many pings gets only those of the keepalive.
+      if (this.#keepaliveMs > KEEPALIVE_MS) return;
+      dialled.dropWatch = this.#options.probe?.watch(session, socket);
+      dialled.dropWatch?.noteSend();
     });
     session.on("remoteSettings", ({ maxConcurrentStreams = ASSUMED_STREAMS }) => {
       this.#streamsPerConnection = Math.max(1, maxConcurrentStreams);
@@ -211,12 +220,12 @@ function takesCalls({ session }: Dialled): boolean {
 }
 
 /** A placeholder, because `connect` demands a URL. `dialSocket` decides the real address. */
-const ANY_URL = "http://broker";
+export const ANY_URL = "http://broker";
 
 /**
  * Dials host and port directly, because URLs refuse some host names and convert others to numbers.
  */
-function dialSocket(address: string, tls: SecureClientSessionOptions | undefined): Socket {
+export function dialSocket(address: string, tls: SecureClientSessionOptions | undefined): Socket {
   const host = hostOf(address);
   const port = Number(address.slice(address.lastIndexOf(":") + 1));
   if (tls === undefined) return connectTcp({ host, port });

@@ -16,7 +16,7 @@ import {
   type UnaryInvoke,
 } from "@stratalog/protocol";
 import { onAbort } from "../io/abort-watch.ts";
-import { abortedError } from "../io/scope.ts";
+import { abortedError, Scope } from "../io/scope.ts";
 import type { TokenConnection, TokenTransport } from "../ports/token-connection.ts";
 import type {
   CallLimits,
@@ -27,13 +27,27 @@ import type {
   StreamName,
   UnaryName,
 } from "../ports/transport.ts";
+import { BrokerProbe } from "./broker-probe.ts";
 import { BulkChannel, type BulkChannelOptions, CONNECT_TIMEOUT_MS } from "./bulk-channel.ts";
 import { CONSUME, GROUP_SESSION, PRODUCE_STREAM, WORK } from "./bulk-methods.ts";
 import { CallChannel } from "./call-channel.ts";
 import { CallTurns } from "./call-turns.ts";
 import type { ChannelSecurity, SecurityOf } from "./client-tls.ts";
+import type { DropWatch } from "./drop-watch.ts";
 
 type CallOptions = CallLimits & { readonly token?: string };
+
+/** The open connections of a client of grpc-js, usually one. */
+interface ClientSockets {
+  readonly watches: Set<DropWatch>;
+  /** By the wall clock, which also advances while the machine sleeps. */
+  answeredMs: number;
+}
+
+/** A connection without a response for this long is checked before it carries a change. */
+const QUIET_MS = 1_000;
+/** A call with less time could not wait for the outcome of that check. */
+const CHECKED_TIMEOUT_MS_MIN = 4_000;
 
 /** Stands in for a stream that could not be opened. */
 const NO_STREAM: OutgoingStream<unknown> = {
@@ -66,22 +80,26 @@ class GrpcConnection implements TokenConnection {
   /** By service and method. */
   readonly #bulk: ReadonlyMap<string, BulkChannel<unknown, unknown>>;
   readonly #clients = new Map<ServiceName, Client>();
+  readonly #sockets = new Map<ServiceName, ClientSockets>();
+  readonly #probe: BrokerProbe;
+  readonly #scope: Scope;
   /** By method. */
   readonly #turns = new Map<PropertyKey, CallTurns>();
   /** Clients that are connecting, with a time limit. */
   readonly #dialling = new Set<Client>();
   /** Cancels the open calls. */
   readonly #cancels = new Set<() => void>();
-  #isClosed = false;
 
-  constructor(address: string, options: GrpcTransportOptions) {
+  constructor(address: string, options: GrpcTransportOptions, watches: Set<DropWatch>) {
     this.address = address;
     this.#clock = options.clock;
     this.#security = options.security?.(address) ?? {};
     const { tls } = this.#security;
     const { timers, logger } = options;
     this.#timers = timers;
-    const channel = { address, timers, logger, tls };
+    this.#scope = new Scope(`connection to ${address}`, timers);
+    this.#probe = new BrokerProbe({ address, tls, clock: options.clock, watches });
+    const channel = { address, timers, logger, tls, probe: this.#probe };
     this.#channelOptions = channel;
     this.#bulk = new Map<string, BulkChannel<unknown, unknown>>([
       ["ProduceService.produceStream", new BulkChannel(PRODUCE_STREAM, channel)],
@@ -125,7 +143,7 @@ class GrpcConnection implements TokenConnection {
     request: MethodRequest<S, M>,
     options: CallOptions,
   ): Promise<MethodResponse<S, M>> {
-    if (this.#isClosed) throw closedError(this.address);
+    this.#scope.check();
     const deadlineMs = this.#clock.monotonicMs() + options.timeoutMs;
     const { path, requestSerialize, responseDeserialize } = definitionOf(service, method);
     const authorization = options.token === undefined ? "" : `Bearer ${options.token}`;
@@ -147,8 +165,14 @@ class GrpcConnection implements TokenConnection {
     request: MethodRequest<S, M>,
     options: CallOptions,
   ): Promise<MethodResponse<S, M>> {
-    if (this.#isClosed) throw closedError(this.address);
-    const client = this.#client(SOCKET_OF[service] ?? service);
+    const { timeoutMs, signal } = options;
+    const deadlineMs = this.#clock.wallMs() + timeoutMs;
+    const owner = SOCKET_OF[service] ?? service;
+    const checking = this.#checkBeforeChange(owner, options);
+    if (checking !== undefined) await checking;
+    this.#scope.check();
+    const client = this.#client(owner);
+    const sockets = present(this.#sockets.get(owner), "the sockets of a client");
     const { path, requestSerialize, responseDeserialize } = definitionOf(service, method);
     let cancel = (): void => {};
     const invoke: UnaryInvoke<unknown, MethodResponse<S, M>> = (message, _metadata, ...rest) => {
@@ -164,22 +188,44 @@ class GrpcConnection implements TokenConnection {
       this.#cancels.add(cancel);
       return started;
     };
-    const { timeoutMs, signal } = options;
     const isAborted = (): boolean => signal?.aborted === true;
     if (isAborted()) throw abortedError(signal);
     const forget = signal === undefined ? undefined : onAbort(signal, () => cancel());
     try {
-      return await callUnary(invoke, request, { deadlineMs: this.#clock.wallMs() + timeoutMs });
+      const sends = [...sockets.watches].map((watch) => ({ watch, send: watch.noteSend() }));
+      const response = await callUnary(invoke, request, { deadlineMs });
+      for (const { watch, send } of sends) watch.noteArrived(send);
+      sockets.answeredMs = this.#clock.wallMs();
+      return response;
     } catch (error) {
       // The call was sent, so the broker may still execute it.
       if (isAborted()) throw abortedError(signal).withOutcomeUnknown();
-      throw this.#isClosed
-        ? closedError(this.address).withOutcomeUnknown()
+      throw this.#scope.isClosed
+        ? this.#scope.closedError().withOutcomeUnknown()
         : this.#transportError(CodedError.from(error));
     } finally {
       forget?.();
       this.#cancels.delete(cancel);
     }
+  }
+
+  /**
+   * A change that is lost with its connection cannot be repeated, because its outcome is unknown. So
+   * a quiet connection first has to answer a ping, for up to half of the call's time.
+   */
+  #checkBeforeChange(service: ServiceName, limits: CallLimits): Promise<void> | undefined {
+    const { timeoutMs, totalMs, signal } = limits;
+    const sockets = this.#sockets.get(service);
+    const isRead = totalMs !== undefined;
+    if (sockets === undefined || isRead || timeoutMs < CHECKED_TIMEOUT_MS_MIN) return undefined;
+    if (this.#clock.wallMs() - sockets.answeredMs < QUIET_MS) return undefined;
+    const checks = [...sockets.watches].map((watch) => watch.check());
+    const checked = Promise.all(checks).then((answers) => {
+      // grpc-js learns of the connection's end later, and would still use it for this call.
+      if (answers.includes(false) && this.#sockets.get(service) === sockets)
+        this.#closeClient(service);
+    });
+    return this.#scope.waitFor(this.#scope.race(checked, signal), timeoutMs / 2);
   }
 
   /** Never throws, because timers open streams and no caller would catch the exception. */
@@ -207,14 +253,15 @@ class GrpcConnection implements TokenConnection {
     listener: StreamListener<MethodResponse<S, M>>,
     token: string | undefined,
   ): OutgoingStream<MethodRequest<S, M>> {
-    if (this.#isClosed) throw closedError(this.address);
+    this.#scope.check();
     const name = `${service}.${String(method)}`;
     return present(this.#bulk.get(name), `the channel of ${name}`).open(listener, token);
   }
 
   close(): void {
-    if (this.#isClosed) return;
-    this.#isClosed = true;
+    if (this.#scope.isClosed) return;
+    this.#scope.close();
+    this.#probe.close();
     for (const cancel of this.#cancels) cancel();
     const clients = [...this.#clients.values()];
     // Cleared first: closing a client wakes its watch in `#limitDial`, which must find it gone.
@@ -252,6 +299,7 @@ class GrpcConnection implements TokenConnection {
   #closeClient(service: ServiceName): void {
     const client = this.#clients.get(service);
     this.#clients.delete(service);
+    this.#sockets.delete(service);
     client?.close();
   }
 
@@ -260,7 +308,17 @@ class GrpcConnection implements TokenConnection {
     if (client === undefined) {
       const { address } = this;
       const { tls: _tls, ...security } = this.#security;
-      client = createServiceClient(service, { address, ...security });
+      const watches = new Set<DropWatch>();
+      client = createServiceClient(service, {
+        address,
+        ...security,
+        onSession: (session, socket) => {
+          const watch = this.#probe.watch(session, socket);
+          watches.add(watch);
+          socket.once("close", () => watches.delete(watch));
+        },
+      });
+      this.#sockets.set(service, { watches, answeredMs: this.#clock.wallMs() });
       this.#clients.set(service, client);
     }
     this.#limitDial(service, client);
@@ -306,10 +364,6 @@ function metadataOf(token: string | undefined): Metadata {
   return metadata;
 }
 
-function closedError(address: string): CodedError {
-  return new CodedError("CLOSED", `the connection to ${address} was closed`);
-}
-
 /** Options of the gRPC transport. */
 export interface GrpcTransportOptions {
   readonly clock: Clock;
@@ -321,5 +375,6 @@ export interface GrpcTransportOptions {
 
 /** The SDK's transport. */
 export function grpcTransport(options: GrpcTransportOptions): TokenTransport {
-  return { connect: (address) => new GrpcConnection(address, options) };
+  const watches = new Set<DropWatch>();
+  return { connect: (address) => new GrpcConnection(address, options, watches) };
 }

@@ -1,0 +1,69 @@
+import { connect, type Http2Session } from "node:http2";
+import type { Socket } from "node:net";
+import { backgroundTimers, type Clock } from "@stratalog/base";
+import {
+  ANY_URL,
+  type BulkChannelOptions,
+  CONNECT_TIMEOUT_MS,
+  dialSocket,
+} from "./bulk-channel.ts";
+import { DropWatch } from "./drop-watch.ts";
+
+interface ProbeOptions extends Pick<BulkChannelOptions, "address" | "tls"> {
+  readonly clock: Clock;
+  /** The watches of the client's connections to all brokers. */
+  readonly watches: Set<DropWatch>;
+}
+
+/** Tries a new connection to one broker, on behalf of all its connections that have gone silent. */
+export class BrokerProbe {
+  readonly #options: ProbeOptions;
+  #running: Promise<boolean> | undefined;
+  #socket: Socket | undefined;
+  #isClosed = false;
+
+  constructor(options: ProbeOptions) {
+    this.#options = options;
+  }
+
+  /** Watches a connection to the broker until it closes. */
+  watch(session: Http2Session, socket: Socket): DropWatch {
+    const { clock, watches } = this.#options;
+    const probe = (): Promise<boolean> =>
+      (this.#running ??= this.#probe().finally(() => (this.#running = undefined)));
+    const watch = new DropWatch({ session, socket, probe }, { clock, timers: backgroundTimers });
+    watches.add(watch);
+    socket.once("close", () => watches.delete(watch));
+    return watch;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#socket?.destroy();
+  }
+
+  async #probe(): Promise<boolean> {
+    if (this.#isClosed) return false;
+    const responds = await this.#ping().catch(() => false);
+    // Connections are usually dropped together, and one call may need several of them in turn.
+    if (responds) for (const watch of this.#options.watches) void watch.check();
+    return responds;
+  }
+
+  async #ping(): Promise<boolean> {
+    const socket = dialSocket(this.#options.address, this.#options.tls).unref();
+    this.#socket = socket;
+    const session = connect(ANY_URL, { createConnection: () => socket });
+    const timer = backgroundTimers.after(CONNECT_TIMEOUT_MS, () => socket.destroy());
+    const responds = await new Promise<boolean>((resolve) => {
+      socket.on("close", () => resolve(false));
+      session.on("error", () => resolve(false));
+      session.once("remoteSettings", () => {
+        if (!session.destroyed) session.ping((error) => resolve(!error));
+      });
+    });
+    timer.cancel();
+    session.destroy();
+    return responds;
+  }
+}
