@@ -3,7 +3,7 @@ import { ConsumedRecord } from "../../core/consumed-record.ts";
 import type { Scope } from "../scope.ts";
 import type { OffsetClaim } from "../transaction/running-transaction.ts";
 import type { OffsetsToCommit } from "../transaction/transaction.ts";
-import { type CommitOffset, type Committer, innerOffset, offsetAfter } from "./committer.ts";
+import { type CommitOffset, Committer, innerOffset, offsetAfter } from "./committer.ts";
 import type { ConsumerSettings } from "./consumer-options.ts";
 import type { CurrentDelivery } from "./current-delivery.ts";
 import { OffsetClaims } from "./offset-claims.ts";
@@ -24,6 +24,7 @@ interface CommitParts {
 export class AskedCommits {
   readonly #parts: CommitParts;
   #claims: OffsetClaims | undefined;
+  #outsider: Committer | undefined;
 
   constructor(parts: CommitParts) {
     this.#parts = parts;
@@ -53,6 +54,28 @@ export class AskedCommits {
     // all records are done, so an old value would undo this commit.
     for (const each of offsets) this.#pass(each);
     await scope.race(committer.commit(offsets, signal), given);
+    for (const each of offsets) table.get(each)?.markCommitted(each.offset);
+  }
+
+  /**
+   * Commits for a consumer that its signal has closed. Offsets that are committed already need no
+   * request. The coordinator accepts others only while the group has no members.
+   */
+  async commitAfterLeaving(
+    what: OffsetsToCommit | undefined,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    const { table } = this.#parts;
+    const { cluster, groupId } = this.#committer();
+    const isList = Array.isArray(what);
+    const asked = what === undefined ? this.#readOffsets() : this.#offsetsOf(what);
+    const offsets = asked.filter((each) => {
+      const { committed = -1, start = 0 } = table.get(each) ?? {};
+      if (!isList) return each.offset > Math.max(start, committed);
+      return each.offset !== committed || each.metadata !== undefined;
+    });
+    this.#outsider ??= new Committer(cluster, groupId);
+    await this.#outsider.commit(offsets, signal ?? cluster.scope.signal);
     for (const each of offsets) table.get(each)?.markCommitted(each.offset);
   }
 

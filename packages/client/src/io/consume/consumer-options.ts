@@ -76,7 +76,7 @@ interface CommonOptions<Key, Value> {
   readonly key?: Deserializer<Key>;
   /** The deserializer for values. Default: values are bytes. */
   readonly value?: Deserializer<Value>;
-  /** Aborting this signal ends the loop or the run with ABORTED. */
+  /** Aborting this signal ends the loop or the run with ABORTED, and then closes the consumer. */
   readonly signal?: AbortSignal | undefined;
   /**
    * Where to start if there is no committed offset, as in Kafka. With "latest", a new group skips

@@ -7,16 +7,18 @@ import { changeOptions } from "../../core/options/call-options.ts";
 import { fromPublicOffset, toPublicOffset } from "../../core/public-offset.ts";
 import { publicResult } from "../../core/public-result.ts";
 import { partitionName, type TopicPartition } from "../../core/topic-partition.ts";
+import { onAbort } from "../abort-watch.ts";
 import type { Cluster } from "../cluster.ts";
 import { BatchQueue } from "../fetch/batch-queue.ts";
 import { listOffsets, offsetSpecOf } from "../list-offsets.ts";
-import { Scope } from "../scope.ts";
+import { abortedError, Scope } from "../scope.ts";
 import { type Closing, closeChecked } from "../shutdown.ts";
 import { takeOptions } from "../take-options.ts";
 import { newTransform, type RunParts } from "../transaction/new-transform.ts";
 import type { OffsetClaim } from "../transaction/running-transaction.ts";
 import type { OffsetsToCommit } from "../transaction/transaction.ts";
 import { TRANSFORM_OPTIONS, type TransformOptions } from "../transaction/transform-options.ts";
+import { abortGrace } from "./abort-grace.ts";
 import { AskedCommits } from "./asked-commits.ts";
 import { BatchSource } from "./batch-source.ts";
 import { ConsumerEvents, type ConsumerListener } from "./consumer-events.ts";
@@ -73,6 +75,8 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
   readonly #commits: AskedCommits;
   #run: Run<Key, Value> | undefined;
   #closing: Closing | undefined;
+  /** Whether its signal has closed the consumer, and the application has not. */
+  #isReleased = false;
 
   /** Use {@link Stratalog.consumer} instead of calling this. */
   constructor(cluster: Cluster, options: ConsumerOptions<Key, Value>) {
@@ -82,9 +86,11 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     const settings = this.#settings;
     const scope = new Scope("consumer", cluster.environment.timers, cluster.scope);
     this.#scope = scope;
+    const fetching = new Scope("consumer", cluster.environment.timers, scope);
     const queue = new BatchQueue<Key, Value>({
       cluster,
       scope,
+      fetching,
       bufferBytes: settings.bufferBytes,
       serdes: { key: options.key, value: options.value },
       endOf: () => Number.POSITIVE_INFINITY,
@@ -120,6 +126,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
       signal: this.#signal,
       isClosing: () => owner.isClosing,
       commitsAhead,
+      isReleased: () => this.#isReleased,
       check: () => {
         this.#checkNoRun();
         owner.transform = undefined;
@@ -137,6 +144,9 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
       table.abortAll(scope.closedError());
       queue.wake();
     });
+    const release = (): void => void this.#release(fetching);
+    if (this.#signal?.aborted === true) release();
+    else if (this.#signal) scope.onClose(onAbort(this.#signal, release));
   }
 
   /** Resolves when the consumer has closed, for any reason. */
@@ -271,6 +281,10 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<void> {
     const { signal } = takeOptions(COMMIT_OPTIONS, options, this.#cluster.environment.logger);
+    if (this.#isReleased) {
+      await this.#cluster.scope.race(this.closed, signal);
+      return await this.#commits.commitAfterLeaving(what, signal);
+    }
     this.#scope.check(signal);
     if (this.#run?.isTransform === true) {
       throw new CodedError("INVALID_REQUEST", "transform commits by itself, in its transactions");
@@ -280,7 +294,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
 
   /** @internal The offsets for `Transaction.commitOffsets`. */
   claimOffsets(what: OffsetsToCommit | undefined): OffsetClaim {
-    this.#scope.check();
+    if (!this.#isReleased) this.#scope.check();
     if (this.#run === undefined) return this.#commits.claim(what);
     const advice = "use a for await loop, or consumer.transform instead of run";
     throw new CodedError(
@@ -342,6 +356,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     const { logger } = this.#cluster.environment;
+    this.#isReleased = false;
     return closeChecked(options, logger, (ms) => (this.#closing ??= this.#close(ms, false)).closed);
   }
 
@@ -383,6 +398,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     transform: PartitionOwner["transform"],
     run: () => Promise<void>,
   ): Promise<void> {
+    if (this.#isReleased) return Promise.reject(abortedError(this.#signal));
     this.#delivery.clear();
     this.#loop.release();
     this.#redeliver();
@@ -415,6 +431,21 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
       "this consumer is already running a handler: wait until that run ends, " +
         "or create a second consumer",
     );
+  }
+
+  /** Closes the consumer because its signal has aborted, after which it can never be read again. */
+  async #release(fetching: Scope): Promise<void> {
+    fetching.close();
+    await Promise.allSettled([this.#run?.over]);
+    const parts = { table: this.#table, delivery: this.#delivery, owner: this.#owner };
+    await abortGrace({ ...parts, scope: this.#scope, settings: this.#settings }).catch(() => {
+      // The application has closed the consumer meanwhile.
+    });
+    if (this.#closing !== undefined || this.#scope.isClosed) return;
+    this.#isReleased = true;
+    this.#closing = this.#close(undefined, false);
+    // A later call of `close` reports a failure.
+    await Promise.allSettled([this.#closing.closed]);
   }
 
   #close(timeoutMs: number | undefined, awaitsLoop: boolean): Closing {

@@ -1,6 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import { ConsumedBatch } from "../../core/consumed-batch.ts";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
+import { abortedError } from "../scope.ts";
 import type { BatchSource, OwnedBatch } from "./batch-source.ts";
 import type { CurrentDelivery } from "./current-delivery.ts";
 import type { PartitionTable } from "./partition-table.ts";
@@ -13,6 +14,8 @@ export interface RecordLoopOptions<Key, Value> {
   readonly signal: AbortSignal | undefined;
   /** Whether the consumer is closing, so that no more records are delivered. */
   readonly isClosing: () => boolean;
+  /** Whether the signal has closed the consumer, so that a loop ends with ABORTED. */
+  readonly isReleased: () => boolean;
   /** Whether records are committed before they are delivered, so that none is delivered twice. */
   readonly commitsAhead: boolean;
   /** Throws when `Consumer.run` already reads the consumer. */
@@ -151,6 +154,7 @@ export class RecordLoop<Key, Value> {
     for (;;) {
       this.release();
       this.#current = await this.#options.source.next(this.#options.signal);
+      if (this.#options.isReleased()) throw abortedError(this.#options.signal);
       if (this.#current?.batch.count !== 0) return this.#current !== undefined;
       // A hole is done as soon as all records before it are.
       const hole = this.#readable;

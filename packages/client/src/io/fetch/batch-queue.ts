@@ -32,6 +32,8 @@ export interface OpenedFeedBatch<Key, Value> extends BatchExtent {
 export interface BatchQueueOptions<Key, Value> {
   readonly cluster: Cluster;
   readonly scope: Scope;
+  /** Ends the streams to the brokers when it closes. Default: `scope`. */
+  readonly fetching?: Scope;
   readonly bufferBytes: number;
   readonly serdes: ConsumerSerdes<Key, Value>;
   readonly isUncommitted: boolean;
@@ -59,7 +61,7 @@ export class BatchQueue<Key, Value> {
     const { cluster, scope, bufferBytes, isUncommitted, endOf } = options;
     this.fetcher = new Fetcher({
       cluster,
-      scope,
+      scope: options.fetching ?? scope,
       bufferBytes,
       isUncommitted,
       endOf,

@@ -14,6 +14,8 @@ import { CLOSE_TIMEOUT_MS } from "./worker.ts";
 const UNSETTLED_WARNED = 1_000;
 /** How often a loop that has ended looks whether its last jobs are settled. */
 const LINGER_MS = 50;
+/** After its signal has aborted, a loop has this long to end by itself. */
+const LEAVING_MS = 1_000;
 /** A loop may just skip a job whose signal has aborted, so a cancelled one is held only this long. */
 const CANCELLED_MS_MAX = 30_000;
 
@@ -92,6 +94,23 @@ export class JobLoop implements JobTaker {
     this.#left.resolve();
     this.#stop();
     if (!this.#isExhausted) this.supply.stopRenewing();
+    await this.#closeWhenSettled();
+  }
+
+  /**
+   * The loop's signal has aborted, and the application may never ask for another job. It may also
+   * still be working on one, so locks are renewed until it leaves the loop.
+   */
+  async abort(error: CodedError): Promise<void> {
+    this.supply.stop();
+    await this.#cluster.scope.waitFor(this.#left.promise, LEAVING_MS);
+    await this.#allSettled();
+    if (this.#isOver) return;
+    this.#failure = error;
+    await this.#closeWhenSettled();
+  }
+
+  async #closeWhenSettled(): Promise<void> {
     await this.#allSettled();
     // A release would let a job that makes the loop throw come again without end.
     for (const job of this.#given)

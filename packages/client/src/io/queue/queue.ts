@@ -2,10 +2,11 @@ import { CodedError } from "@stratalog/base";
 import type { ConsumerSerdes } from "../../core/consumed-record.ts";
 import { signalOptions } from "../../core/options/call-options.ts";
 import type { AdminCallOptions, AdminChangeOptions } from "../admin/admin-types.ts";
+import { onAbort } from "../abort-watch.ts";
 import type { Cluster } from "../cluster.ts";
 import { PRODUCER_OPTIONS, type ProducerOptions } from "../producer/producer-options.ts";
 import type { ProducerRecord } from "../producer/producer-record.ts";
-import type { Scope } from "../scope.ts";
+import { abortedError, type Scope } from "../scope.ts";
 import { closeChecked } from "../shutdown.ts";
 import { takeOptions } from "../take-options.ts";
 import { warnOnce } from "../warn-once.ts";
@@ -238,6 +239,8 @@ export class Queue<
     if (this.#isDraining) return;
     const loop = new JobLoop(supply, taken.timeoutMs);
     this.#keep(loop, loop.supply.ended);
+    const forget = signal && onAbort(signal, () => void loop.abort(abortedError(signal)));
+    void loop.supply.ended.then(forget);
     try {
       for (let job = await loop.next(signal); job !== undefined; job = await loop.next(signal)) {
         yield job as Job<Key, Value, Null>;
