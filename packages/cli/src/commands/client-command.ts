@@ -4,6 +4,7 @@ import { type AuthOptions, withAuthOptions } from "./auth-options.ts";
 import type { CliContext } from "./cli-context.ts";
 import { clientWarnings } from "../output/client-warnings.ts";
 import { clusterAddresses } from "./cluster-address.ts";
+import { duration } from "./option-parsers.ts";
 import type { RegistryOptions } from "./schema-options.ts";
 import { CLUSTER_GROUP, readTls, type TlsOptions, withTlsOptions } from "./tls-options.ts";
 
@@ -12,6 +13,8 @@ export interface ConnectionOptions extends TlsOptions, AuthOptions, RegistryOpti
   readonly brokers?: string;
   /** Name of the saved profile that supplies the options that are not given. */
   readonly profile?: string;
+  /** In milliseconds. */
+  readonly requestTimeout?: number;
 }
 
 /** Options of every command that prints a table or JSON. */
@@ -19,11 +22,15 @@ export interface FormatOptions extends ConnectionOptions {
   readonly output: "table" | "json";
 }
 
-/** Adds `--brokers`, `--profile` and the flags for TLS and log-in. */
+/** Adds `--brokers`, `--profile`, `--request-timeout` and the flags for TLS and log-in. */
 export function withClusterOption(command: Command): Command {
   const options = [
     new Option("--brokers <list>", "broker addresses, as a comma-separated list of host:port"),
     new Option("--profile <name>", "connect with this profile (see `strata profile list`)"),
+    new Option(
+      "--request-timeout <duration>",
+      "how long a request may take, including the wait for a cluster that is not up yet",
+    ).argParser(duration(300_000)),
   ];
   for (const option of options) command.addOption(option.helpGroup(CLUSTER_GROUP));
   return withAuthOptions(withTlsOptions(command));
@@ -55,7 +62,15 @@ export async function useClient<T>(
   const { readAuth } = await import("../access/read-auth.ts");
   const auth = await readAuth(options, process.env, profile);
   const logger = clientWarnings;
-  const client = connect({ brokers, clientId, logger, ...(tls && { tls }), ...(auth && { auth }) });
+  const { requestTimeout: requestTimeoutMs } = options;
+  const client = connect({
+    brokers,
+    clientId,
+    logger,
+    ...(requestTimeoutMs !== undefined && { requestTimeoutMs }),
+    ...(tls && { tls }),
+    ...(auth && { auth }),
+  });
   try {
     return await action(client);
   } finally {

@@ -3,6 +3,7 @@ import { Command, type Option } from "commander";
 /** Flags for the connection, which have one variable for all commands. */
 const CONNECTION_FLAGS = new Set([
   "brokers",
+  "request-timeout",
   "profile",
   "tls",
   "tls-ca",

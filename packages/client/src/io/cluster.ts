@@ -1,6 +1,7 @@
 import { CodedError, type ErrorCode } from "@stratalog/base";
 import type { ServiceName } from "@stratalog/protocol";
 import { LEADER_BACKOFF, RETRY_BACKOFF } from "../core/backoff.ts";
+import { FirstContact } from "../core/first-contact.ts";
 import { joinAddress, type KnownTopic, MetadataCache } from "../core/metadata-cache.ts";
 import { meetsNeeds, type TopicNeeds, unmetNeed } from "../core/topic-needs.ts";
 import { brief, unreachableError } from "../core/unreachable-error.ts";
@@ -18,6 +19,8 @@ export interface ClusterSettings {
   /** Addresses for the first contact, "host:port". */
   readonly brokers: readonly string[];
   readonly requestTimeoutMs: number;
+  /** Whether the request timeout also applies before any broker was reached. Default false. */
+  readonly waitsForCluster?: boolean;
   readonly clientId: string;
 }
 
@@ -45,8 +48,6 @@ const READ_TIMEOUT_MS = 2_000;
 const READ_TIMEOUT_MS_MAX = 8_000;
 /** The read timeout for metadata. Short: brokers answer from memory, and failover waits for it. */
 const METADATA_TIMEOUT_MS = 300;
-/** A client that never reached a broker gives up after this time, or after its request timeout. */
-const FIRST_CONTACT_MS = 5_000;
 /** A call that waits for longer logs the reason. */
 const WAIT_LOGGED_MS = 2_000;
 /** How long the client waits for an unknown topic: brokers learn of a new one with a delay. */
@@ -77,6 +78,7 @@ const HELLO = {
 export class Cluster {
   readonly cache = new MetadataCache();
   readonly telemetry = new Telemetry();
+  readonly firstContact: FirstContact;
   readonly waits: WaitLog;
   readonly environment: ClientEnvironment;
   readonly options: ClusterSettings;
@@ -89,12 +91,12 @@ export class Cluster {
   #rotation = 0;
   /** When each address last failed to answer. */
   readonly #failedMs = new Map<string, number>();
-  #wasReached = false;
 
   constructor(environment: ClientEnvironment, options: ClusterSettings, scope: Scope) {
     this.environment = environment;
     this.options = options;
     this.scope = scope;
+    this.firstContact = new FirstContact(environment.clock, options.waitsForCluster === true);
     this.waits = new WaitLog(environment);
     this.#pool = new ConnectionPool(environment.transport);
     this.#refresher = new MetadataRefresher({
@@ -140,12 +142,12 @@ export class Cluster {
 
   /** Rejects with BROKER_NOT_AVAILABLE when no broker has answered since the client was made. */
   async contact(signal?: AbortSignal): Promise<void> {
-    if (this.#wasReached) return;
+    if (this.firstContact.wasReached) return;
     try {
       await this.refresh([], signal);
     } catch (error) {
       // A broker that answers with an error, for example that it is not ready, counts as reached.
-      if (!this.#wasReached) throw error;
+      if (!this.firstContact.wasReached) throw error;
     }
   }
 
@@ -156,7 +158,7 @@ export class Cluster {
 
   /** Refreshes the list of brokers, without retries or warnings. Skipped before first contact. */
   async refreshBrokers(): Promise<void> {
-    if (!this.#wasReached) return;
+    if (!this.firstContact.wasReached) return;
     const { clock } = this.environment;
     const limits = { attempt: 1, deadlineMs: clock.monotonicMs() + READ_TIMEOUT_MS_MAX };
     const call = { ...HELLO, order: "rotate", attemptTimeoutMs: READ_TIMEOUT_MS } as const;
@@ -180,7 +182,8 @@ export class Cluster {
   async topic(name: string, signal?: AbortSignal): Promise<KnownTopic> {
     const known = this.cache.topic(name);
     if (known !== undefined && known.leaders.length > 0) return known;
-    const leftMs = this.timeLeft(Math.min(UNKNOWN_TOPIC_MS, this.options.requestTimeoutMs));
+    const waitMs = Math.min(UNKNOWN_TOPIC_MS, this.options.requestTimeoutMs);
+    const leftMs = this.firstContact.timeLeft(waitMs);
     return await retryUntil(this, { backoff: RETRY_BACKOFF, leftMs, signal }, async () => {
       await this.refresh([name], signal);
       const value = this.cache.topic(name);
@@ -246,8 +249,8 @@ export class Cluster {
     const budgetMs = call.timeoutMs ?? this.options.requestTimeoutMs;
     let error: CodedError | undefined;
     const noteWait = (): void => {
-      // A client that reaches no broker fails soon, with an error that names the reason.
-      if (!this.#wasReached && error !== undefined) return;
+      // A client that does not wait fails soon, with an error that names the reason.
+      if (!this.firstContact.isPatient(error) && error !== undefined) return;
       // Unreachable brokers are one cause, for all methods.
       const isUnreachable = error?.code === "BROKER_NOT_AVAILABLE";
       const what = error?.message ?? `no response to ${String(call.method)} yet`;
@@ -256,12 +259,12 @@ export class Cluster {
     const noteTimer = timers.after(WAIT_LOGGED_MS, noteWait);
     const deadlineMs = startMs + budgetMs;
     const leftMs = (): number => {
-      const contactMs = this.#wasReached ? budgetMs : Math.min(budgetMs, FIRST_CONTACT_MS);
+      const contactMs = this.firstContact.limitMs(budgetMs, error);
       return startMs + contactMs - clock.monotonicMs();
     };
     const limits = { backoff: RETRY_BACKOFF, leftMs, signal: call.signal };
     try {
-      if (call.effect === "change" && !this.#wasReached) {
+      if (call.effect === "change" && !this.firstContact.wasReached) {
         // A change is sent only once, so the client first finds a broker that answers.
         const hello = { ...HELLO, signal: call.signal };
         await this.#askRound(hello, { attempt: 1, deadlineMs });
@@ -338,6 +341,7 @@ export class Cluster {
         const limits = { timeoutMs, totalMs, signal };
         const value = await connection.call(service, method, request, limits);
         this.#markGood(address);
+        this.firstContact.noteUp();
         this.waits.end("brokers");
         this.waits.end(String(method));
         return { ok: true, value };
@@ -348,6 +352,7 @@ export class Cluster {
           throw isChange ? closed.withOutcomeUnknown() : closed;
         }
         const error = CodedError.from(thrown);
+        if (error.code === "QUEUE_NOT_FOUND") this.firstContact.noteUp();
         if (!error.retriable || FINAL.includes(error.code)) throw error;
         if (isChange && error.outcomeUnknown) throw error;
         if (UNREACHABLE.includes(error.code)) {
@@ -366,7 +371,7 @@ export class Cluster {
   #markGood(address: string): void {
     this.#failedMs.delete(address);
     this.#lastGood = address;
-    this.#wasReached = true;
+    this.firstContact.noteReached();
   }
 
   /** Addresses to try, in order; brokers that did not answer recently come last. */

@@ -47,7 +47,10 @@ export interface ClientOptions {
    * "stratalog-client".
    */
   readonly clientId?: string;
-  /** How long a request may take, including retries, in milliseconds. Default: 30,000. */
+  /**
+   * How long a request may take, including retries, in milliseconds. Set it to wait that long for a
+   * cluster that is not up yet. Default: 30,000, but 5,000 until a broker has been reached.
+   */
   readonly requestTimeoutMs?: number;
 }
 
@@ -85,6 +88,7 @@ export class Stratalog implements AsyncDisposable {
         brokers: brokerAddresses(options.brokers).addresses,
         clientId: options.clientId ?? "stratalog-client",
         requestTimeoutMs: options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS,
+        waitsForCluster: options.requestTimeoutMs !== undefined,
       },
       this.#scope,
     );

@@ -50,7 +50,11 @@ export async function callQueue<M extends Method>(
   const isPlan = method === "cancelJobs" && Reflect.get(request, "dryRun") === true;
   const effect = REPEATABLE.includes(method) || isPlan ? "read" : "change";
   const call = { service: "QueueService", method, request, effect, signal } as const;
-  const limits = { backoff: LEADER_BACKOFF, leftMs: cluster.timeLeft(UNKNOWN_QUEUE_MS), signal };
+  const limits = {
+    backoff: LEADER_BACKOFF,
+    leftMs: cluster.firstContact.timeLeft(UNKNOWN_QUEUE_MS),
+    signal,
+  };
   return await retryUntil(cluster, limits, async () => {
     try {
       const value = await cluster.callAny({ ...call, attemptTimeoutMs: READ_TIMEOUT_MS });
