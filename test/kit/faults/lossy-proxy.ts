@@ -1,0 +1,59 @@
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { LOOPBACK } from "../../../packages/testing/src/free-ports.ts";
+
+/** A TCP proxy on loopback that can drop its connections silently, or slow them down. */
+export class LossyProxy implements AsyncDisposable {
+  /** The port to forward to. Until it is set, the proxy hangs up. */
+  target: number | undefined;
+  /** The speed of each connection, in each direction. */
+  bytesPerMs = Number.POSITIVE_INFINITY;
+  /** The connections that are open, and have not been dropped, by their client's side. */
+  readonly live = new Set<Socket>();
+  readonly #sockets = new Set<Socket>();
+  readonly #server = createServer({ noDelay: true }, (client) => this.#accept(client));
+
+  static async start(): Promise<LossyProxy> {
+    const proxy = new LossyProxy();
+    await once(proxy.#server.listen(0, LOOPBACK), "listening");
+    return proxy;
+  }
+
+  get port(): number {
+    return (this.#server.address() as AddressInfo).port;
+  }
+
+  get address(): string {
+    return `${LOOPBACK}:${this.port}`;
+  }
+
+  /** Swallows all further bytes of the current connections, as a NAT that has forgotten them. */
+  drop(): void {
+    this.live.clear();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const socket of this.#sockets) socket.destroy();
+    await once(this.#server.close(), "close");
+  }
+
+  #accept(client: Socket): void {
+    if (this.target === undefined) return void client.destroy();
+    const server = connect({ host: LOOPBACK, port: this.target, noDelay: true });
+    this.live.add(client);
+    for (const [from, to] of [
+      [client, server],
+      [server, client],
+    ] as const) {
+      this.#sockets.add(from);
+      from.on("error", () => {});
+      from.on("close", () => this.live.delete(client) && to.destroy());
+      from.on("data", (chunk: Buffer) => {
+        if (!this.live.has(client)) return;
+        to.write(chunk);
+        from.pause();
+        setTimeout(() => from.resume(), chunk.length / this.bytesPerMs);
+      });
+    }
+  }
+}
