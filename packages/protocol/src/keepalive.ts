@@ -10,7 +10,7 @@ export interface ByteCounts {
 /** The part of an HTTP/2 session that `keepAlive` uses. */
 export interface AskedSession {
   readonly destroyed: boolean;
-  ping(onAnswer: () => void): boolean;
+  ping(onAnswer: (error?: Error | null) => void): boolean;
   destroy(error: Error): void;
 }
 

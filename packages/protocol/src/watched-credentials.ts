@@ -1,14 +1,13 @@
-import type { Http2Session } from "node:http2";
 import { ChannelCredentials } from "@grpc/grpc-js";
 import { backgroundTimers } from "@stratalog/base";
-import { keepAlive } from "./keepalive.ts";
+import { type AskedSession, keepAlive } from "./keepalive.ts";
 
 type ConnectorArguments = Parameters<ChannelCredentials["_createSecureConnector"]>;
 type Connector = ReturnType<ChannelCredentials["_createSecureConnector"]>;
 type Socket = Parameters<Connector["connect"]>[0];
 
 /** Receives each HTTP/2 connection that grpc-js opens. */
-export type SessionListener = (session: Http2Session, socket: Socket) => void;
+export type SessionListener = (session: AskedSession, socket: Socket) => void;
 
 /**
  * Credentials that watch their connections. grpc-js closes a connection whose ping is not answered
@@ -60,7 +59,7 @@ export class WatchedCredentials extends ChannelCredentials {
    */
   #reportSession(socket: Socket): void {
     const session = Reflect.ownKeys(socket)
-      .map((key) => Reflect.get(socket, key) as Http2Session | undefined)
+      .map((key) => Reflect.get(socket, key) as AskedSession | undefined)
       .find((value) => typeof value?.ping === "function");
     if (session !== undefined && !socket.destroyed) this.#onSession?.(session, socket);
   }

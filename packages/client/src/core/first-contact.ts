@@ -1,6 +1,6 @@
 import { type Clock, type CodedError, SUBCODE } from "@stratalog/base";
 
-/** A client that never reached a broker gives up after this time, unless it was told to wait. */
+/** By default, a client that never reached a broker gives up after this time. */
 const FIRST_CONTACT_MS = 5_000;
 
 /** Decides how long calls wait while a client has not found its cluster. */

@@ -1,4 +1,4 @@
-import { connect, type Http2Session } from "node:http2";
+import { connect } from "node:http2";
 import type { Socket } from "node:net";
 import { backgroundTimers, type Clock } from "@stratalog/base";
 import {
@@ -7,7 +7,7 @@ import {
   CONNECT_TIMEOUT_MS,
   dialSocket,
 } from "./bulk-channel.ts";
-import { DropWatch } from "./drop-watch.ts";
+import { DropWatch, type WatchedConnection } from "./drop-watch.ts";
 
 interface ProbeOptions extends Pick<BulkChannelOptions, "address" | "tls"> {
   readonly clock: Clock;
@@ -27,7 +27,7 @@ export class BrokerProbe {
   }
 
   /** Watches a connection to the broker until it closes. */
-  watch(session: Http2Session, socket: Socket): DropWatch {
+  watch(session: WatchedConnection["session"], socket: Socket): DropWatch {
     const { clock, watches } = this.#options;
     const probe = (): Promise<boolean> =>
       (this.#running ??= this.#probe().finally(() => (this.#running = undefined)));

@@ -5,7 +5,7 @@ import { transferMs } from "@stratalog/protocol";
 export interface WatchedConnection {
   readonly session: {
     readonly destroyed: boolean;
-    ping(onAnswer: (error: Error | null) => void): boolean;
+    ping(onAnswer: (error?: Error | null) => void): boolean;
   };
   readonly socket: {
     readonly bytesRead: number;

@@ -210,8 +210,8 @@ class GrpcConnection implements TokenConnection {
   }
 
   /**
-   * A change that is lost with its connection cannot be repeated, because its outcome is unknown. So
-   * a quiet connection first has to answer a ping, for up to half of the call's time.
+   * A change that is lost with its connection cannot be repeated, because its outcome is unknown.
+   * So a quiet connection first has to answer a ping, for up to half of the call's time.
    */
   #checkBeforeChange(service: ServiceName, limits: CallLimits): Promise<void> | undefined {
     const { timeoutMs, totalMs, signal } = limits;
