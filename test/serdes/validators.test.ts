@@ -113,9 +113,9 @@ const RECORD_WRITERS = {
       .producer({ key: nonNull(string), value: serde })
       .transaction((tx) => tx.add(queue(serde), { value })),
   async schedule(serde, value) {
-    await queue(serde).schedule({ name: "hourly", everyMs: 3_600_000, value });
-    await cluster.advance(3_600_000);
-    await queue(serde).unschedule("hourly");
+    await queue(serde).schedule({ name: "tick", everyMs: 60_000, value });
+    await cluster.advance(60_000);
+    await queue(serde).unschedule("tick");
   },
   async transform(serde, value) {
     const name = `input-${++count}`;
