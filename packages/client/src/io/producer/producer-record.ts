@@ -216,7 +216,28 @@ export function placed<Listed extends { readonly partition?: number }>(
   partition: number | undefined,
 ): Listed {
   if (partition === undefined || record.partition !== undefined) return record;
-  return { ...record, partition };
+  return copyWith(record, { partition });
+}
+
+/** The fields that a producer reads from a record or a batch. */
+const FIELDS = Object.keys({
+  topic: true,
+  partition: true,
+  key: true,
+  value: true,
+  headers: true,
+  timestamp: true,
+  id: true,
+  keepIdHeader: true,
+} satisfies Record<keyof ProducerRecord, true>);
+
+/** A spread alone would lose fields that are getters of a class, and so make a tombstone. */
+export function copyWith<Given extends object>(given: Given, changes: object): Given {
+  const copy = { ...changes, ...given };
+  for (const name of FIELDS) {
+    if (name in given && !(name in copy)) Reflect.set(copy, name, Reflect.get(given, name));
+  }
+  return Object.assign(copy, changes);
 }
 
 /** A copy of the record that shares no memory with it. */

@@ -135,6 +135,8 @@ function withKnownFields<Key, Value>(job: NewJob<Key, Value>, logger: Logger): N
 
 function hasKnownFields(job: object): boolean {
   if (typeof job !== "object" || job === null) return false;
+  // The fields of a class may be getters, which a spread would lose.
+  if (Object.getPrototypeOf(job) !== Object.prototype) return false;
   for (const name in job) if (!(name in JOB_FIELDS.rules)) return false;
   return true;
 }

@@ -1,19 +1,7 @@
 import type { TraceCarrier } from "../../ports/client-telemetry.ts";
-import { headerList, type ProducerRecord } from "../producer/producer-record.ts";
+import { copyWith, headerList, type ProducerRecord } from "../producer/producer-record.ts";
 
 type Sent = Pick<ProducerRecord, "headers">;
-
-/** The fields that a producer reads from a record or a batch. */
-const FIELDS = Object.keys({
-  topic: true,
-  partition: true,
-  key: true,
-  value: true,
-  headers: true,
-  timestamp: true,
-  id: true,
-  keepIdHeader: true,
-} satisfies Record<keyof ProducerRecord, true>);
 
 /**
  * A copy of the record with the trace headers that it lacks. A record with its own trace context
@@ -35,15 +23,6 @@ export function ownContexts(records: readonly Sent[]): readonly TraceCarrier[] {
   return records
     .map((record) => ({ headers: headersOf(record) ?? [] }))
     .filter(({ headers }) => hasContext(headers));
-}
-
-/** A spread alone would lose fields that are getters of a class, and so make a tombstone. */
-export function copyWith<Given extends object>(given: Given, changes: object): Given {
-  const copy = { ...changes, ...given };
-  for (const name of FIELDS) {
-    if (name in given && !(name in copy)) Reflect.set(copy, name, Reflect.get(given, name));
-  }
-  return Object.assign(copy, changes);
 }
 
 function hasContext(headers: TraceCarrier["headers"]): boolean {

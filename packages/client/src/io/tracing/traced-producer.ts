@@ -3,7 +3,7 @@ import type { SendResult } from "../../core/send-result.ts";
 import type { Cluster } from "../cluster.ts";
 import { Producer } from "../producer/producer.ts";
 import type { ProducerOptions, SendGate } from "../producer/producer-options.ts";
-import type { ProducerRecord } from "../producer/producer-record.ts";
+import { copyWith, type ProducerRecord } from "../producer/producer-record.ts";
 import type {
   AtomicAppend,
   EnqueueOptions,
@@ -21,7 +21,7 @@ import {
 import type { Transaction } from "../transaction/transaction.ts";
 import type { TransactionOptions } from "../transaction/transaction-options.ts";
 import { endAfter } from "./end-after.ts";
-import { copyWith, ownContexts, withTraceHeaders } from "./trace-headers.ts";
+import { ownContexts, withTraceHeaders } from "./trace-headers.ts";
 import { Tracer } from "./tracer.ts";
 
 /** A producer for the application's own writes, which is traced if its client has telemetry. */
