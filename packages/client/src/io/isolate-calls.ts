@@ -14,14 +14,15 @@ export function isolateCalls<Args extends unknown[], Result>(
   handler: (...args: Args) => Result,
 ): (...args: Args) => Result {
   const origin = new AsyncResource(RESOURCE_TYPE);
-  return (...args) => {
-    const resource = CAN_INHERIT ? heirOf(origin) : origin;
-    return resource.runInAsyncScope(handler, undefined, ...args);
-  };
+  const resource = CAN_INHERIT ? heirsOf(origin) : () => origin;
+  return (...args) => resource().runInAsyncScope(handler, undefined, ...args);
 }
 
-function heirOf(resource: AsyncResource): AsyncResource {
-  return Object.create(resource) as AsyncResource;
+/** Makes objects that inherit from a resource. V8 inlines a constructor, but not `Object.create`. */
+function heirsOf(resource: AsyncResource): () => AsyncResource {
+  class Heir {}
+  Object.setPrototypeOf(Heir.prototype, resource);
+  return () => new Heir() as AsyncResource;
 }
 
 /**
@@ -30,7 +31,7 @@ function heirOf(resource: AsyncResource): AsyncResource {
  */
 function canInherit(): boolean {
   try {
-    return heirOf(new AsyncResource(RESOURCE_TYPE)).runInAsyncScope(() => true);
+    return heirsOf(new AsyncResource(RESOURCE_TYPE))().runInAsyncScope(() => true);
   } catch {
     return false;
   }
