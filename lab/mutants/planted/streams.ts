@@ -104,7 +104,7 @@ export const PLANTED_IN_STREAMS: readonly Mutant[] = [
   {
     id: "ids are looked for in memory only",
     path: `${SOURCES}/append-check.ts`,
-    find: "[this.#newestOfKey, this.#ids].flatMap(",
-    replace: "[this.#newestOfKey].flatMap(",
+    find: "[this.#newestOfKeys, this.#ids].flatMap(",
+    replace: "[this.#newestOfKeys].flatMap(",
   },
 ];

@@ -1,6 +1,6 @@
 export type { IndexSettings, MisplacedKey } from "./core/index-settings.ts";
 export { IndexDamage } from "./core/run-blocks.ts";
-export { KnownMessageIds, shownKey } from "./io/index-errors.ts";
+export { FailedConditions, idOfOtherKey, KnownMessageIds, shownKey } from "./io/index-errors.ts";
 export type { IndexOptions, RunMaker } from "./io/index-options.ts";
 export { IndexPart } from "./io/index-part.ts";
 export { makeRun, type RunJob } from "./io/make-run.ts";

@@ -64,4 +64,4 @@ export {
   recordFromWire,
   recordToWire,
 } from "./wire-record.ts";
-export { expectedFromWire, expectedToWire } from "./wire-revision.ts";
+export { conditionsFromWire, expectedFromWire, expectedToWire } from "./wire-revision.ts";

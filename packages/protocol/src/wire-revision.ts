@@ -1,9 +1,30 @@
-import type { ExpectedRevision } from "./gen/produce.ts";
+import type { BatchAppend, ExpectedRevision } from "./gen/produce.ts";
 import type { Input } from "./method.ts";
-import { invalidRequest, offsetFromWire } from "./wire-number.ts";
+import { checkCount, invalidRequest, offsetFromWire } from "./wire-number.ts";
 
 /** Undefined stands for any revision. */
 type Expected = number | "none" | "some" | undefined;
+
+const CONDITIONS = { name: "conditions", min: 1, max: 10_000 };
+
+/** Decodes a batch's one condition, or its list of them. Throws INVALID_REQUEST. */
+export function conditionsFromWire({ expectedRevision, conditions }: BatchAppend): {
+  readonly expected?: Expected;
+  readonly conditions?: readonly { key: Uint8Array; expected: NonNullable<Expected> }[];
+} {
+  if (expectedRevision?.listed !== true) {
+    if (conditions.length === 0) return { expected: expectedFromWire(expectedRevision) };
+    throw invalidRequest("conditions need listed: true in expected_revision");
+  }
+  checkCount(conditions, CONDITIONS);
+  return {
+    conditions: conditions.map(({ key, expected: wire }) => {
+      const expected = expectedFromWire(wire);
+      if (expected === undefined) throw invalidRequest("a condition needs an expected revision");
+      return { key, expected };
+    }),
+  };
+}
 
 /** Decodes the condition of an append. Throws INVALID_REQUEST for an empty one. */
 export function expectedFromWire(wire: ExpectedRevision | null): Expected {

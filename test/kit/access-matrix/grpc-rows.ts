@@ -48,6 +48,17 @@ export function grpcRows(subject: Subject): GrpcRows {
           { meets: "INVALID_REQUEST" },
         ],
       ],
+      appendMany: [
+        ["write", { topic, streams: [{ events: [{}] }] }, { meets: "INVALID_REQUEST" }],
+        [
+          "readAndWrite",
+          {
+            topic,
+            streams: [{ events: [{}] }, { key: Uint8Array.of(1), expected: { none: true } }],
+          },
+          { meets: "INVALID_REQUEST" },
+        ],
+      ],
     },
     AccessService: accessRows(subject),
   };

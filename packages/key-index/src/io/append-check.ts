@@ -1,12 +1,18 @@
 import { CodedError } from "@stratalog/base";
 import type { PartContext } from "@stratalog/partition";
-import { baseOffsetOf, producerIdOf, recordCountOf } from "@stratalog/record-batch";
+import { baseOffsetOf, partitionOfKey, producerIdOf, recordCountOf } from "@stratalog/record-batch";
 import type { BatchPostings } from "../core/batch-postings.ts";
 import { compareHashes, isMessageId, type KeyHash } from "../core/key-hash.ts";
 import { isFlagged, offsetOfPosting, type Posting } from "../core/posting.ts";
-import type { KeyedRequest, KeyRevision } from "../ports/partition-keys.ts";
-import { KnownMessageIds, orNotReady, wrongRevision } from "./index-errors.ts";
-import type { Lookup, Lookups } from "./posting-store.ts";
+import type { KeyCondition, KeyedRequest, KeyRevision } from "../ports/partition-keys.ts";
+import {
+  FailedConditions,
+  idOfOtherKey,
+  KnownMessageIds,
+  orNotReady,
+  wrongPartition,
+} from "./index-errors.ts";
+import type { Lookups } from "./posting-store.ts";
 import type { ReplicaIndex } from "./replica-index.ts";
 
 /**
@@ -14,13 +20,17 @@ import type { ReplicaIndex } from "./replica-index.ts";
  */
 const ID_POSTINGS_MAX = 64;
 
+interface HashedCondition extends Pick<KeyCondition, "expected"> {
+  readonly hash: KeyHash;
+}
+
 /** Returns a key's revision, given its newest posting. */
 export function revisionOf(newest: Posting | undefined): KeyRevision {
   return newest === undefined || isFlagged(newest) ? "none" : offsetOfPosting(newest);
 }
 
 /**
- * Checks that a batch's key is at the expected revision, and that its message ids are new.
+ * Checks that keys are at their expected revisions, and that a batch's message ids are new.
  * `prepare` reads the disk first. `check` then adds what is in memory, and runs synchronously with
  * the proposal, so no other batch can get in between.
  */
@@ -30,17 +40,16 @@ export class AppendCheck {
   readonly #state: PartContext["state"];
   readonly #index: ReplicaIndex;
   readonly #request: KeyedRequest;
-  readonly #key: KeyHash | undefined;
-  readonly #newestOfKey: Lookup | undefined;
+  readonly #postings: BatchPostings;
+  readonly #conditions: readonly HashedCondition[];
+  readonly #newestOfKeys: Lookups;
   readonly #ids: Lookups;
   /** For each message id, the index of its record in the batch. */
   readonly #idRecordIndexes: readonly number[];
   /** The batches that contain transactional ids, or undefined where compaction has removed one. */
   readonly #batches = new Map<Posting, Uint8Array | undefined>();
 
-  /**
-   * Throws if the batch repeats a message id, or expects a revision without having exactly one key.
-   */
+  /** Throws if the batch repeats a message id, or has a condition that cannot be checked here. */
   constructor(
     { state }: PartContext,
     index: ReplicaIndex,
@@ -50,6 +59,8 @@ export class AppendCheck {
     this.#state = state;
     this.#index = index;
     this.#request = request;
+    this.#postings = all;
+    const { expected, conditions = [] } = request;
     const keys: KeyHash[] = [];
     const seen = new Set<string>();
     const ids = new Map<number, KeyHash>();
@@ -67,16 +78,19 @@ export class AppendCheck {
         "two records of a batch have the same message id",
       );
     }
-    const key = request.expected === undefined ? undefined : onlyKey(keys, request.batch);
-    this.#key = key;
-    this.#newestOfKey = key && index.store.lookUp(key, this.#keySpan, 1);
+    this.#conditions =
+      expected === undefined
+        ? this.#hashed(conditions)
+        : [{ hash: onlyKey(keys, request.batch), expected }];
+    const hashes = this.#conditions.map(({ hash }) => hash);
+    this.#newestOfKeys = index.store.lookUpAll(hashes, this.#keySpan, 1);
     this.#ids = index.store.lookUpAll([...ids.values()], index.idSpan, ID_POSTINGS_MAX);
     this.#idRecordIndexes = [...ids.keys()];
   }
 
   /** Reads from the disk what `check` needs. Returns undefined if there is nothing to read. */
   prepare(): Promise<void> | undefined {
-    const searches = [this.#newestOfKey, this.#ids].flatMap((one) => one?.ready ?? []);
+    const searches = [this.#newestOfKeys, this.#ids].flatMap((one) => one.ready ?? []);
     if (searches.length === 0 && this.#transactionalIds().length === 0) return undefined;
     return Promise.all(searches).then(() => this.#readBatches());
   }
@@ -94,29 +108,80 @@ export class AppendCheck {
       known.set(place, offsetOfPosting(first));
       this.seenOffset = Math.max(this.seenOffset, offsetOfPosting(first));
     }
-    if (known.size > 0) throw new KnownMessageIds(this.#state.name, known);
-    if (this.#newestOfKey === undefined) return;
-    const [newest] = this.#newestOfKey.postings(this.#keySpan);
-    const actual = revisionOf(newest);
-    const { expected } = this.#request;
-    if (expected === "some" ? actual !== "none" : actual === expected) return;
-    if (newest !== undefined) this.seenOffset = offsetOfPosting(newest);
-    throw wrongRevision(expected, actual);
+    const isDecided = known.size > 0 && this.#request.conditions === undefined;
+    const failed = isDecided ? new Map<number, KeyRevision>() : this.#failedConditions();
+    if (known.size > 0) throw new KnownMessageIds(this.#state.name, known, failed);
+    const [first] = failed.keys();
+    if (first !== undefined) throw new FailedConditions(this.#conditions[first]?.expected, failed);
   }
 
   /**
-   * Throws if a conditional append's message ids were stored under another key. Otherwise the
-   * writer would believe that its append was stored, at a revision that its key never had.
+   * Looks for message ids of conditional appends that were stored under another key. Their writer
+   * would believe that its append was stored, at a revision that its key never had. They are noted
+   * in the refusal of a batch with a list of conditions. For any other batch, this throws.
    */
-  async checkSameKey({ offsets }: KnownMessageIds): Promise<void> {
-    if (this.#key === undefined) return;
-    const fromOffset = Math.max(...offsets.values());
-    const span = { fromOffset, endOffset: fromOffset + 1 };
-    const lookup = this.#index.store.lookUp(this.#key, span, 1);
-    await orNotReady(this.#state.name, lookup.ready);
-    if (lookup.postings(span).length > 0) return;
-    const message = `another key has this message id, at offset ${fromOffset} of ${this.#state.name}`;
-    throw new CodedError("MESSAGE_ID_CONFLICT", `${message}; nothing was stored`);
+  async checkSameKey({ offsets, ofOtherKeys }: KnownMessageIds): Promise<void> {
+    if (this.#conditions.length === 0) return;
+    const { name } = this.#state;
+    const newestByKey = this.#newestDuplicates(offsets);
+    for (const { hash } of this.#conditions) {
+      const newest = newestByKey.get(hash.join());
+      if (newest === undefined) continue;
+      const span = { fromOffset: newest.offset, endOffset: newest.offset + 1 };
+      const lookup = this.#index.store.lookUp(hash, span, 1);
+      await orNotReady(name, lookup.ready);
+      if (lookup.postings(span).length > 0) continue;
+      if (this.#request.conditions === undefined) throw idOfOtherKey(name, newest.offset);
+      ofOtherKeys.add(newest.recordIndex);
+    }
+  }
+
+  /** For each key of the batch, the duplicate whose original is the newest. */
+  #newestDuplicates(offsets: KnownMessageIds["offsets"]) {
+    const all = this.#postings;
+    const byKey = new Map<string, { recordIndex: number; offset: number }>();
+    for (let row = 0; row < all.count; row++) {
+      const recordIndex = offsetOfPosting(all.postings[row] as Posting);
+      const offset = offsets.get(recordIndex);
+      if (offset === undefined || isMessageId(all.hashAt(row))) continue;
+      const key = all.hashAt(row).join();
+      if (offset > (byKey.get(key)?.offset ?? -1)) byKey.set(key, { recordIndex, offset });
+    }
+    return byKey;
+  }
+
+  #failedConditions(): Map<number, KeyRevision> {
+    const failed = new Map<number, KeyRevision>();
+    const span = this.#keySpan;
+    for (const [at, { expected }] of this.#conditions.entries()) {
+      const [newest] = this.#newestOfKeys.postings(at, span);
+      const actual = revisionOf(newest);
+      if (expected === "some" ? actual !== "none" : actual === expected) continue;
+      failed.set(at, actual);
+      if (newest !== undefined)
+        this.seenOffset = Math.max(this.seenOffset, offsetOfPosting(newest));
+    }
+    return failed;
+  }
+
+  /** Throws for a key that this index does not cover, which would seem to have no records. */
+  #hashed(conditions: readonly KeyCondition[]): readonly HashedCondition[] {
+    const { hasher, partition, settings } = this.#index.rules;
+    const { partitionCount } = settings;
+    if (conditions.length > 0 && settings.keys === "off") {
+      throw new CodedError("INVALID_REQUEST", "conditions need a topic with a key index");
+    }
+    const hashed = conditions.map(({ key, expected }) => {
+      const rightPartition = partitionOfKey(key, partitionCount);
+      if (rightPartition === partition) return { hash: hasher.hash("key", key).slice(), expected };
+      const batch = { partition, partitionCount, misplacedCount: 0 };
+      throw wrongPartition(this.#state.name, { key, rightPartition }, batch);
+    });
+    const sorted = hashed.map(({ hash }) => hash).toSorted(compareHashes);
+    if (sorted.some((hash, at) => at > 0 && compareHashes(hash, sorted[at - 1] as KeyHash) === 0)) {
+      throw new CodedError("INVALID_REQUEST", "two conditions of a batch have the same key");
+    }
+    return hashed;
   }
 
   get #keySpan() {

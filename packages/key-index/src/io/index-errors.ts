@@ -4,14 +4,22 @@ import type { KeyedRequest, KeyRevision } from "../ports/partition-keys.ts";
 
 const SHOWN_BYTES_MAX = 100;
 
+/** Maps the index of each condition that does not hold to its key's revision. */
+type ActualRevisions = ReadonlyMap<number, KeyRevision>;
+
 /** A batch was not stored, because some of its message ids are in the deduplication window. */
 export class KnownMessageIds extends CodedError {
   /** Maps the index of each duplicate in the batch to the offset of the original. */
   readonly offsets: ReadonlyMap<number, number>;
+  /** The conditions that fail too, so that one refusal tells the writer everything. */
+  readonly failed: ActualRevisions;
+  /** The indexes of duplicates whose key has a condition, and whose original has another key. */
+  readonly ofOtherKeys = new Set<number>();
 
-  constructor(name: string, offsets: ReadonlyMap<number, number>) {
+  constructor(name: string, offsets: ReadonlyMap<number, number>, failed: ActualRevisions) {
     super("MESSAGE_ID_CONFLICT", `${name} has ${offsets.size} of these message ids already`);
     this.offsets = offsets;
+    this.failed = failed;
   }
 
   /** Overridden because `CodedError` recognises instances by fields that all coded errors have. */
@@ -31,15 +39,32 @@ export function orNotReady(name: string, search: Promise<void> | undefined) {
   });
 }
 
-export function wrongRevision(expected: KeyedRequest["expected"], actual: KeyRevision): CodedError {
-  const words = (revision: typeof expected): string =>
-    typeof revision === "number"
-      ? `revision ${revision}`
-      : `${revision === "none" ? "no" : "some"} events`;
-  const message = `expected ${words(expected)}, but the key has ${words(actual)}; nothing was stored`;
-  return new CodedError("WRONG_EXPECTED_REVISION", message, {
-    details: { expectedRevision: expected ?? "any", actualRevision: actual },
-  });
+/** A batch was not stored, because keys have other revisions. The message describes the first. */
+export class FailedConditions extends CodedError {
+  readonly failed: ActualRevisions;
+
+  constructor(expected: KeyedRequest["expected"], failed: ActualRevisions) {
+    const [actual = "none"] = failed.values();
+    const words = (revision: typeof expected): string =>
+      typeof revision === "number"
+        ? `revision ${revision}`
+        : `${revision === "none" ? "no" : "some"} events`;
+    const message = `expected ${words(expected)}, but the key has ${words(actual)}; nothing was stored`;
+    super("WRONG_EXPECTED_REVISION", message, {
+      details: { expectedRevision: expected ?? "any", actualRevision: actual },
+    });
+    this.failed = failed;
+  }
+
+  static override [Symbol.hasInstance](value: unknown): value is FailedConditions {
+    return CodedError.is(value) && value.code === "WRONG_EXPECTED_REVISION" && "failed" in value;
+  }
+}
+
+/** The error for a conditional append whose message id was stored under another key. */
+export function idOfOtherKey(name: string, offset: number): CodedError {
+  const message = `another key has this message id, at offset ${offset} of ${name}`;
+  return new CodedError("MESSAGE_ID_CONFLICT", `${message}; nothing was stored`);
 }
 
 /** Returns the beginning of a key as a string, for messages. */
@@ -49,7 +74,7 @@ export function shownKey(key: Uint8Array): string {
 
 export function wrongPartition(
   name: string,
-  { key, rightPartition }: MisplacedKey,
+  { key, rightPartition }: Omit<MisplacedKey, "offset">,
   batch: Readonly<Record<"partition" | "partitionCount" | "misplacedCount", number>>,
 ): CodedError {
   const message =

@@ -22,7 +22,7 @@ import type {
 import { indexNotReady } from "./index-errors.ts";
 import type { IndexOptions } from "./index-options.ts";
 import { KeyReader } from "./key-reader.ts";
-import { KeyedAppends } from "./keyed-appends.ts";
+import { KeyedAppends, needsAppendCheck } from "./keyed-appends.ts";
 import { ReplicaIndex } from "./replica-index.ts";
 
 type Replica = Pick<PartOwner, "produce" | "onAvailable" | "listOffset">;
@@ -123,8 +123,7 @@ export class IndexPart implements KeyedPart, PartitionKeys {
     if (this.#appends !== undefined) {
       return this.#appends.produce(request, this.#reopening ?? this.#index);
     }
-    if (request.expected === undefined && request.checksIds !== true)
-      return replica.produce(request);
+    if (!needsAppendCheck(request)) return replica.produce(request);
     // The services refuse such requests too, but may have checked just before the settings changed.
     return replica.produce({ ...request, refusal: indexNotReady(this.#context.state.name) });
   }

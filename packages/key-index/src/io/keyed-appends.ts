@@ -36,7 +36,7 @@ type Replica = Pick<PartitionService, "produce" | "onAvailable">;
 
 /**
  * Appends batches to a partition that has an index. Each batch is decoded once, to check its keys'
- * partition, its expected revision and its message ids, and to index it. Batches wait for
+ * partition, its conditions and its message ids, and to index it. Batches wait for
  * decompression or the disk concurrently, but reach the partition in order. A refused batch is
  * passed on too, because the partition tracks its sequence number and recognises it if it is a
  * retry.
@@ -191,8 +191,9 @@ export class KeyedAppends {
   }
 }
 
-function needsAppendCheck({ expected, checksIds }: KeyedRequest): boolean {
-  return expected !== undefined || checksIds === true;
+/** Whether a batch can only be stored after a look at the index. */
+export function needsAppendCheck({ expected, conditions, checksIds }: KeyedRequest): boolean {
+  return expected !== undefined || conditions !== undefined || checksIds === true;
 }
 
 /** Like `then`, but calls `next` synchronously if the value is not a promise. */

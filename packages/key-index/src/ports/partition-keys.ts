@@ -3,6 +3,12 @@ import type { ProduceRequest, ProduceResult } from "@stratalog/partition";
 /** The offset of a key's newest record, or "none" if it has no record or that is a tombstone. */
 export type KeyRevision = number | "none";
 
+/** The revision that a key must have before a batch. */
+export interface KeyCondition {
+  readonly key: Uint8Array;
+  readonly expected: KeyRevision | "some";
+}
+
 /** A batch for a topic with a key index or a deduplication window. */
 export interface KeyedRequest extends ProduceRequest {
   /**
@@ -10,6 +16,11 @@ export interface KeyedRequest extends ProduceRequest {
    * All records must have the same key.
    */
   readonly expected?: KeyRevision | "some" | undefined;
+  /**
+   * Replaces `expected` in a batch of any keys. Unless all hold, the append fails with
+   * `FailedConditions`. Each is for another key, which need not have a record in the batch.
+   */
+  readonly conditions?: readonly KeyCondition[] | undefined;
   /**
    * If true, the append fails with `KnownMessageIds` when any of the batch's ids is in the window.
    * Otherwise the ids are only indexed.

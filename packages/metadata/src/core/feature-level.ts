@@ -85,6 +85,8 @@ export const LEVEL = {
   schedules: 4,
   /** The call by which a coordinator tells a participant that a transaction lists it. */
   announcedTransactions: 4,
+  /** Batches with conditions on several keys. */
+  conditionLists: 5,
 } as const;
 
 /** The release that introduced each level, the first one first. */

@@ -82,6 +82,8 @@ export interface TopicMetadata {
    * a topic with a key index, message ids or queues, where a broker reads a batch for one record.
    */
   readonly backlogBatchBytes: number;
+  /** True when the cluster's feature level allows BatchAppend.conditions. Since 0.5.0. */
+  readonly takesConditionLists: boolean;
 }
 
 /** The state of a topic's key index. */

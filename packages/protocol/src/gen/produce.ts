@@ -103,6 +103,20 @@ export interface BatchAppend {
    * is in the topic's window, or in the batch twice. Without it the ids only count for later batches.
    */
   readonly checkMessageIds: boolean;
+  /**
+   * The batch is stored only if all of these hold. At most 10,000, each for another key of this
+   * partition, which need not have a record in the batch. They need feature level 5, the permission
+   * to read the topic, and `listed` in expected_revision.
+   */
+  readonly conditions: readonly KeyCondition[];
+}
+
+/** The revision that one key must have before a batch. */
+export interface KeyCondition {
+  /** The key. */
+  readonly key: Uint8Array;
+  /** Its revision. Required. */
+  readonly expected: ExpectedRevision | null;
 }
 
 /**
@@ -115,13 +129,19 @@ export interface ExpectedRevision {
   readonly condition?:
     | "revision"
     | "none"
-    | "some";
+    | "some"
+    | "listed";
   /** The key is at this revision. */
   readonly revision?: number;
   /** True: the key has no record, or its newest is a tombstone. */
   readonly none?: boolean;
   /** True: the key has a revision. */
   readonly some?: boolean;
+  /**
+   * True: BatchAppend.conditions has the conditions. Brokers of 0.3.0 and 0.4.0 would ignore that
+   * list, and this field makes them refuse the batch instead. Not allowed anywhere else.
+   */
+  readonly listed?: boolean;
 }
 
 /** Results that became available at the same time. */
@@ -155,6 +175,19 @@ export interface AppendResult {
   readonly error: WireError | null;
   /** With MESSAGE_ID_CONFLICT: the records whose ids are stored already. */
   readonly knownIds: readonly KnownId[];
+  /**
+   * With WRONG_EXPECTED_REVISION or known_ids: all of the batch's `conditions` that do not hold.
+   * A single expected revision counts as the first.
+   */
+  readonly failedConditions: readonly FailedCondition[];
+}
+
+/** A condition of a refused batch that does not hold. */
+export interface FailedCondition {
+  /** Its place in `conditions`, from 0. */
+  readonly conditionIndex: number;
+  /** The key's revision. Absent when it has none. */
+  readonly actualRevision?: number;
 }
 
 /** A record of a refused batch whose message id is stored. */
@@ -163,6 +196,11 @@ export interface KnownId {
   readonly recordIndex: number;
   /** Offset of the first record with that id. */
   readonly offset: number;
+  /**
+   * True when the record's key is in `conditions`, and the id was stored under another key. Of each
+   * key, only the id with the highest offset is checked.
+   */
+  readonly hasOtherKey: boolean;
 }
 
 /** Records for one partition. */

@@ -18,6 +18,13 @@ export interface StreamService {
    * also works on a topic without a key index.
    */
   readonly append: UnaryMethod<AppendStreamRequest, AppendStreamResponse>;
+  /**
+   * Appends events to several keys of a topic with one partition: all of them or none. If conditions
+   * do not hold, it fails with WRONG_EXPECTED_REVISION. The detail failedStreams then lists their
+   * places in `streams`, such as "0,2", and key and actualRevision describe the first. Retries are
+   * as for Append. It needs feature level 5; brokers before 0.5.0 do not have this method.
+   */
+  readonly appendMany: UnaryMethod<AppendManyStreamRequest, AppendManyStreamResponse>;
 }
 
 /** Which records of a key to read. */
@@ -116,5 +123,40 @@ export interface AppendStreamResponse {
   /**
    * True when the message ids were known. Nothing was stored, and the revision is the original's.
    */
+  readonly duplicate: boolean;
+}
+
+/** Events and conditions for several keys. */
+export interface AppendManyStreamRequest {
+  /** Name of the topic. It needs a key index and exactly one partition. */
+  readonly topic: string;
+  /**
+   * 1 to 250, each for another key. Together they have 1 to 10,000 events, which are stored in this
+   * order, as a batch of at most the topic's max.message.bytes (default 1 MiB).
+   */
+  readonly streams: readonly StreamWrite[];
+  /** As in ProduceRequest. */
+  readonly timeoutMs: number;
+}
+
+/** One key's part of AppendMany. It needs events, a condition, or both. */
+export interface StreamWrite {
+  /** The key, at most 64 KiB. */
+  readonly key: Uint8Array;
+  /** The events. One known message id makes the whole call a duplicate. */
+  readonly events: readonly StreamEvent[];
+  /** Absent: appends at any revision. A condition needs the permission to read the topic. */
+  readonly expected: ExpectedRevision | null;
+}
+
+/** Where the events are, in partition 0. */
+export interface AppendManyStreamResponse {
+  /**
+   * For each of `streams`, the offset of its last event, or -1 if it has none. Empty for a duplicate.
+   */
+  readonly revisions: readonly number[];
+  /** Offset of the last event. For a duplicate, the highest offset of a known message id. */
+  readonly offset: number;
+  /** True when a message id was known. Nothing was stored. */
   readonly duplicate: boolean;
 }

@@ -19,7 +19,7 @@ import type { Quotas } from "../access/quotas.ts";
 import type { Call } from "../call.ts";
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
-import { refuseIds, refuseKeys } from "../streams/index-refusals.ts";
+import { refuseConditionLists, refuseIds, refuseKeys } from "../streams/index-refusals.ts";
 import type { PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
 import type { TransactionRights } from "../transactions/transaction-rights.ts";
 import { CheckedAppends } from "./checked-appends.ts";
@@ -27,7 +27,7 @@ import { CheckedAppends } from "./checked-appends.ts";
 /** Options of an append. */
 export interface ProduceOptions
   extends PartitionName,
-    Pick<KeyedRequest, "expected" | "checksIds"> {
+    Pick<KeyedRequest, "expected" | "conditions" | "checksIds"> {
   readonly acks: Acks;
   /** Whether to wait for a busy partition or disk, instead of failing at once with THROTTLED. */
   readonly waitsForRoom?: boolean;
@@ -86,7 +86,10 @@ export class ProduceService {
    * a CodedError.
    */
   async append(request: BatchRequest, principal: Principal): Promise<ProduceResult> {
-    const bytes = request.batch.byteLength;
+    const { batch, conditions } = request;
+    // The keys of conditions take memory and work too, even where the batch has no record of them.
+    const bytes =
+      batch.byteLength + (conditions?.reduce((sum, { key }) => sum + key.length, 0) ?? 0);
     const startMs = this.#clock.monotonicMs();
     this.quotas.charge(principal, "produce", bytes);
     this.budget.take(bytes);
@@ -98,7 +101,7 @@ export class ProduceService {
         principal,
       );
       const result = await this.#appends.append(keys, guarded, this.#rulesFor(request));
-      this.#metrics.appended(bytes, this.#clock.monotonicMs() - startMs);
+      this.#metrics.appended(batch.byteLength, this.#clock.monotonicMs() - startMs);
       return result;
     } catch (error) {
       this.#metrics.appendFailed(CodedError.from(error).code);
@@ -156,16 +159,18 @@ export class ProduceService {
 
   /** The partition gets a refused batch too, because it answers one that it has stored already. */
   #withIndexCheck(request: BatchRequest, principal: Principal): BatchRequest & KeyedRequest {
-    const { expected, checksIds = false } = request;
-    if (expected === undefined && !checksIds) return request;
+    const { expected, conditions, checksIds = false } = request;
+    const isConditional = expected !== undefined || conditions !== undefined;
+    if (!isConditional && !checksIds) return request;
     // The refusal of a condition tells the key's revision, which only a reader may know.
-    const operation = expected === undefined ? "produce" : "fetch";
+    const operation = isConditional ? "fetch" : "produce";
     const topic = this.#finder.topic(request.topic, operation, principal);
     const refusal =
-      (expected === undefined ? undefined : refuseKeys(topic)) ??
+      (conditions && refuseConditionLists(this.#finder.featureLevel)) ??
+      (isConditional ? refuseKeys(topic) : undefined) ??
       (checksIds ? refuseIds(topic) : undefined);
     if (refusal === undefined) return request;
-    return { ...request, expected: undefined, checksIds: false, refusal };
+    return { ...request, expected: undefined, conditions: undefined, checksIds: false, refusal };
   }
 
   /** Undefined when the batch's records need not be read. */

@@ -1,5 +1,5 @@
 import { CodedError, SUBCODE } from "@stratalog/base";
-import { idWindowMsOf, keyIndexState, type TopicImage } from "@stratalog/metadata";
+import { idWindowMsOf, keyIndexState, LEVEL, type TopicImage } from "@stratalog/metadata";
 
 /** Why a topic cannot answer by key now; undefined when it can. */
 export function refuseKeys(topic: TopicImage): CodedError | undefined {
@@ -15,6 +15,26 @@ export function refuseKeys(topic: TopicImage): CodedError | undefined {
 export function refuseIds({ name, config }: TopicImage): CodedError | undefined {
   if (idWindowMsOf(config) > 0) return undefined;
   return missing(name, "does not remember message ids: set message.id.window.ms on it");
+}
+
+/** Why the cluster takes no conditions on several keys; undefined when it does. */
+export function refuseConditionLists(featureLevel: number): CodedError | undefined {
+  if (featureLevel >= LEVEL.conditionLists) return undefined;
+  const message =
+    `an append to several keys needs feature level ${LEVEL.conditionLists}, and the cluster is at ` +
+    `${featureLevel}: finish the upgrade of all brokers`;
+  // The subcode makes the SDK ask again: this broker may be the last to hear of the new level.
+  const details = { subcode: SUBCODE.settingMissing };
+  return new CodedError("UNSUPPORTED_VERSION", message, { details });
+}
+
+/** Why a topic takes no append to several keys. Success must not depend on what they hash to. */
+export function refusePartitions({ name, partitions }: TopicImage): CodedError | undefined {
+  if (partitions.length === 1) return undefined;
+  const message =
+    `topic ${name} has ${partitions.length} partitions, and an append to several keys is atomic ` +
+    "only within one: use a topic with one partition";
+  return new CodedError("INVALID_REQUEST", message, { details: { topic: name } });
 }
 
 function missing(topic: string, advice: string): CodedError {

@@ -1,5 +1,12 @@
 import { CodedError, encodeUtf8, present } from "@stratalog/base";
-import { type KeyReadRequest, type KeyReadResult, KnownMessageIds } from "@stratalog/key-index";
+import {
+  FailedConditions,
+  idOfOtherKey,
+  type KeyReadRequest,
+  type KeyReadResult,
+  KnownMessageIds,
+  shownKey,
+} from "@stratalog/key-index";
 import {
   decodeBatch,
   partitionOfKey,
@@ -14,7 +21,7 @@ import { ResponseBudget } from "../fetch/response-budget.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 import type { ProduceOptions, ProduceService } from "../produce/produce-service.ts";
 import type { PartitionFinder } from "../topics/partition-finder.ts";
-import { refuseKeys } from "./index-refusals.ts";
+import { refuseConditionLists, refuseKeys, refusePartitions } from "./index-refusals.ts";
 
 /** A read of one key. */
 export interface StreamRead extends KeyReadRequest {
@@ -23,9 +30,24 @@ export interface StreamRead extends KeyReadRequest {
 }
 
 /** Events for one key. */
-export interface StreamAppend extends Pick<ProduceOptions, "topic" | "expected" | "timeoutMs"> {
+interface StreamWrite extends Pick<ProduceOptions, "expected"> {
   readonly key: Uint8Array;
   readonly events: readonly (Omit<RecordInput, "key"> & { readonly id?: string | undefined })[];
+}
+
+/** An append to one key. */
+export interface StreamAppend extends StreamWrite, Pick<ProduceOptions, "topic" | "timeoutMs"> {}
+
+/** An append to several keys. A key without events only has its revision checked. */
+interface ManyAppend extends Pick<ProduceOptions, "topic" | "timeoutMs"> {
+  readonly streams: readonly StreamWrite[];
+}
+
+/** The offset of each key's last event, or -1, and the last of all. A duplicate has only that. */
+interface ManyAppended {
+  readonly revisions: readonly number[];
+  readonly offset: number;
+  readonly duplicate: boolean;
 }
 
 /** Where an append's events are. `duplicate`: their ids were known, and nothing was stored. */
@@ -43,7 +65,7 @@ export interface StreamServiceOptions {
   readonly metrics: ServiceMetrics;
 }
 
-/** Reads and appends the records of one key, in the partition that the SDK would choose for it. */
+/** Reads and appends records by key, in the partition that the SDK would choose. */
 export class StreamService {
   readonly #options: StreamServiceOptions;
 
@@ -77,9 +99,7 @@ export class StreamService {
     const { key, events, ...options } = request;
     const topic = finder.topic(request.topic, "produce", principal);
     const partition = partitionOfKey(key, topic.partitions.length);
-    const records = events.map(({ id, headers = [], ...event }) => {
-      return { ...event, key, headers: id ? withMessageId(headers, encodeUtf8(id)) : headers };
-    });
+    const records = recordsOf(request);
     const lastIndex = events.length - 1;
     const idIndexes = events.flatMap(({ id }, index) => (id ? index : []));
     const append = { ...options, partition, records, checksIds: idIndexes.length > 0 };
@@ -94,6 +114,72 @@ export class StreamService {
       return { partition, revision: (known.get(index) ?? 0) + lastIndex - index, duplicate: true };
     }
   }
+
+  /** Stores the events of all keys or none. Rejects with a CodedError. */
+  async appendMany(request: ManyAppend, principal: Principal): Promise<ManyAppended> {
+    const { finder, produce } = this.#options;
+    const { streams, ...options } = request;
+    const conditions = streams.flatMap(({ key, expected }, place) =>
+      expected === undefined ? [] : { key, expected, place },
+    );
+    const topic = finder.topic(request.topic, "produce", principal);
+    if (conditions.length > 0) this.#options.access.demand(principal, "fetch", topic.name);
+    const refusal =
+      refuseConditionLists(finder.featureLevel) ?? refusePartitions(topic) ?? refuseKeys(topic);
+    if (refusal !== undefined) throw refusal;
+    checkWrites(streams);
+    const append = {
+      ...options,
+      partition: 0,
+      records: streams.flatMap(recordsOf),
+      conditions: conditions.length > 0 ? conditions : undefined,
+      checksIds: streams.some(({ events }) => events.some(({ id }) => id)),
+    };
+    try {
+      const { baseOffset } = await produce.appendRecords({ ...append, acks: "all" }, principal);
+      let offset = baseOffset - 1;
+      const revisions = streams.map(({ events: { length } }) =>
+        length > 0 ? (offset += length) : -1,
+      );
+      return { revisions, offset, duplicate: false };
+    } catch (error) {
+      if (error instanceof KnownMessageIds) return asDuplicate(topic.name, error);
+      if (!(error instanceof FailedConditions)) throw error;
+      const losers = conditions.filter((_condition, at) => error.failed.has(at));
+      const key = shownKey(present(losers[0], "a failed condition").key);
+      const details = {
+        ...error.details,
+        key,
+        failedStreams: losers.map(({ place }) => place).join(),
+      };
+      throw new CodedError(error.code, `${JSON.stringify(key)}: ${error.message}`, { details });
+    }
+  }
+}
+
+function recordsOf({ key, events }: StreamWrite): RecordInput[] {
+  return events.map(({ id, headers = [], ...event }) => {
+    return { ...event, key, headers: id ? withMessageId(headers, encodeUtf8(id)) : headers };
+  });
+}
+
+function checkWrites(streams: readonly StreamWrite[]): void {
+  const seen = new Set<string>();
+  for (const { key, events, expected } of streams) {
+    const refuse = (why: string): CodedError =>
+      new CodedError("INVALID_REQUEST", `the key ${JSON.stringify(shownKey(key))} ${why}`);
+    const name = Buffer.from(key).toString("latin1");
+    if (seen.has(name)) throw refuse("is listed twice: put all its events into one entry");
+    if (events.length === 0 && expected === undefined)
+      throw refuse("has neither events nor an expected revision");
+    seen.add(name);
+  }
+}
+
+function asDuplicate(topic: string, { offsets, ofOtherKeys }: KnownMessageIds): ManyAppended {
+  const [foreign] = ofOtherKeys;
+  if (foreign !== undefined) throw idOfOtherKey(topic, present(offsets.get(foreign), "an offset"));
+  return { revisions: [], offset: Math.max(...offsets.values()), duplicate: true };
 }
 
 /** The records of a read that fit in one response, in its direction, and where the rest begins. */

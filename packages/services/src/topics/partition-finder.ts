@@ -46,6 +46,11 @@ export class PartitionFinder {
     this.#metadata = options.metadata;
   }
 
+  /** The cluster's feature level, as far as this broker knows. */
+  get featureLevel(): number {
+    return this.#metadata.image.featureLevel;
+  }
+
   /**
    * The replica on this broker. A replica that does not lead refuses requests itself. Throws a
    * CodedError.

@@ -2,6 +2,7 @@ import {
   type BrokerRegistration,
   idWindowMsOf,
   keyIndexState,
+  LEVEL,
   type KeyIndexState,
 } from "@stratalog/metadata";
 import {
@@ -49,7 +50,10 @@ function namesOf(request: GetMetadataRequest): readonly string[] | "all" | "all-
   return request.includeInternal ? "all-and-internal" : "all";
 }
 
-function topicToWire(answer: TopicAnswer, { leaders, topics }: Services): Input<TopicMetadata> {
+function topicToWire(
+  answer: TopicAnswer,
+  { leaders, topics, metadata }: Services,
+): Input<TopicMetadata> {
   const { name } = answer;
   if ("error" in answer) return { name, error: toWireError(answer.error) };
   const { topic } = answer;
@@ -60,6 +64,7 @@ function topicToWire(answer: TopicAnswer, { leaders, topics }: Services): Input<
     keyIndex: keyIndexToWire(keyIndexState(topic)),
     hasIdWindow: idWindowMsOf(topic.config) > 0,
     backlogBatchBytes: topics.backlogBatchBytes(topic),
+    takesConditionLists: metadata.image.featureLevel >= LEVEL.conditionLists,
     // Includes a leader that has not reported lately: the client may reach it even if this broker
     // cannot.
     partitions: topic.partitions.map((partition) => {

@@ -94,6 +94,7 @@ export const METHOD_OPERATIONS: {
   StreamService: {
     read: "fetch",
     append: "produce",
+    appendMany: "produce",
   },
   AccessService: {
     beginLogIn: "connect",

@@ -1,11 +1,11 @@
-import { KnownMessageIds } from "@stratalog/key-index";
+import { FailedConditions, KnownMessageIds } from "@stratalog/key-index";
 import {
   type AppendResult,
   acksFromWire,
   type BatchAppend,
   checkCount,
+  conditionsFromWire,
   epochFromWire,
-  expectedFromWire,
   type Input,
   numberFromWire,
   offsetFromWire,
@@ -96,6 +96,7 @@ function pushInto(session: ProduceSession, append: BatchAppend): void {
   try {
     const { topic, partition, topicId } = append;
     const { acks, timeoutMs, expectedOffset, leaderEpoch } = appendOptions(append);
+    const { expected, conditions } = conditionsFromWire(append);
     const batch = ownBytes(append.batch);
     session.push({
       topic,
@@ -104,7 +105,8 @@ function pushInto(session: ProduceSession, append: BatchAppend): void {
       acks,
       timeoutMs,
       expectedOffset,
-      expected: expectedFromWire(append.expectedRevision),
+      expected,
+      conditions,
       checksIds: append.checkMessageIds,
       leaderEpoch,
       batch,
@@ -143,11 +145,17 @@ function resultOf(environment: MethodEnvironment, outcome: AppendOutcome): Input
   const { correlation } = outcome;
   if ("result" in outcome) return { correlation, ...outcome.result };
   const { error } = outcome;
-  const known = error instanceof KnownMessageIds ? error.offsets : [];
+  const known = error instanceof KnownMessageIds ? error : undefined;
+  const failed = error instanceof FailedConditions ? error.failed : known?.failed;
   return {
     correlation,
     baseOffset: -1,
     error: toWireAppendError(localized(environment, error)),
-    knownIds: Array.from(known, ([recordIndex, offset]) => ({ recordIndex, offset })),
+    knownIds: Array.from(known?.offsets ?? [], ([recordIndex, offset]) => {
+      return { recordIndex, offset, hasOtherKey: known?.ofOtherKeys.has(recordIndex) || undefined };
+    }),
+    failedConditions: Array.from(failed ?? [], ([conditionIndex, actual]) => {
+      return { conditionIndex, actualRevision: actual === "none" ? undefined : actual };
+    }),
   };
 }

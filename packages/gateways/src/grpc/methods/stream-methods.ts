@@ -8,6 +8,7 @@ import {
   offsetFromWire,
   recordFromWire,
   recordToWire,
+  type StreamWrite,
 } from "@stratalog/protocol";
 import { MESSAGE_ID_BYTES_MAX } from "@stratalog/record-batch";
 import { recordsOfRead } from "@stratalog/services";
@@ -16,6 +17,8 @@ import { type MethodEnvironment, type ServiceMethods, unary } from "./method.ts"
 import { APPEND_TIMEOUT_MS } from "./produce-methods.ts";
 
 const EVENTS = { name: "events", min: 1, max: 10_000 };
+/** The places of this many failed conditions fit into one detail of an error. */
+const STREAMS = { name: "streams", min: 1, max: 250 };
 
 /** The methods of stratalog.v1.StreamService. */
 export function streamMethods({
@@ -45,19 +48,35 @@ export function streamMethods({
       return { ...position, records: records.map(recordToWire), nextOffset };
     }),
     append: unary(async (request, call) => {
-      const { topic, key } = request;
       checkCount(request.events, EVENTS);
+      const write = writeFromWire(request, clock.wallMs());
+      const timeoutMs = timeoutOf(request, call);
+      return await streams.append({ topic: request.topic, ...write, timeoutMs }, call.principal);
+    }),
+    appendMany: unary(async (request, call) => {
+      checkCount(request.streams, STREAMS);
+      checkCount(
+        request.streams.flatMap(({ events }) => events),
+        EVENTS,
+      );
       const nowMs = clock.wallMs();
-      const events = request.events.map(({ id, ...event }) => {
-        if (encodeUtf8(id).length > MESSAGE_ID_BYTES_MAX) {
-          throw invalidRequest(`a message id may have at most ${MESSAGE_ID_BYTES_MAX} bytes`);
-        }
-        return { ...recordFromWire({ ...event, key, offset: 0 }, nowMs), id };
-      });
-      const expected = expectedFromWire(request.expected);
-      const ownMs = numberFromWire(request.timeoutMs, APPEND_TIMEOUT_MS);
-      const timeoutMs = Math.min(ownMs, call.timeoutMs);
-      return await streams.append({ topic, key, events, expected, timeoutMs }, call.principal);
+      const writes = request.streams.map((write) => writeFromWire(write, nowMs));
+      const append = { topic: request.topic, streams: writes, timeoutMs: timeoutOf(request, call) };
+      return await streams.appendMany(append, call.principal);
     }),
   };
+}
+
+function writeFromWire({ key, events: given, expected }: StreamWrite, nowMs: number) {
+  const events = given.map(({ id, ...event }) => {
+    if (encodeUtf8(id).length > MESSAGE_ID_BYTES_MAX) {
+      throw invalidRequest(`a message id may have at most ${MESSAGE_ID_BYTES_MAX} bytes`);
+    }
+    return { ...recordFromWire({ ...event, key, offset: 0 }, nowMs), id };
+  });
+  return { key, events, expected: expectedFromWire(expected) };
+}
+
+function timeoutOf(request: { timeoutMs: number }, call: { timeoutMs: number }): number {
+  return Math.min(numberFromWire(request.timeoutMs, APPEND_TIMEOUT_MS), call.timeoutMs);
 }
