@@ -225,7 +225,12 @@ describe("a read of a part of a stream", { timeout: 60_000 }, () => {
 describe("the options of streams and views", { timeout: 60_000 }, () => {
   it("are refused where ignoring them would store an event unchecked", async () => {
     const stream = await newStream("words");
-    const words = [{ dryRun: true }, { ifMatch: 0 }, { deduplicationId: "x" }, { timestamp: 1 }];
+    const words = [
+      { dryRun: true },
+      { ifMatch: 0 },
+      { deduplicationId: "x" },
+      { timestamp: "yesterday" },
+    ];
     for (const word of [...words, { expectedRevision: "none" }]) {
       const calls = [
         stream.append("a", [1], word),

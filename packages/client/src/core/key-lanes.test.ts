@@ -1,46 +1,167 @@
+import { CodedError, decodeUtf8, encodeUtf8 } from "@stratalog/base";
+import { decodeBatch } from "@stratalog/record-batch";
 import { describe, expect, it } from "vitest";
+import { BatchBuffers } from "./batch-buffers.ts";
+import { KeyAppend } from "./key-append.ts";
 import { KeyLanes } from "./key-lanes.ts";
-import type { PartitionQueue } from "./partition-queue.ts";
+import { KeyQueue } from "./key-queue.ts";
 
-/** Lanes whose queues are busy from `take` until the test empties them. */
+const keysOf = ({ bytes }) => Array.from(decodeBatch(bytes), ({ key }) => decodeUtf8(key)).join("");
+const objections = (failed = [], known = []) => {
+  return { failed: new Map(failed), known: new Map(known), ofOtherKeys: new Set<number>() };
+};
+
 function lanes() {
-  const queues: { number: number; isEmpty: boolean }[] = [];
-  const all = new KeyLanes((number) => {
-    queues.push({ number, isEmpty: true });
-    return queues[number] as unknown as PartitionQueue;
+  const queues: KeyQueue[] = [];
+  const buffers = new BatchBuffers({ bufferBytes: 65_536, keptBytesMax: 0 });
+  const limits = { maxBatchBytes: 65_536, maxInFlight: 1, isIdempotent: true, gatheringMs: 100 };
+  const all = new KeyLanes((producerId) => {
+    const queue = new KeyQueue({ topic: "t", partition: 0, kind: "", buffers, ...limits });
+    queue.lane.setIdentity({ producerId, producerEpoch: 0 });
+    queues.push(queue);
+    return queue;
   });
-  const take = (keyHash: number): number => {
-    const queue = all.take(keyHash) as unknown as (typeof queues)[number];
-    queue.isEmpty = false;
-    return queue.number;
+  /** Appends one record for each letter. */
+  const add = (letters: string, options = {}): void => {
+    const { expected = 1, id, size = 1, reads, topicId, mayShare = true, nowMs = 0 } = options;
+    for (const letter of letters) {
+      const key = encodeUtf8(letter);
+      const records = [
+        { key, value: new Uint8Array(size), timestampMs: 1, id: id ? encodeUtf8(id) : null },
+      ];
+      const conditions = [{ key: encodeUtf8(reads ?? letter), expected }];
+      const append = new KeyAppend(records, {
+        topic: "t",
+        topicId,
+        conditions,
+        hasSeveralKeys: Boolean(reads),
+      });
+      append.settled.catch(() => {});
+      all.add({ append, records }, mayShare, nowMs);
+    }
   };
-  return { queues, take, release: (keyHash: number) => all.release(keyHash) };
+  /** Sends the next batch of the first queue. */
+  const send = () => {
+    queues[0].lane.settle();
+    if (queues[0].isOverdue) queues[0].closeOpen();
+    return queues[0].lane.nextToSend(0);
+  };
+  /** For each queue, the keys of its batches. */
+  const layout = () =>
+    queues.map((queue) => {
+      queue.closeAll();
+      return queue.lane.batches().map(keysOf).join(" ");
+    });
+  return { queues, add, send, layout };
 }
 
-describe("the lanes of a partition", () => {
-  it("give each busy key a queue of its own, and use an empty one again", () => {
-    const { queues, take, release } = lanes();
-    expect([take(7), take(8), take(7)]).toEqual([0, 1, 0]);
-    release(8);
-    queues[1].isEmpty = true;
-    expect([take(9), take(8)]).toEqual([1, 2]);
+describe("appends to the keys of a partition", () => {
+  it("share batches, in which each key is once and keeps its order", () => {
+    const { add, layout } = lanes();
+    add("aaabcb");
+    expect(layout()).toEqual(["abc ab a"]);
   });
 
-  it("keep a key in its queue until its last append has ended", () => {
-    const { queues, take, release } = lanes();
-    expect([take(1), take(7), take(7)]).toEqual([0, 1, 1]);
-    queues[0].isEmpty = true;
-    release(7);
-    expect(take(7)).toBe(1);
-    release(7);
-    release(7);
-    expect(take(7)).toBe(0);
+  it("do not overtake a large append to their key", () => {
+    const { add, layout } = lanes();
+    add("aab");
+    add("b", { size: 9_000 });
+    add("b");
+    expect(layout()).toEqual(["ab a b b"]);
   });
 
-  it("are at most 64, which further keys share in turn", () => {
-    const { queues, take } = lanes();
-    const numbers = Array.from({ length: 130 }, (_, keyHash) => take(keyHash));
-    expect(queues).toHaveLength(64);
-    expect(numbers).toEqual(numbers.map((_, keyHash) => keyHash % 64));
+  it("gather behind a batch in flight, and move to another queue near 8 KiB", () => {
+    const { add, send, layout } = lanes();
+    add("a");
+    send();
+    add("bcde", { size: 2_500 });
+    expect(layout()).toEqual(["a bcd", "e"]);
+  });
+
+  it.each([
+    ["the same message id", { id: "x" }],
+    ["a condition on the other's key", { reads: "a" }],
+    ["a much later delivery timeout", { nowMs: 101 }],
+    ["brokers that take no lists", { mayShare: false }],
+  ])("share no batch with %s", (_why, options) => {
+    const { add, layout } = lanes();
+    add("a", { id: "x" });
+    add("b", options);
+    expect(layout()).toEqual(["a", "b"]);
+  });
+
+  it("use at most 64 queues, which further keys share in turn", () => {
+    const { add, layout } = lanes();
+    for (let at = 0; at < 128; at++) add(String.fromCodePoint(256 + at), { mayShare: false });
+    expect(layout().map((batches) => batches.split(" ").length)).toEqual(Array(64).fill(2));
+  });
+});
+
+describe("a refused batch of appends", () => {
+  it("goes again without losers or newcomers, and a loser's retry travels alone", () => {
+    const { queues, add, send, layout } = lanes();
+    add("abc");
+    add("d", { id: "x" });
+    const cut = queues[0].dropRefused(
+      send(),
+      objections(
+        [
+          [1, 7],
+          [3, 9],
+        ],
+        [[3, 9]],
+      ),
+    );
+    expect(cut.duplicates).toMatchObject([{ offset: 9 }]);
+    expect(cut.failures).toMatchObject([{ error: { details: { actualRevision: 7 } } }]);
+    for (const { append, error } of cut.failures) append.onFailed(error);
+    add("ebf");
+    expect(layout()).toEqual(["ac", "ef", "b"]);
+  });
+
+  it.each([
+    [1, false],
+    ["none", true],
+  ])(
+    "whose first send got no answer, and whose loser expected %s, is in doubt: %s",
+    (expected, isInDoubt) => {
+      const { queues, add, send } = lanes();
+      add("a", { expected });
+      add("b");
+      const batch = send();
+      queues[0].lane.onUnanswered(batch, new CodedError("OUTCOME_UNKNOWN", "lost"));
+      expect(send()).toBe(batch);
+      const { failures } = queues[0].dropRefused(batch, objections([[0, 7]]));
+      expect(failures[0].error.outcomeUnknown).toBe(isInDoubt);
+      expect(send()).toMatchObject({
+        recordCount: 1,
+        sequence: batch.sequence,
+        mayBeStored: isInDoubt,
+      });
+    },
+  );
+
+  it("is halved when the refusal names no append, and `flush` waits for both halves", () => {
+    const { queues, add, send, layout } = lanes();
+    add("abcd");
+    let settledCount = 0;
+    expect(queues[0].onSettled(() => settledCount++)).toBe(1);
+    const batch = send();
+    expect(queues[0].lane.onRefused(batch, new CodedError("ACCESS_DENIED", "no"))).toBe("split");
+    const counts = queues[0].split(batch).map(({ settledListeners }) => {
+      for (const listener of settledListeners) listener();
+      return settledCount;
+    });
+    expect([layout(), counts]).toEqual([["ab cd"], [0, 1]]);
+  });
+
+  it("loses the appends whose revisions are those of a deleted topic", () => {
+    const { queues, add, send, layout } = lanes();
+    add("a", { topicId: "old" });
+    add("b", { topicId: "new" });
+    add("c");
+    const { failures } = queues[0].dropOutdated(send(), "new");
+    expect(failures).toMatchObject([{ error: { code: "WRONG_EXPECTED_REVISION" } }]);
+    expect(layout()).toEqual(["bc"]);
   });
 });

@@ -14,7 +14,7 @@ interface WaitingRecord {
 }
 
 /** A record whose message id is stored, at `offset`. */
-export interface KnownRecord extends WaitingRecord {
+export interface KnownRecord extends Omit<WaitingRecord, "record"> {
   readonly offset: number;
 }
 

@@ -20,6 +20,8 @@ export interface KnownTopic {
   readonly lost: (KnownLeader | undefined)[];
   readonly keyIndex: "off" | "building" | "ready";
   readonly hasIdWindow: boolean;
+  /** Whether the cluster's feature level allows a batch with conditions on several keys. */
+  readonly takesConditionLists: boolean;
   /** The size to which batches may grow behind a backlog; 0 when they should not. */
   readonly backlogBatchBytes: number;
   /** When the client last asked for its metadata, on the monotonic clock. */
@@ -214,6 +216,7 @@ export class MetadataCache {
       lost,
       keyIndex: KEY_INDEX[topic.keyIndex] ?? "off",
       hasIdWindow: topic.hasIdWindow,
+      takesConditionLists: topic.takesConditionLists,
       backlogBatchBytes: topic.backlogBatchBytes,
       askedMs,
     });

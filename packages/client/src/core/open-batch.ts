@@ -1,6 +1,7 @@
 import { BATCH_RECORDS_MAX, BatchBuilder, type RecordInput } from "@stratalog/record-batch";
 import type { BatchBuffers } from "./batch-buffers.ts";
 import { BatchWaiters, type RecordWaiter } from "./batch-waiters.ts";
+import type { KeyAppend } from "./key-append.ts";
 import type { AppendCondition, ProduceBatch, ProducerIdentity } from "./produce-batch.ts";
 import type { ProduceLane } from "./produce-lane.ts";
 
@@ -33,6 +34,8 @@ export class OpenBatch {
   readonly settledListeners: (() => void)[] = [];
   /** Whether a record has a message id. */
   hasIds = false;
+  /** Set in a batch that consists of appends to keys. */
+  readonly appends: readonly KeyAppend[] | undefined;
 
   constructor(options: OpenBatchOptions) {
     this.createdMs = options.nowMs;
@@ -95,6 +98,7 @@ export class OpenBatch {
       bufferedBytes: sizeBytes,
       createdMs: this.createdMs,
       condition,
+      appends: this.appends,
       hasIds: this.hasIds,
       waiters: this.#waiters,
       settledListeners: this.settledListeners,

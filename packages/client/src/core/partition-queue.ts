@@ -1,7 +1,9 @@
-import type { ErrorCode } from "@stratalog/base";
+import type { CodedError, ErrorCode } from "@stratalog/base";
 import { decodeBatch, type RecordInput } from "@stratalog/record-batch";
+import type { Objections } from "./append-verdicts.ts";
 import type { BatchBuffers } from "./batch-buffers.ts";
-import { type KnownIds, sortByKnownIds } from "./known-ids.ts";
+import type { KeyAppend } from "./key-append.ts";
+import { type KnownRecord, sortByKnownIds } from "./known-ids.ts";
 import { OpenBatch, type Recipient } from "./open-batch.ts";
 import type { AppendCondition, ProduceBatch } from "./produce-batch.ts";
 import { type LaneOptions, ProduceLane } from "./produce-lane.ts";
@@ -32,6 +34,13 @@ export interface Appended {
   readonly closed: ProduceBatch | undefined;
   /** Whether the open batch was full: it was closed, or grew. */
   readonly wasFull: boolean;
+}
+
+/** What was taken out of a batch, and the batch that takes its place, if any. */
+export interface Cut {
+  readonly duplicates: KnownRecord[];
+  readonly failures: { readonly append: KeyAppend; readonly error: CodedError }[];
+  readonly rest: ProduceBatch[];
 }
 
 const FIRST_BATCH_BYTES = 1_024;
@@ -97,7 +106,7 @@ export class PartitionQueue {
   }
 
   /** A batch's age for the delivery timeout, which begins again after each pause for a quota. */
-  ageMs(batch: ProduceBatch, nowMs: number): number {
+  ageMs(batch: Pick<ProduceBatch, "createdMs">, nowMs: number): number {
     return nowMs - Math.max(batch.createdMs, this.#throttledUntilMs);
   }
 
@@ -139,6 +148,11 @@ export class PartitionQueue {
     return batches.length + (this.#open === undefined ? 0 : 1);
   }
 
+  /** Moves all records into the lane, where they can be given up. */
+  closeAll(): void {
+    while (this.open !== undefined) this.closeOpen();
+  }
+
   /** Closes the open batch into the lane, if there is one. */
   closeOpen(condition?: AppendCondition): ProduceBatch | undefined {
     const open = this.#open;
@@ -178,7 +192,7 @@ export class PartitionQueue {
    * Takes the records with known or repeated message ids out of a refused batch. Returns the known
    * ones, and the batch that takes its place. Undefined when the batch cannot be cut.
    */
-  dropKnown(batch: ProduceBatch, known: KnownIds) {
+  dropRefused(batch: ProduceBatch, { known }: Objections): Cut | undefined {
     const sorted = sortByKnownIds(batch, decodeBatch(batch.bytes), known);
     if (sorted === undefined) return undefined;
     let rest: ProduceBatch | undefined;
@@ -196,8 +210,15 @@ export class PartitionQueue {
       rest = open.seal({ sequence: -1, identity: undefined });
     }
     this.lane.shrink(batch, rest);
-    return { duplicates: sorted.duplicates, rest: rest === undefined ? [] : [rest] };
+    return {
+      duplicates: [...sorted.duplicates],
+      failures: [],
+      rest: rest === undefined ? [] : [rest],
+    };
   }
+
+  /** Takes out of a batch what must not be sent to a topic that was created again. */
+  dropOutdated?(batch: ProduceBatch, topicId: string): Cut | undefined;
 
   /**
    * Brokers pay for each batch, so one that would only queue behind others grows instead. It grows

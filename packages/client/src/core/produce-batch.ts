@@ -6,6 +6,7 @@ import {
   producerIdOf,
 } from "@stratalog/record-batch";
 import type { BatchWaiters } from "./batch-waiters.ts";
+import type { KeyAppend, KeyCondition } from "./key-append.ts";
 
 /** State of a batch: being compressed, ready to send, in flight, or waiting for a retry. */
 type ProducePhase = "preparing" | "ready" | "sent" | "failed";
@@ -21,7 +22,9 @@ export interface AppendCondition {
   /** The offset that the first record must get. */
   readonly offset?: number;
   /** The revision of the records' key. */
-  readonly revision?: number | "none" | "some" | undefined;
+  readonly revision?: KeyCondition["expected"] | undefined;
+  /** Replaces `revision` where the records may have several keys. */
+  readonly keys?: readonly KeyCondition[];
 }
 
 /** A closed batch that is not stored yet. Only its lane (its partition's send queue) changes it. */
@@ -33,6 +36,8 @@ export interface ProduceBatch {
   readonly createdMs: number;
   /** Set for an append, whose records are stored all or none. */
   readonly condition: AppendCondition | undefined;
+  /** The appends to keys that it consists of, in the order of their records and conditions. */
+  readonly appends?: readonly KeyAppend[] | undefined;
   /** Whether a record has a message id. */
   readonly hasIds: boolean;
   readonly waiters: BatchWaiters;

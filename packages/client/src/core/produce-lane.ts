@@ -5,7 +5,7 @@ import { refusedRecordCount } from "./refused-records.ts";
 
 /**
  * What happens to a batch that its broker refused. "follow": it was refused only because an earlier
- * batch failed, and is sent again in order. "split": it is too large; the caller calls `replace`.
+ * batch failed, and is sent again in order. "split": parts may pass; the caller calls `replace`.
  */
 export type RefusalVerdict = "retry" | "follow" | "give-up" | "split";
 
@@ -220,6 +220,8 @@ export class ProduceLane {
     // The client saw the topic's setting before it sent, so the leader may only be behind.
     const isEarly = error.details["subcode"] === SUBCODE.settingMissing;
     if (error.retriable || (isEarly && batch.attempts < EARLY_ATTEMPTS_MAX)) return "retry";
+    // Whatever the refusal is, it may be meant for only one of the appends that share the batch.
+    if ((batch.appends?.length ?? 0) > 1) return "split";
     const isDivisible = batch.recordCount > 1 && batch.condition === undefined;
     // A topic may refuse single records. The others must not fail with them.
     const refusedCount = refusedRecordCount(error.details);
@@ -262,16 +264,20 @@ export class ProduceLane {
   }
 
   /**
-   * Replaces a batch that was refused for its message ids by the records that are left of it. No
-   * earlier send of it is stored, or will be: it has the same ids. The numbers follow rule 3.
+   * Replaces a batch that was refused for message ids or conditions by the records that are left of
+   * it. No earlier send of it is stored. The numbers follow rule 3.
+   *
+   * `mayArrive`: an earlier send could still arrive and pass. The rest then keeps the batch's first
+   * number, so that the broker stores at most one of the two.
    */
-  shrink(batch: ProduceBatch, rest: ProduceBatch | undefined): void {
+  shrink(batch: ProduceBatch, rest: ProduceBatch | undefined, mayArrive = false): void {
     const index = this.#batches.indexOf(batch);
     this.#endFlight(batch);
     this.#isRepeating = true;
-    batch.mayBeStored = false;
+    batch.mayBeStored = mayArrive && rest === undefined;
     this.giveUp(batch);
     if (rest === undefined) return;
+    rest.mayBeStored = mayArrive;
     Object.assign(rest, { sequence: batch.sequence, attempts: batch.attempts, phase: "failed" });
     this.#batches.splice(index, 0, rest);
   }

@@ -45,3 +45,39 @@ export function duplicateAt(topic: string, partition: number, offset: number): S
   const field = { value: true, enumerable: true, writable: true, configurable: true };
   return Object.defineProperty(new StoredPlace(topic, partition, offset), "duplicate", field);
 }
+
+/** The place is in getters, so that comparing or copying a result still sees only its fields. */
+class PlacedResult extends PublicResult {
+  readonly #place: SendResult;
+
+  constructor(place: SendResult) {
+    super();
+    this.#place = place;
+  }
+
+  get topic(): string {
+    return this.#place.topic;
+  }
+
+  get partition(): number {
+    return this.#place.partition;
+  }
+
+  get offset(): bigint {
+    return this.#place.offset;
+  }
+
+  /** JSON has the place, so that another process can wait for the write. */
+  override toJSON(): object {
+    const { topic, partition, offset } = this.#place;
+    return { ...super.toJSON(), topic, partition, offset: offset.toString() };
+  }
+}
+
+/** The result of a write to a stream, with the place of its last record. */
+export function withPlace<Fields extends object>(
+  fields: Fields,
+  place: SendResult,
+): Fields & Omit<SendResult, "duplicate"> {
+  return Object.assign(new PlacedResult(place), fields);
+}

@@ -9,6 +9,8 @@ export interface TopicNeeds {
   readonly partition?: number | undefined;
   readonly idWindow?: boolean;
   readonly keyIndex?: boolean;
+  /** An atomic append to any keys, whose success must not depend on what they hash to. */
+  readonly severalKeys?: boolean;
 }
 
 /** Whether a topic has all that a call needs. An index that is being built counts. */
@@ -16,12 +18,15 @@ export function meetsNeeds(topic: KnownTopic, needs: TopicNeeds): boolean {
   return (
     hasPartition(topic, needs.partition ?? 0) &&
     (needs.idWindow !== true || topic.hasIdWindow) &&
-    (needs.keyIndex !== true || topic.keyIndex !== "off")
+    (needs.keyIndex !== true || topic.keyIndex !== "off") &&
+    (needs.severalKeys !== true || (topic.takesConditionLists && topic.leaders.length === 1))
   );
 }
 
 /** The error for a topic that lacks something. */
-export function unmetNeed(topic: KnownTopic, { partition = 0, idWindow }: TopicNeeds): CodedError {
+export function unmetNeed(topic: KnownTopic, needs: TopicNeeds): CodedError {
+  const { partition = 0, idWindow, severalKeys = false } = needs;
+  if (!meetsNeeds(topic, { severalKeys })) return refuseSeveralKeys(topic);
   if (!hasPartition(topic, partition)) return unknownPartition(topic, partition);
   const advice =
     idWindow === true && !topic.hasIdWindow
@@ -30,4 +35,17 @@ export function unmetNeed(topic: KnownTopic, { partition = 0, idWindow }: TopicN
   return new CodedError("INVALID_REQUEST", `topic ${topic.name} ${advice}`, {
     details: { topic: topic.name, subcode: SUBCODE.settingMissing },
   });
+}
+
+function refuseSeveralKeys({ name, leaders, takesConditionLists }: KnownTopic): CodedError {
+  const details = { topic: name };
+  if (!takesConditionLists) {
+    const message =
+      "an append to several keys needs feature level 5: finish the upgrade of all brokers";
+    return new CodedError("UNSUPPORTED_VERSION", message, { details });
+  }
+  const message =
+    `topic ${name} has ${leaders.length} partitions, and an append to several keys is atomic ` +
+    "only within one: use a topic with one partition";
+  return new CodedError("INVALID_REQUEST", message, { details });
 }

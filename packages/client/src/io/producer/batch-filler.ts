@@ -1,15 +1,19 @@
 import { present } from "@stratalog/base";
 import { MESSAGE_ID_HEADER } from "@stratalog/record-batch";
 import type { RecordWaiter } from "../../core/batch-waiters.ts";
+import { KeyAppend } from "../../core/key-append.ts";
 import type { KnownTopic } from "../../core/metadata-cache.ts";
 import type { OpenBatch, Recipient } from "../../core/open-batch.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
+import type { SendResult } from "../../core/send-result.ts";
 import type { Cluster } from "../cluster.ts";
 import { warnOnce } from "../warn-once.ts";
+import { BatchResults } from "./batch-results.ts";
 import type { BatchSends } from "./batch-sends.ts";
 import type { BufferMemory } from "./buffer-memory.ts";
 import type { ProducerSettings } from "./producer-options.ts";
 import type { EncodedRecord } from "./producer-record.ts";
+import type { AtomicAppend } from "./producer-requests.ts";
 import { ProducerTopic } from "./producer-topic.ts";
 import type { Sender } from "./sender.ts";
 import type { TurnClock } from "./turn-clock.ts";
@@ -21,6 +25,8 @@ export interface FillerOptions {
   readonly memory: BufferMemory;
   readonly sender: Pick<Sender, "prepare" | "markDirty">;
 }
+
+type AtomicCall = Omit<AtomicAppend<unknown, unknown>, "records">;
 
 /** Writes records that need not wait any more into the open batches of their partitions. */
 export class BatchFiller {
@@ -74,11 +80,53 @@ export class BatchFiller {
     this.#append(queue, known, input, recipient);
   }
 
+  /** Adds records that must stay in one batch, and promises their places. */
+  appendAtomic(
+    known: KnownTopic,
+    inputs: readonly EncodedRecord[],
+    call: AtomicCall,
+  ): Promise<readonly SendResult[]> {
+    const records = inputs.map((input) => this.#withoutForwardedId(known, input));
+    if (call.condition.offset === undefined) return this.#appendToKeys(known, records, call);
+    const queue = this.topic(known).offsetQueue(known, call.partition);
+    const results = new BatchResults(known.name, records.length, true);
+    for (const record of records) {
+      this.#memory.take(queue.append(record, this.#time.monotonicMs, results).grownBytes);
+      if (record.id !== null) queue.noteId();
+      results.tag++;
+    }
+    this.#sender.prepare(queue, present(queue.closeOpen(call.condition), "the batch of an append"));
+    this.#sender.markDirty(queue);
+    return results.settled;
+  }
+
+  #appendToKeys(known: KnownTopic, records: readonly EncodedRecord[], call: AtomicCall) {
+    const { keys, revision: expected } = call.condition;
+    const key = present(records[0]?.key, "the key of an append");
+    const append = new KeyAppend(records, {
+      topic: known.name,
+      topicId: call.topicId,
+      conditions: keys ?? (expected === undefined ? [] : [{ key, expected }]),
+      hasSeveralKeys: keys !== undefined,
+    });
+    const { monotonicMs: nowMs } = this.#time;
+    // A producer that only appends must learn of a higher feature level too.
+    this.#cluster.refreshIfOld(known, nowMs);
+    // Without a ready index, one append's wait for it or for a transaction would hold up the others.
+    const mayShare =
+      known.takesConditionLists && known.keyIndex === "ready" && call.isProbe !== true;
+    const lanes = this.topic(known).keyLanes(known, key);
+    const { queue, grownBytes } = lanes.add({ append, records }, mayShare, nowMs);
+    this.#memory.take(grownBytes);
+    this.#sender.markDirty(queue);
+    return append.settled;
+  }
+
   /**
    * The record without an id that came with forwarded headers. It is another record's id, and would
    * make this record or a later one look like a duplicate.
    */
-  withoutForwardedId({ name, hasIdWindow }: KnownTopic, input: EncodedRecord): EncodedRecord {
+  #withoutForwardedId({ name, hasIdWindow }: KnownTopic, input: EncodedRecord): EncodedRecord {
     if (!hasIdWindow || input.keepsIdHeader || !hasOnlyIdHeader(input)) return input;
     const text =
       `a record for ${name} has the header ${MESSAGE_ID_HEADER} but no id, so the header is left ` +
@@ -97,7 +145,7 @@ export class BatchFiller {
     given: EncodedRecord,
     recipient: Recipient,
   ): void {
-    const input = this.withoutForwardedId(known, given);
+    const input = this.#withoutForwardedId(known, given);
     const isCopy = hasOnlyIdHeader(input);
     const { open } = queue;
     if (open && (isCopy ? open.hasIds : input.id !== null && this.#withCopies.has(open))) {

@@ -27,14 +27,16 @@ export interface AppendRequest<Key, Value> {
   readonly expectedOffset: bigint | number;
 }
 
-/** Records that are stored as one batch, all or none. */
+/** Records that are stored in one batch, all or none. */
 export interface AtomicAppend<Key, Value> {
   readonly topic: string;
-  /** Absent: that of the records' key, which is the same for all. */
+  /** Absent: that of the records' key, which is the same for all unless the condition has `keys`. */
   readonly partition?: number;
   readonly records: readonly RecordContent<Key, Value>[];
   readonly condition: AppendCondition;
-  /** The append only asks a question and is meant to be refused, so it gets no span. */
+  /** The topic in which the revisions were read. In any other, the condition does not hold. */
+  readonly topicId?: string | undefined;
+  /** The append only asks a question and is meant to be refused, so it goes alone and untraced. */
   readonly isProbe?: boolean;
 }
 

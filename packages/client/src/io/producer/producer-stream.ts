@@ -8,12 +8,13 @@ import {
   type Input,
   transferMs,
 } from "@stratalog/protocol";
-import type { KnownIds } from "../../core/known-ids.ts";
+import type { Objections } from "../../core/append-verdicts.ts";
 import { PartialWindow } from "../../core/partial-window.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
 import type { ProduceBatch } from "../../core/produce-batch.ts";
 import type { Connection } from "../../ports/transport.ts";
 import { SharedStreams, type StreamShare, type StreamUser } from "./shared-streams.ts";
+import { conditionToWire, objectionsOf } from "./wire-conditions.ts";
 
 /** A batch that was sent to a broker. */
 export interface SentBatch {
@@ -25,8 +26,8 @@ export interface SentBatch {
 /** Receives the outcome of each batch once, and the events of the stream. */
 export interface ProducerStreamListener {
   onStored(sent: SentBatch, baseOffset: number): void;
-  /** The broker answered this batch with an error. `known` comes with one about message ids. */
-  onRefused(sent: SentBatch, error: CodedError, known?: KnownIds): void;
+  /** The broker answered this batch with an error. */
+  onRefused(sent: SentBatch, error: CodedError, objections?: Objections): void;
   /** The batch gets no answer. The error is the stream's, not the batch's. */
   onUnanswered(sent: SentBatch, error: CodedError): void;
   /** The congestion is over, or `throttledUntilMs` has changed. */
@@ -46,6 +47,8 @@ interface Unanswered {
  */
 export const MESSAGE_BYTES = 192 * 1024;
 const APPENDS_PER_MESSAGE = 1_024;
+/** About what a condition takes in a message besides its key. */
+const CONDITION_BYTES = 12;
 
 /**
  * A producer's stream to one broker. Combines the batches of a turn of the event loop into few
@@ -106,14 +109,17 @@ export class ProducerStream {
 
   /** Adds a batch to the next message. */
   push(sent: SentBatch, place: Omit<Input<BatchAppend>, "correlation" | "batch">): void {
-    const { bytes } = sent.batch;
-    if (bytes.length >= this.#messageBytes) this.flush();
+    const { bytes, condition } = sent.batch;
+    let sizeBytes = bytes.length;
+    for (const { key } of condition?.keys ?? []) sizeBytes += CONDITION_BYTES + key.length;
+    if (sizeBytes >= this.#messageBytes) this.flush();
     const correlation = this.#streams.nextCorrelation();
     const append = { correlation, batch: bytes, ...place };
+    if (condition !== undefined) Object.assign(append, conditionToWire(condition));
     this.#unanswered.set(correlation, { sent, append });
     this.#unansweredBytes += bytes.length;
     this.#gathered.push(append);
-    this.#gatheredBytes += bytes.length;
+    this.#gatheredBytes += sizeBytes;
     const isFull =
       this.#gatheredBytes >= this.#messageBytes || this.#gathered.length >= APPENDS_PER_MESSAGE;
     if (isFull) this.flush();
@@ -166,9 +172,7 @@ export class ProducerStream {
     if (sent === undefined) return;
     const { baseOffset, error } = result;
     if (error !== null) {
-      const known = result.knownIds.map((one) => [one.recordIndex, one.offset] as const);
-      const isForIds = error.code === "MESSAGE_ID_CONFLICT";
-      this.#listener.onRefused(sent, fromWireError(error), isForIds ? new Map(known) : undefined);
+      this.#listener.onRefused(sent, fromWireError(error), objectionsOf(result));
     } else if (Number.isSafeInteger(baseOffset) && baseOffset >= 0) {
       this.#listener.onStored(sent, baseOffset);
     } else {

@@ -1,12 +1,16 @@
 import { assert } from "@stratalog/base";
-import { murmur2, partitionOfKey } from "@stratalog/record-batch";
+import { partitionOfKey } from "@stratalog/record-batch";
 import { KeyLanes } from "../../core/key-lanes.ts";
+import { KeyQueue } from "../../core/key-queue.ts";
 import { hasPartition, type KnownTopic, unknownPartition } from "../../core/metadata-cache.ts";
-import { PartitionQueue } from "../../core/partition-queue.ts";
+import { PartitionQueue, type PartitionQueueOptions } from "../../core/partition-queue.ts";
 import { StickyPartitioner } from "../../core/partitioner.ts";
 import type { Cluster } from "../cluster.ts";
 import { BatchSends } from "./batch-sends.ts";
 import { BATCH_BYTES_MAX, type ProducerSettings } from "./producer-options.ts";
+
+/** An append loses at most this part of its delivery timeout by joining an older batch. */
+const GATHERING_SHARE = 0.01;
 
 /** A topic as a producer sees it: its partitioner and the queues of its partitions. */
 export class ProducerTopic {
@@ -77,28 +81,23 @@ export class ProducerTopic {
   /** The queue of a partition's appends with an expected offset. */
   offsetQueue(topic: KnownTopic, wanted: number | undefined): PartitionQueue {
     const { partition } = this.queueFor(topic, null, wanted);
-    return (this.#offsetQueues[partition] ??= this.#appendQueue(partition, "offset"));
+    return (this.#offsetQueues[partition] ??= new PartitionQueue(
+      this.#forAppends(partition, "offset"),
+    ));
   }
 
-  /** A queue for one append to a key. Call `release` when the append has ended. */
-  keyQueue(topic: KnownTopic, key: Uint8Array) {
+  /** The queues for appends in the partition of a key. */
+  keyLanes(topic: KnownTopic, key: Uint8Array): KeyLanes {
     const partition = partitionOfKey(key, topic.leaders.length);
-    const newQueue = (number: number) => this.#appendQueue(partition, `key ${number}`);
-    const lanes = (this.#keyLanes[partition] ??= new KeyLanes(newQueue));
-    const hash = murmur2(key);
-    return { queue: lanes.take(hash), release: () => lanes.release(hash) };
+    return (this.#keyLanes[partition] ??= new KeyLanes((number) => {
+      const gatheringMs = this.#settings.deliveryTimeoutMs * GATHERING_SHARE;
+      return new KeyQueue({ ...this.#forAppends(partition, `key ${number}`), gatheringMs });
+    }));
   }
 
-  #appendQueue(partition: number, kind: string): PartitionQueue {
+  #forAppends(partition: number, kind: string): PartitionQueueOptions {
     const { buffers, isIdempotent } = this.#settings;
     const limits = { maxBatchBytes: BATCH_BYTES_MAX, maxInFlight: 1 };
-    return new PartitionQueue({
-      topic: this.name,
-      partition,
-      kind,
-      buffers,
-      isIdempotent,
-      ...limits,
-    });
+    return { topic: this.name, partition, kind, buffers, isIdempotent, ...limits };
   }
 }

@@ -212,11 +212,8 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     options: WaitOptions,
   ): Promise<readonly SendResult[]> {
     this.#checkOpen(options.signal);
-    const results = new BatchResults(append.topic, append.records.length, true);
     const wait = abortableWait(options.signal);
-    const stored = this.#accumulator()
-      .addAtomic(append, results, wait)
-      .then(() => results.settled);
+    const stored = this.#accumulator().addAtomic(append, wait);
     return await (wait === undefined ? stored : wait.race(stored));
   }
 

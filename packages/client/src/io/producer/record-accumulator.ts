@@ -1,4 +1,4 @@
-import { deferred, present } from "@stratalog/base";
+import { deferred } from "@stratalog/base";
 import type { RecordWaiter } from "../../core/batch-waiters.ts";
 import { hasPartition, type KnownTopic } from "../../core/metadata-cache.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
@@ -51,7 +51,6 @@ export class RecordAccumulator {
   readonly #cluster: Cluster;
   readonly #scope: Scope;
   readonly #memory: BufferMemory;
-  readonly #sender: AccumulatorOptions["sender"];
   #encoding: RecordEncoding<unknown, unknown>;
   #producerEncoding: ProducerEncoding = { key: undefined, value: undefined, checksLeft: 0 };
   /** Serdes that are running. One may use another producer, which must not take this pipeline. */
@@ -69,7 +68,6 @@ export class RecordAccumulator {
     this.#cluster = options.cluster;
     this.#scope = options.scope;
     this.#memory = options.memory;
-    this.#sender = options.sender;
     this.#finder = new TopicFinder(options.cluster, options.scope);
     this.#admission = new AdmissionQueue(options.onNoneWaiting);
     this.#time = new TurnClock(options.cluster.environment.clock);
@@ -169,34 +167,26 @@ export class RecordAccumulator {
     return wait === undefined ? admitted : wait.race(admitted);
   }
 
-  /** Adds records as one batch, which `results` counts. */
+  /** Adds records to one batch, and promises their places. */
   addAtomic(
-    { topic, partition, records, condition }: AtomicAppend<unknown, unknown>,
-    results: BatchResults,
+    append: AtomicAppend<unknown, unknown>,
     wait: AbortableWait | undefined,
-  ): Promise<void> {
+  ): Promise<readonly SendResult[]> {
+    const { topic, partition, records, condition } = append;
     const kept = allKept(records.map((record) => this.#keep(this.#encode(record, topic))));
-    const needs = { idWindow: records.some(hasId), keyIndex: condition.revision !== undefined };
-    const place = { topic, partition, ...needs, wait };
-    // Uses the admission queue, under its own name, because `flush` and `close` wait for it.
-    return this.#admit(`${topic}/${partition}`, place, kept, (known, inputs) => {
-      const own = this.#filler.topic(known);
-      const { queue, release } =
-        condition.offset === undefined
-          ? own.keyQueue(known, present(inputs[0]?.key, "the key of an append"))
-          : { queue: own.offsetQueue(known, partition), release: undefined };
-      const nowMs = this.#cluster.environment.clock.monotonicMs();
-      for (const each of inputs) {
-        const input = this.#filler.withoutForwardedId(known, each);
-        this.#memory.take(queue.append(input, nowMs, results).grownBytes);
-        results.tag++;
-      }
-      if (needs.idWindow) queue.noteId();
-      const batch = present(queue.closeOpen(condition), "the batch of an append");
-      if (release !== undefined) batch.settledListeners.push(release);
-      this.#sender.prepare(queue, batch);
-      this.#sender.markDirty(queue);
+    const severalKeys = condition.keys !== undefined;
+    const keyIndex = severalKeys || condition.revision !== undefined;
+    const place = { topic, partition, idWindow: records.some(hasId), keyIndex, severalKeys, wait };
+    const outcome = deferred<readonly SendResult[]>();
+    const task = this.#taskFor(place, kept, (known, inputs) => {
+      this.#filler.appendAtomic(known, inputs, append).then(
+        (places) => outcome.resolve(places),
+        (error: unknown) => outcome.reject(error),
+      );
     });
+    // Uses the admission queue, under its own name, because `flush` and `close` wait for it.
+    this.#admission.add(`${topic}/${partition}`, { task, outcome });
+    return outcome.promise;
   }
 
   /** Resolves when every record that waits now was accepted or refused. */

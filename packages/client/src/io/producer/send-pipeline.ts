@@ -1,6 +1,5 @@
 import type { CodedError } from "@stratalog/base";
-import type { KnownRecord } from "../../core/known-ids.ts";
-import type { PartitionQueue } from "../../core/partition-queue.ts";
+import type { Cut, PartitionQueue } from "../../core/partition-queue.ts";
 import type { ProduceBatch } from "../../core/produce-batch.ts";
 import type { Cluster } from "../cluster.ts";
 import { Scope } from "../scope.ts";
@@ -41,6 +40,7 @@ export class SendPipeline {
   readonly #settings: ProducerSettings;
   readonly #memory: BufferMemory;
   readonly #sender: Sender;
+  readonly #telemetry: Cluster["telemetry"];
   readonly #onIdle: (() => void) | undefined;
   #owner: PipelineOwner | undefined;
 
@@ -49,6 +49,7 @@ export class SendPipeline {
     const scope = new Scope("producer", environment.timers, parent);
     this.#scope = scope;
     this.#onIdle = onIdle;
+    this.#telemetry = cluster.telemetry;
     this.#settings = producerSettings(settings, {
       sendTimeoutMs: cluster.options.requestTimeoutMs,
       onBatchClosed: (queue) => this.accumulator.onBatchClosed(queue),
@@ -63,7 +64,7 @@ export class SendPipeline {
         onStored: (queue, batch, baseOffset) => this.#onStored(queue, batch, baseOffset),
         onGivenUp: (_queue, batch, error) => this.#onGivenUp(batch, error),
         onSplit: (batch, parts) => this.#onSplit(batch, parts),
-        onDuplicates: (queue, batch, records) => this.#onDuplicates(queue, batch, records),
+        onCut: (queue, batch, cut) => this.#onCut(queue, batch, cut),
         onTurn: () => this.accumulator.onTurn(),
       },
     });
@@ -145,9 +146,19 @@ export class SendPipeline {
     this.#memory.giveBack(batch.bufferedBytes);
   }
 
-  #onDuplicates(queue: PartitionQueue, batch: ProduceBatch, records: readonly KnownRecord[]): void {
-    for (const { waiter, offset, tag } of records)
+  #onCut(queue: PartitionQueue, batch: ProduceBatch, cut: Cut): void {
+    for (const { waiter, offset, tag } of cut.duplicates)
       waiter?.onStored(queue.partition, offset, tag, true);
+    for (const { append, error } of cut.failures) {
+      // The rest of the batch carries its attempts on, and they are counted once.
+      const attempts = append.recordCount === batch.recordCount ? batch.attempts : 1;
+      this.#telemetry.givenUp(
+        queue,
+        { ...batch, recordCount: append.recordCount, attempts },
+        error,
+      );
+      append.onFailed(error);
+    }
     this.#onSettled(batch);
   }
 

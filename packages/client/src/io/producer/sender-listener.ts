@@ -1,6 +1,5 @@
 import type { CodedError } from "@stratalog/base";
-import type { KnownRecord } from "../../core/known-ids.ts";
-import type { PartitionQueue } from "../../core/partition-queue.ts";
+import type { Cut, PartitionQueue } from "../../core/partition-queue.ts";
 import type { ProduceBatch } from "../../core/produce-batch.ts";
 
 /** Receives the outcomes of a `Sender`'s batches. */
@@ -9,8 +8,8 @@ export interface SenderListener {
   onGivenUp(queue: PartitionQueue, batch: ProduceBatch, error: CodedError): void;
   /** A refused batch is replaced by smaller ones. */
   onSplit(batch: ProduceBatch, parts: readonly ProduceBatch[]): void;
-  /** These records of a batch are stored already, and `onSplit` has had the others. */
-  onDuplicates(queue: PartitionQueue, batch: ProduceBatch, records: readonly KnownRecord[]): void;
+  /** Some records of a batch are stored already or have failed, and `onSplit` has had the others. */
+  onCut(queue: PartitionQueue, batch: ProduceBatch, cut: Cut): void;
   /** A turn of the event loop with new records has ended. */
   onTurn(): void;
 }

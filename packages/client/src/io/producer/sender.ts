@@ -1,10 +1,10 @@
 import { assert, CodedError, deferred, type Timer } from "@stratalog/base";
 import { compressBatch } from "@stratalog/record-batch";
-import { acksToWire, expectedToWire } from "@stratalog/protocol";
+import { acksToWire } from "@stratalog/protocol";
 import { isAccessError } from "../../core/access-errors.ts";
+import type { Objections } from "../../core/append-verdicts.ts";
 import { RETRY_BACKOFF } from "../../core/backoff.ts";
-import type { KnownIds } from "../../core/known-ids.ts";
-import type { PartitionQueue } from "../../core/partition-queue.ts";
+import type { Cut, PartitionQueue } from "../../core/partition-queue.ts";
 import {
   givenUpError,
   isWaiting,
@@ -76,7 +76,7 @@ export class Sender {
     this.#search = new LeaderSearch(cluster, this.#alarms);
     this.#streamListener = {
       onStored: (sent, baseOffset) => this.#onStored(sent, baseOffset),
-      onRefused: (sent, error, known) => this.#onRefused(sent, error, known),
+      onRefused: (sent, error, objections) => this.#onRefused(sent, error, objections),
       onUnanswered: (sent, error) => this.#onUnanswered(sent, error),
       onDrain: () => {
         for (const queue of this.#busy) this.markDirty(queue);
@@ -144,7 +144,7 @@ export class Sender {
     for (const stream of this.#streams.values()) stream.cancel();
     this.#streams.clear();
     for (const queue of this.#busy) {
-      queue.closeOpen();
+      queue.closeAll();
       for (const batch of queue.lane.batches().slice()) {
         this.#listener.onGivenUp(queue, batch, givenUpError(batch, error));
       }
@@ -205,7 +205,9 @@ export class Sender {
     while (!stream.isCongested) {
       const batch = lane.nextToSend(nowMs);
       if (batch === undefined) return;
-      this.#send(queue, batch, { stream, brokerId: leader.brokerId });
+      const cut = topicId === undefined ? undefined : queue.dropOutdated?.(batch, topicId);
+      if (cut !== undefined) return this.#onCut(queue, batch, cut);
+      this.#send({ queue, batch, brokerId: leader.brokerId }, stream);
     }
     // The stream's `onDrain` schedules every queue with records.
   }
@@ -231,27 +233,19 @@ export class Sender {
     this.#settings.onBatchClosed(queue);
   }
 
-  #send(
-    queue: PartitionQueue,
-    batch: ProduceBatch,
-    to: { readonly stream: ProducerStream; readonly brokerId: number },
-  ): void {
+  #send(sent: SentBatch, stream: ProducerStream): void {
+    const { queue, batch } = sent;
     const { identity } = queue.lane;
     if (identity !== undefined) stampBatch(batch, identity);
     const { topic, partition } = queue;
-    to.stream.push(
-      { queue, batch, brokerId: to.brokerId },
-      {
-        topic,
-        partition,
-        acks: acksToWire(this.#settings.acks),
-        expectedOffset: batch.condition?.offset,
-        expectedRevision: expectedToWire(batch.condition?.revision),
-        checkMessageIds: batch.hasIds || undefined,
-        timeoutMs: this.#cluster.options.requestTimeoutMs,
-        topicId: this.#cluster.cache.topic(topic)?.topicId,
-      },
-    );
+    stream.push(sent, {
+      topic,
+      partition,
+      acks: acksToWire(this.#settings.acks),
+      checkMessageIds: batch.hasIds || undefined,
+      timeoutMs: this.#cluster.options.requestTimeoutMs,
+      topicId: this.#cluster.cache.topic(topic)?.topicId,
+    });
   }
 
   #stream(brokerId: number): ProducerStream | undefined {
@@ -288,17 +282,15 @@ export class Sender {
     this.markDirty(queue);
   }
 
-  #onRefused(sent: SentBatch, error: CodedError, known: KnownIds | undefined): void {
+  #onRefused(sent: SentBatch, error: CodedError, objections: Objections | undefined): void {
     const { queue, batch } = sent;
-    const cut = known && queue.dropKnown(batch, known);
-    if (cut !== undefined) {
-      this.#replace(queue, batch, cut.rest);
-      return this.#listener.onDuplicates(queue, batch, cut.duplicates);
-    }
+    const cut = objections && queue.dropRefused(batch, objections);
+    if (cut !== undefined) return this.#onCut(queue, batch, cut);
     switch (queue.lane.onRefused(batch, error)) {
       case "give-up":
         this.#reportGivenUp(queue, batch, error);
-        if (isAccessError(error)) this.#onBlocked(queue, error);
+        // Appends differ in the permissions that they need.
+        if (isAccessError(error) && batch.appends === undefined) this.#onBlocked(queue, error);
         break;
       case "split":
         this.#replace(queue, batch, queue.split(batch));
@@ -314,6 +306,11 @@ export class Sender {
         else this.#search.handleFailure(sent, error);
       }
     }
+  }
+
+  #onCut(queue: PartitionQueue, batch: ProduceBatch, cut: Cut): void {
+    this.#replace(queue, batch, cut.rest);
+    this.#listener.onCut(queue, batch, cut);
   }
 
   #replace(queue: PartitionQueue, batch: ProduceBatch, parts: readonly ProduceBatch[]): void {
@@ -357,6 +354,7 @@ export class Sender {
       if (queue.open !== undefined && queue.lane.needsIdentity) this.#closeOpen(queue);
       const isGone = this.#isUnknown(queue.topic);
       const limitMs = isGone ? Math.min(UNKNOWN_TOPIC_MS, deliveryTimeoutMs) : deliveryTimeoutMs;
+      while (queue.open?.appends && queue.ageMs(queue.open, nowMs) >= limitMs) queue.closeOpen();
       for (const batch of queue.lane.batches().slice()) {
         if (isWaiting(batch) && queue.ageMs(batch, nowMs) >= limitMs) {
           this.#giveUp(queue, batch, overdueError(queue, batch, limitMs));
@@ -379,7 +377,7 @@ export class Sender {
     const error = CodedError.from(thrown);
     for (const batch of queue.lane.batches()) batch.lastError = error;
     if (!isAccessError(error) || this.#scope.isClosed) return;
-    queue.closeOpen();
+    queue.closeAll();
     for (const batch of queue.lane.batches().filter(isWaiting)) this.#giveUp(queue, batch, error);
   }
 

@@ -11,7 +11,7 @@ export function appendOf<Value, Written>(
   options: AppendOptions<Value>,
   write: (value: Value, at: number) => Written,
 ) {
-  const { headers } = options;
+  const { headers, timestamp } = options;
   const ids = idsOf(values.length, options);
   const records = values.map((value, at): RecordContent<Uint8Array, Written> => {
     const own = typeof headers === "function" ? headers(value) : headers;
@@ -21,9 +21,17 @@ export function appendOf<Value, Written>(
       value: write(value, at),
       ...(own && { headers: own }),
       ...(id !== undefined && { id }),
+      ...(timestamp !== undefined && { timestamp: timestampOf(value, timestamp) }),
     };
   });
   return { records, condition: { revision: revisionOf(options) } };
+}
+
+function timestampOf<Value>(value: Value, given: AppendOptions<Value>["timestamp"]): number | Date {
+  const timestamp = typeof given === "function" ? given(value) : given;
+  if (timestamp !== undefined && timestamp !== null) return timestamp;
+  const advice = "return a Date or milliseconds since 1970 for each event";
+  throw new CodedError("INVALID_REQUEST", `timestamp returned ${String(timestamp)}: ${advice}`);
 }
 
 /** The id of a whole append goes on its last event, whose offset is the revision. */
@@ -38,7 +46,10 @@ function idsOf(count: number, { id, ids }: Pick<AppendOptions<never>, "id" | "id
   throw new CodedError("MESSAGE_ID_CONFLICT", "two events of an append have the same id");
 }
 
-function revisionOf(options: Pick<AppendOptions<never>, "expected">): AppendCondition["revision"] {
+/** Undefined stands for any revision. Throws INVALID_REQUEST. */
+export function revisionOf(
+  options: Pick<AppendOptions<never>, "expected">,
+): AppendCondition["revision"] {
   const { expected } = options;
   if (expected === "none" || expected === "some") return expected;
   if (expected === "any" || !("expected" in options)) return undefined;

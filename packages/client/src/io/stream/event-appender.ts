@@ -1,11 +1,12 @@
 import { CodedError, type ErrorCode, type Logger, present } from "@stratalog/base";
+import type { SendResult } from "../../core/send-result.ts";
 import type { Producer } from "../producer/producer.ts";
+import { encodeHeaders, type RecordContent } from "../producer/producer-record.ts";
 import type { AtomicAppend, WaitOptions } from "../producer/producer-requests.ts";
 import { warnOnce } from "../warn-once.ts";
-import { appendOf } from "./append-request.ts";
+import { appendOf, revisionOf } from "./append-request.ts";
 import { type EventWriter, eventWriter } from "./event-codec.ts";
-import type { AppendOptions, EventSerde } from "./stream-types.ts";
-import type { Appended } from "./updates.ts";
+import type { AppendOptions, EventSerde, Revision } from "./stream-types.ts";
 
 /** The stream that is written to. */
 interface AppenderOptions<Event> {
@@ -14,6 +15,22 @@ interface AppenderOptions<Event> {
   readonly readsBack: boolean;
   readonly producer: Pick<Producer<Uint8Array, EventWriter | null>, "appendAtomically">;
   readonly logger: Logger;
+}
+
+/** A serialized event with its key, or a tombstone. */
+export type EncodedEvent = RecordContent<Uint8Array, Uint8Array | null>;
+
+/** The topic in which the expected revisions were read. In any other, the append is a conflict. */
+type ReadIn = Pick<AtomicAppend<never, never>, "topicId">;
+
+/** Records of any keys, and the revisions that keys must have before them. */
+interface KeysAppend extends ReadIn {
+  readonly records: readonly EncodedEvent[];
+  /** At most one for each key, which need not have a record. */
+  readonly conditions: readonly {
+    readonly key: Uint8Array;
+    readonly expected: Revision | number | "some";
+  }[];
 }
 
 /** No key has this revision, so an append that expects it is never stored. */
@@ -34,11 +51,50 @@ export class EventAppender<Event, Input = Event> {
     this.#options = options;
   }
 
-  async append(
-    key: Uint8Array,
-    events: readonly Input[],
-    options: AppendOptions<Input>,
-  ): Promise<Appended<Event>> {
+  /** `stored` has the events as a reader gets them. */
+  async append(key: Uint8Array, events: readonly Input[], options: AppendOptions<Input> & ReadIn) {
+    const { records, condition, stored } = this.#prepare(key, events, options);
+    const place = await this.#send({ records, condition, topicId: options.topicId }, options);
+    return { revision: place.offset, duplicate: place.duplicate === true, place, stored };
+  }
+
+  /** Serializes events without sending them. */
+  async encode(key: Uint8Array, events: readonly Input[], options: AppendOptions<Input>) {
+    const { records: unwritten, stored } = this.#prepare(key, events, options);
+    const records: EncodedEvent[] = [];
+    for (const record of unwritten) {
+      const context = { topic: this.#options.topic, headers: encodeHeaders(record.headers ?? []) };
+      const written = present(record.value, "the writer of an event")(context);
+      // The serde may use its buffer again.
+      records.push({
+        ...record,
+        value: Buffer.from(written instanceof Promise ? await written : written),
+      });
+    }
+    return { records, stored };
+  }
+
+  /**
+   * Stores all records or none, in a topic with one partition. One known message id makes the call a
+   * duplicate. Its records without a known id then get the highest offset of those with one.
+   */
+  async appendToKeys({ records: encoded, conditions, topicId }: KeysAppend, wait: WaitOptions) {
+    const { topic, producer } = this.#options;
+    const keys = conditions.map(({ key, expected }) => {
+      return { key: Buffer.from(key), expected: present(revisionOf({ expected }), "a revision") };
+    });
+    const records = encoded.map(({ value, ...rest }) => ({
+      ...rest,
+      value: value ? () => value : null,
+    }));
+    const places = await producer.appendAtomically(
+      { topic, topicId, records, condition: { keys } },
+      wait,
+    );
+    return { duplicate: places[0]?.duplicate === true, places };
+  }
+
+  #prepare(key: Uint8Array, events: readonly Input[], options: AppendOptions<Input>) {
     if (!Array.isArray(events) || events.length === 0 || events.includes(null)) {
       const advice =
         "pass a list of at least one event, none of them null; use `delete` to delete an entity";
@@ -57,27 +113,31 @@ export class EventAppender<Event, Input = Event> {
       const readBack = { onEvent, warn, onWriteOnly: () => this.#warnOfWriteOnly() };
       return eventWriter(serde, event, readsBack ? readBack : undefined);
     });
-    const { offset, duplicate = false } = await this.#send(append, options);
-    return { revision: offset, duplicate, stored };
+    return { ...append, stored };
   }
 
-  /** Appends a tombstone. Resolves with whether its id was known. */
-  async delete(key: Uint8Array, options: AppendOptions<null>): Promise<boolean> {
+  /** Appends a tombstone. */
+  async delete(key: Uint8Array, options: AppendOptions<null>) {
     const append = appendOf(key, [null], options, () => null);
-    return (await this.#send(append, options)).duplicate === true;
+    const place = await this.#send(append, options);
+    return { duplicate: place.duplicate === true, place };
   }
 
   /**
-   * Whether the topic's window has a message id for this key. Brokers look at an append's id before
+   * Where the topic's window has a message id for this key. Brokers look at an append's id before
    * its condition, so an append that can never be stored asks for it, however long the history is.
    */
-  async hasId(key: Uint8Array, id: string, signal: AbortSignal | undefined): Promise<boolean> {
+  async findId(
+    key: Uint8Array,
+    id: string,
+    signal: AbortSignal | undefined,
+  ): Promise<SendResult | undefined> {
     const options = { id, expected: IMPOSSIBLE_REVISION, ...(signal && { signal }) };
     const probe = appendOf(key, [null], options, () => () => new Uint8Array());
     try {
-      return (await this.#send({ ...probe, isProbe: true }, options)).duplicate === true;
+      return await this.#send({ ...probe, isProbe: true }, options);
     } catch (error) {
-      if (CodedError.is(error) && MEANS_UNKNOWN.includes(error.code)) return false;
+      if (CodedError.is(error) && MEANS_UNKNOWN.includes(error.code)) return undefined;
       throw error;
     }
   }

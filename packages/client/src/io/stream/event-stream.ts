@@ -2,6 +2,7 @@ import { nullable } from "../../core/non-null.ts";
 import { roundTrips } from "../../core/schema-writer.ts";
 import type { OptionSet } from "../../core/options/option-check.ts";
 import { publicResult } from "../../core/public-result.ts";
+import { withPlace } from "../../core/send-result.ts";
 import { type Deserializer, json, string } from "../../core/serde.ts";
 import type { Cluster } from "../cluster.ts";
 import type { Producer } from "../producer/producer.ts";
@@ -76,7 +77,7 @@ export class EventStream<Event = unknown, Input = Event> implements AsyncDisposa
       {
         read: (...call) => this.#reader.read(...call),
         append: (...call) => this.#appender.append(...call),
-        hasId: (...call) => this.#appender.hasId(...call),
+        hasId: async (...call) => (await this.#appender.findId(...call)) !== undefined,
       },
       { scope: this.#scope, random: environment.random },
     );
@@ -122,8 +123,12 @@ export class EventStream<Event = unknown, Input = Event> implements AsyncDisposa
     options: Stream.AppendOptions<Input> = {},
   ): Promise<Stream.AppendResult> {
     const taken = this.#takeWrite(APPEND_OPTIONS, options);
-    const { revision, duplicate } = await this.#appender.append(streamKey(key), events, taken);
-    return publicResult({ revision, duplicate });
+    const { revision, duplicate, place } = await this.#appender.append(
+      streamKey(key),
+      events,
+      taken,
+    );
+    return withPlace({ revision, duplicate }, place);
   }
 
   /**
@@ -135,8 +140,8 @@ export class EventStream<Event = unknown, Input = Event> implements AsyncDisposa
     options: Omit<Stream.AppendOptions<null>, "ids"> = {},
   ): Promise<Stream.AppendResult> {
     const taken = this.#takeWrite(DELETE_OPTIONS, options);
-    const duplicate = await this.#appender.delete(streamKey(key), taken);
-    return publicResult({ revision: "none", duplicate } as const);
+    const { duplicate, place } = await this.#appender.delete(streamKey(key), taken);
+    return withPlace({ revision: "none", duplicate } as const, place);
   }
 
   /**

@@ -93,7 +93,6 @@ const WRITE_MISTAKES = {
   ...forbid({
     ...idWords('write "id"'),
     ID: 'write "id"',
-    timestamp: "an event gets the time of its append; put another time into the event or a header",
   }),
   ...guard({ id: ["messageId", "idempotencyKey"], headers: ["metadata"], signal: [] }),
 };
@@ -105,6 +104,7 @@ export const APPEND_OPTIONS: OptionSetOf<AppendOptions<unknown>> = {
   rules: {
     expected: { kind: checkedLater('a revision, "none", "some" or "any"') },
     ids: { kind: listOf(checkedLater("a string"), "a list of strings") },
+    timestamp: { kind: checkedLater("milliseconds, a Date, or a function") },
     ...WRITE_RULES,
   },
   refusesDryRun: true,
@@ -141,6 +141,7 @@ export const UPDATE_OPTIONS: OptionSetOf<UpdateOptions<unknown, unknown>> = {
   refusesDryRun: true,
   mistakes: {
     ...WRITE_MISTAKES,
+    ...forbid({ timestamp: "the events of an update get its time; import history with append" }),
     ...warn({ retry: 'write "attempts"' }),
     ...forbid(conditionWords(CHECKS_ITSELF)),
     ...guard({

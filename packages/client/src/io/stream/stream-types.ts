@@ -117,10 +117,28 @@ export interface AppendOptions<Event> extends WriteOptions<Event> {
    * rejects with MESSAGE_ID_CONFLICT. Default: none.
    */
   readonly ids?: readonly string[] | undefined;
+  /**
+   * The time of every event, as a Date or in milliseconds since 1970, or a function that returns the
+   * time of one event. Use it to import history. Retention by age counts from it. Default: now.
+   */
+  readonly timestamp?: number | Date | ((event: Event) => number | Date) | undefined;
+}
+
+/**
+ * Where a write to a stream ended. Every result of the SDK has these properties, also as JSON, but a
+ * spread does not copy them. They are optional so that a test's mock can leave them out.
+ */
+export interface WritePlace {
+  /** The name of the topic. */
+  readonly topic?: string;
+  /** The entity's partition. */
+  readonly partition?: number;
+  /** The offset of the last record. For a duplicate, it is that of the original. */
+  readonly offset?: bigint;
 }
 
 /** The result of `append` and `delete`. */
-export interface AppendResult {
+export interface AppendResult extends WritePlace {
   /** The entity's new revision. Pass it as `expected` in the next append. */
   readonly revision: Revision;
   /**

@@ -1,0 +1,107 @@
+import { CodedError, decodeUtf8 } from "@stratalog/base";
+import type { KeyAppend, KeyCondition } from "./key-append.ts";
+import type { KnownIds } from "./known-ids.ts";
+
+/** What a broker names when it refuses a batch for message ids or conditions. */
+export interface Objections {
+  readonly known: KnownIds;
+  /** The places of the records whose id was stored under another key. */
+  readonly ofOtherKeys: ReadonlySet<number>;
+  /** The key's revision, by the place of each condition that does not hold. */
+  readonly failed: ReadonlyMap<number, number | "none">;
+}
+
+/** An append has failed, is a duplicate of the records at some offsets, or is to be sent again. */
+export type Verdict =
+  | { readonly error: CodedError }
+  | { readonly offsets: readonly number[] }
+  | undefined;
+
+const SHOWN_KEY_BYTES_MAX = 100;
+
+/**
+ * The verdict on each append of a refused batch. Message ids come first, because the repeat of a
+ * stored append no longer meets its conditions.
+ */
+export function judgeAppends(appends: readonly KeyAppend[], objections: Objections): Verdict[] {
+  let [firstRecord, firstCondition] = [0, 0];
+  return appends.map((append) => {
+    const verdict =
+      judgeIds(append, firstRecord, objections) ??
+      judgeConditions(append, firstCondition, objections);
+    firstRecord += append.recordCount;
+    firstCondition += append.options.conditions.length;
+    return verdict;
+  });
+}
+
+/**
+ * Whether the broker would also refuse an earlier send of the batch that arrives late. A key never
+ * returns to a revision, but it can have no events again, or some.
+ */
+export function isLasting(appends: readonly KeyAppend[], { known, failed }: Objections): boolean {
+  const conditions = appends.flatMap(({ options }) => options.conditions);
+  const isPast = (at: number): boolean => typeof conditions[at]?.expected === "number";
+  return known.size > 0 || [...failed.keys()].some(isPast);
+}
+
+/** Fails an append whose revisions are those of an earlier topic with the same name. */
+export function judgeTopic({ options }: KeyAppend, topicId: string): Verdict {
+  if ((options.topicId ?? topicId) === topicId) return undefined;
+  const { topic } = options;
+  const message = `topic ${topic} was deleted and created again after the read; nothing was stored`;
+  return { error: new CodedError("WRONG_EXPECTED_REVISION", message, { details: { topic } }) };
+}
+
+function judgeIds(append: KeyAppend, first: number, { known, ofOtherKeys }: Objections): Verdict {
+  const { idIndexes, recordCount: length, options } = append;
+  const found = idIndexes.filter((at) => known.has(first + at));
+  const [firstFound] = found;
+  if (firstFound === undefined) return undefined;
+  const offsetOf = (at: number): number => known.get(first + at) as number;
+  const foreign = found.find((at) => ofOtherKeys.has(first + at));
+  if (foreign !== undefined) {
+    return idConflict(
+      `another key has this message id, at offset ${offsetOf(foreign)} of ${options.topic}`,
+    );
+  }
+  if (options.hasSeveralKeys) {
+    // The repeat may have decided on other records, so only offsets that are known to exist are named.
+    const highest = Math.max(...found.map(offsetOf));
+    return { offsets: Array.from({ length }, (_, at) => known.get(first + at) ?? highest) };
+  }
+  if (found.length < idIndexes.length) {
+    return idConflict(`${options.topic} has ${found.length} of these message ids already`);
+  }
+  const base = offsetOf(firstFound) - firstFound;
+  return {
+    offsets: Array.from({ length }, (_, at) => known.get(first + at) ?? Math.max(0, base + at)),
+  };
+}
+
+function idConflict(why: string): Verdict {
+  return { error: new CodedError("MESSAGE_ID_CONFLICT", `${why}; nothing was stored`) };
+}
+
+function judgeConditions({ options }: KeyAppend, first: number, { failed }: Objections): Verdict {
+  const { conditions, hasSeveralKeys } = options;
+  const places = [...conditions.keys()].filter((at) => failed.has(first + at));
+  const [place] = places;
+  if (place === undefined) return undefined;
+  const { key: bytes, expected } = conditions[place] as KeyCondition;
+  const actual = failed.get(first + place) ?? "none";
+  const key = decodeUtf8(bytes.subarray(0, SHOWN_KEY_BYTES_MAX));
+  const subject = hasSeveralKeys ? `the key ${JSON.stringify(key)}` : "the key";
+  const message = `expected ${inWords(expected)}, but ${subject} has ${inWords(actual)}; nothing was stored`;
+  const details = {
+    expectedRevision: expected,
+    actualRevision: actual,
+    ...(hasSeveralKeys && { key, failedConditions: places.join() }),
+  };
+  return { error: new CodedError("WRONG_EXPECTED_REVISION", message, { details }) };
+}
+
+function inWords(revision: KeyCondition["expected"]): string {
+  if (typeof revision === "number") return `revision ${revision}`;
+  return revision === "none" ? "no events" : "some events";
+}

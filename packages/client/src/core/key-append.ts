@@ -1,0 +1,88 @@
+import { type CodedError, deferred } from "@stratalog/base";
+import { murmur2, type RecordInput } from "@stratalog/record-batch";
+import type { RecordWaiter } from "./batch-waiters.ts";
+import { duplicateAt, type SendResult, StoredPlace } from "./send-result.ts";
+
+/** The revision that a key must have before an append. */
+export interface KeyCondition {
+  readonly key: Uint8Array;
+  readonly expected: number | "none" | "some";
+}
+
+/** What the caller of an append asks for, besides its records. */
+export interface KeyAppendOptions {
+  readonly topic: string;
+  /** The topic in which the expected revisions were read. Undefined: whichever has the name. */
+  readonly topicId: string | undefined;
+  readonly conditions: readonly KeyCondition[];
+  /** The records and conditions may be of any keys, and one known id makes all a duplicate. */
+  readonly hasSeveralKeys: boolean;
+}
+
+/** About what a record or a header takes in a batch besides its content. */
+const OVERHEAD_BYTES = 10;
+
+/** One call that appends records to keys. It may share a batch with others, but is never divided. */
+export class KeyAppend implements RecordWaiter {
+  readonly options: KeyAppendOptions;
+  readonly recordCount: number;
+  /** The places of the records that have a message id. */
+  readonly idIndexes: number[] = [];
+  /**
+   * The hashes of its keys and message ids, beginning with the first record's key. Appends with a
+   * common hash share no batch, because the outcome of one may depend on the other.
+   */
+  readonly hashes: number[] = [];
+  /** An estimate of its share of a batch. */
+  readonly sizeBytes: number = 0;
+  /** Called once, when the outcome is known. */
+  onEnd: ((error?: CodedError) => void) | undefined;
+  readonly #outcome = deferred<readonly SendResult[]>();
+  readonly #results: SendResult[] = [];
+
+  constructor(
+    records: readonly (RecordInput & { readonly id: Uint8Array | null })[],
+    options: KeyAppendOptions,
+  ) {
+    this.options = options;
+    this.recordCount = records.length;
+    const { hasSeveralKeys, conditions } = options;
+    for (const [at, { key, value, headers = [], id }] of records.entries()) {
+      if (key !== null && (at === 0 || hasSeveralKeys)) this.hashes.push(murmur2(key));
+      this.sizeBytes += OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
+      for (const header of headers) {
+        this.sizeBytes += OVERHEAD_BYTES + header.key.length + (header.value?.length ?? 0);
+      }
+      if (id === null) continue;
+      this.idIndexes.push(at);
+      this.hashes.push(murmur2(id));
+    }
+    if (!hasSeveralKeys) return;
+    for (const { key } of conditions) {
+      this.hashes.push(murmur2(key));
+      this.sizeBytes += OVERHEAD_BYTES + key.length;
+    }
+  }
+
+  /** Resolves with the place of each record. */
+  get settled(): Promise<readonly SendResult[]> {
+    return this.#outcome.promise;
+  }
+
+  onStored(partition: number, offset: number, _tag: number, isDuplicate = false): void {
+    const { topic } = this.options;
+    const result = isDuplicate
+      ? duplicateAt(topic, partition, offset)
+      : new StoredPlace(topic, partition, offset);
+    if (this.#results.push(result) < this.recordCount) return;
+    this.onEnd?.();
+    this.#outcome.resolve(this.#results);
+  }
+
+  onFailed(error: CodedError): void {
+    this.onEnd?.(error);
+    // A batch reports its failure for each record.
+    this.onEnd = undefined;
+    this.#outcome.reject(error);
+  }
+}
