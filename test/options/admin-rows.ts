@@ -65,6 +65,7 @@ export const ADMIN_ROWS: Readonly<Record<string, CallRow>> = {
   "Admin.listGroups": reads(admin((a, o) => a.listGroups(o))),
   "Admin.describeGroup": reads(admin((a, o) => a.describeGroup("nobody", o))),
   "Admin.groupLag": reads(admin((a, o) => a.groupLag("nobody", o))),
+  "Admin.waitForGroup": reads(admin((a, o) => a.waitForGroup("nobody", plus({ to: [] }, o)))),
   "Admin.planOffsetReset": hasDryRun(
     admin((a, o) => a.planOffsetReset("nobody", plus({ to: "latest" }, o))),
   ),

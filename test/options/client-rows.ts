@@ -195,6 +195,9 @@ export const CLIENT_ROWS: Readonly<Record<string, CallRow>> = {
     withConsumer(reader(scene), (c) => c.commit([{ ...place, offset: 0 }], o)),
   ),
   "Consumer.close": changes((o, scene) => member(scene).close(o), ["timeoutMs"]),
+  "MaterializedView.waitFor": reads(async (o, { log }) =>
+    (await log.materialize({ topic: "accounts", fold: handler })).waitFor([], o),
+  ),
   "MaterializedView.refresh": changes(async (o, { log }) =>
     (await log.materialize({ topic: "accounts", fold: handler })).refresh(o),
   ),
@@ -305,7 +308,7 @@ export const WITHOUT_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   ConsumedRecord: ["header", "json", "keyText", "text", "toJSON"],
   Consumer: ["batches", "on", "pause", "resume", "seek", "seekTo", "signalOf"],
   Job: ["progress"],
-  MaterializedView: ["entries", "get"],
+  MaterializedView: ["close", "entries", "get", "on"],
   MemorySnapshotStore: ["clear", "load", "save"],
   Replay: ["batches", "start"],
   Stratalog: ["access", "admin", "metrics"],
@@ -318,6 +321,5 @@ export const INTERNAL: Readonly<Record<string, readonly string[]>> = {
   MaterializedView: ["load"],
   Producer: ["appendAtomically", "idle"],
   Queue: ["checkOwnRetry", "drain"],
-  Replay: ["missedTombstonesBelow"],
   Worker: ["drain"],
 };

@@ -66,8 +66,10 @@ export type {
   RetryOptions,
   RunOptions,
 } from "./io/consume/run-options.ts";
-export type { MaterializeOptions } from "./io/materialize/materialize-options.ts";
-export { MaterializedView } from "./io/materialize/materialized-view.ts";
+export type { Written } from "./core/written.ts";
+export type { WaitForGroupOptions } from "./io/admin/wait-for-group.ts";
+export type { LiveViewOptions, MaterializeOptions } from "./io/materialize/materialize-options.ts";
+export { MaterializedView, type ViewChange } from "./io/materialize/materialized-view.ts";
 export {
   MemorySnapshotStore,
   type SnapshotChange,

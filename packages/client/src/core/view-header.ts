@@ -7,6 +7,8 @@ export interface ViewHeader {
   readonly foldVersion: number;
   /** Offset of the next record by partition number. */
   readonly positions: ReadonlyMap<number, number>;
+  /** Whether the serde has changed a state, so that a resumed view might differ from a new one. */
+  readonly isInexact: boolean;
 }
 
 const LAYOUT_VERSION = 1;
@@ -15,12 +17,20 @@ const headerShape = shape.object({
   topicId: shape.text,
   foldVersion: shape.integer(0),
   positions: shape.list(shape.object({ partition: shape.integer(0), offset: shape.integer(0) })),
+  isInexact: shape.optional(shape.flag),
 });
 
 /** Encodes a header. */
-export function encodeViewHeader({ topicId, foldVersion, positions }: ViewHeader): Uint8Array {
+export function encodeViewHeader(header: ViewHeader): Uint8Array {
+  const { topicId, foldVersion, positions, isInexact } = header;
   const list = [...positions].map(([partition, offset]) => ({ partition, offset }));
-  return encodeJson({ version: LAYOUT_VERSION, topicId, foldVersion, positions: list });
+  return encodeJson({
+    version: LAYOUT_VERSION,
+    topicId,
+    foldVersion,
+    positions: list,
+    ...(isInexact && { isInexact }),
+  });
 }
 
 /** Decodes a header. Throws STORAGE_DAMAGED. */
@@ -34,9 +44,9 @@ export function decodeViewHeader(bytes: Uint8Array, name: string): ViewHeader {
       { details: { name } },
     );
   }
-  const { topicId, foldVersion, positions } = decoded.value;
+  const { topicId, foldVersion, positions, isInexact = false } = decoded.value;
   const byPartition = new Map(positions.map(({ partition, offset }) => [partition, offset]));
-  return { topicId, foldVersion, positions: byPartition };
+  return { topicId, foldVersion, positions: byPartition, isInexact };
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { CodedError, Random } from "@stratalog/base";
+import { CodedError, type Random } from "@stratalog/base";
 import { type BackoffLimits, backoffMs, waitAfter } from "../core/backoff.ts";
 import type { Scope } from "./scope.ts";
 
@@ -62,3 +62,12 @@ function reasonOf(last: CodedError, earlier: CodedError | undefined): CodedError
 export function answerTimeoutMs(attempt: number, leftMs: number): number {
   return Math.max(1, Math.min(leftMs, ANSWER_MS * 2 ** (attempt - 1)));
 }
+
+/** Whether waiting can cure a failure. A missing topic is retriable only just after its creation. */
+export function isOutage(error: unknown): boolean {
+  if (!CodedError.is(error) || error.code === "UNKNOWN_TOPIC_OR_PARTITION") return false;
+  return error.retriable || error.code === "REQUEST_TIMED_OUT";
+}
+
+/** The pause of a reader without a deadline, before it tries again during an outage. */
+export const OUTAGE_PAUSE_MS = 250;

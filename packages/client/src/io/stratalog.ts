@@ -13,6 +13,7 @@ import { Cluster } from "./cluster.ts";
 import { Consumer } from "./consume/consumer.ts";
 import { CONSUMER_OPTIONS, type ConsumerOptions } from "./consume/consumer-options.ts";
 import {
+  type LiveViewOptions,
   MATERIALIZE_OPTIONS,
   type MaterializeOptions,
   STORED_VIEW_OPTIONS,
@@ -164,13 +165,20 @@ export class Stratalog implements AsyncDisposable {
     return new Replay(this.#cluster, taken);
   }
 
+  /** Builds a live view, which keeps applying new records until you close it. */
+  materialize<State, Key = Uint8Array, Value = Uint8Array, Null extends null = null>(
+    options: LiveViewOptions<State, Key, Value, Uninferred<Null>> & InferNull<Null>,
+  ): Promise<MaterializedView<State, Key, Value>>;
   /**
    * Builds an in-memory view with one state for each key of a topic, starting from a snapshot if
    * there is one. Resolves when the view includes every record that was acknowledged before the
    * call.
    */
-  async materialize<State, Key = Uint8Array, Value = Uint8Array, Null extends null = null>(
+  materialize<State, Key = Uint8Array, Value = Uint8Array, Null extends null = null>(
     options: MaterializeOptions<State, Key, Value, Uninferred<Null>> & InferNull<Null>,
+  ): Promise<MaterializedView<State, Key, Value>>;
+  async materialize<State, Key, Value>(
+    options: MaterializeOptions<State, Key, Value> | LiveViewOptions<State, Key, Value>,
   ): Promise<MaterializedView<State, Key, Value>> {
     const set = options?.store ? STORED_VIEW_OPTIONS : MATERIALIZE_OPTIONS;
     const taken = takeOptions(set, options, this.#logger);
@@ -180,7 +188,6 @@ export class Stratalog implements AsyncDisposable {
       taken as MaterializeOptions<State, Key, Value>,
     );
     await view.load();
-    await view.refresh({ to: taken.to ?? "end" });
     return view;
   }
 

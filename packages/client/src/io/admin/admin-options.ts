@@ -98,6 +98,10 @@ export const ADMIN_OPTIONS = {
   listGroups: readCall("listGroups", { prefix: TEXT }),
   describeGroup: readCall("describeGroup"),
   groupLag: readCall("groupLag"),
+  waitForGroup: readCall("waitForGroup", {
+    to: { kind: checkedLater('the result of a write, or "end"'), isRequired: true },
+    topic: { kind: aText },
+  }),
   planOffsetReset: changeCall("planOffsetReset", RESET, RESET_MISTAKES),
   resetOffsets: changeCall("resetOffsets", RESET, RESET_MISTAKES),
   deleteGroup: changeCall("deleteGroup"),

@@ -83,6 +83,7 @@ import type {
 } from "./transaction-types.ts";
 import { changeUpgrade, describeUpgrade } from "./upgrade.ts";
 import { verifyArchive } from "./verify-archive.ts";
+import { waitForGroup, type WaitForGroupOptions } from "./wait-for-group.ts";
 import { brokerDescription } from "./describe.ts";
 
 const BROKER_TIMEOUT_MS = 2_000;
@@ -399,6 +400,15 @@ export class Admin {
   async groupLag(groupId: string, options: AdminCallOptions = {}): Promise<readonly GroupLag[]> {
     const { signal } = this.#read("groupLag", options);
     return await groupLag(this.#cluster, await askForGroup(this.#cluster, groupId, signal), signal);
+  }
+
+  /**
+   * Resolves when a group has committed past a write, or past the current end of a topic. A group
+   * that has not started counts as behind, so pass a `signal` to limit the wait. With
+   * `commit: "before"` or dead letters, a committed record may not have been applied.
+   */
+  async waitForGroup(groupId: string, options: WaitForGroupOptions): Promise<void> {
+    await waitForGroup(this.#cluster, groupId, this.#read("waitForGroup", options));
   }
 
   /**

@@ -1,15 +1,16 @@
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
-import { changeOptions } from "../../core/options/call-options.ts";
+import { changeOptions, signalOptions } from "../../core/options/call-options.ts";
 import { guard, guardSpelling, warn } from "../../core/options/mistakes.ts";
 import type { OptionSet, OptionSetOf } from "../../core/options/option-check.ts";
 import {
   aFunction,
   aText,
+  flag,
   numberFrom,
   objectWith,
   orAsGiven,
 } from "../../core/options/option-kind.ts";
-import type { Deserializer, Serde } from "../../core/serde.ts";
+import type { Deserializer, Serde, Serializer } from "../../core/serde.ts";
 import {
   REPLAY_END,
   REPLAY_OPTIONS,
@@ -28,7 +29,7 @@ export interface MaterializeOptions<
 > extends Pick<ReplayOptions<Key, Value>, "topic" | "partitions" | "bufferBytes" | "onProgress"> {
   /**
    * Returns the next state of a record's key, or undefined to remove the key. `state` is undefined
-   * for a new key. The function must be synchronous, and is called in the order of each partition.
+   * for a new key. It is called in the order of each partition. Only a live view awaits its result.
    * If it throws, the call rejects and the record is not applied, although changes made in place
    * remain. If you modify states in place, create a new object for each key.
    */
@@ -46,6 +47,11 @@ export interface MaterializeOptions<
    * wait for open transactions. Default: "end".
    */
   readonly to?: ReplayEnd;
+  /**
+   * Makes a live view, which keeps applying new records until you close it. It does not stop at
+   * "end" or "stable", which then only say how far the call itself reads. Default: false.
+   */
+  readonly follow?: boolean;
   /**
    * Where to save snapshots. Without a store, the view is always built from the start of the topic.
    * Default: none.
@@ -76,6 +82,24 @@ export interface MaterializeOptions<
   readonly signal?: AbortSignal | undefined;
 }
 
+/** The options of a live view, whose `fold` and `state` may be asynchronous. */
+export interface LiveViewOptions<
+  State,
+  Key = Uint8Array,
+  Value = Uint8Array,
+  Null extends null = null,
+> extends Omit<MaterializeOptions<State, Key, Value, Null>, "fold" | "state"> {
+  /** Keeps applying new records until you close the view. */
+  readonly follow: true;
+  /** Returns the next state of a record's key, or undefined to remove it. An error ends the view. */
+  readonly fold: (
+    state: State | undefined,
+    record: ConsumedRecord<Key, Value, Null>,
+  ) => State | undefined | PromiseLike<State | undefined>;
+  /** The serde for saving states, and for copying them for an asynchronous `fold`. */
+  readonly state?: Required<Serializer<State>>;
+}
+
 const { topic, partitions, bufferBytes, onProgress, key, value, signal } = REPLAY_OPTIONS.rules;
 
 /** The rules of the options, with the names that other clients use for them. */
@@ -93,6 +117,7 @@ export const MATERIALIZE_OPTIONS: OptionSetOf<MaterializeOptions<unknown>> = {
     fold: { kind: aFunction, isRequired: true },
     keyOf: { kind: aFunction },
     to: { kind: REPLAY_END },
+    follow: { kind: flag },
     store: { kind: objectWith("a snapshot store", "load", "save") },
     name: { kind: aText },
     version: { kind: numberFrom(0) },
@@ -120,6 +145,9 @@ export interface RefreshOptions {
   /** Aborting this signal stops reading with ABORTED. Default: the view's signal. */
   readonly signal?: AbortSignal | undefined;
 }
+
+/** The rules of `waitFor`. */
+export const WAIT_FOR_OPTIONS: OptionSet = signalOptions("waitFor");
 
 const WAITING = changeOptions("refresh", warn({ to: ["end", "until", "toOffset"] }));
 

@@ -1,81 +1,73 @@
-import { CodedError, decodeUtf8Strict } from "@stratalog/base";
-import type { ConsumedRecord } from "../../core/consumed-record.ts";
+import { CodedError, decodeUtf8Strict, deferred, messageOf } from "@stratalog/base";
+import { isPromiseLike } from "../../core/json-form.ts";
 import { publicResult } from "../../core/public-result.ts";
-import type { ReplayPartition } from "../../core/replay-plan.ts";
-import { json, type Serde } from "../../core/serde.ts";
+import { partitionName } from "../../core/topic-partition.ts";
 import { viewKeyOf } from "../../core/view-header.ts";
+import { goalsOf, type ReadGoal, type Written } from "../../core/written.ts";
+import { onAbort } from "../abort-watch.ts";
 import type { Cluster } from "../cluster.ts";
-import { Replay } from "../replay/replay.ts";
-import { newestTopic } from "../replay/newest-topic.ts";
+import { checkPartitions } from "../replay/newest-topic.ts";
 import type { ReplayEnd } from "../replay/replay-options.ts";
-import { resolveBounds } from "../replay/replay-ranges.ts";
+import { isInterruption } from "../replay/topic-reader.ts";
+import { abortedError, Scope } from "../scope.ts";
+import { SharedRuns } from "../shared-runs.ts";
 import { takeOptions } from "../take-options.ts";
 import { warnOnce } from "../warn-once.ts";
 import {
   type MaterializeOptions,
   REFRESH_OPTIONS,
   type RefreshOptions,
+  WAIT_FOR_OPTIONS,
 } from "./materialize-options.ts";
-import { SharedStateWatch } from "./shared-state-watch.ts";
-import { MemorySnapshotStore } from "./snapshot-store.ts";
-import { ViewSnapshots } from "./view-snapshots.ts";
+import { ViewReader } from "./view-reader.ts";
 
-const SNAPSHOT_EVERY = 10_000;
-/** How often one refresh begins again from the start. */
-const REBUILDS_MAX = 3;
-/** How often one refresh moves its end, because compaction has overtaken it. */
-const PASSES_MAX = 20;
-
-/** The result of a fold so far. */
-class Folded<State> {
-  readonly states = new Map<string, State>();
-  /** Offset of the next record, by partition. */
-  readonly positions = new Map<number, number>();
-  /**
-   * By partition: how far compaction had come when the fold began. Missing a tombstone above it
-   * forces a rebuild.
-   */
-  readonly compactedToAtStart = new Map<number, number>();
+/** What a listener for "change" receives. */
+export interface ViewChange<State> {
+  /** The key whose records were applied. */
+  readonly key: string;
+  /** The key's new state, or undefined if the key was removed. */
+  readonly state: State | undefined;
 }
 
 /**
- * The end of one pass over the new records. "dense": each offset had its record, or was aborted. "compacted": some
- * were removed. "missed-tombstones": a deletion may be among those, so a deleted key may remain.
- */
-type PassOutcome = "dense" | "compacted" | "missed-tombstones";
-
-/**
  * The current state of each key of a topic, computed from its records and held in memory. Created
- * by {@link Stratalog.materialize}. It changes only when you call `refresh`, and does not need to
+ * by {@link Stratalog.materialize}. With `follow` it is a live view, which applies new records until
+ * you close it. Otherwise it changes only when you call `refresh` or `waitFor`, and does not need to
  * be closed.
  */
 export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
   readonly #cluster: Cluster;
   readonly #options: MaterializeOptions<State, Key, Value>;
-  readonly #snapshots: ViewSnapshots<State>;
-  readonly #sharing = new SharedStateWatch();
-  #folded = new Folded<State>();
-  /** What the application sees. During a rebuild it is the previous result. */
-  #published = this.#folded;
-  #topicId = "";
-  #foldedCount = 0;
-  #resumedKeys = 0;
-  #refreshing: Promise<void> = Promise.resolve();
+  readonly #isLive: boolean;
+  readonly #scope: Scope;
+  readonly #reader: ViewReader<State, Key, Value>;
+  readonly #refreshes = new SharedRuns<void>();
+  readonly #listeners = new Set<(change: ViewChange<State>) => unknown>();
+  /** By partition: the states include every record below this offset. */
+  readonly #reached = new Map<number, number>();
+  readonly #waiters = new Set<{ readonly goals: readonly ReadGoal[]; resolve(): void }>();
+  #failure: { readonly error: unknown } | undefined;
+  #following: Promise<void> | undefined;
 
   /** @internal Use `Stratalog.materialize`. */
   constructor(cluster: Cluster, options: MaterializeOptions<State, Key, Value>) {
+    const { logger, timers } = cluster.environment;
+    const { follow = false, to = "end" } = options;
     this.#cluster = cluster;
-    this.#options = options;
-    const { topic, store, name = topic, version = 1, state } = options;
-    const serde: Serde<State> = state ?? json<State>();
-    this.#snapshots = new ViewSnapshots({
-      store: store ?? new MemorySnapshotStore(),
-      name,
-      foldVersion: version,
-      serde,
-      warn: (text) => warnOnce(cluster.environment.logger, { topic }, text),
-      // A snapshot in memory could not be loaded by a later process, so none is saved.
-      isKept: store !== undefined,
+    this.#isLive = follow && typeof to !== "object";
+    if (follow && !this.#isLive) {
+      const text = "materialize: follow is ignored, because the option to sets an end";
+      warnOnce(logger, { option: "follow" }, text);
+    }
+    this.#options = { ...options, follow: this.#isLive };
+    this.#scope = this.#isLive
+      ? new Scope("view", timers, cluster.scope)
+      : cluster.scope.droppableChild("view");
+    this.#reader = new ViewReader(cluster, this.#options, {
+      scope: this.#scope,
+      onChanged: (keys) => this.#announce(keys),
+      onReached: (partition, end) => this.#reach(partition, end),
+      fail: (error) => this.#fail(error),
     });
   }
 
@@ -110,18 +102,66 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
 
   /** How many records this view has applied, not counting those that its snapshot covered. */
   get foldedCount(): number {
-    return this.#foldedCount;
+    return this.#reader.states.foldedCount;
   }
 
   /** How many keys were loaded from a snapshot. */
   get resumedKeys(): number {
-    return this.#resumedKeys;
+    return this.#reader.states.resumedKeys;
+  }
+
+  /**
+   * Resolves when the view or its client is closed, or the signal of a live view aborts. Rejects if
+   * a live view fails, for example because `fold` has thrown. Reading its states then throws too.
+   */
+  get closed(): Promise<void> {
+    return this.#following ?? this.#scope.closed;
+  }
+
+  /**
+   * Registers a listener, and returns a function that removes it. After a whole batch is applied, the
+   * listener is called once for each of its keys. The view does not wait for a listener's promise,
+   * and only logs its errors.
+   */
+  on(event: "change", listener: (change: ViewChange<State>) => unknown): () => void {
+    if (event !== "change" || typeof listener !== "function") {
+      throw new TypeError('a view has one event: call on("change", listener)');
+    }
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /**
+   * Resolves when the view includes a write. A live view waits for it, until `signal` aborts. Any
+   * other view refreshes itself if it has to. Rejects with INVALID_REQUEST if the write went to a
+   * topic or partition that the view does not read.
+   */
+  async waitFor(
+    written: Written,
+    options: { readonly signal?: AbortSignal | undefined } = {},
+  ): Promise<void> {
+    const { signal } = takeOptions(WAIT_FOR_OPTIONS, options, this.#cluster.environment.logger);
+    const { topic, partitions } = this.#options;
+    const goals = goalsOf(written);
+    for (const goal of goals) {
+      if (goal.topic === topic && partitions?.includes(goal.partition) !== false) continue;
+      const message = `the write went to ${partitionName(goal)}, which this view of ${topic} does not read`;
+      throw new CodedError("INVALID_REQUEST", message);
+    }
+    await this.#whileOpen(signal, async () => {
+      if (this.#includes(goals)) return;
+      const unknown = goals.filter(({ partition }) => !this.#reached.has(partition));
+      await checkPartitions(this.#cluster, unknown, signal);
+      await (this.#isLive ? this.#waitUntil(goals, signal) : this.refresh({ signal }));
+      if (this.#includes(goals)) return;
+      throw new CodedError("OFFSET_OUT_OF_RANGE", `the write lies beyond the end of ${topic}`);
+    });
   }
 
   /**
    * Applies new records, up to the current end of the topic or up to `to`. By default, the view
-   * then includes every record that was acknowledged before the call. Concurrent calls run one
-   * after the other.
+   * then includes every record that was acknowledged before the call. Calls that arrive during a
+   * refresh share the next one. A live view waits until it has come that far.
    *
    * Rejects with OFFSET_OUT_OF_RANGE if retention has deleted records that the view still needs, or
    * if the view or compaction is already past `to`. If compaction has removed tombstones that the
@@ -129,194 +169,131 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
    */
   async refresh(options: RefreshOptions = {}): Promise<void> {
     const taken = takeOptions(REFRESH_OPTIONS, options, this.#cluster.environment.logger);
-    const run = this.#refreshing.then(() => this.#foldNewRecords(taken));
-    // The next call waits for this one, whatever its outcome.
-    this.#refreshing = run.catch(() => {});
-    await run;
+    const { to = "end", signal = this.#options.signal } = taken;
+    const work = (shared: AbortSignal): Promise<void> =>
+      this.#isLive ? this.#waitForEnd(to, shared) : this.#reader.catchUp(to, shared);
+    await this.#whileOpen(signal, () => this.#refreshes.run(to, signal, work));
   }
 
   /**
-   * @internal Loads the snapshot, if there is one for this topic and this `version` of the fold.
+   * Stops reading, and saves a last snapshot of a live view. Pending waits reject with CLOSED. The
+   * states stay readable.
    */
+  async close(): Promise<void> {
+    this.#scope.close();
+    await this.closed.catch(() => {});
+    await this.#refreshes.idle();
+  }
+
+  /** Closes the view at the end of an `await using` block. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** @internal Builds the view from its snapshot and the stored records, and starts to follow. */
   async load(): Promise<void> {
-    const { topic, signal } = this.#options;
-    this.#topicId = (await newestTopic(this.#cluster, topic, signal)).topicId;
-    const positions = await this.#snapshots.load(this.#topicId, this.#folded.states);
-    for (const [partition, offset] of positions) this.#folded.positions.set(partition, offset);
-    this.#resumedKeys = this.#folded.states.size;
+    const { to = "end", signal } = this.#options;
+    const scope = this.#scope;
+    if (this.#isLive && signal !== undefined) scope.onClose(onAbort(signal, () => scope.close()));
+    try {
+      await this.#whileOpen(signal, async () => {
+        await this.#reader.load();
+        await this.#reader.catchUp(to, signal);
+      });
+    } catch (error) {
+      scope.close();
+      throw error;
+    }
+    if (!this.#isLive) return;
+    this.#following = this.#follow();
+    this.#following.catch((error: unknown) => this.#log("has stopped", error));
   }
 
-  async #foldNewRecords(options: RefreshOptions): Promise<void> {
-    const { topic } = this.#options;
-    const { to = "end", signal = this.#options.signal } = options;
-    for (let rebuildCount = 0, passCount = 1; ; passCount++) {
-      const outcome = await this.#foldPass(await this.#boundsUpTo(to, signal), signal);
-      if (outcome === "missed-tombstones") {
-        if (rebuildCount++ === REBUILDS_MAX) throw outrunByCompaction(topic, "delete.retention.ms");
-        await this.#beginRebuild();
-        continue;
+  async #follow(): Promise<void> {
+    await this.#reader.follow().catch((error: unknown) => this.#fail(error));
+    this.#throwFailure();
+    // A closing client does not wait for its views, so their store may be closed already.
+    if (this.#reader.states.isPublished && !this.#cluster.scope.isClosed) await this.#reader.save();
+  }
+
+  get #published() {
+    this.#throwFailure();
+    return this.#reader.states.published;
+  }
+
+  #fail(error: unknown): void {
+    const isClosing = this.#scope.isClosed || this.#cluster.scope.isClosed;
+    if (!(isClosing && isInterruption(error))) this.#failure ??= { error };
+    this.#scope.close();
+  }
+
+  #throwFailure(): void {
+    if (this.#failure !== undefined) throw this.#failure.error;
+  }
+
+  /** Runs a call. If the view ends meanwhile, the call rejects with the reason for that. */
+  async #whileOpen(signal: AbortSignal | undefined, work: () => Promise<void>): Promise<void> {
+    try {
+      this.#scope.check(signal);
+      await work();
+    } catch (error) {
+      this.#throwFailure();
+      const own = this.#options.signal;
+      const isClosed = CodedError.is(error) && error.code === "CLOSED";
+      throw isClosed && this.#isLive && own?.aborted === true ? abortedError(own) : error;
+    }
+  }
+
+  async #waitForEnd(to: ReplayEnd, signal: AbortSignal): Promise<void> {
+    if (typeof to === "object") {
+      const message =
+        "refresh: a live view cannot stop at a position; use waitFor, or leave to out";
+      throw new CodedError("INVALID_REQUEST", message);
+    }
+    const bounds = await this.#reader.bounds({ to }, signal);
+    await this.#waitUntil(
+      bounds.map((each) => ({ ...each, end: each.wantedEnd })),
+      signal,
+    );
+  }
+
+  async #waitUntil(goals: readonly ReadGoal[], signal: AbortSignal | undefined): Promise<void> {
+    if (this.#includes(goals)) return;
+    const waiter = { goals, ...deferred<void>() };
+    this.#waiters.add(waiter);
+    await this.#scope.race(waiter.promise, signal).finally(() => this.#waiters.delete(waiter));
+  }
+
+  #includes(goals: readonly ReadGoal[]): boolean {
+    return goals.every(({ partition, end }) => (this.#reached.get(partition) ?? 0) >= end);
+  }
+
+  #reach(partition: number, end: number): void {
+    this.#reached.set(partition, end);
+    for (const waiter of this.#waiters) if (this.#includes(waiter.goals)) waiter.resolve();
+  }
+
+  #announce(keys: Iterable<string>): void {
+    if (this.#listeners.size === 0) return;
+    const log = (error: unknown): void => this.#log("has a listener that failed", error);
+    // A copy, because a listener may register listeners.
+    const listeners = [...this.#listeners];
+    for (const key of keys) {
+      const change = { key, state: this.get(key) };
+      for (const listener of listeners) {
+        try {
+          const result = this.#listeners.has(listener) && listener(change);
+          if (isPromiseLike(result)) result.then(undefined, log);
+        } catch (error) {
+          log(error);
+        }
       }
-      // Compaction may have removed a key's record in favour of one beyond the end of the pass.
-      // So the view is complete only after a pass that lacked no record.
-      if (outcome === "dense" || typeof to === "object") break;
-      if (passCount >= PASSES_MAX) throw outrunByCompaction(topic, "min.compaction.lag.ms");
     }
-    if (this.#sharing.isSharedAndChanged) {
-      const text =
-        `the fold of ${topic} changes one object in place that is the state of several keys: ` +
-        "make a new state for each key, as in (state = { items: [] }, record) => ...";
-      warnOnce(this.#cluster.environment.logger, { topic }, text);
-    }
-    this.#published = this.#folded;
-    if (this.#snapshots.changeCount > 0) await this.#save();
   }
 
-  async #beginRebuild(): Promise<void> {
+  #log(what: string, error: unknown): void {
     const { topic } = this.#options;
-    const message = `the view has missed expired tombstones of ${topic}, so it is being rebuilt`;
-    this.#cluster.environment.logger.warn({ topic }, message);
-    await this.#snapshots.clear();
-    this.#folded = new Folded();
-    this.#resumedKeys = 0;
+    const message = `the view of ${topic} ${what}: ${messageOf(error)}`;
+    this.#cluster.environment.logger.error({ topic, err: error }, message);
   }
-
-  async #boundsUpTo(
-    to: ReplayEnd,
-    signal: AbortSignal | undefined,
-  ): Promise<readonly ReplayPartition[]> {
-    const { topic, partitions } = this.#options;
-    const range = {
-      topic,
-      ...(partitions === undefined ? {} : { partitions }),
-      from: { offsets: Object.fromEntries(this.#folded.positions) },
-      to,
-    };
-    const bounds = await resolveBounds(this.#cluster, range, signal);
-    this.#checkSameTopic();
-    for (const { partition, wantedStart, wantedEnd } of bounds) {
-      if (wantedStart > wantedEnd && this.#folded.positions.has(partition)) {
-        throw new CodedError(
-          "OFFSET_OUT_OF_RANGE",
-          `the view has ${topic}/${partition} up to ${wantedStart} and cannot go back to ` +
-            `${wantedEnd}: use a different name for the view of the earlier state`,
-          { details: { topic, partition, offset: wantedStart, endOffset: wantedEnd } },
-        );
-      }
-    }
-    if (typeof to === "object") for (const each of bounds) checkUncompacted(each);
-    return bounds;
-  }
-
-  #replay(bounds: readonly ReplayPartition[], signal: AbortSignal | undefined): Replay<Key, Value> {
-    const { topic, key, value, bufferBytes, onProgress } = this.#options;
-    return new Replay<Key, Value>(
-      this.#cluster,
-      {
-        topic,
-        ...(key === undefined ? {} : { key }),
-        ...(value === undefined ? {} : { value }),
-        ...(bufferBytes === undefined ? {} : { bufferBytes }),
-        ...(onProgress === undefined ? {} : { onProgress }),
-        ...(signal === undefined ? {} : { signal }),
-      },
-      bounds,
-    );
-  }
-
-  async #foldPass(
-    bounds: readonly ReplayPartition[],
-    signal: AbortSignal | undefined,
-  ): Promise<PassOutcome> {
-    const { positions, compactedToAtStart } = this.#folded;
-    for (const { partition, agreedCleanOffset = 0 } of bounds) {
-      if (!positions.has(partition)) compactedToAtStart.set(partition, agreedCleanOffset);
-    }
-    const replay = this.#replay(bounds, signal);
-    const hasMissedTombstones = ({ partition }: { readonly partition: number }): boolean =>
-      replay.missedTombstonesBelow(partition) > (compactedToAtStart.get(partition) ?? 0);
-    let recordCount = 0;
-    for await (const batch of replay.batches()) {
-      // Checked first, so that no snapshot has a position beyond a missed tombstone.
-      if (hasMissedTombstones(batch)) return "missed-tombstones";
-      recordCount += batch.count;
-      for (const record of batch) this.#apply(record);
-      if (this.#isSnapshotDue()) await this.#save();
-    }
-    if (bounds.some(hasMissedTombstones)) return "missed-tombstones";
-    // A range may end with offsets that have no record for `#apply`.
-    for (const { partition, wantedStart, wantedEnd, latest } of bounds) {
-      const end = Math.max(wantedStart, Math.min(wantedEnd, latest));
-      positions.set(partition, Math.max(end, positions.get(partition) ?? 0));
-    }
-    const hasHoles = recordCount + replay.abortedCount < replay.progress.total;
-    return hasHoles && bounds.some(({ isCompacted }) => isCompacted) ? "compacted" : "dense";
-  }
-
-  #apply(record: ConsumedRecord<Key, Value>): void {
-    const key = this.#keyOf(record);
-    if (key !== null) {
-      const before = this.#folded.states.get(key);
-      const next = this.#options.fold(before, record);
-      if (before === undefined) this.#sharing.noteNewKey(next);
-      if (next === undefined) this.#folded.states.delete(key);
-      else this.#folded.states.set(key, next);
-    }
-    this.#snapshots.note(key);
-    this.#folded.positions.set(record.partition, record.position + 1);
-    this.#foldedCount += 1;
-  }
-
-  #keyOf(record: ConsumedRecord<Key, Value>): string | null {
-    const { keyOf } = this.#options;
-    if (keyOf !== undefined) return keyOf(record);
-    const bytes = record.keyBytes;
-    if (bytes !== null) return viewKeyOf(bytes, decodeUtf8Strict(bytes));
-    const where = `${record.topic}/${record.partition} at ${record.position}`;
-    throw new CodedError(
-      "INVALID_REQUEST",
-      `the record of ${where} has no key: pass a keyOf function`,
-      {
-        details: { topic: record.topic, partition: record.partition, offset: record.position },
-      },
-    );
-  }
-
-  #isSnapshotDue(): boolean {
-    return this.#snapshots.changeCount >= (this.#options.snapshotEvery ?? SNAPSHOT_EVERY);
-  }
-
-  async #save(): Promise<void> {
-    await this.#snapshots.save(this.#topicId, this.#folded.positions, this.#folded.states);
-  }
-
-  #checkSameTopic(): void {
-    const { topic } = this.#options;
-    const known = this.#cluster.cache.topic(topic)?.topicId ?? this.#topicId;
-    if (known === this.#topicId) return;
-    throw new CodedError(
-      "UNKNOWN_TOPIC_OR_PARTITION",
-      `topic ${topic} was deleted and created again: create a new view of it`,
-      { details: { topic } },
-    );
-  }
-}
-
-/** The state at an offset is lost once later records have replaced earlier ones. */
-function checkUncompacted(bounds: ReplayPartition): void {
-  const { topic, partition, wantedStart, wantedEnd, agreedCleanOffset = 0 } = bounds;
-  if (wantedEnd <= wantedStart || wantedEnd >= agreedCleanOffset) return;
-  throw new CodedError(
-    "OFFSET_OUT_OF_RANGE",
-    `${topic}/${partition} is compacted up to ${agreedCleanOffset}, so its state at ${wantedEnd} ` +
-      "is gone: read to the end instead",
-    { details: { topic, partition, offset: wantedEnd } },
-  );
-}
-
-function outrunByCompaction(topic: string, setting: string): CodedError {
-  return new CodedError(
-    "OFFSET_OUT_OF_RANGE",
-    `${topic} is compacted faster than the view reads it: raise ${setting}`,
-    { details: { topic } },
-  );
 }

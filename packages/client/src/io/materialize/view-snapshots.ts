@@ -1,10 +1,23 @@
-import { CodedError, encodeUtf8 } from "@stratalog/base";
-import { roundTrips, serializeWith, type Warn } from "../../core/schema-writer.ts";
+import { type Clock, CodedError, encodeUtf8, type Logger } from "@stratalog/base";
+import { roundTrips } from "../../core/schema-writer.ts";
+import { json, type Serde } from "../../core/serde.ts";
 import { atField } from "../../core/standard-schema.ts";
+import { lossInCopy, lossInJson } from "../../core/state-loss.ts";
 import { firstDifference } from "../../core/value-shape.ts";
-import type { Serde } from "../../core/serde.ts";
 import { decodeViewHeader, encodeViewHeader } from "../../core/view-header.ts";
-import type { SnapshotStore } from "./snapshot-store.ts";
+import { warnOnce } from "../warn-once.ts";
+import type { LiveViewOptions, MaterializeOptions } from "./materialize-options.ts";
+
+const SNAPSHOT_EVERY = 10_000;
+/** Without it, retention could overtake the snapshot of a live view that gets few records. */
+const LIVE_INTERVAL_MS = 60_000;
+/** Optional fields are too common to cost a view its snapshots. */
+const TOLERANCE = { ignoresUndefined: true };
+
+type Options<State> = Pick<
+  MaterializeOptions<State>,
+  "topic" | "store" | "name" | "version" | "state" | "snapshotEvery" | "follow"
+>;
 
 /**
  * Saves and loads the snapshots of one view. A snapshot has a state for each key, and a position
@@ -12,68 +25,85 @@ import type { SnapshotStore } from "./snapshot-store.ts";
  * positions.
  */
 export class ViewSnapshots<State> {
-  readonly #store: SnapshotStore;
+  readonly #options: Options<State>;
   readonly #name: string;
   readonly #foldVersion: number;
-  readonly #serde: Serde<State>;
-  readonly #warn: Warn;
-  readonly #isKept: boolean;
+  readonly #serde: NonNullable<LiveViewOptions<State>["state"]>;
+  readonly #clock: Clock;
+  readonly #logger: Logger;
   readonly #changed = new Set<string>();
-  #changeCount = 0;
+  #isSaved = true;
+  #isInexact = false;
+  /** Records folded or skipped since the last attempt to save. */
+  #recordCount = 0;
+  #triedAtMs: number;
 
-  constructor(options: {
-    readonly store: SnapshotStore;
-    readonly name: string;
-    readonly foldVersion: number;
-    readonly serde: Serde<State>;
-    readonly warn: Warn;
-    /** False when the view has no store, so that nothing is saved. */
-    readonly isKept: boolean;
-  }) {
-    this.#store = options.store;
-    this.#name = options.name;
-    this.#foldVersion = options.foldVersion;
-    this.#serde = options.serde;
-    this.#warn = options.warn;
-    this.#isKept = options.isKept;
+  constructor(options: Options<State>, { clock, logger }: { clock: Clock; logger: Logger }) {
+    this.#options = options;
+    this.#name = options.name ?? options.topic;
+    this.#foldVersion = options.version ?? 1;
+    this.#serde = options.state ?? json<State>();
+    this.#clock = clock;
+    this.#logger = logger;
+    this.#triedAtMs = clock.monotonicMs();
   }
 
-  /** Records folded or skipped since the last save. */
-  get changeCount(): number {
-    return this.#changeCount;
+  get isDue(): boolean {
+    const { snapshotEvery = SNAPSHOT_EVERY, follow = false } = this.#options;
+    if (this.#isSaved) return false;
+    const isOld = follow && this.#clock.monotonicMs() - this.#triedAtMs >= LIVE_INTERVAL_MS;
+    return isOld || this.#recordCount >= snapshotEvery;
   }
 
   /**
-   * Notes the key of a folded record; null for a skipped record. Skipped records also count as
-   * changes, or the saved position could fall behind what retention keeps.
+   * Notes the keys that some records have changed. Skipped records also count, or the saved position
+   * could fall behind what retention keeps.
    */
-  note(key: string | null): void {
-    if (!this.#isKept) return;
-    this.#changeCount += 1;
-    if (key !== null) this.#changed.add(key);
+  note(keys: Iterable<string>, recordCount: number): void {
+    if (this.#options.store === undefined) return;
+    this.#isSaved = false;
+    this.#recordCount += recordCount;
+    for (const key of keys) this.#changed.add(key);
   }
 
   /**
    * Loads the states and returns the snapshot's positions. A snapshot of another topic, or of
-   * another version of the fold function, is deleted.
+   * another version of the fold function, is deleted. So is an inexact one, unless it is all that
+   * is left of some records.
    */
-  async load(topicId: string, into: Map<string, State>): Promise<ReadonlyMap<number, number>> {
-    const stored = await this.#store.load(this.#name);
+  async load(
+    topicId: string,
+    into: Map<string, State>,
+    hasAllRecords: () => Promise<boolean>,
+  ): Promise<ReadonlyMap<number, number>> {
+    const stored = await this.#options.store?.load(this.#name);
     if (stored === undefined) return new Map();
     const header = decodeViewHeader(stored.header, this.#name);
-    if (header.topicId !== topicId || header.foldVersion !== this.#foldVersion) {
-      await this.#store.clear(this.#name);
+    const isOther = header.topicId !== topicId || header.foldVersion !== this.#foldVersion;
+    if (isOther || (header.isInexact && (await hasAllRecords()))) {
+      await this.clear();
       return new Map();
     }
-    for await (const [key, bytes] of stored.states) into.set(key, this.#serde.deserialize(bytes));
+    this.#isInexact = header.isInexact;
+    if (header.isInexact) {
+      this.#warn(
+        `the view ${this.#name} resumes from states that their serde has changed, because the ` +
+          "topic no longer has its first records: check the states, and the option state",
+      );
+    }
+    for await (const [key, bytes] of stored.states) {
+      into.set(key, await this.#serde.deserialize(bytes));
+    }
     return header.positions;
   }
 
   /** Deletes the snapshot, and forgets the changes since. */
   async clear(): Promise<void> {
-    await this.#store.clear(this.#name);
+    await this.#options.store?.clear(this.#name);
     this.#changed.clear();
-    this.#changeCount = 0;
+    this.#recordCount = 0;
+    this.#isSaved = true;
+    this.#isInexact = false;
   }
 
   async save(
@@ -81,43 +111,85 @@ export class ViewSnapshots<State> {
     positions: ReadonlyMap<number, number>,
     states: ReadonlyMap<string, State>,
   ): Promise<void> {
+    if (this.#isSaved) return;
+    this.#recordCount = 0;
+    this.#triedAtMs = this.#clock.monotonicMs();
     const put: (readonly [string, Uint8Array])[] = [];
     const gone: string[] = [];
     for (const key of this.#changed) {
       const state = states.get(key);
       if (state === undefined) gone.push(key);
-      else put.push([key, this.#serialize(key, state)]);
+      else put.push([key, await this.#checkedBytes(key, state)]);
     }
-    const header = encodeViewHeader({ topicId, foldVersion: this.#foldVersion, positions });
-    await this.#store.save(this.#name, { header, put, delete: gone });
+    const [foldVersion, isInexact] = [this.#foldVersion, this.#isInexact];
+    const header = encodeViewHeader({ topicId, foldVersion, positions, isInexact });
+    await this.#options.store?.save(this.#name, { header, put, delete: gone });
     // Cleared only now, so that a failed save keeps the changes. The view folds no record during a
     // save, so none is missed.
     this.#changed.clear();
-    this.#changeCount = 0;
+    this.#isSaved = true;
   }
 
-  #serialize(key: string, state: State): Uint8Array {
-    const bytes = serializeWith(this.#serde, state, () => this.#warn(this.#changedState("")));
-    if (typeof bytes === "string") return this.#checked(state, encodeUtf8(bytes));
-    if (bytes !== null) return bytes;
-    throw new CodedError(
-      "SERDE_FAILED",
-      `the state of ${key} was serialized as null, so it cannot be saved`,
-    );
+  /** Copies a state, through its serde if it has one. `loss` says why the copy is of no use. */
+  async copy(state: State): Promise<{ state?: State; loss: string | undefined }> {
+    try {
+      const bytes = this.#options.state && (await this.#bytesOf(state));
+      const copy = bytes ? await this.#serde.deserialize(bytes) : structuredClone(state);
+      return { state: copy, loss: lossInCopy(state, copy, TOLERANCE) };
+    } catch {
+      return { loss: lossInJson(state, TOLERANCE) ?? "the state" };
+    }
+  }
+
+  async #bytesOf(state: State): Promise<Uint8Array | null> {
+    const bytes = await this.#serde.serialize(state);
+    return typeof bytes === "string" ? encodeUtf8(bytes) : bytes;
+  }
+
+  async #checkedBytes(key: string, state: State): Promise<Uint8Array> {
+    const bytes = await this.#bytesOf(state);
+    if (bytes === null) {
+      const message = `the state of ${key} was serialized as null, so it cannot be saved`;
+      throw new CodedError("SERDE_FAILED", message);
+    }
+    const { state: serde } = this.#options;
+    if (serde !== undefined && roundTrips(serde)) this.#checkSchema(serde, state, bytes);
+    const loss = this.#isInexact ? undefined : await this.#lossOf(state, bytes);
+    if (loss !== undefined) {
+      this.#isInexact = true;
+      this.#warn(
+        `${this.#changedState} (${loss}), so the next start reads the whole topic again: ` +
+          "keep states as plain JSON data, or pass a serde that restores them as the option state",
+      );
+    }
+    return bytes;
+  }
+
+  async #lossOf(state: State, bytes: Uint8Array): Promise<string | undefined> {
+    if (this.#options.state === undefined) return lossInJson(state, TOLERANCE);
+    try {
+      return lossInCopy(state, await this.#serde.deserialize(bytes), TOLERANCE);
+    } catch {
+      return "its serde cannot read it";
+    }
   }
 
   /** A state is not a schema's input, so even one transform would change it at every restart. */
-  #checked(state: State, bytes: Uint8Array): Uint8Array {
-    if (!roundTrips(this.#serde)) return bytes;
-    const path = firstDifference(this.#serde.deserialize(bytes), state);
-    if (path === undefined) return bytes;
-    throw new CodedError("SERDE_FAILED", this.#changedState(path.join(".")));
+  #checkSchema(serde: Serde<State>, state: State, bytes: Uint8Array): void {
+    const path = firstDifference(serde.deserialize(bytes), state);
+    if (path === undefined) return;
+    throw new CodedError(
+      "SERDE_FAILED",
+      `${this.#changedState}${atField(path.join("."))}: ` +
+        "the schema of the option state must accept a state's JSON, and return the same state",
+    );
   }
 
-  #changedState(field: string): string {
-    return (
-      `a state of the view ${this.#name} would not be loaded as it was saved${atField(field)}: ` +
-      "the schema of the option state must accept a state's JSON, and return the same state"
-    );
+  get #changedState(): string {
+    return `a state of the view ${this.#name} would not be loaded as it was saved`;
+  }
+
+  #warn(text: string): void {
+    warnOnce(this.#logger, { topic: this.#options.topic }, text);
   }
 }

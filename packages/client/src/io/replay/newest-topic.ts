@@ -1,6 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import { RETRY_BACKOFF } from "../../core/backoff.ts";
 import type { KnownTopic } from "../../core/metadata-cache.ts";
+import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { CallLimits } from "../../ports/transport.ts";
 import type { Cluster } from "../cluster.ts";
 import { answerTimeoutMs, retryUntil } from "../retry-until.ts";
@@ -25,6 +26,20 @@ export async function newestTopic(
     if (!error.retriable) throw error;
     return { ok: false, error };
   });
+}
+
+/** Throws UNKNOWN_TOPIC_OR_PARTITION unless all the partitions exist. */
+export async function checkPartitions(
+  cluster: Cluster,
+  partitions: readonly TopicPartition[],
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  for (const { topic, partition } of partitions) {
+    if (partition < (await cluster.topic(topic, signal)).leaders.length) continue;
+    if (partition < (await newestTopic(cluster, topic, signal)).leaders.length) continue;
+    const message = `topic ${topic} has no partition ${partition}`;
+    throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", message, { details: { topic, partition } });
+  }
 }
 
 /** Asks every broker. Returns an error when none answered. */

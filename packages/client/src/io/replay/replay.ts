@@ -2,7 +2,6 @@ import { CodedError } from "@stratalog/base";
 import { ConsumedBatch } from "../../core/consumed-batch.ts";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import { KeyFilter } from "../../core/key-filter.ts";
-import type { ReplayPartition } from "../../core/replay-plan.ts";
 import type { Cluster } from "../cluster.ts";
 import { warnOnce } from "../warn-once.ts";
 import type { ReplayOptions } from "./replay-options.ts";
@@ -28,14 +27,10 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
   readonly #filter: KeyFilter | undefined;
   readonly #follows: boolean;
 
-  /** @internal `fixed`: where it begins and ends, when the caller knows that already. */
-  constructor(
-    cluster: Cluster,
-    options: ReplayOptions<Key, Value>,
-    fixed?: readonly ReplayPartition[],
-  ) {
+  /** @internal Use `Stratalog.replay`. */
+  constructor(cluster: Cluster, options: ReplayOptions<Key, Value>) {
     const { keys, follow = false, to } = options;
-    this.#reader = new TopicReader(cluster, options, { scope: cluster.scope, fixed });
+    this.#reader = new TopicReader(cluster, options, { scope: cluster.scope });
     this.#filter = keys === undefined ? undefined : new KeyFilter(keys);
     this.#follows = follow && to === undefined;
     if (follow && !this.#follows) {
@@ -64,16 +59,6 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
    */
   start(): Promise<string> {
     return this.#reader.start();
-  }
-
-  /** @internal Compaction may have removed tombstones below this offset before they were read. */
-  missedTombstonesBelow(partition: number): number {
-    return this.#reader.feeds.get(partition)?.missedTombstonesBelow ?? 0;
-  }
-
-  /** @internal How many offsets of its range are known to be aborted. */
-  get abortedCount(): number {
-    return [...this.#reader.feeds.values()].reduce((sum, feed) => sum + feed.abortedCount, 0);
   }
 
   /**

@@ -1,7 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import type { KnownTopic } from "../../core/metadata-cache.ts";
 import type { PartitionRange, ReplayPartition } from "../../core/replay-plan.ts";
-import { formatCursor, offsetsOfCursor } from "../../core/topic-cursor.ts";
+import { type CursorOffsets, formatCursor, offsetsOfCursor } from "../../core/topic-cursor.ts";
 import { onAbort } from "../abort-watch.ts";
 import type { Cluster } from "../cluster.ts";
 import { BatchQueue, type OpenedFeedBatch } from "../fetch/batch-queue.ts";
@@ -25,6 +25,14 @@ export interface TopicBatch<Key, Value>
   readonly feed: Pick<Feed, "topic" | "partition" | "highWatermark">;
 }
 
+interface ReaderOwner {
+  readonly scope: Scope;
+  /** Where the stored records begin and end, when the owner knows that already. */
+  readonly fixed?: readonly ReplayPartition[];
+  /** Whether `nextLive` returns offsets without records too, as batches with a `count` of 0. */
+  readonly wantsHoles?: boolean;
+}
+
 /** What a reader has found out at its start. */
 interface Start<Key, Value> {
   readonly known: KnownTopic;
@@ -46,7 +54,7 @@ export class TopicReader<Key, Value> {
   readonly feeds = new Map<number, Feed>();
   readonly #cluster: Cluster;
   readonly #options: ReplayOptions<Key, Value>;
-  readonly #fixed: readonly ReplayPartition[] | undefined;
+  readonly #owner: ReaderOwner;
   /** Where fetching ends, by partition. It is empty while new records are read. */
   readonly #ends = new Map<number, number>();
   #positions: (number | undefined)[] = [];
@@ -57,15 +65,10 @@ export class TopicReader<Key, Value> {
   #live: BatchQueue<Key, Value> | undefined;
   #current: TopicBatch<Key, Value> | undefined;
 
-  /** `fixed`: where the stored records begin and end, when the caller knows that already. */
-  constructor(
-    cluster: Cluster,
-    options: ReplayOptions<Key, Value>,
-    owner: { readonly scope: Scope; readonly fixed?: readonly ReplayPartition[] | undefined },
-  ) {
+  constructor(cluster: Cluster, options: ReplayOptions<Key, Value>, owner: ReaderOwner) {
     this.#cluster = cluster;
     this.#options = options;
-    this.#fixed = owner.fixed;
+    this.#owner = owner;
     this.scope = owner.scope.droppableChild("replay");
     this.meter = new ProgressMeter({
       clock: cluster.environment.clock,
@@ -80,6 +83,15 @@ export class TopicReader<Key, Value> {
     return formatCursor(this.#topicId, this.#positions);
   }
 
+  get positions(): CursorOffsets {
+    return this.#positions;
+  }
+
+  /** Ends the streams to the brokers, for an owner that gets further records elsewhere. */
+  stopFetching(): void {
+    this.#fetchScope?.close();
+  }
+
   /** Looks up where reading begins, unless that is known, and returns the cursor. */
   start(): Promise<string> {
     return this.#afterStart(({ known }) => formatCursor(known.topicId, this.#positions));
@@ -87,6 +99,7 @@ export class TopicReader<Key, Value> {
 
   /** Moves the cursor within a batch: the caller is done with everything before `position`. */
   pass(partition: number, position: number): void {
+    while (this.#positions.length <= partition) this.#positions.push(0);
     if (position > (this.#positions[partition] ?? 0)) this.#positions[partition] = position;
   }
 
@@ -105,7 +118,7 @@ export class TopicReader<Key, Value> {
         this.#current = await this.#takeStored((this.#stored ??= this.#fetchStored(ranges)));
       } else {
         const { value } = await indexed.next();
-        this.#checkRecreated();
+        this.checkRecreated();
         this.#current = value && batchOf(value);
       }
       if (this.#current !== undefined) return this.#current;
@@ -152,7 +165,8 @@ export class TopicReader<Key, Value> {
     const { scope } = this;
     this.check();
     if (signal !== undefined) scope.onClose(onAbort(signal, () => scope.close()));
-    const bounds = this.#fixed ?? (await resolveBounds(this.#cluster, this.#options, scope.signal));
+    const bounds =
+      this.#owner.fixed ?? (await resolveBounds(this.#cluster, this.#options, scope.signal));
     const known = await this.#cluster.topic(topic, scope.signal);
     const ranges = rangesOf(bounds, from);
     const cursor = cursorIn(from);
@@ -194,7 +208,7 @@ export class TopicReader<Key, Value> {
   #addNewPartitions(queue: BatchQueue<Key, Value>): void {
     const known = this.#cluster.cache.topic(this.#options.topic);
     if (known === undefined || this.#options.partitions !== undefined) return;
-    this.#checkRecreated();
+    this.checkRecreated();
     while (this.#positions.length < known.leaders.length) {
       this.#addFeed(queue, this.#positions.push(0) - 1);
     }
@@ -255,16 +269,21 @@ export class TopicReader<Key, Value> {
   /** The next fetched batch that has records. Passes the offsets that have none. */
   async #take(queue: BatchQueue<Key, Value>): Promise<TopicBatch<Key, Value> | undefined> {
     const changed = queue.changed();
-    this.#checkRecreated();
+    this.checkRecreated();
+    const wantsHoles = this.#owner.wantsHoles === true && queue === this.#live;
     for (let batch; (batch = await queue.take()) !== undefined; ) {
-      if (batch.count > 0) return batch;
+      if (batch.count > 0 || wantsHoles) return batch;
       this.#passBatch(batch.feed.partition, batch.end);
     }
     // If nothing has arrived meanwhile, all that was fetched is read. That includes the offsets
     // that compaction has left empty at the end of a batch.
     if (queue.changed() === changed) {
-      for (const { partition, position } of this.feeds.values()) {
-        if (position !== this.#positions[partition]) this.#passBatch(partition, position);
+      for (const { topic, partition, position: end } of this.feeds.values()) {
+        const start = this.#positions[partition] ?? 0;
+        if (end === start) continue;
+        if (wantsHoles)
+          return batchOf({ range: { topic, partition, start, end }, records: [], end });
+        this.#passBatch(partition, end);
       }
     }
     return undefined;
@@ -308,7 +327,7 @@ export class TopicReader<Key, Value> {
   }
 
   /** Throws when the topic was deleted and created again, because the new one has other records. */
-  #checkRecreated(): void {
+  checkRecreated(): void {
     const topicId = this.#cluster.cache.topic(this.#options.topic)?.topicId ?? this.#topicId;
     if (topicId !== this.#topicId) throw this.#topicGone("deleted and created again");
   }
@@ -318,7 +337,7 @@ export class TopicReader<Key, Value> {
    * are already fetched may be enough to finish a replay.
    */
   #checkDeleted(): void {
-    this.#checkRecreated();
+    this.checkRecreated();
     const { cache } = this.#cluster;
     const { topic } = this.#options;
     // The cache keeps a topic when a broker with older metadata does not know it.
