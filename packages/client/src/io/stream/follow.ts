@@ -1,10 +1,14 @@
 import { encodeUtf8 } from "@stratalog/base";
 import { isPromiseLike } from "../../core/json-form.ts";
 import { KeyFilter } from "../../core/key-filter.ts";
+import { publicResult } from "../../core/public-result.ts";
 import type { Deserializer } from "../../core/serde.ts";
+import type { CursorOffsets } from "../../core/topic-cursor.ts";
 import type { Cluster } from "../cluster.ts";
+import { KeyFollower } from "../replay/key-follower.ts";
 import { isInterruption, TopicReader } from "../replay/topic-reader.ts";
 import type { Scope } from "../scope.ts";
+import { streamKey } from "./read-key.ts";
 import type { EventRecord, Following, FollowItem, FollowOptions } from "./stream-types.ts";
 
 /** The stream that is followed. */
@@ -23,23 +27,30 @@ export function follow<Event>(
   const { keys, from = "earliest", signal } = options;
   const reading = { topic, ...serdes, ...(keys && { keys }), from, signal };
   const reader = new TopicReader(cluster, reading, { scope: parent });
-  return Object.defineProperties(itemsOf(reader, filterOf(options)), {
-    cursor: { get: () => reader.cursor },
+  const [key] = keys?.length === 1 ? keys.map(streamKey) : [];
+  const shared = key && new KeyFollower(cluster, reading, key, reader);
+  const cursor = (): string | undefined => {
+    shared?.updatePositions();
+    return reader.cursor;
+  };
+  return Object.defineProperties(itemsOf(reader, shared ?? reader, filterOf(options)), {
+    cursor: { get: cursor },
     start: { value: () => reader.start() },
   }) as Following<Event>;
 }
 
 async function* itemsOf<Event>(
   reader: TopicReader<string, Event>,
+  live: Pick<KeyFollower<string, Event>, "nextLive">,
   accepts: (record: EventRecord<Event>) => boolean,
 ): AsyncGenerator<FollowItem<Event>, void, void> {
   const { scope } = reader;
   try {
     for (let isLive = false; ; ) {
-      const batch = await (isLive ? reader.nextLive() : reader.nextStored());
+      const batch = await (isLive ? live.nextLive() : reader.nextStored());
       if (batch === undefined) {
         isLive = true;
-        yield { kind: "caughtUp" };
+        yield caughtUpAt(reader.positions);
         continue;
       }
       for (let record; (record = batch.reader.next()) !== undefined; ) {
@@ -57,6 +68,13 @@ async function* itemsOf<Event>(
   } finally {
     scope.close();
   }
+}
+
+function caughtUpAt(positions: CursorOffsets): FollowItem<never> {
+  const entries = positions.map((at, partition) => [partition, BigInt(at ?? 0)] as const);
+  const item = { kind: "caughtUp", offsets: publicResult(Object.fromEntries(entries)) } as const;
+  // Programs written against 0.4.0 compare the item with `{ kind: "caughtUp" }`.
+  return Object.defineProperty(item, "offsets", { enumerable: false });
 }
 
 function itemOf<Event>(record: EventRecord<Event>): FollowItem<Event> | Promise<FollowItem<Event>> {

@@ -216,7 +216,11 @@ export type FollowItem<Event> =
       readonly record: EventRecord<Event>;
     }
   | { readonly kind: "deleted"; readonly key: string; readonly record: EventRecord<Event> }
-  | { readonly kind: "caughtUp" };
+  | {
+      readonly kind: "caughtUp";
+      /** The offset of the next record, by partition number. */
+      readonly offsets: Readonly<Record<number, bigint>>;
+    };
 
 /** What `follow` returns: its items, and the position after the last one that you received. */
 export interface Following<Event> extends AsyncGenerator<FollowItem<Event>, void, void> {

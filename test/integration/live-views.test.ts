@@ -1,0 +1,309 @@
+// Live views, waits for a write, and follows that share a fetch.
+import { setImmediate } from "node:timers/promises";
+import { json, MemorySnapshotStore } from "@stratalog/client";
+import { startTestCluster } from "@stratalog/testing";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
+import { watchOpenStreams } from "./open-streams.ts";
+
+let cluster, log, writer, topic, logged;
+let topicCount = 0;
+
+beforeAll(async () => {
+  cluster = await startTestCluster({ settings: { "log.cleaner.backoff.ms": 100 } });
+  writer = cluster.connect();
+});
+
+beforeEach(async () => {
+  logged = [];
+  const note = (_fields, text) => logged.push(text);
+  log = cluster.connect({ logger: { debug() {}, info() {}, warn: note, error: note } });
+  await newTopic();
+});
+
+afterEach(() => log.close());
+afterAll(() => cluster.stop());
+
+function newTopic(options = {}) {
+  topic = `bank-${++topicCount}`;
+  return writer.admin().createTopic({ name: topic, partitions: 1, ...options });
+}
+
+/** Writes one batch. */
+function send(values, further = {}) {
+  const records = Object.entries(values).map(([key, value]) => ({ key, value, ...further }));
+  return writer.producer().sendBatch({ topic, records });
+}
+
+const sum = (total = 0, record) => total + record.json();
+const live = (options) => log.materialize({ topic, fold: sum, follow: true, ...options });
+const codeOf = (promise) =>
+  promise.then(
+    () => "resolved",
+    (error) => error.code ?? error.message,
+  );
+const later = (value) => setImmediate(value);
+
+async function countCalls(method) {
+  const spy = vi.spyOn(await log.connection({ brokerId: cluster.brokerIds[0] }), "call");
+  return () => spy.mock.calls.filter((call) => call[1] === method).length;
+}
+
+async function abortOne() {
+  const aborted = writer.producer({ transactionalId: topic }).transaction(async (tx) => {
+    await tx.send({ topic, partition: 0, key: "ann", value: 100 });
+    throw new Error("undone");
+  });
+  await expect(aborted).rejects.toThrow("undone");
+}
+
+describe("a view's snapshot", () => {
+  const fold = (plan = { until: new Date(0) }, record) =>
+    record.json() > plan.until ? { until: new Date(record.json()) } : plan;
+
+  it.each([undefined, json()])("is not resumed if its serde changes a state", async (state) => {
+    const options = { topic, fold, state, store: new MemorySnapshotStore() };
+    await send({ ann: 1 });
+    await log.materialize(options);
+    await send({ ann: 2 });
+    expect((await log.materialize(options)).get("ann")).toEqual({ until: new Date(2) });
+    expect(logged).toEqual([expect.stringContaining('Date in "until"')]);
+  });
+
+  it("is resumed with a warning if nothing else is left of its records", async () => {
+    const options = { topic, fold, store: new MemorySnapshotStore() };
+    await send({ ann: 1 });
+    await log.materialize(options);
+    await writer.admin().deleteRecords(topic, { before: "latest" });
+    expect((await log.materialize(options)).resumedKeys).toBe(1);
+    expect(logged.at(-1)).toContain("no longer has its first records");
+  });
+});
+
+describe("a live view", () => {
+  const add = (state = { cents: 0 }, cents) => Object.assign(state, { cents: state.cents + cents });
+  const slowJson = {
+    serialize: (value) => later(JSON.stringify(value)),
+    deserialize: (bytes) => later(json().deserialize(bytes)),
+  };
+
+  it.each([
+    ["a fold in place", { fold: (state, record) => add(state, record.json()) }],
+    ["an async fold", { fold: async (state, record) => await later(add(state, record.json())) }],
+    [
+      "async serdes",
+      {
+        value: slowJson,
+        state: slowJson,
+        fold: (state, record) => record.value.then((cents) => add(state, cents)),
+      },
+    ],
+  ])("never shows half of a batch, with %s", async (_name, options) => {
+    const totals = new Set();
+    const store = new MemorySnapshotStore();
+    const saves = vi.spyOn(store, "save");
+    await send({ ann: 100, bob: 0 });
+    await (await live({ ...options, store })).close();
+    const view = await live({ ...options, store, snapshotEvery: 1 });
+    const look = vi.fn(() => totals.add(view.get("ann").cents + view.get("bob").cents));
+    view.on("change", look);
+    const written = Promise.all([1, 2, 3].map((cents) => send({ ann: -cents, bob: cents })));
+    while (view.foldedCount < 6) await later(look());
+    await view.waitFor(await written);
+    await view.close();
+    for (const [, { put }] of saves.mock.calls) {
+      totals.add(put.reduce((total, [, bytes]) => total + json().deserialize(bytes).cents, 0));
+    }
+    expect([...totals]).toEqual([100]);
+    expect(look).toHaveBeenCalledWith({ key: "bob", state: { cents: 6 } });
+    expect([view.resumedKeys, logged]).toEqual([2, []]);
+  });
+
+  it.each([true, false])("waits for writes in any form (follow: %s)", async (follow) => {
+    await using view = await live({ follow });
+    const forms = [([one]) => one, (written) => ({ written }), JSON.stringify];
+    for (const [index, form] of forms.entries()) {
+      await view.waitFor(form(await send({ ann: 1 })));
+      expect(view.get("ann")).toBe(index + 1);
+    }
+    await view.waitFor([{ written: [] }, { topic, partition: 0, offset: -1n }]);
+    const place = { topic, partition: 0, offset: 0 };
+    for (const bad of [
+      undefined,
+      "x",
+      later(),
+      { ...place, topic: "x" },
+      { ...place, offset: "" },
+    ]) {
+      expect(await codeOf(view.waitFor(bad))).toBe("INVALID_REQUEST");
+    }
+    expect(await codeOf(view.waitFor({ ...place, partition: 9 }))).toMatch("UNKNOWN_TOPIC");
+  });
+
+  it("passes aborted and skipped records, and reads added partitions", async () => {
+    await using view = await live({ keyOf: (record) => (record.json() === 0 ? null : "all") });
+    await view.waitFor(await send({ ann: 0 }));
+    await abortOne();
+    await view.refresh();
+    await writer.admin().addPartitions(topic, 2);
+    await view.waitFor(await send({ ann: 5 }, { partition: 1 }));
+    expect([view.get("all"), view.offsets]).toEqual([5, { 0: 2n, 1: 1n }]);
+  });
+
+  it("outlasts a failed listener or snapshot, and ends with a failed fold", async () => {
+    const store = new MemorySnapshotStore();
+    vi.spyOn(store, "save").mockRejectedValue(new Error("disk"));
+    await using view = await live({ store, snapshotEvery: 1 });
+    view.on("change", () => Promise.reject(new Error("deaf")));
+    await view.waitFor(await send({ ann: 1 }));
+    const waiting = codeOf(view.waitFor({ topic, partition: 0, offset: 1 }));
+    await send({ ann: 1, bob: "no JSON" });
+    expect([await waiting, await codeOf(view.closed)]).toEqual(["SERDE_FAILED", "SERDE_FAILED"]);
+    expect(() => view.get("ann")).toThrow("not JSON");
+    expect(logged.join()).toMatch(/deaf.*disk.*has stopped/);
+  });
+
+  it.each(["CLOSED", "ABORTED"])("saves, and ends its streams and waits with %s", async (code) => {
+    const streams = await watchOpenStreams(log, cluster.brokerIds);
+    const [store, stop] = [new MemorySnapshotStore(), new AbortController()];
+    const view = await live({ store, signal: stop.signal });
+    await view.waitFor(await send({ ann: 1 }));
+    const waiting = codeOf(view.waitFor({ topic, partition: 0, offset: 1 }));
+    if (code === "CLOSED") await view.close();
+    else stop.abort();
+    await view.closed;
+    expect([await waiting, streams.size, view.get("ann")]).toEqual([code, 0, 1]);
+    expect((await live({ store })).resumedKeys).toBe(1);
+  });
+
+  it("is rebuilt when compaction overtakes it", async () => {
+    const lags = { "max.compaction.lag.ms": "1000", "delete.retention.ms": "1000" };
+    await newTopic({ config: { "cleanup.policy": "compact", ...lags } });
+    await send({ ann: "here" });
+    let gate, open;
+    const fold = async (_state, record) => (await gate) ?? record.text() ?? undefined;
+    await using view = await live({ fold, bufferBytes: 1024 });
+    const changes = [];
+    view.on("change", (change) => changes.push(change));
+    gate = new Promise((resolve) => (open = resolve));
+    for (let count = 0; count < 3; count++) await send({ bob: "x".repeat(2_000) });
+    const deleted = await send({ ann: null });
+    await send({ bob: "last" });
+    const stored = async () => (await writer.materialize({ topic, fold: () => 1 })).foldedCount;
+    await expect.poll(stored, { timeout: 30_000, interval: 250 }).toBe(1);
+    open();
+    await view.waitFor(deleted);
+    expect([...view]).toEqual([["bob", "last"]]);
+    expect(changes).toContainEqual({ key: "ann", state: undefined });
+  });
+});
+
+it("lets queued refreshes share the next pass, but not the running one or an abort", async () => {
+  const store = new MemorySnapshotStore();
+  const view = await live({ follow: false, store });
+  const lookUps = await countCalls("listOffsets");
+  await send({ ann: 1 });
+  let queued, perPass;
+  vi.spyOn(store, "save").mockImplementationOnce(async () => {
+    perPass = lookUps();
+    await send({ ann: 1 });
+    const stop = new AbortController();
+    const aborted = view.refresh({ signal: stop.signal });
+    queued = Promise.all(Array.from({ length: 50 }, () => view.refresh()));
+    stop.abort();
+    expect(await codeOf(aborted)).toBe("ABORTED");
+  });
+  await view.refresh();
+  await queued;
+  expect([view.get("ann"), lookUps() / perPass]).toEqual([2, 2]);
+});
+
+describe("waitForGroup", () => {
+  const member = () =>
+    writer.consumer({ group: topic, topics: [topic], from: "earliest", commitIntervalMs: 100 });
+
+  it("waits for a group that has not started, in one poll, past holes and empty partitions", async () => {
+    await newTopic({ partitions: 2 });
+    const to = await send({ ann: 1 }, { partition: 0 });
+    await abortOne();
+    const polls = await countCalls("describeGroup");
+    const handler = vi.fn();
+    const waits = Array.from({ length: 1_000 }, async (_none, index) => {
+      await log.admin().waitForGroup(topic, index === 0 ? { topic, to: "end" } : { to });
+      return handler.mock.calls.length;
+    });
+    await expect.poll(polls).toBeGreaterThan(1);
+    await using consumer = member();
+    void consumer.run({ handler });
+    expect(new Set(await Promise.all(waits))).toEqual(new Set([1]));
+    expect(polls()).toBeLessThan(1_000);
+  });
+
+  it("sees a consumer that seeks to the offset in its database and gets no record", async () => {
+    const to = await send({ ann: 1 });
+    await using consumer = member();
+    consumer.on("assigned", () => consumer.seek({ topic, partition: 0, offset: 1 }));
+    void consumer.run({ handler() {} });
+    const signal = AbortSignal.timeout(15_000);
+    expect(await codeOf(log.admin().waitForGroup(topic, { to, signal }))).toBe("resolved");
+  });
+
+  it("refuses what it cannot wait for, and ends with its signal or client", async () => {
+    const to = await send({ ann: 1 });
+    const wait = (options) => codeOf(log.admin().waitForGroup(topic, options));
+    for (const bad of [undefined, { to: "end" }, { topic }, { topic: "other", to }]) {
+      expect(await wait(bad)).toBe("INVALID_REQUEST");
+    }
+    const waiting = wait({ to });
+    expect(await wait({ to, signal: AbortSignal.timeout(50) })).toBe("ABORTED");
+    await log.close();
+    expect(await waiting).toBe("CLOSED");
+  });
+});
+
+describe.each([true, false])("follows of single keys (key index: %s)", (keyIndex) => {
+  beforeEach(() => newTopic({ keyIndex }));
+  const next = async (follower) => (await follower.next()).value;
+
+  async function followAll(keys) {
+    const followers = keys.map((key) => log.stream({ topic }).follow({ keys: [key] }));
+    for (const each of followers) {
+      expect(await next(each)).toMatchObject({ kind: "caughtUp", offsets: { 0: 0n } });
+    }
+    const first = Promise.all(followers.map(next));
+    await send(Object.fromEntries(keys.map((key) => [key, 0])));
+    await first;
+    return followers;
+  }
+
+  it("share one fetch, which ends with the last of them", async () => {
+    const streams = await watchOpenStreams(log, cluster.brokerIds);
+    const keys = Array.from({ length: 30 }, (_none, index) => `k${index}`);
+    const followers = await followAll(keys);
+    const items = Promise.all(followers.map(next));
+    const before = log.metrics().recordsFetched;
+    await send({ other: 1 });
+    await send(Object.fromEntries(keys.map((key) => [key, [key]])), { headers: { by: "ann" } });
+    const seen = (await items).map(({ event, record }) => [...event, record.header("by")]);
+    expect(seen).toEqual(keys.map((key) => [key, "ann"]));
+    expect([log.metrics().recordsFetched - before, streams.size]).toEqual([31, 1]);
+    for (const each of followers) await each.return();
+    expect(streams.size).toBe(0);
+  });
+
+  it("keep little for a slow follower, which holds up nobody and misses nothing", async () => {
+    const [slow, fast] = await followAll(["ann", "ann"]);
+    const reads = await countCalls("read");
+    const work = () => reads() + log.metrics().recordsFetched;
+    for (let index = 0; index < 50; index++) {
+      await send({ ann: [index, "x".repeat(200_000)] });
+      expect((await next(fast)).event[0]).toBe(index);
+    }
+    const before = work();
+    for (let index = 0; index < 50; index++) {
+      expect((await next(slow)).event[0]).toBe(index);
+      if (index === 5) expect(work()).toBeGreaterThan(before);
+    }
+    await send({ ann: 1 });
+    expect([(await next(slow)).event, (await next(fast)).event]).toEqual([1, 1]);
+  });
+});
