@@ -25,6 +25,7 @@ const ALL_OTHERS = Object.keys(SHARED_WORDS) as Word[];
 
 const queue = ({ log }: Scene) => log.queue({ name: "idle" });
 const stream = ({ log }: Scene) => log.stream({ topic: "accounts" });
+const folded = ({ log }: Scene) => log.stream({ topic: "accounts", initial: () => 0, fold: () => 0 });
 const member = ({ log, fresh }: Scene) => log.consumer({ group: fresh(), topics: [topic] });
 const reader = ({ log, fresh }: Scene) => log.consumer({ group: fresh(), assign: [place] });
 
@@ -281,9 +282,10 @@ export const CLIENT_ROWS: Readonly<Record<string, CallRow>> = {
   ),
   "EventStream.update": changes(
     (o, scene) => stream(scene).update("a", { ...update, ...o }),
-    ["signal", "id"],
+    ["signal", "id", "expected"],
     [...CONDITIONS, "ids", "from"],
   ),
+  "EventStream.load": reads((o, scene) => folded(scene).load("a", o)),
   "EventStream.follow": reads(
     (o, scene) => started(stream(scene).follow(o).next()),
     ["signal", "from"],

@@ -19,7 +19,8 @@ import {
   APPEND_OPTIONS,
   FOLLOW_OPTIONS,
   READ_OPTIONS,
-  STREAM_OPTIONS,
+  FOLDED_STREAM_OPTIONS,
+  LOAD_OPTIONS,
   UPDATE_OPTIONS,
 } from "../src/io/stream/stream-options.ts";
 import { TRANSACTION_OPTIONS } from "../src/io/transaction/transaction-options.ts";
@@ -95,7 +96,8 @@ const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly s
     { ...PEEK_OPTIONS, rules: SELECTION_RULES },
     [`${FILTER}#JobSelection`, `${FILTER}#JobFilter`],
   ],
-  ["log.stream(options)", STREAM_OPTIONS, [STREAM]],
+  ["log.stream(options)", FOLDED_STREAM_OPTIONS, [STREAM]],
+  ["stream.load(key, options)", LOAD_OPTIONS, [`${STREAM}#LoadOptions`, SIGNAL]],
   ["stream.read(key, options)", READ_OPTIONS, [`${STREAM}#ReadOptions`, SIGNAL]],
   ["stream.append(key, events, options)", APPEND_OPTIONS, [`${STREAM}#WriteOptions`, WAIT]],
   ["stream.update(key, options)", UPDATE_OPTIONS, [`${STREAM}#WriteOptions`, WAIT]],

@@ -133,6 +133,46 @@ describe("a fold", { timeout: 60_000 }, () => {
     expect(state.items).toEqual(["tea", "gin", "rum"]);
   });
 
+  class Basket {
+    items = [];
+  }
+  class PrivateBasket {
+    #items = [];
+    get items() {
+      return this.#items;
+    }
+  }
+  const KINDS = [
+    ["plain", () => ({ items: [] }), fold],
+    ["shallow", () => ({ items: [] }), (cart, item) => ({ ...fold(cart, item) })],
+    ["async", () => ({ items: [] }), async (cart, item) => fold(await cart, item)],
+    ["class", () => new Basket(), fold],
+    ["private", () => new PrivateBasket(), fold],
+  ];
+
+  it.each(KINDS)("counts each event once from any earlier result: %s", async (name, make, add) => {
+    const stream = await newStream(`overlap-${name}`);
+    const decide = ({ items }) => [items.length];
+    const next = (from, through = stream) =>
+      through.update("a", { initial: make(), fold: add, decide, from });
+    const first = await next();
+    const [second] = await Promise.all([next(first), next(first), next(first)]);
+    const fifth = await next(second);
+    await next({ state: first.state, revision: fifth.revision });
+    await Promise.all([next(fifth), next(fifth, log.stream({ topic: stream.topic }))]);
+    expect((await next(fifth)).state.items).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8]);
+  });
+
+  it.each(KINDS.slice(0, -1))("that throws keeps its event out: %s", async (name, make, add) => {
+    const stream = await newStream(`throwing-${name}`);
+    const strict = (cart, item) => add(cart, item.trim());
+    const put = (items, from) =>
+      stream.update("a", { initial: make(), fold: strict, decide: () => items, from });
+    const from = await put(["tea"]);
+    await expect(put(["gin", 7], from)).rejects.toThrow("trim");
+    expect((await put(["rum"], from)).state.items).toEqual(["tea", "rum"]);
+  });
+
   it("may change an instance of a class, which is then refused as `initial`", async () => {
     const stream = await newStream("instances");
     class Cart {

@@ -126,6 +126,41 @@ export class ChangeGuard {
   }
 }
 
+/** Whether a guard can see and undo every change to a value. A function can hide state of its own. */
+export function isPlainData(value: unknown): boolean {
+  return [...contentsFrom(value)].every(
+    ([part, content]) => kindOf(part) !== undefined && !hasFunction(part, content),
+  );
+}
+
+/**
+ * A deep copy in which instances keep their class, but lack their private fields. Returns undefined
+ * if the copy could reach the original through a function, or would lack built-in content.
+ */
+export function lookalikeOf<Value>(value: Value): Value | undefined {
+  const contents = contentsFrom(value);
+  const copies = new Map<unknown, object>();
+  for (const [part, content] of contents) {
+    const kind = kindOf(part);
+    const isOrdinary =
+      Object.prototype.toString.call(part) === "[object Object]" &&
+      Reflect.ownKeys(part).length === content.length;
+    if (hasFunction(part, content) || (kind === undefined && !isOrdinary)) return undefined;
+    copies.set(part, (kind ?? FIELDS).blank(part));
+  }
+  for (const [part, content] of contents) {
+    const copied = content.map(([key, field]) => [key, copies.get(field) ?? field] as const);
+    (kindOf(part) ?? FIELDS).write(copies.get(part) as object, copied);
+  }
+  return (copies.get(value) ?? value) as Value;
+}
+
+function hasFunction(part: object, content: Content): boolean {
+  if (content.some(([, field]) => typeof field === "function")) return true;
+  if (Array.isArray(part)) return false;
+  return Object.values(Object.getOwnPropertyDescriptors(part)).some((field) => field.set !== undefined);
+}
+
 /** The content of every object that can be reached from a value. */
 function contentsFrom(root: unknown): ReadonlyMap<object, Content> {
   const contents = new Map<object, Content>();

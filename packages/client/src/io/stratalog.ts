@@ -28,8 +28,8 @@ import { REPLAY_OPTIONS, type ReplayOptions } from "./replay/replay-options.ts";
 import { Scope } from "./scope.ts";
 import { type ClientPart, closeChecked, closeInOrder } from "./shutdown.ts";
 import { EventStream } from "./stream/event-stream.ts";
-import { STREAM_OPTIONS } from "./stream/stream-options.ts";
-import type { EventSerde, StreamOptions } from "./stream/stream-types.ts";
+import { FOLDED_STREAM_OPTIONS, STREAM_OPTIONS } from "./stream/stream-options.ts";
+import type { EventSerde, StateOptions, StreamOptions } from "./stream/stream-types.ts";
 import type { ClientMetrics } from "./telemetry.ts";
 import { takeOptions } from "./take-options.ts";
 import { newProducer } from "./tracing/traced-producer.ts";
@@ -144,13 +144,22 @@ export class Stratalog implements AsyncDisposable {
 
   /**
    * Returns an object that uses a topic as an event store, with one stream of events for each key.
+   * With `initial` and `fold`, it computes the entities' states and caches them, so keep the object.
    */
+  stream<Event = unknown, State = unknown, EventIn = unknown>(
+    options: StreamOptions<Event, EventSerde<Event>> &
+      StateOptions<Event, State> &
+      Pick<InferInputs<EventIn>, "value">,
+  ): EventStream<Event, InputOf<EventIn, Event>, State>;
   stream<Event = unknown, EventIn = unknown>(
     options: StreamOptions<Event, EventSerde<Event>> & Pick<InferInputs<EventIn>, "value">,
-  ): EventStream<Event, InputOf<EventIn, Event>> {
+  ): EventStream<Event, InputOf<EventIn, Event>>;
+  stream(
+    options: StreamOptions<unknown, EventSerde<unknown>> & Partial<StateOptions<unknown, unknown>>,
+  ): EventStream {
     this.#scope.check();
-    const taken = takeOptions(STREAM_OPTIONS, options, this.#logger);
-    return this.#keep(new EventStream(this.#cluster, taken));
+    const set = typeof options?.fold === "function" ? FOLDED_STREAM_OPTIONS : STREAM_OPTIONS;
+    return this.#keep(new EventStream(this.#cluster, takeOptions(set, options, this.#logger)));
   }
 
   /**

@@ -1,4 +1,5 @@
 import { CodedError, type ErrorCode, type Logger, present } from "@stratalog/base";
+import { serdeFor } from "../../core/per-record.ts";
 import type { SendResult } from "../../core/send-result.ts";
 import type { Producer } from "../producer/producer.ts";
 import { encodeHeaders, type RecordContent } from "../producer/producer-record.ts";
@@ -74,6 +75,25 @@ export class EventAppender<Event, Input = Event> {
     return { records, stored };
   }
 
+  /** Deserializes events that are not stored yet. */
+  async decode(records: readonly EncodedEvent[]): Promise<readonly Event[]> {
+    const { serde, topic } = this.#options;
+    const events: Event[] = [];
+    for (const { value, headers = [] } of records) {
+      const own = serdeFor(serde, { topic, headers: encodeHeaders(headers) });
+      events.push(await own.deserialize(Buffer.from(value ?? [])));
+    }
+    return events;
+  }
+
+  /** Appends serialized events of one key. Resolves with the place of the last. */
+  appendEncoded(
+    append: Omit<AtomicAppend<Uint8Array, Uint8Array | null>, "topic">,
+    wait: WaitOptions,
+  ): Promise<SendResult> {
+    return this.#send({ ...append, records: append.records.map(withWriter) }, wait);
+  }
+
   /**
    * Stores all records or none, in a topic with one partition. One known message id makes the call a
    * duplicate. Its records without a known id then get the highest offset of those with one.
@@ -83,10 +103,7 @@ export class EventAppender<Event, Input = Event> {
     const keys = conditions.map(({ key, expected }) => {
       return { key: Buffer.from(key), expected: present(revisionOf({ expected }), "a revision") };
     });
-    const records = encoded.map(({ value, ...rest }) => ({
-      ...rest,
-      value: value ? () => value : null,
-    }));
+    const records = encoded.map(withWriter);
     const places = await producer.appendAtomically(
       { topic, topicId, records, condition: { keys } },
       wait,
@@ -157,4 +174,9 @@ export class EventAppender<Event, Input = Event> {
     const text = `the serde of the stream ${topic} cannot read, so its events are appended unchecked: set readBack: false`;
     warnOnce(logger, { topic }, text);
   }
+}
+
+function withWriter(record: EncodedEvent): RecordContent<Uint8Array, EventWriter | null> {
+  const { value } = record;
+  return { ...record, value: value ? () => value : null };
 }

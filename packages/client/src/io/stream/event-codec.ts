@@ -4,6 +4,7 @@ import { isPromiseLike } from "../../core/json-form.ts";
 import { perRecord, type SerdeContext, serdeFor } from "../../core/per-record.ts";
 import type { Serializer } from "../../core/serde.ts";
 import { encodeField } from "../producer/field-encoding.ts";
+import type { RecordContent } from "../producer/producer-record.ts";
 import type { EventRecord, EventSerde } from "./stream-types.ts";
 
 /** The value of a record that a stream gives its producer: it makes the bytes of one event. */
@@ -13,6 +14,12 @@ export type EventWriter = (context: SerdeContext) => Uint8Array | Promise<Uint8A
 export const EVENT_WRITERS = perRecord(
   (context): Serializer<EventWriter | null> => ({ serialize: (write) => write?.(context) ?? null }),
 );
+
+/** Events as records that are ready to be sent, and as a reader would get them. */
+export interface EncodedEvents<Event> {
+  readonly records: readonly RecordContent<Uint8Array, Uint8Array | null>[];
+  readonly stored: readonly Event[];
+}
 
 /** What to do with the event that a reader would get. */
 export interface ReadBack<Event> {

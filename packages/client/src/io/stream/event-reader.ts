@@ -62,6 +62,12 @@ export class EventReader<Event> {
     });
   }
 
+  /** Whether the log has a record of a key at an offset. */
+  async has(key: Uint8Array, offset: number, signal: AbortSignal | undefined): Promise<boolean> {
+    const { records } = await this.#readPage({ key, fromOffset: offset, maxRecords: 1, signal });
+    return records[0]?.position === offset;
+  }
+
   /** Records below this offset are deleted by a tombstone that may lie after `last`. */
   async #liveOffset(
     key: Uint8Array,

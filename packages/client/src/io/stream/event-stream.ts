@@ -1,3 +1,5 @@
+import { CodedError } from "@stratalog/base";
+import { fromPublicOffset } from "../../core/public-offset.ts";
 import { nullable } from "../../core/non-null.ts";
 import { roundTrips } from "../../core/schema-writer.ts";
 import type { OptionSet } from "../../core/options/option-check.ts";
@@ -12,6 +14,9 @@ import type { Scope } from "../scope.ts";
 import { closeChecked } from "../shutdown.ts";
 import { takeOptions } from "../take-options.ts";
 import { newProducer } from "../tracing/traced-producer.ts";
+import { revisionOf } from "./append-request.ts";
+import { CachedEntity } from "./cached-entity.ts";
+import { EntityState } from "./entity-state.ts";
 import { EventAppender } from "./event-appender.ts";
 import { EVENT_WRITERS, type EventWriter } from "./event-codec.ts";
 import { EventReader } from "./event-reader.ts";
@@ -23,29 +28,40 @@ import {
   DELETE_OPTIONS,
   FOLLOW_OPTIONS,
   LAST_OPTIONS,
+  LOAD_OPTIONS,
   READ_OPTIONS,
   UPDATE_OPTIONS,
 } from "./stream-options.ts";
+import { type StreamParts, statesOf } from "./stream-parts.ts";
+import { revisionAt, StreamStates } from "./stream-states.ts";
 import type * as Stream from "./stream-types.ts";
-import { Updates } from "./updates.ts";
+import { keyName, Turns } from "./turns.ts";
+import { type Command, Update } from "./update.ts";
+
+/** A command with all that `update` accepts. */
+type FullCommand<Event, Input, State> = Command<Input, State> & {
+  readonly options: Stream.UpdateOptions<Event, State, State, Input>;
+};
 
 /**
  * Uses a topic as an event store, in which each key is an entity with its own stream of events and
  * a revision. Created by {@link Stratalog.stream}.
  */
-export class EventStream<Event = unknown, Input = Event> implements AsyncDisposable {
+export class EventStream<Event = unknown, Input = Event, State = unknown> implements AsyncDisposable {
   /** The name of the topic. */
   readonly topic: string;
+  /** @internal */
+  readonly parts: StreamParts<Event, Input, State>;
   readonly #cluster: Cluster;
   readonly #scope: Scope;
   readonly #serdes: { readonly key: Deserializer<string>; readonly value: Deserializer<Event> };
   readonly #producer: Producer<Uint8Array, EventWriter | null>;
   readonly #reader: EventReader<Event>;
   readonly #appender: EventAppender<Event, Input>;
-  readonly #updates: Updates<Event, Input>;
+  readonly #updates: Turns;
 
   /** @internal Use `Stratalog.stream`. */
-  constructor(cluster: Cluster, options: Stream.StreamOptions<Event, Stream.EventSerde<Event>>) {
+  constructor(cluster: Cluster, options: Stream.StreamOptions<Event, Stream.EventSerde<Event>> & Partial<Stream.StateOptions<Event, State>>) {
     const { environment } = cluster;
     const { topic, value = json<Event>(), readBack = true } = options;
     const sending = takeOptions(PRODUCER_OPTIONS, options.producer ?? {}, environment.logger);
@@ -69,18 +85,14 @@ export class EventStream<Event = unknown, Input = Event> implements AsyncDisposa
       topic,
       serde: value,
       // `update` folds what was read back, and must not get the input of a schema instead.
-      readsBack: readBack || roundTrips(value),
+      readsBack: readBack || roundTrips(value) || hasFold(options),
       producer: this.#producer,
       logger: environment.logger,
     });
-    this.#updates = new Updates<Event, Input>(
-      {
-        read: (...call) => this.#reader.read(...call),
-        append: (...call) => this.#appender.append(...call),
-        hasId: async (...call) => (await this.#appender.findId(...call)) !== undefined,
-      },
-      { scope: this.#scope, random: environment.random },
-    );
+    this.#updates = new Turns(this.#scope);
+    const [scope, reader] = [this.#scope, this.#reader];
+    const states = hasFold(options) ? new StreamStates(cluster, scope, reader, options) : undefined;
+    this.parts = { cluster, scope, topic, appender: this.#appender, states };
   }
 
   /** Resolves when this object or its client has closed. */
@@ -123,6 +135,7 @@ export class EventStream<Event = unknown, Input = Event> implements AsyncDisposa
     options: Stream.AppendOptions<Input> = {},
   ): Promise<Stream.AppendResult> {
     const taken = this.#takeWrite(APPEND_OPTIONS, options);
+    this.parts.states?.distrust(streamKey(key));
     const { revision, duplicate, place } = await this.#appender.append(
       streamKey(key),
       events,
@@ -141,34 +154,62 @@ export class EventStream<Event = unknown, Input = Event> implements AsyncDisposa
   ): Promise<Stream.AppendResult> {
     const taken = this.#takeWrite(DELETE_OPTIONS, options);
     const { duplicate, place } = await this.#appender.delete(streamKey(key), taken);
+    await this.parts.states?.forget(streamKey(key));
     return withPlace({ revision: "none", duplicate } as const, place);
   }
 
   /**
-   * Runs a command with optimistic concurrency. It reads the entity, folds its events into a state,
-   * and calls `decide` to get new events. It appends them only if the entity has not changed in the
-   * meantime. After a conflict, it reads the newer events and calls `decide` again.
+   * Returns an entity's state after every event that was acknowledged before the call. It reads only
+   * the events after a cached state or a snapshot. The stream needs a `fold`.
+   */
+  async load(key: Stream.StreamKey, options?: Stream.LoadOptions): Promise<Stream.LoadResult<State>> {
+    const { to, signal } = takeOptions(LOAD_OPTIONS, options, this.#cluster.environment.logger);
+    this.#scope.check(signal);
+    const range = { to: to === undefined ? to : fromPublicOffset(to, "to"), signal };
+    const { state, folded } = await statesOf(this.parts, "load").load(streamKey(key), range);
+    return publicResult({ state, revision: revisionAt(folded), count: folded.history?.count ?? 0 });
+  }
+
+  /**
+   * Runs a command with optimistic concurrency. It calls `decide` with the entity's state to get new
+   * events, and appends them only if the entity has not changed in the meantime. After a conflict, it
+   * reads the newer events and calls `decide` again.
    *
    * Updates of the same key through this object run one after the other.
    */
-  update<State>(
+  update(
     key: Stream.StreamKey,
-    options: Stream.UpdateOptions<Event, State, State, Input> & { readonly initial: State },
-  ): Promise<Stream.UpdateResult<Input, State>>;
-  update<State>(
+    options: Stream.CommandOptions<Input, State> & { readonly fold?: undefined },
+  ): Promise<Stream.CommandResult<Input, State>>;
+  update<Own>(
     key: Stream.StreamKey,
-    options: Stream.UpdateOptions<Event, State, State | undefined, Input>,
-  ): Promise<Stream.UpdateResult<Input, State | undefined>>;
-  async update<State>(
+    options: Stream.UpdateOptions<Event, Own, Own, Input> & { readonly initial: Own },
+  ): Promise<Stream.CommandResult<Input, Own>>;
+  update<Own>(
     key: Stream.StreamKey,
-    options: Stream.UpdateOptions<Event, State, State, Input>,
+    options: Stream.UpdateOptions<Event, Own, Own | undefined, Input>,
+  ): Promise<Stream.CommandResult<Input, Own | undefined>>;
+  async update(
+    key: Stream.StreamKey,
+    given: object,
     further?: object,
-  ): Promise<Stream.UpdateResult<Input, State>> {
-    takeOptions(AFTER_UPDATE_OPTIONS, further, this.#cluster.environment.logger);
-    const taken = takeOptions(UPDATE_OPTIONS, options, this.#cluster.environment.logger);
-    this.#scope.check(taken.signal);
+  ): Promise<Stream.CommandResult<Input, unknown>> {
+    const { logger } = this.#cluster.environment;
+    takeOptions(AFTER_UPDATE_OPTIONS, further, logger);
+    const raw = given as Stream.UpdateOptions<Event, State, State, Input>;
+    const options = takeOptions(UPDATE_OPTIONS, raw, logger);
+    const { signal } = options;
+    this.#scope.check(signal);
+    const hasOwnFold = options.fold !== undefined;
+    // Released programs may pass `expected: undefined` beside their own fold.
+    const expected = hasOwnFold && raw.expected === undefined ? undefined : revisionOf(raw);
+    const command = { key: streamKey(key), expected, options: { ...options } };
     // The check leaves null out, which is a state like any other.
-    return await this.#updates.run(streamKey(key), { ...taken, initial: options.initial as State });
+    const initial = raw.initial as State;
+    const start = hasOwnFold
+      ? () => this.#updateWithOwnFold(command, initial)
+      : () => this.#updateCached(command);
+    return await this.#updates.run(keyName(command.key), start, signal);
   }
 
   /**
@@ -187,7 +228,8 @@ export class EventStream<Event = unknown, Input = Event> implements AsyncDisposa
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     return closeChecked(options, this.#cluster.environment.logger, (timeoutMs) => {
       const closed = this.#producer.close(timeoutMs === undefined ? {} : { timeoutMs });
-      return closed.finally(() => this.#scope.close());
+      const saved = this.parts.states?.close(timeoutMs);
+      return closed.finally(() => saved).finally(() => this.#scope.close());
     });
   }
 
@@ -201,10 +243,41 @@ export class EventStream<Event = unknown, Input = Event> implements AsyncDisposa
     return this.close();
   }
 
+  async #updateCached(command: FullCommand<Event, Input, State>) {
+    const states = statesOf(this.parts, "update");
+    const { initial, from, signal } = command.options;
+    if (initial !== undefined || from !== undefined) {
+      const message = "update: initial and from need a fold beside them; leave them out to use the stream's";
+      throw new CodedError("INVALID_REQUEST", message);
+    }
+    const entity = new CachedEntity(states, command.key, signal);
+    return await new Update(this.parts, command, entity).run();
+  }
+
+  async #updateWithOwnFold(command: FullCommand<Event, Input, State>, initial: State) {
+    const { key, options } = command;
+    const { topicId } = await this.#cluster.topic(this.topic, options.signal);
+    const entity = new EntityState(
+      { name: `${topicId}/${keyName(key)}`, read: (range) => this.#reader.read(key, range) },
+      { ...options, initial },
+    );
+    try {
+      return await new Update(this.parts, command, entity).run();
+    } finally {
+      entity.release();
+    }
+  }
+
   #takeWrite<Written>(set: OptionSet, options: Stream.AppendOptions<Written>) {
     const taken = takeOptions(set, options, this.#cluster.environment.logger);
     this.#scope.check(taken.signal);
     // The check leaves null out, but a revision that is null must be refused.
     return options.expected === null ? options : taken;
   }
+}
+
+function hasFold<Options extends { readonly fold?: unknown; readonly initial?: unknown }>(
+  options: Options,
+): options is Options & Required<Pick<Options, "fold" | "initial">> {
+  return typeof options.fold === "function";
 }

@@ -13,16 +13,20 @@ import {
   wholeNumberFrom,
 } from "../../core/options/option-kind.ts";
 import { REPLAY_START } from "../replay/replay-options.ts";
-import { conditionWords, idWords } from "../../core/options/write-words.ts";
+import { conditionWords, idWords, wordsWith } from "../../core/options/write-words.ts";
 import type {
   AppendOptions,
   FollowOptions,
+  LoadOptions,
   ReadOptions,
+  StateOptions,
   StreamOptions,
   UpdateOptions,
 } from "./stream-types.ts";
 
 const USE_A_SIGNAL = { timeoutMs: "to limit the wait, pass signal: AbortSignal.timeout(ms)" };
+
+const STATE_WORDS = ["initial", "fold", "state", "snapshots", "snapshotEvery", "version"];
 
 /** The rules of the options of `log.stream`. */
 export const STREAM_OPTIONS: OptionSetOf<StreamOptions> = {
@@ -36,9 +40,44 @@ export const STREAM_OPTIONS: OptionSetOf<StreamOptions> = {
   },
   refusesDryRun: true,
   mistakes: {
+    ...warn(wordsWith(STATE_WORDS, 'it needs a function as "fold"')),
     ...forbid(conditionWords('pass "expected" to each append')),
     ...guardSpelling("value", "producer"),
     ...guard({ topic: ["name", "stream"], key: "pass the key to each call, as a string or bytes" }),
+  },
+};
+
+/** The same with a `fold`. */
+export const FOLDED_STREAM_OPTIONS: OptionSetOf<StreamOptions & StateOptions<unknown, unknown>> = {
+  ...STREAM_OPTIONS,
+  rules: {
+    ...STREAM_OPTIONS.rules,
+    initial: { kind: checkedLater("a function") },
+    fold: { kind: aFunction },
+    state: STREAM_OPTIONS.rules.value,
+    snapshots: {
+      kind: objectWith("{ topic }"),
+      parts: {
+        owner: "snapshots",
+        code: "INVALID_CONFIG",
+        rules: { topic: STREAM_OPTIONS.rules.topic },
+        mistakes: warn({ every: 'write "snapshotEvery" beside "snapshots"' }),
+      },
+    },
+    snapshotEvery: { kind: wholeNumberFrom(1) },
+    version: { kind: wholeNumberFrom(0) },
+  },
+};
+
+/** The rules of `load`. */
+export const LOAD_OPTIONS: OptionSetOf<LoadOptions> = {
+  owner: "load",
+  code: "INVALID_REQUEST",
+  isOptional: true,
+  rules: { to: { kind: checkedLater("a revision") }, signal: { kind: signal } },
+  mistakes: {
+    ...warn(USE_A_SIGNAL),
+    ...guard({ to: ["revision", "toRevision", "version", "until"], signal: [] }),
   },
 };
 
@@ -124,15 +163,14 @@ export const APPEND_OPTIONS: OptionSetOf<AppendOptions<unknown>> = {
 /** The rules of `delete`. */
 export const DELETE_OPTIONS: typeof APPEND_OPTIONS = { ...APPEND_OPTIONS, owner: "delete" };
 
-const CHECKS_ITSELF = "update expects the revision that it has read; check the state in decide";
-
 /** The rules of `update`. */
 export const UPDATE_OPTIONS: OptionSetOf<UpdateOptions<unknown, unknown>> = {
   owner: "update",
   code: "INVALID_REQUEST",
   rules: {
     initial: { kind: checkedLater("anything") },
-    fold: { kind: aFunction, isRequired: true },
+    fold: { kind: aFunction },
+    expected: APPEND_OPTIONS.rules.expected,
     decide: { kind: aFunction, isRequired: true },
     from: { kind: objectWith("{ state, revision }") },
     attempts: { kind: wholeNumberFrom(1) },
@@ -143,14 +181,14 @@ export const UPDATE_OPTIONS: OptionSetOf<UpdateOptions<unknown, unknown>> = {
     ...WRITE_MISTAKES,
     ...forbid({ timestamp: "the events of an update get its time; import history with append" }),
     ...warn({ retry: 'write "attempts"' }),
-    ...forbid(conditionWords(CHECKS_ITSELF)),
+    ...forbid(conditionWords('write "expected"')),
     ...guard({
       initial: ["initialState"],
       fold: ["evolve", "reduce", "apply"],
       decide: ["handler"],
       from: ["state", "revision", "snapshot"],
       attempts: ["retries", "maxAttempts"],
-      expected: CHECKS_ITSELF,
+      expected: 'write "expected"',
     }),
   },
 };
@@ -166,7 +204,7 @@ export const AFTER_UPDATE_OPTIONS: OptionSet = {
   refusesDryRun: true,
   mistakes: {
     ...warn({ signal: IN_THE_COMMAND, headers: IN_THE_COMMAND }),
-    ...forbid({ ...conditionWords(CHECKS_ITSELF), ...idWords(IN_THE_COMMAND) }),
+    ...forbid({ ...conditionWords(IN_THE_COMMAND), ...idWords(IN_THE_COMMAND) }),
   },
 };
 

@@ -37,6 +37,37 @@ export interface StreamOptions<Event = unknown, ValueSerde = Serde<Event>> {
   readonly producer?: Pick<ProducerOptions, SendingOption> | undefined;
 }
 
+/** The options of {@link Stratalog.stream} with which the stream computes and caches states. */
+export interface StateOptions<Event, State> {
+  /** Returns a new state for an entity that has no events. Default: the state is undefined. */
+  readonly initial: () => State;
+  /**
+   * Returns the state after an event. It may change the state in place, and must depend on nothing
+   * but its arguments. Default: none, so each `update` has to bring its own.
+   */
+  readonly fold: (state: State, event: Event) => State | PromiseLike<State>;
+  /**
+   * The serde for cached states and snapshots. A state that it would not restore exactly is not
+   * cached. Default: JSON.
+   */
+  readonly state?: Serde<State> | undefined;
+  /** Where to store snapshots. Default: states are cached only in memory. */
+  readonly snapshots?: SnapshotsOptions | undefined;
+  /** The number of an entity's events between two of its snapshots. Default: 200. */
+  readonly snapshotEvery?: number | undefined;
+  /**
+   * The version of `initial`, `fold` and the serdes. Increase it when one of them changes, so that
+   * old snapshots are ignored. Default: 1.
+   */
+  readonly version?: number | undefined;
+}
+
+/** Where a stream stores its snapshots. */
+export interface SnapshotsOptions {
+  /** A compacted topic with a key index, which is used for nothing else. */
+  readonly topic: string;
+}
+
 /** The key that identifies an entity. A string is encoded as UTF-8. */
 export type StreamKey = string | Uint8Array;
 
@@ -156,34 +187,58 @@ export interface Aggregate<State> {
   readonly revision: Revision;
 }
 
+/** Options of `load`. */
+export interface LoadOptions extends WaitOptions {
+  /** The last revision to include, for a state of the past. Default: the current revision. */
+  readonly to?: bigint | number | undefined;
+}
+
+/** The result of `load`. The state is your own copy. */
+export interface LoadResult<State> extends Aggregate<State> {
+  /** The number of events in the state. */
+  readonly count: number;
+}
+
 /** What `decide` returns: the events to append, or nothing. */
 type Decision<Event> = readonly Event[] | undefined | void;
 
-/** The options of `update`. `Before` is the type of the state that `fold` and `decide` receive. */
+/** The options of `update` on a stream that has a fold. */
+export interface CommandOptions<Input, State> extends WriteOptions<Input> {
+  /**
+   * Returns the events to append, or nothing. If it throws, the call rejects with that error. It
+   * runs again after each conflict, so it must not have side effects.
+   */
+  readonly decide: (state: State) => Decision<Input> | PromiseLike<Decision<Input>>;
+  /**
+   * The revision that the entity must have, as in `append`. Otherwise the call rejects with
+   * WRONG_EXPECTED_REVISION instead of deciding again. Default: "any".
+   */
+  readonly expected?: Revision | number | "some" | "any";
+  /** How many appends to try before the call rejects with WRONG_EXPECTED_REVISION. Default: 100. */
+  readonly attempts?: number | undefined;
+}
+
+/**
+ * The options of an `update` that brings its own fold, and uses no cache. `Before` is the type of the
+ * state that `fold` and `decide` receive.
+ */
 export interface UpdateOptions<Event, State, Before = State, Input = Event>
-  extends WriteOptions<Input> {
+  extends CommandOptions<Input, Before> {
   /**
    * The state of an entity that has no events. You can share one plain object between entities,
    * because it is restored if `fold` modifies it. Default: undefined.
    */
   readonly initial?: Before;
   /**
-   * Returns the state after an event. It only receives stored events, as the serde deserializes
-   * them.
+   * Returns the state after an event, which it receives as the serde deserializes it. New events are
+   * folded before they are stored, so it must not have side effects. Default: the stream's fold.
    */
   readonly fold: (state: Before, event: Event) => State;
-  /**
-   * Returns the events to append, or nothing. If it throws, the call rejects with that error. It
-   * runs again after each conflict, so it must not have side effects.
-   */
-  readonly decide: (state: Before) => Decision<Input> | PromiseLike<Decision<Input>>;
   /**
    * A cached state to start from, such as the result of the previous update. Default: all events
    * are read.
    */
   readonly from?: { readonly state: Before; readonly revision: Revision | number } | undefined;
-  /** How many appends to try before the call rejects with WRONG_EXPECTED_REVISION. Default: 100. */
-  readonly attempts?: number | undefined;
 }
 
 /** The result of `update`: the entity's new state and revision. */
@@ -192,6 +247,16 @@ export interface UpdateResult<Event, State> extends Aggregate<State> {
   readonly events: readonly Event[];
   /** True if the call's `id` was a duplicate, so that nothing was decided or stored. */
   readonly duplicate: boolean;
+}
+
+/** The result of `update` with its place in the log, which you can wait for in a view or a group. */
+export interface CommandResult<Event, State> extends UpdateResult<Event, State> {
+  /** The name of the topic. */
+  readonly topic: string;
+  /** The entity's partition. */
+  readonly partition: number;
+  /** The offset of the entity's newest record, or -1 if it has none. */
+  readonly offset: bigint;
 }
 
 /** Options of `follow`. */

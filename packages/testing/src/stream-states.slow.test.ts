@@ -1,0 +1,229 @@
+// Cached states and snapshots make commands cheap, and never change a result.
+import { deserialize, serialize } from "node:v8";
+import { bytes } from "@stratalog/client";
+import fc from "fast-check";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { startTestCluster } from "./test-cluster.ts";
+
+let cluster;
+let log;
+let other;
+let topicCount = 0;
+const warnings: string[] = [];
+
+beforeAll(async () => {
+  cluster = await startTestCluster();
+  const quiet = { debug() {}, info() {}, error() {}, child: () => logger };
+  const logger = { ...quiet, warn: (_fields, text) => void warnings.push(text) };
+  log = cluster.connect({ logger });
+  other = cluster.connect();
+}, 60_000);
+
+afterAll(() => cluster.stop());
+
+const list = { initial: () => [], fold: (state, event) => (state.push(event), state) };
+const adding = (...events) => ({ decide: () => events });
+const refuse = (state) => {
+  throw new Error(`refused at ${state.join()}.`);
+};
+const create = (name) =>
+  other.admin().createTopic({ name, partitions: 1, keyIndex: true, deduplication: true });
+
+async function recreate(name) {
+  await other.admin().deleteTopic(name);
+  await create(name);
+}
+
+async function scene() {
+  const topic = `states-${topicCount++}`;
+  const snapshots = { topic: `${topic}-snapshots` };
+  await Promise.all([create(topic), create(snapshots.topic)]);
+  const decoded = [];
+  const value = {
+    serialize: String,
+    deserialize: (data) => (decoded.push(Number(Buffer.from(data))), decoded.at(-1)),
+  };
+  const open = (options = {}) =>
+    log.stream({ topic, ...list, value, snapshots, snapshotEvery: 3, ...options });
+  /** Loads through a new stream object, and waits for its snapshot. */
+  const loadCold = async (options = {}, key = "a") => {
+    decoded.length = 0;
+    await using stream = open(options);
+    return await stream.load(key);
+  };
+  const stored = other.stream({ ...snapshots, value: bytes });
+  return { topic, open, loadCold, decoded, stored, outsider: other.stream({ topic }) };
+}
+
+describe("a cached state", { timeout: 60_000 }, () => {
+  it("saves the read, and is out of reach of decide and of the caller", async () => {
+    const { topic, open, decoded } = await scene();
+    const stream = open({ snapshots: undefined });
+    (await stream.update("a", adding(1))).state.push("caller");
+    const written = await stream.update("a", { decide: (state) => (state.push("decide"), [2]) });
+    expect(decoded).toEqual([1, 2]);
+    expect(written).toMatchObject({ state: [1, 2], topic, partition: 0, offset: 1n });
+    expect(await stream.load("a", { to: 0 })).toEqual({ state: [1], revision: 0n, count: 1 });
+  });
+
+  it("keeps an event out on which the fold throws", async () => {
+    const { open } = await scene();
+    const stream = open({ fold: (state, n) => (n < 0 ? refuse(state) : list.fold(state, n)) });
+    await stream.update("a", adding(1));
+    await expect(stream.update("a", adding(2, -1))).rejects.toThrow("refused");
+    expect((await stream.update("a", adding(3))).state).toEqual([1, 3]);
+  });
+
+  it("does not decide about expected, or about a repeat", async () => {
+    const { open, outsider } = await scene();
+    const stream = open();
+    await stream.update("a", { ...adding(1), expected: "none" });
+    await outsider.append("a", [2]);
+    await expect(stream.update("a", { ...adding(9), expected: 0n })).rejects.toMatchObject({
+      code: "WRONG_EXPECTED_REVISION",
+      details: { actualRevision: 1 },
+    });
+    await expect(stream.update("a", { ...adding(9), expected: undefined })).rejects.toThrow("expected is");
+    await outsider.append("a", [3]);
+    const command = { id: "x", ...adding(4), expected: 2n };
+    await stream.update("a", command);
+    for (const repeat of [command, { id: "x", decide: refuse }, { id: "x", ...adding(4) }]) {
+      const known = { state: [1, 2, 3, 4], duplicate: true, offset: 3n };
+      expect(await stream.update("a", repeat)).toMatchObject(known);
+    }
+  });
+
+  it("is not used in a recreated topic that has the same event at its revision", async () => {
+    const { topic, open, outsider } = await scene();
+    const stream = open();
+    await stream.update("a", adding(1, 5));
+    await recreate(topic);
+    await outsider.append("a", [2, 5]);
+    expect((await stream.update("a", { decide: ([first]) => [first] })).state).toEqual([2, 5, 2]);
+  });
+
+  it("needs a serde that restores it", async () => {
+    const { open, decoded } = await scene();
+    const set = { initial: () => new Set(), fold: async (state, n) => state.add(n) };
+    const decide = (state) => [state.add("decide").size];
+    for (const [key, state] of [["json"], ["v8", { serialize, deserialize }]]) {
+      const stream = open({ ...set, state });
+      await stream.update(key, { decide });
+      decoded.length = 0;
+      expect((await stream.update(key, { decide })).state).toEqual(new Set([1, 2]));
+      expect(decoded.includes(1)).toBe(key === "json");
+    }
+    expect(warnings).toContainEqual(expect.stringMatching(/not cached.*Set/));
+  });
+});
+
+describe("a snapshot", { timeout: 60_000 }, () => {
+  it("saves reading a long history, and is not replaced by an older version", async () => {
+    const { loadCold, decoded, outsider } = await scene();
+    const events = [...Array(6_000).keys()];
+    await outsider.append("a", events);
+    for (const version of [1, 2, 1]) {
+      expect((await loadCold({ version })).state).toEqual(events);
+      expect(decoded).toContain(0);
+    }
+    expect(await loadCold({ version: 2 })).toMatchObject({ state: events, count: 6_000 });
+    expect(decoded).toEqual([5_999]);
+  });
+
+  it("does not outlive the events that retention has removed", async () => {
+    const { topic, open, loadCold } = await scene();
+    const stream = open();
+    await stream.update("a", adding(1, 2, 3));
+    await loadCold();
+    await other.admin().deleteRecords(topic, { before: { offset: 1 } });
+    expect([(await stream.load("a")).state, (await loadCold()).state]).toEqual([[2, 3], [2, 3]]);
+  });
+
+  it("goes with its entity, whoever deletes that", async () => {
+    const { open, loadCold, stored, outsider } = await scene();
+    for (const deleter of [open(), outsider]) {
+      await outsider.append("a", [1, 2, 3]);
+      await loadCold();
+      expect((await stored.last("a")).revision).not.toBe("none");
+      await deleter.delete("a");
+      if (deleter === outsider) await loadCold();
+      expect((await stored.last("a")).revision).toBe("none");
+    }
+  });
+
+  it("that is written after a deletion is taken back", async () => {
+    const { loadCold, stored, outsider } = await scene();
+    await outsider.append("a", [1, 2, 3]);
+    await loadCold({ fold: async (state) => (await outsider.delete("a"), state) });
+    expect((await stored.last("a")).revision).toBe("none");
+  });
+
+  it("may lack its topic", async () => {
+    const { open } = await scene();
+    await using stream = open({ snapshots: { topic: "missing" } });
+    expect((await stream.update("a", adding(1, 2, 3))).state).toEqual([1, 2, 3]);
+    await stream.delete("a");
+    expect(warnings).toContainEqual(expect.stringContaining("in missing could not be read"));
+  });
+});
+
+it("cached, snapshotted and freshly folded states agree", { timeout: 180_000 }, async () => {
+  const writes = ["update", "update", "update", "append", "append", "refuse", "nothing", "load"];
+  const upsets = ["delete", "deleteOutside", "version", "recreate", "damage"];
+  const step = fc.record({
+    kind: fc.constantFrom(...writes, ...writes, ...upsets),
+    key: fc.constantFrom("a", "b"),
+    who: fc.nat(1),
+    events: fc.array(fc.integer({ min: 1, max: 2 }), { minLength: 1, maxLength: 3 }),
+  });
+  const property = fc.asyncProperty(fc.array(step, { minLength: 25 }), async (steps) => {
+    const { topic, open, loadCold, stored, outsider } = await scene();
+    const folding = (version) => ({ version, fold: (state, n) => list.fold(state, n * version) });
+    const versions = [1, 1];
+    const streams = versions.map((version) => open(folding(version)));
+    for (const { kind, key, who, events } of steps) {
+      const stream = streams[who];
+      const fresh = async () => (await outsider.read(key)).events.map((n) => n * versions[who]);
+      const agrees = async (call) => expect((await call).state).toEqual(await fresh());
+      const before = await fresh();
+      await {
+        async update() {
+          let seen;
+          const decide = (state) => ((seen = state), events);
+          await agrees(stream.update(key, { decide, attempts: 1 }));
+          expect(seen).toEqual(before);
+        },
+        append: () => outsider.append(key, events),
+        async refuse() {
+          await expect(stream.update(key, { decide: refuse })).rejects.toThrow(`at ${before.join()}.`);
+        },
+        nothing: () => agrees(stream.update(key, adding())),
+        load: () => agrees(stream.load(key)),
+        delete: () => stream.delete(key),
+        deleteOutside: () => outsider.delete(key),
+        async version() {
+          await stream.close();
+          streams[who] = open(folding(++versions[who]));
+        },
+        async recreate() {
+          // The new topic has each key at the same revision, but with other events.
+          const { records } = await outsider.read(key);
+          await recreate(topic);
+          const length = (records.at(-1)?.position ?? 0) + 1;
+          await outsider.append(key, Array.from({ length }, () => events[0]));
+        },
+        async damage() {
+          const damaged = Buffer.from((await stored.last(key)).event ?? "no snapshot");
+          damaged[damaged.length - 2]++;
+          await stored.append(key, [damaged]);
+        },
+      }[kind]();
+      // A load would tell the client of the new topic before a cached state is put to the test.
+      if (kind === "recreate") continue;
+      const state = await fresh();
+      expect(await loadCold(folding(versions[who]), key)).toMatchObject({ state, count: state.length });
+    }
+    await Promise.all(streams.map((stream) => stream.close()));
+  });
+  await fc.assert(property, { numRuns: 6, endOnFailure: true });
+});
