@@ -174,6 +174,7 @@ it("every kind of write stores the context of its span", async () => {
     const from = await stream.update("a", command);
     await stream.update("a", { ...command, from, id: "unknown", decide: () => [] });
     await stream.delete("a");
+    await log.updateStreams((tx) => tx.append(stream, "b", [3]));
     await producer.enqueue({ topic, key: "k", value: 1 });
     await producer.flush();
     await producer.transaction((tx) => tx.sendBatch({ topic, records }));
@@ -188,7 +189,10 @@ it("every kind of write stores the context of its span", async () => {
       "request > transaction > send orders",
     ]);
   expect(await origins(log, queue.name)).toEqual(["request > send mail"]);
-  expect(await origins(log, "bank")).toEqual([1, 2, 3].map(() => "request > send bank"));
+  expect(await origins(log, "bank")).toEqual([
+    ...[1, 2, 3].map(() => "request > send bank"),
+    "request > transaction > send bank",
+  ]);
   expect(paths().join()).not.toContain("!");
   expect(records).toEqual([{ key: "k", value: 1 }]);
 });

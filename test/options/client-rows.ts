@@ -25,7 +25,8 @@ const ALL_OTHERS = Object.keys(SHARED_WORDS) as Word[];
 
 const queue = ({ log }: Scene) => log.queue({ name: "idle" });
 const stream = ({ log }: Scene) => log.stream({ topic: "accounts" });
-const folded = ({ log }: Scene) => log.stream({ topic: "accounts", initial: () => 0, fold: () => 0 });
+const folded = ({ log }: Scene) =>
+  log.stream({ topic: "accounts", initial: () => 0, fold: () => 0 });
 const member = ({ log, fresh }: Scene) => log.consumer({ group: fresh(), topics: [topic] });
 const reader = ({ log, fresh }: Scene) => log.consumer({ group: fresh(), assign: [place] });
 
@@ -82,6 +83,11 @@ export const CLIENT_ROWS: Readonly<Record<string, CallRow>> = {
     (o, { log }) => log.stream({ topic: "accounts", ...o }),
     [],
     CONDITIONS,
+  ),
+  "Stratalog.updateStreams": changes(
+    (o, { log }) => log.updateStreams(handler, o),
+    ["signal"],
+    CONDITIONS_AND_IDS,
   ),
   "Stratalog.replay": reads((o, { log }) => log.replay({ topic, ...o }), ["signal", "from"]),
   "Stratalog.materialize": reads((o, { log }) =>

@@ -22,6 +22,7 @@ import {
   FOLDED_STREAM_OPTIONS,
   LOAD_OPTIONS,
   UPDATE_OPTIONS,
+  UPDATE_STREAMS_OPTIONS,
 } from "../src/io/stream/stream-options.ts";
 import { TRANSACTION_OPTIONS } from "../src/io/transaction/transaction-options.ts";
 import { TRANSFORM_OPTIONS } from "../src/io/transaction/transform-options.ts";
@@ -101,6 +102,11 @@ const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly s
   ["stream.read(key, options)", READ_OPTIONS, [`${STREAM}#ReadOptions`, SIGNAL]],
   ["stream.append(key, events, options)", APPEND_OPTIONS, [`${STREAM}#WriteOptions`, WAIT]],
   ["stream.update(key, options)", UPDATE_OPTIONS, [`${STREAM}#WriteOptions`, WAIT]],
+  [
+    "log.updateStreams(work, options)",
+    UPDATE_STREAMS_OPTIONS,
+    ["io/stream/stream-transaction-types.ts", WAIT],
+  ],
   ["stream.follow(options)", FOLLOW_OPTIONS, [`${STREAM}#FollowOptions`, SIGNAL]],
 ];
 

@@ -119,6 +119,7 @@ export { Replay } from "./io/replay/replay.ts";
 export type { PartitionProgress, ReplayProgress } from "./io/replay/replay-progress.ts";
 export type { ReplayEnd, ReplayOptions, ReplayPoint } from "./io/replay/replay-options.ts";
 export { EventStream } from "./io/stream/event-stream.ts";
+export type * from "./io/stream/stream-transaction-types.ts";
 export type * from "./io/stream/stream-types.ts";
 export type {
   ClientMetrics,

@@ -148,7 +148,7 @@ describe("a fold", { timeout: 60_000 }, () => {
     ["async", () => ({ items: [] }), async (cart, item) => fold(await cart, item)],
     ["class", () => new Basket(), fold],
     ["private", () => new PrivateBasket(), fold],
-  ];
+  ] as const;
 
   it.each(KINDS)("counts each event once from any earlier result: %s", async (name, make, add) => {
     const stream = await newStream(`overlap-${name}`);

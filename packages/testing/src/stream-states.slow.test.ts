@@ -26,18 +26,20 @@ const adding = (...events) => ({ decide: () => events });
 const refuse = (state) => {
   throw new Error(`refused at ${state.join()}.`);
 };
-const create = (name) =>
-  other.admin().createTopic({ name, partitions: 1, keyIndex: true, deduplication: true });
+const create = (name, settings = {}) =>
+  other
+    .admin()
+    .createTopic({ name, partitions: 1, keyIndex: true, deduplication: true, ...settings });
 
 async function recreate(name) {
   await other.admin().deleteTopic(name);
   await create(name);
 }
 
-async function scene() {
+async function scene(settings = {}) {
   const topic = `states-${topicCount++}`;
   const snapshots = { topic: `${topic}-snapshots` };
-  await Promise.all([create(topic), create(snapshots.topic)]);
+  await Promise.all([create(topic, settings), create(snapshots.topic)]);
   const decoded = [];
   const value = {
     serialize: String,
@@ -83,7 +85,9 @@ describe("a cached state", { timeout: 60_000 }, () => {
       code: "WRONG_EXPECTED_REVISION",
       details: { actualRevision: 1 },
     });
-    await expect(stream.update("a", { ...adding(9), expected: undefined })).rejects.toThrow("expected is");
+    await expect(stream.update("a", { ...adding(9), expected: undefined })).rejects.toThrow(
+      "expected is",
+    );
     await outsider.append("a", [3]);
     const command = { id: "x", ...adding(4), expected: 2n };
     await stream.update("a", command);
@@ -131,12 +135,15 @@ describe("a snapshot", { timeout: 60_000 }, () => {
   });
 
   it("does not outlive the events that retention has removed", async () => {
-    const { topic, open, loadCold } = await scene();
+    const { topic, open, loadCold } = await scene({ deduplication: undefined });
     const stream = open();
     await stream.update("a", adding(1, 2, 3));
     await loadCold();
     await other.admin().deleteRecords(topic, { before: { offset: 1 } });
-    expect([(await stream.load("a")).state, (await loadCold()).state]).toEqual([[2, 3], [2, 3]]);
+    expect([(await stream.load("a")).state, (await loadCold()).state]).toEqual([
+      [2, 3],
+      [2, 3],
+    ]);
   });
 
   it("goes with its entity, whoever deletes that", async () => {
@@ -195,7 +202,9 @@ it("cached, snapshotted and freshly folded states agree", { timeout: 180_000 }, 
         },
         append: () => outsider.append(key, events),
         async refuse() {
-          await expect(stream.update(key, { decide: refuse })).rejects.toThrow(`at ${before.join()}.`);
+          await expect(stream.update(key, { decide: refuse })).rejects.toThrow(
+            `at ${before.join()}.`,
+          );
         },
         nothing: () => agrees(stream.update(key, adding())),
         load: () => agrees(stream.load(key)),
@@ -210,7 +219,10 @@ it("cached, snapshotted and freshly folded states agree", { timeout: 180_000 }, 
           const { records } = await outsider.read(key);
           await recreate(topic);
           const length = (records.at(-1)?.position ?? 0) + 1;
-          await outsider.append(key, Array.from({ length }, () => events[0]));
+          await outsider.append(
+            key,
+            Array.from({ length }, () => events[0]),
+          );
         },
         async damage() {
           const damaged = Buffer.from((await stored.last(key)).event ?? "no snapshot");
@@ -221,7 +233,10 @@ it("cached, snapshotted and freshly folded states agree", { timeout: 180_000 }, 
       // A load would tell the client of the new topic before a cached state is put to the test.
       if (kind === "recreate") continue;
       const state = await fresh();
-      expect(await loadCold(folding(versions[who]), key)).toMatchObject({ state, count: state.length });
+      expect(await loadCold(folding(versions[who]), key)).toMatchObject({
+        state,
+        count: state.length,
+      });
     }
     await Promise.all(streams.map((stream) => stream.close()));
   });

@@ -158,7 +158,9 @@ export function lookalikeOf<Value>(value: Value): Value | undefined {
 function hasFunction(part: object, content: Content): boolean {
   if (content.some(([, field]) => typeof field === "function")) return true;
   if (Array.isArray(part)) return false;
-  return Object.values(Object.getOwnPropertyDescriptors(part)).some((field) => field.set !== undefined);
+  return Object.values(Object.getOwnPropertyDescriptors(part)).some(
+    (field) => field.set !== undefined,
+  );
 }
 
 /** The content of every object that can be reached from a value. */

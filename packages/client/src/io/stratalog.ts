@@ -29,6 +29,12 @@ import { Scope } from "./scope.ts";
 import { type ClientPart, closeChecked, closeInOrder } from "./shutdown.ts";
 import { EventStream } from "./stream/event-stream.ts";
 import { FOLDED_STREAM_OPTIONS, STREAM_OPTIONS } from "./stream/stream-options.ts";
+import type {
+  StreamTransaction,
+  UpdateStreamsOptions,
+  UpdateStreamsResult,
+} from "./stream/stream-transaction-types.ts";
+import { StreamTransactions } from "./stream/stream-transactions.ts";
 import type { EventSerde, StateOptions, StreamOptions } from "./stream/stream-types.ts";
 import type { ClientMetrics } from "./telemetry.ts";
 import { takeOptions } from "./take-options.ts";
@@ -74,6 +80,7 @@ export class Stratalog implements AsyncDisposable {
   readonly #parts = new WeakMembers<ClientPart>();
   /** Consumers stay in memory until they are closed. */
   readonly #consumers = new Set<ClientPart>();
+  #streamTransactions: StreamTransactions | undefined;
   #closing: Promise<void> | undefined;
 
   /**
@@ -160,6 +167,21 @@ export class Stratalog implements AsyncDisposable {
     this.#scope.check();
     const set = typeof options?.fold === "function" ? FOLDED_STREAM_OPTIONS : STREAM_OPTIONS;
     return this.#keep(new EventStream(this.#cluster, takeOptions(set, options, this.#logger)));
+  }
+
+  /**
+   * Changes several entities atomically. They must be in one topic that has a single partition.
+   *
+   * `work` only collects writes through `tx`, which are stored when it returns. It runs again after a
+   * conflict, so it must not have side effects. If it throws, the call rejects and stores nothing. If
+   * the topic knows the `id` of any write, the whole call is a duplicate.
+   */
+  updateStreams<Result>(
+    work: (tx: StreamTransaction) => Result | PromiseLike<Result>,
+    options?: UpdateStreamsOptions,
+  ): Promise<UpdateStreamsResult<Result>> {
+    this.#streamTransactions ??= this.#keep(new StreamTransactions(this.#cluster));
+    return this.#streamTransactions.run(work, options);
   }
 
   /**

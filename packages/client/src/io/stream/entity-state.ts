@@ -7,7 +7,10 @@ import type { EncodedEvents } from "./event-codec.ts";
 import type { ReadOptions, ReadResult, Revision, UpdateOptions } from "./stream-types.ts";
 import type { Commit, Entity } from "./update.ts";
 
-type Folding<Event, State> = Pick<UpdateOptions<Event, State>, "fold" | "from" | "id" | "signal"> & {
+type Folding<Event, State> = Pick<
+  UpdateOptions<Event, State>,
+  "fold" | "from" | "id" | "signal"
+> & {
   readonly initial: State;
 };
 
@@ -82,7 +85,8 @@ export class EntityState<Event, State> implements Entity<Event, State> {
     this.#moveTo(events.length === 0 ? this.#state : await this.#fold(events), revision);
     this.offset = records.at(-1)?.position ?? this.offset;
     if (id === undefined) return;
-    if (records.some((record) => record.header(MESSAGE_ID_HEADER) === String(id))) this.hasId = true;
+    if (records.some((record) => record.header(MESSAGE_ID_HEADER) === String(id)))
+      this.hasId = true;
   }
 
   async prepare({ stored: events }: EncodedEvents<Event>): Promise<Commit> {

@@ -47,7 +47,9 @@ type FullCommand<Event, Input, State> = Command<Input, State> & {
  * Uses a topic as an event store, in which each key is an entity with its own stream of events and
  * a revision. Created by {@link Stratalog.stream}.
  */
-export class EventStream<Event = unknown, Input = Event, State = unknown> implements AsyncDisposable {
+export class EventStream<Event = unknown, Input = Event, State = unknown>
+  implements AsyncDisposable
+{
   /** The name of the topic. */
   readonly topic: string;
   /** @internal */
@@ -61,7 +63,11 @@ export class EventStream<Event = unknown, Input = Event, State = unknown> implem
   readonly #updates: Turns;
 
   /** @internal Use `Stratalog.stream`. */
-  constructor(cluster: Cluster, options: Stream.StreamOptions<Event, Stream.EventSerde<Event>> & Partial<Stream.StateOptions<Event, State>>) {
+  constructor(
+    cluster: Cluster,
+    options: Stream.StreamOptions<Event, Stream.EventSerde<Event>> &
+      Partial<Stream.StateOptions<Event, State>>,
+  ) {
     const { environment } = cluster;
     const { topic, value = json<Event>(), readBack = true } = options;
     const sending = takeOptions(PRODUCER_OPTIONS, options.producer ?? {}, environment.logger);
@@ -162,7 +168,10 @@ export class EventStream<Event = unknown, Input = Event, State = unknown> implem
    * Returns an entity's state after every event that was acknowledged before the call. It reads only
    * the events after a cached state or a snapshot. The stream needs a `fold`.
    */
-  async load(key: Stream.StreamKey, options?: Stream.LoadOptions): Promise<Stream.LoadResult<State>> {
+  async load(
+    key: Stream.StreamKey,
+    options?: Stream.LoadOptions,
+  ): Promise<Stream.LoadResult<State>> {
     const { to, signal } = takeOptions(LOAD_OPTIONS, options, this.#cluster.environment.logger);
     this.#scope.check(signal);
     const range = { to: to === undefined ? to : fromPublicOffset(to, "to"), signal };
@@ -229,7 +238,9 @@ export class EventStream<Event = unknown, Input = Event, State = unknown> implem
     return closeChecked(options, this.#cluster.environment.logger, (timeoutMs) => {
       const closed = this.#producer.close(timeoutMs === undefined ? {} : { timeoutMs });
       const saved = this.parts.states?.close(timeoutMs);
-      return closed.finally(() => saved).finally(() => this.#scope.close());
+      return Promise.allSettled([closed, saved])
+        .then(() => closed)
+        .finally(() => this.#scope.close());
     });
   }
 
@@ -247,7 +258,8 @@ export class EventStream<Event = unknown, Input = Event, State = unknown> implem
     const states = statesOf(this.parts, "update");
     const { initial, from, signal } = command.options;
     if (initial !== undefined || from !== undefined) {
-      const message = "update: initial and from need a fold beside them; leave them out to use the stream's";
+      const message =
+        "update: initial and from need a fold beside them; leave them out to use the stream's";
       throw new CodedError("INVALID_REQUEST", message);
     }
     const entity = new CachedEntity(states, command.key, signal);

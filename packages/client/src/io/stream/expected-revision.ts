@@ -1,21 +1,35 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, decodeUtf8 } from "@stratalog/base";
 import type { Revision } from "./stream-types.ts";
 
 /** A condition on an entity's revision; undefined for none. */
 export type Expected = number | "none" | "some" | undefined;
 
 /** Whether an entity at a revision meets a condition. */
-export function meets(revision: Revision, expected: Expected): boolean {
+export function meets(revision: Revision | number, expected: Expected): boolean {
   if (expected === undefined) return true;
   if (revision === "none") return expected === "none";
   return expected === "some" || expected === Number(revision);
 }
 
+/** The stricter of two conditions. Throws WRONG_EXPECTED_REVISION if they exclude each other. */
+export function bothOf(one: Expected, other: Expected, key: Uint8Array): Expected {
+  if (one === undefined || (one === "some" && other !== "none")) return other ?? one;
+  if (one !== "some" && meets(one, other)) return one;
+  throw conflictError(one, other, key);
+}
+
 /** The error that a broker would give for an unmet condition. */
-export function conflictError(revision: Revision, expected: Expected): CodedError {
-  const actualRevision = revision === "none" ? revision : Number(revision);
-  const message = `the entity is at revision ${revision}, but ${expected} was expected`;
-  return new CodedError("WRONG_EXPECTED_REVISION", message, { details: { actualRevision } });
+export function conflictError(
+  actual: Revision | number | "some",
+  expected: Expected,
+  keyBytes: Uint8Array,
+): CodedError {
+  const key = decodeUtf8(keyBytes);
+  const actualRevision = typeof actual === "bigint" ? Number(actual) : actual;
+  const details = { key, expectedRevision: expected ?? "any", actualRevision };
+  const found = actual === "some" ? "exists" : `is at revision ${actual}`;
+  const message = `the entity ${found}, but revision ${expected} was expected`;
+  return new CodedError("WRONG_EXPECTED_REVISION", message, { details });
 }
 
 /** Whether an append was refused for its condition, and has certainly stored nothing. */

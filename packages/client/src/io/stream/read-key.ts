@@ -29,6 +29,8 @@ export interface KeyPage<Key, Value> {
   readonly revision: number | "none";
   /** Undefined when the key has no further record. */
   readonly nextOffset: number | undefined;
+  /** The end of the partition, as the read saw it. */
+  readonly endOffset: number;
   /** The page's records below it are deleted. Undefined from brokers before 0.4.0. */
   readonly liveOffset?: number | undefined;
 }
@@ -90,12 +92,12 @@ export async function readKey<Key, Value>(
     }
   };
   const answer = await retryUntil(cluster, limits, ask);
-  const { partition, batches, revision, nextOffset, liveOffset } = answer;
+  const { partition, batches, revision, nextOffset, endOffset, liveOffset } = answer;
   const records = batches.flatMap((batch) => {
     const ascending = recordsIn(batch, { topic, partition, serdes });
     return backwards === true ? ascending.toReversed() : ascending;
   });
-  return { records, revision: revision ?? "none", nextOffset, liveOffset };
+  return { records, revision: revision ?? "none", nextOffset, endOffset, liveOffset };
 }
 
 function recordsIn<Key, Value>(batch: Uint8Array, origin: RecordOrigin<Key, Value>) {

@@ -220,3 +220,42 @@ export const FOLLOW_OPTIONS: OptionSetOf<FollowOptions> = {
   },
   mistakes: guardSpelling("keys", "prefix", "from", "signal"),
 };
+
+const ON_A_CALL = "pass it to tx.update or tx.append";
+const FOR_ALL_CALLS = "pass it to updateStreams, after the function";
+
+/** The rules of `updateStreams`. */
+export const UPDATE_STREAMS_OPTIONS: OptionSet = {
+  owner: "updateStreams",
+  code: "INVALID_REQUEST",
+  isOptional: true,
+  rules: { attempts: UPDATE_OPTIONS.rules.attempts, signal: { kind: signal } },
+  refusesDryRun: true,
+  mistakes: {
+    ...warn(USE_A_SIGNAL),
+    ...forbid({ ...conditionWords(ON_A_CALL), ...idWords(ON_A_CALL), headers: ON_A_CALL }),
+    ...guard({ attempts: ["retries", "maxAttempts"], signal: [] }),
+  },
+};
+
+/** The rules of `tx.append` in `updateStreams`. */
+export const TX_APPEND_OPTIONS = without(APPEND_OPTIONS, "tx.append", { signal: FOR_ALL_CALLS });
+
+/** The rules of `tx.update`. */
+export const TX_UPDATE_OPTIONS = without(UPDATE_OPTIONS, "tx.update", {
+  ...wordsWith(["signal", "attempts"], FOR_ALL_CALLS),
+  ...wordsWith(["initial", "fold", "from"], "pass initial and fold to log.stream"),
+});
+
+/** `tx.append` takes its options in a fourth argument, and `tx.update` does not. */
+export const AFTER_TX_UPDATE_OPTIONS = without(
+  AFTER_UPDATE_OPTIONS,
+  "the fourth argument of tx.update",
+  { ...conditionWords('put it beside "decide"'), ...idWords('put it beside "decide"') },
+);
+
+/** The rules of another call, with some names refused. */
+function without(set: OptionSet, owner: string, advice: Record<string, string>): OptionSet {
+  const rules = Object.fromEntries(Object.entries(set.rules).filter(([name]) => !(name in advice)));
+  return { ...set, owner, rules, mistakes: { ...set.mistakes, ...forbid(advice) } };
+}

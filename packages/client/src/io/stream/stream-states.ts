@@ -146,11 +146,7 @@ export class StreamStates<Event, State> {
   }
 
   /** Keeps the state after events that were appended to `before`. */
-  advance(
-    key: Uint8Array,
-    before: Folded,
-    after: Advance,
-  ): Folded {
+  advance(key: Uint8Array, before: Folded, after: Advance): Folded {
     const { packed, firstOffset, offset, records } = after;
     const history = {
       origin: before.history?.origin ?? this.#originOf(before.topicId),

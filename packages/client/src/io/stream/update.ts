@@ -116,7 +116,7 @@ export class Update<Event, Input, State> {
   async #decide(): Promise<Decided<Event, Input> | undefined> {
     const { key, expected, options } = this.#command;
     const entity = this.#entity;
-    if (!meets(entity.revision, expected)) throw conflictError(entity.revision, expected);
+    if (!meets(entity.revision, expected)) throw conflictError(entity.revision, expected, key);
     const events = eventsOf(await options.decide(await entity.state()));
     if (events.length === 0) return undefined;
     const { id, headers, signal } = options;

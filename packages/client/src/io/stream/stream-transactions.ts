@@ -1,0 +1,110 @@
+import { CodedError } from "@stratalog/base";
+import { backoffMs } from "../../core/backoff.ts";
+import { publicResult } from "../../core/public-result.ts";
+import type { Cluster } from "../cluster.ts";
+import type { ClientPart } from "../shutdown.ts";
+import { takeOptions } from "../take-options.ts";
+import { endAfter } from "../tracing/end-after.ts";
+import { Tracer } from "../tracing/tracer.ts";
+import { UPDATE_STREAMS_OPTIONS } from "./stream-options.ts";
+import type {
+  StreamTransaction,
+  UpdateStreamsOptions,
+  UpdateStreamsResult,
+} from "./stream-transaction-types.ts";
+import { TransactionDraft } from "./transaction-draft.ts";
+import { endTransaction } from "./transaction-ending.ts";
+import { Turns } from "./turns.ts";
+import { ATTEMPTS, CONFLICT_BACKOFF } from "./update.ts";
+
+type Work<Result> = (tx: StreamTransaction) => Result | PromiseLike<Result>;
+
+/** A slow function holds up the retries of other transactions for no longer than this. */
+const TURN_MS_MAX = 500;
+
+/** Runs a client's calls of `updateStreams`, each until it is stored or refused. */
+export class StreamTransactions implements ClientPart {
+  readonly #cluster: Cluster;
+  readonly #retries: Turns;
+  readonly #running = new Set<Promise<unknown>>();
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+    this.#retries = new Turns(cluster.scope);
+  }
+
+  async run<Result>(
+    work: Work<Result>,
+    given: UpdateStreamsOptions | undefined,
+  ): Promise<UpdateStreamsResult<Result>> {
+    const options = takeOptions(UPDATE_STREAMS_OPTIONS, given, this.#cluster.environment.logger);
+    if (typeof work !== "function") {
+      const advice = "write log.updateStreams(async (tx) => { await tx.update(...) })";
+      throw new CodedError("INVALID_REQUEST", `updateStreams needs a function: ${advice}`);
+    }
+    const span = Tracer.of(this.#cluster)?.start({ type: "transaction" });
+    const attempts = () => this.#attempts(work, options);
+    const running = span ? endAfter(span, () => span.run(attempts)) : attempts();
+    this.#running.add(running);
+    return await running.finally(() => this.#running.delete(running));
+  }
+
+  idle(): Promise<unknown> {
+    return Promise.allSettled(this.#running);
+  }
+
+  /** The calls that are still running fail when their streams close. */
+  close(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  async #attempts<Result>(
+    work: Work<Result>,
+    { attempts = ATTEMPTS, signal }: UpdateStreamsOptions,
+  ): Promise<UpdateStreamsResult<Result>> {
+    const { scope, environment } = this.#cluster;
+    let previous: CodedError | undefined;
+    for (let attempt = 0; ; ) {
+      const draft = new TransactionDraft(this.#cluster, { mayUseCache: !previous, signal });
+      const run = async () => {
+        scope.check(signal);
+        const returned = await scope.race(draft.collect(work), signal);
+        return { returned, ending: await endTransaction(draft, signal) };
+      };
+      const { returned, ending } = await (previous ? this.#inTurn(previous, run, signal) : run());
+      if ("written" in ending) {
+        const result = ending.duplicate ? undefined : returned;
+        return publicResult({ result, ...ending }) as UpdateStreamsResult<Result>;
+      }
+      // A stale cache must not use up one of the caller's attempts.
+      if (!draft.hasUsedCache) attempt++;
+      if (attempt >= attempts || isHopeless(previous, ending.conflict)) throw ending.conflict;
+      previous = ending.conflict;
+      if (attempt < 2) continue;
+      await scope.sleep(backoffMs(CONFLICT_BACKOFF, attempt - 1, environment.random), signal);
+    }
+  }
+
+  /** The losers of one key run again one at a time, since all but one would lose again. */
+  async #inTurn<Outcome>(
+    conflict: CodedError,
+    run: () => Promise<Outcome>,
+    signal: AbortSignal | undefined,
+  ): Promise<Outcome> {
+    const start = async () => {
+      const running = run();
+      await this.#cluster.scope.waitFor(running, TURN_MS_MAX);
+      return { running };
+    };
+    const { running } = await this.#retries.run(String(conflict.details["key"]), start, signal);
+    return await running;
+  }
+}
+
+/** A condition that fails twice in a row does not come from a read, so further runs would not help. */
+function isHopeless(previous: CodedError | undefined, { details }: CodedError): boolean {
+  const isSame = (name: string): boolean => previous?.details[name] === details[name];
+  if (previous === undefined || !isSame("key") || !isSame("expectedRevision")) return false;
+  // An entity can return to "none", but never to a number.
+  return typeof details["expectedRevision"] === "number" || isSame("actualRevision");
+}

@@ -1,0 +1,171 @@
+// Several entities change together, or not at all.
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { startTestCluster } from "./test-cluster.ts";
+
+let cluster;
+let log;
+let topicCount = 0;
+
+beforeAll(async () => {
+  cluster = await startTestCluster();
+  log = cluster.connect();
+}, 60_000);
+
+afterAll(() => cluster.stop());
+
+const deposit = (cents) => () => [cents];
+const withdraw = (cents) => (account) => {
+  if (account.cents < cents) throw new Error("insufficient funds");
+  return [-cents];
+};
+const open = (topic, client = log) =>
+  client.stream({
+    topic,
+    initial: () => ({ cents: 0 }),
+    fold: (account, cents) => ((account.cents += cents), account),
+  });
+const transfer =
+  (accounts, cents, id, [from, to] = ["ann", "bob"]) =>
+  async (tx) => {
+    const { state } = await tx.update(accounts, from, { id, decide: withdraw(cents) });
+    await tx.update(accounts, to, { id, decide: deposit(cents) });
+    return state.cents;
+  };
+
+/** Ann has 100 cents. `balances` also checks the cached states against the events. */
+async function bank(partitions = 1) {
+  const topic = `bank-${topicCount++}`;
+  await log.admin().createTopic({ name: topic, partitions, keyIndex: true, deduplication: true });
+  const accounts = open(topic);
+  await accounts.update("ann", { decide: deposit(100) });
+  const balance = async (key) => {
+    const fresh = await open(topic).load(key);
+    expect(await accounts.load(key)).toEqual(fresh);
+    return fresh.state.cents;
+  };
+  const balances = () => Promise.all(["ann", "bob"].map(balance));
+  return { topic, accounts, balances, outsider: log.stream({ topic }) };
+}
+
+describe("updateStreams", { timeout: 60_000 }, () => {
+  it.each([30, 70])("stores a transfer of %i once, whatever its repeat decides", async (cents) => {
+    const { topic, accounts, balances } = await bank();
+    const at = (key, offset) => ({ key, topic, partition: 0, offset, revision: offset });
+    expect(await log.updateStreams(transfer(accounts, cents, "t"))).toEqual({
+      result: 100 - cents,
+      written: [at("ann", 1n), at("bob", 2n)],
+      duplicate: false,
+    });
+    const repeat = await log.updateStreams(transfer(accounts, cents, "t"));
+    expect(repeat).toMatchObject({ duplicate: true, result: undefined });
+    expect(repeat.written[0]).toMatchObject({ revision: 1n, offset: 2n });
+    expect(await balances()).toEqual([100 - cents, cents]);
+  });
+
+  it("keeps the id of a command that has no events", async () => {
+    const { accounts, balances } = await bank();
+    for (const [run, events] of [[], [], [1]].entries()) {
+      const { duplicate } = await log.updateStreams(async (tx) => {
+        await tx.update(accounts, "ann", { id: "t", decide: () => events });
+        tx.append(accounts, "bob", [5]);
+      });
+      expect(duplicate).toBe(run > 0);
+    }
+    expect(await balances()).toEqual([100, 5]);
+  });
+
+  it("never overdraws under contention", async () => {
+    const { topic, accounts, balances } = await bank();
+    const streams = [accounts, open(topic)];
+    const calls = Array.from({ length: 30 }, (_none, at) =>
+      log.updateStreams(transfer(streams[at % 2], 7)).then(
+        () => "stored",
+        ({ message }) => message,
+      ),
+    );
+    expect(new Set(await Promise.all(calls))).toEqual(new Set(["stored", "insufficient funds"]));
+    expect(await balances()).toEqual([2, 98]);
+  });
+
+  it("neither refuses nor does nothing because of a stale cache", async () => {
+    const { accounts, outsider } = await bank();
+    const once = async (work) => (await log.updateStreams(work, { attempts: 1 })).result;
+    await outsider.append("ann", [100]);
+    expect(await once(transfer(accounts, 150))).toBe(50);
+    await outsider.append("ann", [1]);
+    expect((await once((tx) => tx.update(accounts, "ann", { decide() {} }))).state.cents).toBe(51);
+  });
+
+  it("shows a key its earlier events, through any stream object", async () => {
+    const { topic, accounts, outsider, balances } = await bank();
+    await log.updateStreams(async (tx) => {
+      tx.append(outsider, "bob", [5], { expected: "none" });
+      await transfer(open(topic), 100)(tx);
+      await transfer(accounts, 105, undefined, ["bob", "ann"])(tx);
+      tx.append(accounts, "bob", [1], { expected: "some" });
+    });
+    expect(await balances()).toEqual([105, 1]);
+    const twice = (tx) => Promise.all([transfer(accounts, 70)(tx), transfer(accounts, 70)(tx)]);
+    await expect(log.updateStreams(twice)).rejects.toThrow("insufficient");
+  });
+
+  it("runs again when an entity that it has only read changes", async () => {
+    const { accounts, outsider, balances } = await bank();
+    await log.updateStreams(async (tx) => {
+      const { state, revision } = await accounts.load("ann");
+      tx.expect(accounts, "ann", revision);
+      if (state.cents < 103) await outsider.append("ann", [1]);
+      tx.append(accounts, "bob", [state.cents]);
+    });
+    expect(await balances()).toEqual([103, 103]);
+  });
+
+  it("gives up a condition that cannot come true", async () => {
+    const { accounts } = await bank();
+    let runs = 0;
+    const claim = (tx) => (runs++, tx.append(accounts, "ann", [1], { expected: "none" }));
+    const conflict = { code: "WRONG_EXPECTED_REVISION", details: { key: "ann" } };
+    await expect(log.updateStreams(claim)).rejects.toMatchObject(conflict);
+    expect(runs).toBe(2);
+  });
+
+  it("stores nothing after a mistake", async () => {
+    const { topic, accounts, outsider, balances } = await bank();
+    const mistakes = {
+      "await each": (tx) => void tx.update(accounts, "ann", { decide: withdraw(1) }),
+      insufficient: (tx) => transfer(accounts, 500)(tx).catch(() => {}),
+      "at least one event": (tx) => tx.append(accounts, "ann", []),
+      "different topics": (tx) => tx.append(open("elsewhere"), "ann", [1]),
+      "same client": (tx) => tx.append(open(topic, cluster.connect()), "ann", [1]),
+      "fold is missing": (tx) => tx.update(outsider, "ann", { decide: deposit(1) }),
+      "expected is undefined": (tx) => tx.expect(accounts, "ann", undefined),
+      "revision 7 was": (tx) => tx.update(accounts, "ann", { decide: deposit(1), expected: 7 }),
+      exists: (tx) => tx.append(accounts, "bob", [1], { expected: "none" }),
+    };
+    for (const [message, mistake] of Object.entries(mistakes)) {
+      const work = (tx) => (tx.append(accounts, "bob", [1]), mistake(tx));
+      await expect(log.updateStreams(work)).rejects.toThrow(message);
+    }
+    const { result: ended } = await log.updateStreams((tx) => tx);
+    expect(() => ended.append(accounts, "bob", [1])).toThrow("after its function");
+    await expect(transfer(accounts, 1)(ended)).rejects.toThrow("after its function");
+    expect(await balances()).toEqual([100, 0]);
+  });
+
+  it("refuses a topic with several partitions, even for one key", async () => {
+    const { accounts } = await bank(2);
+    const work = transfer(accounts, 1, "t", ["ann", "ann"]);
+    await expect(log.updateStreams(work)).rejects.toThrow("partition");
+  });
+
+  it("stops at an abort, and finishes before its client closes", async () => {
+    const { topic, accounts, balances } = await bank();
+    const stop = new AbortController();
+    const work = async (tx) => (await transfer(accounts, 1)(tx), stop.abort());
+    const aborted = log.updateStreams(work, { signal: stop.signal });
+    await expect(aborted).rejects.toMatchObject({ code: "ABORTED" });
+    const client = cluster.connect();
+    await Promise.all([client.updateStreams(transfer(open(topic, client), 70)), client.close()]);
+    expect(await balances()).toEqual([30, 70]);
+  });
+});
