@@ -43,3 +43,12 @@ export function withMark(
   const kept = marks.filter(({ endOffset }) => endOffset >= start);
   return [...(kept.length < MARKS_MAX ? kept : kept.filter((_, at) => at % 2 === 0)), mark];
 }
+
+/**
+ * The marks to store in a run that ends at `end`. Its last records get a mark even if none is due. A
+ * quiet log writes no further run, so their window would otherwise begin again at every start.
+ */
+export function marksOfRun(marks: readonly TimeMark[], end: TimeMark): readonly TimeMark[] {
+  const within = marks.filter(({ endOffset }) => endOffset <= end.endOffset);
+  return withMark(within, end, -Infinity, 0);
+}

@@ -210,7 +210,10 @@ describe("message ids", () => {
     index = await reopen(index, { settings });
     const again = [{ id: "new" }, { id: "k3" }, {}, { id: "last" }];
     const { time, replica } = index.partition;
-    await time.advanceAsync(59_000);
+    // The run has a fresh time mark, so the record after it gets its own a second later.
+    await time.advanceAsync(1_000);
+    index.keys.maintain();
+    await time.advanceAsync(58_000);
     index.keys.maintain();
     expect(await index.append(again, { checksIds })).toMatchObject(known([1, 3], [3, 20]));
     expect(replica.proposeLogStart(1)).toBe(false);
@@ -218,6 +221,23 @@ describe("message ids", () => {
     index.keys.maintain();
     expect(await index.append(again, { checksIds })).toBe(21);
     expect(replica.proposeLogStart(21)).toBe(true);
+  });
+
+  it("release their records in a quiet log that restarts more often than the window", async () => {
+    let index = await IndexHarness.open({ settings });
+    for (const id of ["first", "last"]) {
+      await index.append([{ id }], { checksIds });
+      index.keys.maintain();
+    }
+    const needed = [];
+    for (let count = 0; count < 2; count++) {
+      await index.keys.close("stop");
+      index = await reopen(index, { settings });
+      await index.partition.time.advanceAsync(40_000);
+      index.keys.maintain();
+      needed.push(index.keys.firstNeededOffset);
+    }
+    expect(needed).toEqual([0, 2]);
   });
 
   it("of a repeated batch are found with few reads, wherever they lie in the runs", async () => {

@@ -6,7 +6,7 @@ import { type HashSeed, KeyHasher } from "../core/key-hash.ts";
 import type { IndexSpan } from "../core/posting.ts";
 import type { IndexDamage } from "../core/run-blocks.ts";
 import type { Obsolete } from "../core/run-plan.ts";
-import { type TimeMark, windowStart, withMark } from "../core/time-marks.ts";
+import { marksOfRun, type TimeMark, windowStart, withMark } from "../core/time-marks.ts";
 import { INDEX_LIMITS, type IndexLimits, type IndexOptions } from "./index-options.ts";
 import { type FollowerHost, LogFollower } from "./log-follower.ts";
 import { PostingStore } from "./posting-store.ts";
@@ -125,9 +125,11 @@ export class ReplicaIndex implements FollowerHost {
     const byMarks = windowStart(this.#marks, nowMs, settings.idWindowMs);
     this.#windowStartOffset = Math.max(this.#windowStartOffset, bySegments, byMarks);
     this.wake();
-    // Compaction takes a segment only when its postings are durable.
-    const sealedOffset = state.log.segments().at(-1)?.baseOffset ?? 0;
+    // Compaction takes a segment only when its postings are durable. In a quiet log even the newest
+    // segment is sealed.
     const { durableOffset, rowCount, runs } = this.store;
+    const newest = state.log.segments().at(-1);
+    const sealedOffset = newest?.isSealed === true ? newest.nextOffset : (newest?.baseOffset ?? 0);
     const isSealed = durableOffset < sealedOffset && sealedOffset <= this.follower.committedOffset;
     const canStayInMemory =
       rowCount < EARLY_FLUSH_ROWS_MIN || this.#options.isShortOfMemory?.() !== true;
@@ -176,13 +178,15 @@ export class ReplicaIndex implements FollowerHost {
   async #flush(): Promise<void> {
     const { log } = this.#context.state;
     const { indexedBytes, committedOffset } = this.follower;
+    const hasIds = this.rules.settings.idWindowMs > 0;
+    const wallMs = this.#context.clock.wallMs();
     await this.store.flush(committedOffset, (span) => ({
       origin: {
         ...span,
         seed: this.#seed,
         lastEpoch: log.epochOf(span.endOffset - 1),
         ...runContentOf(this.rules.settings),
-        marks: this.#marks.filter(({ endOffset }) => endOffset <= span.endOffset),
+        marks: hasIds ? marksOfRun(this.#marks, { endOffset: span.endOffset, wallMs }) : [],
       },
       obsolete: { ...this.#obsolete, tombstonesRemovedBelow: 0 },
     }));

@@ -66,6 +66,6 @@ export interface ReplicaLog {
    * ends where the first entry begins. Undefined when `epoch` is newer than the last entry's.
    */
   endOfEpoch(epoch: number): { readonly epoch: number; readonly endOffset: number } | undefined;
-  /** The log's segments, oldest first; appends go to the newest. */
-  segments(): readonly RetentionSegment[];
+  /** The log's segments, oldest first. Appends go to the newest, unless it is sealed. */
+  segments(): readonly (RetentionSegment & { readonly isSealed?: boolean })[];
 }
