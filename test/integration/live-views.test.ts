@@ -139,6 +139,43 @@ describe("a live view", () => {
     expect(await codeOf(view.waitFor({ ...place, partition: 9 }))).toMatch("UNKNOWN_TOPIC");
   });
 
+  it.each([(result) => result, JSON.stringify])(
+    "waits for each result of a stream",
+    async (form) => {
+      await newTopic({ keyIndex: true, config: { "message.id.window.ms": "600000" } });
+      const accounts = writer.stream({
+        topic,
+        initial: () => 0,
+        fold: (all, cents) => all + cents,
+      });
+      const transfer = () =>
+        writer.updateStreams(async (tx) => {
+          await tx.update(accounts, "bob", { id: "t", decide: () => [-4] });
+          await tx.update(accounts, "ann", { decide: () => [4] });
+        });
+      const twice = (write) => () => write().then(write);
+      const fold = (total, record) => (record.value === null ? undefined : sum(total, record));
+      // A view that does not follow stays behind if a result names too low an offset.
+      const views = [await live({ fold }), await live({ fold, follow: false })];
+      for (const [write, expected] of [
+        [() => accounts.update("ann", { decide: () => [] }), undefined],
+        [() => writer.updateStreams(() => {}), undefined],
+        [() => accounts.append("ann", [1, 1]), 2],
+        [twice(() => accounts.append("ann", [1], { id: "a" })), 3],
+        [twice(() => accounts.update("ann", { id: "u", decide: () => [2] })), 5],
+        [twice(transfer), 9],
+        [() => accounts.delete("ann"), undefined],
+        [() => accounts.update("ann", { decide: () => [] }), undefined],
+      ]) {
+        const written = form(await write());
+        for (const view of views) {
+          await view.waitFor(written);
+          expect(view.get("ann")).toBe(expected);
+        }
+      }
+    },
+  );
+
   it("passes aborted and skipped records, and reads added partitions", async () => {
     await using view = await live({ keyOf: (record) => (record.json() === 0 ? null : "all") });
     await view.waitFor(await send({ ann: 0 }));
@@ -202,18 +239,19 @@ it("lets queued refreshes share the next pass, but not the running one or an abo
   const view = await live({ follow: false, store });
   const lookUps = await countCalls("listOffsets");
   await send({ ann: 1 });
-  let queued, perPass;
+  const queued = [];
+  let perPass;
   vi.spyOn(store, "save").mockImplementationOnce(async () => {
     perPass = lookUps();
     await send({ ann: 1 });
     const stop = new AbortController();
     const aborted = view.refresh({ signal: stop.signal });
-    queued = Promise.all(Array.from({ length: 50 }, () => view.refresh()));
+    queued.push(...Array.from({ length: 50 }, () => view.refresh()));
     stop.abort();
     expect(await codeOf(aborted)).toBe("ABORTED");
   });
   await view.refresh();
-  await queued;
+  await Promise.all(queued);
   expect([view.get("ann"), lookUps() / perPass]).toEqual([2, 2]);
 });
 

@@ -305,6 +305,7 @@ export const WITHOUT_OPTIONS: Readonly<Record<string, readonly string[]>> = {
     "deadLetterTopicOf",
     "json",
     "murmur2",
+    "nonNull",
     "originalHeaders",
     "partitionOfKey",
     "perRecord",

@@ -48,7 +48,8 @@ export function lossInJson(state: unknown, tolerance: Tolerance = {}): string | 
 
 /**
  * Describes the first part of a state that differs in the copy that a serde has restored; undefined
- * for none. Private fields are invisible, so a serde that restores their class is trusted with them.
+ * for none. Private fields are invisible, so a serde that restores their class is trusted with
+ * them.
  */
 export function lossInCopy(
   state: unknown,

@@ -8,9 +8,10 @@ import { partitionName, type TopicPartition } from "./topic-partition.ts";
  */
 export type Written =
   | {
-      readonly topic: string;
-      readonly partition: number;
-      readonly offset: bigint | number | string;
+      // The fields are optional only because they are in the type of an append's result.
+      readonly topic?: string;
+      readonly partition?: number;
+      readonly offset?: bigint | number | string;
     }
   | { readonly written: readonly Written[] }
   | readonly Written[]

@@ -119,9 +119,9 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
   }
 
   /**
-   * Registers a listener, and returns a function that removes it. After a whole batch is applied, the
-   * listener is called once for each of its keys. The view does not wait for a listener's promise,
-   * and only logs its errors.
+   * Registers a listener, and returns a function that removes it. After a whole batch is applied,
+   * the listener is called once for each of its keys. The view does not wait for a listener's
+   * promise, and only logs its errors.
    */
   on(event: "change", listener: (change: ViewChange<State>) => unknown): () => void {
     if (event !== "change" || typeof listener !== "function") {

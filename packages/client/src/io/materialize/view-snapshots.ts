@@ -56,8 +56,8 @@ export class ViewSnapshots<State> {
   }
 
   /**
-   * Notes the keys that some records have changed. Skipped records also count, or the saved position
-   * could fall behind what retention keeps.
+   * Notes the keys that some records have changed. Skipped records also count, or the saved
+   * position could fall behind what retention keeps.
    */
   note(keys: Iterable<string>, recordCount: number): void {
     if (this.#options.store === undefined) return;
