@@ -327,6 +327,11 @@ describe("strata produce", () => {
   });
 });
 
+function letterHeaders(topic: string) {
+  const facts = Object.entries({ topic, partition: 0, offset: 0, attempts: 1, "failed.at": 0 });
+  return Object.fromEntries(facts.map(([name, value]) => [`dlq.${name}`, `${value}`]));
+}
+
 describe("a command that writes a message id again", () => {
   const warningsIn = ({ err }) => err.match(/\S+(?= has deduplication, but)/g);
 
@@ -335,9 +340,7 @@ describe("a command that writes a message id again", () => {
     for (const name of ["unchecked", "paid.dlq"]) await run(`topic create ${name} -p 1`);
     await log.producer().send({ topic: "paid", value: 1, id: "i" });
     const records = ["unchecked", "paid", "paid"].map((topic) => {
-      const facts = { topic, partition: 0, offset: 0, attempts: 1, "failed.at": 0 };
-      const origin = Object.entries(facts).map(([name, value]) => [`dlq.${name}`, `${value}`]);
-      return { value: 1, headers: Object.fromEntries([["message.id", "i"], ...origin]) };
+      return { value: 1, headers: { "message.id": "i", ...letterHeaders(topic) } };
     });
     await log.producer().sendBatch({ topic: "paid.dlq", records });
     expect(warningsIn(await run("dlq redrive paid.dlq --dry-run"))).toEqual(["paid"]);
@@ -360,6 +363,25 @@ describe("a command that writes a message id again", () => {
     expect(await warnings("other=i")).toBeNull();
   });
 });
+
+it("a redrive and its dry run warn where an old record replaces a newer one", async () => {
+  await run("topic create rates -p 1 -c cleanup.policy=compact");
+  await run("topic create rates.dlq -p 1");
+  await log.admin().createQueue({ name: "reminders", partitions: 1, unique: "key" });
+  await log.admin().createQueue({ name: "notices", partitions: 1 });
+  await log.queue({ name: "reminders" }).add({ key: "k", value: "new" });
+  const records = ["notices", "rates", "rates", "reminders"].map((topic) => {
+    return { key: "k", value: "old", headers: letterHeaders(topic) };
+  });
+  await log.producer().sendBatch({ topic: "rates.dlq", records });
+  for (const flag of [" --dry-run", ""]) {
+    const { err } = await run(`dlq redrive rates.dlq${flag}`);
+    expect(err.match(/\S+(?= is compacted| has unique keys)/g)).toEqual(["rates", "reminders"]);
+  }
+  const { value: job } = await log.queue({ name: "reminders" }).jobs().next();
+  expect(job.text()).toBe("old");
+  await job.done();
+}, 60_000);
 
 describe("strata topic", () => {
   const turnOn = (topic: string) => `topic alter ${topic} --set index.keys=true`;

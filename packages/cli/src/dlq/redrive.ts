@@ -10,7 +10,7 @@ import {
 } from "@stratalog/client";
 import { whenAborted } from "../commands/when-aborted.ts";
 import { formatCounted } from "../output/figures.ts";
-import type { CopiedIds } from "../records/copied-ids.ts";
+import type { CopyChecks } from "../records/copy-checks.ts";
 import {
   type DeadLetterTopic,
   describeDeadLetters,
@@ -37,7 +37,7 @@ export interface RedriveOptions {
   readonly isDryRun: boolean;
   /** What to do with the letters of topics with a key index. Undefined: stop at the first. */
   readonly indexed: IndexedPolicy | undefined;
-  readonly copiedIds: CopiedIds;
+  readonly copyChecks: CopyChecks;
   readonly signal: AbortSignal;
   readonly onStart: (state: DeadLetterTopic) => void;
   readonly onProgress: (sentCount: number, waiting: bigint) => void;
@@ -203,13 +203,14 @@ class Redrive implements RedriveResult {
     return done;
   }
 
-  /** Refuses, or warns about, letters that their topics are meant to have only once. */
+  /** Refuses, or warns about, letters that would repeat or replace a record of their topic. */
   async #check(records: readonly ConsumedRecord[]): Promise<void> {
     await this.#origins.check(records);
-    for (const { headers } of records) {
+    for (const { headers, keyBytes } of records) {
       const topic = readDeadLetter(headers)?.topic;
       if (topic === undefined || this.#origins.skips(topic)) continue;
-      await this.#options.copiedIds.check(topic, headers);
+      await this.#options.copyChecks.checkId(topic, headers);
+      await this.#options.copyChecks.checkKey(topic, keyBytes);
     }
   }
 

@@ -6,7 +6,7 @@ import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { formatTable } from "../output/table.ts";
 import { describeQueues, queuesIfAny } from "../queue/find-queues.ts";
-import { CopiedIds } from "../records/copied-ids.ts";
+import { CopyChecks } from "../records/copy-checks.ts";
 import { holdLines } from "../transaction/hold-text.ts";
 import { type DeadLetterTopic, describeDeadLetters, waitingCount } from "./dead-letter-topic.ts";
 import { letterAsJson, letterAsText, stackLines } from "./letter-text.ts";
@@ -109,7 +109,7 @@ export async function runDlqRedrive(
       max: options.max ?? Number.POSITIVE_INFINITY,
       isDryRun,
       indexed: options.indexed,
-      copiedIds: new CopiedIds(client, context),
+      copyChecks: new CopyChecks(client, context),
       signal,
       onStart: (state) => noteHeldLetters(context, state),
       onProgress: (sent, waiting) => output.progress(`${sent} of ${waiting}`),

@@ -13,7 +13,7 @@ import {
   formatRate,
   progressBar,
 } from "../output/figures.ts";
-import { CopiedIds } from "./copied-ids.ts";
+import { CopyChecks } from "./copy-checks.ts";
 import type { InputHeaders, InputRecord } from "./input-record.ts";
 import { LineSet } from "./line-set.ts";
 import { idOfLine } from "./record-id.ts";
@@ -85,7 +85,7 @@ class ProduceRun {
   readonly #wanted: LineSet;
   readonly #sent: SentLines;
   readonly #placement: RecordPlacement;
-  readonly #copiedIds: CopiedIds;
+  readonly #copyChecks: CopyChecks;
   /** The next line to read. */
   #next = 1;
   #emptyCount = 0;
@@ -96,7 +96,7 @@ class ProduceRun {
     this.#request = request;
     this.#wanted = options.lines ?? LineSet.all;
     this.#sent = new SentLines(client.producer({ compression: options.compression }));
-    this.#copiedIds = new CopiedIds(client, context);
+    this.#copyChecks = new CopyChecks(client, context);
     this.#placement = new RecordPlacement(topic, options, {
       partitionCount: async () =>
         (await client.admin().describeTopic(topic, { signal })).partitions.length,
@@ -200,7 +200,7 @@ class ProduceRun {
 
   /** A record with an id of its own is deduplicated, whatever its headers say. */
   #checkCopy({ topic, id, headers }: LineRecord): Promise<void> | undefined {
-    return id === undefined ? this.#copiedIds.check(topic, headers) : undefined;
+    return id === undefined ? this.#copyChecks.checkId(topic, headers) : undefined;
   }
 
   /**

@@ -9,6 +9,9 @@ import { Callout, showToast } from "../../parts/notes.tsx";
 import { ClientText } from "../../parts/texts.tsx";
 import { CopyWarnings } from "../records/copy-warnings.tsx";
 
+const REPLACES_NEWER =
+  "In a compacted topic or a queue with unique keys, it replaces a newer record of its key.";
+
 export function SendAllDialog({ mailbox }: { mailbox: Mailbox }) {
   const { waitingCount } = mailbox;
   const [done, setDone] = useState({ sentCount: 0, skippedCount: 0 });
@@ -35,7 +38,7 @@ export function SendAllDialog({ mailbox }: { mailbox: Mailbox }) {
       <p>
         Every waiting dead letter is sent back unchanged to its original partition, even if the
         filter hides it. Every group that reads the topic receives it again, even if the topic has
-        deduplication and knows its message id. You can stop and continue later.
+        deduplication and knows its message id. {REPLACES_NEWER} You can stop and continue later.
       </p>
       <div class="stack tight">
         <Meter share={(done.sentCount + done.skippedCount) / waitingCount} />
@@ -64,7 +67,7 @@ export function SendOneDialog({
     <FormDialog title="Send this letter back" verb="Send back" submit={submit}>
       <p>
         It returns unchanged to partition {letter.partition} of <ClientText text={letter.topic} />.
-        All groups that read the topic get it again.
+        All groups that read the topic get it again. {record.key !== null && REPLACES_NEWER}
       </p>
       <CopyWarnings topic={letter.topic} record={record} />
       {record.offset !== nextLetter(mailbox, record.partition) && (
