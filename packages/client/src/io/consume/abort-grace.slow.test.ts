@@ -44,8 +44,9 @@ it("leaves after a run", async () => {
   expect([orders.group.members.size, orders.storedOf(0)]).toEqual([0, handler.mock.calls.length]);
 });
 
-it("leaves when nobody is iterating, without committing the unfinished record", async () => {
-  const consumer = orders.member({ signal: end.signal });
+it("leaves after maxPollIntervalMs, without committing the unfinished record", async () => {
+  const times = { maxPollIntervalMs: 1_000, commitIntervalMs: 60_000 };
+  const consumer = orders.member({ signal: end.signal, ...times });
   for await (const record of consumer) if (record.position === 2) break;
   end.abort();
   await consumer.closed;

@@ -31,7 +31,8 @@ export async function abortGrace(consumer: AbortedConsumer): Promise<void> {
 
 function graceMs({ settings, table, delivery, owner }: AbortedConsumer): number {
   const hasRecord = delivery.position !== undefined;
-  const isProcessing = hasRecord && !delivery.isSuspended;
+  // A program that has left its loop can still finish the record, and then pass or commit it.
+  const isProcessing = hasRecord && !(delivery.isSuspended && settings.commit === "before");
   const owesCommit =
     settings.commit === "manual" &&
     owner.transform === undefined &&

@@ -59,7 +59,8 @@ export class AskedCommits {
 
   /**
    * Commits for a consumer that its signal has closed. Offsets that are committed already need no
-   * request. The coordinator accepts others only while the group has no members.
+   * request. The coordinator accepts others only while the group has no members, but its
+   * refusal is no failure if they pass no record.
    */
   async commitAfterLeaving(
     what: OffsetsToCommit | undefined,
@@ -70,13 +71,28 @@ export class AskedCommits {
     const isList = Array.isArray(what);
     const asked = what === undefined ? this.#readOffsets() : this.#offsetsOf(what);
     const offsets = asked.filter((each) => {
-      const { committed = -1, start = 0 } = table.get(each) ?? {};
-      if (!isList) return each.offset > Math.max(start, committed);
+      const { committed = -1 } = table.get(each) ?? {};
+      if (!isList) return each.offset > committed;
       return each.offset !== committed || each.metadata !== undefined;
     });
     this.#outsider ??= new Committer(cluster, groupId);
-    await this.#outsider.commit(offsets, signal ?? cluster.scope.signal);
+    try {
+      await this.#outsider.commit(offsets, signal ?? cluster.scope.signal);
+    } catch (error) {
+      const hasMembers = CodedError.from(error).code === "UNKNOWN_MEMBER";
+      if (hasMembers && offsets.every((each) => this.#passesNoRecord(each))) return;
+      throw error;
+    }
     for (const each of offsets) table.get(each)?.markCommitted(each.offset);
+  }
+
+  /** Whether an offset is only where reading began, or the end of a hole after the last commit. */
+  #passesNoRecord(next: CommitOffset): boolean {
+    const position = this.#parts.table.get(next);
+    if (next.offset !== position?.passed || next.metadata !== undefined) return false;
+    return (
+      position.isBehindHole || (position.committed < 0 && position.recordsEnd === position.start)
+    );
   }
 
   /** The offsets that `commit` would commit now. Their records are done once they are committed. */
