@@ -170,7 +170,7 @@ describe.for(LIBRARIES)("$name", ({ payment, dated, nested }) => {
       expect((await stored())[0].text()).toBe(
         JSON.stringify(payment["~standard"].validate(SENT).value),
       );
-      expect(warnings).toEqual([expect.stringContaining("a second time (at amount)")]);
+      expect(warnings).toEqual([expect.stringContaining("a converted value (at amount)")]);
     });
   });
 
@@ -192,7 +192,7 @@ describe.for(LIBRARIES)("$name", ({ payment, dated, nested }) => {
     expect((await stored())[1].json().amount).toBe(1200);
     await RECORD_WRITERS.send(nonNull(json(dated)), { at });
     await RECORD_WRITERS.send(nonNull(json(dated)), { at });
-    expect(warnings).toEqual([expect.stringContaining("cannot read (at at)")]);
+    expect(warnings).toEqual([expect.stringContaining("a converted value (at at)")]);
   });
 
   it("names the wrong field, and lists only the first of many", () => {
@@ -210,6 +210,22 @@ describe.for(LIBRARIES)("$name", ({ payment, dated, nested }) => {
     );
     await view(json(payment), READ);
     expect(warnings).toEqual([expect.stringContaining("would not be loaded as it was saved")]);
+  });
+});
+
+describe("a schema without roundTrip", () => {
+  it("runs once for each value, so a counter in it skips no number", async () => {
+    let next = 0;
+    const value = json(z.object({}).transform(() => ({ number: ++next })));
+    await log.producer({ value }).sendBatch({ topic, records: [{ value: {} }, { value: {} }] });
+    expect((await stored()).map((record) => record.json().number)).toEqual([1, 2]);
+    expect(warnings).toEqual([]);
+  });
+
+  it("warns of a renamed field", async () => {
+    const schema = z.object({ euros: z.number() }).transform(({ euros }) => ({ price: euros }));
+    await RECORD_WRITERS.send(json(schema), { euros: 1 });
+    expect(warnings).toEqual([expect.stringContaining("(at price)")]);
   });
 });
 

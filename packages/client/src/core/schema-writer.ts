@@ -1,7 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import { jsonForm } from "./json-form.ts";
 import { atField, type StandardSchema, validated } from "./standard-schema.ts";
-import { firstDifference, inShapeOf } from "./value-shape.ts";
+import { firstDifference, firstTransformed, inShapeOf } from "./value-shape.ts";
 
 /** Logs a warning. A serde belongs to no client, so its caller brings the logger. */
 export type Warn = (text: string) => void;
@@ -19,7 +19,7 @@ interface Writer<T, Result> {
   readonly [ROUND_TRIPS]?: true;
 }
 
-/** Reading back costs more than writing, so after this many values only one in as many is read. */
+/** The check costs more than writing, so after this many values only one in as many is checked. */
 const SAMPLE = 100;
 
 /** Returns the `serialize` function of `json(schema, { roundTrip })`. */
@@ -35,15 +35,17 @@ export function schemaWriter(
   if (roundTrip === false) return writeOutput;
   // Stored output is right for readers without the schema, so a misreading is only a warning.
   let count = 0;
-  let problem: string | undefined;
+  let path: readonly string[] | undefined;
   const withWarnings = (value: unknown, warn: Warn): string => {
     const text = writeOutput(value);
     count += 1;
     if (count > SAMPLE && count % SAMPLE !== 0) return text;
-    problem ??= misreading(schema, text);
-    if (problem !== undefined) {
+    // Reading the text back would run the transform again, and so advance a counter in it.
+    path ??= firstTransformed(value, JSON.parse(text));
+    if (path !== undefined) {
       warn(
-        `json(schema) writes the schema's output, which ${problem}: ` +
+        `json(schema) stores a converted value${atField(path.join("."))}, which the same schema ` +
+          "may reject or transform a second time: " +
           "pass { roundTrip: true } if readers use this schema, or { roundTrip: false } if they do not",
       );
     }
@@ -52,7 +54,7 @@ export function schemaWriter(
   return Object.assign(writeOutput, { [WITH_WARNINGS]: withWarnings });
 }
 
-/** Calls `serialize`, and lets `json(schema)` warn of a value that it would not read back. */
+/** Calls `serialize`, and lets `json(schema)` warn of a value that it might not read back. */
 export function serializeWith<T, Result>(
   serde: { readonly serialize: Writer<T, Result> },
   value: T,
@@ -96,17 +98,5 @@ function outputOf(schema: StandardSchema, text: string, value: unknown): unknown
       throw error;
     const message = `${error.message}; the value is validated as JSON, where a date is a string`;
     throw new CodedError("SERDE_FAILED", message, { details: error.details });
-  }
-}
-
-/** Says what goes wrong when the schema reads its own output. It quotes no data, since it is logged. */
-function misreading(schema: StandardSchema, text: string): string | undefined {
-  try {
-    const again = jsonForm(validated(schema, JSON.parse(text)), "refused");
-    const path = again === text ? undefined : firstDifference(JSON.parse(again), JSON.parse(text));
-    return path && `the same schema transforms a second time${atField(path.join("."))}`;
-  } catch (error) {
-    const field = CodedError.is(error) ? error.details["field"] : undefined;
-    return `the same schema cannot read${atField(String(field ?? ""))}`;
   }
 }

@@ -94,7 +94,7 @@ export function json<Output, Input = Output>(
 ): SchemaSerde<Output, Input>;
 /**
  * Creates a serde for JSON. Without a schema, the type `T` is not checked. With one, the serde stores
- * the schema's output, and warns if the same schema would reject or change that output.
+ * the schema's output, and warns if the same schema might reject or change that output.
  */
 export function json<T = unknown>(schema?: StandardSchema<T>): Serde<T>;
 export function json<T>(schema?: StandardSchema<T>, options?: JsonOptions): Serde<T> {

@@ -21,6 +21,23 @@ export function firstDifference(one: unknown, other: unknown): readonly string[]
 }
 
 /**
+ * Returns the path of the first field whose stored JSON differs from what a schema was given. Added
+ * fields are taken for defaults and missing ones for stripped, but both together may be a renaming.
+ */
+export function firstTransformed(given: unknown, stored: unknown): readonly string[] | undefined {
+  if (!isObject(given) || !isObject(stored)) return given === stored ? undefined : [];
+  const isList = Array.isArray(given) || Array.isArray(stored);
+  if (isList && given["length"] !== stored["length"]) return [];
+  const hasLost = Object.keys(given).some((key) => !(key in stored) && given[key] !== undefined);
+  for (const [key, field] of Object.entries(stored)) {
+    if (given[key] === undefined && !hasLost) continue;
+    const path = firstTransformed(given[key], field);
+    if (path !== undefined) return [key, ...path];
+  }
+  return undefined;
+}
+
+/**
  * Returns a schema's input without the fields that its output lacks. With `addsDefaults`, the result
  * also gets the fields that only the output has.
  */
