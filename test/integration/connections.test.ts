@@ -1,11 +1,14 @@
 // A client whose cluster starts late, whose network fails, or whose callers go away.
+import { execFile } from "node:child_process";
 import dns from "node:dns";
 import { setTimeout as delay } from "node:timers/promises";
+import { promisify } from "node:util";
 import { silentLogger } from "@stratalog/base";
 import { connect, type Stratalog } from "@stratalog/client";
 import { startTestCluster } from "@stratalog/testing";
 import { afterAll, describe, expect, it, vi } from "vitest";
 import { LossyProxy } from "../kit/faults/lossy-proxy.ts";
+import { STRATA } from "../kit/strata/strata-program.ts";
 
 afterAll(() => vi.restoreAllMocks());
 
@@ -60,6 +63,61 @@ describe("a client", () => {
     expect((await calls).flatMap(({ reason }) => reason?.message ?? [])).toEqual([]);
     expect(warn).toHaveBeenCalledWith({ cause: "brokers" }, expect.stringContaining("waiting"));
   });
+
+  it("waits for a cluster to log in to, as strata does with --request-timeout", async () => {
+    await using proxy = await LossyProxy.start();
+    await using _cluster = await startBehind(proxy);
+    const options = { brokers: [proxy.address], requestTimeoutMs: 120_000, logger: silentLogger };
+    const auth = { user: "admin", password: "a long test password" };
+    {
+      await using first = connect(options);
+      await createAll(first);
+      await first.access().init({ name: auth.user, password: auth.password });
+      await using admin = connect({ ...options, auth });
+      await admin.access().setMode("enforce");
+    }
+    const { target } = proxy;
+    proxy.target = undefined;
+    await using log = connect({ ...options, auth });
+    await using stranger = connect({ ...options, auth: { ...auth, password: "wrong" } });
+    const env = { ...process.env, STRATALOG_USER: auth.user, STRATALOG_PASSWORD: auth.password };
+    const args = [STRATA, "topic", "list", "--brokers", proxy.address];
+    const list = (...flags) => promisify(execFile)(process.execPath, [...args, ...flags], { env });
+    const calls = Promise.allSettled([
+      list("--request-timeout", "2m"),
+      log.producer().send({ topic: "orders", value: "one" }),
+      log
+        .consumer({ group: "a", topics: ["orders"], from: "earliest" })
+        .batches()
+        .next(),
+      log.queue({ name: "mail" }).work({ handler() {} }),
+      stranger.admin().listTopics(),
+    ]);
+    await expect(list()).rejects.toMatchObject({ stderr: expect.stringContaining(proxy.address) });
+    await delay(2_000);
+    proxy.target = target;
+    expect((await calls).flatMap(({ reason }) => reason?.code ?? [])).toEqual([
+      "AUTHENTICATION_FAILED",
+    ]);
+  });
+
+  it("does not wait at its close for aborted calls that never reached a cluster", async () => {
+    await using proxy = await LossyProxy.start();
+    const log = connect({ brokers: [proxy.address], requestTimeoutMs: 300_000 });
+    const signal = AbortSignal.timeout(200);
+    const record = { topic: "orders", value: "one" };
+    const calls = await Promise.allSettled([
+      log.admin().createTopic({ name: "orders" }, { signal }),
+      log.producer().send(record, { signal }),
+      log.producer().transaction((tx) => tx.send(record), { signal }),
+      log.queue({ name: "mail" }).add({ value: "one" }, { signal }),
+      log.queue({ name: "mail" }).work({ handler() {}, signal }),
+      log.stream({ topic: "events" }).append("key", [{ type: "made" }], { signal }),
+      log.replay({ topic: "orders", signal }).start(),
+    ]);
+    expect(calls.map(({ reason }) => reason?.code)).toEqual(calls.map(() => "ABORTED"));
+    await log.close({ timeoutMs: 300_000 });
+  }, 30_000);
 
   // The keepalive alone needs at least 30 seconds, which none of these calls has.
   it.each([

@@ -28,7 +28,7 @@ export class JobSender<Key, Value> {
   readonly #options: ProducerOptions<Key, Value>;
   readonly #topic: QueueTopic;
   /** Calls that wait for the topic or the feature level, in their order. */
-  #waiting: WaitingCall[] = [];
+  readonly #waiting = new Set<WaitingCall>();
   #search: Promise<void> | undefined;
 
   constructor(
@@ -98,7 +98,7 @@ export class JobSender<Key, Value> {
   /** Waits up to `timeoutMs` until every job is stored. */
   async close(timeoutMs: number): Promise<void> {
     const leftMs = this.#cluster.timeLeft(timeoutMs);
-    if (this.#search !== undefined) await this.#cluster.scope.waitFor(this.#search, timeoutMs);
+    if (this.#waiting.size > 0) await this.#cluster.scope.waitFor(this.#search, timeoutMs);
     try {
       await this.producer.close({ timeoutMs: Math.max(0, leftMs()) });
     } finally {
@@ -113,17 +113,20 @@ export class JobSender<Key, Value> {
   ): Promise<T> {
     // One search serves all waiting calls, but each job belongs to the trace of its own caller.
     const resume = this.#cluster.environment.telemetry === undefined ? send : isolateCalls(send);
+    let call: WaitingCall;
     const result = new Promise<T>((resolve, fail) => {
-      this.#waiting.push({ needsLevel, go: (topic) => resolve(resume(topic)), fail });
+      call = { needsLevel, go: (topic) => resolve(resume(topic)), fail };
+      this.#waiting.add(call);
     });
     this.#search ??= this.#find();
-    return signal === undefined ? result : this.#cluster.scope.race(result, signal);
+    if (signal === undefined) return result;
+    return this.#cluster.scope.race(result, signal).finally(() => this.#waiting.delete(call));
   }
 
   async #find(): Promise<void> {
     try {
       const topic = await this.#topic.find();
-      const refusal = this.#waiting.some(({ needsLevel }) => needsLevel)
+      const refusal = [...this.#waiting].some(({ needsLevel }) => needsLevel)
         ? await this.checkLevel().catch((error: unknown) => CodedError.from(error))
         : undefined;
       for (const call of this.#waiting) {
@@ -133,7 +136,7 @@ export class JobSender<Key, Value> {
     } catch (error) {
       for (const call of this.#waiting) call.fail(error);
     }
-    this.#waiting = [];
+    this.#waiting.clear();
     this.#search = undefined;
   }
 
