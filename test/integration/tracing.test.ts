@@ -333,6 +333,24 @@ it.each([
   },
 );
 
+it("onError starts in the context in which its worker was started", async () => {
+  const { queue } = await setUp({});
+  const storage = new AsyncLocalStorage<string>();
+  onTestFinished(() => storage.disable());
+  await queue.addBatch([{ value: 1 }, { value: 2 }, { value: 3 }]);
+  const seen: unknown[] = [];
+  const handler = (job) => {
+    storage.enterWith("handler");
+    return job.fail("broken");
+  };
+  const onError = () => {
+    seen.push(storage.getStore());
+    storage.enterWith("onError");
+  };
+  await storage.run("start", () => queue.work({ handler, onError }));
+  await expect.poll(() => seen).toEqual(["start", "start", "start"]);
+});
+
 it("the SDK's bundle does not load the peer, and its adapter fits the test cluster's", async () => {
   const program = `(async () => {
     require("@stratalog/client");
