@@ -10,6 +10,20 @@ export interface OrderEvent {
   readonly note: string;
 }
 
+/** The state of an entity. */
+export interface Order {
+  readonly count: number;
+  readonly total: number;
+}
+
+/** How every system turns events into a state. */
+export const FOLDING = {
+  initial: (): Order => ({ count: 0, total: 0 }),
+  fold: ({ count, total }: Order, { amount }: OrderEvent): Order => {
+    return { count: count + 1, total: total + amount };
+  },
+};
+
 /** An event and the entity that it belongs to. */
 export interface KeyedEvent {
   readonly key: string;
@@ -29,6 +43,8 @@ export interface EventStore extends AsyncDisposable {
   /** Resolves with the new revision once it is durable. Rejects if the key is at another. */
   append(event: KeyedEvent, expected: number): Promise<number>;
   read(key: string): Promise<readonly OrderEvent[]>;
+  /** Folds the key's events, and appends what `decide` returns unless the key has changed. */
+  command(key: string, decide: (order: Order) => OrderEvent): Promise<void>;
   /** Waits for the background work that a load has caused. */
   settle(): Promise<void>;
   /** Stops the servers in good order, and starts them again. */

@@ -1,6 +1,6 @@
 /**
  * Streams of entities on Stratalog and on PostgreSQL, in turn: `npm run bench -- streams`. It takes
- * about five minutes and needs Linux and 8 GiB of temporary space. PostgreSQL is skipped where it
+ * about six minutes and needs Linux and 8 GiB of temporary space. PostgreSQL is skipped where it
  * is not on the PATH. Progress goes to standard error, and the tables for docs/reference/performance.md to
  * standard output.
  *
@@ -11,6 +11,8 @@
  *
  *   read     ten events of a key, after a restart and without the page cache; once at a tenth
  *   append   conditional appends of one event, each to another key
+ *   command  fold, decide and append, on 10,000 recently used keys
+ *   history  Stratalog alone: `load` of 100 events, and of 100,000 with snapshots
  *   produce  Stratalog alone, on fresh brokers: a plain and an indexed topic take turns
  *
  *   --systems LIST  some of the systems, with commas between
@@ -18,8 +20,11 @@
  *   --runs 1        how often the servers are restarted and read; the data is loaded once, and
  *                   the other phases have four rounds, or this many if that is more
  *   --writers 512   appends that are open at a time
+ *   --keys N        the number of keys, without changing the times
  *   --scale 1       multiplies keys, records and times
  *   --quick         little of everything, to see that it works
+ *
+ * `--phases append,command,history --keys 400000` gives all ratios in under three minutes.
  */
 import process from "node:process";
 import { chosen, toolOptions } from "../../scripts/tool-options.ts";
@@ -28,7 +33,9 @@ import type { Measured } from "../kafka/workload.ts";
 import { describeMachine, machine } from "../report/machine.ts";
 import type { EventStore } from "./event-store.ts";
 import { indexedProduce } from "./indexed-produce.ts";
+import { longHistory } from "./long-history.ts";
 import { PostgresStore } from "./postgres.ts";
+import { ratioTables } from "./ratios.ts";
 import { StratalogStore } from "./stratalog.ts";
 import { Workload } from "./workload.ts";
 
@@ -37,21 +44,30 @@ const options = toolOptions({
   phases: String,
   runs: 1,
   writers: Number,
+  keys: Number,
   scale: 1,
   quick: false,
 });
 
 const STARTS = { stratalog: () => StratalogStore.start(), postgres: () => PostgresStore.start() };
 const systems = chosen(["stratalog", "postgres"], options.systems?.split(","));
-const phases = chosen(["read", "append", "produce"], options.phases?.split(","));
+const phases = chosen(
+  ["read", "append", "command", "history", "produce"],
+  options.phases?.split(","),
+);
 
 const scale = options.quick ? 0.005 : options.scale;
 const scaled = (full: number, least: number): number => Math.max(least, Math.round(full * scale));
 const writerCount = Math.max(1, Math.floor(options.writers ?? (options.quick ? 64 : 512)));
-const keyCount = scaled(1_000_000, Math.max(5_000, 2 * writerCount));
+const keyCount = Math.max(
+  Math.floor(options.keys ?? scaled(1_000_000, 5_000)),
+  1_000,
+  2 * writerCount,
+);
+const recentCount = Math.min(keyCount, scaled(10_000, 2 * writerCount));
 const runCount = Math.max(1, Math.floor(options.runs));
 const readRoundCount = scaled(40, 1);
-const appendSeconds = scaled(4_000, 500) / 1_000;
+const round = { writerCount, seconds: scaled(4_000, 500) / 1_000 };
 /** After one that does not count. */
 const roundCount = Math.max(runCount, options.quick ? 1 : 4);
 
@@ -75,14 +91,20 @@ async function measure(store: EventStore): Promise<void> {
   for (let run = 0; phases.includes("read") && run < runCount; run++) {
     add(await workload.readCold(readRoundCount));
   }
-  if (!phases.includes("append")) return;
-  await workload.append(writerCount, 2 * appendSeconds);
-  for (let round = 0; round < roundCount; round++) {
-    add(await workload.append(writerCount, appendSeconds));
+  if (phases.includes("append")) {
+    await workload.append({ ...round, seconds: 2 * round.seconds });
+    for (let count = 0; count < roundCount; count++) add(await workload.append(round));
+  }
+  if (phases.includes("command")) {
+    await workload.use(recentCount, writerCount);
+    await workload.command(round, recentCount);
+    for (let count = 0; count < roundCount; count++)
+      add(await workload.command(round, recentCount));
   }
 }
 
-for (const system of phases.some((phase) => phase !== "produce") ? systems : []) {
+const isCompared = phases.some((phase) => phase !== "produce" && phase !== "history");
+for (const system of isCompared ? systems : []) {
   const started = await STARTS[system]();
   if (typeof started === "string") {
     console.log(`${system} is skipped: ${started}`);
@@ -91,6 +113,10 @@ for (const system of phases.some((phase) => phase !== "produce") ? systems : [])
   await using store = started;
   await measure(store);
 }
+if (systems.includes("stratalog") && phases.includes("history")) {
+  await using store = await StratalogStore.start();
+  note(stores, { target: store.title, measured: await longHistory(store, scaled(200, 10)) });
+}
 if (systems.includes("stratalog") && phases.includes("produce")) {
   await using store = await StratalogStore.start();
   const volume = { roundCount, recordCount: scaled(1_500_000, 10_000) };
@@ -98,5 +124,6 @@ if (systems.includes("stratalog") && phases.includes("produce")) {
 }
 const tables = [stores, topics]
   .filter((samples) => samples.length > 0)
-  .map((own) => comparison(own));
+  .map((own) => comparison(own))
+  .concat(ratioTables(stores));
 if (tables.length > 0) console.log([`${describeMachine(machine())}\n`, ...tables].join("\n"));

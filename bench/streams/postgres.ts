@@ -10,7 +10,13 @@ import pg from "pg";
 import { from as copyFrom } from "pg-copy-streams";
 import { eventually } from "../../test/kit/waits/eventually.ts";
 import { freePorts } from "../../test/kit/clusters/free-ports.ts";
-import type { EventStore, KeyedEvent, OrderEvent } from "./event-store.ts";
+import {
+  type EventStore,
+  FOLDING,
+  type KeyedEvent,
+  type Order,
+  type OrderEvent,
+} from "./event-store.ts";
 
 const LOOPBACK = "127.0.0.1";
 const USER = "bench";
@@ -95,6 +101,12 @@ export class PostgresStore implements EventStore {
   async read(key: string): Promise<readonly OrderEvent[]> {
     const { rows } = await this.#pool.query<{ data: OrderEvent }>({ ...READ, values: [key] });
     return rows.map(({ data }) => data);
+  }
+
+  async command(key: string, decide: (order: Order) => OrderEvent): Promise<void> {
+    let order = FOLDING.initial();
+    for (const event of await this.read(key)) order = FOLDING.fold(order, event);
+    await this.append({ key, value: decide(order) }, order.count - 1);
   }
 
   /** Otherwise the server would vacuum during a later phase. */

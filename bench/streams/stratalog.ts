@@ -2,7 +2,14 @@ import { connect, json, type Stratalog } from "@stratalog/client";
 import { eventually } from "../../test/kit/waits/eventually.ts";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { PRODUCTION_SETTINGS } from "../canonical/run.ts";
-import { type EventStore, type KeyedEvent, type OrderEvent, PARTITIONS } from "./event-store.ts";
+import {
+  type EventStore,
+  FOLDING,
+  type KeyedEvent,
+  type Order,
+  type OrderEvent,
+  PARTITIONS,
+} from "./event-store.ts";
 import { untilIdle } from "./process-usage.ts";
 
 const TOPIC = "orders";
@@ -60,6 +67,10 @@ export class StratalogStore implements EventStore {
     return (await this.#client.stream.read(key)).events;
   }
 
+  async command(key: string, decide: (order: Order) => OrderEvent): Promise<void> {
+    await this.#client.orders.update(key, { decide: (order) => [decide(order)] });
+  }
+
   async settle(): Promise<void> {
     await eventually("the indexes have all records", async () => {
       return (await this.#gauge("index_backlog_records")) === 0;
@@ -99,5 +110,10 @@ export class StratalogStore implements EventStore {
 function clientOf({ addresses }: ProcessCluster) {
   const log = connect({ brokers: addresses });
   const value = json<OrderEvent>();
-  return { log, producer: log.producer({ value }), stream: log.stream({ topic: TOPIC, value }) };
+  return {
+    log,
+    producer: log.producer({ value }),
+    stream: log.stream({ topic: TOPIC, value }),
+    orders: log.stream({ topic: TOPIC, value, ...FOLDING }),
+  };
 }

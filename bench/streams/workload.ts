@@ -13,11 +13,19 @@ const DROPPED_FILE_KIB = 16;
 /** A prime: steps of it visit every entity before any comes again. */
 const STRIDE = 7_919;
 
+/** How many writers write for how long. */
+interface Round {
+  readonly writerCount: number;
+  readonly seconds: number;
+}
+
 /** The same entities and phases for every system. */
 export class Workload {
   readonly #store: EventStore;
   /** Of each entity that is loaded. */
   readonly #revisions: number[] = [];
+  /** The events of each entity beyond those that were loaded. */
+  readonly #addedCounts: number[] = [];
   #turn = 0;
 
   constructor(store: EventStore) {
@@ -28,7 +36,10 @@ export class Workload {
   async load(keyCount: number): Promise<Measured> {
     const store = this.#store;
     const first = this.#revisions.length;
-    while (this.#revisions.length < keyCount) this.#revisions.push(-1);
+    while (this.#revisions.length < keyCount) {
+      this.#revisions.push(-1);
+      this.#addedCounts.push(0);
+    }
     const startMs = performance.now();
     for (let version = 0; version < EVENTS_PER_KEY; version++) {
       let next = first;
@@ -82,18 +93,62 @@ export class Workload {
   }
 
   /** Each writer appends one event at a time, always to another entity, at its known revision. */
-  async append(writerCount: number, seconds: number): Promise<Measured> {
+  async append(round: Round): Promise<Measured> {
+    const names = { rate: "conditional appends/s", call: "append" };
+    return await this.#write({ ...round, ...names }, async (entity) => {
+      const expected = this.#revisions[entity] ?? -1;
+      this.#revisions[entity] = await this.#store.append(eventOf(entity, EVENTS_PER_KEY), expected);
+    });
+  }
+
+  /** Each writer runs one command at a time, on the first `entityCount` entities in turn. No append may follow. */
+  async command(round: Round, entityCount: number): Promise<Measured> {
+    const names = { rate: "commands/s", call: "command" };
+    return await this.#write({ ...round, ...names, entityCount }, (entity) =>
+      this.#command(entity),
+    );
+  }
+
+  /** Makes entities recently used, with one command on each. */
+  async use(entityCount: number, writerCount: number): Promise<void> {
+    let next = 0;
+    await inLanes(writerCount, async () => {
+      while (next < entityCount) {
+        const entity = next++;
+        await this.#command(entity);
+        this.#noteEvent(entity);
+      }
+    });
+  }
+
+  #command(entity: number): Promise<void> {
+    const expected = EVENTS_PER_KEY + (this.#addedCounts[entity] ?? 0);
+    return this.#store.command(keyOf(entity), ({ count }) => {
+      if (count !== expected)
+        throw new Error(`${keyOf(entity)} has ${count} of ${expected} events`);
+      return eventOf(entity, count).value;
+    });
+  }
+
+  #noteEvent(entity: number): void {
+    this.#addedCounts[entity] = (this.#addedCounts[entity] ?? 0) + 1;
+  }
+
+  async #write(
+    round: Round & { readonly rate: string; readonly call: string; readonly entityCount?: number },
+    writeTo: (entity: number) => Promise<void>,
+  ): Promise<Measured> {
+    const { writerCount, seconds, rate, call, entityCount } = round;
     const timesMs: number[] = [];
     const busy = new Set<number>();
     const write = async (startMs: number): Promise<void> => {
       while (performance.now() < startMs + seconds * 1_000) {
-        const entity = this.#nextEntity();
+        const entity = this.#nextEntity(entityCount);
         if (busy.has(entity)) continue;
         busy.add(entity);
         const calledMs = performance.now();
-        const expected = this.#revisions[entity] ?? -1;
-        const event = eventOf(entity, EVENTS_PER_KEY);
-        this.#revisions[entity] = await this.#store.append(event, expected);
+        await writeTo(entity);
+        this.#noteEvent(entity);
         timesMs.push(performance.now() - calledMs);
         busy.delete(entity);
       }
@@ -105,11 +160,11 @@ export class Workload {
     });
     const { p50, p99, count } = percentilesOf(timesMs);
     return {
-      "conditional appends/s": count / used.result,
-      "append p50, ms": p50,
-      "append p99, ms": p99,
-      "append, servers' CPU µs": used.serversUs / count,
-      "append, client's CPU µs": used.clientUs / count,
+      [rate]: count / used.result,
+      [`${call} p50, ms`]: p50,
+      [`${call} p99, ms`]: p99,
+      [`${call}, servers' CPU µs`]: used.serversUs / count,
+      [`${call}, client's CPU µs`]: used.clientUs / count,
     };
   }
 
@@ -135,8 +190,8 @@ export class Workload {
     return [...keys.values()];
   }
 
-  #nextEntity(): number {
-    return (this.#turn++ * STRIDE) % this.#revisions.length;
+  #nextEntity(count = this.#revisions.length): number {
+    return (this.#turn++ * STRIDE) % count;
   }
 }
 

@@ -1,0 +1,20 @@
+import { median } from "../../test/kit/observers/statistics.ts";
+import { markdownTable, type Sample } from "../kafka/comparison.ts";
+import { LONG_LOAD, SHORT_LOAD } from "./long-history.ts";
+
+/** A table of the ratios of medians that the samples allow, or none. */
+export function ratioTables(samples: readonly Sample[]): readonly string[] {
+  const of = (system: string, figure: string): number => {
+    const own = samples.filter(({ target }) => target.startsWith(system));
+    const values = own.flatMap(({ measured }) => measured[figure] ?? []);
+    return values.length === 0 ? Number.NaN : median(values);
+  };
+  const toPostgres = (figure: string): number => of("Stratalog", figure) / of("PostgreSQL", figure);
+  const rows = Object.entries({
+    "conditional appends/s, Stratalog to PostgreSQL": toPostgres("conditional appends/s"),
+    "commands/s, Stratalog to PostgreSQL": toPostgres("commands/s"),
+    "time of a load, 100,000 events to 100":
+      of("Stratalog", LONG_LOAD) / of("Stratalog", SHORT_LOAD),
+  }).flatMap(([name, ratio]) => (Number.isNaN(ratio) ? [] : [[name, ratio.toFixed(2)]]));
+  return rows.length === 0 ? [] : [markdownTable(["ratio", "times"], rows)];
+}
