@@ -121,11 +121,14 @@ export class BlockCursor implements PostingCursor {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
   readonly #firstBlock: number;
+  readonly #isChecked: boolean;
   #openedCount = 0;
   #position = 0;
   #blockEnd = 0;
 
-  constructor(bytes: Uint8Array, firstBlock: number) {
+  /** `isChecked`: the blocks are known to be intact. */
+  constructor(bytes: Uint8Array, firstBlock: number, isChecked = false) {
+    this.#isChecked = isChecked;
     this.#bytes = bytes;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     this.#firstBlock = firstBlock;
@@ -199,7 +202,10 @@ export class BlockCursor implements PostingCursor {
     const start = this.#openedCount * RUN_BLOCK_BYTES;
     if (start === this.#bytes.length) return false;
     const number = this.#firstBlock + this.#openedCount++;
-    if (this.#view.getUint32(start) !== checksumOf(this.#bytes, start, number)) {
+    if (
+      !this.#isChecked &&
+      this.#view.getUint32(start) !== checksumOf(this.#bytes, start, number)
+    ) {
       throw new IndexDamage(`block ${number} fails its checksum`);
     }
     this.#position = start + HEADER_BYTES;
@@ -223,6 +229,11 @@ function countBelow(fences: Uint32Array, word: number): number {
     else high = middle;
   }
   return low;
+}
+
+/** Whether a block passes its checksum. */
+export function isIntact(block: Uint8Array, number: number): boolean {
+  return new DataView(block.buffer, block.byteOffset).getUint32(0) === checksumOf(block, 0, number);
 }
 
 /** The checksum includes the block's number, so that a block in the wrong place fails it too. */

@@ -2,14 +2,20 @@ import type { Timers, Random } from "@stratalog/base";
 import type { MakeRun } from "./make-run.ts";
 import type { RunLocation } from "./posting-store.ts";
 
-/** The newest postings are written as a run when they reach either of these limits. */
+/** The newest postings are written as a run when they reach either limit of the table. */
 export interface IndexLimits {
   readonly tableRows: number;
   /** Limits how many bytes of the log must be read again after a crash. */
   readonly tableLogBytes: number;
+  /** The size of the cache of blocks, which all indexes of a broker share. */
+  readonly cacheBytes: number;
 }
 
-export const INDEX_LIMITS: IndexLimits = { tableRows: 131_072, tableLogBytes: 64 * 1024 * 1024 };
+export const INDEX_LIMITS: IndexLimits = {
+  tableRows: 131_072,
+  tableLogBytes: 64 * 1024 * 1024,
+  cacheBytes: 32 * 1024 * 1024,
+};
 
 /** Writes the runs of all of a broker's indexes. */
 export interface RunMaker {

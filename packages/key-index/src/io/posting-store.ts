@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import type { FileSystem, Semaphore } from "@stratalog/log-store";
 import type { BatchPostings } from "../core/batch-postings.ts";
+import type { BlockCache } from "../core/block-cache.ts";
 import type { RunContent } from "../core/index-settings.ts";
 import type { HashSeed, KeyHash } from "../core/key-hash.ts";
 import { offsetOfPosting, type IndexSpan, type Posting, postingOf } from "../core/posting.ts";
@@ -18,6 +19,8 @@ export interface RunLocation {
   readonly makeRun: MakeRun;
   /** Limits the disk reads of `findCommitted` in all indexes of a broker. */
   readonly lookupSemaphore: Semaphore;
+  /** Keeps the blocks that `lookUp` and `lookUpAll` read, for all indexes of a broker. */
+  readonly blockCache: BlockCache;
 }
 
 /** Which stored runs can be used. */
@@ -170,13 +173,10 @@ export class PostingStore {
     const searches = hashes.map((hash): HashSearch => {
       return { hash, found: [], countMax: countMax - inTables(hash, span).length };
     });
-    const isOpen = (search: HashSearch): boolean => search.found.length < search.countMax;
-    const visits = this.#runs
-      .map((run) => ({ run, own: searches.filter((s) => isOpen(s) && run.mayHave(s.hash, span)) }))
-      .filter(({ own }) => own.length > 0);
+    const visits = findInCache(this.#runs, searches, span);
     const search = async (): Promise<void> => {
-      for (const { run, own } of visits.toReversed()) {
-        await this.#noteDamage(run, run.find(own.filter(isOpen), span));
+      for (const { run, own } of visits) {
+        await this.#noteDamage(run, run.find(own.filter(isOpen), span, this.#place.blockCache));
       }
     };
     return {
@@ -292,6 +292,26 @@ export class PostingStore {
     this.#searches.add(tracked);
     return tracked;
   }
+}
+
+function isOpen(search: HashSearch): boolean {
+  return search.found.length < search.countMax;
+}
+
+/** Takes searches as far as cached blocks allow. Returns the runs that are left to read, newest first. */
+function findInCache(runs: readonly RunFile[], searches: readonly HashSearch[], span: IndexSpan) {
+  const visits = runs.toReversed().map((run) => ({ run, own: [] as HashSearch[] }));
+  for (const search of searches) {
+    let needsDisk = false;
+    for (const { run, own } of visits) {
+      if (!isOpen(search)) break;
+      if (!run.mayHave(search.hash, span)) continue;
+      // Postings are found newest first, so an older run must wait for a newer one's read.
+      needsDisk ||= !run.findCached(search, span);
+      if (needsDisk) own.push(search);
+    }
+  }
+  return visits.filter(({ own }) => own.length > 0);
 }
 
 /** Searches a table and its successors, the newest first. */

@@ -5,11 +5,12 @@ import {
   FileSystemError,
   isUnreadable,
 } from "@stratalog/log-store";
+import type { BlockCache, CachedBlocks } from "../core/block-cache.ts";
 import { filterMayHave } from "../core/bloom-filter.ts";
 import type { KeyHash } from "../core/key-hash.ts";
 import { offsetOfPosting, type IndexSpan, type Posting } from "../core/posting.ts";
 import { type PlannedRead, planReads } from "../core/read-plan.ts";
-import { BlockCursor, IndexDamage, RUN_BLOCK_BYTES } from "../core/run-blocks.ts";
+import { BlockCursor, blocksOf, IndexDamage, RUN_BLOCK_BYTES } from "../core/run-blocks.ts";
 import {
   decodeRunFooter,
   RUN_TRAILER_BYTES,
@@ -43,6 +44,7 @@ export class RunFile {
   readonly sizeBytes: number;
   readonly #fileSystem: FileSystem;
   readonly #footer: RunFooter;
+  readonly #cached: CachedBlocks = new Map();
   #handle: Promise<FileHandle> | undefined;
   #readCount = 0;
   #wasRead = false;
@@ -72,7 +74,8 @@ export class RunFile {
   }
 
   get memoryBytes(): number {
-    return this.#footer.filter.length + this.#footer.fences.byteLength;
+    const { filter, fences } = this.#footer;
+    return filter.length + fences.byteLength + this.#cached.size * RUN_BLOCK_BYTES;
   }
 
   /** Checks the Bloom filter, without reading the disk. There are no false negatives. */
@@ -85,16 +88,31 @@ export class RunFile {
    * Adds to each search its hash's postings within a span. The hashes must differ. Searches share
    * the reads of their blocks, because a repeated batch has thousands of known message ids.
    */
-  async find(searches: readonly HashSearch[], span: IndexSpan): Promise<void> {
+  async find(searches: readonly HashSearch[], span: IndexSpan, cache?: BlockCache): Promise<void> {
     const reads = planReads(this.#footer.fences, searches, READ_BLOCKS).values();
     const work = async (): Promise<void> => {
-      for (const read of reads) await this.#search(read, span);
+      for (const read of reads) await this.#search(read, span, cache);
     };
     // The file may be closed as soon as this call ends, so wait for all reads even if one fails.
     const count = Math.min(PARALLEL_READS, searches.length);
     for (const outcome of await Promise.allSettled(Array.from({ length: count }, work))) {
       if (outcome.status === "rejected") throw outcome.reason;
     }
+  }
+
+  /** Like `find`, from cached blocks alone. If one is missing, it adds nothing and returns false. */
+  findCached(search: HashSearch, span: IndexSpan): boolean {
+    const foundCount = search.found.length;
+    const { first, end } = blocksOf(this.#footer.fences, search.hash);
+    for (let block = first; block < end; block++) {
+      const bytes = this.#cached.get(block);
+      if (bytes === undefined) {
+        search.found.length = foundCount;
+        return false;
+      }
+      if (collect(new BlockCursor(bytes, block, true), search, block, span)) break;
+    }
+    return true;
   }
 
   /** All postings, some blocks at a time. */
@@ -120,22 +138,26 @@ export class RunFile {
     await opened?.then((handle) => handle.close()).catch(() => {});
   }
 
-  async #search({ first, end, searches }: PlannedRead<HashSearch>, span: IndexSpan): Promise<void> {
+  async #search(
+    { first, end, searches }: PlannedRead<HashSearch>,
+    span: IndexSpan,
+    cache?: BlockCache,
+  ): Promise<void> {
     const [only] = searches;
     if (only === undefined || searches.length > 1) {
-      const cursor = await this.#read(first, end - first);
+      const cursor = await this.#read(first, end - first, cache);
       for (const { search, block } of searches) collect(cursor, search, block, span);
       return;
     }
     // A key may fill many blocks, of which a search for its newest postings needs only the first.
     for (let block = first; block < end; ) {
       const count = Math.min(end - block, block === first ? FIRST_READ_BLOCKS : READ_BLOCKS);
-      if (collect(await this.#read(block, count), only.search, block, span)) return;
+      if (collect(await this.#read(block, count, cache), only.search, block, span)) return;
       block += count;
     }
   }
 
-  async #read(block: number, count: number): Promise<BlockCursor> {
+  async #read(block: number, count: number, cache?: BlockCache): Promise<BlockCursor> {
     this.#readCount++;
     this.#wasRead = true;
     const opened = (this.#handle ??= this.#fileSystem.open(this.path, "read"));
@@ -145,6 +167,7 @@ export class RunFile {
         throw error;
       });
       const bytes = await readWhole(handle, block * RUN_BLOCK_BYTES, count * RUN_BLOCK_BYTES);
+      cache?.keep(this.#cached, bytes, block);
       return new BlockCursor(bytes, block);
     } finally {
       this.#readCount--;

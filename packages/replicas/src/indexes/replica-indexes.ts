@@ -1,6 +1,8 @@
 import { join } from "node:path";
 import { CodedError, type GroupNumber, type Logger, type TopicId } from "@stratalog/base";
 import {
+  BlockCache,
+  INDEX_LIMITS,
   type IndexOptions,
   IndexPart,
   type IndexSettings,
@@ -42,6 +44,7 @@ interface BuildReport {
 export class ReplicaIndexes {
   readonly #options: ReplicaIndexesOptions;
   readonly #lookupSemaphore: Semaphore;
+  readonly #blockCache: BlockCache;
   /** The rows that each open index had at its last maintenance. */
   readonly #rowCounts = new Map<IndexPart, number>();
   #rowCount = 0;
@@ -51,6 +54,7 @@ export class ReplicaIndexes {
   constructor(options: ReplicaIndexesOptions) {
     this.#options = options;
     this.#lookupSemaphore = createLookupSemaphore(options.fileSystem);
+    this.#blockCache = new BlockCache(options.limits?.cacheBytes ?? INDEX_LIMITS.cacheBytes);
   }
 
   /** The indexes that are open. */
@@ -68,6 +72,7 @@ export class ReplicaIndexes {
       const part: IndexPart = new IndexPart(context, {
         ...options,
         lookupSemaphore: this.#lookupSemaphore,
+        blockCache: this.#blockCache,
         isShortOfMemory,
         onMaintained: () => this.#onMaintained(part, topic(), context.state.partition),
         onClosing: () => this.#count(part, undefined),

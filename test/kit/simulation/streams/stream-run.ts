@@ -94,7 +94,7 @@ class StreamRun {
     const { cluster, shape, topics, dice } = this.world;
     for (const machine of cluster.machines) {
       const { onLine } = machine;
-      machine.indexLimits = { tableRows: dice.pick([6, 12, 24]) };
+      machine.indexLimits = { tableRows: dice.pick([6, 12, 24]), cacheBytes: 4_096 };
       machine.onDebugLine = (message) => this.#count(message);
       machine.onLine = (fields, message) => {
         onLine?.(fields, message);
