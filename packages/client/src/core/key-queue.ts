@@ -38,6 +38,8 @@ export class KeyQueue extends PartitionQueue {
   readonly #waiting: AppendBatch[] = [];
   /** The position of the first open batch among all that this queue has had. */
   #firstPosition = 0;
+  /** The next batch will probably be as large, and each step of its growth would copy it. */
+  #lastBytes = 0;
   #sharedBytesMax = SHARED_BYTES_MAX;
 
   constructor(options: KeyQueueOptions) {
@@ -76,7 +78,8 @@ export class KeyQueue extends PartitionQueue {
     const index = isAlone ? waiting.length : this.#findRoom(first, append, nowMs);
     let batch = waiting[index];
     if (batch === undefined) {
-      batch = this.#newBatch(BATCH_HEADER_BYTES + append.sizeBytes, nowMs);
+      const likelyBytes = isAlone || index > 0 ? 0 : Math.min(this.#lastBytes, SHARED_BYTES_MAX);
+      batch = this.#newBatch(BATCH_HEADER_BYTES + append.sizeBytes + likelyBytes, nowMs);
       if (!isAlone) batch.roomBytes = this.#sharedBytesMax - BATCH_HEADER_BYTES;
       waiting.push(batch);
     }
@@ -90,8 +93,10 @@ export class KeyQueue extends PartitionQueue {
 
   override closeOpen(): ProduceBatch | undefined {
     const batch = this.#waiting.shift();
-    if (batch !== undefined) this.#firstPosition++;
-    return batch?.close(this.lane, batch.condition);
+    if (batch === undefined) return undefined;
+    this.#firstPosition++;
+    this.#lastBytes = batch.sizeBytes;
+    return batch.close(this.lane, batch.condition);
   }
 
   /** Halves a batch whose refusal names no append, until the one that it is meant for is alone. */

@@ -8,6 +8,11 @@ import { type Serializer, serializePlain } from "../../core/serde.ts";
 /** The bytes of a key or value, or their promise. Promised bytes are in memory of their own. */
 export type EncodedField = Uint8Array | null | Promise<Uint8Array | null>;
 
+/** Short strings go into Buffer's pool, which is many times cheaper than memory of their own. */
+export function pooledUtf8(text: string): Uint8Array {
+  return Buffer.from(text);
+}
+
 /** Turns a key or value into bytes; `text` encodes a text. Fails with SERDE_FAILED. */
 export function encodeField<T>(
   field: T | null | undefined,

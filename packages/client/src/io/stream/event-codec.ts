@@ -1,9 +1,9 @@
-import { CodedError, encodeUtf8 } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { Warn } from "../../core/schema-writer.ts";
 import { isPromiseLike } from "../../core/json-form.ts";
 import { perRecord, type SerdeContext, serdeFor } from "../../core/per-record.ts";
 import type { Serializer } from "../../core/serde.ts";
-import { encodeField } from "../producer/field-encoding.ts";
+import { encodeField, pooledUtf8 } from "../producer/field-encoding.ts";
 import type { RecordContent } from "../producer/producer-record.ts";
 import type { EventRecord, EventSerde } from "./stream-types.ts";
 
@@ -45,7 +45,7 @@ export function eventWriter<Event>(
         throw unreadable("the serde has turned it into null, which is a deletion");
       return readBack === undefined ? bytes : checkReadable(serde, bytes, readBack);
     };
-    const encoded = encodeField(event, serde, encodeUtf8, readBack?.warn);
+    const encoded = encodeField(event, serde, pooledUtf8, readBack?.warn);
     return encoded instanceof Promise ? encoded.then(check) : check(encoded);
   };
 }

@@ -1,4 +1,4 @@
-import { CodedError, encodeUtf8, SUBCODE } from "@stratalog/base";
+import { CodedError, SUBCODE } from "@stratalog/base";
 import type { ReadStreamResponse } from "@stratalog/protocol";
 import { openBatch, partitionOfKey, validateBatch } from "@stratalog/record-batch";
 import { LEADER_BACKOFF } from "../../core/backoff.ts";
@@ -6,6 +6,7 @@ import { BatchReader } from "../../core/batch-reader.ts";
 import type { ConsumedRecord, ConsumerSerdes, RecordOrigin } from "../../core/consumed-record.ts";
 import { forgetLeader } from "../ask-leaders.ts";
 import type { Cluster } from "../cluster.ts";
+import { pooledUtf8 } from "../producer/field-encoding.ts";
 import { answerTimeoutMs, type Outcome, retryUntil } from "../retry-until.ts";
 
 /** One request for the records of a key. */
@@ -42,7 +43,7 @@ const WHOLE_BATCH = { from: 0, to: Infinity };
 
 /** The bytes of a key. Throws INVALID_REQUEST for what is neither text nor bytes. */
 export function streamKey(key: string | Uint8Array): Uint8Array {
-  if (typeof key === "string") return encodeUtf8(key);
+  if (typeof key === "string") return pooledUtf8(key);
   if (ArrayBuffer.isView(key)) return key;
   throw new CodedError(
     "INVALID_REQUEST",
