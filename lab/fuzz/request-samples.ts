@@ -76,6 +76,15 @@ const REQUESTS: Readonly<Record<string, readonly (readonly [string, object])[]>>
     ],
     ["AppendStreamRequest", { topic: "noise", events: [{ id: "x" }], expected: { revision: 3 } }],
   ],
+  AppendMany: [
+    [
+      "AppendManyStreamRequest",
+      {
+        topic: "noise",
+        streams: [{ events: [{ id: "x" }] }, { key: encodeUtf8("k"), expected: { revision: 3 } }],
+      },
+    ],
+  ],
   GetMetadata: [["GetMetadataRequest", { topics: ["noise", "nowhere"], allTopics: false }]],
   CreateTopic: [
     [

@@ -269,6 +269,16 @@ export const FIXED_LIMITS: readonly FixedLimit[] = [
     ask: (count) => call("StreamService/Append", { topic: TOPIC, events: many(count, () => ({})) }),
   },
   {
+    what: "keys in one `AppendMany`",
+    bound: 250,
+    code: REQUEST,
+    ask: (count) =>
+      call("StreamService/AppendMany", {
+        ...NO_STREAM,
+        streams: many(count, () => ({ events: [{}] })),
+      }),
+  },
+  {
     what: "a message id",
     bound: 1_024,
     unit: "bytes",
