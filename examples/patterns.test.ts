@@ -88,6 +88,9 @@ describe("bank-account.ts", () => {
     expect(reasons).toEqual(Array(9).fill(expect.any(InsufficientFunds)));
     expect(await withdraw(outcomes.findIndex(({ status }) => status === "fulfilled"))).toBe(10);
     expect(await banks[0]!.balance("ann")).toBe(10);
+    await Promise.all(banks.map((bank) => bank.transfer("ann", "bob", 7, "rent")));
+    await expect(banks[0]!.transfer("ann", "bob", 7, "more")).rejects.toThrow(InsufficientFunds);
+    expect([await banks[1]!.balance("ann"), await banks[2]!.balance("bob")]).toEqual([3, 7]);
   });
 });
 
