@@ -1,6 +1,7 @@
 // Cached states and snapshots make commands cheap, and never change a result.
 import { deserialize, serialize } from "node:v8";
 import { bytes } from "@stratalog/client";
+import { crc32c } from "@stratalog/record-batch";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { startTestCluster } from "./test-cluster.ts";
@@ -132,6 +133,22 @@ describe("a snapshot", { timeout: 60_000 }, () => {
     }
     expect(await loadCold({ version: 2 })).toMatchObject({ state: events, count: 6_000 });
     expect(decoded).toEqual([5_999]);
+  });
+
+  it.each([
+    ["the same events", "layout", "layout", 7],
+    ["another event at its revision", /"checksum":\d+/, '"checksum":1', 1],
+    ["a revision that the log has lost", '"lastOffset":2', '"lastOffset":9', 1],
+    ["the cluster before a restore", '"origin":"', '"origin":"old-', 1],
+  ])("is used only if it fits the log: one of %s", async (...[, field, changed, first]) => {
+    const { loadCold, stored, outsider } = await scene();
+    await outsider.append("a", [1, 2, 3]);
+    await loadCold();
+    const text = Buffer.from((await stored.last("a")).event).toString("utf8", 4);
+    const edited = Buffer.from(`....${text.replace(field, changed).replace("[1,", "[7,")}`);
+    edited.writeUInt32BE(crc32c(edited, 4));
+    await stored.append("a", [edited]);
+    expect((await loadCold()).state).toEqual([first, 2, 3]);
   });
 
   it("does not outlive the events that retention has removed", async () => {

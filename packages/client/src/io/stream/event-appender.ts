@@ -52,14 +52,13 @@ export class EventAppender<Event, Input = Event> {
     this.#options = options;
   }
 
-  /** `stored` has the events as a reader gets them. */
-  async append(key: Uint8Array, events: readonly Input[], options: AppendOptions<Input> & ReadIn) {
-    const { records, condition, stored } = this.#prepare(key, events, options);
-    const place = await this.#send({ records, condition, topicId: options.topicId }, options);
-    return { revision: place.offset, duplicate: place.duplicate === true, place, stored };
+  async append(key: Uint8Array, events: readonly Input[], options: AppendOptions<Input>) {
+    const { records, condition } = this.#prepare(key, events, options);
+    const place = await this.#send({ records, condition }, options);
+    return { revision: place.offset, duplicate: place.duplicate === true, place };
   }
 
-  /** Serializes events without sending them. */
+  /** Serializes events without sending them. `stored` has them as a reader gets them. */
   async encode(key: Uint8Array, events: readonly Input[], options: AppendOptions<Input>) {
     const { records: unwritten, stored } = this.#prepare(key, events, options);
     const records: EncodedEvent[] = [];
