@@ -64,7 +64,9 @@ export class EventReader<Event> {
 
   /** Whether the log has a record of a key at an offset. */
   async has(key: Uint8Array, offset: number, signal: AbortSignal | undefined): Promise<boolean> {
-    const { records } = await this.#readPage({ key, fromOffset: offset, maxRecords: 1, signal });
+    // The index lists the newest records first, so a forward read would go through all later ones.
+    const query = { key, backwards: true, fromOffset: offset, maxRecords: 1, signal };
+    const { records } = await this.#readPage(query);
     return records[0]?.position === offset;
   }
 
