@@ -2,7 +2,7 @@ import { decodeJson, encodeJson, shape } from "@stratalog/base";
 import { crc32c } from "@stratalog/record-batch";
 
 /** The events that a state was folded from, in enough detail to check that the log still has them. */
-export interface History {
+export interface FoldedHistory {
   /** The ids of the cluster and the topic. A restored or recreated topic uses offsets again. */
   readonly origin: string;
   readonly firstOffset: number;
@@ -15,7 +15,7 @@ export interface History {
 /** An entity's serialized state, as the fold of one version has made it. */
 export interface EntitySnapshot {
   readonly version: number;
-  readonly history: History;
+  readonly history: FoldedHistory;
   readonly state: Uint8Array;
 }
 

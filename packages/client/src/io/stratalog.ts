@@ -151,7 +151,8 @@ export class Stratalog implements AsyncDisposable {
 
   /**
    * Returns an object that uses a topic as an event store, with one stream of events for each key.
-   * With `initial` and `fold`, it computes the entities' states and caches them, so keep the object.
+   * With `initial` and `fold`, it computes the entities' states and caches them, so keep the
+   * object.
    */
   stream<Event = unknown, State = unknown, EventIn = unknown>(
     options: StreamOptions<Event, EventSerde<Event>> &
@@ -172,9 +173,9 @@ export class Stratalog implements AsyncDisposable {
   /**
    * Changes several entities atomically. They must be in one topic that has a single partition.
    *
-   * `work` only collects writes through `tx`, which are stored when it returns. It runs again after a
-   * conflict, so it must not have side effects. If it throws, the call rejects and stores nothing. If
-   * the topic knows the `id` of any write, the whole call is a duplicate.
+   * `work` only collects writes through `tx`, which are stored when it returns. It runs again after
+   * a conflict, so it must not have side effects. If it throws, the call rejects and stores
+   * nothing. If the topic knows the `id` of any write, the whole call is a duplicate.
    */
   updateStreams<Result>(
     work: (tx: StreamTransaction) => Result | PromiseLike<Result>,

@@ -2,10 +2,10 @@ import { present } from "@stratalog/base";
 import type { EncodedEvents } from "./event-codec.ts";
 import { type Folded, revisionAt, type StreamStates } from "./stream-states.ts";
 import type { Revision } from "./stream-types.ts";
-import type { Commit, Entity } from "./update.ts";
+import type { Commit, UpdatedEntity } from "./update.ts";
 
 /** An entity during an update that uses its stream's fold. Each state that it gives is a new copy. */
-export class CachedEntity<Event, State> implements Entity<Event, State> {
+export class CachedEntity<Event, State> implements UpdatedEntity<Event, State> {
   readonly keptBy: "stream" | undefined;
   /** Which events are read depends on the caches, so their ids must not decide anything. */
   readonly hasId = undefined;
@@ -13,7 +13,7 @@ export class CachedEntity<Event, State> implements Entity<Event, State> {
   readonly #key: Uint8Array;
   readonly #signal: AbortSignal | undefined;
   #known: Folded | undefined;
-  /** A copy of the state that nobody has been given yet. */
+  /** A copy of the state that `state()` has not returned yet. */
   #spare: { readonly state: State } | undefined;
 
   constructor(states: StreamStates<Event, State>, key: Uint8Array, signal?: AbortSignal) {

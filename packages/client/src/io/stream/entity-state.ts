@@ -5,7 +5,7 @@ import { fromPublicOffset, toPublicOffset } from "../../core/public-offset.ts";
 import { ChangeGuard, isPlainData, lookalikeOf } from "../change-guard.ts";
 import type { EncodedEvents } from "./event-codec.ts";
 import type { ReadOptions, ReadResult, Revision, UpdateOptions } from "./stream-types.ts";
-import type { Commit, Entity } from "./update.ts";
+import type { Commit, UpdatedEntity } from "./update.ts";
 
 type Folding<Event, State> = Pick<
   UpdateOptions<Event, State>,
@@ -32,10 +32,10 @@ const fates = new WeakMap<object, Fate>();
 
 /**
  * An entity during an update that brings its own fold, which may change states in place. Changes to
- * plain data are moved to a copy, so that each result keeps the state of its revision. An instance of
- * a class cannot be copied. It moves on, and `fates` remembers how far.
+ * plain data are moved to a copy, so that each result keeps the state of its revision. An instance
+ * of a class cannot be copied. It moves on, and `fates` remembers how far.
  */
-export class EntityState<Event, State> implements Entity<Event, State> {
+export class EntityState<Event, State> implements UpdatedEntity<Event, State> {
   readonly keptBy: "caller" | undefined;
   readonly topicId = undefined;
   revision: Revision = "none";
@@ -141,7 +141,8 @@ export class EntityState<Event, State> implements Entity<Event, State> {
 
   /**
    * Returns the state after events. Other entities share `initial`, and earlier results share the
-   * state, so changes to both are undone before any other code runs, unless the fold is asynchronous.
+   * state, so changes to both are undone before any other code runs, unless the fold is
+   * asynchronous.
    */
   async #fold(events: readonly Event[]): Promise<State> {
     const { initial, fold } = this.#folding;

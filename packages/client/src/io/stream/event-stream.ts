@@ -35,7 +35,7 @@ import {
 import { type StreamParts, statesOf } from "./stream-parts.ts";
 import { revisionAt, StreamStates } from "./stream-states.ts";
 import type * as Stream from "./stream-types.ts";
-import { keyName, Turns } from "./turns.ts";
+import { keyName, KeyTurns } from "./key-turns.ts";
 import { type Command, Update } from "./update.ts";
 
 /** A command with all that `update` accepts. */
@@ -60,7 +60,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
   readonly #producer: Producer<Uint8Array, EventWriter | null>;
   readonly #reader: EventReader<Event>;
   readonly #appender: EventAppender<Event, Input>;
-  readonly #updates: Turns;
+  readonly #updates: KeyTurns;
 
   /** @internal Use `Stratalog.stream`. */
   constructor(
@@ -95,7 +95,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
       producer: this.#producer,
       logger: environment.logger,
     });
-    this.#updates = new Turns(this.#scope);
+    this.#updates = new KeyTurns(this.#scope);
     const [scope, reader] = [this.#scope, this.#reader];
     const states = hasFold(options) ? new StreamStates(cluster, scope, reader, options) : undefined;
     this.parts = { cluster, scope, topic, appender: this.#appender, states };
@@ -165,8 +165,8 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
   }
 
   /**
-   * Returns an entity's state after every event that was acknowledged before the call. It reads only
-   * the events after a cached state or a snapshot. The stream needs a `fold`.
+   * Returns an entity's state after every event that was acknowledged before the call. It reads
+   * only the events after a cached state or a snapshot. The stream needs a `fold`.
    */
   async load(
     key: Stream.StreamKey,
@@ -180,29 +180,29 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
   }
 
   /**
-   * Runs a command with optimistic concurrency. It calls `decide` with the entity's state to get new
-   * events, and appends them only if the entity has not changed in the meantime. After a conflict, it
-   * reads the newer events and calls `decide` again.
+   * Runs a command with optimistic concurrency. It calls `decide` with the entity's state to get
+   * new events, and appends them only if the entity has not changed in the meantime. After a
+   * conflict, it reads the newer events and calls `decide` again.
    *
    * Updates of the same key through this object run one after the other.
    */
   update(
     key: Stream.StreamKey,
     options: Stream.CommandOptions<Input, State> & { readonly fold?: undefined },
-  ): Promise<Stream.CommandResult<Input, State>>;
+  ): Promise<Stream.UpdateResult<Input, State>>;
   update<Own>(
     key: Stream.StreamKey,
     options: Stream.UpdateOptions<Event, Own, Own, Input> & { readonly initial: Own },
-  ): Promise<Stream.CommandResult<Input, Own>>;
+  ): Promise<Stream.UpdateResult<Input, Own>>;
   update<Own>(
     key: Stream.StreamKey,
     options: Stream.UpdateOptions<Event, Own, Own | undefined, Input>,
-  ): Promise<Stream.CommandResult<Input, Own | undefined>>;
+  ): Promise<Stream.UpdateResult<Input, Own | undefined>>;
   async update(
     key: Stream.StreamKey,
     given: object,
     further?: object,
-  ): Promise<Stream.CommandResult<Input, unknown>> {
+  ): Promise<Stream.UpdateResult<Input, unknown>> {
     const { logger } = this.#cluster.environment;
     takeOptions(AFTER_UPDATE_OPTIONS, further, logger);
     const raw = given as Stream.UpdateOptions<Event, State, State, Input>;

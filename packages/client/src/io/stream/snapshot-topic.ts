@@ -6,7 +6,7 @@ import { Producer } from "../producer/producer.ts";
 import type { Scope } from "../scope.ts";
 import { warnOnce } from "../warn-once.ts";
 import { readKey } from "./read-key.ts";
-import { keyName, Turns } from "./turns.ts";
+import { keyName, KeyTurns } from "./key-turns.ts";
 
 /** The newest record of a key in the topic. It has no snapshot if it is missing or damaged. */
 interface Slot {
@@ -32,7 +32,7 @@ export class SnapshotTopic {
   readonly #topic: string;
   readonly #isValid: IsValid;
   readonly #producer: Producer<Uint8Array, Uint8Array | null>;
-  readonly #writes: Turns;
+  readonly #writes: KeyTurns;
   #pausedUntilMs = -Infinity;
 
   constructor(cluster: Cluster, scope: Scope, topic: string, isValid: IsValid) {
@@ -41,7 +41,7 @@ export class SnapshotTopic {
     this.#topic = topic;
     this.#isValid = isValid;
     this.#producer = new Producer(cluster, { deliveryTimeoutMs: WRITE_TIMEOUT_MS });
-    this.#writes = new Turns(scope);
+    this.#writes = new KeyTurns(scope);
   }
 
   /** The caller has to check the snapshot against the entity's events. It never rejects. */

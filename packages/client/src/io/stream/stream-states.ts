@@ -1,6 +1,6 @@
 import { CodedError, present } from "@stratalog/base";
 import { crc32c } from "@stratalog/record-batch";
-import type { History } from "../../core/entity-snapshot.ts";
+import type { FoldedHistory } from "../../core/entity-snapshot.ts";
 import { isPromiseLike } from "../../core/json-form.ts";
 import type { KnownTopic } from "../../core/metadata-cache.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
@@ -13,13 +13,13 @@ import type { EncodedEvents } from "./event-codec.ts";
 import type { EventReader } from "./event-reader.ts";
 import { SnapshotTopic } from "./snapshot-topic.ts";
 import type { EventRecord, Revision, StateOptions } from "./stream-types.ts";
-import { keyName } from "./turns.ts";
+import { keyName } from "./key-turns.ts";
 
 /** An entity at one revision. It never changes, so any number of calls can share it. */
 export interface Folded {
   readonly topicId: string;
   /** Undefined for an entity without events. */
-  readonly history: History | undefined;
+  readonly history: FoldedHistory | undefined;
   /** Undefined without events, and for a state that would not survive its serde. */
   readonly packed: PackedState | undefined;
   /** The offset of the newest record that was seen, which may be a deletion; -1 for none. */
@@ -31,7 +31,7 @@ export interface Folded {
 }
 
 /** The result of a load. `state` belongs to the caller. */
-export interface Loaded<State> {
+export interface LoadedState<State> {
   readonly folded: Folded;
   readonly state: State;
 }
@@ -109,7 +109,7 @@ export class StreamStates<Event, State> {
   }
 
   /** The state after every event that was acknowledged before the call. */
-  async load(key: Uint8Array, range: LoadRange): Promise<Loaded<State>> {
+  async load(key: Uint8Array, range: LoadRange): Promise<LoadedState<State>> {
     const topic = await this.#cluster.topic(this.#options.topic, range.signal);
     const loaded = await this.#loadIn(topic, key, range);
     // The reads have found that the topic was recreated, so they may have seen parts of both.
@@ -176,7 +176,7 @@ export class StreamStates<Event, State> {
     await this.#snapshots?.close(timeoutMs);
   }
 
-  async #loadIn(topic: KnownTopic, key: Uint8Array, range: LoadRange): Promise<Loaded<State>> {
+  async #loadIn(topic: KnownTopic, key: Uint8Array, range: LoadRange): Promise<LoadedState<State>> {
     const recent = this.#recent.get(keyName(key));
     const fromMemory = recent && (await this.#foldFrom(recent, topic, key, range));
     if (fromMemory) return fromMemory;
@@ -203,7 +203,7 @@ export class StreamStates<Event, State> {
     { topicId }: KnownTopic,
     key: Uint8Array,
     { to = Infinity, signal }: LoadRange,
-  ): Promise<Loaded<State> | undefined> {
+  ): Promise<LoadedState<State> | undefined> {
     const origin = this.#originOf(topicId);
     const checkedMs = this.#nowMs();
     let { history, packed, savedCount } = start;
@@ -240,7 +240,7 @@ export class StreamStates<Event, State> {
    * Reads the page after a history. Returns undefined unless the log still has both of its ends:
    * retention takes the first event, and a deletion or a loss of data the last.
    */
-  async #readAfter(key: Uint8Array, history: History, max: number, signal?: AbortSignal) {
+  async #readAfter(key: Uint8Array, history: FoldedHistory, max: number, signal?: AbortSignal) {
     const { firstOffset, lastOffset, checksum } = history;
     const [{ records, events, next }, hasFirst] = await Promise.all([
       this.#reader.read(key, { from: lastOffset, max, signal }),
@@ -252,7 +252,7 @@ export class StreamStates<Event, State> {
     return { records: records.slice(1), events: events.slice(1), next };
   }
 
-  async #isInLog(key: Uint8Array, history: History): Promise<boolean> {
+  async #isInLog(key: Uint8Array, history: FoldedHistory): Promise<boolean> {
     const page = await this.#readAfter(key, history, 1);
     return page !== undefined && history.origin === this.#originOf(this.#knownTopicId());
   }
@@ -312,10 +312,10 @@ export class StreamStates<Event, State> {
 }
 
 function extended(
-  history: History | undefined,
+  history: FoldedHistory | undefined,
   origin: string,
   records: readonly EventRecord<unknown>[],
-): History | undefined {
+): FoldedHistory | undefined {
   const [first, last] = [records[0], records.at(-1)];
   if (first === undefined || last === undefined) return history;
   return {

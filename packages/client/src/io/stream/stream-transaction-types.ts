@@ -15,13 +15,20 @@ export interface UpdateStreamsOptions extends WaitOptions {
  */
 export interface StreamTransaction {
   /**
-   * Runs a command on an entity of a stream that has a fold. `decide` also sees the events that this
-   * transaction has given the entity so far. Resolves with the state that the entity will have.
+   * Runs a command on an entity of a stream that has a fold. `decide` also sees the events that
+   * this transaction has given the entity so far. Resolves with the state that the entity will
+   * have.
    */
-  update<Event, Input, State>(
+  update<
+    Event,
+    Input,
+    State,
+    // Without this parameter, TypeScript would widen the literals in the events of `decide`.
+    Options extends Omit<CommandOptions<Input, State>, "attempts" | "signal">,
+  >(
     stream: EventStream<Event, Input, State>,
     key: StreamKey,
-    options: Omit<CommandOptions<Uninferred<Input>, Uninferred<State>>, "attempts" | "signal">,
+    options: Options,
   ): Promise<{ readonly state: State; readonly events: readonly Input[] }>;
   /** Adds events to an entity without reading it. */
   append<Event, Input, State>(
@@ -53,8 +60,9 @@ export interface WrittenEntity {
 }
 
 /**
- * The result of {@link Stratalog.updateStreams}. `result` is what your function returned. A duplicate
- * has none, because that run stored nothing, and its `written` has the entities that the run used.
+ * The result of {@link Stratalog.updateStreams}. `result` is what your function returned. A
+ * duplicate has none, because that run stored nothing, and its `written` has the entities that the
+ * run used.
  */
 export type UpdateStreamsResult<Result> = { readonly written: readonly WrittenEntity[] } & (
   | { readonly duplicate: false; readonly result: Result }

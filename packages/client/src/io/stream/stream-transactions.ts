@@ -14,7 +14,7 @@ import type {
 } from "./stream-transaction-types.ts";
 import { TransactionDraft } from "./transaction-draft.ts";
 import { endTransaction } from "./transaction-ending.ts";
-import { Turns } from "./turns.ts";
+import { KeyTurns } from "./key-turns.ts";
 import { ATTEMPTS, CONFLICT_BACKOFF } from "./update.ts";
 
 type Work<Result> = (tx: StreamTransaction) => Result | PromiseLike<Result>;
@@ -25,12 +25,12 @@ const TURN_MS_MAX = 500;
 /** Runs a client's calls of `updateStreams`, each until it is stored or refused. */
 export class StreamTransactions implements ClientPart {
   readonly #cluster: Cluster;
-  readonly #retries: Turns;
+  readonly #retries: KeyTurns;
   readonly #running = new Set<Promise<unknown>>();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
-    this.#retries = new Turns(cluster.scope);
+    this.#retries = new KeyTurns(cluster.scope);
   }
 
   async run<Result>(

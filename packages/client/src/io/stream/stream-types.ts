@@ -149,15 +149,15 @@ export interface AppendOptions<Event> extends WriteOptions<Event> {
    */
   readonly ids?: readonly string[] | undefined;
   /**
-   * The time of every event, as a Date or in milliseconds since 1970, or a function that returns the
-   * time of one event. Use it to import history. Retention by age counts from it. Default: now.
+   * The time of every event, as a Date or in milliseconds since 1970, or a function that returns
+   * the time of one event. Use it to import history. Retention by age counts from it. Default: now.
    */
   readonly timestamp?: number | Date | ((event: Event) => number | Date) | undefined;
 }
 
 /**
- * Where a write to a stream ended. Every result of the SDK has these properties, also as JSON, but a
- * spread does not copy them. They are optional so that a test's mock can leave them out.
+ * Where a write to a stream ended. Every result of the SDK has these properties, also as JSON, but
+ * a spread does not copy them. They are optional so that a test's mock can leave them out.
  */
 export interface WritePlace {
   /** The name of the topic. */
@@ -219,8 +219,8 @@ export interface CommandOptions<Input, State> extends WriteOptions<Input> {
 }
 
 /**
- * The options of an `update` that brings its own fold, and uses no cache. `Before` is the type of the
- * state that `fold` and `decide` receive.
+ * The options of an `update` that brings its own fold, and uses no cache. `Before` is the type of
+ * the state that `fold` and `decide` receive.
  */
 export interface UpdateOptions<Event, State, Before = State, Input = Event>
   extends CommandOptions<Input, Before> {
@@ -230,8 +230,9 @@ export interface UpdateOptions<Event, State, Before = State, Input = Event>
    */
   readonly initial?: Before;
   /**
-   * Returns the state after an event, which it receives as the serde deserializes it. New events are
-   * folded before they are stored, so it must not have side effects. Default: the stream's fold.
+   * Returns the state after an event, which it receives as the serde deserializes it. New events
+   * are folded before they are stored, so it must not have side effects. Default: the stream's
+   * fold.
    */
   readonly fold: (state: Before, event: Event) => State;
   /**
@@ -241,22 +242,15 @@ export interface UpdateOptions<Event, State, Before = State, Input = Event>
   readonly from?: { readonly state: Before; readonly revision: Revision | number } | undefined;
 }
 
-/** The result of `update`: the entity's new state and revision. */
-export interface UpdateResult<Event, State> extends Aggregate<State> {
+/**
+ * The result of `update`: the entity's new state and revision. If it stored nothing, `offset` is
+ * that of the entity's newest record, or -1 if there is none.
+ */
+export interface UpdateResult<Event, State> extends Aggregate<State>, WritePlace {
   /** The events that this call appended, as `decide` returned them. */
   readonly events: readonly Event[];
   /** True if the call's `id` was a duplicate, so that nothing was decided or stored. */
   readonly duplicate: boolean;
-}
-
-/** The result of `update` with its place in the log, which you can wait for in a view or a group. */
-export interface CommandResult<Event, State> extends UpdateResult<Event, State> {
-  /** The name of the topic. */
-  readonly topic: string;
-  /** The entity's partition. */
-  readonly partition: number;
-  /** The offset of the entity's newest record, or -1 if it has none. */
-  readonly offset: bigint;
 }
 
 /** Options of `follow`. */

@@ -12,7 +12,7 @@ import { type StreamParts, statesOf } from "./stream-parts.ts";
 import type { Folded, StreamStates } from "./stream-states.ts";
 import type { StreamTransaction } from "./stream-transaction-types.ts";
 import type { AppendOptions, CommandOptions, StreamKey } from "./stream-types.ts";
-import { keyName, Turns } from "./turns.ts";
+import { keyName, KeyTurns } from "./key-turns.ts";
 import { eventsOf } from "./update.ts";
 
 type Records = EncodedEvents<unknown>["records"];
@@ -60,14 +60,14 @@ export class TransactionDraft {
   failure: { readonly error: unknown } | undefined;
   readonly #cluster: Cluster;
   readonly #options: DraftOptions;
-  readonly #turns: Turns;
+  readonly #turns: KeyTurns;
   #runningUpdates = 0;
   #hasEnded = false;
 
   constructor(cluster: Cluster, options: DraftOptions) {
     this.#cluster = cluster;
     this.#options = options;
-    this.#turns = new Turns(cluster.scope);
+    this.#turns = new KeyTurns(cluster.scope);
   }
 
   /** Resolves when `work` and its calls have ended. It never rejects, but sets `failure`. */
@@ -78,7 +78,7 @@ export class TransactionDraft {
     const rejecting: typeof update = async (...call) => await update(...call);
     const tx = {
       update: (...call: Parameters<typeof update>) =>
-        // Until the end, the transaction reports a failure that nobody awaits.
+        // Until the end, the transaction reports a failure that `work` does not await.
         this.#hasEnded ? rejecting(...call) : handled(rejecting(...call)),
       append: this.#guarded(this.#append.bind(this)),
       expect: this.#guarded(this.#expect.bind(this)),

@@ -11,20 +11,20 @@ import type { WrittenEntity } from "./stream-transaction-types.ts";
 import { conditionOf, type DraftEntity, type TransactionDraft } from "./transaction-draft.ts";
 
 /** How one run of a transaction has ended, unless it failed for good. */
-export type Ending =
+export type DraftOutcome =
   | { readonly conflict: CodedError }
   | { readonly written: readonly WrittenEntity[]; readonly duplicate: boolean };
 
 type Records = EncodedEvents<unknown>["records"];
 
-const NOTHING: Ending = { written: [], duplicate: false };
+const NOTHING: DraftOutcome = { written: [], duplicate: false };
 const SERDES = { key: bytes, value: bytes };
 
 /** Stores a draft. If it has failed or writes nothing, checks that it has seen the current states. */
 export async function endTransaction(
   draft: TransactionDraft,
   signal: AbortSignal | undefined,
-): Promise<Ending> {
+): Promise<DraftOutcome> {
   const stream = draft.topicId === undefined ? undefined : draft.calls[0]?.stream;
   const ending = stream && (await new TransactionEnding(draft, stream, signal).run());
   if (ending === undefined && draft.failure !== undefined) throw draft.failure.error;
@@ -45,7 +45,7 @@ class TransactionEnding {
   }
 
   /** Resolves with undefined if the draft's failure, or its decision to write nothing, stands. */
-  async run(): Promise<Ending | undefined> {
+  async run(): Promise<DraftOutcome | undefined> {
     const { calls, failure } = this.#draft;
     if (failure !== undefined || calls.every(({ records }) => records.length === 0)) {
       const conflicts = await Promise.all(this.#entities.map((one) => this.#conflictOf(one)));
@@ -66,7 +66,7 @@ class TransactionEnding {
     }
   }
 
-  async #store(): Promise<Ending> {
+  async #store(): Promise<DraftOutcome> {
     const { calls, topicId } = this.#draft;
     const given = calls.flatMap((call) => call.records);
     const records = withEachIdOnce(given, this.#firstId);
@@ -126,7 +126,7 @@ class TransactionEnding {
   }
 
   /** The original may have events that this run did not get to, so a wait needs the log's end. */
-  async #asDuplicate(): Promise<Ending> {
+  async #asDuplicate(): Promise<DraftOutcome> {
     const { topic } = this.#stream;
     const written = this.#entities.map(async ({ key, givenKey }) => {
       const page = await this.#newest(key);
@@ -149,8 +149,8 @@ class TransactionEnding {
 }
 
 /**
- * An id stands for the whole transaction, so several calls may name it. If the calls with ids have no
- * events, another event carries the first id, or a repeat would be stored again.
+ * An id stands for the whole transaction, so several calls may name it. If the calls with ids have
+ * no events, another event carries the first id, or a repeat would be stored again.
  */
 function withEachIdOnce(records: Records, firstId: string | undefined): Records {
   if (firstId === undefined) return records;

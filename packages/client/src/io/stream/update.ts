@@ -14,7 +14,7 @@ export const ATTEMPTS = 100;
 export const CONFLICT_BACKOFF: BackoffLimits = { firstMs: 2, maxMs: 100, factor: 1.5 };
 
 /** An entity's state during one update. */
-export interface Entity<Event, State> {
+export interface UpdatedEntity<Event, State> {
   /** Where the state before the first read comes from; undefined if there is none. */
   readonly keptBy: "caller" | "stream" | undefined;
   readonly revision: Stream.Revision;
@@ -59,20 +59,20 @@ export function eventsOf<Input>(decision: readonly Input[] | undefined | void): 
 export class Update<Event, Input, State> {
   readonly #stream: StreamParts<Event, Input, State>;
   readonly #command: Command<Input, State>;
-  readonly #entity: Entity<Event, State>;
+  readonly #entity: UpdatedEntity<Event, State>;
   #isDuplicate = false;
 
   constructor(
     stream: StreamParts<Event, Input, State>,
     command: Command<Input, State>,
-    entity: Entity<Event, State>,
+    entity: UpdatedEntity<Event, State>,
   ) {
     this.#stream = stream;
     this.#command = command;
     this.#entity = entity;
   }
 
-  async run(): Promise<Stream.CommandResult<Input, State>> {
+  async run(): Promise<Stream.UpdateResult<Input, State>> {
     const { scope, cluster } = this.#stream;
     const { attempts = ATTEMPTS, signal } = this.#command.options;
     const { keptBy } = this.#entity;
@@ -136,7 +136,7 @@ export class Update<Event, Input, State> {
     return await this.#result(this.#isDuplicate ? [] : events, stored.partition);
   }
 
-  async #unchanged(): Promise<Stream.CommandResult<Input, State>> {
+  async #unchanged(): Promise<Stream.UpdateResult<Input, State>> {
     const { key, options } = this.#command;
     const { leaders } = await this.#stream.cluster.topic(this.#stream.topic, options.signal);
     return await this.#result([], partitionOfKey(key, leaders.length));

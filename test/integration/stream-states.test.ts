@@ -2,9 +2,9 @@
 import { deserialize, serialize } from "node:v8";
 import { bytes } from "@stratalog/client";
 import { crc32c } from "@stratalog/record-batch";
+import { startTestCluster } from "@stratalog/testing";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { startTestCluster } from "./test-cluster.ts";
 
 let cluster;
 let log;
