@@ -159,6 +159,11 @@ const BROKER_LEVELS = {
     shown: ["appended", "read", "conflict", "duplicate id"],
     load: async () => (await import("../../test/kit/simulation/streams/stream-run.ts")).runStreams,
   },
+  transfers: {
+    shown: ["transferred", "declined", "duplicate", "unknown", "shared batch"],
+    load: async () =>
+      (await import("../../test/kit/simulation/streams/transfer-run.ts")).runTransfers,
+  },
   clocks: {
     shown: ["jump", "duplicate id", "retry", "expired lock"],
     load: async () => (await import("../../test/kit/simulation/clocks/clock-run.ts")).runClocks,
@@ -172,7 +177,7 @@ function brokerLevel(name: keyof typeof BROKER_LEVELS): SimulationLevel {
     name,
     flags: ` --level ${name}`,
     chunkSeeds: 50,
-    dependsOn: ["packages", "test/simulated"],
+    dependsOn: ["packages", "test/kit/simulation"],
     run: async (seed) => {
       const { covered, eventCount, simulatedMs } = await (await load())(seed);
       sums.add(covered);
@@ -200,11 +205,10 @@ export function levelOf(options: {
   if (name === "compaction" && !isLogStore) return compaction;
   if (name === "queues" && !isLogStore) return queueLevel();
   if (name === "archive" && !isLogStore) return archiveLevel();
-  const hasBrokers = name === "transactions" || name === "streams" || name === "clocks";
-  if (hasBrokers && !isLogStore) return brokerLevel(name);
+  if (name in BROKER_LEVELS && !isLogStore) return brokerLevel(name as keyof typeof BROKER_LEVELS);
   throw new RangeError(
-    "--level is core, host, partition, compaction, queues, archive, transactions, streams or clocks, " +
-      "and --log-store goes with host",
+    "--level is core, host, partition, compaction, queues, archive, transactions, streams, " +
+      "transfers or clocks, and --log-store goes with host",
   );
 }
 

@@ -21,6 +21,7 @@ import { runClusterHistory } from "../kit/simulation/cluster-history.ts";
 import { MOVE_FAULTS, MOVE_STEPS, runMoveCell } from "../kit/simulation/move-faults.ts";
 import { runRollback } from "../kit/simulation/rollback/rollback-run.ts";
 import { runStreams } from "../kit/simulation/streams/stream-run.ts";
+import { runTransfers } from "../kit/simulation/streams/transfer-run.ts";
 import { runTransactions } from "../kit/simulation/transactions/transaction-run.ts";
 
 const seed = testSeed();
@@ -38,6 +39,7 @@ describe(`a simulation keeps its rules (seed ${seed})`, () => {
     ["the archive", () => runArchiveSimulation(seed)],
     ["transactions", () => runTransactions(seed)],
     ["streams", () => runStreams(seed)],
+    ["transfers between streams", () => runTransfers(seed)],
     ["wall clocks that jump", () => runClocks(seed)],
   ])("%s", async (_, run) => {
     expect((await run()).eventCount).toBeGreaterThan(0);

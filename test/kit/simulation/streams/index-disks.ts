@@ -1,10 +1,11 @@
 import { FileSystemError } from "@stratalog/log-store";
-import type { SimulatedMachine } from "../simulated-machine.ts";
+import { DATA_DIRECTORY, type SimulatedMachine } from "../simulated-machine.ts";
 import type { World } from "../transactions/world.ts";
 
 /** What happens to the files of an index. */
 export const FILE_STEPS = ["run read", "run written", "run removed"] as const;
 type FileStep = (typeof FILE_STEPS)[number];
+type Count = (what: FileStep | "index deleted") => void;
 
 const STEP_OF: Readonly<Record<string, FileStep>> = {
   read: "run read",
@@ -17,9 +18,11 @@ const STALL_MS_MAX = 3_000;
 /** The files of the indexes take time, so that other things happen meanwhile. They also fail. */
 export class IndexDisks {
   readonly #world: World;
+  readonly #count: Count;
   readonly #fullUntilMs = new Map<number, number>();
 
-  constructor(world: World, count: (step: FileStep) => void) {
+  constructor(world: World, count: Count) {
+    this.#count = count;
     this.#world = world;
     world.cluster.onLaunch = ({ id, node }, { fileSystem }) => {
       fileSystem.observer = ({ operation, path }) => {
@@ -42,6 +45,14 @@ export class IndexDisks {
   /** No run can be written for a while, though the log goes on. */
   stall({ id }: SimulatedMachine): void {
     this.#fullUntilMs.set(id, this.#world.nowMs + this.#world.dice.below(STALL_MS_MAX));
+  }
+
+  /** Deletes all indexes of a broker that is down. */
+  async delete(id: number): Promise<void> {
+    const { fileSystem } = this.#world.cluster.diskOf(id);
+    if (![...fileSystem.files().keys()].some((path) => path.endsWith(".run"))) return;
+    await fileSystem.removeDirectory(`${DATA_DIRECTORY}/indexes`);
+    this.#count("index deleted");
   }
 
   /** Flips a bit of a run, mostly among its postings. */

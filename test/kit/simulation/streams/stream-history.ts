@@ -63,14 +63,14 @@ export type StreamEvent =
   | { readonly type: "trimmed"; partition: number; offset: number; atMs: number };
 
 /** What a writer needs of its process, which is simulated or real. */
-export interface Actor {
+export interface Actor<Event = StreamEvent> {
   readonly log: Stratalog;
   readonly dice: Dice;
   readonly nowMs: () => number;
   readonly newName: () => string;
   /** Waits for the next turn. False when the writer is to stop. */
   readonly pause: () => Promise<boolean>;
-  readonly record: (event: StreamEvent) => void;
+  readonly record: (event: Event) => void;
 }
 
 /** The revision as a history has it. */

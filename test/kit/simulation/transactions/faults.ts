@@ -44,8 +44,8 @@ export class Faults {
   #aim: { readonly step: string; readonly untilMs: number } | undefined;
 
   readonly #strikes = {
-    death: (broker) => this.#crash(broker.id),
-    "power cut of all": () => this.#world.cluster.machines.forEach(({ id }) => this.#crash(id)),
+    death: (broker) => this.crash(broker.id),
+    "power cut of all": () => this.#world.cluster.machines.forEach(({ id }) => this.crash(id)),
     isolation: ({ id }) => this.#cut(id, this.#others(id)),
     "cut link": ({ id }) => this.#cut(id, [this.#world.dice.pick(this.#others(id))]),
     pause: ({ node }) => {
@@ -155,7 +155,8 @@ export class Faults {
     this.#network.loseBroker(id);
   }
 
-  #crash(id: number): void {
+  /** Cuts the power of a broker, which starts again after a while. */
+  crash(id: number): void {
     if (this.#world.cluster.machine(id).node.state === "down") return;
     this.#stop(id);
     this.#last(() => this.#world.cluster.launch(id));
