@@ -12,7 +12,7 @@ import { PLANTED_IN_RAFT } from "./planted/raft.ts";
 import { PLANTED_IN_REPAIR } from "./planted/repair.ts";
 import { PLANTED_IN_ROLLBACK } from "./planted/rollback.ts";
 import { PLANTED_IN_STORAGE } from "./planted/storage.ts";
-import { PLANTED_IN_STREAMS } from "./planted/streams.ts";
+import { PLANTED_IN_STREAMS, PLANTED_IN_TRANSFERS } from "./planted/streams.ts";
 import { PLANTED_IN_TRANSACTIONS, type TransactionMutant } from "./planted/transactions.ts";
 
 const COMPACTION_CHECK = ["tsx", "-C", "@stratalog/source", "lab/mutants/compaction-check.ts"];
@@ -138,6 +138,12 @@ export const SUITES: readonly MutantSuite[] = [
     planted: PLANTED_IN_STREAMS,
     dependsOn: ["packages", "test/simulated", "lab/mutants"],
     checks: [check("packages/key-index/src/io"), check("test/simulated/key-index")],
+  },
+  {
+    name: "transfers",
+    planted: PLANTED_IN_TRANSFERS,
+    dependsOn: ["packages", "test/kit/simulation", "lab/mutants"],
+    checks: [["tsx", "-C", "@stratalog/source", "lab/mutants/transfers-check.ts"]],
   },
   {
     name: "calls",

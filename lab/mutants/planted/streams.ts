@@ -1,6 +1,8 @@
 import type { Mutant } from "../mutant.ts";
 
 const SOURCES = "packages/key-index/src/io";
+const SDK_STREAMS = "packages/client/src/io/stream";
+const SDK_CORE = "packages/client/src/core";
 
 /** Bugs in the key index and in message ids. */
 export const PLANTED_IN_STREAMS: readonly Mutant[] = [
@@ -106,5 +108,87 @@ export const PLANTED_IN_STREAMS: readonly Mutant[] = [
     path: `${SOURCES}/append-check.ts`,
     find: "[this.#newestOfKeys, this.#ids].flatMap(",
     replace: "[this.#newestOfKeys].flatMap(",
+  },
+];
+
+/** Bugs in cached states, in `updateStreams` and in shared batches. */
+export const PLANTED_IN_TRANSFERS: readonly Mutant[] = [
+  {
+    id: "a cached state is not advanced with its revision",
+    path: `${SDK_STREAMS}/stream-states.ts`,
+    find: "{ ...before, history, packed, offset }",
+    replace: "{ ...before, history, offset }",
+  },
+  {
+    id: "a load trusts the cache",
+    path: `${SDK_STREAMS}/stream-states.ts`,
+    find: "const fromMemory = recent && (await this.#foldFrom(recent, topic, key, range));",
+    replace: "const fromMemory = recent && { folded: recent, state: this.#unpack(recent.packed) };",
+  },
+  {
+    id: "a snapshot's state is left out",
+    path: `${SDK_STREAMS}/stream-states.ts`,
+    find: "{ history, packed, savedCount: history.count }",
+    replace: "{ history, savedCount: history.count }",
+  },
+  {
+    id: "an update is refused on a cached state",
+    path: `${SDK_STREAMS}/update.ts`,
+    find: "(await this.#decide().catch(() => undefined))",
+    replace: "(await this.#decide())",
+  },
+  {
+    id: "the events of a duplicate go into the cache",
+    path: `${SDK_STREAMS}/update.ts`,
+    find: "this.#isDuplicate ? this.#entity.readOn() : commit(",
+    replace: "commit(",
+  },
+  {
+    id: "a transaction is refused on a cached state",
+    path: `${SDK_STREAMS}/transaction-ending.ts`,
+    find: "return conflict && { conflict };",
+    replace: "return undefined;",
+  },
+  {
+    id: "the repeat of a stored transaction is declined",
+    path: `${SDK_STREAMS}/transaction-ending.ts`,
+    find: "if (await this.#isRepeat()) return",
+    replace: "if (false) return",
+  },
+  {
+    id: "a condition on a key without records is dropped",
+    path: `${SDK_STREAMS}/transaction-ending.ts`,
+    find: "return expected === undefined ? []",
+    replace: "return expected === undefined || entity.records.length === 0 ? []",
+  },
+  {
+    id: "a shared batch has only the conditions of its first append",
+    path: `${SDK_CORE}/append-batch.ts`,
+    find: "this.appends.flatMap(",
+    replace: "this.appends.slice(0, 1).flatMap(",
+  },
+  {
+    id: "appends with a common key share a batch",
+    path: `${SDK_CORE}/append-batch.ts`,
+    find: " && !hashes.some((hash) => this.#hashes.has(hash))",
+    replace: "",
+  },
+  {
+    id: "a known id is taken for that of another append",
+    path: `${SDK_CORE}/append-verdicts.ts`,
+    find: "    firstRecord += append.recordCount;\n",
+    replace: "",
+  },
+  {
+    id: "the rest of a refused batch is sent without conditions",
+    path: `${SDK_CORE}/key-queue.ts`,
+    find: "condition: open.condition }",
+    replace: "condition: {} }",
+  },
+  {
+    id: "the leader checks only the first condition of a batch",
+    path: `${SOURCES}/append-check.ts`,
+    find: "of this.#conditions.entries()",
+    replace: "of this.#conditions.slice(0, 1).entries()",
   },
 ];
