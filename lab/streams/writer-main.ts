@@ -1,10 +1,11 @@
-// Writers of entities and of message ids in a process of their own, with a journal of their calls.
+// A process that writes entities and message ids, or transfers, with a journal of their calls.
 import { openSync, writeSync } from "node:fs";
 import process from "node:process";
 import { setTimeout as delay } from "node:timers/promises";
 import { SeededRandom, silentLogger } from "@stratalog/base";
 import { connect } from "@stratalog/client";
 import { Dice } from "@stratalog/simulator";
+import { BankClient } from "../../test/kit/simulation/streams/bank-client.ts";
 import { EntityWriter } from "../../test/kit/simulation/streams/entity-writer.ts";
 import { writeIds } from "../../test/kit/simulation/streams/id-writer.ts";
 import type { Actor } from "../../test/kit/simulation/streams/stream-history.ts";
@@ -12,6 +13,8 @@ import { machineMs } from "../queues/journal.ts";
 import type { WritersPlan } from "./writers.ts";
 
 const TIMEOUT_MS = 8_000;
+/** This does not outlast every outage, which leaves some outcomes unknown. */
+const TRANSFER_TIMEOUT_MS = 1_500;
 const PAUSE_MS_MAX = 300;
 const NEW_ID_MS = 50;
 
@@ -22,7 +25,7 @@ let [nameCount, isWanted] = [0, true];
 process.on("message", () => (isWanted = false));
 process.on("disconnect", () => process.exit());
 
-const actor: Actor = {
+const actor: Actor<unknown> = {
   log: connect({ brokers: [...plan.brokers], logger: silentLogger, requestTimeoutMs: TIMEOUT_MS }),
   dice,
   nowMs: machineMs,
@@ -34,8 +37,12 @@ const actor: Actor = {
 const entities = { hasIds: true, deletes: true, deliveryTimeoutMs: TIMEOUT_MS };
 const idCount = (): number => Math.ceil((machineMs() - plan.startMs) / NEW_ID_MS);
 process.send?.("writing");
-await Promise.all([
-  ...Array.from({ length: plan.writerCount }, () => new EntityWriter(actor, entities).run()),
-  writeIds(actor, { timeoutMs: TIMEOUT_MS, hasTransactions: true, idCount }),
-]);
+if (plan.work === "transfers") {
+  await new BankClient(actor, TRANSFER_TIMEOUT_MS).run(plan.writerCount);
+} else {
+  await Promise.all([
+    ...Array.from({ length: plan.writerCount }, () => new EntityWriter(actor, entities).run()),
+    writeIds(actor, { timeoutMs: TIMEOUT_MS, hasTransactions: true, idCount }),
+  ]);
+}
 process.exit();

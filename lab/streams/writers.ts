@@ -3,12 +3,12 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
-import type { StreamEvent } from "../../test/kit/simulation/streams/stream-history.ts";
 import { machineMs } from "../queues/journal.ts";
 
 /** The argument of a process of writers. */
 export interface WritersPlan {
   readonly name: string;
+  readonly work: "entities" | "transfers";
   readonly seed: number;
   readonly brokers: readonly string[];
   readonly writerCount: number;
@@ -21,17 +21,19 @@ const PROGRAM = join(import.meta.dirname, "writer-main.ts");
 const WRITERS_PER_PROCESS = 8;
 
 /** Processes of writers, and the journals of all that ever ran. */
-export class Writers implements AsyncDisposable {
+export class Writers<Event> implements AsyncDisposable {
   readonly #cluster: ProcessCluster;
   readonly #seed: number;
+  readonly #work: WritersPlan["work"];
   readonly #startMs = machineMs();
   /** The oldest first. */
   readonly #running: { readonly child: ChildProcess; readonly ended: Promise<unknown> }[] = [];
   readonly #journalPaths: string[] = [];
 
-  constructor(cluster: ProcessCluster, seed: number) {
+  constructor(cluster: ProcessCluster, seed: number, work: WritersPlan["work"]) {
     this.#cluster = cluster;
     this.#seed = seed;
+    this.#work = work;
   }
 
   /** Resolves when one more process writes. */
@@ -41,7 +43,7 @@ export class Writers implements AsyncDisposable {
     const journalPath = join(directory, `${name}.jsonl`);
     this.#journalPaths.push(journalPath);
     const shared = { seed: this.#seed, startMs: this.#startMs, writerCount: WRITERS_PER_PROCESS };
-    const plan: WritersPlan = { ...shared, name, brokers, journalPath };
+    const plan: WritersPlan = { ...shared, name, work: this.#work, brokers, journalPath };
     // The SDK as it is built, like in a user's program.
     const child = fork(PROGRAM, [JSON.stringify(plan)], { execArgv: ["--import", "tsx"] });
     const ended = once(child, "exit");
@@ -59,15 +61,20 @@ export class Writers implements AsyncDisposable {
   }
 
   /** Lets the calls end that are on their way. Returns what all writers have noted. */
-  async finish(): Promise<readonly StreamEvent[]> {
+  async finish(): Promise<readonly Event[]> {
     this.#check();
     for (const { child } of this.#running) child.send("finish");
     await Promise.all(this.#running.map(({ ended }) => ended));
     this.#check();
+    return this.events();
+  }
+
+  /** What all writers have noted so far. */
+  events(): readonly Event[] {
     const lines = this.#journalPaths.flatMap((path) =>
       readFileSync(path, "utf8").split("\n").slice(0, -1),
     );
-    return lines.map((line) => JSON.parse(line) as StreamEvent);
+    return lines.map((line) => JSON.parse(line) as Event);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
