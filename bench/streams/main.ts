@@ -96,7 +96,7 @@ async function measure(store: EventStore): Promise<void> {
     for (let count = 0; count < roundCount; count++) add(await workload.append(round));
   }
   if (phases.includes("command")) {
-    await workload.use(recentCount, writerCount);
+    await workload.use(recentCount);
     await workload.command(round, recentCount);
     for (let count = 0; count < roundCount; count++)
       add(await workload.command(round, recentCount));

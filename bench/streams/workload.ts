@@ -8,6 +8,8 @@ import { memoryBytesOf, metered } from "./process-usage.ts";
 const MIB = 1024 * 1024;
 const LOAD_CALL_EVENTS = 10_000;
 const LOAD_CALLS_OPEN = 8;
+/** An entity's first command reads its history, and hundreds at once could time out on a slow machine. */
+const FIRST_COMMANDS_OPEN = 32;
 /** Smaller files are dropped once, and not before each round of reads. */
 const DROPPED_FILE_KIB = 16;
 /** A prime: steps of it visit every entity before any comes again. */
@@ -110,9 +112,9 @@ export class Workload {
   }
 
   /** Makes entities recently used, with one command on each. */
-  async use(entityCount: number, writerCount: number): Promise<void> {
+  async use(entityCount: number): Promise<void> {
     let next = 0;
-    await inLanes(writerCount, async () => {
+    await inLanes(FIRST_COMMANDS_OPEN, async () => {
       while (next < entityCount) {
         const entity = next++;
         await this.#command(entity);
