@@ -214,7 +214,8 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     this.#checkOpen(options.signal);
     const wait = abortableWait(options.signal);
     const stored = this.#accumulator().addAtomic(append, wait);
-    return await (wait === undefined ? stored : wait.race(stored));
+    // An `await` would keep the caller's records in memory until they are stored.
+    return wait === undefined ? stored : wait.race(stored);
   }
 
   /**

@@ -4,6 +4,11 @@ import { fromPublicOffset } from "../../core/public-offset.ts";
 import type { RecordContent } from "../producer/producer-record.ts";
 import type { AppendOptions } from "./stream-types.ts";
 
+/** A record is filled in field by field, because spreads cost more than the rest of its encoding. */
+type Draft<Value> = {
+  -readonly [Field in keyof RecordContent]: RecordContent<Uint8Array, Value>[Field];
+};
+
 /** The records and the condition of an append. Throws INVALID_REQUEST. */
 export function appendOf<Value, Written>(
   key: Uint8Array,
@@ -15,14 +20,13 @@ export function appendOf<Value, Written>(
   const ids = idsOf(values.length, options);
   const records = values.map((value, at): RecordContent<Uint8Array, Written> => {
     const own = typeof headers === "function" ? headers(value) : headers;
-    const id = ids[at];
-    return {
-      key,
-      value: write(value, at),
-      ...(own && { headers: own }),
-      ...(id !== undefined && { id }),
-      ...(timestamp !== undefined && { timestamp: timestampOf(value, timestamp) }),
-    };
+    // The id of a whole append goes on its last event, whose offset is the revision.
+    const id = ids ? ids[at] : at === values.length - 1 ? options.id : undefined;
+    const record: Draft<Written> = { key, value: write(value, at) };
+    if (own) record.headers = own;
+    if (id !== undefined) record.id = id;
+    if (timestamp !== undefined) record.timestamp = timestampOf(value, timestamp);
+    return record;
   });
   return { records, condition: { revision: revisionOf(options) } };
 }
@@ -34,11 +38,9 @@ function timestampOf<Value>(value: Value, given: AppendOptions<Value>["timestamp
   throw new CodedError("INVALID_REQUEST", `timestamp returned ${String(timestamp)}: ${advice}`);
 }
 
-/** The id of a whole append goes on its last event, whose offset is the revision. */
+/** The checked `ids`, if the append has them. */
 function idsOf(count: number, { id, ids }: Pick<AppendOptions<never>, "id" | "ids">) {
-  if (ids === undefined || ids === null) {
-    return Array.from({ length: count }, (_none, at) => (at === count - 1 ? id : undefined));
-  }
+  if (ids === undefined || ids === null) return undefined;
   if (id !== undefined || ids.length !== count || ids.some((one) => one === undefined)) {
     throw new CodedError("INVALID_REQUEST", "append: pass one id, or ids with one for each event");
   }

@@ -58,20 +58,30 @@ export class EventAppender<Event, Input = Event> {
     return { revision: place.offset, duplicate: place.duplicate === true, place };
   }
 
-  /** Serializes events without sending them. `stored` has them as a reader gets them. */
-  async encode(key: Uint8Array, events: readonly Input[], options: AppendOptions<Input>) {
+  /**
+   * Serializes events without sending them. `stored` has them as a reader gets them. Returns a
+   * promise only if the serde does.
+   */
+  encode(key: Uint8Array, events: readonly Input[], options: AppendOptions<Input>) {
     const { records: unwritten, stored } = this.#prepare(key, events, options);
-    const records: EncodedEvent[] = [];
-    for (const record of unwritten) {
-      const context = { topic: this.#options.topic, headers: encodeHeaders(record.headers ?? []) };
-      const written = present(record.value, "the writer of an event")(context);
-      // The serde may use its buffer again.
-      records.push({
-        ...record,
-        value: Buffer.from(written instanceof Promise ? await written : written),
-      });
-    }
-    return { records, stored };
+    const encoded = { records: [] as EncodedEvent[], stored };
+    const { records } = encoded;
+    const writeRest = (): typeof encoded | Promise<typeof encoded> => {
+      while (records.length < unwritten.length) {
+        const record = present(unwritten[records.length], "an event");
+        const context = {
+          topic: this.#options.topic,
+          headers: encodeHeaders(record.headers ?? []),
+        };
+        const written = present(record.value, "the writer of an event")(context);
+        // The serde may use its buffer again.
+        const keep = (bytes: Uint8Array) => records.push({ ...record, value: Buffer.from(bytes) });
+        if (written instanceof Promise) return written.then(keep).then(writeRest);
+        keep(written);
+      }
+      return encoded;
+    };
+    return writeRest();
   }
 
   /** Deserializes events that are not stored yet. */
@@ -87,10 +97,11 @@ export class EventAppender<Event, Input = Event> {
 
   /** Appends serialized events of one key. Resolves with the place of the last. */
   appendEncoded(
-    append: Omit<AtomicAppend<Uint8Array, Uint8Array | null>, "topic">,
+    append: Pick<AtomicAppend<Uint8Array, Uint8Array | null>, "records" | "condition" | "topicId">,
     wait: WaitOptions,
   ): Promise<SendResult> {
-    return this.#send({ ...append, records: append.records.map(withWriter) }, wait);
+    const { records, condition, topicId } = append;
+    return this.#send({ records: records.map(withWriter), condition, topicId }, wait);
   }
 
   /**
@@ -129,7 +140,7 @@ export class EventAppender<Event, Input = Event> {
       const readBack = { onEvent, warn, onWriteOnly: () => this.#warnOfWriteOnly() };
       return eventWriter(serde, event, readsBack ? readBack : undefined);
     });
-    return { ...append, stored };
+    return { records: append.records, condition: append.condition, stored };
   }
 
   /** Appends a tombstone. */
@@ -159,13 +170,15 @@ export class EventAppender<Event, Input = Event> {
   }
 
   /** Resolves with the place of the last record. */
-  async #send(
-    append: Omit<AtomicAppend<Uint8Array, EventWriter | null>, "topic">,
+  #send(
+    append: Omit<AtomicAppend<Uint8Array, EventWriter | null>, "topic" | "partition">,
     wait: WaitOptions,
   ) {
     const { topic, producer } = this.#options;
-    const results = await producer.appendAtomically({ topic, ...append }, wait);
-    return present(results.at(-1), "a result");
+    const { records, condition, topicId, isProbe = false } = append;
+    return producer
+      .appendAtomically({ topic, records, condition, topicId, isProbe }, wait)
+      .then((results) => present(results.at(-1), "a result"));
   }
 
   #warnOfWriteOnly(): void {

@@ -119,7 +119,8 @@ export class TransactionDraft {
     const expected = revisionOf(given);
     const call = this.#begin(stream, key);
     call.ids = options.id === undefined ? (options.ids ?? []) : [options.id];
-    const encoding = handled(call.stream.appender.encode(call.entity.key, events, options));
+    const encode = async () => await call.stream.appender.encode(call.entity.key, events, options);
+    const encoding = handled(encode());
     void this.#inTurn(call, async () => {
       requireForWrite(call.entity, expected);
       addRecords(call, (await encoding).records);

@@ -121,7 +121,9 @@ export class Update<Event, Input, State> {
     if (events.length === 0) return undefined;
     const { id, headers, signal } = options;
     const { appender, scope } = this.#stream;
-    const encoded = await scope.race(appender.encode(key, events, { id, headers }), signal);
+    scope.check(signal);
+    const encoding = appender.encode(key, events, { id, headers });
+    const encoded = encoding instanceof Promise ? await scope.race(encoding, signal) : encoding;
     return { events, encoded, commit: await entity.prepare(encoded) };
   }
 
