@@ -84,8 +84,8 @@ it.skipIf(OLD === "")(
     const during = writersOf(log);
     const bank = log.stream({ topic: "bank" });
     const transfer = () =>
-      log.updateStreams(async (tx) => {
-        for (const name of ["ann", "bob"]) await tx.append(bank, name, [1], { expected: "none" });
+      log.updateStreams((tx) => {
+        for (const name of ["ann", "bob"]) tx.append(bank, name, [1], { expected: "none" });
       });
     const expectRefusals = async () => {
       await expect(transfer()).rejects.toMatchObject(UNSUPPORTED);

@@ -1,4 +1,4 @@
-export { BlockCache } from "./core/block-cache.ts";
+export { RunBlockCache } from "./core/run-block-cache.ts";
 export type { IndexSettings, MisplacedKey } from "./core/index-settings.ts";
 export { IndexDamage } from "./core/run-blocks.ts";
 export { FailedConditions, idOfOtherKey, KnownMessageIds, shownKey } from "./io/index-errors.ts";

@@ -1,5 +1,5 @@
 import { CodedError, decodeUtf8 } from "@stratalog/base";
-import type { KeyAppend, KeyCondition } from "./key-append.ts";
+import type { KeyAppend, ExpectedKey } from "./key-append.ts";
 import type { KnownIds } from "./known-ids.ts";
 
 /** What a broker names when it refuses a batch for message ids or conditions. */
@@ -12,7 +12,7 @@ export interface Objections {
 }
 
 /** An append has failed, is a duplicate of the records at some offsets, or is to be sent again. */
-export type Verdict =
+export type AppendVerdict =
   | { readonly error: CodedError }
   | { readonly offsets: readonly number[] }
   | undefined;
@@ -23,7 +23,10 @@ const SHOWN_KEY_BYTES_MAX = 100;
  * The verdict on each append of a refused batch. Message ids come first, because the repeat of a
  * stored append no longer meets its conditions.
  */
-export function judgeAppends(appends: readonly KeyAppend[], objections: Objections): Verdict[] {
+export function judgeAppends(
+  appends: readonly KeyAppend[],
+  objections: Objections,
+): AppendVerdict[] {
   let [firstRecord, firstCondition] = [0, 0];
   return appends.map((append) => {
     const verdict =
@@ -46,14 +49,18 @@ export function isLasting(appends: readonly KeyAppend[], { known, failed }: Obje
 }
 
 /** Fails an append whose revisions are those of an earlier topic with the same name. */
-export function judgeTopic({ options }: KeyAppend, topicId: string): Verdict {
+export function judgeTopic({ options }: KeyAppend, topicId: string): AppendVerdict {
   if ((options.topicId ?? topicId) === topicId) return undefined;
   const { topic } = options;
   const message = `topic ${topic} was deleted and created again after the read; nothing was stored`;
   return { error: new CodedError("WRONG_EXPECTED_REVISION", message, { details: { topic } }) };
 }
 
-function judgeIds(append: KeyAppend, first: number, { known, ofOtherKeys }: Objections): Verdict {
+function judgeIds(
+  append: KeyAppend,
+  first: number,
+  { known, ofOtherKeys }: Objections,
+): AppendVerdict {
   const { idIndexes, recordCount: length, options } = append;
   const found = idIndexes.filter((at) => known.has(first + at));
   const [firstFound] = found;
@@ -79,16 +86,20 @@ function judgeIds(append: KeyAppend, first: number, { known, ofOtherKeys }: Obje
   };
 }
 
-function idConflict(why: string): Verdict {
+function idConflict(why: string): AppendVerdict {
   return { error: new CodedError("MESSAGE_ID_CONFLICT", `${why}; nothing was stored`) };
 }
 
-function judgeConditions({ options }: KeyAppend, first: number, { failed }: Objections): Verdict {
+function judgeConditions(
+  { options }: KeyAppend,
+  first: number,
+  { failed }: Objections,
+): AppendVerdict {
   const { conditions, hasSeveralKeys } = options;
   const places = [...conditions.keys()].filter((at) => failed.has(first + at));
   const [place] = places;
   if (place === undefined) return undefined;
-  const { key: bytes, expected } = conditions[place] as KeyCondition;
+  const { key: bytes, expected } = conditions[place] as ExpectedKey;
   const actual = failed.get(first + place) ?? "none";
   const key = decodeUtf8(bytes.subarray(0, SHOWN_KEY_BYTES_MAX));
   const subject = hasSeveralKeys ? `the key ${JSON.stringify(key)}` : "the key";
@@ -101,7 +112,7 @@ function judgeConditions({ options }: KeyAppend, first: number, { failed }: Obje
   return { error: new CodedError("WRONG_EXPECTED_REVISION", message, { details }) };
 }
 
-function inWords(revision: KeyCondition["expected"]): string {
+function inWords(revision: ExpectedKey["expected"]): string {
   if (typeof revision === "number") return `revision ${revision}`;
   return revision === "none" ? "no events" : "some events";
 }

@@ -1,10 +1,10 @@
-import { type CodedError, deferred } from "@stratalog/base";
+import type { CodedError } from "@stratalog/base";
 import { murmur2, type RecordInput } from "@stratalog/record-batch";
 import type { RecordWaiter } from "./batch-waiters.ts";
 import { duplicateAt, type SendResult, StoredPlace } from "./send-result.ts";
 
 /** The revision that a key must have before an append. */
-export interface KeyCondition {
+export interface ExpectedKey {
   readonly key: Uint8Array;
   readonly expected: number | "none" | "some";
 }
@@ -14,9 +14,15 @@ export interface KeyAppendOptions {
   readonly topic: string;
   /** The topic in which the expected revisions were read. Undefined: whichever has the name. */
   readonly topicId: string | undefined;
-  readonly conditions: readonly KeyCondition[];
+  readonly conditions: readonly ExpectedKey[];
   /** The records and conditions may be of any keys, and one known id makes all a duplicate. */
   readonly hasSeveralKeys: boolean;
+}
+
+/** Gets the place of each record of an append, or its failure. Only the first call counts. */
+export interface AppendListener {
+  resolve(places: readonly SendResult[]): void;
+  reject(error: unknown): void;
 }
 
 /** About what a record or a header takes in a batch besides its content. */
@@ -37,13 +43,15 @@ export class KeyAppend implements RecordWaiter {
   readonly sizeBytes: number = 0;
   /** Called once, when the outcome is known. */
   onEnd: ((error?: CodedError) => void) | undefined;
-  readonly #outcome = deferred<readonly SendResult[]>();
+  readonly #outcome: AppendListener;
   readonly #results: SendResult[] = [];
 
   constructor(
     records: readonly (RecordInput & { readonly id: Uint8Array | null })[],
     options: KeyAppendOptions,
+    outcome: AppendListener,
   ) {
+    this.#outcome = outcome;
     this.options = options;
     this.recordCount = records.length;
     const { hasSeveralKeys, conditions } = options;
@@ -62,11 +70,6 @@ export class KeyAppend implements RecordWaiter {
       this.hashes.push(murmur2(key));
       this.sizeBytes += OVERHEAD_BYTES + key.length;
     }
-  }
-
-  /** Resolves with the place of each record. */
-  get settled(): Promise<readonly SendResult[]> {
-    return this.#outcome.promise;
   }
 
   onStored(partition: number, offset: number, _tag: number, isDuplicate = false): void {

@@ -30,13 +30,16 @@ function lanes() {
         { key, value: new Uint8Array(size), timestampMs: 1, id: id ? encodeUtf8(id) : null },
       ];
       const conditions = [{ key: encodeUtf8(reads ?? letter), expected }];
-      const append = new KeyAppend(records, {
-        topic: "t",
-        topicId,
-        conditions,
-        hasSeveralKeys: Boolean(reads),
-      });
-      append.settled.catch(() => {});
+      const append = new KeyAppend(
+        records,
+        {
+          topic: "t",
+          topicId,
+          conditions,
+          hasSeveralKeys: Boolean(reads),
+        },
+        { resolve() {}, reject() {} },
+      );
       all.add({ append, records }, mayShare, nowMs);
     }
   };

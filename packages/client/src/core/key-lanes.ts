@@ -15,9 +15,9 @@ interface BusyKey {
 
 /**
  * The queues for appends to the keys of one partition. Appends gather in one queue until its next
- * batch is full. A refused batch holds up those behind it, so further batches, and appends that travel
- * alone, get other queues while there are enough. The appends of one key stay in one queue, and so in
- * order. An append to several keys counts as one to its first.
+ * batch is full. A refused batch holds up those behind it, so further batches, and appends that
+ * travel alone, get other queues while there are enough. The appends of one key stay in one queue,
+ * and so in order. An append to several keys counts as one to its first.
  */
 export class KeyLanes {
   readonly #newQueue: (number: number) => KeyQueue;

@@ -5,7 +5,7 @@ import {
   judgeAppends,
   judgeTopic,
   type Objections,
-  type Verdict,
+  type AppendVerdict,
 } from "./append-verdicts.ts";
 import type { KeyAppend } from "./key-append.ts";
 import { type Cut, PartitionQueue, type PartitionQueueOptions } from "./partition-queue.ts";
@@ -29,8 +29,8 @@ export interface QueuedAppend {
 
 /**
  * A queue of appends to keys, with one batch in flight. The batches behind it stay open, so the
- * second appends of many keys can share one, and their third appends the next. A batch that was sent
- * takes no newcomers: each refusal makes it smaller, so conflicts cannot starve it.
+ * second appends of many keys can share one, and their third appends the next. A batch that was
+ * sent takes no newcomers: each refusal makes it smaller, so conflicts cannot starve it.
  */
 export class KeyQueue extends PartitionQueue {
   readonly #options: KeyQueueOptions;
@@ -123,7 +123,11 @@ export class KeyQueue extends PartitionQueue {
   }
 
   /** Takes the appends that have a verdict out of a batch. */
-  #cut(batch: ProduceBatch, verdicts: readonly Verdict[], isInDoubt: boolean): Cut | undefined {
+  #cut(
+    batch: ProduceBatch,
+    verdicts: readonly AppendVerdict[],
+    isInDoubt: boolean,
+  ): Cut | undefined {
     if (verdicts.every((verdict) => verdict === undefined)) return undefined;
     const cut: Cut = { duplicates: [], failures: [], rest: [] };
     for (const [at, append] of (batch.appends ?? []).entries()) {

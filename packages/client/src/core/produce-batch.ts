@@ -6,7 +6,7 @@ import {
   producerIdOf,
 } from "@stratalog/record-batch";
 import type { BatchWaiters } from "./batch-waiters.ts";
-import type { KeyAppend, KeyCondition } from "./key-append.ts";
+import type { KeyAppend, ExpectedKey } from "./key-append.ts";
 
 /** State of a batch: being compressed, ready to send, in flight, or waiting for a retry. */
 type ProducePhase = "preparing" | "ready" | "sent" | "failed";
@@ -22,9 +22,9 @@ export interface AppendCondition {
   /** The offset that the first record must get. */
   readonly offset?: number;
   /** The revision of the records' key. */
-  readonly revision?: KeyCondition["expected"] | undefined;
+  readonly revision?: ExpectedKey["expected"] | undefined;
   /** Replaces `revision` where the records may have several keys. */
-  readonly keys?: readonly KeyCondition[];
+  readonly keys?: readonly ExpectedKey[];
 }
 
 /** A closed batch that is not stored yet. Only its lane (its partition's send queue) changes it. */

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import type { FileSystem, Semaphore } from "@stratalog/log-store";
 import type { BatchPostings } from "../core/batch-postings.ts";
-import type { BlockCache } from "../core/block-cache.ts";
+import type { RunBlockCache } from "../core/run-block-cache.ts";
 import type { RunContent } from "../core/index-settings.ts";
 import type { HashSeed, KeyHash } from "../core/key-hash.ts";
 import { offsetOfPosting, type IndexSpan, type Posting, postingOf } from "../core/posting.ts";
@@ -20,7 +20,7 @@ export interface RunLocation {
   /** Limits the disk reads of `findCommitted` in all indexes of a broker. */
   readonly lookupSemaphore: Semaphore;
   /** Keeps the blocks that `lookUp` and `lookUpAll` read, for all indexes of a broker. */
-  readonly blockCache: BlockCache;
+  readonly blockCache: RunBlockCache;
 }
 
 /** Which stored runs can be used. */

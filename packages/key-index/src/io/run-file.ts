@@ -5,7 +5,7 @@ import {
   FileSystemError,
   isUnreadable,
 } from "@stratalog/log-store";
-import type { BlockCache, CachedBlocks } from "../core/block-cache.ts";
+import type { RunBlockCache, CachedBlocks } from "../core/run-block-cache.ts";
 import { filterMayHave } from "../core/bloom-filter.ts";
 import type { KeyHash } from "../core/key-hash.ts";
 import { offsetOfPosting, type IndexSpan, type Posting } from "../core/posting.ts";
@@ -88,7 +88,11 @@ export class RunFile {
    * Adds to each search its hash's postings within a span. The hashes must differ. Searches share
    * the reads of their blocks, because a repeated batch has thousands of known message ids.
    */
-  async find(searches: readonly HashSearch[], span: IndexSpan, cache?: BlockCache): Promise<void> {
+  async find(
+    searches: readonly HashSearch[],
+    span: IndexSpan,
+    cache?: RunBlockCache,
+  ): Promise<void> {
     const reads = planReads(this.#footer.fences, searches, READ_BLOCKS).values();
     const work = async (): Promise<void> => {
       for (const read of reads) await this.#search(read, span, cache);
@@ -141,7 +145,7 @@ export class RunFile {
   async #search(
     { first, end, searches }: PlannedRead<HashSearch>,
     span: IndexSpan,
-    cache?: BlockCache,
+    cache?: RunBlockCache,
   ): Promise<void> {
     const [only] = searches;
     if (only === undefined || searches.length > 1) {
@@ -157,7 +161,7 @@ export class RunFile {
     }
   }
 
-  async #read(block: number, count: number, cache?: BlockCache): Promise<BlockCursor> {
+  async #read(block: number, count: number, cache?: RunBlockCache): Promise<BlockCursor> {
     this.#readCount++;
     this.#wasRead = true;
     const opened = (this.#handle ??= this.#fileSystem.open(this.path, "read"));

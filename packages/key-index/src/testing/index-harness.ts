@@ -9,7 +9,7 @@ import {
   type ReplicaHarness,
 } from "@stratalog/partition/testing";
 import { BatchBuilder, batchTasks, decodeBatch, MESSAGE_ID_HEADER } from "@stratalog/record-batch";
-import { BlockCache } from "../core/block-cache.ts";
+import { RunBlockCache } from "../core/run-block-cache.ts";
 import { type IndexSettings, NO_INDEX } from "../core/index-settings.ts";
 import { IndexPart } from "../io/index-part.ts";
 import { makeRun } from "../io/make-run.ts";
@@ -66,7 +66,7 @@ export class IndexHarness {
       makeRun: makeRun.bind(undefined, fileSystem),
       lookupSemaphore: createLookupSemaphore(fileSystem),
       // Two blocks, so that tests meet hits, misses and replaced blocks.
-      blockCache: new BlockCache(8_192),
+      blockCache: new RunBlockCache(8_192),
       timers: time,
       random: new SeededRandom(time.monotonicMs()),
       inflate: (batch: Uint8Array) => batchTasks.recode(batch, Infinity),

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { CodedError, type GroupNumber, type Logger, type TopicId } from "@stratalog/base";
 import {
-  BlockCache,
+  RunBlockCache,
   INDEX_LIMITS,
   type IndexOptions,
   IndexPart,
@@ -44,7 +44,7 @@ interface BuildReport {
 export class ReplicaIndexes {
   readonly #options: ReplicaIndexesOptions;
   readonly #lookupSemaphore: Semaphore;
-  readonly #blockCache: BlockCache;
+  readonly #blockCache: RunBlockCache;
   /** The rows that each open index had at its last maintenance. */
   readonly #rowCounts = new Map<IndexPart, number>();
   #rowCount = 0;
@@ -54,7 +54,7 @@ export class ReplicaIndexes {
   constructor(options: ReplicaIndexesOptions) {
     this.#options = options;
     this.#lookupSemaphore = createLookupSemaphore(options.fileSystem);
-    this.#blockCache = new BlockCache(options.limits?.cacheBytes ?? INDEX_LIMITS.cacheBytes);
+    this.#blockCache = new RunBlockCache(options.limits?.cacheBytes ?? INDEX_LIMITS.cacheBytes);
   }
 
   /** The indexes that are open. */

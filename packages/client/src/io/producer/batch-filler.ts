@@ -1,11 +1,10 @@
 import { present } from "@stratalog/base";
 import { MESSAGE_ID_HEADER } from "@stratalog/record-batch";
 import type { RecordWaiter } from "../../core/batch-waiters.ts";
-import { KeyAppend } from "../../core/key-append.ts";
+import { type AppendListener, KeyAppend } from "../../core/key-append.ts";
 import type { KnownTopic } from "../../core/metadata-cache.ts";
 import type { OpenBatch, Recipient } from "../../core/open-batch.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
-import type { SendResult } from "../../core/send-result.ts";
 import type { Cluster } from "../cluster.ts";
 import { warnOnce } from "../warn-once.ts";
 import { BatchResults } from "./batch-results.ts";
@@ -80,14 +79,16 @@ export class BatchFiller {
     this.#append(queue, known, input, recipient);
   }
 
-  /** Adds records that must stay in one batch, and promises their places. */
+  /** Adds records that must stay in one batch. */
   appendAtomic(
     known: KnownTopic,
     inputs: readonly EncodedRecord[],
     call: AtomicCall,
-  ): Promise<readonly SendResult[]> {
+    outcome: AppendListener,
+  ): void {
     const records = inputs.map((input) => this.#withoutForwardedId(known, input));
-    if (call.condition.offset === undefined) return this.#appendToKeys(known, records, call);
+    if (call.condition.offset === undefined)
+      return this.#appendToKeys(known, records, call, outcome);
     const queue = this.topic(known).offsetQueue(known, call.partition);
     const results = new BatchResults(known.name, records.length, true);
     for (const record of records) {
@@ -97,18 +98,27 @@ export class BatchFiller {
     }
     this.#sender.prepare(queue, present(queue.closeOpen(call.condition), "the batch of an append"));
     this.#sender.markDirty(queue);
-    return results.settled;
+    results.settled.then(
+      (places) => outcome.resolve(places),
+      (error: unknown) => outcome.reject(error),
+    );
   }
 
-  #appendToKeys(known: KnownTopic, records: readonly EncodedRecord[], call: AtomicCall) {
+  #appendToKeys(
+    known: KnownTopic,
+    records: readonly EncodedRecord[],
+    call: AtomicCall,
+    outcome: AppendListener,
+  ): void {
     const { keys, revision: expected } = call.condition;
     const key = present(records[0]?.key, "the key of an append");
-    const append = new KeyAppend(records, {
+    const options = {
       topic: known.name,
       topicId: call.topicId,
       conditions: keys ?? (expected === undefined ? [] : [{ key, expected }]),
       hasSeveralKeys: keys !== undefined,
-    });
+    };
+    const append = new KeyAppend(records, options, outcome);
     const { monotonicMs: nowMs } = this.#time;
     // A producer that only appends must learn of a higher feature level too.
     this.#cluster.refreshIfOld(known, nowMs);
@@ -119,7 +129,6 @@ export class BatchFiller {
     const { queue, grownBytes } = lanes.add({ append, records }, mayShare, nowMs);
     this.#memory.take(grownBytes);
     this.#sender.markDirty(queue);
-    return append.settled;
   }
 
   /**

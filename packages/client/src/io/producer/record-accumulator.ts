@@ -179,10 +179,7 @@ export class RecordAccumulator {
     const place = { topic, partition, idWindow: records.some(hasId), keyIndex, severalKeys, wait };
     const outcome = deferred<readonly SendResult[]>();
     const task = this.#taskFor(place, kept, (known, inputs) => {
-      this.#filler.appendAtomic(known, inputs, append).then(
-        (places) => outcome.resolve(places),
-        (error: unknown) => outcome.reject(error),
-      );
+      this.#filler.appendAtomic(known, inputs, append, outcome);
     });
     // Uses the admission queue, under its own name, because `flush` and `close` wait for it.
     this.#admission.add(`${topic}/${partition}`, { task, outcome });

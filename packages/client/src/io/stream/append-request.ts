@@ -28,7 +28,7 @@ export function appendOf<Value, Written>(
     if (timestamp !== undefined) record.timestamp = timestampOf(value, timestamp);
     return record;
   });
-  return { records, condition: { revision: revisionOf(options) } };
+  return { records, condition: { revision: expectedOf(options) } };
 }
 
 function timestampOf<Value>(value: Value, given: AppendOptions<Value>["timestamp"]): number | Date {
@@ -49,7 +49,7 @@ function idsOf(count: number, { id, ids }: Pick<AppendOptions<never>, "id" | "id
 }
 
 /** Undefined stands for any revision. Throws INVALID_REQUEST. */
-export function revisionOf(
+export function expectedOf(
   options: Pick<AppendOptions<never>, "expected">,
 ): AppendCondition["revision"] {
   const { expected } = options;

@@ -5,7 +5,7 @@ import type { Producer } from "../producer/producer.ts";
 import { encodeHeaders, type RecordContent } from "../producer/producer-record.ts";
 import type { AtomicAppend, WaitOptions } from "../producer/producer-requests.ts";
 import { warnOnce } from "../warn-once.ts";
-import { appendOf, revisionOf } from "./append-request.ts";
+import { appendOf, expectedOf } from "./append-request.ts";
 import { type EventWriter, eventWriter } from "./event-codec.ts";
 import type { AppendOptions, EventSerde, Revision } from "./stream-types.ts";
 
@@ -105,13 +105,13 @@ export class EventAppender<Event, Input = Event> {
   }
 
   /**
-   * Stores all records or none, in a topic with one partition. One known message id makes the call a
-   * duplicate. Its records without a known id then get the highest offset of those with one.
+   * Stores all records or none, in a topic with one partition. One known message id makes the call
+   * a duplicate. Its records without a known id then get the highest offset of those with one.
    */
   async appendToKeys({ records: encoded, conditions, topicId }: KeysAppend, wait: WaitOptions) {
     const { topic, producer } = this.#options;
     const keys = conditions.map(({ key, expected }) => {
-      return { key: Buffer.from(key), expected: present(revisionOf({ expected }), "a revision") };
+      return { key: Buffer.from(key), expected: present(expectedOf({ expected }), "a revision") };
     });
     const records = encoded.map(withWriter);
     const places = await producer.appendAtomically(

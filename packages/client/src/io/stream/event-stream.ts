@@ -14,7 +14,7 @@ import type { Scope } from "../scope.ts";
 import { closeChecked } from "../shutdown.ts";
 import { takeOptions } from "../take-options.ts";
 import { newProducer } from "../tracing/traced-producer.ts";
-import { revisionOf } from "./append-request.ts";
+import { expectedOf } from "./append-request.ts";
 import { CachedEntity } from "./cached-entity.ts";
 import { EntityState } from "./entity-state.ts";
 import { EventAppender } from "./event-appender.ts";
@@ -211,7 +211,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
     this.#scope.check(signal);
     const hasOwnFold = options.fold !== undefined;
     // Released programs may pass `expected: undefined` beside their own fold.
-    const expected = hasOwnFold && raw.expected === undefined ? undefined : revisionOf(raw);
+    const expected = hasOwnFold && raw.expected === undefined ? undefined : expectedOf(raw);
     const command = { key: streamKey(key), expected, options: { ...options } };
     // The check leaves null out, which is a state like any other.
     const initial = raw.initial as State;

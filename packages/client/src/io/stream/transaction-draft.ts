@@ -3,7 +3,7 @@ import type { PackedState } from "../../core/state-codec.ts";
 import type { Cluster } from "../cluster.ts";
 import { handled } from "../producer/field-encoding.ts";
 import { takeOptions } from "../take-options.ts";
-import { revisionOf } from "./append-request.ts";
+import { expectedOf } from "./append-request.ts";
 import type { EncodedEvents } from "./event-codec.ts";
 import { bothOf, conflictError, type Expected } from "./expected-revision.ts";
 import { streamKey } from "./read-key.ts";
@@ -101,7 +101,7 @@ export class TransactionDraft {
     const { logger } = this.#cluster.environment;
     takeOptions(AFTER_TX_UPDATE_OPTIONS, more, logger);
     const options = { ...takeOptions(TX_UPDATE_OPTIONS, given, logger) };
-    const expected = revisionOf(given);
+    const expected = expectedOf(given);
     const call = this.#begin(stream, key);
     if (options.id !== undefined) call.ids = [options.id];
     this.#runningUpdates++;
@@ -116,7 +116,7 @@ export class TransactionDraft {
     given: AppendOptions<unknown> = {},
   ): void {
     const options = takeOptions(TX_APPEND_OPTIONS, given, this.#cluster.environment.logger);
-    const expected = revisionOf(given);
+    const expected = expectedOf(given);
     const call = this.#begin(stream, key);
     call.ids = options.id === undefined ? (options.ids ?? []) : [options.id];
     const encode = async () => await call.stream.appender.encode(call.entity.key, events, options);
@@ -128,7 +128,7 @@ export class TransactionDraft {
   }
 
   #expect(stream: unknown, key: StreamKey, revision: bigint | number | "none" | "some"): void {
-    const expected = revisionOf({ expected: revision });
+    const expected = expectedOf({ expected: revision });
     const call = this.#begin(stream, key);
     void this.#inTurn(call, () => addCondition(call.entity, expected));
   }

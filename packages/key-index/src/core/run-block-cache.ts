@@ -14,7 +14,7 @@ interface Slot {
  * Hashes spread evenly over a run's blocks, so the oldest block is as good to replace as any. Its
  * memory is reused, so a reader must not keep a block across an `await`.
  */
-export class BlockCache {
+export class RunBlockCache {
   readonly #slotsMax: number;
   readonly #slots: Slot[] = [];
   #nextSlot = 0;

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { BlockCache } from "./block-cache.ts";
+import { RunBlockCache } from "./run-block-cache.ts";
 import { BlockPacker, RUN_BLOCK_BYTES } from "./run-blocks.ts";
 
 function blocksWith(...postings: number[]) {
@@ -15,7 +15,7 @@ function blocksWith(...postings: number[]) {
 }
 
 it("the cache keeps the newest intact blocks of all runs, up to its size", () => {
-  const cache = new BlockCache(3 * RUN_BLOCK_BYTES);
+  const cache = new RunBlockCache(3 * RUN_BLOCK_BYTES);
   const [one, other] = [blocksWith(1, 2), blocksWith(3, 4, 5)];
   const [ofOne, ofOther] = [new Map(), new Map()];
   other[1][9] ^= 1;
