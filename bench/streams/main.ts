@@ -24,7 +24,7 @@
  *   --scale 1       multiplies keys, records and times
  *   --quick         little of everything, to see that it works
  *
- * `--phases append,command,history --keys 400000` gives all ratios in under three minutes.
+ * `--phases append,command,history --keys 300000` gives all ratios in a shorter run.
  */
 import process from "node:process";
 import { chosen, toolOptions } from "../../scripts/tool-options.ts";
