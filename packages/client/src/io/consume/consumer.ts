@@ -96,7 +96,6 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
       endOf: () => Number.POSITIVE_INFINITY,
       onData: () => {},
       isUncommitted: settings.isUncommitted,
-      yieldsHoles: true,
       onOutOfRange: (feed, error) => {
         const moveTo = this.#moveTo.bind(this);
         void resetFeed(feed, error, { cluster, scope, settings, table, queue, moveTo });

@@ -37,8 +37,6 @@ export interface BatchQueueOptions<Key, Value> {
   readonly bufferBytes: number;
   readonly serdes: ConsumerSerdes<Key, Value>;
   readonly isUncommitted: boolean;
-  /** Whether offsets without records come as batches with a `count` of 0, so that commits pass them. */
-  readonly yieldsHoles: boolean;
   /** Offset at which a partition's reading ends. */
   readonly endOf: (feed: Feed) => number;
   readonly onOutOfRange: (feed: Feed, error: CodedError) => void;
@@ -121,7 +119,7 @@ export class BatchQueue<Key, Value> {
   async #open(fetched: FetchedBatch): Promise<OpenedFeedBatch<Key, Value> | undefined> {
     const { feed, bytes, from, holeEnd } = fetched;
     if (holeEnd !== undefined) {
-      if (!this.#options.yieldsHoles) return undefined;
+      // Offsets without records come as a batch with a `count` of 0, so that positions pass them.
       const hole = {
         feed,
         reader: NO_RECORDS,

@@ -234,7 +234,6 @@ export class TopicReader<Key, Value> {
       bufferBytes,
       serdes: { key, value },
       isUncommitted: uncommitted,
-      yieldsHoles: true,
       endOf: ({ partition }) => this.#endOf(partition),
       onData: () => this.#finishFeeds(queue),
       // Retention deleted records before they were read, which a reader must report.
