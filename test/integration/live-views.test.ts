@@ -276,6 +276,22 @@ describe("waitForGroup", () => {
     expect(polls()).toBeLessThan(1_000);
   });
 
+  it("does not wait for a manual commit in a partition that has only aborted records", async () => {
+    await newTopic({ partitions: 2 });
+    await abortOne();
+    await send({ ann: 1 }, { partition: 1 });
+    const options = { group: topic, topics: [topic], from: "earliest", commit: "manual" };
+    await using consumer = writer.consumer(options);
+    await consumer[Symbol.asyncIterator]().next();
+    const polls = await countCalls("describeGroup");
+    const onEnd = vi.fn();
+    const waiting = log.admin().waitForGroup(topic, { topic, to: "end" }).then(onEnd);
+    await expect.poll(polls, { timeout: 20_000 }).toBeGreaterThan(21);
+    expect(onEnd).not.toHaveBeenCalled();
+    await consumer.commit([{ topic, partition: 1, offset: 1n }]);
+    await waiting;
+  });
+
   it("sees a consumer that seeks to the offset in its database and gets no record", async () => {
     const to = await send({ ann: 1 });
     await using consumer = member();

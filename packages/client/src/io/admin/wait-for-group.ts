@@ -4,6 +4,7 @@ import { goalsOf, type ReadGoal, type Written } from "../../core/written.ts";
 import type { Cluster } from "../cluster.ts";
 import { checkPartitions } from "../replay/newest-topic.ts";
 import { resolveBounds } from "../replay/replay-ranges.ts";
+import { TopicReader } from "../replay/topic-reader.ts";
 import { isOutage } from "../retry-until.ts";
 import { SharedRuns } from "../shared-runs.ts";
 import { askForGroup } from "./group-changes.ts";
@@ -19,6 +20,8 @@ export interface WaitForGroupOptions {
 }
 
 const POLL_INTERVAL_MS = 100;
+/** After this many polls, a partition without a commit is checked for having only aborted records. */
+const POLLS_BEFORE_READ = 20;
 
 /** The committed offsets by partition name, or why they are unknown. */
 type Committed = ReadonlyMap<string, bigint> | CodedError;
@@ -50,12 +53,18 @@ export async function waitForGroup(
   const ask = (signal: AbortSignal) => askWhenDue(cluster, groupId, poll, signal);
   poll.waiterCount += 1;
   try {
-    while (goals.length > 0) {
+    for (let pollCount = 0; goals.length > 0; ) {
       const committed = await poll.runs.run(groupId, options.signal, ask);
       if (CodedError.is(committed)) {
         cluster.waits.note(`group ${groupId}`, committed.message, sinceMs);
       } else {
         goals = goals.filter((goal) => (committed.get(partitionName(goal)) ?? 0n) < goal.end);
+        if (++pollCount !== POLLS_BEFORE_READ || options.to !== "end") continue;
+        for (const goal of goals.filter((each) => !committed.has(partitionName(each)))) {
+          if (await hasNoRecords(cluster, goal, options.signal)) {
+            goals = goals.filter((each) => each !== goal);
+          }
+        }
       }
     }
   } finally {
@@ -80,6 +89,24 @@ async function goalsFor(
   if (other !== undefined) throw invalid(`the write went to ${other.topic}, not to ${topic}`);
   await checkPartitions(cluster, goals, signal);
   return goals;
+}
+
+/** A consumer with manual commits gets nothing that it could commit from such a partition. */
+async function hasNoRecords(
+  cluster: Cluster,
+  { topic, partition }: ReadGoal,
+  signal: AbortSignal | undefined,
+): Promise<boolean> {
+  const options = { topic, partitions: [partition], signal };
+  const reader = new TopicReader(cluster, options, { scope: cluster.scope });
+  try {
+    return (await reader.nextStored()) === undefined;
+  } catch {
+    // The caller may lack the permission to read. The next poll reports an abort or a close.
+    return false;
+  } finally {
+    reader.scope.close();
+  }
 }
 
 async function askWhenDue(
