@@ -120,6 +120,44 @@ describe("a cached state", { timeout: 60_000 }, () => {
     }
     expect(warnings).toContainEqual(expect.stringMatching(/not cached.*Set/));
   });
+
+  it("warns once of states that it cannot cache, whatever their fields are called", async () => {
+    const { topic, open } = await scene();
+    const stream = open({ fold: (_state, event) => ({ [event]: new Date(0) }) });
+    for (const event of [1, 2]) await stream.update("a", adding(event));
+    expect(warnings.filter((text) => text.includes(`${topic} is not cached`))).toHaveLength(1);
+  });
+
+  it.each([[[2]], [[]]])("decides again if an uncached entity is deleted (%j)", async (events) => {
+    const { open, outsider } = await scene();
+    await outsider.append("a", [1]);
+    const stream = open({ initial: () => new Set(), fold: (state, event) => state.add(event) });
+    const decide = async ({ size }) => {
+      if (size > 0) await outsider.delete("a");
+      return events;
+    };
+    expect((await stream.update("a", { decide })).state).toEqual(new Set(events));
+  });
+
+  it("folds the events if the serde of its states is asynchronous", async () => {
+    const { loadCold, outsider } = await scene();
+    await outsider.append("a", [1, 2, 3]);
+    await loadCold();
+    await outsider.append("a", [4]);
+    const state = {
+      serialize: (value) => Promise.resolve(JSON.stringify(value)),
+      deserialize: (data) => Promise.resolve(Buffer.from(data).toString()).then(JSON.parse),
+    };
+    expect((await loadCold({ state })).state).toEqual([1, 2, 3, 4]);
+    expect(warnings).toContainEqual(expect.stringContaining("must be synchronous"));
+  });
+
+  it("can be loaded at the revision that an entity had before its first event", async () => {
+    const stream = (await scene()).open();
+    const before = await stream.load("a");
+    await stream.update("a", adding(1));
+    expect(await stream.load("a", { to: before.revision })).toEqual(before);
+  });
 });
 
 describe("a snapshot", { timeout: 60_000 }, () => {

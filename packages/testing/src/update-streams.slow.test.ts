@@ -87,6 +87,37 @@ describe("updateStreams", { timeout: 60_000 }, () => {
     expect(await balances()).toEqual([2, 98]);
   });
 
+  it.each(["updates", "transactions"])("is not starved by endless cached %s", async (kind) => {
+    const { topic, accounts } = await bank();
+    const command = { decide: deposit(1) };
+    const done = new AbortController();
+    const busy = ["ann", "bob"].map(async (key) => {
+      while (!done.signal.aborted) {
+        if (kind === "updates") await accounts.update(key, command);
+        else await log.updateStreams((tx) => tx.update(accounts, key, command));
+      }
+    });
+    const outcomes = await Promise.allSettled([
+      log.updateStreams(transfer(accounts, 1), { attempts: 20 }),
+      log.updateStreams(transfer(accounts, 0, undefined, ["bob", "ann"]), { attempts: 20 }),
+      open(topic).update("ann", { ...command, attempts: 20 }),
+    ]);
+    done.abort();
+    await Promise.all(busy);
+    expect(outcomes.filter(({ status }) => status === "rejected")).toEqual([]);
+  });
+
+  it("lets other commands pass a retry that is stuck", async () => {
+    const { accounts, outsider, balances } = await bank();
+    await outsider.append("ann", [1]);
+    let runs = 0;
+    await log.updateStreams(async (tx) => {
+      if (++runs === 2) await accounts.update("ann", { decide: deposit(1) });
+      await transfer(accounts, 100)(tx);
+    });
+    expect(await balances()).toEqual([2, 100]);
+  });
+
   it("neither refuses nor does nothing because of a stale cache", async () => {
     const { accounts, outsider } = await bank();
     const once = async (work) => (await log.updateStreams(work, { attempts: 1 })).result;

@@ -1,4 +1,5 @@
 import { decodeUtf8, encodeUtf8, messageOf } from "@stratalog/base";
+import { isPromiseLike } from "./json-form.ts";
 import type { Serde } from "./serde.ts";
 import { lossInCopy, lossInJson } from "./state-loss.ts";
 
@@ -15,7 +16,7 @@ export function packState<State>(
       const loss = lossInJson(state);
       return loss === undefined ? { packed: JSON.stringify(state) } : { loss };
     }
-    const written = serde.serialize(state);
+    const written = synchronous(serde.serialize(state));
     if (written === null) return { loss: "a state that it serializes as null" };
     const packed = typeof written === "string" ? written : new Uint8Array(written);
     const loss = lossInCopy(state, unpackState(packed, serde));
@@ -27,8 +28,15 @@ export function packState<State>(
 
 /** Makes a state that shares nothing with any other. */
 export function unpackState<State>(packed: PackedState, serde: Serde<State> | undefined): State {
-  if (serde !== undefined) return serde.deserialize(bytesOfState(packed));
+  if (serde !== undefined) return synchronous(serde.deserialize(bytesOfState(packed)));
   return JSON.parse(typeof packed === "string" ? packed : decodeUtf8(packed)) as State;
+}
+
+function synchronous<Result>(result: Result): Result {
+  if (!isPromiseLike(result)) return result;
+  // The promise is dropped, so its rejection would end the process.
+  result.then(undefined, () => {});
+  throw new TypeError("the serde of a stream's states must be synchronous");
 }
 
 /** Returns a copy, because a serde may decode in place or keep a view of its bytes. */

@@ -21,6 +21,7 @@ import { EventAppender } from "./event-appender.ts";
 import { EVENT_WRITERS, type EventWriter } from "./event-codec.ts";
 import { EventReader } from "./event-reader.ts";
 import { follow } from "./follow.ts";
+import { Precedence } from "./precedence.ts";
 import { readKey, streamKey } from "./read-key.ts";
 import {
   AFTER_UPDATE_OPTIONS,
@@ -174,7 +175,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
   ): Promise<Stream.LoadResult<State>> {
     const { to, signal } = takeOptions(LOAD_OPTIONS, options, this.#cluster.environment.logger);
     this.#scope.check(signal);
-    const range = { to: to === undefined ? to : fromPublicOffset(to, "to"), signal };
+    const range = { to: to === undefined ? to : lastOffsetAt(to), signal };
     const { state, folded } = await statesOf(this.parts, "load").load(streamKey(key), range);
     return publicResult({ state, revision: revisionAt(folded), count: folded.history?.count ?? 0 });
   }
@@ -262,12 +263,19 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
         "update: initial and from need a fold beside them; leave them out to use the stream's";
       throw new CodedError("INVALID_REQUEST", message);
     }
+    const precedence = new Precedence(this.#cluster, signal);
+    await precedence.giveWay(this.topic, command.key);
     const entity = new CachedEntity(states, command.key, signal);
-    return await new Update(this.parts, command, entity).run();
+    try {
+      return await new Update(this.parts, command, entity).run(precedence);
+    } finally {
+      precedence.release();
+    }
   }
 
   async #updateWithOwnFold(command: FullCommand<Event, Input, State>, initial: State) {
     const { key, options } = command;
+    await new Precedence(this.#cluster, options.signal).giveWay(this.topic, key);
     const { topicId } = await this.#cluster.topic(this.topic, options.signal);
     const entity = new EntityState(
       { name: `${topicId}/${keyName(key)}`, read: (range) => this.#reader.read(key, range) },
@@ -286,6 +294,10 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
     // The check leaves null out, but a revision that is null must be refused.
     return options.expected === null ? options : taken;
   }
+}
+
+function lastOffsetAt(revision: Stream.Revision | number): number {
+  return revision === "none" ? -1 : fromPublicOffset(revision, "to");
 }
 
 function hasFold<Options extends { readonly fold?: unknown; readonly initial?: unknown }>(

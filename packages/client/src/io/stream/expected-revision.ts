@@ -32,6 +32,17 @@ export function conflictError(
   return new CodedError("WRONG_EXPECTED_REVISION", message, { details });
 }
 
+/** The conflict of a command whose state cannot be folded again, because its events are gone. */
+export function deletedMeanwhileError(): CodedError {
+  const message = "the entity was deleted during the update";
+  return new CodedError("WRONG_EXPECTED_REVISION", message, { details: { deleted: true } });
+}
+
+/** Whether an error comes from `deletedMeanwhileError`. */
+export function isDeletedMeanwhile(error: unknown): boolean {
+  return isConflict(error) && error.details["deleted"] === true;
+}
+
 /** Whether an append was refused for its condition, and has certainly stored nothing. */
 export function isConflict(error: unknown): error is CodedError {
   return CodedError.is(error) && error.code === "WRONG_EXPECTED_REVISION" && !error.outcomeUnknown;

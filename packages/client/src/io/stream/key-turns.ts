@@ -24,6 +24,11 @@ export class KeyTurns {
     return this.#newest.has(name);
   }
 
+  /** Resolves when a name's work so far has ended. Undefined if it has none. */
+  ended(name: string): Promise<unknown> | undefined {
+    return this.#newest.get(name);
+  }
+
   run<Result>(name: string, start: () => Promise<Result>, signal?: AbortSignal): Promise<Result> {
     const earlier = this.#newest.get(name);
     const result = earlier ? this.#scope.race(earlier, signal).then(start) : start();

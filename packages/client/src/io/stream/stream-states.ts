@@ -11,6 +11,7 @@ import type { Scope } from "../scope.ts";
 import { warnOnce } from "../warn-once.ts";
 import type { EncodedEvents } from "./event-codec.ts";
 import type { EventReader } from "./event-reader.ts";
+import { deletedMeanwhileError } from "./expected-revision.ts";
 import { SnapshotTopic } from "./snapshot-topic.ts";
 import type { EventRecord, Revision, StateOptions } from "./stream-types.ts";
 import { keyName } from "./key-turns.ts";
@@ -78,6 +79,7 @@ export class StreamStates<Event, State> {
     // A character of a string can take two bytes.
     (name, { packed = "" }) => ENTRY_BYTES + name.length + 2 * packed.length,
   );
+  #hasWarnedOfLoss = false;
 
   constructor(
     cluster: Cluster,
@@ -130,14 +132,16 @@ export class StreamStates<Event, State> {
     // The only way to copy a state that does not survive its serde is to fold it again.
     const { folded, state } = await this.load(key, { to: history.lastOffset, signal });
     if (folded.history?.lastOffset === history.lastOffset) return await this.#fold(state, events);
-    throw new CodedError("WRONG_EXPECTED_REVISION", "the entity was deleted during the update");
+    throw deletedMeanwhileError();
   }
 
   /** Serializes a state. Returns undefined, with a warning, if it would come back changed. */
   pack(state: State): PackedState | undefined {
     const { topic, state: serde } = this.#options;
     const { packed, loss } = packState(state, serde);
-    if (loss === undefined) return packed;
+    // The text names fields, which may differ for each entity, so `warnOnce` alone is not enough.
+    if (loss === undefined || this.#hasWarnedOfLoss) return packed;
+    this.#hasWarnedOfLoss = true;
     const text =
       `a state of the stream ${topic} is not cached, because ${serde ? "its serde" : "JSON"} ` +
       `does not restore ${loss}: use plain data, or pass a serde that restores it as "state"`;

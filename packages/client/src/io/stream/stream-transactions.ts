@@ -6,6 +6,7 @@ import type { ClientPart } from "../shutdown.ts";
 import { takeOptions } from "../take-options.ts";
 import { endAfter } from "../tracing/end-after.ts";
 import { Tracer } from "../tracing/tracer.ts";
+import { Precedence } from "./precedence.ts";
 import { UPDATE_STREAMS_OPTIONS } from "./stream-options.ts";
 import type {
   StreamTransaction,
@@ -14,23 +15,17 @@ import type {
 } from "./stream-transaction-types.ts";
 import { TransactionDraft } from "./transaction-draft.ts";
 import { endTransaction } from "./transaction-ending.ts";
-import { KeyTurns } from "./key-turns.ts";
 import { ATTEMPTS, CONFLICT_BACKOFF } from "./update.ts";
 
 type Work<Result> = (tx: StreamTransaction) => Result | PromiseLike<Result>;
 
-/** A slow function holds up the retries of other transactions for no longer than this. */
-const TURN_MS_MAX = 500;
-
 /** Runs a client's calls of `updateStreams`, each until it is stored or refused. */
 export class StreamTransactions implements ClientPart {
   readonly #cluster: Cluster;
-  readonly #retries: KeyTurns;
   readonly #running = new Set<Promise<unknown>>();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
-    this.#retries = new KeyTurns(cluster.scope);
   }
 
   async run<Result>(
@@ -43,7 +38,9 @@ export class StreamTransactions implements ClientPart {
       throw new CodedError("INVALID_REQUEST", `updateStreams needs a function: ${advice}`);
     }
     const span = Tracer.of(this.#cluster)?.start({ type: "transaction" });
-    const attempts = () => this.#attempts(work, options);
+    const precedence = new Precedence(this.#cluster, options.signal);
+    const attempts = () =>
+      this.#attempts(work, options, precedence).finally(() => precedence.release());
     const running = span ? endAfter(span, () => span.run(attempts)) : attempts();
     this.#running.add(running);
     return await running.finally(() => this.#running.delete(running));
@@ -61,17 +58,19 @@ export class StreamTransactions implements ClientPart {
   async #attempts<Result>(
     work: Work<Result>,
     { attempts = ATTEMPTS, signal }: UpdateStreamsOptions,
+    precedence: Precedence,
   ): Promise<UpdateStreamsResult<Result>> {
     const { scope, environment } = this.#cluster;
     let previous: CodedError | undefined;
     for (let attempt = 0; ; ) {
-      const draft = new TransactionDraft(this.#cluster, { mayUseCache: !previous, signal });
-      const run = async () => {
-        scope.check(signal);
-        const returned = await scope.race(draft.collect(work), signal);
-        return { returned, ending: await endTransaction(draft, signal) };
-      };
-      const { returned, ending } = await (previous ? this.#inTurn(previous, run, signal) : run());
+      const draft = new TransactionDraft(this.#cluster, {
+        mayUseCache: !previous,
+        precedence,
+        signal,
+      });
+      scope.check(signal);
+      const returned = await scope.race(draft.collect(work), signal);
+      const ending = await endTransaction(draft, signal);
       if ("written" in ending) {
         const result = ending.duplicate ? undefined : returned;
         return publicResult({ result, ...ending }) as UpdateStreamsResult<Result>;
@@ -80,24 +79,11 @@ export class StreamTransactions implements ClientPart {
       if (!draft.hasUsedCache) attempt++;
       if (attempt >= attempts || isHopeless(previous, ending.conflict)) throw ending.conflict;
       previous = ending.conflict;
-      if (attempt < 2) continue;
-      await scope.sleep(backoffMs(CONFLICT_BACKOFF, attempt - 1, environment.random), signal);
+      if (attempt > 1) {
+        await scope.sleep(backoffMs(CONFLICT_BACKOFF, attempt - 1, environment.random), signal);
+      }
+      await precedence.claim(ending.topic, ending.keys);
     }
-  }
-
-  /** The losers of one key run again one at a time, since all but one would lose again. */
-  async #inTurn<Outcome>(
-    conflict: CodedError,
-    run: () => Promise<Outcome>,
-    signal: AbortSignal | undefined,
-  ): Promise<Outcome> {
-    const start = async () => {
-      const running = run();
-      await this.#cluster.scope.waitFor(running, TURN_MS_MAX);
-      return { running };
-    };
-    const { running } = await this.#retries.run(String(conflict.details["key"]), start, signal);
-    return await running;
   }
 }
 

@@ -190,7 +190,7 @@ export interface Aggregate<State> {
 /** Options of `load`. */
 export interface LoadOptions extends WaitOptions {
   /** The last revision to include, for a state of the past. Default: the current revision. */
-  readonly to?: bigint | number | undefined;
+  readonly to?: Revision | number | undefined;
 }
 
 /** The result of `load`. The state is your own copy. */
@@ -277,8 +277,8 @@ export type FollowItem<Event> =
   | { readonly kind: "deleted"; readonly key: string; readonly record: EventRecord<Event> }
   | {
       readonly kind: "caughtUp";
-      /** The offset of the next record, by partition number. */
-      readonly offsets: Readonly<Record<number, bigint>>;
+      /** The offset of the next record, by partition number. Only a test's mock can lack it. */
+      readonly offsets?: Readonly<Record<number, bigint>>;
     };
 
 /** What `follow` returns: its items, and the position after the last one that you received. */

@@ -6,6 +6,7 @@ import { takeOptions } from "../take-options.ts";
 import { expectedOf } from "./append-request.ts";
 import type { EncodedEvents } from "./event-codec.ts";
 import { bothOf, conflictError, type Expected } from "./expected-revision.ts";
+import type { Precedence } from "./precedence.ts";
 import { streamKey } from "./read-key.ts";
 import { AFTER_TX_UPDATE_OPTIONS, TX_APPEND_OPTIONS, TX_UPDATE_OPTIONS } from "./stream-options.ts";
 import { type StreamParts, statesOf } from "./stream-parts.ts";
@@ -45,6 +46,7 @@ interface DraftCall {
 interface DraftOptions {
   /** Whether a command may start from a cached state without reading. */
   readonly mayUseCache: boolean;
+  readonly precedence: Precedence;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -197,6 +199,7 @@ export class TransactionDraft {
       try {
         const known = await this.#cluster.topicWith(call.stream.topic, NEEDS, this.#options.signal);
         this.topicId ??= known.topicId;
+        await this.#options.precedence.giveWay(known.name, call.entity.key);
         return await step();
       } catch (error) {
         this.failure ??= { error };

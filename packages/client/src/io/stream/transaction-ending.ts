@@ -12,7 +12,7 @@ import { conditionOf, type DraftEntity, type TransactionDraft } from "./transact
 
 /** How one run of a transaction has ended, unless it failed for good. */
 export type DraftOutcome =
-  | { readonly conflict: CodedError }
+  | { readonly conflict: CodedError; readonly topic: string; readonly keys: readonly Uint8Array[] }
   | { readonly written: readonly WrittenEntity[]; readonly duplicate: boolean };
 
 type Records = EncodedEvents<unknown>["records"];
@@ -52,28 +52,42 @@ class TransactionEnding {
       // A repeat may be refused only because the original was stored.
       if (await this.#isRepeat()) return await this.#asDuplicate();
       const conflict = conflicts.find((found) => found !== undefined);
-      return conflict && { conflict };
+      const changed = this.#entities.filter((_entity, at) => conflicts[at] !== undefined);
+      return conflict && this.#lostOn(changed, conflict);
     }
     const hasIdleId = calls.some(({ ids, records }) => ids.length > 0 && records.length === 0);
     if (hasIdleId && (await this.#isRepeat())) return await this.#asDuplicate();
     try {
       return await this.#store();
     } catch (error) {
-      if (isConflict(error)) return { conflict: error };
+      if (isConflict(error)) {
+        const places = String(error.details["failedConditions"]).split(",");
+        const conditions = this.#conditions();
+        const failed = places.flatMap((at) => conditions[Number(at)] ?? []);
+        return this.#lostOn(failed, error);
+      }
       const isOthersId = CodedError.is(error) && error.code === "MESSAGE_ID_CONFLICT";
       if (isOthersId && (await this.#isRepeat())) return await this.#asDuplicate();
       throw error;
     }
   }
 
+  #lostOn(entities: readonly Pick<DraftEntity, "key">[], conflict: CodedError): DraftOutcome {
+    return { conflict, topic: this.#stream.topic, keys: entities.map(({ key }) => key) };
+  }
+
+  #conditions() {
+    return this.#entities.flatMap((entity) => {
+      const expected = conditionOf(entity);
+      return expected === undefined ? [] : [{ key: entity.key, expected }];
+    });
+  }
+
   async #store(): Promise<DraftOutcome> {
     const { calls, topicId } = this.#draft;
     const given = calls.flatMap((call) => call.records);
     const records = withEachIdOnce(given, this.#firstId);
-    const conditions = this.#entities.flatMap((entity) => {
-      const expected = conditionOf(entity);
-      return expected === undefined ? [] : [{ key: entity.key, expected }];
-    });
+    const conditions = this.#conditions();
     const { appender, topic } = this.#stream;
     const append = { records, conditions, topicId };
     const { duplicate, places } = await appender.appendToKeys(append, { signal: this.#signal });

@@ -3,8 +3,15 @@ import { partitionOfKey } from "@stratalog/record-batch";
 import { type BackoffLimits, backoffMs } from "../../core/backoff.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
 import { withPlace } from "../../core/send-result.ts";
-import { conflictError, type Expected, isConflict, meets } from "./expected-revision.ts";
+import {
+  conflictError,
+  type Expected,
+  isConflict,
+  isDeletedMeanwhile,
+  meets,
+} from "./expected-revision.ts";
 import type { EncodedEvents } from "./event-codec.ts";
+import type { Precedence } from "./precedence.ts";
 import type { StreamParts } from "./stream-parts.ts";
 import type * as Stream from "./stream-types.ts";
 
@@ -72,8 +79,8 @@ export class Update<Event, Input, State> {
     this.#entity = entity;
   }
 
-  async run(): Promise<Stream.UpdateResult<Input, State>> {
-    const { scope, cluster } = this.#stream;
+  async run(precedence?: Precedence): Promise<Stream.UpdateResult<Input, State>> {
+    const { scope, cluster, topic } = this.#stream;
     const { attempts = ATTEMPTS, signal } = this.#command.options;
     const { keptBy } = this.#entity;
     // A kept state saves the read, because the append checks its revision. Nothing would check a
@@ -81,16 +88,18 @@ export class Update<Event, Input, State> {
     let decided = keptBy && (await this.#decide().catch(() => undefined));
     // A stale cache must not use up one of the caller's attempts.
     for (let attempt = decided && keptBy === "stream" ? 0 : 1; ; attempt++) {
-      decided ??= await this.#decideOnPresentState();
-      if (decided === undefined) return await this.#unchanged();
       try {
-        return await this.#append(decided);
+        decided ??= await this.#decideOnPresentState();
+        return await (decided === undefined ? this.#unchanged() : this.#append(decided));
       } catch (error) {
-        if (!isConflict(error) || attempt >= attempts) throw error;
+        // Any other conflict before the append is about `expected`, or was thrown by `decide`.
+        const hasLost = decided === undefined ? isDeletedMeanwhile(error) : isConflict(error);
+        if (!hasLost || attempt >= attempts) throw error;
       }
       decided = undefined;
       const { random } = cluster.environment;
       if (attempt > 1) await scope.sleep(backoffMs(CONFLICT_BACKOFF, attempt - 1, random), signal);
+      if (attempt > 0) await precedence?.claim(topic, [this.#command.key]);
     }
   }
 
