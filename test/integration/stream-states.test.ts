@@ -213,6 +213,17 @@ describe("a snapshot", { timeout: 60_000 }, () => {
     }
   });
 
+  it("outlasts a refused deletion, but not one that is pending at a close", async () => {
+    const { open, loadCold, stored, outsider } = await scene();
+    await outsider.append("a", [1, 2, 3]);
+    await loadCold();
+    for (const expected of ["none", "some"]) {
+      const stream = open();
+      await Promise.allSettled([stream.delete("a", { expected }), stream.close()]);
+      expect((await stored.last("a")).revision).toBe(expected === "none" ? 0n : "none");
+    }
+  });
+
   it("that is written after a deletion is taken back", async () => {
     const { loadCold, stored, outsider } = await scene();
     await outsider.append("a", [1, 2, 3]);

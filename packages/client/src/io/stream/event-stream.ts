@@ -160,8 +160,9 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
     options: Omit<Stream.AppendOptions<null>, "ids"> = {},
   ): Promise<Stream.AppendResult> {
     const taken = this.#takeWrite(DELETE_OPTIONS, options);
-    const { duplicate, place } = await this.#appender.delete(streamKey(key), taken);
-    await this.parts.states?.forget(streamKey(key));
+    const deletion = this.#appender.delete(streamKey(key), taken);
+    const forgotten = this.parts.states?.forget(streamKey(key), deletion);
+    const [{ duplicate, place }] = await Promise.all([deletion, forgotten]);
     return withPlace({ revision: "none", duplicate } as const, place);
   }
 

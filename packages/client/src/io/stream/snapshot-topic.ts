@@ -71,9 +71,11 @@ export class SnapshotTopic {
   }
 
   /** Removes an entity's snapshot, of whichever version. It never rejects. */
-  remove(key: Uint8Array): Promise<void> {
+  remove(key: Uint8Array, isWanted = Promise.resolve(true)): Promise<void> {
     const own = new Uint8Array(key);
-    return this.#inTurn(keyName(own), "removed", () => this.#write(own, null, "some"));
+    return this.#inTurn(keyName(own), "removed", async () => {
+      if (await isWanted) await this.#write(own, null, "some");
+    });
   }
 
   /** Waits for the writes that have begun. */

@@ -169,10 +169,17 @@ export class StreamStates<Event, State> {
     if (folded !== undefined) this.#recent.set(name, { ...folded, checkedMs: -Infinity });
   }
 
-  /** Drops the state and the snapshot of a deleted entity. */
-  async forget(key: Uint8Array): Promise<void> {
-    this.#recent.delete(keyName(key));
-    await this.#snapshots?.remove(key);
+  /** Drops an entity's state and snapshot after its deletion, unless that has certainly failed. */
+  async forget(key: Uint8Array, deletion: Promise<unknown>): Promise<void> {
+    const name = keyName(key);
+    const mayBeDeleted = deletion.then(
+      () => true,
+      (error: unknown) => CodedError.from(error).outcomeUnknown,
+    );
+    // The removal is queued at once, so that `close` waits for it.
+    const removed = this.#snapshots?.remove(key, mayBeDeleted);
+    if (await mayBeDeleted) this.#recent.delete(name);
+    await removed;
   }
 
   /** Waits for the snapshots that are being written. */
