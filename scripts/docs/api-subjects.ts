@@ -39,7 +39,7 @@ export const API_SUBJECTS: readonly ApiSubject[] = [
     title: "Replaying",
     summary: "Replays, materialized views and their snapshot stores.",
     guide: "guides/replaying.md",
-    declarations: /^client\/src\/(?:io\/(?:replay|materialize)|level)\//,
+    declarations: /^client\/src\/(?:io\/(?:replay|materialize)|level)\/|#Written$/,
   },
   {
     name: "queues",
