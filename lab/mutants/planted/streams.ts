@@ -146,8 +146,8 @@ export const PLANTED_IN_TRANSFERS: readonly Mutant[] = [
   {
     id: "a transaction is refused on a cached state",
     path: `${SDK_STREAMS}/transaction-ending.ts`,
-    find: "return conflict && { conflict };",
-    replace: "return undefined;",
+    find: "conflicts.find((found) => found !== undefined)",
+    replace: "undefined",
   },
   {
     id: "the repeat of a stored transaction is declined",
