@@ -3,10 +3,11 @@
  * `npm run build`. Without a part all run:
  *
  *   history    The file changes of a repository go into an indexed topic, keyed by path. After
- *              kill -9 of all brokers, `read` of every path must equal what a full replay has.
- *   faults     32 writers in 4 processes update 10 entities and send message ids, through kill -9 of
- *              writers, of each broker and of all. The simulator's checker judges their journals: no
- *              update is lost or doubled, reads are linearizable by key, no id is stored twice.
+ *              kill -9 of all brokers, `read` of every path must equal a full replay.
+ *   faults     32 writers in 4 processes update 10 entities and send message ids, through kill -9
+ *              of writers, of each broker and of all. The simulator's checker judges their
+ *              journals: no update is lost or doubled, reads are linearizable by key, no id is
+ *              stored twice.
  *   transfers  32 writers in 4 processes transfer money through the same faults. The sum stays
  *              constant, also in live views, no account is overdrawn, and each id counts once.
  *

@@ -12,8 +12,8 @@ const TELLERS_PER_PROCESS = 7;
 const COVERED = [...BANK_COUNTS, "election", "fault death", "lost answer", "late batch"];
 
 /**
- * Whole brokers and the SDK transfer money between accounts through faults, all drawn from one seed.
- * Throws `SimulationFailure` when money is lost or made, a client is misled, or something hangs.
+ * Whole brokers and the SDK transfer money through faults, all drawn from one seed.
+ * Throws `SimulationFailure` when the sum changes, a client is misled, or something hangs.
  */
 export function runTransfers(seed: number): Promise<TransactionRunReport> {
   const world = new World(seed, shapeOf);
