@@ -21,6 +21,7 @@
  *                   the other phases have four rounds, or this many if that is more
  *   --writers 512   appends that are open at a time
  *   --keys N        the number of keys, without changing the times
+ *   --partitions 12 of the topic in the phases read, append and command
  *   --scale 1       multiplies keys, records and times
  *   --quick         little of everything, to see that it works
  *
@@ -45,11 +46,15 @@ const options = toolOptions({
   runs: 1,
   writers: Number,
   keys: Number,
+  partitions: Number,
   scale: 1,
   quick: false,
 });
 
-const STARTS = { stratalog: () => StratalogStore.start(), postgres: () => PostgresStore.start() };
+const STARTS = {
+  stratalog: () => StratalogStore.start(options.partitions),
+  postgres: () => PostgresStore.start(),
+};
 const systems = chosen(["stratalog", "postgres"], options.systems?.split(","));
 const phases = chosen(
   ["read", "append", "command", "history", "produce"],

@@ -25,12 +25,12 @@ export class StratalogStore implements EventStore {
     this.#client = clientOf(cluster);
   }
 
-  static async start(): Promise<StratalogStore> {
+  static async start(partitions: number = PARTITIONS): Promise<StratalogStore> {
     const cluster = await ProcessCluster.start({ brokers: 3, settings: PRODUCTION_SETTINGS });
     let store: StratalogStore | undefined;
     try {
       store = new StratalogStore(cluster);
-      await store.createTopic(TOPIC, { "index.keys": "true" });
+      await store.createTopic(TOPIC, { "index.keys": "true" }, partitions);
       return store;
     } catch (error) {
       await (store ?? cluster)[Symbol.asyncDispose]();
@@ -50,8 +50,12 @@ export class StratalogStore implements EventStore {
     return this.#client.log;
   }
 
-  async createTopic(name: string, config: Record<string, string>): Promise<void> {
-    await this.log.admin().createTopic({ name, partitions: PARTITIONS, config });
+  async createTopic(
+    name: string,
+    config: Record<string, string>,
+    partitions: number = PARTITIONS,
+  ): Promise<void> {
+    await this.log.admin().createTopic({ name, partitions, config });
   }
 
   async load(records: readonly KeyedEvent[]): Promise<readonly number[]> {
