@@ -22,7 +22,7 @@ export interface FormatOptions extends ConnectionOptions {
   readonly output: "table" | "json";
 }
 
-/** Adds `--brokers`, `--profile`, `--request-timeout` and the flags for TLS and log-in. */
+/** Adds `--brokers`, `--profile`, `--request-timeout` and the flags for TLS and authentication. */
 export function withClusterOption(command: Command): Command {
   const options = [
     new Option("--brokers <list>", "broker addresses, as a comma-separated list of host:port"),
