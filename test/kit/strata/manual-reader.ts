@@ -42,8 +42,8 @@ export class ManualReader {
     await rm(this.folder, { recursive: true });
   }
 
-  /** Runs a program, which must succeed without warnings, and returns its standard output. */
-  async runProgram(text: string): Promise<string> {
+  /** Runs a program, which must succeed with only these warnings, and returns its standard output. */
+  async runProgram(text: string, expected: RegExp = /^$/): Promise<string> {
     // Inside node_modules, so that the package resolves as it does for a reader and git does not
     // see the file.
     const home = await mkdtemp(join(repositoryRoot, "node_modules", ".manual-example-"));
@@ -54,7 +54,7 @@ export class ManualReader {
     await rm(home, { recursive: true });
     // The SDK says what it waits for when a busy machine makes a call slow.
     const warnings = stderr.replaceAll(/^stratalog: waiting: .*\n/gm, "");
-    expect({ code, warnings }).toEqual({ code: 0, warnings: "" });
+    expect({ code, warnings }).toEqual({ code: 0, warnings: expect.stringMatching(expected) });
     return stdout;
   }
 

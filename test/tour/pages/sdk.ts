@@ -16,6 +16,11 @@ const OUTPUTS: Readonly<Record<string, RegExp>> = {
   "coming-from-kafkajs": /^Hello\n$/,
 };
 
+/** The program of the guide to handlers fails once on purpose, which is logged with its stack. */
+const WARNINGS = {
+  handlers: /^stratalog: the handler .* in attempt 1: .* is busy\n +Error: .*\n(?: +at .*\n)+$/,
+};
+
 /** Turns the record that the guide to handlers has sent into a dead letter. */
 const FAILING_CONSUMER = `
 import { connect } from "@stratalog/client";
@@ -34,7 +39,8 @@ export function describeSdkGuides(reader: ManualReader): void {
     it.each(Object.entries(OUTPUTS))("have a program that works: %s", async (name, output) => {
       const programs = codeOf(`docs/guides/${name}.md`, "js");
       expect(programs).toHaveLength(1);
-      for (const program of programs) expect(await reader.runProgram(program)).toMatch(output);
+      for (const program of programs)
+        expect(await reader.runProgram(program, WARNINGS[name])).toMatch(output);
     });
 
     it("have commands that show a dead letter and send it back", async () => {
