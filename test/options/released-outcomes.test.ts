@@ -25,9 +25,12 @@ const MERGED: Record<string, { into: string; id: string | undefined }> = {
 };
 
 function* fieldsToTry(before: Table, now: Table): Generator<object> {
-  for (const [name, { kind }] of Object.entries(before.rules)) {
+  for (const [name, { kind, isRequired }] of Object.entries(before.rules)) {
+    // Null counts as left out, which a required option learns by becoming optional.
+    const hasBecomeOptional = isRequired && !now.rules[name]?.isRequired;
     const isLearnt = (value: unknown) =>
-      !kind.accepts(value) && now.rules[name]?.kind.accepts(value);
+      (value === null && hasBecomeOptional) ||
+      (!kind.accepts(value) && now.rules[name]?.kind.accepts(value));
     for (const value of VALUES) if (!isLearnt(value)) yield { [name]: value };
   }
   const isUnknown = (name: string): boolean => !Object.hasOwn(now.rules, name);

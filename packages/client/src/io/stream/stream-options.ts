@@ -154,6 +154,7 @@ export const APPEND_OPTIONS: OptionSetOf<AppendOptions<unknown>> = {
       ...conditionWords('write "expected"'),
       Expected: 'write "expected"',
       IDs: 'write "ids"',
+      timeStamp: 'write "timestamp"',
     }),
     ...guardSpelling("ids"),
     ...guard({ expected: OTHER_EXPECTED_WORDS }),
