@@ -63,6 +63,11 @@ export class FetchStream {
     return this.#hasAnswered;
   }
 
+  /** Resolves with whether the broker has answered on this stream and responds to a ping now. */
+  async ping(): Promise<boolean> {
+    return this.#hasAnswered && (await this.#stream.ping?.()) === true;
+  }
+
   subscribe(partitions: readonly Input<ConsumePartition>[]): void {
     for (let from = 0; from < partitions.length; from += PARTITIONS_PER_MESSAGE) {
       const some = partitions.slice(from, from + PARTITIONS_PER_MESSAGE);

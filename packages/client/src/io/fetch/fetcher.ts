@@ -1,4 +1,4 @@
-import { CodedError, type Timer } from "@stratalog/base";
+import type { CodedError } from "@stratalog/base";
 import { type ConsumePush, fromWireError } from "@stratalog/protocol";
 import { backoffMs, LEADER_BACKOFF, waitAfter } from "../../core/backoff.ts";
 import type { Cluster } from "../cluster.ts";
@@ -16,7 +16,8 @@ import {
   takePush,
 } from "./feed.ts";
 import { topicRecreated, interrupted, permanentFailure } from "./fetch-errors.ts";
-import { noteHeldUp, withHold } from "./held-up-feeds.ts";
+import { withHold } from "./held-up-feeds.ts";
+import { SilenceWatch } from "./silence-watch.ts";
 
 /** Receives the fetcher's events. */
 interface FetcherListener {
@@ -40,9 +41,6 @@ export interface FetcherOptions {
   readonly listener: FetcherListener;
 }
 
-/** A broker that pushes nothing for this long may no longer lead: the metadata is refreshed. */
-const SILENT_MS = 2_000;
-
 /**
  * Reads partitions from their leaders into one queue of batches. A feed is the reading state of one
  * partition; it is "unrouted" until it is subscribed at the leader. A broker pushes only as many
@@ -59,12 +57,14 @@ export class Fetcher {
   #head = 0;
   #lastSubscription = 0;
   #isScheduled = false;
-  #watchTimer: Timer | undefined;
+  readonly #silence: SilenceWatch;
 
   constructor(options: FetcherOptions) {
     this.#options = options;
     this.#cluster = options.cluster;
     this.#scope = options.scope;
+    const onRefreshed = (feeds: readonly Feed[]): void => this.#rerouteIfLeaderMoved(feeds);
+    this.#silence = new SilenceWatch({ ...options, feeds: this.#feeds, onRefreshed });
     const stopListening = this.#cluster.cache.onNewLeader((topic, partition) => {
       for (const feed of this.#feeds) {
         if (feed.state !== "unrouted" || feed.topic !== topic) continue;
@@ -84,7 +84,7 @@ export class Fetcher {
     const feed = newFeed(topic, partition, offset);
     this.#feeds.add(feed);
     this.#scheduleRoute();
-    this.#watchTimer ??= this.#cluster.environment.timers.after(SILENT_MS, () => this.#watch());
+    this.#silence.start();
     return feed;
   }
 
@@ -223,7 +223,8 @@ export class Fetcher {
       feed.stream = stream;
       feed.subscription = ++this.#lastSubscription;
       this.#bySubscription.set(feed.subscription, feed);
-      groups.set(stream, [...(groups.get(stream) ?? []), feed]);
+      if (!groups.has(stream)) groups.set(stream, []);
+      groups.get(stream)?.push(feed);
     }
     for (const [stream, feeds] of groups) {
       stream.subscribe(
@@ -353,25 +354,6 @@ export class Fetcher {
     }
   }
 
-  /** Finds partitions whose silent broker is no longer their leader. */
-  #watch(): void {
-    this.#watchTimer = undefined;
-    if (this.#scope.isClosed || this.#feeds.size === 0) return;
-    this.#watchTimer = this.#cluster.environment.timers.after(SILENT_MS, () => this.#watch());
-    const nowMs = this.#nowMs();
-    noteHeldUp(this.#feeds, this.#cluster.waits);
-    const silent = [...this.#bySubscription.values()].filter(
-      ({ lastPushMs }) => nowMs - lastPushMs >= SILENT_MS,
-    );
-    if (silent.length === 0) return;
-    this.#cluster.refresh([...new Set(silent.map(({ topic }) => topic))]).then(
-      () => this.#rerouteIfLeaderMoved(silent),
-      () => {
-        // The next check refreshes again.
-      },
-    );
-  }
-
   #rerouteIfLeaderMoved(feeds: readonly Feed[]): void {
     for (const feed of feeds) {
       if (feed.state !== "subscribed") continue;
@@ -390,7 +372,6 @@ export class Fetcher {
   }
 
   #stop(): void {
-    this.#watchTimer?.cancel();
     for (const stream of this.#streams.values()) stream.cancel();
     this.#streams.clear();
     this.#bySubscription.clear();
