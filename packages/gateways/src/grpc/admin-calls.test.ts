@@ -1,4 +1,10 @@
-import { brokerId, CodedError, CONTROLLER_GROUP, type TopicId } from "@stratalog/base";
+import {
+  brokerId,
+  CodedError,
+  CONTROLLER_GROUP,
+  machineTimers,
+  type TopicId,
+} from "@stratalog/base";
 import { callUnary } from "@stratalog/protocol";
 import { topicByName } from "@stratalog/metadata";
 import { describe, expect, it } from "vitest";
@@ -56,13 +62,23 @@ describe("the admin service", () => {
   });
 
   it("does not wait for leaders that cannot be, nor past the time of the call", async () => {
-    await using api = await startPort();
+    const delays: number[] = [];
+    const after = (delayMs: number, task: () => void) => {
+      delays.push(delayMs);
+      return machineTimers.after(delayMs, task);
+    };
+    await using api = await startPort({
+      requestTimeoutMs: 100,
+      timers: { ...machineTimers, after },
+    });
     api.cluster.elects = "by-hand";
     const client = api.client("AdminService");
     const create = client.createTopic.bind(client);
     const request = { name: "new", replicationFactor: 3 };
-    const { topic } = await callUnary(create, request, { deadlineMs: Date.now() + 500 });
+    // Only the broker times this call: a deadline in the client would race with the response.
+    const { topic } = await callUnary(create, request, { deadlineMs: Number.POSITIVE_INFINITY });
     expect(topic?.partitions[0]?.leaderId).toBeUndefined();
+    expect(Math.min(...delays)).toBeLessThan(100);
     for (const id of [2, 3]) {
       api.cluster.apply({ type: "broker-fenced", brokerId: brokerId(id), brokerEpoch: id });
     }
