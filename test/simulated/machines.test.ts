@@ -33,3 +33,20 @@ it("a broker with a configured machine ends in a cluster that cannot store it ye
   broker.featureLevels = { min: LEVEL.firstRelease, max: LEVEL.namedMachines - 1 };
   await expect(cluster.start(1)).rejects.toThrow("machine can be set from feature level 3 on");
 });
+
+it.each([
+  ["xxy", [{ rack: "x", groupCount: 1, names: ["controller"] }]],
+  ["xyz", []],
+  ["xxx", []],
+  ["--x", []],
+])(
+  "a rack is reported if it is one of several and holds a majority: %s",
+  async (racks, rackRisks) => {
+    using cluster = clusterOn("abc");
+    for (const [at, broker] of cluster.machines.entries()) {
+      if (racks[at] !== "-") broker.settings = [...broker.settings, `rack=${racks[at]}`];
+    }
+    await cluster.start(1, 2, 3);
+    expect(cluster.services.cluster.describe(CALL)).toMatchObject({ machineRisks: [], rackRisks });
+  },
+);

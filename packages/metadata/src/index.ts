@@ -27,7 +27,14 @@ export {
 } from "./core/feature-level.ts";
 export * from "./core/broker-state.ts";
 export * from "./core/image.ts";
-export { machineAt, machineOf, type VitalMachine, Machines } from "./core/machines.ts";
+export {
+  machineAt,
+  machineOf,
+  type VitalMachine,
+  Machines,
+  type VitalRack,
+  vitalRacks,
+} from "./core/machines.ts";
 export { type ClusterView, MetadataView } from "./core/metadata-view.ts";
 export * from "./core/placed-group.ts";
 export * from "./core/replica-set.ts";

@@ -8,7 +8,7 @@ import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { type Findings, NAMES_MAX, namesOf } from "./findings.ts";
 import { hasFullDisk } from "./full-disk.ts";
-import { machineWarnings } from "./machines.ts";
+import { majorityWarnings } from "./machines.ts";
 import { optionalAnswer } from "./optional-answer.ts";
 
 const POLL_MS = 500;
@@ -56,7 +56,7 @@ async function examine(
     const ofRepairs = status.controller === undefined ? [] : await askRepairs(admin, signal);
     return {
       problems: [...problemsOf(status, replication), ...ofRepairs, ...archive.problems],
-      warnings: [...(replication.warnings ?? []), ...machineWarnings(status), ...archive.warnings],
+      warnings: [...(replication.warnings ?? []), ...majorityWarnings(status), ...archive.warnings],
     };
   } catch (error) {
     const coded = CodedError.from(error);

@@ -8,7 +8,7 @@ import { type FormatOptions, printFacts, useClient } from "../commands/client-co
 import type { CliContext } from "../commands/cli-context.ts";
 import { formatCount, formatCounted, formatSpan } from "../output/figures.ts";
 import { hasFullDisk } from "./full-disk.ts";
-import { machineWarnings, sharesMachines } from "./machines.ts";
+import { majorityWarnings, sharesMachines } from "./machines.ts";
 import { optionalAnswer } from "./optional-answer.ts";
 import { repairsSummary } from "./repairs-text.ts";
 
@@ -69,7 +69,7 @@ export async function showStatus(options: FormatOptions, context: CliContext): P
     }),
   });
   if (options.output !== "table") return;
-  for (const warning of machineWarnings(status)) output.note(`warning: ${warning}`);
+  for (const warning of majorityWarnings(status)) output.note(`warning: ${warning}`);
   if (repairs !== undefined && repairs.repairs.length > 0) {
     output.note(`${repairsSummary(repairs)} (\`strata cluster repairs\` lists them)`);
   }

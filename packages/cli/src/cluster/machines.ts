@@ -9,13 +9,16 @@ export function sharesMachines(brokers: readonly Placed[]): boolean {
   return count > 1 && count < brokers.length;
 }
 
-/** A line for each machine that partitions or the controller cannot do without. */
-export function machineWarnings({
+/** A line for each machine and each rack that partitions or the controller cannot do without. */
+export function majorityWarnings({
   machineRisks = [],
-}: Pick<ClusterDescription, "machineRisks">): readonly string[] {
-  return machineRisks.map(({ machine, groupCount, names }) => {
+  rackRisks = [],
+}: Pick<ClusterDescription, "machineRisks" | "rackRisks">): readonly string[] {
+  return [...machineRisks, ...rackRisks].map((risk) => {
+    const { groupCount, names } = risk;
+    const place = "rack" in risk ? `rack ${risk.rack}` : `machine ${risk.machine}`;
     const rest = groupCount > names.length ? ` and ${groupCount - names.length} more` : "";
-    return `the loss of machine ${machine} would leave no majority for ${names.join(", ")}${rest}`;
+    return `the loss of ${place} would leave no majority for ${names.join(", ")}${rest}`;
   });
 }
 

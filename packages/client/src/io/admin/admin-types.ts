@@ -146,6 +146,21 @@ export interface MachineRisk {
   readonly names: readonly string[];
 }
 
+/**
+ * A rack or zone whose failure would stop partitions or the controller, because it holds at least
+ * half of their three or more replicas. Only clusters in several racks report this.
+ */
+export interface RackRisk {
+  /** The name of the rack. */
+  readonly rack: string;
+  /**
+   * How many Raft groups are affected: the controller, and the partitions that the user may see.
+   */
+  readonly groupCount: number;
+  /** Up to five of the affected groups, such as "controller" or "orders/3". */
+  readonly names: readonly string[];
+}
+
 /** The brokers and the size of a cluster. */
 export interface ClusterDescription {
   /** The UUID that the cluster was given when it formed. */
@@ -161,6 +176,11 @@ export interface ClusterDescription {
    * none.
    */
   readonly machineRisks?: readonly MachineRisk[];
+  /**
+   * The racks whose failure would stop partitions or the controller. It is absent if there are
+   * none. Not reported before 0.5.0.
+   */
+  readonly rackRisks?: readonly RackRisk[];
   /** The number of topics. */
   readonly topicCount: number;
   /** The number of partitions. */

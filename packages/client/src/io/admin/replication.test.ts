@@ -8,7 +8,7 @@ it("writes IPv6 addresses in brackets", async () => {
   const asked: string[] = [];
   const answer = (address: string, method: string): Promise<object> => {
     if (method !== "describeReplication")
-      return Promise.resolve({ brokers: [broker], machineRisks: [] });
+      return Promise.resolve({ brokers: [broker], machineRisks: [], rackRisks: [] });
     asked.push(address);
     return Promise.resolve({ partitions: [], damagedReplicaCount: 0 });
   };
