@@ -3,6 +3,7 @@ import type { OpenController } from "@stratalog/controller";
 import type { GroupCoordinators, TransactionCoordinators } from "@stratalog/coordinators";
 import { forgetState } from "@stratalog/data-directory";
 import type { LogStore } from "@stratalog/log-store";
+import { sharedAddressWarnings } from "@stratalog/metadata";
 import { Deadlines, type StoragePressure } from "@stratalog/partition";
 import {
   type BrokerArchive,
@@ -118,9 +119,14 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const { drains, elections, moves } = moveLeaderships(parts, { replicas, fullDisks });
   const repairs = openRepairs(parts, replicas, (broker) => drains.maintenanceLeftMs(broker));
   const stores = openStoreReplacements(parts, archive, replicas, moves);
+  logSharedAddresses(parts);
   const health = new ReplicaHealth(localBrokerOf(parts), replicas, cleaner, {
     ownStore: () => ownStoreOf(archive, config.archive),
-    warnings: () => [...storage.keptFiles.warnings, ...archive.warnings],
+    warnings: () => [
+      ...storage.keptFiles.warnings,
+      ...archive.warnings,
+      ...sharedAddressWarnings(view.image),
+    ],
   });
   health.start();
   stops.add("replica reports", () => health.stop());
@@ -202,6 +208,22 @@ function addGauges(
     help: "Partitions that this broker leads and that have a replica which is not in sync.",
     read: () => underReplicatedCount(replication),
   });
+}
+
+/**
+ * Logs each address that brokers come to share. Such a broker is not refused, because the
+ * listener may be one that no client uses.
+ */
+function logSharedAddresses({ controller, environment, stops }: JoinedParts): void {
+  const { view } = controller.node;
+  let warnings: readonly string[] = [];
+  const stop = view.onChange((image, previous) => {
+    if (image.brokers === previous.brokers) return;
+    const logged = warnings;
+    warnings = sharedAddressWarnings(image);
+    for (const each of warnings) if (!logged.includes(each)) environment.logger.warn({}, each);
+  });
+  stops.add("address watch", stop);
 }
 
 /** Tracks which brokers have a full disk, and reports this broker's disk to the others. */

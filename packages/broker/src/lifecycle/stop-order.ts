@@ -17,6 +17,7 @@ export const STOP_ORDER = [
   "leadership log",
   "full disks",
   "replica reports",
+  "address watch",
   "controller changes",
   "raft host",
   // The ballast is a file that reserves disk space. Its step precedes the parts that save state

@@ -9,6 +9,12 @@ export function sharesMachines(brokers: readonly Placed[]): boolean {
   return count > 1 && count < brokers.length;
 }
 
+/** An address that several running brokers have, so that not all of them can be asked. */
+export function sharedAddressOf(brokers: readonly BrokerDescription[]): string | undefined {
+  const addresses = brokers.filter(({ isFenced }) => !isFenced).map(({ address }) => address);
+  return addresses.find((address, at) => address !== "" && addresses.indexOf(address) < at);
+}
+
 /** A line for each machine and each rack that partitions or the controller cannot do without. */
 export function majorityWarnings({
   machineRisks = [],
