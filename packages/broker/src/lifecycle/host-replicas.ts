@@ -9,6 +9,7 @@ import {
   type BrokerArchive,
   ownStoreOf,
   FullDisks,
+  KnownEnds,
   LeaderGossip,
   LeadershipLog,
   type LedGroup,
@@ -28,6 +29,8 @@ import {
   underReplicatedCount,
 } from "@stratalog/services";
 import { addArchiveMetrics } from "../telemetry/archive-metrics.ts";
+import { oncePerScrape } from "../telemetry/broker-metrics.ts";
+import { ReplicaCensus } from "../telemetry/replica-census.ts";
 import { addBrokerGauges } from "./broker-gauges.ts";
 import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
 import { hostArchive } from "./host-archive.ts";
@@ -67,16 +70,13 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const { view } = controller.node;
   const deadlines = new Deadlines(steadyTime.clock, steadyTime.timers);
   stops.add("deadlines", () => deadlines.close());
-  const {
-    hosts,
-    groups: coordinator,
-    transactions,
-    link,
-  } = hostCoordinators(parts, () => replicas);
+  const census = oncePerScrape(() => new ReplicaCensus(replicas.running()));
+  const coordinators = hostCoordinators(parts, () => replicas, census);
+  const { hosts, groups: coordinator, transactions, link } = coordinators;
   // A broker with a full disk is sent the partitions' log starts, so that it can delete records.
   const fullDisks = watchFullDisks(parts, (broker) => logStarts.sendTo(broker));
   const cleaner = openCleaner(parts);
-  const queues = hostQueues(parts);
+  const queues = hostQueues(parts, census);
   const archive = hostArchive(parts, coordinator, (): ReplicaRegistry => replicas);
   const clients = partitionOpener({
     clock,
@@ -113,8 +113,8 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const logStarts = new LogStartGossip({ channel: peers.hub.gossip, replicas });
   logStarts.start();
   const announceLeaders = await publishLeaders(parts, replicas);
-  addGauges(parts, { replicas, coordinator });
-  addArchiveMetrics(parts.metrics, archive, replicas);
+  addGauges(parts, { replicas, coordinator }, census);
+  addArchiveMetrics(parts.metrics, archive, () => census().archives);
   stops.add("replicas", () => replicas.stop());
   const { drains, elections, moves } = moveLeaderships(parts, { replicas, fullDisks });
   const repairs = openRepairs(parts, replicas, (broker) => drains.maintenanceLeftMs(broker));
@@ -172,11 +172,19 @@ async function publishLeaders(
 function addGauges(
   parts: JoinedParts,
   { replicas, coordinator }: Pick<HostedReplicas, "replicas" | "coordinator">,
+  census: () => ReplicaCensus,
 ): void {
   const { brokerId, config, storage, peers, leaders, metrics, controller } = parts;
   const { raftHost } = peers;
-  addBrokerGauges(metrics, { logs: storage.logs, raftHost, replicas, leaders });
-  addPartitionGauges(metrics, { replicas, groups: () => coordinator.ledGroups() });
+  addBrokerGauges(metrics, { logs: storage.logs, raftHost, replicas, leaders, census });
+  addPartitionGauges(metrics, {
+    replicas,
+    leaders,
+    census,
+    view: controller.node.view,
+    ends: new KnownEnds(localBrokerOf(parts), replicas),
+    groups: () => coordinator.ledGroups(),
+  });
   metrics.addGauge({
     name: "disk_free_bytes",
     help: "Free bytes of the file system that the data directory is on.",

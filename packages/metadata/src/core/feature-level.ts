@@ -87,6 +87,8 @@ export const LEVEL = {
   announcedTransactions: 4,
   /** Batches with conditions on several keys. */
   conditionLists: 5,
+  /** The call by which a coordinator asks leaders where partitions end, for the lag metric. */
+  partitionEnds: 5,
 } as const;
 
 /** The release that introduced each level, the first one first. */
