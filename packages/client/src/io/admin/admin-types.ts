@@ -1,4 +1,5 @@
 import type { DryRunOptions } from "../../core/options/dry-run.ts";
+import type { MachineRisk, RackRisk } from "./risk-types.ts";
 
 export type * from "./maintenance-types.ts";
 export type * from "./topic-change-types.ts";
@@ -129,36 +130,6 @@ export interface BrokerDescription {
     readonly host: string;
     readonly port: number;
   }[];
-}
-
-/**
- * A machine whose failure would stop partitions or the controller, because it holds at least half
- * of their three or more replicas. Only clusters on several machines report this.
- */
-export interface MachineRisk {
-  /** The name of the machine. */
-  readonly machine: string;
-  /**
-   * How many Raft groups are affected: the controller, and the partitions that the user may see.
-   */
-  readonly groupCount: number;
-  /** Up to five of the affected groups, such as "controller" or "orders/3". */
-  readonly names: readonly string[];
-}
-
-/**
- * A rack or zone whose failure would stop partitions or the controller, because it holds at least
- * half of their three or more replicas. Only clusters in several racks report this.
- */
-export interface RackRisk {
-  /** The name of the rack. */
-  readonly rack: string;
-  /**
-   * How many Raft groups are affected: the controller, and the partitions that the user may see.
-   */
-  readonly groupCount: number;
-  /** Up to five of the affected groups, such as "controller" or "orders/3". */
-  readonly names: readonly string[];
 }
 
 /** The brokers and the size of a cluster. */
