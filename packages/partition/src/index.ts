@@ -1,5 +1,6 @@
 export type * from "./ports/partition-service.ts";
 export type * from "./ports/archive-checks.ts";
+export type * from "./ports/rack-routes.ts";
 export type { ArchivedRecords } from "./ports/archived-records.ts";
 export type { ReplicaLog } from "./ports/replica-log.ts";
 export type { StoragePressure } from "./io/appender.ts";

@@ -18,6 +18,7 @@ export { LeadershipLog } from "./hosting/leadership-log.ts";
 export type { LedGroup } from "./hosting/led-groups.ts";
 export { LogStartGossip } from "./hosting/log-start-gossip.ts";
 export { forgetPartition, partitionOpener } from "./hosting/open-partition.ts";
+export { ReadLeases } from "./hosting/read-leases.ts";
 export { rebuiltSnapshot } from "./hosting/rebuilt-snapshot.ts";
 export { ReplicaRegistry } from "./hosting/replica-registry.ts";
 export { forgetIndex, ReplicaIndexes } from "./indexes/replica-indexes.ts";

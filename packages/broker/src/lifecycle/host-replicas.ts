@@ -1,10 +1,15 @@
-import { type BrokerId, CONTROLLER_GROUP, type DirectoryId } from "@stratalog/base";
+import {
+  type BrokerId,
+  CONTROLLER_GROUP,
+  type DirectoryId,
+  type GroupNumber,
+} from "@stratalog/base";
 import type { OpenController } from "@stratalog/controller";
 import type { GroupCoordinators, TransactionCoordinators } from "@stratalog/coordinators";
 import { forgetState } from "@stratalog/data-directory";
 import type { LogStore } from "@stratalog/log-store";
 import { sharedAddressWarnings } from "@stratalog/metadata";
-import { Deadlines, type StoragePressure } from "@stratalog/partition";
+import { Deadlines, type RackRoutes, type StoragePressure } from "@stratalog/partition";
 import {
   type BrokerArchive,
   ownStoreOf,
@@ -15,6 +20,7 @@ import {
   type LedGroup,
   LogStartGossip,
   partitionOpener,
+  ReadLeases,
   replicaCleaning,
   ReplicaHealth,
   ReplicaRegistry,
@@ -91,6 +97,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
     askCoordinator: (group) => (producerId, joiner) => link.ask(group, producerId, joiner),
     indexes: hostIndexes(parts),
     archives: archive,
+    racks: leaseReads(parts, () => replicas),
     cleaning: (group) => replicaCleaning({ cleaner, logs: storage.logs, brokerId }, group),
   });
   const replicas: ReplicaRegistry = new ReplicaRegistry({
@@ -232,6 +239,17 @@ function logSharedAddresses({ controller, environment, stops }: JoinedParts): vo
     for (const each of warnings) if (!logged.includes(each)) environment.logger.warn({}, each);
   });
   stops.add("address watch", stop);
+}
+
+/** Lets followers serve the readers in their racks. Returns the routes of each partition. */
+function leaseReads(
+  parts: JoinedParts,
+  replicas: () => ReplicaRegistry,
+): (group: GroupNumber) => RackRoutes {
+  const leases = new ReadLeases(localBrokerOf(parts), (group) => replicas().runningReplica(group));
+  leases.start();
+  parts.stops.add("read leases", () => leases.stop());
+  return (group) => leases.routesOf(group);
 }
 
 /** Tracks which brokers have a full disk, and reports this broker's disk to the others. */

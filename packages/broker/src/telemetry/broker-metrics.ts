@@ -61,6 +61,7 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
   readonly #produceErrors: Counter<"code">;
   readonly #batchesOut: Counter;
   readonly #bytesOut: Counter;
+  readonly #followerBytesOut: Counter;
   readonly #recodedOut: Counter;
   readonly #fetchErrors: Counter<"code">;
 
@@ -104,6 +105,10 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
     this.#produceErrors = counter("produce_errors", "Record batches that failed.", ["code"]);
     this.#batchesOut = counter("fetch_batches", "Record batches sent to consumers.");
     this.#bytesOut = counter("fetch_bytes", "Bytes of record batches sent to consumers.");
+    this.#followerBytesOut = counter(
+      "fetch_follower_bytes",
+      "Bytes of record batches that this broker sent as a follower to consumers in its rack.",
+    );
     this.#recodedOut = counter(
       "fetch_recoded_batches",
       "Record batches decompressed for clients that do not know their codec.",
@@ -213,6 +218,10 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
   fetched(batchCount: number, bytes: number): void {
     this.#batchesOut.inc(batchCount);
     this.#bytesOut.inc(bytes);
+  }
+
+  fetchedFromFollower(bytes: number): void {
+    this.#followerBytesOut.inc(bytes);
   }
 
   recoded(): void {

@@ -70,6 +70,8 @@ export class MetadataCache {
   readonly #errors = new Map<string, CodedError>();
   readonly #listeners = new Set<NewLeaderListener>();
   #version = -1;
+  #racks: readonly string[] = [];
+  #hasFollowerReads = false;
   clusterId: string | undefined;
   /** From the last answer, even a stale one. */
   controllerId: number | undefined;
@@ -93,6 +95,8 @@ export class MetadataCache {
     if (!isStale) {
       this.#version = response.version;
       this.#brokers.clear();
+      this.#racks = response.brokers.map(({ rack }) => rack);
+      this.#hasFollowerReads = response.hasFollowerReads;
     }
     for (const broker of response.brokers) {
       if (broker.host === "" || broker.port === 0) continue;
@@ -161,6 +165,14 @@ export class MetadataCache {
 
   address(brokerId: number): string | undefined {
     return this.#brokers.get(brokerId);
+  }
+
+  /** Why no follower can serve the readers in a rack; undefined when one may. */
+  rackObstacle(rack: string): string | undefined {
+    if (!this.#hasFollowerReads)
+      return "the option rack needs a cluster at feature level 5 (0.5.0)";
+    if (this.#racks.includes(rack)) return undefined;
+    return `no broker is in rack "${rack}"; compare it with the brokers' setting rack`;
   }
 
   /** All known addresses. */

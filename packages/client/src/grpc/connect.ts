@@ -73,6 +73,7 @@ export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
   rules: {
     brokers: { kind: listOf(aText, 'a list of "host:port"'), isRequired: true },
     clientId: { kind: aName },
+    rack: { kind: orLeftOut(aName) },
     requestTimeoutMs: { kind: numberFrom(1, 300_000) },
     logger: { kind: objectWith("a logger with a warn method", "warn") },
     now: { kind: aFunction },
@@ -89,7 +90,7 @@ export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
     },
   },
   mistakes: {
-    ...warn({ sasl: 'write "auth"' }),
+    ...warn({ sasl: 'write "auth"', rack: ["rackId", "clientRack"] }),
     ...guardSpelling("clientId", "requestTimeoutMs", "now", "auth"),
     ...guard({ brokers: ["bootstrapServers", "servers", "hosts"] }),
     ...guard({ logger: ["logCreator"], tls: ["ssl"] }, { logCreator: "any", ssl: false }),

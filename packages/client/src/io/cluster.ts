@@ -22,6 +22,7 @@ export interface ClusterSettings {
   /** Whether the request timeout also applies before any broker was reached. Default false. */
   readonly waitsForCluster?: boolean;
   readonly clientId: string;
+  readonly rack?: string | undefined;
 }
 
 /** One call that any broker may answer. */

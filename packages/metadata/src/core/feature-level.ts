@@ -89,6 +89,8 @@ export const LEVEL = {
   conditionLists: 5,
   /** The call by which a coordinator asks leaders where partitions end, for the lag metric. */
   partitionEnds: 5,
+  /** The call by which a leader lets a follower serve the readers in its rack. */
+  followerReads: 5,
 } as const;
 
 /** The release that introduced each level, the first one first. */

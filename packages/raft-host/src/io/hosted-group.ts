@@ -197,6 +197,10 @@ export class HostedGroup implements RaftGroup {
     this.#options.host.markDirty(this);
   }
 
+  announceCommitsTo(follower: number, isOn: boolean): void {
+    this.node.announceCommitsTo(follower, isOn);
+  }
+
   status(): GroupStatus {
     // A scrape asks every group, and a spread would copy each status field by field.
     return Object.assign(this.node.status(), {

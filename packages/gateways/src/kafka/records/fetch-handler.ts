@@ -42,6 +42,7 @@ export function fetchHandler() {
         minBytes: request.minBytes,
         maxBytes: Math.min(request.maxBytes, ANSWER_BYTES_MAX, quotaBytes),
         maxWaitMs: request.maxWaitMs,
+        rackReader: sessions.rackReader(request, call),
         signal: call.signal,
       };
       const results = await turn.poll.poll(limits, turn.answer);
@@ -77,7 +78,7 @@ function byTopic(
 
 function partitionToWire(result: PolledResult, isCommitted: boolean, call: KafkaCall): Partition {
   if ("error" in result) return failedPartition(result, errorOf(result, result.error, call));
-  const { batches, bounds, release, nextOffset, holeEpoch } = result.result;
+  const { batches, bounds, release, nextOffset, holeEpoch, readReplica } = result.result;
   const { highWatermark, stableOffset, logStartOffset } = bounds;
   if (release !== undefined) call.onSent(release);
   if (
@@ -96,6 +97,7 @@ function partitionToWire(result: PolledResult, isCommitted: boolean, call: Kafka
     logStartOffset,
     // Aborted batches are left out of a committed read, so the client has nothing to filter.
     abortedTransactions: isCommitted ? [] : null,
+    preferredReadReplica: readReplica ?? -1,
     records: isOnlyHole ? [fillerAt(nextOffset - 1, holeEpoch)] : batches,
   };
 }
