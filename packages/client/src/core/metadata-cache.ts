@@ -53,7 +53,8 @@ export interface LeaderHintDetails {
 /** Called for partitions whose leader has changed. */
 export type NewLeaderListener = (topic: string, partition: number) => void;
 
-const TOPICS_MAX = 10_000;
+/** As many as a cluster can have: a consumer needs all of its topics in the cache at once. */
+const TOPICS_MAX = 100_000;
 
 const KEY_INDEX: Partial<Record<TopicMetadata["keyIndex"], KnownTopic["keyIndex"]>> = {
   KEY_INDEX_STATE_BUILDING: "building",

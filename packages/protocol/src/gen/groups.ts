@@ -326,7 +326,7 @@ export interface CommitOffsetsResponse {
 export interface FetchOffsetsRequest {
   /** Name of the group. An unknown group has no committed offsets. */
   readonly groupId: string;
-  /** The partitions; empty: all that have an offset. At most 10,000 partitions. */
+  /** The partitions; empty: all that have an offset. At most 50,000 partitions. */
   readonly partitions: readonly TopicPartitions[];
 }
 
