@@ -11,6 +11,7 @@ import { GuardedKeyValueStore } from "../directory/guarded-key-value-store.ts";
 import { KeptFiles } from "../directory/kept-files.ts";
 import { emptyIfGivenUp } from "../directory/rejoin.ts";
 import type { Environment } from "../environment.ts";
+import { fileShares } from "./file-shares.ts";
 import type { StopStep } from "./stop-order.ts";
 import type { StopSequence } from "./stop-sequence.ts";
 
@@ -75,6 +76,7 @@ export async function openStorage(
     directory: config.dataDir,
     onFatal: (error) => environment.onFatal("the log store cannot write", error),
     onDamaged,
+    openFilesMax: fileShares(environment.openFileLimit).segmentFiles,
     walFileBytes,
     walBypassBytes: config.storage.walBypassBytes,
     mayBypassWal: () => directory.featureLevel >= LEVEL.walBypass,

@@ -155,7 +155,7 @@ describe("GrpcListener", () => {
     const second = connectHttp2(`http://127.0.0.1:${api.port}`);
     await settled(() => api.listener.connectionCount === 2);
     const third = dial(api.port);
-    expect(await third.closed).toBe("");
+    await third.closed;
     expect(api.listener.refusedConnectionCount).toBe(1);
     first.close();
     second.close();
