@@ -97,6 +97,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     const producers = this.#parts.producers.table;
     const { transactions } = this.#parts;
     this.#appender = new Appender({
+      refusal: () => this.#parts.refusal,
       config,
       pressure,
       compressions,
@@ -426,8 +427,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     ]);
   }
 
-  #append(request: ProduceRequest, first?: CodedError): Promise<ProduceResult> {
-    const refusal = first ?? request.refusal ?? this.#parts.refusal;
+  #append(request: ProduceRequest, refusal?: CodedError): Promise<ProduceResult> {
     return this.#appender.produce(refusal === undefined ? request : { ...request, refusal });
   }
 

@@ -5,7 +5,7 @@ import type { AskCoordinator } from "@stratalog/transactions";
 import type { PartitionConfig, PartitionLimits } from "../partition-config.ts";
 import type { RackRoutes } from "../ports/rack-routes.ts";
 import type { ReplicaLog } from "../ports/replica-log.ts";
-import type { StoragePressure } from "./appender.ts";
+import type { StoragePressure } from "./overload-errors.ts";
 import type { Deadlines } from "./deadlines.ts";
 import type { SnapshotPlace } from "./parts/part-store.ts";
 

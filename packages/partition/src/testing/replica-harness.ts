@@ -2,7 +2,7 @@ import { encodeUtf8, silentLogger } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { BatchBuilder, type Compression } from "@stratalog/record-batch";
 import type { AskCoordinator } from "@stratalog/transactions";
-import type { StoragePressure } from "../io/appender.ts";
+import type { StoragePressure } from "../io/overload-errors.ts";
 import { Deadlines } from "../io/deadlines.ts";
 import { PartitionReplica } from "../io/partition-replica.ts";
 import type { PartDefinitions, PartsOf } from "../io/parts/part.ts";
