@@ -154,6 +154,7 @@ export class ReadLeases {
         if (lease.isOffered) continue;
         if (this.#isLed(lease) && ++lease.unusedRounds <= UNUSED_ROUNDS_MAX) continue;
         this.#leases.delete(key);
+        if (this.#isLed(lease)) lease.leader.group.announceCommitsTo(lease.replica, false);
         this.#settle(lease, undefined);
       }
       this.#offer(this.#leases.values());
@@ -225,7 +226,8 @@ export class ReadLeases {
       lease.penaltyEndMs = this.#broker.steadyTime.clock.monotonicMs() + PENALTY_MS;
     }
     if (!this.#isLed(lease)) return;
-    leader.group.announceCommitsTo(lease.replica, accepted !== undefined);
+    // This stays on after a missed renewal, because the follower keeps its readers for a while.
+    if (accepted !== undefined) leader.group.announceCommitsTo(lease.replica, true);
     if (lease.state !== before) leader.replica.leased?.announceRecords();
   }
 }
