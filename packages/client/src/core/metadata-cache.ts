@@ -170,8 +170,7 @@ export class MetadataCache {
 
   /** Why no follower can serve the readers in a rack; undefined when one may. */
   rackObstacle(rack: string): string | undefined {
-    if (!this.#hasFollowerReads)
-      return "the option rack needs a cluster at feature level 5 (0.5.0)";
+    if (!this.#hasFollowerReads) return "the option rack needs a cluster at feature level 5";
     if (this.#racks.includes(rack)) return undefined;
     return `no broker is in rack "${rack}"; compare it with the brokers' setting rack`;
   }
