@@ -20,6 +20,8 @@ export class RackReader {
   readonly rack: string;
   readonly #clock: Clock;
   readonly #redirects = new Map<string, Redirects>();
+  /** The offset at which each partition was last refused. */
+  readonly #refusals = new Map<string, number>();
 
   constructor(rack: string, clock: Clock) {
     this.rack = rack;
@@ -36,6 +38,14 @@ export class RackReader {
     if (last === undefined && this.#redirects.size >= PARTITIONS_MAX) this.#redirects.clear();
     const count = last?.offset === offset ? last.count + 1 : 1;
     this.#redirects.set(partitionKey, { offset, count, atMs: this.#clock.monotonicMs() });
+  }
+
+  /** Notes that this broker does not serve a read. True for every second time at one offset. */
+  isRefusedAgain(partitionKey: string, offset: number): boolean {
+    if (this.#refusals.get(partitionKey) === offset) return this.#refusals.delete(partitionKey);
+    if (this.#refusals.size >= PARTITIONS_MAX) this.#refusals.clear();
+    this.#refusals.set(partitionKey, offset);
+    return false;
   }
 
   #recent(partitionKey: string): Redirects | undefined {
