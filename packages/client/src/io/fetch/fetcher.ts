@@ -315,8 +315,11 @@ export class Fetcher {
   #onPushError(feed: Feed, error: CodedError): void {
     feed.state = "unrouted";
     feed.stream = undefined;
-    // Only the leader's errors count, because a follower's log or metadata may be behind.
-    if (feed.follower !== undefined) return this.#followers?.leave(feed);
+    if (feed.follower !== undefined) {
+      // Only the leader's errors count, because a follower's log or metadata may be behind.
+      this.#cluster.cache.applyHint(feed.topic, feed.partition, error.details);
+      return this.#followers?.leave(feed);
+    }
     if (error.code === "OFFSET_OUT_OF_RANGE") {
       feed.state = "stopped";
       this.#options.listener.onOutOfRange(feed, error);
