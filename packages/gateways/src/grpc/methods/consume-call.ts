@@ -25,7 +25,6 @@ import { readerFor } from "./reader-codecs.ts";
 /** Approximate memory of a subscription. */
 const SUBSCRIPTION_BYTES = 512;
 const HEARTBEAT_MS = 1_000;
-/** A longer name is taken for no rack, because each subscription keeps it in memory. */
 const RACK_CHARACTERS_MAX = 255;
 const BYTES = { absent: 512 * 1024, min: 1_024, max: 8 * 1024 * 1024 };
 const PARTITIONS = { name: "partitions", min: 1, max: 1_000 };
@@ -189,11 +188,16 @@ function subscribeAll(session: ConsumeSession, { partitions }: ConsumeSubscribe)
       partition: wire.partition,
       topicId: wire.topicId,
       readerChecks: wire.readerChecks,
-      rack: wire.rack === "" || wire.rack.length > RACK_CHARACTERS_MAX ? undefined : wire.rack,
+      rack: rackFromWire(wire.rack),
       offset: offsetFromWire(wire.offset, "offset"),
       ...(leaderEpoch === undefined ? {} : { leaderEpoch }),
     });
   }
+}
+
+function rackFromWire(rack: string): string | undefined {
+  if (rack.length <= RACK_CHARACTERS_MAX) return rack === "" ? undefined : rack;
+  throw invalidRequest(`rack has ${rack.length} characters; it may have ${RACK_CHARACTERS_MAX}`);
 }
 
 function checked(ids: readonly number[]): readonly number[] {
