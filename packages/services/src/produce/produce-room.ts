@@ -10,7 +10,7 @@ const CALL_BYTES = 16 * 1024;
 
 /**
  * The memory of unanswered batches. A partition takes only its share from the broker's budget, so
- * one that is stuck or crowded leaves room for the others. Whoever writes to a partition beyond its
+ * one that is stuck or crowded leaves room for the others. A connection that writes beyond the
  * share is paused, which limits the excess to one message for each connection. Connections that
  * come and go could add to it without end, so a very large excess counts again.
  */
