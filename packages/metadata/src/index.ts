@@ -61,9 +61,11 @@ export { Tally } from "./core/repair/broker-loads.ts";
 export {
   type BrokerCondition,
   type ClusterHealth,
+  type DiskCondition,
   hasMajority,
   type ReplicaTrouble,
 } from "./core/repair/cluster-health.ts";
+export { FILLING_USE, USE_MARGIN } from "./core/repair/disk-loads.ts";
 export { planRepairs, type RepairPlan, type RepairPolicy } from "./core/repair/repair-plan.ts";
 export { waitingChange, wantCommand } from "./core/repair/replica-change.ts";
 export { requestedMove } from "./core/repair/requested-move.ts";

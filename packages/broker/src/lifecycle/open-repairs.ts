@@ -18,6 +18,8 @@ export function openRepairs(
     steadyAfterMs: config.leaderRebalance.delayMs,
     maintenanceLeftMs,
     isCurrent: () => storedMetadata.isCurrent,
+    fileSystem: environment.fileSystem,
+    directory: config.dataDir,
     freeBytes: () => storage.freeSpace.bytes,
     reserveBytes: config.storage.diskReserveBytes,
     wallClock: environment.clock,

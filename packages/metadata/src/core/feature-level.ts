@@ -91,6 +91,8 @@ export const LEVEL = {
   partitionEnds: 5,
   /** The call by which a leader lets a follower serve the readers in its rack. */
   followerReads: 5,
+  /** The use of disks in the reports to the controller, and the mark of a heavy disk. */
+  diskUse: 5,
 } as const;
 
 /** The release that introduced each level, the first one first. */
