@@ -219,7 +219,7 @@ export const FIXED_LIMITS: readonly FixedLimit[] = [
   },
   {
     what: "subscriptions of one consume stream",
-    bound: 50_000,
+    bound: 10_000,
     code: REQUEST,
     ask: subscribe,
   },

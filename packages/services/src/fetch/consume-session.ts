@@ -47,7 +47,7 @@ export interface ConsumeSessionLimits {
 const CONSUME_SESSION_LIMITS: ConsumeSessionLimits = {
   messageBytes: 512 * 1024,
   partitionBytes: 512 * 1024,
-  subscriptionCount: 50_000,
+  subscriptionCount: 10_000,
   creditBytes: 64 * 1024 * 1024,
   readCount: 4,
 };
