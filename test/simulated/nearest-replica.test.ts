@@ -154,7 +154,7 @@ test("the leader serves a polling client that keeps coming back, for a minute", 
   for (let count = 0; count < 3; count++) expect(await poll()).toEqual([cluster.near, 0]);
   expect(await poll()).toEqual([undefined, 1]);
   await cluster.pass(60_000);
-  // Nobody has used the lease meanwhile, so it has ended.
+  // No reader has used the lease meanwhile, so it has ended.
   const follower = cluster.machine(cluster.near).services.finder.find(place, "fetch", ANONYMOUS);
   expect(() => follower.read({ offset: 0, maxBytes: 1, rack: cluster.rack })).toThrow(
     "not the leader",
