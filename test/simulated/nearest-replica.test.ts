@@ -1,5 +1,6 @@
 import { silentLogger } from "@stratalog/base";
 import { Stratalog } from "@stratalog/client";
+import { PEER_MESSAGE } from "@stratalog/raft-host/testing";
 import { ANONYMOUS } from "@stratalog/services";
 import { SimNode } from "@stratalog/simulator";
 import { expect, test } from "vitest";
@@ -93,6 +94,17 @@ test("the follower serves everything, and a quiet partition's record without a h
   expect(reader.warnings).toEqual([]);
   const metrics = await cluster.settled(cluster.machine(cluster.near).metricsText());
   expect(metrics).toMatch(/^stratalog_fetch_follower_bytes_total\S* [1-9]/m);
+});
+
+test("a follower whose renewal has failed serves promptly until its lease expires", async () => {
+  using cluster = await threeRacks();
+  const reader = readerOf(cluster);
+  await cluster.pass(1_000);
+  cluster.network.detour = (from, _to, { kind }) =>
+    from === cluster.near && kind === PEER_MESSAGE.response;
+  // The renewal times out after at most 2.5 seconds, and the lease lasts for at least three.
+  await cluster.pass(2_700);
+  for (const value of ["a", "b", "c"]) expect(await reader.senderOf(value, 15)).toBe(cluster.near);
 });
 
 test.for(["its leader", "its reader"])(
