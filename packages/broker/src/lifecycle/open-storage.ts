@@ -62,8 +62,7 @@ export async function openStorage(
   stops.add("data directory", () => directory.close());
   // Refuses a directory in which `strata cluster recover` was interrupted.
   await endRecovery(directory.keyValue, config.dataDir);
-  const { walFileBytes, checkpointIntervalMs, tailCacheBytes, flushBytes, flushMs } =
-    config.storage;
+  const { checkpointIntervalMs, tailCacheBytes, flushBytes, flushMs } = config.storage;
   const keptFiles = watchKeptFiles(environment, config);
   stops.add("kept files", () => keptFiles.stop());
   const startMs = clock.monotonicMs();
@@ -77,7 +76,7 @@ export async function openStorage(
     onFatal: (error) => environment.onFatal("the log store cannot write", error),
     onDamaged,
     openFilesMax: fileShares(environment.openFileLimit).segmentFiles,
-    walFileBytes,
+    walFileBytes: config.storage.walFileBytes,
     walBypassBytes: config.storage.walBypassBytes,
     mayBypassWal: () => directory.featureLevel >= LEVEL.walBypass,
     mayMarkTimes: () => directory.featureLevel >= LEVEL.segmentTimes,
