@@ -6,7 +6,7 @@ import { ownedPartitionsOf } from "../owned-partitions.ts";
 import type { PartitionKey } from "../partition-key.ts";
 import { memberAssigned } from "../rebalance.ts";
 import { refuseEpoch, refuseFenced, refuseGroupId } from "./find-member.ts";
-import type { MemberStep } from "./member-step.ts";
+import type { CommandStep } from "./command-step.ts";
 import { acknowledge, refuseReport } from "./report.ts";
 import { refuseSubscription } from "./subscription.ts";
 
@@ -38,7 +38,7 @@ export function beginJoin(
   draft: Draft,
   command: Join,
   nowMs: number,
-): MemberStep<Joined> | Refusal {
+): CommandStep<Joined> | Refusal {
   const { state } = draft;
   const group = state.groups.get(command.groupId);
   const known = group?.members.get(command.memberId);

@@ -1,7 +1,7 @@
 import type { Done, GroupId, MemberId, Refusal } from "@stratalog/base";
 import type { Draft } from "../draft.ts";
 import { findMember } from "./find-member.ts";
-import { type MemberStep, plainStep } from "./member-step.ts";
+import { type CommandStep, plainStep } from "./command-step.ts";
 
 /** Removes a member. Its partitions are free at once. */
 export interface Leave {
@@ -23,7 +23,7 @@ export interface ExpireMember extends Leave {
 }
 
 /** Refuses with UNKNOWN_MEMBER when there is no such member. */
-export function beginLeave(draft: Draft, { groupId, memberId }: Leave): MemberStep<Done> | Refusal {
+export function beginLeave(draft: Draft, { groupId, memberId }: Leave): CommandStep<Done> | Refusal {
   const found = findMember(draft.state, groupId, memberId);
   if ("code" in found) return found;
   draft.add({ type: "member-left", groupId, memberId, reason: "left" });
@@ -34,7 +34,7 @@ export function beginLeave(draft: Draft, { groupId, memberId }: Leave): MemberSt
  * Changes nothing when the member has left in the meantime. A rebalance timeout is also void when
  * the member has nothing left to give up, or has a later assignment.
  */
-export function beginExpiry(draft: Draft, command: ExpireMember): MemberStep<Done> {
+export function beginExpiry(draft: Draft, command: ExpireMember): CommandStep<Done> {
   const { groupId, memberId, reason } = command;
   const found = findMember(draft.state, groupId, memberId);
   if ("code" in found) return plainStep("nothing");

@@ -12,7 +12,7 @@ import { rebalance, reconcile } from "../rebalance.ts";
 import type { GroupContext, GroupResult } from "./command-result.ts";
 import { beginJoin, type Join, type Joined } from "./join.ts";
 import { beginExpiry, beginLeave, type ExpireMember, type Leave } from "./leave.ts";
-import type { MemberOutcome, MemberStep } from "./member-step.ts";
+import type { MemberOutcome, CommandStep } from "./command-step.ts";
 import { beginPoll, type Poll, type Polled } from "./poll.ts";
 import { beginReport, type Report } from "./report.ts";
 
@@ -104,7 +104,7 @@ function begin(
   draft: Draft,
   command: MemberCommand,
   { nowMs }: GroupContext,
-): MemberStep<MemberResponse> | Refusal {
+): CommandStep<MemberResponse> | Refusal {
   switch (command.type) {
     case "join":
       return beginJoin(draft, command, nowMs);

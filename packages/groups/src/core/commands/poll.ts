@@ -5,7 +5,7 @@ import { ownedPartitionsOf } from "../owned-partitions.ts";
 import type { PartitionKey } from "../partition-key.ts";
 import { findMember, refuseEpoch, refuseFenced } from "./find-member.ts";
 import { beginJoin, type Join } from "./join.ts";
-import type { MemberStep } from "./member-step.ts";
+import type { CommandStep } from "./command-step.ts";
 import { release } from "./report.ts";
 
 /**
@@ -38,7 +38,7 @@ export interface Polled {
  * A member would not report on partitions that came and went between two heartbeats, and the group
  * would wait for that report until the rebalance timeout.
  */
-export function beginPoll(draft: Draft, poll: Poll, nowMs: number): MemberStep<Polled> | Refusal {
+export function beginPoll(draft: Draft, poll: Poll, nowMs: number): CommandStep<Polled> | Refusal {
   const { state } = draft;
   const { groupId, memberId, memberEpoch, subscription, owned } = poll;
   const before = state.groups.get(groupId)?.members.get(memberId);
@@ -52,7 +52,7 @@ export function beginPoll(draft: Draft, poll: Poll, nowMs: number): MemberStep<P
     const member = draft.group(groupId).members.get(memberId);
     return owned !== undefined && member !== undefined && release(draft, groupId, member, owned);
   };
-  let needs: MemberStep<Polled>["needs"] = "reconcile";
+  let needs: CommandStep<Polled>["needs"] = "reconcile";
   if (subscription !== undefined) {
     const held = before === undefined ? new Map() : ownedPartitionsOf(before);
     // Without `owned` the member keeps all that it holds.

@@ -5,7 +5,7 @@ import { ownedPartitionsOf } from "../owned-partitions.ts";
 import type { PartitionKey } from "../partition-key.ts";
 import { memberAssigned } from "../rebalance.ts";
 import { findMember, refuseEpoch, refuseFenced } from "./find-member.ts";
-import { type MemberStep, plainStep } from "./member-step.ts";
+import { type CommandStep, plainStep } from "./command-step.ts";
 
 /** A member reports the partitions that it owns after an assignment. */
 export interface Report {
@@ -25,7 +25,7 @@ export interface Report {
  * sent before the member received that assignment: a partition that the report lacks may be one
  * that the member is about to start.
  */
-export function beginReport(draft: Draft, command: Report): MemberStep<Done> | Refusal {
+export function beginReport(draft: Draft, command: Report): CommandStep<Done> | Refusal {
   const { groupId, memberId } = command;
   const found = findMember(draft.state, groupId, memberId);
   if ("code" in found) return found;

@@ -4,7 +4,7 @@ import type { Refusal } from "@stratalog/base";
 export type MemberOutcome<Response> = { readonly ok: true; readonly response: Response } | Refusal;
 
 /** What is left to do for a member's command once its own records are in the draft. */
-export interface MemberStep<Response> {
+export interface CommandStep<Response> {
   /** The work on the whole group, which all commands of a batch share. */
   readonly needs: "nothing" | "reconcile" | "rebalance";
   /** Runs after that work. Returns whether it has freed partitions. */
@@ -14,6 +14,6 @@ export interface MemberStep<Response> {
 }
 
 /** The step of a command with an empty response. */
-export function plainStep(needs: MemberStep<object>["needs"]): MemberStep<Record<string, never>> {
+export function plainStep(needs: CommandStep<object>["needs"]): CommandStep<Record<string, never>> {
   return { needs, outcome: () => ({ ok: true, response: {} }) };
 }
