@@ -1,6 +1,6 @@
 import { createServer } from "node:http2";
 import type { Socket } from "node:net";
-import { CodedError, SUBCODE } from "@stratalog/base";
+import { CodedError, machineTimers, SUBCODE } from "@stratalog/base";
 import { toCallStatus } from "@stratalog/protocol";
 
 /**
@@ -26,7 +26,7 @@ export function refuseCalls(socket: Socket, reason: string): void {
     stream.on("error", () => {});
     if (!stream.destroyed && !stream.closed) stream.respond(headers, { endStream: true });
     // Calls that have arrived together all get the reason.
-    setImmediate(() => session?.close());
+    machineTimers.endOfTurn(() => session?.close());
   });
   server.emit("connection", socket);
 }

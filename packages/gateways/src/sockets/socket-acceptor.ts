@@ -57,7 +57,7 @@ export class SocketAcceptor {
     });
   }
 
-  /** Whether a new socket stays open, to be served or to be told why it is not. */
+  /** Whether a new socket stays open, for `accept` or for `explain`. */
   #keeps(socket: Socket): boolean {
     const refusal = this.#options.counter.admit(socket);
     if (refusal === undefined) return true;

@@ -23,7 +23,10 @@ export interface ExpireMember extends Leave {
 }
 
 /** Refuses with UNKNOWN_MEMBER when there is no such member. */
-export function beginLeave(draft: Draft, { groupId, memberId }: Leave): CommandStep<Done> | Refusal {
+export function beginLeave(
+  draft: Draft,
+  { groupId, memberId }: Leave,
+): CommandStep<Done> | Refusal {
   const found = findMember(draft.state, groupId, memberId);
   if ("code" in found) return found;
   draft.add({ type: "member-left", groupId, memberId, reason: "left" });
