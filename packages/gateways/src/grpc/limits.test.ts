@@ -94,13 +94,11 @@ describe("connections", () => {
         (error) => error,
       );
     // The broker waits only a second for a refused client's call, which a stalled machine may miss.
-    await expect
-      .poll(ask, { timeout: 30_000 })
-      .toMatchObject({
-        code: "BROKER_NOT_AVAILABLE",
-        message: expect.stringMatching(name),
-        details: { subcode: "too-many-connections" },
-      });
+    await expect.poll(ask, { timeout: 30_000 }).toMatchObject({
+      code: "BROKER_NOT_AVAILABLE",
+      message: expect.stringMatching(name),
+      details: { subcode: "too-many-connections" },
+    });
     first.destroy();
     await expect.poll(ask, { timeout: 30_000 }).toMatchObject({ brokerId: 1 });
   });
