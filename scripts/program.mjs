@@ -1,10 +1,11 @@
 // Runs a programme of `lab/` or `bench/` by its name; without one, `lab` lists what there is and `bench` runs the canonical workload.
 import { spawn } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import process from "node:process";
-import { root } from "./tools.mjs";
+import { fileURLToPath } from "node:url";
 
+const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const [folder, ...words] = process.argv.slice(2);
 
 /** Programmes by name: `lab/NAME/main.ts` and `bench/NAME.ts`. */

@@ -2,8 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import process from "node:process";
-import { runProgram } from "../run-program.mjs";
-import { root } from "../tools.mjs";
+import { root, runProgram } from "../run-program.mjs";
 
 const INSTALL_MS_MAX = 15 * 60_000;
 

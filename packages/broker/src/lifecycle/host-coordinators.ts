@@ -1,6 +1,5 @@
 import { type BrokerCoordinators, brokerCoordinators } from "@stratalog/coordinators";
 import type { ReplicaRegistry } from "@stratalog/replicas";
-import type { ReplicaCensus } from "../telemetry/replica-census.ts";
 import { addTransactionMetrics } from "../telemetry/transaction-metrics.ts";
 import type { JoinedParts } from "./broker-parts.ts";
 
@@ -8,7 +7,6 @@ import type { JoinedParts } from "./broker-parts.ts";
 export function hostCoordinators(
   parts: JoinedParts,
   replicas: () => ReplicaRegistry,
-  census: () => ReplicaCensus,
 ): BrokerCoordinators {
   const { brokerId, environment, config, storage, peers, leaders, controller } = parts;
   const { clock, timers, random, logger } = environment;
@@ -46,7 +44,7 @@ export function hostCoordinators(
     clock,
     active: () => coordinators.transactions.active(),
     decidedCounts: coordinators.decidedCounts,
-    partitions: () => census().partitions,
+    partitions: () => [...replicas().running()].flatMap(({ replica }) => replica.service ?? []),
   });
   return coordinators;
 }

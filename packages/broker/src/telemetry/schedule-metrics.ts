@@ -1,8 +1,7 @@
 import { type MetadataImage, queuesNamed } from "@stratalog/metadata";
 import type { ScheduleOutcome } from "@stratalog/queues";
+import type { ReplicaRegistry } from "@stratalog/replicas";
 import type { BrokerMetrics } from "./broker-metrics.ts";
-import { TROUBLED_QUEUES_MAX } from "./queue-metrics.ts";
-import type { ReplicaCensus } from "./replica-census.ts";
 
 /** Queues with series of their own. */
 const QUEUES_MAX = 100;
@@ -21,7 +20,11 @@ export class ScheduleMetrics {
   }
 
   /** Adds the metrics, which are read at each scrape. */
-  addTo(metrics: BrokerMetrics, image: () => MetadataImage, census: () => ReplicaCensus): void {
+  addTo(
+    metrics: BrokerMetrics,
+    image: () => MetadataImage,
+    replicas: Pick<ReplicaRegistry, "running">,
+  ): void {
     metrics.addLabelledCounter({
       name: "queue_schedule_times",
       help:
@@ -35,7 +38,7 @@ export class ScheduleMetrics {
       name: "queue_schedules_failing",
       help: "Schedules that cannot add their job, in the partitions that this broker leads.",
       labels: ["queue", "topic"],
-      read: () => failingSchedules(census()),
+      read: () => failingSchedules(replicas),
     });
   }
 
@@ -52,9 +55,9 @@ export class ScheduleMetrics {
   }
 }
 
-function failingSchedules({ withQueues }: ReplicaCensus) {
+function failingSchedules(replicas: Pick<ReplicaRegistry, "running">) {
   const series = new Map<string, { labels: { queue: string; topic: string }; value: number }>();
-  for (const { replica, wanted } of withQueues) {
+  for (const { replica, wanted } of replicas.running()) {
     const { name: topic, queues = [] } = wanted.topic;
     for (const { name: queue, number } of queues) {
       const count = replica.schedules?.failingCount(number);
@@ -63,5 +66,5 @@ function failingSchedules({ withQueues }: ReplicaCensus) {
       series.set(key, { labels: { queue, topic }, value: (series.get(key)?.value ?? 0) + count });
     }
   }
-  return [...series.values()].toSorted((a, b) => b.value - a.value).slice(0, TROUBLED_QUEUES_MAX);
+  return [...series.values()].toSorted((a, b) => b.value - a.value).slice(0, QUEUES_MAX);
 }

@@ -31,7 +31,6 @@ import { HTTP2_SETTINGS, onSession, raiseWindows } from "./http2-window.ts";
 import { Http2Sessions, type SessionLimits } from "./http2-sessions.ts";
 import type { ServiceImplementations } from "./method-binding.ts";
 import type { OpenCalls } from "./open-calls.ts";
-import { refuseCalls } from "./refuse-calls.ts";
 import type { GuardedCalls } from "./guarded-calls.ts";
 import { CALL_TIMEOUT_MS_MAX } from "./unary.ts";
 
@@ -68,8 +67,8 @@ export interface ListenerLimits extends ConnectionBounds, SessionLimits {
 
 /** Default limits. */
 export const LISTENER_LIMITS: ListenerLimits = {
-  connections: 10_000,
-  connectionsPerAddress: 5_000,
+  connections: 1_000,
+  connectionsPerAddress: 256,
   handshakeMs: 5_000,
   ageMs: 86_400_000,
   ageGraceMs: CALL_TIMEOUT_MS_MAX,
@@ -186,7 +185,6 @@ export class GrpcListener implements ClientPort {
       protocol: "h2",
       counter: this.#counter,
       accept: (socket) => this.#accept(socket),
-      explain: refuseCalls,
     });
     this.#acceptor = acceptor;
     this.#scheduleSweep();

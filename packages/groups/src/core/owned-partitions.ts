@@ -36,8 +36,7 @@ export function ownedFromList(list: OwnedList): OwnedPartitions {
 
 /** All partitions that the member may be reading, including those that it has yet to give up. */
 export function ownedPartitionsOf(member: Member): OwnedPartitions {
-  const { assigned, revoking } = member;
-  return revoking.size === 0 ? assigned : new Map([...assigned, ...revoking]);
+  return new Map([...member.assigned, ...member.revoking]);
 }
 
 /** The owner of each partition. Asserts that no partition has two. */

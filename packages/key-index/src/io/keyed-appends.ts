@@ -67,7 +67,8 @@ export class KeyedAppends {
     index: ReplicaIndex | undefined | Promise<ReplicaIndex | undefined>,
   ): Promise<ProduceResult> {
     const refuse = (error: unknown): Prepared => ({
-      request: { ...request, refusal: CodedError.from(error) },
+      // Waiting for room in the partition would not fix a failed decompression or disk read.
+      request: { ...request, waitsForRoom: false, refusal: CodedError.from(error) },
     });
     let prepared: Prepared | Promise<Prepared>;
     try {

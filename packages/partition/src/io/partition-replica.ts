@@ -36,14 +36,12 @@ import type {
   RecordDeletion,
   RecordImport,
 } from "../ports/partition-service.ts";
-import type { AcceptedLease, LeaseOffer } from "../ports/rack-routes.ts";
 import { Appender } from "./appender.ts";
 import { type ImportContext, importRecords } from "./import-records.ts";
 import type { CloseReason, PartDefinitions, PartOwner, PartsOf } from "./parts/part.ts";
 import { PartSet } from "./parts/part-set.ts";
 import { PartStore } from "./parts/part-store.ts";
 import { checkLeader } from "./partition-errors.ts";
-import { ReadLease } from "./read-lease.ts";
 import { Reader } from "./reader.ts";
 import type { PartitionReplicaOptions } from "./replica-options.ts";
 import { ReplicaProgress } from "./replica-progress.ts";
@@ -66,7 +64,6 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
   readonly #parts: PartSet;
   readonly #appender: Appender;
   readonly #reader: Reader;
-  readonly #lease: ReadLease;
   readonly #importing: ImportContext;
   readonly #compaction: PartitionReplicaOptions["compaction"];
   readonly #availableCallbacks = new Set<() => void>();
@@ -97,7 +94,6 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     const producers = this.#parts.producers.table;
     const { transactions } = this.#parts;
     this.#appender = new Appender({
-      refusal: () => this.#parts.refusal,
       config,
       pressure,
       compressions,
@@ -106,13 +102,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
       transactions,
       ...shared,
     });
-    this.#lease = new ReadLease(this.#state, deadlines, () => this.#notifyAvailable());
-    this.#reader = new Reader({
-      transactions,
-      lease: this.#lease,
-      racks: options.racks,
-      ...shared,
-    });
+    this.#reader = new Reader({ transactions, ...shared });
     this.#importing = { ...shared, pressure, onAvailable: (call) => this.onAvailable(call) };
     this.#parts.attach(this);
   }
@@ -248,11 +238,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     };
   }
 
-  takeLease(offer: LeaseOffer): AcceptedLease | undefined {
-    return this.#lease.take(offer);
-  }
-
-  /** Tells the sessions that a download from the archive has ended, or that a route is known. */
+  /** Tells the sessions that a download from the archive has ended. */
   announceRecords(): void {
     this.#notifyAvailable();
   }
@@ -369,7 +355,6 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
   }
 
   onRole(change: GroupRole): void {
-    this.#lease.end();
     const leadingTerm = change.role === "leader" ? change.term : 0;
     const wasLeading = this.#leadingTerm !== 0;
     if (leadingTerm === this.#leadingTerm) return;
@@ -401,7 +386,6 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
 
   /** Resolves once the parts of the leader's snapshot are durable. */
   onSnapshot(snapshot: Omit<InstalledSnapshot, "term">): Promise<void> {
-    this.#lease.onSnapshot(snapshot.index);
     const { highWatermark } = this;
     const stored = this.#parts.install(snapshot);
     if (this.highWatermark > highWatermark) this.#notifyAvailable();
@@ -417,7 +401,6 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     // The replica does not wait for its parts before it refuses calls.
     const partsClosed = this.#parts.close(reason);
     this.#state.isClosed = true;
-    this.#lease.end();
     this.#leadingTerm = 0;
     this.#loseLeadership();
     this.#availableCallbacks.clear();
@@ -427,7 +410,8 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     ]);
   }
 
-  #append(request: ProduceRequest, refusal?: CodedError): Promise<ProduceResult> {
+  #append(request: ProduceRequest, first?: CodedError): Promise<ProduceResult> {
+    const refusal = first ?? request.refusal ?? this.#parts.refusal;
     return this.#appender.produce(refusal === undefined ? request : { ...request, refusal });
   }
 

@@ -49,7 +49,8 @@ export class CheckedAppends {
     }
     return this.#recoder.inspectRecords(batch, rules).then(
       (check) => judged(request, rules, check),
-      (error: unknown) => ({ ...request, refusal: CodedError.from(error) }),
+      // The thread's failure is THROTTLED, which waiting in the partition would not cure.
+      (error: unknown) => ({ ...request, waitsForRoom: false, refusal: CodedError.from(error) }),
     );
   }
 }

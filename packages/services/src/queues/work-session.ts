@@ -1,4 +1,4 @@
-import { CodedError, type Timers } from "@stratalog/base";
+import { afterPeriod, CodedError, type Timer, type Timers } from "@stratalog/base";
 import { AbortWatch } from "./abort-watch.ts";
 import { checkJobsRequest, type JobsAnswer, type JobsRequest } from "./work-request.ts";
 import type {
@@ -18,6 +18,7 @@ const REPORTS_MAX = 10_000;
 const ASK_BYTES = 2 * 1024 * 1024;
 /** Only a single lock may make a message larger. Clients accept 16 MiB. */
 const MESSAGE_BYTES = 8 * 1024 * 1024;
+const LAYOUT_MS = 250;
 const WATCH_MS = 60_000;
 /** Without a reason each abort would make an exception with a stack. */
 const RECALLED = "recalled";
@@ -43,7 +44,7 @@ export class WorkSession {
   readonly #stopFollowingHolds: () => void;
   #layout: QueueLayout | undefined;
   #isLayoutNew = false;
-  readonly #stopFollowingLayout: () => void;
+  #layoutTimer: Timer | undefined;
   readonly #stopFollowingTime: (() => void) | undefined;
   #isFlushDue = false;
   #state: "open" | "ending" | "closed" = "open";
@@ -56,14 +57,6 @@ export class WorkSession {
     this.#aborts = new AbortWatch(worker, () => this.#flushSoon());
     checkJobsRequest(this.#requestOf({ maxJobs: 1, maxWaitMs: 0 }, AbortSignal.abort(RECALLED)));
     this.#checkLayout();
-    this.#stopFollowingLayout = work.onLayoutChange(() => {
-      try {
-        this.#checkLayout();
-      } catch (error) {
-        this.#stopFollowingLayout();
-        this.#fail(error);
-      }
-    });
     this.#stopFollowingTime = this.#timers.onSkip?.(() => this.#renewAll());
     this.#stopFollowingHolds = work.onHold(worker.queue, () => {
       this.#wasHeld = true;
@@ -137,7 +130,7 @@ export class WorkSession {
     this.#stopWatching();
     this.stopRenewing();
     this.#stopFollowingHolds();
-    this.#stopFollowingLayout();
+    this.#layoutTimer?.cancel();
     this.#aborts.close();
     for (const { locks } of this.#deliveries.splice(0)) this.#work.release(locks);
   }
@@ -193,6 +186,13 @@ export class WorkSession {
       this.#aborts.watch(layout.partitions, (at) => this.#work.abortsOf(this.#worker.queue, at));
       this.#flushSoon();
     }
+    this.#layoutTimer = afterPeriod(this.#timers, LAYOUT_MS, () => {
+      try {
+        this.#checkLayout();
+      } catch (error) {
+        this.#fail(error);
+      }
+    });
   }
 
   /** A connected worker would have renewed its locks in the time that a test has skipped. */

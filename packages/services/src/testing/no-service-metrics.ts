@@ -5,7 +5,6 @@ export const noServiceMetrics: ServiceMetrics = {
   appended: () => {},
   appendFailed: () => {},
   fetched: () => {},
-  fetchedFromFollower: () => {},
   recoded: () => {},
   fetchFailed: () => {},
   watchInflightBytes: () => {},

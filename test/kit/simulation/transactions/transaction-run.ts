@@ -33,16 +33,9 @@ export async function runTransactions(seed: number): Promise<TransactionRunRepor
   const world = new World(seed);
   using cluster = world.cluster;
   try {
-    await prepareWorld(world);
-    const network = new ClientNetwork(world);
-    const { writers, all } = clientsOf(world, network);
-    const faults = new Faults(world, network, all);
-    world.isStormy = true;
-    for (const client of all) client.start();
-    watchPosition(new ClientProcess(world, network, "watcher"), WIRE);
-    const ending = await passStorm(world, network, faults, writers);
-    await ending.finish(world.shape.hasPipeline ? [WIRE, PIPELINE] : [WIRE]);
-    judgeHistory(world);
+    await prepare(world);
+    await storm(world);
+    judge(world);
   } catch (error) {
     throw new SimulationFailure(seed, cluster.lines, error);
   }
@@ -50,8 +43,7 @@ export async function runTransactions(seed: number): Promise<TransactionRunRepor
   return { eventCount: kernel.eventCount, simulatedMs: nowMs, covered: coverage.counts };
 }
 
-/** Starts the brokers, and creates the topics and the queue of the world's shape. */
-export async function prepareWorld(world: World): Promise<void> {
+async function prepare(world: World): Promise<void> {
   const { cluster, shape, topics, coverage } = world;
   for (const machine of cluster.machines) {
     const { id, onLine } = machine;
@@ -111,14 +103,14 @@ function clientsOf(world: World, network: ClientNetwork) {
   return { writers, all: [...writers, ...readers] };
 }
 
-/** Lets the faults strike, and then waits until the brokers are back and the writers have ended. */
-export async function passStorm(
-  world: World,
-  network: ClientNetwork,
-  faults: Faults,
-  writers: readonly ClientSlot[],
-): Promise<Ending> {
+async function storm(world: World): Promise<void> {
   const { cluster, shape } = world;
+  const network = new ClientNetwork(world);
+  const { writers, all } = clientsOf(world, network);
+  const faults = new Faults(world, network, all);
+  world.isStormy = true;
+  for (const client of all) client.start();
+  watchPosition(new ClientProcess(world, network, "watcher"), WIRE);
   faults.aim();
   for (let passedMs = 0; passedMs < shape.stormMs; passedMs += LOOK_MS) {
     await cluster.pass(LOOK_MS);
@@ -133,11 +125,10 @@ export async function passStorm(
     ...cluster.machines.flatMap(({ id, isReady }) => (isReady ? [] : `broker ${id} is not ready`)),
     ...writers.flatMap(({ name, isRunning }) => (isRunning ? `writer ${name} hangs` : [])),
   ]);
-  return ending;
+  await ending.finish(shape.hasPipeline ? [WIRE, PIPELINE] : [WIRE]);
 }
 
-/** Throws if the history has an anomaly. */
-export function judgeHistory({ history, coverage }: World): void {
+function judge({ history, coverage }: World): void {
   const { anomalies, counts } = checkHistory(history);
   const found = anomalies.slice(0, 3).map(({ kind, text }) => `${kind}: ${text}`);
   must(found.length === 0, found.join("; "));

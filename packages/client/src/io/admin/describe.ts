@@ -84,9 +84,7 @@ export function repairsDescription({ repairs: view }: DescribeRepairsResponse): 
     bytesLeft: view.bytesLeft,
     brokers: view.brokers.map((broker) => {
       const { brokerId, state, lostInMs, replicaCount, replicaBytes, movingCount } = broker;
-      const { diskUsePercent } = broker;
-      const use = diskUsePercent !== undefined && { diskUsePercent };
-      return { brokerId, state, lostInMs, replicaCount, replicaBytes, movingCount, ...use };
+      return { brokerId, state, lostInMs, replicaCount, replicaBytes, movingCount };
     }),
   };
 }

@@ -51,7 +51,8 @@ export class SendPipeline {
     this.#onIdle = onIdle;
     this.#telemetry = cluster.telemetry;
     this.#settings = producerSettings(settings, {
-      moveOn: (queue) => this.accumulator.moveOn(queue),
+      sendTimeoutMs: cluster.options.requestTimeoutMs,
+      onBatchClosed: (queue) => this.accumulator.onBatchClosed(queue),
       gate,
     });
     const { maxBufferBytes: limitBytes, maxBlockMs } = settings;

@@ -88,10 +88,6 @@ export class HandlerSlots implements JobTaker {
     return this.suspects.holdsOthers ? 0 : this.#pace.aheadCount(nowMs, jobBytes);
   }
 
-  noteTake(tookMs: number): void {
-    this.#pace.noteTake(tookMs);
-  }
-
   onSurplus(): void {
     this.#pace.reset();
   }

@@ -144,24 +144,13 @@ function clusterDescription({
   });
 }
 
-/** Names each field, because spreads are several times slower and this runs for every partition. */
 function progressToWire(led: LedPartitionView): Input<LedPartition> {
+  const { followers, compaction, ...partition } = led;
   return {
-    topic: led.topic,
-    partition: led.partition,
-    leaderEpoch: led.leaderEpoch,
-    commitIndex: led.commitIndex,
-    lastIndex: led.lastIndex,
-    logStartOffset: led.logStartOffset,
-    highWatermark: led.highWatermark,
-    sizeBytes: led.sizeBytes,
-    compacted: led.compaction !== undefined,
+    compacted: compaction !== undefined,
+    ...partition,
     archive: archiveToWire(led),
-    followers: led.followers.map(({ brokerId, lagBatches, isInSync }) => ({
-      brokerId,
-      lagBatches,
-      inSync: isInSync,
-    })),
+    followers: followers.map(({ isInSync: inSync, ...follower }) => ({ ...follower, inSync })),
   };
 }
 

@@ -10,7 +10,6 @@ import {
 import type { CommitRequest } from "@stratalog/services";
 import { addressOn } from "../../leader-address.ts";
 import { GroupCall } from "./group-call.ts";
-import { groupDescriptions } from "./group-descriptions.ts";
 import { offsetsFromWire, partitionsFromWire } from "./group-messages.ts";
 import {
   type MethodEnvironment,
@@ -26,7 +25,6 @@ export function groupMethods(
 ): ServiceMethods<Contract["GroupService"]> {
   // A broker lists and describes only the groups that it coordinates, so it reports its own id.
   const { groups, brokerId: coordinatorId } = environment.services;
-  const descriptionOf = groupDescriptions(coordinatorId);
   return {
     groupSession: stream(
       (open: OpenStream<GroupSessionResponse>) => new GroupCall(environment, open),
@@ -48,9 +46,10 @@ export function groupMethods(
       const listed = (await groups.list(call)).filter((group) => group.groupId.startsWith(prefix));
       return { groups: listed.map((group) => ({ ...group, coordinatorId })) };
     }),
-    describeGroup: unary(async ({ groupId, brief }, call) =>
-      descriptionOf(await groups.describe(groupId, call), brief),
-    ),
+    describeGroup: unary(async ({ groupId }, call) => ({
+      ...(await groups.describe(groupId, call)),
+      coordinatorId,
+    })),
     deleteGroup: unary(async ({ groupId }, call) => {
       await groups.delete(groupId, call);
       return {};

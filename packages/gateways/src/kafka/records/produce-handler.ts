@@ -92,9 +92,10 @@ async function append(
     const timeoutMs = Math.min(Math.max(0, request.timeoutMs), call.timeoutMs);
     const joinsAs = call.version < JOINS_SINCE ? undefined : (request.transactionalId ?? undefined);
     const result = await call.services.produce.append(
-      { topic, partition, batch: records, acks, timeoutMs, joinsAs },
+      // Waits instead of refusing: without idempotence, later batches in flight would overtake a
+      // refused one.
+      { topic, partition, batch: records, acks, timeoutMs, waitsForRoom: true, joinsAs },
       call.principal,
-      call.roomPause,
     );
     const { baseOffset, logStartOffset, logAppendTimeMs = -1 } = result;
     return {

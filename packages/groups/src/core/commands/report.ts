@@ -1,11 +1,11 @@
-import type { Done, GroupId, MemberId, Refusal } from "@stratalog/base";
-import type { Draft } from "../draft.ts";
-import type { Member } from "../group.ts";
+import { accept, type Done, type GroupId, type MemberId, type Refusal } from "@stratalog/base";
+import { Draft } from "../draft.ts";
+import type { GroupsState, Member } from "../group.ts";
 import { ownedPartitionsOf } from "../owned-partitions.ts";
 import type { PartitionKey } from "../partition-key.ts";
-import { memberAssigned } from "../rebalance.ts";
+import { memberAssigned, reconcile } from "../rebalance.ts";
+import type { GroupContext, GroupResult } from "./command-result.ts";
 import { findMember, refuseEpoch, refuseFenced } from "./find-member.ts";
-import { type CommandStep, plainStep } from "./command-step.ts";
 
 /** A member reports the partitions that it owns after an assignment. */
 export interface Report {
@@ -19,19 +19,25 @@ export interface Report {
 }
 
 /**
- * Frees the partitions that the member gave up, so that other members can get them.
+ * Frees the partitions that the member gave up and assigns them to other members.
  *
  * Only a report on the member's latest assignment frees partitions. An older report may have been
  * sent before the member received that assignment: a partition that the report lacks may be one
  * that the member is about to start.
  */
-export function beginReport(draft: Draft, command: Report): CommandStep<Done> | Refusal {
+export function handleReport(
+  state: GroupsState,
+  command: Report,
+  context: GroupContext,
+): GroupResult<Done> {
   const { groupId, memberId } = command;
-  const found = findMember(draft.state, groupId, memberId);
+  const found = findMember(state, groupId, memberId);
   if ("code" in found) return found;
   const wrong = refuseReport(found.member, command);
   if (wrong !== undefined) return wrong;
-  return plainStep(acknowledge(draft, found.member, command) ? "reconcile" : "nothing");
+  const draft = new Draft(state);
+  if (acknowledge(draft, found.member, command)) reconcile(draft, groupId, context.canTell);
+  return accept(draft.records, {});
 }
 
 /** Refuses a report with an epoch, an assignment or partitions that the member was never given. */

@@ -44,12 +44,8 @@ export const replaceBrokerShape = shape.object({
   acceptsLoss: shape.flag,
 });
 
-/** Notes whether a broker's disk is full, and whether it is much fuller than the others. */
-export const markDiskShape = shape.object({
-  brokerId: brokerIdShape,
-  isFull: shape.flag,
-  isHeavy: shape.optional(shape.flag),
-});
+/** Notes whether a broker's disk is full. */
+export const markDiskShape = shape.object({ brokerId: brokerIdShape, isFull: shape.flag });
 
 /** A refusal lists at most this many topics or groups. */
 const NAMES_MAX = 5;
@@ -117,15 +113,13 @@ export function handleReplaceBroker(
   return loss ?? accept([stateRecord(image, brokerId, retirementOf(image, broker))], {});
 }
 
-/** Placement avoids a broker while its disk is marked as full or heavy. */
+/** Placement avoids a broker while its disk is marked as full. */
 export function handleMarkDisk(
   image: MetadataImage,
-  { brokerId, isFull, isHeavy }: Shaped<typeof markDiskShape>,
+  { brokerId, isFull }: Shaped<typeof markDiskShape>,
 ): CommandResult<Done> {
   const broker = changeableBroker(image, brokerId);
-  if ("code" in broker) return broker;
-  const heavy = isHeavy !== undefined && image.featureLevel >= LEVEL.diskUse && { isHeavy };
-  return accept([stateRecord(image, brokerId, { isFull, ...heavy })], {});
+  return "code" in broker ? broker : accept([stateRecord(image, brokerId, { isFull })], {});
 }
 
 function changeableBroker(image: MetadataImage, id: BrokerId): BrokerRegistration | Refusal {
