@@ -1350,6 +1350,9 @@ importers:
       '@stratalog/record-batch':
         specifier: workspace:*
         version: link:../packages/record-batch
+      '@stratalog/replicas':
+        specifier: workspace:*
+        version: link:../packages/replicas
       '@stratalog/services':
         specifier: workspace:*
         version: link:../packages/services

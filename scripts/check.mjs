@@ -4,7 +4,8 @@ import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { FORMAT, LINT, root, runProgram, SETUP, VITEST } from "./run-program.mjs";
+import { FORMAT, LINT, runProgram, SETUP, VITEST } from "./run-program.mjs";
+import { root } from "./tools.mjs";
 
 const STEP_MS_MAX = 10 * 60_000;
 const MAIN_BRANCHES = ["main", "origin/main"];

@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import process from "node:process";
-import { root } from "./run-program.mjs";
+import { root } from "./tools.mjs";
 
 const STEP_MS_MAX = 10 * 60_000;
 const venv = join(root, "test-results", "grpc-tools", "python");

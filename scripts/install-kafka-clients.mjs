@@ -3,7 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import process from "node:process";
-import { root } from "./run-program.mjs";
+import { root } from "./tools.mjs";
 
 // The test kit is TypeScript, so tsx must be installed first.
 const setup = spawnSync(process.execPath, [join(root, "scripts", "setup.mjs")]);

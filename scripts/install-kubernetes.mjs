@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { root } from "./run-program.mjs";
+import { root } from "./tools.mjs";
 
 const INSTALL_MS_MAX = 600_000;
 /** Each package, with a program that it brings. */

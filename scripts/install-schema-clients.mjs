@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { root } from "./run-program.mjs";
+import { root } from "./tools.mjs";
 
 const STEP_MS_MAX = 10 * 60_000;
 const NPM_CLIENTS = [

@@ -1,11 +1,10 @@
 // Runs a programme of `lab/` or `bench/` by its name; without one, `lab` lists what there is and `bench` runs the canonical workload.
 import { spawn } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import process from "node:process";
-import { fileURLToPath } from "node:url";
+import { root } from "./tools.mjs";
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const [folder, ...words] = process.argv.slice(2);
 
 /** Programmes by name: `lab/NAME/main.ts` and `bench/NAME.ts`. */

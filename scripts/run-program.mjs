@@ -5,8 +5,6 @@ import process from "node:process";
 import { endProcessTree, HAS_PROCESS_GROUPS } from "./process-tree.mjs";
 import { root, toolPath } from "./tools.mjs";
 
-export { root };
-
 /** The steps before the tests: a name and the arguments for Node. */
 export const SETUP = {
   name: "set-up, build and types",

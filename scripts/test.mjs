@@ -2,10 +2,10 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { FORMAT, LINT, root, runProgram, SETUP } from "./run-program.mjs";
+import { FORMAT, LINT, runProgram, SETUP } from "./run-program.mjs";
 import { durationText, failureText, skipsText, timesText } from "./tests/report.mjs";
 import { runVitest } from "./tests/run-vitest.mjs";
-import { toolPath } from "./tools.mjs";
+import { root, toolPath } from "./tools.mjs";
 
 const HELP = `npm test [-- OPTIONS]              build, types, lint, format, fast unit tests, simulations, a smoke test
 npm run test:system [-- OPTIONS]   real processes, upgrades, installations, guides, browser, S3, slow unit tests

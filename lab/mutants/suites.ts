@@ -4,6 +4,7 @@ import { PLANTED_IN_ARCHIVE } from "./planted/archive.ts";
 import { PLANTED_IN_CALLS } from "./planted/calls.ts";
 import { PLANTED_IN_CLOCKS } from "./planted/clocks.ts";
 import { PLANTED_IN_COMPACTION, PLANTED_IN_REWRITES } from "./planted/compaction.ts";
+import { PLANTED_IN_FOLLOWERS } from "./planted/followers.ts";
 import { PLANTED_IN_HANDLERS } from "./planted/handlers.ts";
 import { PLANTED_IN_MEMBERS } from "./planted/members.ts";
 import { PLANTED_IN_QUEUES } from "./planted/queues.ts";
@@ -144,6 +145,12 @@ export const SUITES: readonly MutantSuite[] = [
     planted: PLANTED_IN_TRANSFERS,
     dependsOn: ["packages", "test/kit/simulation", "lab/mutants"],
     checks: [["tsx", "-C", "@stratalog/source", "lab/mutants/transfers-check.ts"]],
+  },
+  {
+    name: "followers",
+    planted: PLANTED_IN_FOLLOWERS,
+    dependsOn: ["packages", "test/kit/simulation", "lab/mutants"],
+    checks: [["tsx", "-C", "@stratalog/source", "lab/mutants/followers-check.ts"]],
   },
   {
     name: "calls",

@@ -164,6 +164,11 @@ const BROKER_LEVELS = {
     load: async () =>
       (await import("../../test/kit/simulation/streams/transfer-run.ts")).runTransfers,
   },
+  followers: {
+    shown: ["read", "read from a follower during faults", "sent to the leader"],
+    load: async () =>
+      (await import("../../test/kit/simulation/followers/follower-run.ts")).runFollowers,
+  },
   clocks: {
     shown: ["jump", "duplicate id", "retry", "expired lock"],
     load: async () => (await import("../../test/kit/simulation/clocks/clock-run.ts")).runClocks,
@@ -208,7 +213,7 @@ export function levelOf(options: {
   if (name in BROKER_LEVELS && !isLogStore) return brokerLevel(name as keyof typeof BROKER_LEVELS);
   throw new RangeError(
     "--level is core, host, partition, compaction, queues, archive, transactions, streams, " +
-      "transfers or clocks, and --log-store goes with host",
+      "transfers, followers or clocks, and --log-store goes with host",
   );
 }
 

@@ -1,8 +1,8 @@
 /**
  * Simulates replicas on machines and networks that fail, each run from one seed:
  * `npm run lab -- raft-sim [--seeds 20] [--from 1] [--level LEVEL] [--log-store] [--lines 60]`.
- * LEVEL is core, host, partition, compaction, queues, archive, transactions, streams, transfers
- * or clocks.
+ * LEVEL is core, host, partition, compaction, queues, archive, transactions, streams, transfers,
+ * followers or clocks.
  * With `--members` the replicas of hosts or of a partition change all the time.
  * `--seed N` with the same level shows one run again. Ends with 0 only when nothing broke; otherwise
  * prints the rule that broke, the last events and the command that repeats them. An interrupted run

@@ -2,7 +2,8 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import process from "node:process";
-import { root, runProgram } from "../run-program.mjs";
+import { runProgram } from "../run-program.mjs";
+import { root } from "../tools.mjs";
 
 const INSTALL_MS_MAX = 15 * 60_000;
 

@@ -3,7 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
-import { root, runProgram, VITEST } from "../run-program.mjs";
+import { runProgram, VITEST } from "../run-program.mjs";
+import { root } from "../tools.mjs";
 
 const POLL_MS = 500;
 const OUTPUT_LINES_MAX = 40;

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { root } from "../run-program.mjs";
+import { root } from "../tools.mjs";
 import { filesThatNeed } from "./tiers.mjs";
 
 /**

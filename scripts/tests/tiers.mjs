@@ -1,7 +1,7 @@
 // Which test files there are, and which command runs each.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path/posix";
-import { root } from "../run-program.mjs";
+import { root } from "../tools.mjs";
 
 const TEST_FOLDERS = ["packages", "bench", "test", "lab", "examples"];
 const NOT_SOURCE = new Set(["node_modules", "dist", "lib", "target"]);

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { root } from "../../scripts/run-program.mjs";
+import { root } from "../../scripts/tools.mjs";
 import { failureText, skipsText, timesText } from "../../scripts/tests/report.mjs";
 import { runVitest } from "../../scripts/tests/run-vitest.mjs";
 import { allStages, PassedStages } from "../../scripts/tests/stages.mjs";

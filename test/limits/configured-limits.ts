@@ -9,8 +9,8 @@ const here = (setting: string): ConfiguredLimit["proof"] => ({
 type Row = readonly [setting: string, beyond: string, file?: string, claim?: string];
 
 const ROWS: readonly Row[] = [
-  ["max.connections", "new connections are closed at once"],
-  ["max.connections.per.ip", "new connections are closed at once"],
+  ["max.connections", "new connections are refused, with the reason for gRPC clients"],
+  ["max.connections.per.ip", "new connections are refused, with the reason for gRPC clients"],
   ["connection.handshake.timeout.ms", "the connection is closed"],
   ["connections.max.idle.ms", "the connection is closed; clients open another when they need it"],
   [

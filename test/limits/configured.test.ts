@@ -108,22 +108,28 @@ async function closesTheDeaf(times: {
   expect(await statusOf(answering)).toBe("0");
 }
 
+/** Only a refusal closes a silent connection of such a broker. */
+const PATIENT = {
+  "connection.handshake.timeout.ms": 600_000,
+  "connection.keepalive.interval.ms": 600_000,
+};
+
 describe("a limit that is told as", () => {
   it("max.connections.per.ip: turns one more of the same address away, and no other's", async () => {
-    await using broker = await LimitedBroker.start({ "max.connections.per.ip": 5 });
+    await using broker = await LimitedBroker.start({ ...PATIENT, "max.connections.per.ip": 5 });
     const first = await dialMany(broker, 5, "127.0.0.2");
-    expect(await closes(dial(broker, "client", "127.0.0.2"))).toBe(true);
-    expect(await closes(dial(broker, "client", "127.0.0.3"))).toBe(false);
+    expect(await closes(dial(broker, "client", "127.0.0.2"), 30_000)).toBe(true);
+    expect(await closes(dial(broker, "client", "127.0.0.3"), 1_500)).toBe(false);
     expect(first.map(({ closed }) => closed)).not.toContain(true);
   });
 
   it("max.connections: turns one more away of any address, until another goes", async () => {
-    await using broker = await LimitedBroker.start({ "max.connections": 5 });
+    await using broker = await LimitedBroker.start({ ...PATIENT, "max.connections": 5 });
     const [one] = await dialMany(broker, 5, "127.0.0.2");
-    expect(await closes(dial(broker, "client", "127.0.0.3"))).toBe(true);
+    expect(await closes(dial(broker, "client", "127.0.0.3"), 30_000)).toBe(true);
     one?.destroy();
     await delay(100);
-    expect(await closes(dial(broker, "client", "127.0.0.3"))).toBe(false);
+    expect(await closes(dial(broker, "client", "127.0.0.3"), 1_500)).toBe(false);
   });
 
   it("connection.handshake.timeout.ms: closes who does not speak HTTP/2 by then", async () => {

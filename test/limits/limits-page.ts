@@ -22,8 +22,8 @@ and \`npm run docs\` generates this page from those tests and from the settings'
 const CLIENT_NOTES = `A client can have any number of producers, queues and event streams. Each worker, reader and group
 member keeps one HTTP/2 stream open to every broker that it uses. The client opens another
 connection whenever one kind of stream reaches \`connection.max.streams\`, so a thousand workers use 8
-of the connections that \`max.connections.per.ip\` allows. If a broker closes a connection because of
-that limit, the client logs that it is waiting and keeps trying. The broker's log names the limit.
+of the connections that \`max.connections.per.ip\` allows. If a broker refuses a connection because of
+that limit, the client keeps trying. Its errors, its log and the broker's log name the limit.
 
 Memory is limited for each producer by \`maxBufferBytes\`, and for each reader by \`bufferBytes\`. There
 is no limit for the client as a whole, so lower these options if many producers or readers may have

@@ -133,9 +133,9 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
     "THROTTLED",
     inLookup("is one of at most 10,000 that are still locked"),
   ),
-  row("queues in the metrics of a broker", 100, "those with the youngest jobs are left out", {
+  row("healthy queues in a broker's metrics", 100, "those with the youngest jobs are left out", {
     file: "packages/broker/src/telemetry/queue-metrics.test.ts",
-    claim: "100 queues have series",
+    claim: "the 100 oldest queues and those at a limit have series",
   }),
   row(
     "queues whose activity a broker keeps for the console",

@@ -33,3 +33,39 @@ it("a broker with a configured machine ends in a cluster that cannot store it ye
   broker.featureLevels = { min: LEVEL.firstRelease, max: LEVEL.namedMachines - 1 };
   await expect(cluster.start(1)).rejects.toThrow("machine can be set from feature level 3 on");
 });
+
+it.each([
+  ["xxy", [{ rack: "x", groupCount: 1, names: ["controller"] }]],
+  ["xyz", []],
+  ["xxx", []],
+  ["--x", []],
+])(
+  "a rack is reported if it is one of several and holds a majority: %s",
+  async (racks, rackRisks) => {
+    using cluster = clusterOn("abc");
+    for (const [at, broker] of cluster.machines.entries()) {
+      if (racks[at] !== "-") broker.settings = [...broker.settings, `rack=${racks[at]}`];
+    }
+    await cluster.start(1, 2, 3);
+    expect(cluster.services.cluster.describe(CALL)).toMatchObject({ machineRisks: [], rackRisks });
+  },
+);
+
+it("every broker logs a shared address once, and reports it until it is corrected", async () => {
+  using cluster = clusterOn("abc");
+  const { settings } = cluster.machine(3);
+  for (const broker of cluster.machines.slice(1)) {
+    broker.settings = [...broker.settings, "listeners.client.advertised.port=7000"];
+  }
+  await cluster.start(1, 2, 3);
+  await cluster.createTopic();
+  const warning = "brokers 2, 3 advertise the same address 127.0.0.1:7000";
+  const warnings = () => cluster.services.cluster.replication(CALL).warnings;
+  expect(warnings()).toEqual([expect.stringContaining(warning)]);
+  expect(cluster.lines.filter((line) => line.includes(warning))).toHaveLength(3);
+
+  cluster.crash(3);
+  cluster.machine(3).settings = settings;
+  await cluster.start(3);
+  expect(warnings()).toEqual([]);
+});

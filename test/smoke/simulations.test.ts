@@ -18,6 +18,7 @@ import {
 import { describe, expect, it } from "vitest";
 import { runClocks } from "../kit/simulation/clocks/clock-run.ts";
 import { runClusterHistory } from "../kit/simulation/cluster-history.ts";
+import { runFollowers } from "../kit/simulation/followers/follower-run.ts";
 import { MOVE_FAULTS, MOVE_STEPS, runMoveCell } from "../kit/simulation/move-faults.ts";
 import { runRollback } from "../kit/simulation/rollback/rollback-run.ts";
 import { runStreams } from "../kit/simulation/streams/stream-run.ts";
@@ -40,6 +41,7 @@ describe(`a simulation keeps its rules (seed ${seed})`, () => {
     ["transactions", () => runTransactions(seed)],
     ["streams", () => runStreams(seed)],
     ["transfers between streams", () => runTransfers(seed)],
+    ["readers on followers", () => runFollowers(seed)],
     ["wall clocks that jump", () => runClocks(seed)],
   ])("%s", async (_, run) => {
     expect((await run()).eventCount).toBeGreaterThan(0);

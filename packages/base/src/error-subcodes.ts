@@ -9,6 +9,8 @@ export const SUBCODE = {
   hungUp: "hung-up",
   /** The one broker that a call is about does not answer. */
   silentBroker: "silent-broker",
+  /** A broker has refused a connection because of one of its limits on connections. */
+  tooManyConnections: "too-many-connections",
   /** A client has as many streams of one kind to a broker as it may open. */
   tooManyStreams: "too-many-streams",
   /** The client refuses to send its token without TLS. */

@@ -40,6 +40,7 @@ import type { CertificatePurpose } from "./node/certificate-problems.ts";
 import { readConsoleFile } from "./node/console-files.ts";
 import { LogOutput } from "./node/log-output.ts";
 import { OAuthIssuer } from "./node/oauth-issuer.ts";
+import { readOpenFileLimit } from "./node/open-file-limit.ts";
 import { createPinoLogger } from "./node/pino-logger.ts";
 import { readTextFile } from "./node/text-file.ts";
 import { openThreadedStore } from "./node/threaded-object-store.ts";
@@ -69,6 +70,8 @@ export interface Environment {
   readonly steadyTime: Time;
   readonly random: Random;
   readonly fileSystem: FileSystem;
+  /** How many files and sockets the process may have open. Default: no limit. */
+  readonly openFileLimit?: number | undefined;
   readonly logger: Logger;
   /** The feature levels that this build supports. Tests may set others. */
   readonly featureLevels: FeatureLevels;
@@ -181,6 +184,7 @@ export function nodeEnvironment(
     random,
     fileSystem: new NodeFileSystem(),
     logger,
+    openFileLimit: readOpenFileLimit(),
     featureLevels: BUILD_FEATURE_LEVELS,
     openKeyValueStore: async (directory) => {
       const store = await LevelKeyValueStore.open(directory);

@@ -39,6 +39,7 @@ export type * from "./io/admin/archive-types.ts";
 export type { DescribeCompactionOptions, PartitionCompaction } from "./io/admin/compaction.ts";
 export type { KeyIndexDescription } from "./io/admin/key-index.ts";
 export type * from "./io/admin/repair-types.ts";
+export type * from "./io/admin/risk-types.ts";
 export type * from "./io/admin/transaction-types.ts";
 export type {
   FollowerDescription,

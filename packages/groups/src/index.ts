@@ -12,6 +12,12 @@ export type { TransactionEnded } from "./core/commands/end-transaction.ts";
 export type { GroupsExpired } from "./core/commands/expire-groups.ts";
 export { isGroupId } from "./core/commands/find-member.ts";
 export { refuseClassicGroup } from "./core/commands/join.ts";
+export {
+  batchLength,
+  type MemberCommand,
+  type MemberOutcomes,
+  type MemberResponse,
+} from "./core/commands/member-batch.ts";
 export { isIdlePoll, type Poll, type Polled } from "./core/commands/poll.ts";
 export type { TopicsFollowed } from "./core/commands/topics-changed.ts";
 export { coordinatorPartition, GROUPS_TOPIC } from "./core/coordinator-partition.ts";

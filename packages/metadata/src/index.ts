@@ -27,7 +27,14 @@ export {
 } from "./core/feature-level.ts";
 export * from "./core/broker-state.ts";
 export * from "./core/image.ts";
-export { machineAt, machineOf, type VitalMachine, Machines } from "./core/machines.ts";
+export {
+  machineAt,
+  machineOf,
+  type VitalMachine,
+  Machines,
+  type VitalRack,
+  vitalRacks,
+} from "./core/machines.ts";
 export { type ClusterView, MetadataView } from "./core/metadata-view.ts";
 export * from "./core/placed-group.ts";
 export * from "./core/replica-set.ts";
@@ -54,13 +61,16 @@ export { Tally } from "./core/repair/broker-loads.ts";
 export {
   type BrokerCondition,
   type ClusterHealth,
+  type DiskCondition,
   hasMajority,
   type ReplicaTrouble,
 } from "./core/repair/cluster-health.ts";
+export { FILLING_USE, USE_MARGIN } from "./core/repair/disk-loads.ts";
 export { planRepairs, type RepairPlan, type RepairPolicy } from "./core/repair/repair-plan.ts";
 export { waitingChange, wantCommand } from "./core/repair/replica-change.ts";
 export { requestedMove } from "./core/repair/requested-move.ts";
 export { refuseEarlyAccess } from "./core/commands/change-access.ts";
+export { sharedAddressWarnings } from "./core/shared-addresses.ts";
 export { metricsTwinOf } from "./core/topic-totals.ts";
 export { type QueueChangeFields, refuseEarlyQueues } from "./core/commands/change-queue.ts";
 export * from "./core/placed-queue.ts";

@@ -1,8 +1,9 @@
 export type * from "./ports/partition-service.ts";
 export type * from "./ports/archive-checks.ts";
+export type * from "./ports/rack-routes.ts";
 export type { ArchivedRecords } from "./ports/archived-records.ts";
 export type { ReplicaLog } from "./ports/replica-log.ts";
-export type { StoragePressure } from "./io/appender.ts";
+export type { StoragePressure } from "./io/overload-errors.ts";
 export { type Deadline, Deadlines } from "./io/deadlines.ts";
 export { type Chunks, encodePartitionSnapshot } from "./core/partition-snapshot.ts";
 export {

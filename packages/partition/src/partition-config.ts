@@ -24,7 +24,7 @@ export const PARTITION_CONFIG_DEFAULTS: PartitionConfig = {
 /** Limits of one replica's memory and waiting times. */
 export interface PartitionLimits {
   /**
-   * Chooses the error of an overloaded partition. If its oldest proposal has waited longer than
+   * Chooses the error of an overloaded partition. If its proposals have stood still longer than
    * this, a disk or the replicas have stalled; otherwise producers are too fast.
    */
   readonly stalledAfterMs: number;

@@ -86,6 +86,14 @@ export function largeRequestBytes(request: object): number {
   return sizes.get(request) ?? 0;
 }
 
+const encodings = new WeakMap<object, { bytes?: Buffer }>();
+
+/** Marks a response that answers many calls and never changes, so that it is encoded only once. */
+export function sharedResponse<Response extends object>(response: Response): Response {
+  encodings.set(response, {});
+  return response;
+}
+
 /** The definition for our servers: a malformed request becomes a {@link Malformed} value. */
 export function serverDefinition(name: WireServiceName): ServiceDefinition {
   const methods = Object.entries(serviceDefinition(name)).map(([key, method]) => {
@@ -98,7 +106,12 @@ export function serverDefinition(name: WireServiceName): ServiceDefinition {
         return new Malformed(messageOf(error));
       }
     };
-    return [key, { ...method, requestDeserialize }] as const;
+    const responseSerialize = (response: object): Buffer => {
+      const shared = encodings.get(response);
+      if (shared === undefined) return method.responseSerialize(response);
+      return (shared.bytes ??= method.responseSerialize(response));
+    };
+    return [key, { ...method, requestDeserialize, responseSerialize }] as const;
   });
   return Object.fromEntries(methods);
 }

@@ -7,6 +7,7 @@ export {
   type Contract,
   serverDefinition,
   serviceDefinition,
+  sharedResponse,
   type WireServiceName,
 } from "./definitions.ts";
 export { createServiceClient } from "./dial.ts";

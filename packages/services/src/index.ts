@@ -17,6 +17,7 @@ export {
 export type { RecordsFetch } from "./fetch/fetch-service.ts";
 export type { OffsetAnswer } from "./fetch/offsets-service.ts";
 export type { PolledResult, PollSession } from "./fetch/poll-session.ts";
+export type { RackReader } from "./fetch/rack-reader.ts";
 export type { ConsumePush } from "./fetch/subscription.ts";
 export type { BrokerFacts, BrokerSetting, ExplainedSetting } from "./ports/broker-facts.ts";
 export type { BatchRecoder } from "./ports/batch-recoder.ts";
@@ -36,6 +37,7 @@ export type { ServiceMetrics } from "./ports/service-metrics.ts";
 export type * from "./ports/store-replacements.ts";
 export type { ProduceOptions } from "./produce/produce-service.ts";
 export { type AppendOutcome, ProduceSession } from "./produce/produce-session.ts";
+export { RoomPause } from "./produce/produce-room.ts";
 export type {
   JobAddress,
   JobChoice,

@@ -124,7 +124,6 @@ export function createServices(options: ServicesOptions): Services {
   const clients = new ConnectedClients();
   const finder = new PartitionFinder({ access, replicas, metadata });
   const budget = new ByteBudget(options.produceInflightBytes);
-  metrics.watchInflightBytes(() => budget.usedBytes);
   const refusals = new TopicRefusals(options.accessHost);
   const topicOptions = { ...options, access, refusals, defaults: options.topicDefaults };
   const topicConfig = new TopicConfigService(topicOptions);
@@ -138,6 +137,7 @@ export function createServices(options: ServicesOptions): Services {
   const kafkaGroups = new KafkaGroupService({ access, coordinator: options.coordinator });
   const transactionRights = new TransactionRights(access);
   const produce = new ProduceService({ ...options, finder, transactionRights, quotas, budget });
+  metrics.watchInflightBytes(() => produce.room.usedBytes);
   return {
     ...accessControl,
     brokerId,

@@ -18,6 +18,8 @@ export interface ProcessClusterOptions {
   readonly settings?: Readonly<Record<string, string | number>>;
   /** Whether each broker has a port for Kafka's clients. */
   readonly servesKafka?: boolean;
+  /** Whether broker N is in the rack `rack-N`. */
+  readonly hasRacks?: boolean;
 }
 
 /** Brokers in processes on loopback, in a directory of their own that goes with them. */
@@ -57,6 +59,7 @@ export class ProcessCluster implements AsyncDisposable {
         return port(4 * (id - 1) + n);
       });
       const kafka = options.servesKafka === true ? { "listeners.kafka.port": kafkaPort ?? 0 } : {};
+      const rack = options.hasRacks === true ? { rack: `rack-${id}` } : {};
       brokers.push(
         new BrokerProcess({
           id,
@@ -65,7 +68,7 @@ export class ProcessCluster implements AsyncDisposable {
           peerPort: peerPort ?? 0,
           httpPort: httpPort ?? 0,
           seeds,
-          settings: { ...TEST_SETTINGS, ...kafka, ...options.settings },
+          settings: { ...TEST_SETTINGS, ...kafka, ...rack, ...options.settings },
         }),
       );
     }

@@ -8,6 +8,8 @@ export class LossyProxy implements AsyncDisposable {
   target: number | undefined;
   /** The speed of each connection, in each direction. */
   bytesPerMs = Number.POSITIVE_INFINITY;
+  /** The delay that the proxy adds, half in each direction. Lowering it would reorder bytes. */
+  roundTripMs = 0;
   /** The connections that are open, and have not been dropped, by their client's side. */
   readonly live = new Set<Socket>();
   readonly #sockets = new Set<Socket>();
@@ -37,6 +39,11 @@ export class LossyProxy implements AsyncDisposable {
     await once(this.#server.close(), "close");
   }
 
+  #delayed(task: () => void): void {
+    if (this.roundTripMs === 0) task();
+    else setTimeout(task, this.roundTripMs / 2);
+  }
+
   #accept(client: Socket): void {
     if (this.target === undefined) return void client.destroy();
     const server = connect({ host: LOOPBACK, port: this.target, noDelay: true });
@@ -47,10 +54,11 @@ export class LossyProxy implements AsyncDisposable {
     ] as const) {
       this.#sockets.add(from);
       from.on("error", () => {});
-      from.on("close", () => this.live.delete(client) && to.destroy());
+      from.on("close", () => this.live.delete(client) && this.#delayed(() => to.destroy()));
       from.on("data", (chunk: Buffer) => {
         if (!this.live.has(client)) return;
-        to.write(chunk);
+        this.#delayed(() => to.write(chunk));
+        if (this.bytesPerMs === Number.POSITIVE_INFINITY) return;
         from.pause();
         setTimeout(() => from.resume(), chunk.length / this.bytesPerMs);
       });

@@ -9,10 +9,13 @@ const DAY_MS = 86_400 * SECOND_MS;
 /** Limits on what clients and peers can make a broker hold or do. */
 export const limitSettings = {
   "max.connections": whole(1, 100_000)
-    .default(1000)
-    .describe("The maximum number of connections on each client port."),
+    .default(10_000)
+    .describe(
+      "The maximum number of connections on each client port. A low open-file limit of the " +
+        "process allows fewer.",
+    ),
   "max.connections.per.ip": whole(1, 100_000)
-    .default(256)
+    .default(5000)
     .describe("The maximum number of connections from one IP address on each client port."),
   "connection.handshake.timeout.ms": whole(10, 600_000)
     .default(5 * SECOND_MS)

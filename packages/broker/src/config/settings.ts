@@ -294,8 +294,9 @@ export const brokerSettings = z.object({
     .preprocess(parseScalar, z.boolean())
     .default(true)
     .describe(
-      "Whether the controller automatically spreads replicas across machines and racks, and " +
-        "balances replicas and preferred leaders. This is how a new broker gets its share.",
+      "Whether the controller automatically spreads replicas across machines and racks, " +
+        "relieves disks that are filling up, and balances replicas and preferred leaders. " +
+        "This is how a new broker gets its share.",
     ),
   ...cleanerSettings,
   "repair.after.ms": wholeOrUnlimited(SECOND_MS, 365 * DAY_MS)

@@ -1,7 +1,8 @@
 import type { LogStore } from "@stratalog/log-store";
 import type { RaftHost } from "@stratalog/raft-host";
 import type { LeaderTable, ReplicaRegistry } from "@stratalog/replicas";
-import type { BrokerMetrics } from "../telemetry/broker-metrics.ts";
+import { type BrokerMetrics, oncePerScrape } from "../telemetry/broker-metrics.ts";
+import type { ReplicaCensus } from "../telemetry/replica-census.ts";
 
 /** Adds metrics that components count themselves; they are read on each scrape. */
 export function addBrokerGauges(
@@ -11,32 +12,34 @@ export function addBrokerGauges(
     readonly raftHost: RaftHost;
     readonly replicas: ReplicaRegistry;
     readonly leaders: LeaderTable;
+    readonly census: () => ReplicaCensus;
   },
 ): void {
-  const { logs, raftHost, replicas, leaders } = parts;
+  const { logs, raftHost, replicas, leaders, census } = parts;
+  const raft = oncePerScrape(() => raftHost.stats());
   const gauge = (name: string, help: string, read: () => number): void =>
     metrics.addGauge({ name, help, read });
   const counter = (name: string, help: string, read: () => number): void =>
     metrics.addCounter({ name, help, read });
-  gauge("raft_groups", "Raft groups on this broker.", () => raftHost.stats().groupCount);
-  gauge("raft_leaders", "Raft groups that this broker leads.", () => raftHost.stats().leaderCount);
+  gauge("raft_groups", "Raft groups on this broker.", () => raft().groupCount);
+  gauge("raft_leaders", "Raft groups that this broker leads.", () => raft().leaderCount);
   counter("raft_leader_changes", "Leader changes of the Raft groups on this broker.", () => {
     return leaders.changeCount;
   });
   counter("raft_campaigns", "Elections started by a replica on this broker.", () => {
-    return raftHost.stats().campaignCount;
+    return raft().campaignCount;
   });
   counter("raft_elected", "Elections won by a replica on this broker.", () => {
-    return raftHost.stats().electedCount;
+    return raft().electedCount;
   });
   gauge("raft_uncommitted_bytes", "Bytes proposed and not yet applied.", () => {
-    return raftHost.stats().uncommittedBytes;
+    return raft().uncommittedBytes;
   });
   counter(
     "raft_stalls",
     "Times that the event loop was blocked for a third of an election timeout.",
     () => {
-      return raftHost.stats().stallCount;
+      return raft().stallCount;
     },
   );
   counter("wal_syncs", "Number of fsyncs of the write-ahead log.", () => logs.stats().walSyncs);
@@ -64,8 +67,8 @@ export function addBrokerGauges(
   gauge("damaged_replicas", "Replicas that stay closed because their files are damaged.", () => {
     return replicas.damaged.size;
   });
-  const logEnds = (): number => sumOf(replicas, (service) => service.logEndOffset);
-  const highWatermarks = (): number => sumOf(replicas, (service) => service.highWatermark);
+  const logEnds = (): number => census().logEndSum;
+  const highWatermarks = (): number => census().highWatermarkSum;
   const ofReplicas = "of all partition replicas on this broker.";
   gauge("replicas_log_end_offset", `Sum of the log end offsets ${ofReplicas}`, logEnds);
   gauge("replicas_high_watermark", `Sum of the high watermarks ${ofReplicas}`, highWatermarks);
@@ -73,15 +76,4 @@ export function addBrokerGauges(
   // the suffix "_sum" for histograms and summaries.
   gauge("log_end_offset_sum", "The same as stratalog_replicas_log_end_offset.", logEnds);
   gauge("high_watermark_sum", "The same as stratalog_replicas_high_watermark.", highWatermarks);
-}
-
-function sumOf(
-  replicas: ReplicaRegistry,
-  figure: (service: { readonly logEndOffset: number; readonly highWatermark: number }) => number,
-): number {
-  let sum = 0;
-  for (const { replica } of replicas.running()) {
-    if (replica.service !== undefined) sum += figure(replica.service);
-  }
-  return sum;
 }

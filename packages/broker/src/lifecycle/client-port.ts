@@ -20,6 +20,7 @@ import type { Environment } from "../environment.ts";
 import type { BrokerMetrics } from "../telemetry/broker-metrics.ts";
 import { brokerFacts } from "./broker-facts.ts";
 import type { ClusterGate } from "./cluster-gate.ts";
+import { fileShares } from "./file-shares.ts";
 import { WaitingPort } from "./waiting-port.ts";
 
 /** Defaults of this broker for topics, under the names of topic settings. */
@@ -77,6 +78,7 @@ export class ClientPorts {
     });
     metrics.watchClients(() => services.clients.all());
     addAccessMetrics(metrics, services, parts.access);
+    const descriptors = { limit: fileShares(environment.openFileLimit).connections, usedCount: 0 };
     for (const name of CLIENT_LISTENERS) {
       const listener = config.listeners[name];
       if (listener === undefined) continue;
@@ -93,7 +95,7 @@ export class ClientPorts {
         logger: environment.logger.child({ part: `${name}-port` }),
         requestTimeoutMs: config.limits.requestTimeoutMs,
         metadataTopics: config.limits.metadataTopics,
-        limits: listenerLimitsOf(config.limits),
+        limits: { ...listenerLimitsOf(config.limits), descriptors },
         autoCreateTopics: config.autoCreateTopics,
       };
       const isKafka = name === "kafka" || name === "kafka.external";

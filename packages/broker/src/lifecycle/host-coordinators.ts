@@ -1,5 +1,6 @@
 import { type BrokerCoordinators, brokerCoordinators } from "@stratalog/coordinators";
 import type { ReplicaRegistry } from "@stratalog/replicas";
+import type { ReplicaCensus } from "../telemetry/replica-census.ts";
 import { addTransactionMetrics } from "../telemetry/transaction-metrics.ts";
 import type { JoinedParts } from "./broker-parts.ts";
 
@@ -7,6 +8,7 @@ import type { JoinedParts } from "./broker-parts.ts";
 export function hostCoordinators(
   parts: JoinedParts,
   replicas: () => ReplicaRegistry,
+  census: () => ReplicaCensus,
 ): BrokerCoordinators {
   const { brokerId, environment, config, storage, peers, leaders, controller } = parts;
   const { clock, timers, random, logger } = environment;
@@ -44,7 +46,7 @@ export function hostCoordinators(
     clock,
     active: () => coordinators.transactions.active(),
     decidedCounts: coordinators.decidedCounts,
-    partitions: () => [...replicas().running()].flatMap(({ replica }) => replica.service ?? []),
+    partitions: () => census().partitions,
   });
   return coordinators;
 }

@@ -3,6 +3,7 @@ import { openQueueLeaders, type ReplicaRegistry } from "@stratalog/replicas";
 import type { QueueActivity, QueueLeaders } from "@stratalog/services";
 import { QueueHistory } from "../telemetry/queue-history.ts";
 import { type LedQueueStatus, QueueMetrics } from "../telemetry/queue-metrics.ts";
+import type { ReplicaCensus } from "../telemetry/replica-census.ts";
 import { ScheduleMetrics } from "../telemetry/schedule-metrics.ts";
 import type { JoinedParts } from "./broker-parts.ts";
 
@@ -16,7 +17,7 @@ export interface QueueHost {
 }
 
 /** Creates the shared parts of queues. None of them runs until a topic has a queue. */
-export function hostQueues(parts: JoinedParts): QueueHost {
+export function hostQueues(parts: JoinedParts, census: () => ReplicaCensus): QueueHost {
   const { brokerId, environment, peers, stops, metrics, controller } = parts;
   const { clock, timers } = environment.steadyTime;
   // Apart from the clients' recoder, so that no job waits behind a replay for an old client.
@@ -40,8 +41,8 @@ export function hostQueues(parts: JoinedParts): QueueHost {
     },
     serve(replicas) {
       const image = () => controller.node.view.image;
-      queueMetrics.addTo(metrics, { image, led: () => ledQueues(replicas) });
-      scheduleMetrics.addTo(metrics, image, replicas);
+      queueMetrics.addTo(metrics, { image, led: () => ledQueues(census()) });
+      scheduleMetrics.addTo(metrics, image, census);
       return openQueueLeaders({
         self: brokerId,
         calls: peers.hub.calls,
@@ -52,8 +53,8 @@ export function hostQueues(parts: JoinedParts): QueueHost {
   };
 }
 
-function* ledQueues(replicas: ReplicaRegistry): Iterable<LedQueueStatus> {
-  for (const { replica, wanted } of replicas.running()) {
+function* ledQueues({ withQueues }: ReplicaCensus): Iterable<LedQueueStatus> {
+  for (const { replica, wanted } of withQueues) {
     for (const { name, number } of wanted.topic.queues ?? []) {
       const status = replica.queues?.status(number);
       if (status !== undefined) yield { queue: name, topic: wanted.topic.name, status };

@@ -1,18 +1,26 @@
-import { type BrokerId, CONTROLLER_GROUP, type DirectoryId } from "@stratalog/base";
+import {
+  type BrokerId,
+  CONTROLLER_GROUP,
+  type DirectoryId,
+  type GroupNumber,
+} from "@stratalog/base";
 import type { OpenController } from "@stratalog/controller";
 import type { GroupCoordinators, TransactionCoordinators } from "@stratalog/coordinators";
 import { forgetState } from "@stratalog/data-directory";
 import type { LogStore } from "@stratalog/log-store";
-import { Deadlines, type StoragePressure } from "@stratalog/partition";
+import { sharedAddressWarnings } from "@stratalog/metadata";
+import { Deadlines, type RackRoutes, type StoragePressure } from "@stratalog/partition";
 import {
   type BrokerArchive,
   ownStoreOf,
   FullDisks,
+  KnownEnds,
   LeaderGossip,
   LeadershipLog,
   type LedGroup,
   LogStartGossip,
   partitionOpener,
+  ReadLeases,
   replicaCleaning,
   ReplicaHealth,
   ReplicaRegistry,
@@ -27,6 +35,8 @@ import {
   underReplicatedCount,
 } from "@stratalog/services";
 import { addArchiveMetrics } from "../telemetry/archive-metrics.ts";
+import { oncePerScrape } from "../telemetry/broker-metrics.ts";
+import { ReplicaCensus } from "../telemetry/replica-census.ts";
 import { addBrokerGauges } from "./broker-gauges.ts";
 import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
 import { hostArchive } from "./host-archive.ts";
@@ -66,16 +76,13 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const { view } = controller.node;
   const deadlines = new Deadlines(steadyTime.clock, steadyTime.timers);
   stops.add("deadlines", () => deadlines.close());
-  const {
-    hosts,
-    groups: coordinator,
-    transactions,
-    link,
-  } = hostCoordinators(parts, () => replicas);
+  const census = oncePerScrape(() => new ReplicaCensus(replicas.running()));
+  const coordinators = hostCoordinators(parts, () => replicas, census);
+  const { hosts, groups: coordinator, transactions, link } = coordinators;
   // A broker with a full disk is sent the partitions' log starts, so that it can delete records.
   const fullDisks = watchFullDisks(parts, (broker) => logStarts.sendTo(broker));
   const cleaner = openCleaner(parts);
-  const queues = hostQueues(parts);
+  const queues = hostQueues(parts, census);
   const archive = hostArchive(parts, coordinator, (): ReplicaRegistry => replicas);
   const clients = partitionOpener({
     clock,
@@ -90,6 +97,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
     askCoordinator: (group) => (producerId, joiner) => link.ask(group, producerId, joiner),
     indexes: hostIndexes(parts),
     archives: archive,
+    racks: leaseReads(parts, () => replicas),
     cleaning: (group) => replicaCleaning({ cleaner, logs: storage.logs, brokerId }, group),
   });
   const replicas: ReplicaRegistry = new ReplicaRegistry({
@@ -112,15 +120,20 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const logStarts = new LogStartGossip({ channel: peers.hub.gossip, replicas });
   logStarts.start();
   const announceLeaders = await publishLeaders(parts, replicas);
-  addGauges(parts, { replicas, coordinator });
-  addArchiveMetrics(parts.metrics, archive, replicas);
+  addGauges(parts, { replicas, coordinator }, census);
+  addArchiveMetrics(parts.metrics, archive, () => census().archives);
   stops.add("replicas", () => replicas.stop());
   const { drains, elections, moves } = moveLeaderships(parts, { replicas, fullDisks });
   const repairs = openRepairs(parts, replicas, (broker) => drains.maintenanceLeftMs(broker));
   const stores = openStoreReplacements(parts, archive, replicas, moves);
+  logSharedAddresses(parts);
   const health = new ReplicaHealth(localBrokerOf(parts), replicas, cleaner, {
     ownStore: () => ownStoreOf(archive, config.archive),
-    warnings: () => [...storage.keptFiles.warnings, ...archive.warnings],
+    warnings: () => [
+      ...storage.keptFiles.warnings,
+      ...archive.warnings,
+      ...sharedAddressWarnings(view.image),
+    ],
   });
   health.start();
   stops.add("replica reports", () => health.stop());
@@ -166,11 +179,19 @@ async function publishLeaders(
 function addGauges(
   parts: JoinedParts,
   { replicas, coordinator }: Pick<HostedReplicas, "replicas" | "coordinator">,
+  census: () => ReplicaCensus,
 ): void {
   const { brokerId, config, storage, peers, leaders, metrics, controller } = parts;
   const { raftHost } = peers;
-  addBrokerGauges(metrics, { logs: storage.logs, raftHost, replicas, leaders });
-  addPartitionGauges(metrics, { replicas, groups: () => coordinator.ledGroups() });
+  addBrokerGauges(metrics, { logs: storage.logs, raftHost, replicas, leaders, census });
+  addPartitionGauges(metrics, {
+    replicas,
+    leaders,
+    census,
+    view: controller.node.view,
+    ends: new KnownEnds(localBrokerOf(parts), replicas),
+    groups: () => coordinator.ledGroups(),
+  });
   metrics.addGauge({
     name: "disk_free_bytes",
     help: "Free bytes of the file system that the data directory is on.",
@@ -202,6 +223,33 @@ function addGauges(
     help: "Partitions that this broker leads and that have a replica which is not in sync.",
     read: () => underReplicatedCount(replication),
   });
+}
+
+/**
+ * Logs each address that brokers come to share. Such a broker is not refused, because the
+ * listener may be one that no client uses.
+ */
+function logSharedAddresses({ controller, environment, stops }: JoinedParts): void {
+  const { view } = controller.node;
+  let warnings: readonly string[] = [];
+  const stop = view.onChange((image, previous) => {
+    if (image.brokers === previous.brokers) return;
+    const logged = warnings;
+    warnings = sharedAddressWarnings(image);
+    for (const each of warnings) if (!logged.includes(each)) environment.logger.warn({}, each);
+  });
+  stops.add("address watch", stop);
+}
+
+/** Lets followers serve the readers in their racks. Returns the routes of each partition. */
+function leaseReads(
+  parts: JoinedParts,
+  replicas: () => ReplicaRegistry,
+): (group: GroupNumber) => RackRoutes {
+  const leases = new ReadLeases(localBrokerOf(parts), (group) => replicas().runningReplica(group));
+  leases.start();
+  parts.stops.add("read leases", () => leases.stop());
+  return (group) => leases.routesOf(group);
 }
 
 /** Tracks which brokers have a full disk, and reports this broker's disk to the others. */

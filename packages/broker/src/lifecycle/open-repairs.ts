@@ -1,6 +1,7 @@
 import type { BrokerId } from "@stratalog/base";
 import { type ReplicaRegistry, type RunningRepairs, startRepairs } from "@stratalog/replicas";
 import type { Repairs } from "@stratalog/services";
+import { oncePerScrape } from "../telemetry/broker-metrics.ts";
 import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
 
 /** Starts this broker's share in repairing and moving replicas, with its metrics. */
@@ -17,6 +18,8 @@ export function openRepairs(
     steadyAfterMs: config.leaderRebalance.delayMs,
     maintenanceLeftMs,
     isCurrent: () => storedMetadata.isCurrent,
+    fileSystem: environment.fileSystem,
+    directory: config.dataDir,
     freeBytes: () => storage.freeSpace.bytes,
     reserveBytes: config.storage.diskReserveBytes,
     wallClock: environment.clock,
@@ -29,6 +32,7 @@ export function openRepairs(
 }
 
 function addRepairGauges({ metrics }: JoinedParts, repairs: RunningRepairs): void {
+  const view = oncePerScrape(() => repairs.describe());
   metrics.addGauge({
     name: "replicas_missing",
     help:
@@ -39,14 +43,14 @@ function addRepairGauges({ metrics }: JoinedParts, repairs: RunningRepairs): voi
   metrics.addGauge({
     name: "repair_bytes_left",
     help: "Bytes that all repairs and moves still have to copy. Only the controller reports this.",
-    read: () => repairs.describe()?.bytesLeft ?? 0,
+    read: () => view()?.bytesLeft ?? 0,
   });
   metrics.addLabelledGauge({
     name: "repairs",
     help: "Replica changes that are moving, waiting or blocked. Only the controller reports this.",
     labels: ["state"],
     read: () => {
-      const counts = repairs.describe()?.counts ?? { moving: 0, waiting: 0, blocked: 0 };
+      const counts = view()?.counts ?? { moving: 0, waiting: 0, blocked: 0 };
       return Object.entries(counts).map(([state, value]) => ({ labels: { state }, value }));
     },
   });

@@ -11,6 +11,7 @@ import { GuardedKeyValueStore } from "../directory/guarded-key-value-store.ts";
 import { KeptFiles } from "../directory/kept-files.ts";
 import { emptyIfGivenUp } from "../directory/rejoin.ts";
 import type { Environment } from "../environment.ts";
+import { fileShares } from "./file-shares.ts";
 import type { StopStep } from "./stop-order.ts";
 import type { StopSequence } from "./stop-sequence.ts";
 
@@ -61,8 +62,7 @@ export async function openStorage(
   stops.add("data directory", () => directory.close());
   // Refuses a directory in which `strata cluster recover` was interrupted.
   await endRecovery(directory.keyValue, config.dataDir);
-  const { walFileBytes, checkpointIntervalMs, tailCacheBytes, flushBytes, flushMs } =
-    config.storage;
+  const { checkpointIntervalMs, tailCacheBytes, flushBytes, flushMs } = config.storage;
   const keptFiles = watchKeptFiles(environment, config);
   stops.add("kept files", () => keptFiles.stop());
   const startMs = clock.monotonicMs();
@@ -75,7 +75,8 @@ export async function openStorage(
     directory: config.dataDir,
     onFatal: (error) => environment.onFatal("the log store cannot write", error),
     onDamaged,
-    walFileBytes,
+    openFilesMax: fileShares(environment.openFileLimit).segmentFiles,
+    walFileBytes: config.storage.walFileBytes,
     walBypassBytes: config.storage.walBypassBytes,
     mayBypassWal: () => directory.featureLevel >= LEVEL.walBypass,
     mayMarkTimes: () => directory.featureLevel >= LEVEL.segmentTimes,

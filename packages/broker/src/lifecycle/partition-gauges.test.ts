@@ -14,29 +14,26 @@ function group(groupId: string, offsets: readonly number[]): Group {
   return { groupId, offsets: PersistentMap.of(entries) } as unknown as Group;
 }
 
-/** Partitions 0 and 1 end at 100 here; others are elsewhere. */
-const replicas = {
-  lookup: (_topic: string, partition: number) =>
-    partition < 2
-      ? { kind: "local", replica: { highWatermark: 100 } }
-      : { kind: "elsewhere", leader: undefined, leaderEpoch: undefined },
-} as unknown as GroupLagParts["replicas"];
+/** Partitions 0 and 1 end at 100, and the end of partition 2 is unknown. */
+async function lagsOf(groups: readonly Group[]) {
+  const partitions = [{ group: 0 }, { group: 1 }, { group: 2 }];
+  const lags = await groupLags({
+    view: { image: { topics: new Map([[TOPIC, { partitions }]]) } },
+    ends: { refresh: async () => {}, endOf: (number: number) => (number < 2 ? 100 : undefined) },
+    groups: () => groups,
+  } as unknown as GroupLagParts);
+  return lags.map(({ labels, value }) => `${labels.group} ${labels.topic} ${value}`);
+}
 
 describe("groupLags", () => {
-  it("sums a group's partitions by topic and leaves out those that are elsewhere", () => {
-    const groups = [group("near", [100, 95, 0]), group("far", [10, 20]), group("ahead", [120])];
-    expect(groupLags({ replicas, groups: () => groups })).toEqual([
-      { group: "far", topic: "orders", records: 170 },
-      { group: "near", topic: "orders", records: 5 },
-      { group: "ahead", topic: "orders", records: 0 },
-    ]);
+  it("sums a group's partitions by topic and leaves out those without a known end", async () => {
+    const groups = [group("near", [100, 95, 0]), group("far", [10, 20]), group("ahead", [120, -1])];
+    expect(await lagsOf(groups)).toEqual(["far orders 170", "near orders 5", "ahead orders 0"]);
   });
 
-  it("shows the hundred furthest behind", () => {
-    const groups = Array.from({ length: 150 }, (_, index) => group(`g${index}`, [index % 100]));
-    const lags = groupLags({ replicas, groups: () => groups });
-    expect(lags).toHaveLength(100);
-    expect(lags[0]?.records).toBe(100);
-    expect(Math.min(...lags.map(({ records }) => records))).toBeGreaterThanOrEqual(25);
+  it("shows the 5,000 furthest behind", async () => {
+    const abandoned = Array<Group>(4_999).fill(group("abandoned", [0]));
+    const lags = await lagsOf([group("done", [100]), group("live", [99]), ...abandoned]);
+    expect(lags.slice(4_999)).toEqual(["live orders 1"]);
   });
 });

@@ -1,96 +1,107 @@
+import type { GroupNumber } from "@stratalog/base";
 import { type Group, parsePartitionKey } from "@stratalog/groups";
-import type { ReplicaRegistry } from "@stratalog/replicas";
-import type { BrokerMetrics } from "../telemetry/broker-metrics.ts";
+import type { ClusterView } from "@stratalog/metadata";
+import type { LeaderTable, KnownEnds, ReplicaRegistry } from "@stratalog/replicas";
+import type { BrokerMetrics, Series } from "../telemetry/broker-metrics.ts";
+import type { ReplicaCensus } from "../telemetry/replica-census.ts";
 
-/** Lag is exported per consumer group and topic, but only for this many largest lags. */
-const LAGS_MAX = 100;
+/**
+ * Clients can create groups, so the series need a limit. It is high because the alert is about
+ * growth: it needs a group's series while the lag is still smaller than that of abandoned groups.
+ */
+const LAGS_MAX = 5_000;
 
-/** Sources of the metrics. */
-export interface PartitionGaugeParts {
-  readonly replicas: ReplicaRegistry;
+/** Sources of the lags. */
+export interface GroupLagParts {
+  readonly view: Pick<ClusterView, "image">;
+  readonly ends: Pick<KnownEnds, "refresh" | "endOf">;
   /** Consumer groups that this broker coordinates. */
-  groups(): Iterable<Group>;
+  readonly groups: () => Iterable<Group>;
 }
 
-/** Records of a topic that a group has not consumed yet. */
-interface GroupLag {
-  readonly group: string;
-  readonly topic: string;
-  readonly records: number;
+/** Sources of the metrics. */
+export interface PartitionGaugeParts extends GroupLagParts {
+  readonly replicas: ReplicaRegistry;
+  readonly leaders: LeaderTable;
+  readonly census: () => ReplicaCensus;
 }
 
 /** Adds metrics of partitions and groups; they are read on each scrape. */
 export function addPartitionGauges(metrics: BrokerMetrics, parts: PartitionGaugeParts): void {
-  const { replicas } = parts;
+  const { census } = parts;
   metrics.addGauge({
     name: "partitions",
     help: "Partitions that have a replica on this broker.",
-    read: () => countOf(replicas, () => true),
+    read: () => census().partitions.length,
   });
   metrics.addGauge({
     name: "partitions_led",
     help: "Partitions that this broker leads.",
-    read: () => countOf(replicas, (group) => group.role === "leader"),
+    read: () => census().ledCount,
   });
   metrics.addGauge({
     name: "partitions_off_preferred",
     help: "Partitions that this broker leads although another broker is the preferred leader.",
-    read: () => countOf(replicas, (group, isPreferred) => group.role === "leader" && !isPreferred),
+    read: () => census().offPreferredCount,
   });
   metrics.addGauge({
     name: "partitions_leaderless",
-    help: "Partitions whose replica on this broker knows no leader.",
-    read: () => countOf(replicas, (group) => (group.leader ?? 0) === 0),
+    help: "Partitions of the cluster for which this broker knows no leader.",
+    read: () => census().leaderlessCount + leaderlessElsewhere(parts),
   });
   metrics.addLabelledGauge({
     name: "group_lag_records",
     help:
       `Consumer lag in records, by group and topic, for the ${LAGS_MAX} largest lags of the ` +
-      "groups that this broker coordinates. Only partitions with a replica on this broker " +
-      "count.",
+      "groups that this broker coordinates.",
     labels: ["group", "topic"],
-    read: () =>
-      groupLags(parts).map(({ group, topic, records }) => ({
-        labels: { group, topic },
-        value: records,
-      })),
+    read: () => groupLags(parts),
   });
 }
 
-/** The largest lags, in descending order. */
-export function groupLags({ groups, replicas }: GroupLagParts): readonly GroupLag[] {
-  const lags: GroupLag[] = [];
-  for (const { groupId, offsets } of groups()) {
+/** The largest lags, in descending order. Partitions whose end is unknown are left out. */
+export async function groupLags({
+  groups,
+  view,
+  ends,
+}: GroupLagParts): Promise<readonly Series<"group" | "topic">[]> {
+  const commits = Array.from(groups(), (group) => [group.groupId, commitsOf(group, view)] as const);
+  const partitions = new Set<GroupNumber>();
+  for (const [, own] of commits) for (const { raftGroup } of own) partitions.add(raftGroup);
+  await ends.refresh(partitions);
+  const lags: Series<"group" | "topic">[] = [];
+  for (const [group, own] of commits) {
     const byTopic = new Map<string, number>();
-    for (const [key, { topic, offset }] of offsets) {
-      const place = replicas.lookup(topic, parsePartitionKey(key).partition);
-      if (place.kind !== "local" || offset < 0) continue;
-      const records = Math.max(0, place.replica.highWatermark - offset);
-      byTopic.set(topic, (byTopic.get(topic) ?? 0) + records);
+    for (const { topic, raftGroup, offset } of own) {
+      const end = ends.endOf(raftGroup);
+      if (end === undefined) continue;
+      byTopic.set(topic, (byTopic.get(topic) ?? 0) + Math.max(0, end - offset));
     }
-    for (const [topic, records] of byTopic) lags.push({ group: groupId, topic, records });
+    for (const [topic, value] of byTopic) lags.push({ labels: { group, topic }, value });
   }
-  return lags.toSorted((a, b) => b.records - a.records).slice(0, LAGS_MAX);
+  return lags.toSorted((a, b) => b.value - a.value).slice(0, LAGS_MAX);
 }
 
-/** Sources of the lags. */
-export interface GroupLagParts extends Pick<PartitionGaugeParts, "groups"> {
-  readonly replicas: Pick<ReplicaRegistry, "lookup">;
+/** A group's committed offsets in the partitions that still exist. */
+function commitsOf({ offsets }: Group, { image }: GroupLagParts["view"]) {
+  const commits: { topic: string; raftGroup: GroupNumber; offset: number }[] = [];
+  for (const [key, { topic, offset }] of offsets) {
+    const { topicId, partition } = parsePartitionKey(key);
+    const raftGroup = image.topics.get(topicId)?.partitions[partition]?.group;
+    if (raftGroup !== undefined && offset >= 0) commits.push({ topic, raftGroup, offset });
+  }
+  return commits;
 }
 
-/** Counts the non-internal partitions that run here and whose Raft group passes a test. */
-function countOf(
-  replicas: ReplicaRegistry,
-  isCounted: (
-    group: { readonly role: string; readonly leader: number | undefined },
-    isPreferred: boolean,
-  ) => boolean,
-): number {
+/** A partition whose brokers are all down has no replica left that could report it. */
+function leaderlessElsewhere({ view, replicas, leaders }: PartitionGaugeParts): number {
   let count = 0;
-  for (const { replica, group, wanted } of replicas.running()) {
-    if (replica.service === undefined) continue;
-    const isPreferred = wanted.partition.replicas[0]?.brokerId === wanted.self.brokerId;
-    if (isCounted(group, isPreferred)) count++;
+  for (const { kind, partitions } of view.image.topics.values()) {
+    if (kind !== "clients") continue;
+    for (const { group } of partitions) {
+      const isElsewhere = replicas.runningReplica(group) === undefined;
+      if (isElsewhere && leaders.currentLeaderOf(group) === undefined) count++;
+    }
   }
   return count;
 }

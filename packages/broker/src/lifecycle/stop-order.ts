@@ -17,6 +17,8 @@ export const STOP_ORDER = [
   "leadership log",
   "full disks",
   "replica reports",
+  "address watch",
+  "read leases",
   "controller changes",
   "raft host",
   // The ballast is a file that reserves disk space. Its step precedes the parts that save state

@@ -1,22 +1,18 @@
 import type { ArchiveStatus } from "@stratalog/partition";
-import type { BrokerArchive, ReplicaRegistry } from "@stratalog/replicas";
+import type { BrokerArchive } from "@stratalog/replicas";
 import type { BrokerMetrics } from "./broker-metrics.ts";
 
 /** Adds the metrics of the object store, and of the archived partitions that are led here. */
 export function addArchiveMetrics(
   metrics: BrokerMetrics,
   archive: Pick<BrokerArchive, "bucket" | "trouble">,
-  replicas: Pick<ReplicaRegistry, "running">,
+  led: () => readonly ArchiveStatus[],
 ): void {
   const { bucket } = archive;
   const gauge = (name: string, help: string, read: () => number): void =>
     metrics.addGauge({ name: `archive_${name}`, help, read });
   const counter = (name: string, help: string, read: () => number | undefined): void =>
     metrics.addCounter({ name: `archive_${name}`, help, read: () => read() ?? 0 });
-  const led = (): readonly ArchiveStatus[] =>
-    [...replicas.running()].flatMap(({ replica, group }) => {
-      return (group.role === "leader" ? replica.archive?.status : undefined) ?? [];
-    });
   const sum = (figure: (status: ArchiveStatus) => number | boolean) => (): number =>
     led().reduce((total, status) => total + Number(figure(status)), 0);
   const here = "of the partitions that this broker leads";

@@ -19,10 +19,27 @@ export interface GaugeSource {
 /** Numbers by label, read at each scrape. `read` must limit how many it returns. */
 export interface LabelledSource<Label extends string> extends Omit<GaugeSource, "read"> {
   readonly labels: readonly Label[];
-  readonly read: () => Iterable<{
-    readonly labels: Readonly<Record<Label, string>>;
-    readonly value: number;
-  }>;
+  readonly read: () => Iterable<Series<Label>> | Promise<Iterable<Series<Label>>>;
+}
+
+export interface Series<Label extends string> {
+  readonly labels: Readonly<Record<Label, string>>;
+  readonly value: number;
+}
+
+/**
+ * Lets several metrics share one costly reading. The registry starts to read all metrics of a
+ * scrape synchronously, so the result is kept only until the next microtask.
+ */
+export function oncePerScrape<T>(read: () => T): () => T {
+  let kept: { readonly value: T } | undefined;
+  return () => {
+    if (kept === undefined) {
+      kept = { value: read() };
+      void Promise.resolve().then(() => (kept = undefined));
+    }
+    return kept.value;
+  };
 }
 
 /**
@@ -44,6 +61,7 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
   readonly #produceErrors: Counter<"code">;
   readonly #batchesOut: Counter;
   readonly #bytesOut: Counter;
+  readonly #followerBytesOut: Counter;
   readonly #recodedOut: Counter;
   readonly #fetchErrors: Counter<"code">;
 
@@ -87,6 +105,10 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
     this.#produceErrors = counter("produce_errors", "Record batches that failed.", ["code"]);
     this.#batchesOut = counter("fetch_batches", "Record batches sent to consumers.");
     this.#bytesOut = counter("fetch_bytes", "Bytes of record batches sent to consumers.");
+    this.#followerBytesOut = counter(
+      "fetch_follower_bytes",
+      "Bytes of record batches that this broker sent as a follower to consumers in its rack.",
+    );
     this.#recodedOut = counter(
       "fetch_recoded_batches",
       "Record batches decompressed for clients that do not know their codec.",
@@ -117,9 +139,10 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
       help,
       labelNames: [...labels],
       registers,
-      collect() {
+      async collect() {
+        const series = await read();
         this.reset();
-        for (const { labels: values, value } of read()) this.set(values, value);
+        for (const { labels: values, value } of series) this.set(values, value);
       },
     });
   }
@@ -146,9 +169,10 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
       help,
       labelNames: [...labels],
       registers: [this.registry],
-      collect() {
+      async collect() {
+        const series = await read();
         this.reset();
-        for (const { labels: values, value } of read()) this.inc(values, value);
+        for (const { labels: values, value } of series) this.inc(values, value);
       },
     });
   }
@@ -194,6 +218,10 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
   fetched(batchCount: number, bytes: number): void {
     this.#batchesOut.inc(batchCount);
     this.#bytesOut.inc(bytes);
+  }
+
+  fetchedFromFollower(bytes: number): void {
+    this.#followerBytesOut.inc(bytes);
   }
 
   recoded(): void {

@@ -1,10 +1,14 @@
 import { type MetadataImage, queuesNamed } from "@stratalog/metadata";
 import { JOB_STATES, type JobEvent, type QueueStatus } from "@stratalog/queues";
 import { sumOfStatuses } from "@stratalog/services";
-import type { BrokerMetrics } from "./broker-metrics.ts";
+import { type BrokerMetrics, oncePerScrape } from "./broker-metrics.ts";
 
 /** Queues with series of their own. Any client that may join a share group can make a queue. */
 const QUEUES_MAX = 100;
+/** Each kind of trouble has this much room of its own, so that no kind can hide another. */
+export const TROUBLED_QUEUES_MAX = 500;
+/** A wait that an alert may be about. */
+const LONG_WAIT_MS = 60_000;
 /** The label of the events of all further queues. No queue has this name. */
 const OTHERS = "";
 
@@ -18,11 +22,15 @@ export interface LedQueueStatus {
 /** The metrics of queues. Each broker reports the partitions that it leads. */
 export class QueueMetrics {
   readonly #events = new Map<string, Map<JobEvent, number>>();
+  /** Deaths are counted apart, so that healthy queues do not use up the names that alerts need. */
+  readonly #deaths = new Map<string, Map<JobEvent, number>>();
 
   count(queue: string, event: JobEvent, jobCount: number): void {
-    const name = this.#events.has(queue) || this.#events.size < QUEUES_MAX ? queue : OTHERS;
-    let counts = this.#events.get(name);
-    if (counts === undefined) this.#events.set(name, (counts = new Map()));
+    const queues = event === "dead" ? this.#deaths : this.#events;
+    const limit = event === "dead" ? TROUBLED_QUEUES_MAX : QUEUES_MAX;
+    const name = queues.has(queue) || queues.size < limit ? queue : OTHERS;
+    let counts = queues.get(name);
+    if (counts === undefined) queues.set(name, (counts = new Map()));
     counts.set(event, (counts.get(event) ?? 0) + jobCount);
   }
 
@@ -31,14 +39,16 @@ export class QueueMetrics {
     metrics: BrokerMetrics,
     sources: { image(): MetadataImage; led(): Iterable<LedQueueStatus> },
   ): void {
+    const shown = oncePerScrape(() => mostPressing(sources.led()));
     metrics.addLabelledGauge({
       name: "queue_jobs",
       help:
-        "Jobs by state in the partitions that this broker leads. Queue gauges cover at most " +
-        `${QUEUES_MAX} queues: those at a limit and those with the oldest jobs.`,
+        "Jobs by state in the partitions that this broker leads. Queue gauges cover the " +
+        `${QUEUES_MAX} queues with the oldest jobs, and up to ${TROUBLED_QUEUES_MAX} each that ` +
+        "have dead jobs, are at a limit, or have kept a job waiting for a minute.",
       labels: ["queue", "topic", "state"],
       read: () =>
-        mostPressing(sources.led()).flatMap(({ labels, counts }) =>
+        shown().flatMap(({ labels, counts }) =>
           JOB_STATES.map((state) => ({ labels: { ...labels, state }, value: counts[state] })),
         ),
     });
@@ -49,7 +59,7 @@ export class QueueMetrics {
         "leads.",
       labels: ["queue", "topic"],
       read: () =>
-        mostPressing(sources.led()).map(({ labels, oldestMs }) => ({
+        shown().map(({ labels, oldestMs }) => ({
           labels,
           value: oldestMs / 1_000,
         })),
@@ -61,7 +71,7 @@ export class QueueMetrics {
         "or hold.",
       labels: ["queue", "topic", "bound"],
       read: () =>
-        mostPressing(sources.led()).flatMap(({ labels, bounds }) =>
+        shown().flatMap(({ labels, bounds }) =>
           bounds.map((bound) => ({ labels: { ...labels, bound }, value: 1 })),
         ),
     });
@@ -70,7 +80,7 @@ export class QueueMetrics {
       help: "1 while a queue keeps jobs waiting on purpose. The reason is rate, maxRunning or held.",
       labels: ["queue", "topic", "reason"],
       read: () =>
-        mostPressing(sources.led()).flatMap(({ labels, throttle }) =>
+        shown().flatMap(({ labels, throttle }) =>
           throttle ? [{ labels: { ...labels, reason: throttle.reason }, value: 1 }] : [],
         ),
     });
@@ -78,7 +88,8 @@ export class QueueMetrics {
       name: "queue_job_events",
       help:
         "Jobs taken, done, retried, released, replaced, expired, dead, evicted by keepDeadMs, or lost " +
-        `with their records. Queues beyond the first ${QUEUES_MAX} are counted without a name.`,
+        `with their records. Queues beyond the first ${QUEUES_MAX} are counted without a name, ` +
+        `but dead jobs are named for ${TROUBLED_QUEUES_MAX} queues.`,
       labels: ["queue", "event"],
       read: () => this.#readEvents(sources.image()),
     });
@@ -86,9 +97,11 @@ export class QueueMetrics {
 
   /** Deleted queues make room for others. */
   *#readEvents(image: MetadataImage) {
-    for (const [queue, counts] of this.#events) {
-      if (queue !== OTHERS && queuesNamed(image, queue).length === 0) this.#events.delete(queue);
-      else for (const [event, value] of counts) yield { labels: { queue, event }, value };
+    for (const queues of [this.#events, this.#deaths]) {
+      for (const [queue, counts] of queues) {
+        if (queue !== OTHERS && queuesNamed(image, queue).length === 0) queues.delete(queue);
+        else for (const [event, value] of counts) yield { labels: { queue, event }, value };
+      }
     }
   }
 }
@@ -102,7 +115,18 @@ function mostPressing(led: Iterable<LedQueueStatus>) {
     entry.all.push(status);
     queues.set(key, entry);
   }
-  return Array.from(queues.values(), ({ labels, all }) => ({ labels, ...sumOfStatuses(all) }))
-    .toSorted((a, b) => b.bounds.length - a.bounds.length || b.oldestMs - a.oldestMs)
-    .slice(0, QUEUES_MAX);
+  const sums = Array.from(queues.values(), ({ labels, all }) => ({
+    labels,
+    ...sumOfStatuses(all),
+  }));
+  const byAge = sums.toSorted((a, b) => b.oldestMs - a.oldestMs);
+  const waiting = byAge.filter(({ oldestMs }) => oldestMs >= LONG_WAIT_MS);
+  const troubled = [
+    sums.filter(({ counts }) => counts.dead > 0).toSorted((a, b) => b.counts.dead - a.counts.dead),
+    byAge.filter(({ bounds }) => bounds.length > 0),
+    // A throttled queue raises no alert, but the rule has to know that it was throttled.
+    waiting.filter(({ throttle }) => throttle === undefined),
+    waiting.filter(({ throttle }) => throttle !== undefined),
+  ].flatMap((kind) => kind.slice(0, TROUBLED_QUEUES_MAX));
+  return [...new Set([...byAge.slice(0, QUEUES_MAX), ...troubled])];
 }

@@ -1,7 +1,8 @@
 import { type MetadataImage, queuesNamed } from "@stratalog/metadata";
 import type { ScheduleOutcome } from "@stratalog/queues";
-import type { ReplicaRegistry } from "@stratalog/replicas";
 import type { BrokerMetrics } from "./broker-metrics.ts";
+import { TROUBLED_QUEUES_MAX } from "./queue-metrics.ts";
+import type { ReplicaCensus } from "./replica-census.ts";
 
 /** Queues with series of their own. */
 const QUEUES_MAX = 100;
@@ -20,11 +21,7 @@ export class ScheduleMetrics {
   }
 
   /** Adds the metrics, which are read at each scrape. */
-  addTo(
-    metrics: BrokerMetrics,
-    image: () => MetadataImage,
-    replicas: Pick<ReplicaRegistry, "running">,
-  ): void {
+  addTo(metrics: BrokerMetrics, image: () => MetadataImage, census: () => ReplicaCensus): void {
     metrics.addLabelledCounter({
       name: "queue_schedule_times",
       help:
@@ -38,7 +35,7 @@ export class ScheduleMetrics {
       name: "queue_schedules_failing",
       help: "Schedules that cannot add their job, in the partitions that this broker leads.",
       labels: ["queue", "topic"],
-      read: () => failingSchedules(replicas),
+      read: () => failingSchedules(census()),
     });
   }
 
@@ -55,9 +52,9 @@ export class ScheduleMetrics {
   }
 }
 
-function failingSchedules(replicas: Pick<ReplicaRegistry, "running">) {
+function failingSchedules({ withQueues }: ReplicaCensus) {
   const series = new Map<string, { labels: { queue: string; topic: string }; value: number }>();
-  for (const { replica, wanted } of replicas.running()) {
+  for (const { replica, wanted } of withQueues) {
     const { name: topic, queues = [] } = wanted.topic;
     for (const { name: queue, number } of queues) {
       const count = replica.schedules?.failingCount(number);
@@ -66,5 +63,5 @@ function failingSchedules(replicas: Pick<ReplicaRegistry, "running">) {
       series.set(key, { labels: { queue, topic }, value: (series.get(key)?.value ?? 0) + count });
     }
   }
-  return [...series.values()].toSorted((a, b) => b.value - a.value).slice(0, QUEUES_MAX);
+  return [...series.values()].toSorted((a, b) => b.value - a.value).slice(0, TROUBLED_QUEUES_MAX);
 }

@@ -1,6 +1,6 @@
 import type { Clock } from "@stratalog/base";
 import type { PartitionService } from "@stratalog/partition";
-import type { BrokerMetrics } from "./broker-metrics.ts";
+import { type BrokerMetrics, oncePerScrape } from "./broker-metrics.ts";
 
 /** What the metrics of transactions are read from, at each scrape. */
 export interface TransactionSources {
@@ -13,8 +13,9 @@ export interface TransactionSources {
 }
 
 export function addTransactionMetrics(metrics: BrokerMetrics, sources: TransactionSources): void {
-  const holders = () =>
-    sources.partitions().flatMap((each) => (each.isLeader && each.bounds.oldestOpen) || []);
+  const holders = oncePerScrape(() =>
+    sources.partitions().flatMap((each) => (each.isLeader && each.bounds.oldestOpen) || []),
+  );
   metrics.addGauge({
     name: "transactions_open",
     help:

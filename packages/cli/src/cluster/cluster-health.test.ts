@@ -33,6 +33,14 @@ describe("problemsOf", () => {
     expect(problemsOf({ controller: 1, brokers: [broker(1), broker(2)] }, well)).toEqual([]);
   });
 
+  it("blames a shared address for leaders that do not answer, and is healthy without any", () => {
+    const cluster = { controller: 1, brokers: [broker(1), { ...broker(1), brokerId: 2 }] };
+    expect(problemsOf(cluster, well)).toEqual([]);
+    expect(problemsOf(cluster, { ...well, leaderlessCount: 4 })).toEqual([
+      "4 partitions cannot be reached: several brokers advertise 127.0.0.1:9095",
+    ]);
+  });
+
   it("names full disks, failing compaction and lag in the cluster's own state", () => {
     const problems = problemsOf(
       { controller: 1, brokers: [broker(1), { ...broker(2), isFull: true }, broker(3)] },

@@ -8,7 +8,7 @@ import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { type Findings, NAMES_MAX, namesOf } from "./findings.ts";
 import { hasFullDisk } from "./full-disk.ts";
-import { machineWarnings } from "./machines.ts";
+import { majorityWarnings, sharedAddressOf } from "./machines.ts";
 import { optionalAnswer } from "./optional-answer.ts";
 
 const POLL_MS = 500;
@@ -56,7 +56,7 @@ async function examine(
     const ofRepairs = status.controller === undefined ? [] : await askRepairs(admin, signal);
     return {
       problems: [...problemsOf(status, replication), ...ofRepairs, ...archive.problems],
-      warnings: [...(replication.warnings ?? []), ...machineWarnings(status), ...archive.warnings],
+      warnings: [...(replication.warnings ?? []), ...majorityWarnings(status), ...archive.warnings],
     };
   } catch (error) {
     const coded = CodedError.from(error);
@@ -91,13 +91,18 @@ export function problemsOf(
   const internal = (replication.underReplicatedInternal ?? []).map((name) => ({ name }));
   const { leaderlessCount, damagedReplicaCount, silentBrokers } = replication;
   const { failingCompactions = [] } = replication;
+  const shared = sharedAddressOf(brokers);
+  const lack =
+    shared === undefined
+      ? "have no leader"
+      : `cannot be reached: several brokers advertise ${shared}`;
   return [
     ...(controller === undefined ? ["there is no controller"] : []),
     ...fenced.map((brokerId) => `broker ${brokerId} is fenced: it sends no heartbeats`),
     ...silentBrokers
       .filter(({ brokerId }) => !fenced.includes(brokerId))
       .map(({ brokerId, reason }) => `broker ${brokerId} does not answer: ${reason}`),
-    ...(leaderlessCount > 0 ? [`${leaderlessCount} partitions have no leader`] : []),
+    ...(leaderlessCount > 0 ? [`${leaderlessCount} partitions ${lack}`] : []),
     ...(lagging.length > 0
       ? [`${lagging.length} partitions are under-replicated: ${namesOf(lagging)}`]
       : []),

@@ -8,7 +8,7 @@ import { type FormatOptions, printFacts, useClient } from "../commands/client-co
 import type { CliContext } from "../commands/cli-context.ts";
 import { formatCount, formatCounted, formatSpan } from "../output/figures.ts";
 import { hasFullDisk } from "./full-disk.ts";
-import { machineWarnings, sharesMachines } from "./machines.ts";
+import { majorityWarnings, sharedAddressOf, sharesMachines } from "./machines.ts";
 import { optionalAnswer } from "./optional-answer.ts";
 import { repairsSummary } from "./repairs-text.ts";
 
@@ -38,11 +38,12 @@ export async function showStatus(options: FormatOptions, context: CliContext): P
       .reduce((sum, topic) => sum + topic.partitionCount, 0);
     // The columns `leads` and `holds` include the internal partitions.
     const own = ownCount === 0 ? "" : ` and ${formatCount(ownCount)} of the cluster's own`;
+    const lack = sharedAddressOf(status.brokers) === undefined ? "without a leader" : "unreachable";
     output.line(
       `cluster ${clusterId}: controller ${controller ?? "none"}, ` +
         `${formatCounted(topicCount, "topic")}, ${formatCounted(partitionCount, "partition")}${own} ` +
         `(${replication.underReplicatedCount} under-replicated, ` +
-        `${replication.leaderlessCount} without a leader)`,
+        `${replication.leaderlessCount} ${lack})`,
     );
   }
   const showsMachines = sharesMachines(status.brokers);
@@ -69,7 +70,8 @@ export async function showStatus(options: FormatOptions, context: CliContext): P
     }),
   });
   if (options.output !== "table") return;
-  for (const warning of machineWarnings(status)) output.note(`warning: ${warning}`);
+  const warnings = [...(replication.warnings ?? []), ...majorityWarnings(status)];
+  for (const warning of warnings) output.note(`warning: ${warning}`);
   if (repairs !== undefined && repairs.repairs.length > 0) {
     output.note(`${repairsSummary(repairs)} (\`strata cluster repairs\` lists them)`);
   }

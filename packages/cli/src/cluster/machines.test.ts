@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { machineWarnings, sharesMachines, sharingWarning } from "./machines.ts";
+import { majorityWarnings, sharesMachines, sharingWarning } from "./machines.ts";
 
 const on = (machines: string) =>
   machines.split("").map((machine, at) => ({ brokerId: at + 1, machine }));
@@ -16,9 +16,11 @@ it("a move gets a warning when it shares a machine without need", () => {
   expect(sharingWarning(on("aabb"), [1, 2, 3])).toBeUndefined();
 });
 
-it("a machine that groups depend on is named with some of them", () => {
+it("a machine or rack that groups depend on is named with some of them", () => {
   const machineRisks = [{ machine: "a", groupCount: 9, names: ["controller", "orders/0"] }];
-  expect(machineWarnings({ machineRisks })).toEqual([
+  const rackRisks = [{ rack: "west", groupCount: 1, names: ["orders/1"] }];
+  expect(majorityWarnings({ machineRisks, rackRisks })).toEqual([
     "the loss of machine a would leave no majority for controller, orders/0 and 7 more",
+    "the loss of rack west would leave no majority for orders/1",
   ]);
 });

@@ -9,13 +9,22 @@ export function sharesMachines(brokers: readonly Placed[]): boolean {
   return count > 1 && count < brokers.length;
 }
 
-/** A line for each machine that partitions or the controller cannot do without. */
-export function machineWarnings({
+/** An address that several running brokers have, so that not all of them can be asked. */
+export function sharedAddressOf(brokers: readonly BrokerDescription[]): string | undefined {
+  const addresses = brokers.filter(({ isFenced }) => !isFenced).map(({ address }) => address);
+  return addresses.find((address, at) => address !== "" && addresses.indexOf(address) < at);
+}
+
+/** A line for each machine and each rack that partitions or the controller cannot do without. */
+export function majorityWarnings({
   machineRisks = [],
-}: Pick<ClusterDescription, "machineRisks">): readonly string[] {
-  return machineRisks.map(({ machine, groupCount, names }) => {
+  rackRisks = [],
+}: Pick<ClusterDescription, "machineRisks" | "rackRisks">): readonly string[] {
+  return [...machineRisks, ...rackRisks].map((risk) => {
+    const { groupCount, names } = risk;
+    const place = "rack" in risk ? `rack ${risk.rack}` : `machine ${risk.machine}`;
     const rest = groupCount > names.length ? ` and ${groupCount - names.length} more` : "";
-    return `the loss of machine ${machine} would leave no majority for ${names.join(", ")}${rest}`;
+    return `the loss of ${place} would leave no majority for ${names.join(", ")}${rest}`;
   });
 }
 

@@ -15,6 +15,8 @@ export interface ConnectionOptions extends TlsOptions, AuthOptions, RegistryOpti
   readonly profile?: string;
   /** In milliseconds. */
   readonly requestTimeout?: number;
+  /** Only commands that read records have it. */
+  readonly rack?: string;
 }
 
 /** Options of every command that prints a table or JSON. */
@@ -66,6 +68,7 @@ export async function useClient<T>(
   const client = connect({
     brokers,
     clientId,
+    rack: options.rack,
     logger,
     ...(requestTimeoutMs !== undefined && { requestTimeoutMs }),
     ...(tls && { tls }),

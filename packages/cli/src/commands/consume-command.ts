@@ -39,6 +39,7 @@ export function addConsumeCommand(program: Command, context: CliContext): void {
     .option("--group <name>", "join this consumer group")
     .option("--from <where>", POSITION_HELP, "end")
     .option("--max <count>", "stop after this many records", wholeNumber(1, 1_000_000_000))
+    .option("--rack <name>", "read from replicas in this rack or availability zone")
     .option("--uncommitted", "include records of open and aborted transactions")
     .option(
       "--json",

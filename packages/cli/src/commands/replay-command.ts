@@ -59,6 +59,7 @@ export function addReplayCommand(program: Command, context: CliContext): void {
     .option("--partition <number>", "only this partition", wholeNumber(0, 9999))
     .option("--key <key>", "only records with this key (repeatable)", collect)
     .option("--max <count>", "stop after this many records", wholeNumber(1, 1_000_000_000))
+    .option("--rack <name>", "read from replicas in this rack or availability zone")
     .option("--uncommitted", "include records of open and aborted transactions")
     .option(
       "--json",

@@ -67,7 +67,7 @@ ${WAITING_HELP}`,
 
 function addRebalance(cluster: Command, context: CliContext): void {
   withChangeOptions(cluster.command("rebalance"))
-    .description("Spreads replicas and preferred leaders evenly across the brokers.")
+    .description("Evens out disk use, replicas and preferred leaders across the brokers.")
     .addHelpText(
       "after",
       `
@@ -75,8 +75,10 @@ Examples:
   strata cluster rebalance --dry-run
   strata cluster rebalance
 
-The cluster does this automatically unless auto.replica.rebalance.enable is false. A dry run lists
-the next replica moves. Changes of preferred leader, which copy no data, may follow them.
+The cluster does this automatically unless auto.replica.rebalance.enable is false, but it moves
+replicas because of their size only when a disk's use is above 70%. A dry run lists the next moves,
+and what each broker holds before and after them. More moves may follow, such as changes of
+preferred leader, which copy no data.
 
 ${WAITING_HELP}`,
     )

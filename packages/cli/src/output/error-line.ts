@@ -29,6 +29,7 @@ const ADVICE_BY_SUBCODE = new Map<unknown, string>([
   [SUBCODE.topicNotStored, "`strata log inspect` shows what the directory contains"],
   [SUBCODE.untrustedCertificate, "pass the CA certificate with --tls-ca"],
   [SUBCODE.hungUp, "add --tls if the cluster uses TLS, or check --brokers"],
+  [SUBCODE.tooManyConnections, "the broker's log names the addresses that it refuses"],
   [SUBCODE.silentBroker, "`strata cluster status` shows the state of each broker"],
   [SUBCODE.brokerSetting, "`strata broker --settings` lists them all"],
   [SUBCODE.unencryptedLogIn, "add --tls, or allow it with --auth-insecure"],

@@ -124,13 +124,13 @@ describe("the metadata cache", () => {
       details: [],
       leader: null,
     };
-    const topics = Array.from({ length: 20_000 }, (_, number) => {
+    const topics = Array.from({ length: 200_000 }, (_, number) => {
       return { name: `t-${number}`, topicId: "", internal: false, partitions: [], error };
     });
     cache.apply({ ...answer(1, []), topics }, 0);
     const kept = topics.filter(({ name }) => cache.topicError(name) !== undefined);
-    expect(kept.length).toBeLessThanOrEqual(10_000);
-    expect(cache.topicError("t-19999")?.code).toBe("UNKNOWN_TOPIC_OR_PARTITION");
+    expect(kept.length).toBeLessThanOrEqual(100_000);
+    expect(cache.topicError("t-199999")?.code).toBe("UNKNOWN_TOPIC_OR_PARTITION");
   });
 
   test("writes addresses as gRPC wants them", () => {

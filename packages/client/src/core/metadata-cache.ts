@@ -53,7 +53,8 @@ export interface LeaderHintDetails {
 /** Called for partitions whose leader has changed. */
 export type NewLeaderListener = (topic: string, partition: number) => void;
 
-const TOPICS_MAX = 10_000;
+/** As many as a cluster can have: a consumer needs all of its topics in the cache at once. */
+const TOPICS_MAX = 100_000;
 
 const KEY_INDEX: Partial<Record<TopicMetadata["keyIndex"], KnownTopic["keyIndex"]>> = {
   KEY_INDEX_STATE_BUILDING: "building",
@@ -70,6 +71,8 @@ export class MetadataCache {
   readonly #errors = new Map<string, CodedError>();
   readonly #listeners = new Set<NewLeaderListener>();
   #version = -1;
+  #racks: readonly string[] = [];
+  #hasFollowerReads = false;
   clusterId: string | undefined;
   /** From the last answer, even a stale one. */
   controllerId: number | undefined;
@@ -93,6 +96,8 @@ export class MetadataCache {
     if (!isStale) {
       this.#version = response.version;
       this.#brokers.clear();
+      this.#racks = response.brokers.map(({ rack }) => rack);
+      this.#hasFollowerReads = response.hasFollowerReads;
     }
     for (const broker of response.brokers) {
       if (broker.host === "" || broker.port === 0) continue;
@@ -161,6 +166,13 @@ export class MetadataCache {
 
   address(brokerId: number): string | undefined {
     return this.#brokers.get(brokerId);
+  }
+
+  /** Why no follower can serve the readers in a rack; undefined when one may. */
+  rackObstacle(rack: string): string | undefined {
+    if (!this.#hasFollowerReads) return "the option rack needs a cluster at feature level 5";
+    if (this.#racks.includes(rack)) return undefined;
+    return `no broker is in rack "${rack}"; compare it with the brokers' setting rack`;
   }
 
   /** All known addresses. */

@@ -1,5 +1,6 @@
 /** Bytes of partial batches that may be on their way to one broker. */
 const PARTIAL_WINDOW_BYTES = 1024 * 1024;
+const QUIET_BYTES = 64 * 1024;
 /** A batch costs a broker about as much as this many bytes of records do. */
 const BATCH_COST_BYTES = 2 * 1024;
 
@@ -14,6 +15,11 @@ export class PartialWindow<Queue> {
   readonly #admitted = new Map<Queue, number>();
   readonly #waiting = new Set<Queue>();
   #usedBytes = 0;
+
+  /** Whether so little is on its way that more batches cost the broker next to nothing. */
+  get isQuiet(): boolean {
+    return this.#usedBytes < QUIET_BYTES;
+  }
 
   /** Whether a queue may close its open batch now. If not, `next` returns it in its turn. */
   admit(queue: Queue, sizeBytes: number): boolean {

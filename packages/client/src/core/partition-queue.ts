@@ -5,6 +5,7 @@ import type { BatchBuffers } from "./batch-buffers.ts";
 import type { KeyAppend } from "./key-append.ts";
 import { type KnownRecord, sortByKnownIds } from "./known-ids.ts";
 import { OpenBatch, type Recipient } from "./open-batch.ts";
+import { SHORT_BACKLOG_MS } from "./partitioner.ts";
 import type { AppendCondition, ProduceBatch } from "./produce-batch.ts";
 import { type LaneOptions, ProduceLane } from "./produce-lane.ts";
 import { isRefusedRecord } from "./refused-records.ts";
@@ -43,6 +44,8 @@ export interface Cut {
   readonly rest: ProduceBatch[];
 }
 
+/** From this round trip on, the wait for an acknowledgement is worth a second partial batch. */
+const LONG_LINK_MS = 20;
 const FIRST_BATCH_BYTES = 1_024;
 /** No batch grows for this long after a pause for a quota: larger batches make longer pauses. */
 const THROTTLED_MS = 60_000;
@@ -64,6 +67,8 @@ export class PartitionQueue {
   readonly lane: ProduceLane;
   /** The sender dispatches this queue at the end of the turn. */
   isDirty = false;
+  /** How long the answer to its last batch took. */
+  answerMs = 0;
   #maxBatchBytes: number;
   #grownBatchBytes: (() => number) | undefined;
   readonly #buffers: BatchBuffers;
@@ -95,6 +100,29 @@ export class PartitionQueue {
   /** Whether the open batch has grown behind a backlog that is gone. It then counts as full. */
   get isOverdue(): boolean {
     return this.lane.batchCount === 0 && (this.#open?.maxBytes ?? 0) > this.#maxBatchBytes;
+  }
+
+  /** How far the partition is behind: its closed batches, times how long one takes. */
+  backlogMs(nowMs: number): number {
+    return this.lane.batchCount * Math.max(SHORT_BACKLOG_MS, this.answerMs, this.#waitedMs(nowMs));
+  }
+
+  /** Whether records gather behind a batch that takes long. */
+  isHeldUp(nowMs: number): boolean {
+    return this.#open !== undefined && this.#waitedMs(nowMs) > SHORT_BACKLOG_MS;
+  }
+
+  /**
+   * From when the lane takes a batch that is not full: at once if it is empty, and on a long link
+   * half a round trip after its only batch. Undefined while it has to wait for an answer.
+   */
+  partialDueMs(roundTripMs: number): number | undefined {
+    const { lane } = this;
+    const first = lane.batches()[0];
+    if (first === undefined) return Number.NEGATIVE_INFINITY;
+    if (roundTripMs < LONG_LINK_MS || lane.batchCount > 1) return undefined;
+    const maySend = first.phase === "sent" && lane.flightsMax(first.sentMs) > 1;
+    return maySend ? first.sentMs + roundTripMs / 2 : undefined;
   }
 
   /** Notes the end, past or future, of the latest pause that the leader has made for a quota. */
@@ -232,6 +260,10 @@ export class PartitionQueue {
     if (maxBytes <= open.maxBytes) return false;
     open.maxBytes = maxBytes;
     return true;
+  }
+
+  #waitedMs(nowMs: number): number {
+    return nowMs - (this.lane.batches()[0]?.createdMs ?? nowMs);
   }
 
   #openBatch(nowMs: number): OpenBatch {

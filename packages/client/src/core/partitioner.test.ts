@@ -35,9 +35,9 @@ describe("the partitioner", () => {
     const sticky = new StickyPartitioner(new SeededRandom(1));
     const first = sticky.choose(8);
     expect(sticky.choose(8)).toBe(first);
-    sticky.onBatchClosed((first + 1) % 8, 8);
+    sticky.moveOn((first + 1) % 8, 8, () => 0);
     expect(sticky.choose(8)).toBe(first);
-    sticky.onBatchClosed(first, 8);
+    sticky.moveOn(first, 8, () => 0);
     expect(sticky.choose(8)).not.toBe(first);
   });
 
@@ -47,7 +47,7 @@ describe("the partitioner", () => {
     for (let round = 0; round < 200; round++) {
       const partition = sticky.choose(5);
       seen.add(partition);
-      sticky.onBatchClosed(partition, 5);
+      sticky.moveOn(partition, 5, () => 0);
     }
     expect([...seen].sort((a, b) => a - b)).toEqual([0, 1, 2, 3, 4]);
   });
@@ -55,7 +55,7 @@ describe("the partitioner", () => {
   test("stays inside a topic that has fewer partitions than another", () => {
     const sticky = new StickyPartitioner(new SeededRandom(3));
     for (let round = 0; round < 50; round++) {
-      sticky.onBatchClosed(sticky.choose(9), 9);
+      sticky.moveOn(sticky.choose(9), 9, () => 0);
       expect(sticky.choose(2)).toBeLessThan(2);
     }
   });

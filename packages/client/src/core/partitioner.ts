@@ -1,8 +1,15 @@
 import { assert, type Random } from "@stratalog/base";
 
+/** A partition with at most this backlog keeps up: records may gather behind its one batch. */
+export const SHORT_BACKLOG_MS = 10;
+/** How many partitions are drawn in the search for one that keeps up. */
+const DRAWS_MAX = 4;
+/** Backlogs within this factor count as equal, so that equally slow partitions fill evenly. */
+const TOLERANCE = 3;
+
 /**
- * Chooses the partition of records without a key: one at random until a batch for it is closed,
- * then another. Batches stay large and partitions fill evenly.
+ * Chooses the partition of records without a key: one at random until its batch is closed or held
+ * up, then another. Batches stay large, and partitions fill evenly as long as they keep up.
  */
 export class StickyPartitioner {
   readonly #random: Random;
@@ -21,10 +28,21 @@ export class StickyPartitioner {
     return this.#current;
   }
 
-  /** Chooses another partition if the closed batch was for the current one. */
-  onBatchClosed(partition: number, partitionCount: number): void {
+  /** Leaves `partition` if it is the current one, unless the others are much further behind. */
+  moveOn(
+    partition: number,
+    partitionCount: number,
+    backlogMsOf: (partition: number) => number,
+  ): void {
     if (partition !== this.#current || partitionCount < 2) return;
-    const step = 1 + this.#random.below(partitionCount - 1);
-    this.#current = (this.#current + step) % partitionCount;
+    const drawn = new Map<number, number>();
+    for (let draw = 0; draw < DRAWS_MAX; draw++) {
+      this.#current = (partition + 1 + this.#random.below(partitionCount - 1)) % partitionCount;
+      const backlogMs = backlogMsOf(this.#current);
+      if (backlogMs <= SHORT_BACKLOG_MS) return;
+      drawn.set(this.#current, backlogMs);
+    }
+    const limitMs = TOLERANCE * Math.min(backlogMsOf(partition), ...drawn.values());
+    this.#current = [...drawn].find(([, backlogMs]) => backlogMs <= limitMs)?.[0] ?? partition;
   }
 }

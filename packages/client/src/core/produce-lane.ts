@@ -19,6 +19,9 @@ export interface LaneOptions {
 /** The broker does not accept the sequence numbers; the batch may be sent again with others. */
 const BROKEN_ORDER: readonly ErrorCode[] = ["OUT_OF_ORDER_SEQUENCE", "INVALID_PRODUCER_EPOCH"];
 
+/** After these refusals one batch finds out whether there is room again, not all in flight. */
+const NO_ROOM: readonly ErrorCode[] = ["THROTTLED", "NOT_ENOUGH_REPLICAS", "STORAGE_FULL"];
+
 /** Sends of a batch whose leader does not know a setting of the topic. */
 const EARLY_ATTEMPTS_MAX = 4;
 
@@ -162,13 +165,19 @@ export class ProduceLane {
     this.#renumber(this.#rewindSequence);
   }
 
+  /** How many batches may be in flight at present. */
+  flightsMax(nowMs: number): number {
+    const { isIdempotent, maxInFlight } = this.#options;
+    const mayBeUnknownToBroker = isIdempotent && nowMs > this.#knownUntilMs;
+    const lacksRoom = this.#obstacle !== undefined && NO_ROOM.includes(this.#obstacle.error.code);
+    return mayBeUnknownToBroker || this.#isRepeating || lacksRoom ? 1 : maxInFlight;
+  }
+
   /** The next batch to send, marked as sent; undefined when none may be sent now. */
   nextToSend(nowMs: number): ProduceBatch | undefined {
     if (nowMs < this.retryAtMs || this.needsIdentity) return undefined;
-    const { isIdempotent, maxInFlight } = this.#options;
-    const mayBeUnknownToBroker = isIdempotent && nowMs > this.#knownUntilMs;
-    const flightsMax = mayBeUnknownToBroker || this.#isRepeating ? 1 : maxInFlight;
-    if (this.#inFlight >= flightsMax) return undefined;
+    if (this.#inFlight >= this.flightsMax(nowMs)) return undefined;
+    const { isIdempotent } = this.#options;
     const isResendOnly = this.#reset !== "none" || (isIdempotent && this.#anyMayBeStored());
     for (const batch of this.#batches) {
       if (batch.phase === "sent") continue;

@@ -16,6 +16,8 @@ export interface BulkCallOptions<Request, Response> {
   readonly wasConnected: () => boolean;
   /** Called before a message is written. */
   readonly onSend: (sizeBytes: number) => void;
+  /** Pings the connection, if that is possible. */
+  readonly ping: () => Promise<boolean> | undefined;
   /** Called when the stream is closed. */
   readonly onClosed: () => void;
 }
@@ -87,6 +89,10 @@ export class BulkCall<Request, Response> implements OutgoingStream<Request> {
 
   onDrain(callback: () => void): void {
     if (!this.#isEnded) this.#drained = callback;
+  }
+
+  async ping(): Promise<boolean> {
+    return !this.#isEnded && (await this.#options.ping()) === true;
   }
 
   end(): void {

@@ -109,6 +109,7 @@ export class BulkChannel<Request, Response> {
       listener,
       wasConnected: () => dialled.wasConnected,
       onSend: (sizeBytes) => void dialled.dropWatch?.noteSend(sizeBytes),
+      ping: () => dialled.dropWatch?.check(),
       onClosed: () => {
         dialled.calls.delete(call);
         if (dialled.calls.size === 0) this.#rest(dialled);

@@ -18,6 +18,7 @@ import {
   listOf,
   numberFrom,
   objectWith,
+  type OptionKind,
   orLeftOut,
   aText,
 } from "../core/options/option-kind.ts";
@@ -65,6 +66,12 @@ export interface ConnectOptions extends ClientOptions {
 
 const LOOPBACK = /^(?:localhost|::1|127(?:\.\d{1,3}){3})$/i;
 
+const aRack: OptionKind = {
+  ...aName,
+  allowed: "a string of at most 255 characters",
+  accepts: (value) => typeof value === "string" && value.length <= 255,
+};
+
 /** The rules of the options, with the names that other clients use for them. */
 export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
   owner: "connect",
@@ -73,6 +80,7 @@ export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
   rules: {
     brokers: { kind: listOf(aText, 'a list of "host:port"'), isRequired: true },
     clientId: { kind: aName },
+    rack: { kind: orLeftOut(aRack) },
     requestTimeoutMs: { kind: numberFrom(1, 300_000) },
     logger: { kind: objectWith("a logger with a warn method", "warn") },
     now: { kind: aFunction },
@@ -89,7 +97,7 @@ export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
     },
   },
   mistakes: {
-    ...warn({ sasl: 'write "auth"' }),
+    ...warn({ sasl: 'write "auth"', rack: ["rackId", "clientRack"] }),
     ...guardSpelling("clientId", "requestTimeoutMs", "now", "auth"),
     ...guard({ brokers: ["bootstrapServers", "servers", "hosts"] }),
     ...guard({ logger: ["logCreator"], tls: ["ssl"] }, { logCreator: "any", ssl: false }),

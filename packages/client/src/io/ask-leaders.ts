@@ -57,15 +57,18 @@ export async function askLeaders<Question extends LeaderQuestion>(
   const found: FoundOffset[] = [];
   let unanswered = questions.map((question, index) => ({ question, index }));
   return await retryUntil(cluster, { backoff: LEADER_BACKOFF, leftMs, signal }, async (attempt) => {
-    if (attempt > 1) {
-      await cluster.refresh([...new Set(unanswered.map(({ question }) => question.topic))], signal);
-    }
+    // `leader` would fetch unknown topics one by one, with a pause after each.
+    const topics = [...new Set(unanswered.map(({ question }) => question.topic))];
+    const unknown = topics.filter((topic) => cluster.cache.topic(topic) === undefined);
+    if (attempt > 1) await cluster.refresh(topics, signal);
+    else if (unknown.length > 1) await cluster.refresh(unknown, signal);
     const groups = new Map<Connection, Indexed<Question>[]>();
     for (const each of unanswered) {
       cluster.scope.check(signal);
       const { topic, partition } = each.question;
       const leader = await cluster.leader(topic, partition, { leftMs, signal });
-      groups.set(leader, [...(groups.get(leader) ?? []), each]);
+      if (!groups.has(leader)) groups.set(leader, []);
+      groups.get(leader)?.push(each);
     }
     const failures: Failure<Question>[] = [];
     await Promise.all(

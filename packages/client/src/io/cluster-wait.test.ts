@@ -93,6 +93,22 @@ describe("a broker that is slow or gone", () => {
     expect(await reading).toMatchObject([{ value: "slow" }]);
   });
 
+  it("gets each look-up once while it is slow, and a short timeout when it is quick again", async () => {
+    const countAsks = async (delayMs: number) => {
+      let count = 0;
+      answer = () => {
+        count++;
+        const metadata = { clusterId: "one", version: 1, brokers: [], topics: [] };
+        return new Promise((resolve) => time.after(delayMs, () => resolve(metadata)));
+      };
+      await Promise.all([cluster.refresh([]), time.advanceAsync(5_000)]);
+      return count;
+    };
+    const counts = [];
+    for (const delayMs of [800, 800, 1_200, 1, 1, 1, 1, 800]) counts.push(await countAsks(delayMs));
+    expect(counts).toEqual([3, 1, 1, 1, 1, 1, 1, 3]);
+  });
+
   it("does not swallow a change that another one can make", async () => {
     answer = (address) => (address === "a:1" ? silence : Promise.resolve("made"));
     const change = clusterOf("a:1", "b:1").callAny({ ...READ, effect: "change" });

@@ -2,6 +2,7 @@ import { CodedError, type ErrorCode } from "@stratalog/base";
 import type { ServiceName } from "@stratalog/protocol";
 import { LEADER_BACKOFF, RETRY_BACKOFF } from "../core/backoff.ts";
 import { FirstContact } from "../core/first-contact.ts";
+import { LookUpTimeout } from "../core/look-up-timeout.ts";
 import { joinAddress, type KnownTopic, MetadataCache } from "../core/metadata-cache.ts";
 import { meetsNeeds, type TopicNeeds, unmetNeed } from "../core/topic-needs.ts";
 import { brief, unreachableError } from "../core/unreachable-error.ts";
@@ -22,6 +23,7 @@ export interface ClusterSettings {
   /** Whether the request timeout also applies before any broker was reached. Default false. */
   readonly waitsForCluster?: boolean;
   readonly clientId: string;
+  readonly rack?: string | undefined;
 }
 
 /** One call that any broker may answer. */
@@ -40,14 +42,14 @@ export interface AnyCall<S extends ServiceName, M extends UnaryName<S>> {
   readonly order?: "last-good" | "rotate";
   /** Timeout for one broker in the first round of a read; doubles with each round. Default 2,000. */
   readonly attemptTimeoutMs?: number;
+  /** Brokers answer it from memory, so the default of that timeout follows their recent answers. */
+  readonly isLookUp?: boolean;
 }
 
 /** A read that gets no answer within this time goes to another broker. */
 const READ_TIMEOUT_MS = 2_000;
 /** The read timeout doubles up to this limit, enough for a large answer over a slow line. */
 const READ_TIMEOUT_MS_MAX = 8_000;
-/** The read timeout for metadata. Short: brokers answer from memory, and failover waits for it. */
-const METADATA_TIMEOUT_MS = 300;
 /** A call that waits for longer logs the reason. */
 const WAIT_LOGGED_MS = 2_000;
 /** How long the client waits for an unknown topic: brokers learn of a new one with a delay. */
@@ -71,7 +73,7 @@ const HELLO = {
   method: "getMetadata",
   request: {},
   effect: "read",
-  attemptTimeoutMs: METADATA_TIMEOUT_MS,
+  isLookUp: true,
 } as const;
 
 /** One client's view of the cluster: connections, metadata, and calls that find their broker. */
@@ -85,6 +87,7 @@ export class Cluster {
   readonly scope: Scope;
   readonly #pool: ConnectionPool;
   readonly #refresher: MetadataRefresher;
+  readonly #lookUpTimeout = new LookUpTimeout();
   /** Address of the broker that answered last. */
   #lastGood: string | undefined;
   /** Number of calls with the order "rotate"; decides which broker comes first. */
@@ -300,15 +303,8 @@ export class Cluster {
    */
   async #fetchMetadata(topics: readonly string[]): Promise<void> {
     for (let others = this.cache.addresses().length - 1; ; others--) {
-      const response = await this.callAny({
-        service: "MetadataService",
-        method: "getMetadata",
-        request: { topics },
-        effect: "read",
-        // One broker's metadata may be behind, so each request goes to the next broker.
-        order: "rotate",
-        attemptTimeoutMs: METADATA_TIMEOUT_MS,
-      });
+      // One broker's metadata may be behind, so each request goes to the next broker.
+      const response = await this.callAny({ ...HELLO, request: { topics }, order: "rotate" });
       try {
         this.cache.apply(response, this.environment.clock.monotonicMs());
         for (const name of topics) this.waits.noteTopic(name, this.cache);
@@ -327,12 +323,15 @@ export class Cluster {
     { attempt, deadlineMs }: { readonly attempt: number; readonly deadlineMs: number },
   ): Promise<Outcome<MethodResponse<S, M>>> {
     const failures = new Map<string, CodedError>();
-    const firstMs = call.attemptTimeoutMs ?? READ_TIMEOUT_MS;
+    const { clock } = this.environment;
+    const adaptive = call.isLookUp === true ? this.#lookUpTimeout : undefined;
+    const firstMs = call.attemptTimeoutMs ?? adaptive?.ms(clock.monotonicMs()) ?? READ_TIMEOUT_MS;
     const attemptMs = Math.min(READ_TIMEOUT_MS_MAX, firstMs * 2 ** (attempt - 1));
     let refusal: CodedError | undefined;
     for (const address of this.#candidates(call)) {
       this.scope.check(call.signal);
-      const remainingMs = Math.max(1, deadlineMs - this.environment.clock.monotonicMs());
+      const askedMs = clock.monotonicMs();
+      const remainingMs = Math.max(1, deadlineMs - askedMs);
       const timeoutMs = call.effect === "read" ? Math.min(remainingMs, attemptMs) : remainingMs;
       try {
         const { service, method, request, signal } = call;
@@ -340,6 +339,7 @@ export class Cluster {
         const totalMs = call.effect === "read" ? remainingMs : undefined;
         const limits = { timeoutMs, totalMs, signal };
         const value = await connection.call(service, method, request, limits);
+        adaptive?.noteAnswer(askedMs, clock.monotonicMs());
         this.#markGood(address);
         this.firstContact.noteUp();
         this.waits.end("brokers");

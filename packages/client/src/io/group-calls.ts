@@ -5,11 +5,6 @@ import { type Cluster, UNKNOWN_TOPIC_MS } from "./cluster.ts";
 import { answerTimeoutMs, retryUntil } from "./retry-until.ts";
 
 /**
- * First timeout for finding the coordinator: brokers answer from memory, and members must rejoin
- * soon.
- */
-export const FIND_TIMEOUT_MS = 300;
-/**
  * Methods that get a short timeout and are then repeated. The others get all the remaining time,
  * because a commit that timed out could still arrive and undo a newer one.
  */
@@ -32,7 +27,7 @@ export async function findCoordinator(
     method: "findCoordinator",
     request: { groupId },
     effect: "read",
-    attemptTimeoutMs: FIND_TIMEOUT_MS,
+    isLookUp: true,
     signal,
   });
   const connection = cluster.brokerAt(found.brokerId, found.host, found.port);

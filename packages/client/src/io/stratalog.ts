@@ -55,6 +55,12 @@ export interface ClientOptions {
    */
   readonly clientId?: string;
   /**
+   * The rack or availability zone that this client runs in, as in the brokers' setting `rack`.
+   * Consumers and replays then read from an in-sync replica in that rack, if there is one. Default:
+   * they read from the leaders.
+   */
+  readonly rack?: string | undefined;
+  /**
    * How long a request may take, including retries, in milliseconds. Set it to wait that long for a
    * cluster that is not up yet. Default: 30,000, but 5,000 until a broker has been reached.
    */
@@ -95,6 +101,7 @@ export class Stratalog implements AsyncDisposable {
       {
         brokers: brokerAddresses(options.brokers).addresses,
         clientId: options.clientId ?? "stratalog-client",
+        rack: options.rack === "" ? undefined : options.rack,
         requestTimeoutMs: options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS,
         waitsForCluster: options.requestTimeoutMs !== undefined,
       },

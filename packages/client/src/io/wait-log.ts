@@ -25,8 +25,8 @@ export class WaitLog {
   }
 
   /** Notes a wait that is normal, such as a standby consumer's. */
-  noteStandby(cause: string, what: string): void {
-    if (!this.#notices.isDue(cause, this.#clock.monotonicMs())) return;
+  noteStandby(cause: string, what: string, sinceMs?: number): void {
+    if (!this.#notices.isDue(cause, this.#clock.monotonicMs(), sinceMs)) return;
     this.#logger.info({ cause }, `waiting: ${what}`);
   }
 

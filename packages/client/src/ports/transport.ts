@@ -58,6 +58,11 @@ export interface OutgoingStream<Message> {
   write(message: Message): boolean;
   /** Calls `callback` once, when the congestion that `write` reported is over. */
   onDrain(callback: () => void): void;
+  /**
+   * Pings the stream's connection. Resolves with true at the response, and with false if the
+   * connection ends first or cannot be pinged.
+   */
+  ping?(): Promise<boolean>;
   /** Closes the sending side. Responses still arrive. */
   end(): void;
   /** Ends both sides at once. */

@@ -18,6 +18,8 @@ export function manualCluster(
     /** The error that ends each stream right after it begins. */
     readonly streamEnd?: CodedError;
     readonly onStream?: () => void;
+    /** Gets the messages of streams, which then stay open. */
+    readonly onWrite?: (request: object, listener: StreamListener<unknown>) => void;
   },
 ): Cluster {
   const { brokers, answer, requestTimeoutMs = 30_000, logger = silentLogger } = options;
@@ -33,8 +35,12 @@ export function manualCluster(
     open: (_service: string, _method: string, listener: StreamListener<unknown>) => {
       const { streamEnd = new CodedError("REQUEST_TIMED_OUT", "no streams here") } = options;
       options.onStream?.();
-      time.after(1, () => listener.onEnd(streamEnd));
-      return { write: () => true, cancel: () => {} };
+      if (options.onWrite === undefined) time.after(1, () => listener.onEnd(streamEnd));
+      const write = (request: object): boolean => {
+        options.onWrite?.(request, listener);
+        return true;
+      };
+      return { write, cancel: () => {} };
     },
   });
   const transport = { connect: (address: string) => connect(address) as Connection };

@@ -17,7 +17,7 @@ const LOCK_MS = 10_000;
 
 /**
  * A queue of one partition on two brokers, without sockets and in manual time. The leader answers
- * a millisecond later, unless it is silent. Locks never end by themselves.
+ * after `roundTripMs`, unless it is silent. Locks never end by themselves.
  */
 export class ScriptedQueue {
   readonly time = new ManualTime();
@@ -39,6 +39,7 @@ export class ScriptedQueue {
   /** The jobs that a peek finds. */
   peeked: readonly object[] = [];
   featureLevel = 3;
+  roundTripMs = 1;
   #leader = { leaderId: 1, leaderEpoch: 1 };
   readonly #priorities: number[] = [];
   #takenCount = 0;
@@ -120,7 +121,9 @@ export class ScriptedQueue {
         this.#streams.set(broker, listener);
         const send: Send = (response) => {
           if (this.silent.has(broker)) return;
-          this.time.after(1, () => listener.onMessage(decoded("WorkResponse", response)));
+          this.time.after(this.roundTripMs, () =>
+            listener.onMessage(decoded("WorkResponse", response)),
+          );
         };
         const write = (request: object) =>
           this.#receive(broker, decoded("WorkRequest", request), send);

@@ -13,6 +13,7 @@ import type {
 } from "@stratalog/services";
 import type { CoordinatorHost } from "../host/coordinator-host.ts";
 import { classicAsGroup, classicDetails, classicListing } from "./classic-view.ts";
+import { GroupTurns } from "./group-turns.ts";
 import { backupOfGroups, progressInState } from "./groups-backup.ts";
 import type { GroupsPartition, GroupsSettings } from "./groups-partition.ts";
 import { KafkaGroupRouter } from "./kafka-group-router.ts";
@@ -29,9 +30,14 @@ export class GroupCoordinators implements GroupCoordinator {
   /** Serves the group requests of Kafka's clients. */
   readonly kafkaGroups: KafkaGroupRouter;
   readonly #host: CoordinatorHost<GroupsSettings, GroupsPartition>;
+  readonly #descriptions: GroupTurns<undefined, GroupDetails>;
 
   constructor(host: CoordinatorHost<GroupsSettings, GroupsPartition>) {
     this.#host = host;
+    this.#descriptions = new GroupTurns(host.context.timers, async (groupId, waiting) => {
+      const details = await this.#describe(groupId);
+      return { results: waiting.map(() => details), memberCount: details.members.length };
+    });
     this.kafkaGroups = new KafkaGroupRouter({
       find: (groupId) => host.find(groupId),
       call: (groupId, replica, answer) => host.call(groupId, replica, answer),
@@ -123,7 +129,12 @@ export class GroupCoordinators implements GroupCoordinator {
     return lists.flat().toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1));
   }
 
-  async describeGroup(groupId: string): Promise<GroupDetails> {
+  /** Concurrent calls get the same object, which is made after the last of them has arrived. */
+  describeGroup(groupId: string): Promise<GroupDetails> {
+    return this.#descriptions.add(groupId as GroupId, undefined);
+  }
+
+  async #describe(groupId: string): Promise<GroupDetails> {
     const id = groupId as GroupId;
     const replica = this.#host.find(id);
     const state = await this.#host.call(id, replica, replica.machine.read());

@@ -26,6 +26,7 @@ import type {
 } from "../host/coordinator-kind.ts";
 import { ClassicGroups } from "./classic-groups.ts";
 import { type GroupsReplica, groupsMachine, topicsView } from "./groups-machine.ts";
+import { MemberCommands } from "./member-commands.ts";
 import { type MemberKey, memberKey } from "./member-key.ts";
 import { MemberPolls } from "./member-polls.ts";
 import { MemberWatch } from "./member-watch.ts";
@@ -95,6 +96,7 @@ type DepartedMember = Extract<GroupRecord, { readonly type: "member-left" }>;
  */
 export class GroupsPartition implements CoordinatorReplica {
   readonly machine: GroupsReplica;
+  readonly commands: MemberCommands;
   readonly topics: TopicsView;
   readonly classic: ClassicGroups;
   readonly polls: MemberPolls;
@@ -120,10 +122,11 @@ export class GroupsPartition implements CoordinatorReplica {
     const { clock, timers, logger, view, reconnectMs } = context;
     this.#context = context;
     this.machine = machine;
+    this.commands = new MemberCommands(machine, timers);
     this.streaming = streaming;
     this.topics = topicsView(view);
     const leading = { replica: machine, clock, timers, logger };
-    this.#watch = new MemberWatch({ ...leading, reconnectMs });
+    this.#watch = new MemberWatch({ ...leading, commands: this.commands, reconnectMs });
     const initialDelayMs = context.initialRebalanceDelayMs;
     const rules = { initialDelayMs, sessionMs: context.classicSessionMs };
     this.classic = new ClassicGroups({ ...leading, ...rules });

@@ -16,6 +16,7 @@ import { assignorChoice } from "./assignor-choice.ts";
 import type { ClassicGroups } from "./classic-groups.ts";
 import { levelTooLow } from "./group-errors.ts";
 import type { GroupsReplica } from "./groups-machine.ts";
+import type { MemberCommands } from "./member-commands.ts";
 import { type MemberKey, memberKey } from "./member-key.ts";
 import { type PollTiming, pollTimingOf } from "./poll-timing.ts";
 import { afterAnswer, type SentAssignment, withUnsentFree } from "./sent-assignment.ts";
@@ -24,6 +25,7 @@ import { checkTopicPattern } from "./topic-pattern.ts";
 /** The partition of the groups' topic that members poll. */
 interface PolledReplica {
   readonly machine: GroupsReplica;
+  readonly commands: MemberCommands;
   readonly classic: Pick<ClassicGroups, "find">;
   readonly featureLevel: number;
   /** Renews a member's session. */
@@ -114,10 +116,10 @@ export class MemberPolls {
   }
 
   async #answer(poll: MemberPoll, groupId: GroupId, memberId: MemberId): Promise<PollAnswer> {
-    const { machine } = this.#replica;
+    const { machine, commands } = this.#replica;
     const { step } = poll;
     if (step === "leave") {
-      await machine.submit({ type: "leave", groupId, memberId });
+      await commands.submit({ type: "leave", groupId, memberId });
       return farewell(memberId, LEFT_EPOCH);
     }
     const sent = this.#members.get(memberKey(groupId, memberId))?.sent;
@@ -144,7 +146,7 @@ export class MemberPolls {
     }
     const owned = withUnsentFree(command, known?.member, sent);
     // The answer's type follows from the command's.
-    const polled = (await machine.submit({ type: "poll", ...command, owned })) as Polled;
+    const polled = (await commands.submit({ type: "poll", ...command, owned })) as Polled;
     const next = this.#find(groupId, memberId);
     if (next === undefined) return unknownMember(groupId, memberId);
     // The member's next heartbeat comes at the new interval, which the old session may not cover.

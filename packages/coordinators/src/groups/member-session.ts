@@ -166,7 +166,7 @@ export class CoordinatedSession implements MemberSession, AttachedSession {
     const membership = { replica, groupId, memberId };
     // Extends a returning member's session now, since committing the join may take long.
     replica.touch(groupId, memberId);
-    const submit = () => replica.machine.submit(joinCommand(membership, join));
+    const submit = () => replica.commands.submit(joinCommand(membership, join));
     replica.streaming.join(memberKey(groupId, memberId), submit).then(
       () => this.#becomeIn(membership, join),
       (error: unknown) => this.#fail(membership, error),
@@ -204,7 +204,7 @@ export class CoordinatedSession implements MemberSession, AttachedSession {
     if (busyMs < this.#maxPollIntervalMs) return;
     const { replica, groupId, memberId } = membership;
     const expiry = { type: "expire-member", reason: "poll-timeout", revision: 0 } as const;
-    replica.machine
+    replica.commands
       .submit({ ...expiry, groupId, memberId })
       .catch((error: unknown) => this.#fail(membership, error));
   }
@@ -215,7 +215,7 @@ export class CoordinatedSession implements MemberSession, AttachedSession {
     const group = replica.machine.state.groups.get(groupId);
     const owned = keysByName(message.owned, group, replica.topics);
     const command = { type: "report", groupId, memberId, memberEpoch, revision, owned } as const;
-    replica.machine.submit(command).catch((error: unknown) => this.#fail(membership, error));
+    replica.commands.submit(command).catch((error: unknown) => this.#fail(membership, error));
   }
 
   #handleCommit(membership: Membership, message: MessageOf<"commit">): void {
@@ -253,7 +253,7 @@ export class CoordinatedSession implements MemberSession, AttachedSession {
     }
     // Disconnects first: otherwise the member's own leave would fence it through `onRemoved`.
     this.#disconnect();
-    replica.machine.submit({ type: "leave", groupId, memberId }).then(
+    replica.commands.submit({ type: "leave", groupId, memberId }).then(
       () => this.#end({ type: "left" }),
       (error: unknown) => this.#fail(membership, error),
     );

@@ -7,6 +7,7 @@ import {
 } from "@stratalog/base";
 import { type Group, type GroupsState, type Member, groupsByName } from "@stratalog/groups";
 import type { GroupsReplica, LeaderContext } from "./groups-machine.ts";
+import type { MemberCommands } from "./member-commands.ts";
 import { type MemberKey, memberKey, parseMemberKey } from "./member-key.ts";
 
 /** Delay before a failed removal is tried again. */
@@ -20,6 +21,7 @@ const RETRY_MS = 1_000;
  */
 export class MemberWatch {
   readonly #replica: GroupsReplica;
+  readonly #commands: MemberCommands;
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #reconnectMs: number;
@@ -35,12 +37,14 @@ export class MemberWatch {
 
   constructor(
     options: LeaderContext & {
+      readonly commands: MemberCommands;
       /** Time in which a member must return after its connection was closed. */
       readonly reconnectMs: number;
     },
   ) {
     const { clock, timers } = options;
     this.#replica = options.replica;
+    this.#commands = options.commands;
     this.#clock = clock;
     this.#logger = options.logger;
     this.#reconnectMs = options.reconnectMs;
@@ -133,7 +137,7 @@ export class MemberWatch {
     const revision = this.#revokingRevisions.get(key) ?? 0;
     const command = { type: "expire-member", groupId, memberId, reason, revision } as const;
     this.#logger.info({ groupId, memberId, reason }, "a member timed out");
-    this.#replica.submit(command).catch((error: unknown) => {
+    this.#commands.submit(command).catch((error: unknown) => {
       this.#logger.debug({ groupId, memberId, error }, "a member could not be removed yet");
       if (!this.#replica.isLeader) return;
       const deadlines = reason === "session-timeout" ? this.#sessions : this.#rebalances;

@@ -1,5 +1,21 @@
-import { type Group, type PartitionKey, toPartitionKey, type TopicsView } from "@stratalog/groups";
+import {
+  type Group,
+  type PartitionKey,
+  type SubscribedTopic,
+  toPartitionKey,
+  type TopicsView,
+} from "@stratalog/groups";
 import type { NamedPartitions } from "@stratalog/services";
+
+/** Each member reports on each assignment, and a group may have thousands of topics. */
+const indexes = new WeakMap<Group["topics"], ReadonlyMap<string, SubscribedTopic>>();
+
+function topicsByName({ topics }: Group): ReadonlyMap<string, SubscribedTopic> {
+  const index =
+    indexes.get(topics) ?? new Map(Array.from(topics.values(), (topic) => [topic.name, topic]));
+  indexes.set(topics, index);
+  return index;
+}
 
 /**
  * Turns topic names with partition numbers into keys, `<topic id>:<partition>`. A topic that is
@@ -11,10 +27,10 @@ export function keysByName(
   group: Group | undefined,
   topics: TopicsView,
 ): ReadonlySet<PartitionKey> {
-  const known = new Map([...(group?.topics.values() ?? [])].map((topic) => [topic.name, topic]));
+  const known = group && topicsByName(group);
   const keys = new Set<PartitionKey>();
   for (const { topic, partitions } of named) {
-    const topicId = known.get(topic)?.topicId ?? topics.byName(topic)?.topicId;
+    const topicId = known?.get(topic)?.topicId ?? topics.byName(topic)?.topicId;
     if (topicId === undefined) continue;
     for (const partition of partitions) keys.add(toPartitionKey(topicId, partition));
   }

@@ -40,6 +40,18 @@ describe("a call of the console", () => {
     await expect(call()).rejects.toMatchObject({ code: "AUTHENTICATION_FAILED" });
   });
 
+  it("lets the event loop run between making a large response and decoding it", async () => {
+    const { relay, secured } = await loopedRelay(1);
+    const user = await secured.user("viewer", { granted: grantsOf("read topic orders") });
+    let turnCount = 0;
+    const responseSerialize = () => {
+      setImmediate(() => turnCount++);
+      return Buffer.alloc(100_000);
+    };
+    const codec = { ...method.codec, responseSerialize, responseDeserialize: () => turnCount };
+    expect(await relay.call(user, 1, { ...CALL, method: { ...method, codec } })).toBe(1);
+  });
+
   it("is not taken from a broker that has not registered", async () => {
     const { relay } = await loopedRelay(99);
     await expect(relay.call(ANONYMOUS, 2, CALL)).rejects.toMatchObject({ code: "UNKNOWN_BROKER" });

@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { identityShape } from "@stratalog/access";
 import {
   type BrokerId,
@@ -21,6 +22,9 @@ export interface ConsoleRelayOptions extends MethodEnvironment {
   /** Passes a message to `answerPeer` of another broker. */
   readonly send: (peer: BrokerId, message: Uint8Array, timeoutMs: number) => Promise<Uint8Array>;
 }
+
+/** A response of this size describes about a thousand partitions. */
+const LARGE_BYTES = 32 * 1024;
 
 const HEAD = shape.object({
   method: shape.text,
@@ -53,7 +57,10 @@ export class ConsoleRelay {
     const { services, send } = this.#options;
     const { method, request, timeoutMs } = call;
     if (broker === undefined || broker === services.brokerId) {
-      return method.codec.responseDeserialize(await this.#answer(principal, call));
+      const response = await this.#answer(principal, call);
+      // Turning a response into JSON takes as long as making it, so heartbeats pass in between.
+      if (response.length >= LARGE_BYTES) await nextTurn();
+      return method.codec.responseDeserialize(response);
     }
     const { user, credential, peer, listener } = principal;
     const head = { method: method.name, timeoutMs, identity: { user, credential }, peer, listener };

@@ -31,6 +31,7 @@ import { HTTP2_SETTINGS, onSession, raiseWindows } from "./http2-window.ts";
 import { Http2Sessions, type SessionLimits } from "./http2-sessions.ts";
 import type { ServiceImplementations } from "./method-binding.ts";
 import type { OpenCalls } from "./open-calls.ts";
+import { refuseCalls } from "./refuse-calls.ts";
 import type { GuardedCalls } from "./guarded-calls.ts";
 import { CALL_TIMEOUT_MS_MAX } from "./unary.ts";
 
@@ -67,8 +68,8 @@ export interface ListenerLimits extends ConnectionBounds, SessionLimits {
 
 /** Default limits. */
 export const LISTENER_LIMITS: ListenerLimits = {
-  connections: 1_000,
-  connectionsPerAddress: 256,
+  connections: 10_000,
+  connectionsPerAddress: 5_000,
   handshakeMs: 5_000,
   ageMs: 86_400_000,
   ageGraceMs: CALL_TIMEOUT_MS_MAX,
@@ -185,6 +186,7 @@ export class GrpcListener implements ClientPort {
       protocol: "h2",
       counter: this.#counter,
       accept: (socket) => this.#accept(socket),
+      explain: refuseCalls,
     });
     this.#acceptor = acceptor;
     this.#scheduleSweep();

@@ -81,6 +81,28 @@ describe("connections", () => {
     for (const session of [second, fourth]) session.destroy();
   });
 
+  it.each([
+    [{ connections: 1 }, /max\.connections$/],
+    [{ connectionsPerAddress: 1 }, /max\.connections\.per\.ip$/],
+    [{ descriptors: { limit: 1, usedCount: 0 } }, /ulimit -n/],
+  ])("beyond %j get the limit's name, until there is room", async (limits, name) => {
+    await using api = await startPort({ limits: { ...limits, handshakeMs: 600_000 } });
+    const first = await open(api);
+    const client = api.client("MetadataService");
+    const ask = () =>
+      callUnary(client.getMetadata.bind(client), {}, { deadlineMs: Date.now() + 30_000 }).catch(
+        (error) => error,
+      );
+    // The broker waits only a second for a refused client's call, which a stalled machine may miss.
+    await expect.poll(ask, { timeout: 30_000 }).toMatchObject({
+      code: "BROKER_NOT_AVAILABLE",
+      message: expect.stringMatching(name),
+      details: { subcode: "too-many-connections" },
+    });
+    first.destroy();
+    await expect.poll(ask, { timeout: 30_000 }).toMatchObject({ brokerId: 1 });
+  });
+
   it("have at most the allowed streams, and are closed after the idle time", async () => {
     await using api = await startPort({ limits: { streamsPerConnection: 3, idleMs: 150 } });
     const session = await open(api);

@@ -7,7 +7,7 @@ import {
   readRequestHeader,
   type RequestHeader,
 } from "@stratalog/kafka-protocol";
-import type { Principal } from "@stratalog/services";
+import { type Principal, RoomPause } from "@stratalog/services";
 import type { CallGuard } from "../sockets/call-guard.ts";
 import { FrameSplitter } from "./frame-splitter.ts";
 import type { KafkaCall, KafkaClient, KafkaHandler } from "./handler.ts";
@@ -74,7 +74,7 @@ export class KafkaConnection {
   #lingerTimer: Timer | undefined;
   #isCorked = false;
   #lastRequestMs: number;
-  #stopWaitingForRoom: (() => void) | undefined;
+  readonly #roomPause = new RoomPause(() => this.#pace());
 
   constructor(options: {
     readonly socket: Socket;
@@ -275,6 +275,7 @@ export class KafkaConnection {
       logger,
       logIn: this.#logIn,
       isOverQuota,
+      roomPause: this.#roomPause,
       throttleMs: () => this.#gate.throttleMs(principal, handler.operation),
       logRefusal: (reason) => {
         const refusal = { api: handler.api.name, user: principal.user, reason };
@@ -324,18 +325,11 @@ export class KafkaConnection {
     }
   }
 
-  /** Pauses reading while too much is in flight, here or on the whole broker. */
+  /** Pauses reading while too much is in flight, here, in a partition or on the whole broker. */
   #pace(): void {
     if (this.#socket.destroyed) return;
-    const { budget } = this.#environment.services.produce;
     // Only producers wait for the budget: heartbeats and fetches go on while a disk is slow.
-    const lacksBudget = this.#isPipelining && budget.isExhausted;
-    if (lacksBudget && this.#stopWaitingForRoom === undefined) {
-      this.#stopWaitingForRoom = budget.onRoom(() => {
-        this.#stopWaitingForRoom = undefined;
-        this.#pace();
-      });
-    }
+    const lacksBudget = this.#isPipelining && this.#roomPause.isOn;
     const isFull =
       this.#requests.length + this.#answers.length >= REQUESTS_MAX ||
       (this.#guard.isCrowded && !this.isIdle) ||
@@ -383,7 +377,7 @@ export class KafkaConnection {
     this.#requests.length = 0;
     this.#closed.abort();
     this.#closedOrDraining.abort();
-    this.#stopWaitingForRoom?.();
+    this.#roomPause.cancel();
     this.#guard.close();
   }
 }

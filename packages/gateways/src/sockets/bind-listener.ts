@@ -1,6 +1,9 @@
 import type { Server } from "node:net";
 import { CodedError, type Logger } from "@stratalog/base";
 
+/** Clients return together after a restart, and one that finds the backlog full loses a second. */
+const BACKLOG = 4_096;
+
 /** Address to bind. */
 export interface ListenAddress {
   /** Host name or address. */
@@ -25,7 +28,7 @@ export function bindListener(
       if (isBound) logger.warn({ err: error, host, port }, "a connection could not be accepted");
       else reject(bindError(error, { host, port }));
     });
-    server.listen({ host, port }, () => {
+    server.listen({ host, port, backlog: BACKLOG }, () => {
       isBound = true;
       const address = server.address();
       resolve(typeof address === "object" && address !== null ? address.port : port);

@@ -3,17 +3,26 @@ import type { RefusalLog } from "@stratalog/base";
 import { clientAddress } from "./client-address.ts";
 import { logRefusedConnection } from "./refused-connection.ts";
 
+/** The file descriptors for the connections of all client ports of a broker. */
+interface SharedDescriptors {
+  readonly limit: number;
+  usedCount: number;
+}
+
 /** Limits on the connections of a listener. */
 export interface ConnectionBounds {
-  /** Concurrent connections; further ones are closed immediately. */
+  /** Concurrent connections; further ones are refused. */
   readonly connections: number;
   /** Concurrent connections from one address. */
   readonly connectionsPerAddress: number;
+  /** Default: no limit. */
+  readonly descriptors?: SharedDescriptors;
 }
 
 /** Counts a listener's connections and refuses those above the limits. */
 export class ConnectionCounter {
   readonly #bounds: ConnectionBounds;
+  readonly #descriptors: SharedDescriptors;
   readonly #log: RefusalLog;
   /** Connections by address; at most one entry per connection. */
   readonly #byAddress = new Map<string, number>();
@@ -22,6 +31,7 @@ export class ConnectionCounter {
 
   constructor(bounds: ConnectionBounds, log: RefusalLog) {
     this.#bounds = bounds;
+    this.#descriptors = bounds.descriptors ?? { limit: Number.POSITIVE_INFINITY, usedCount: 0 };
     this.#log = log;
   }
 
@@ -34,24 +44,20 @@ export class ConnectionCounter {
     return this.#refusedCount;
   }
 
-  /** Returns whether the socket is accepted. It is then counted until it closes. */
-  admit(socket: Socket): boolean {
-    const { connections, connectionsPerAddress } = this.#bounds;
+  /** Returns why the socket is refused. Otherwise it is counted until it closes. */
+  admit(socket: Socket): string | undefined {
     const address = clientAddress(socket);
     const sameCount = this.#byAddress.get(address) ?? 0;
-    if (this.#openCount >= connections) {
-      this.refuse(address, `the port has ${connections} connections, the limit of max.connections`);
-      return false;
-    }
-    if (sameCount >= connectionsPerAddress) {
-      const reason = `the address has ${sameCount} connections, the limit of max.connections.per.ip`;
-      this.refuse(address, reason);
-      return false;
+    const refusal = this.#reachedLimit(sameCount);
+    if (refusal !== undefined) {
+      this.refuse(address, refusal);
+      return refusal;
     }
     this.#openCount++;
+    this.#descriptors.usedCount++;
     this.#byAddress.set(address, sameCount + 1);
     socket.once("close", () => this.#forget(address));
-    return true;
+    return undefined;
   }
 
   /** Counts and logs a connection that is closed before its first request. */
@@ -65,8 +71,22 @@ export class ConnectionCounter {
     this.#refusedCount++;
   }
 
+  #reachedLimit(sameCount: number): string | undefined {
+    const { connections, connectionsPerAddress } = this.#bounds;
+    if (this.#openCount >= connections) {
+      return `the port has ${connections} connections, the limit of max.connections`;
+    }
+    if (sameCount >= connectionsPerAddress) {
+      return `the address has ${sameCount} connections, the limit of max.connections.per.ip`;
+    }
+    const { limit, usedCount } = this.#descriptors;
+    if (usedCount < limit) return undefined;
+    return `the broker has ${limit} connections, all that its open-file limit (ulimit -n) allows`;
+  }
+
   #forget(address: string): void {
     this.#openCount--;
+    this.#descriptors.usedCount--;
     const left = (this.#byAddress.get(address) ?? 1) - 1;
     if (left === 0) this.#byAddress.delete(address);
     else this.#byAddress.set(address, left);

@@ -1,5 +1,6 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { createServer as createTlsServer } from "node:tls";
+import { backgroundTimers } from "@stratalog/base";
 import { clientAddress } from "./client-address.ts";
 import type { ConnectionCounter } from "./connection-counter.ts";
 import { followCertificates, type ListenerTls, tlsServerOptions } from "./listener-tls.ts";
@@ -15,23 +16,32 @@ export interface SocketAcceptorOptions {
   readonly counter: ConnectionCounter;
   /** Receives each socket after its TLS handshake. */
   readonly accept: (socket: Socket) => void;
+  /** Tells a client why its connection is refused. Default: the socket is closed at once. */
+  readonly explain?: (socket: Socket, reason: string) => void;
 }
 
 /** Most TLS handshakes at a time. Each costs processor time for a signature. */
 export const HANDSHAKES_MAX = 256;
+/** Refused sockets that stay open for their explanation, and the longest time for which they do. */
+const EXPLAINING_MAX = 64;
+const EXPLAINING_MS = 1_000;
 
 /** Accepts and counts sockets, and performs the TLS handshake. The caller binds its server. */
 export class SocketAcceptor {
   readonly server: Server;
+  readonly #options: SocketAcceptorOptions;
   readonly #handshakes = new Set<Socket>();
+  /** The reason of each refused socket that is still open. */
+  readonly #refusals = new Map<Socket, string>();
   #stopFollowing: () => void = () => {};
 
   constructor(options: SocketAcceptorOptions) {
-    const { tls, counter, accept } = options;
+    const { tls } = options;
+    this.#options = options;
     this.server =
       tls === undefined
         ? createServer({ noDelay: true }, (socket) => {
-            if (counter.admit(socket)) accept(socket);
+            if (this.#keeps(socket)) this.#handOver(socket, this.#refusals.get(socket));
             else socket.destroy();
           })
         : this.#createTlsServer(options, tls);
@@ -40,15 +50,36 @@ export class SocketAcceptor {
   /** Refuses new sockets. Resolves when the accepted ones are closed. */
   close(): Promise<void> {
     this.#stopFollowing();
-    for (const socket of this.#handshakes) socket.destroy();
+    for (const socket of [...this.#handshakes, ...this.#refusals.keys()]) socket.destroy();
     return new Promise((resolve) => {
       // The only possible error is that the server was not listening.
       this.server.close(() => resolve());
     });
   }
 
+  /** Whether a new socket stays open, for `accept` or for `explain`. */
+  #keeps(socket: Socket): boolean {
+    const refusal = this.#options.counter.admit(socket);
+    if (refusal === undefined) return true;
+    if (this.#options.explain === undefined || this.#refusals.size >= EXPLAINING_MAX) return false;
+    this.#refusals.set(socket, refusal);
+    const timer = backgroundTimers.after(EXPLAINING_MS, () => socket.destroy());
+    socket.once("close", () => {
+      timer.cancel();
+      this.#refusals.delete(socket);
+    });
+    return true;
+  }
+
+  #handOver(socket: Socket, refusal: string | undefined): void {
+    if (refusal === undefined) return this.#options.accept(socket);
+    // An `error` event without a listener would end the process.
+    socket.on("error", () => {});
+    this.#options.explain?.(socket, refusal);
+  }
+
   #createTlsServer(options: SocketAcceptorOptions, tls: ListenerTls): Server {
-    const { handshakeTimeoutMs, protocol, counter, accept } = options;
+    const { handshakeTimeoutMs, protocol, counter } = options;
     const server = createTlsServer({
       ...tlsServerOptions(tls, handshakeTimeoutMs),
       ...(protocol === undefined ? {} : { ALPNProtocols: [protocol] }),
@@ -59,7 +90,7 @@ export class SocketAcceptor {
       if (isCrowded) {
         counter.refuse(clientAddress(socket), `${HANDSHAKES_MAX} TLS handshakes are under way`);
       }
-      if (isCrowded || !counter.admit(socket)) {
+      if (isCrowded || !this.#keeps(socket)) {
         socket.destroy();
         return;
       }
@@ -71,10 +102,13 @@ export class SocketAcceptor {
       if (socket.destroyed) return;
       // Node does not link an encrypted socket to its plain one, so they are matched by the
       // client's address and port.
-      for (const open of this.#handshakes) {
-        if (hasSamePeer(open, socket)) this.#handshakes.delete(open);
+      const plain = [...this.#handshakes].find((open) => hasSamePeer(open, socket));
+      // Its client has gone already.
+      if (plain === undefined) return void socket.destroy();
+      this.#handshakes.delete(plain);
+      if (protocol === undefined || socket.alpnProtocol === protocol) {
+        return this.#handOver(socket, this.#refusals.get(plain));
       }
-      if (protocol === undefined || socket.alpnProtocol === protocol) return accept(socket);
       counter.refuse(clientAddress(socket), `the client does not offer ${protocol} by ALPN`);
       socket.destroy();
     });

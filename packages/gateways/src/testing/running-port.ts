@@ -41,6 +41,7 @@ export class CountedCalls implements CallMetrics, ServiceMetrics {
   watchConnections(): void {}
   appended(): void {}
   appendFailed(): void {}
+  fetchedFromFollower(): void {}
   recoded(): void {}
   fetchFailed(): void {}
   watchInflightBytes(): void {}

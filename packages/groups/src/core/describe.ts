@@ -2,6 +2,7 @@ import type { GroupId, MemberId } from "@stratalog/base";
 import { type AssignorName, type Group, type Member, membersById } from "./group.ts";
 import { ownedPartitionsOf } from "./owned-partitions.ts";
 import { type PartitionKey, partitionsByTopic } from "./partition-key.ts";
+import { ownsTarget } from "./reconcile.ts";
 import type { OffsetFields } from "./records.ts";
 import { offsetFields } from "./snapshot.ts";
 
@@ -52,9 +53,7 @@ export interface GroupView {
 export function groupStateName(group: Group): GroupStateName {
   if (group.members.size === 0) return "empty";
   if (group.assignmentEpoch < group.groupEpoch) return "assigning";
-  const isSettled = [...group.members.values()].every((member) => {
-    return member.state === "stable" && member.memberEpoch === group.assignmentEpoch;
-  });
+  const isSettled = [...group.members.values()].every((member) => ownsTarget(group, member));
   return isSettled ? "stable" : "reconciling";
 }
 
@@ -83,15 +82,9 @@ export function namedPartitions(
 }
 
 function describeMember(group: Group, member: Member): MemberView {
-  const {
-    memberId,
-    instanceId = "",
-    clientId,
-    memberEpoch,
-    topics,
-    prefixes = [],
-    pattern = "",
-  } = member;
+  const { memberId, instanceId = "", clientId, topics, prefixes = [], pattern = "" } = member;
+  // A member that a rebalance has left alone has finished it.
+  const memberEpoch = ownsTarget(group, member) ? group.assignmentEpoch : member.memberEpoch;
   const owned = namedPartitions(group, ownedPartitionsOf(member).keys());
   const target = namedPartitions(group, group.targets.get(memberId) ?? []);
   return { memberId, instanceId, clientId, memberEpoch, topics, prefixes, pattern, owned, target };

@@ -15,6 +15,10 @@ export class Draft {
     this.#state = state;
   }
 
+  get state(): GroupsState {
+    return this.#state;
+  }
+
   add(record: GroupRecord): void {
     this.records.push(record);
     this.#state = replayGroups(this.#state, record);

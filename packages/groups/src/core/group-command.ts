@@ -17,15 +17,15 @@ import {
   type GroupsExpired,
   handleExpireGroups,
 } from "./commands/expire-groups.ts";
-import { handleJoin, type Join, type Joined } from "./commands/join.ts";
+import type { Joined } from "./commands/join.ts";
 import {
-  type ExpireMember,
-  handleExpireMember,
-  handleLeave,
-  type Leave,
-} from "./commands/leave.ts";
-import { handlePoll, type Poll, type Polled } from "./commands/poll.ts";
-import { handleReport, type Report } from "./commands/report.ts";
+  handleMemberBatch,
+  handleMemberCommand,
+  type MemberBatch,
+  type MemberCommand,
+  type MemberOutcomes,
+} from "./commands/member-batch.ts";
+import type { Polled } from "./commands/poll.ts";
 import { handleStoreClassic, type StoreClassic } from "./commands/store-classic.ts";
 import {
   handleTopicsChanged,
@@ -36,11 +36,8 @@ import type { GroupsState } from "./group.ts";
 
 /** All commands of a coordinator. Timeouts and topic changes are commands too. */
 export type GroupCommand =
-  | ({ readonly type: "join" } & Join)
-  | ({ readonly type: "report" } & Report)
-  | ({ readonly type: "poll" } & Poll)
-  | ({ readonly type: "leave" } & Leave)
-  | ({ readonly type: "expire-member" } & ExpireMember)
+  | MemberCommand
+  | ({ readonly type: "member-batch" } & MemberBatch)
   | ({ readonly type: "commit-offsets" } & CommitOffsets)
   | ({ readonly type: "end-transaction" } & EndTransaction)
   | ({ readonly type: "delete-offsets" } & DeleteOffsets)
@@ -56,6 +53,7 @@ export interface GroupResponses {
   readonly poll: Polled;
   readonly leave: Done;
   readonly "expire-member": Done;
+  readonly "member-batch": MemberOutcomes;
   readonly "commit-offsets": Done;
   readonly "end-transaction": TransactionEnded;
   readonly "delete-offsets": OffsetsDeleted;
@@ -76,15 +74,13 @@ export function handleGroupCommand(
 ): GroupResult<GroupResponse> {
   switch (command.type) {
     case "join":
-      return handleJoin(state, command, context);
     case "report":
-      return handleReport(state, command, context);
     case "poll":
-      return handlePoll(state, command, context);
     case "leave":
-      return handleLeave(state, command, context);
     case "expire-member":
-      return handleExpireMember(state, command, context);
+      return handleMemberCommand(state, command, context);
+    case "member-batch":
+      return handleMemberBatch(state, command, context);
     case "commit-offsets":
       return handleCommitOffsets(state, command, context);
     case "end-transaction":

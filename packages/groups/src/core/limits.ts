@@ -4,6 +4,8 @@
 export const GROUP_ID_LENGTH_MAX = 249;
 /** Maximum members per group. */
 export const MEMBERS_PER_GROUP_MAX = 1_000;
+/** Maximum partitions of one group. Topics beyond it, in name order, are not assigned. */
+export const PARTITIONS_PER_GROUP_MAX = 50_000;
 /**
  * In a classic group (Kafka's classic protocol) all subscriptions together are one log entry, and
  * all assignments another. This is the maximum of each, in Base64 characters.

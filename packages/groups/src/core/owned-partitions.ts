@@ -36,7 +36,8 @@ export function ownedFromList(list: OwnedList): OwnedPartitions {
 
 /** All partitions that the member may be reading, including those that it has yet to give up. */
 export function ownedPartitionsOf(member: Member): OwnedPartitions {
-  return new Map([...member.assigned, ...member.revoking]);
+  const { assigned, revoking } = member;
+  return revoking.size === 0 ? assigned : new Map([...assigned, ...revoking]);
 }
 
 /** The owner of each partition. Asserts that no partition has two. */

@@ -1,27 +1,32 @@
-import { type GroupId, PersistentMap, type TopicId } from "@stratalog/base";
+import { type GroupId, type MemberId, PersistentMap, type TopicId } from "@stratalog/base";
 import { assign } from "./assignors/assign.ts";
 import type { AssignorMember } from "./assignors/assignor.ts";
 import { preferredAssignor } from "./assignors/preferred-assignor.ts";
 import type { GroupContext } from "./commands/command-result.ts";
 import type { Draft } from "./draft.ts";
 import { type Group, type Member, membersById, type SubscribedTopic, wantsTopic } from "./group.ts";
+import { PARTITIONS_PER_GROUP_MAX } from "./limits.ts";
 import { ownersOf, ownedList } from "./owned-partitions.ts";
 import { type PartitionKey, partitionsByTopic } from "./partition-key.ts";
-import { reconcileMember } from "./reconcile.ts";
+import { ownsTarget, reconcileMember } from "./reconcile.ts";
 import type { TopicsView } from "./topics-view.ts";
 
-/** Maximum partitions of one group. Topics beyond it, in name order, are not assigned. */
-const PARTITIONS_PER_GROUP_MAX = 50_000;
 const NOBODY: Pick<Group, "members"> = { members: PersistentMap.empty() };
 
+/** The members that can be sent an assignment now. */
+interface Audience extends Pick<GroupContext, "canTell"> {
+  /** The members whose own commands are being handled. */
+  readonly askers?: ReadonlySet<MemberId>;
+}
+
 /** The reason for a rebalance and the current topics. */
-export interface RebalanceCause extends GroupContext {
+export interface RebalanceCause extends GroupContext, Audience {
   /**
    * members: a member joined, left or changed its subscription. topics: the cluster's topics
    * changed, which may or may not affect this group.
    */
   readonly reason: "members" | "topics";
-  /** Only for a join: the group before it, or an explicit undefined if the join created it. */
+  /** For "members": the group before the change, or an explicit undefined if a join created it. */
   readonly before?: Group | undefined;
 }
 
@@ -39,7 +44,7 @@ export function rebalance(draft: Draft, groupId: GroupId, change: RebalanceCause
   const assignor = preferredAssignor(group);
   if (assignor !== group.assignor) draft.add({ type: "assignor-changed", groupId, assignor });
   retarget(draft, groupId, { epoch, view: change.topics });
-  reconcile(draft, groupId, change.canTell);
+  reconcile(draft, groupId, change);
 }
 
 /**
@@ -66,14 +71,18 @@ function beginTopics(
 }
 
 /**
- * Moves every member that `canTell` allows as far towards its target as is possible now. A member
+ * Moves every member of the audience as far towards its target as is possible now. A member
  * gains only free partitions; the others must first be reported as given up by their owners.
+ *
+ * A member that already owns its target keeps its epoch until it asks. Otherwise each change would
+ * cost a record, a message and a report for every member.
  */
-export function reconcile(draft: Draft, groupId: GroupId, canTell: GroupContext["canTell"]): void {
+export function reconcile(draft: Draft, groupId: GroupId, { canTell, askers }: Audience): void {
   const group = draft.group(groupId);
   const holders = ownersOf(group);
   for (const member of membersById(group)) {
-    if (canTell?.(groupId, member.memberId) === false) continue;
+    const isLeftAlone = ownsTarget(group, member) || canTell?.(groupId, member.memberId) === false;
+    if (isLeftAlone && askers?.has(member.memberId) !== true) continue;
     const partitions = group.targets.get(member.memberId) ?? new Set<PartitionKey>();
     const target = { epoch: group.assignmentEpoch, partitions };
     const next = reconcileMember(member, target, (key) => !holders.has(key));
@@ -100,7 +109,7 @@ function retarget(
 ): void {
   const group = draft.group(groupId);
   const topics = [...group.topics.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  const members = membersById(group).map((member) => assignorMember(group, member, view));
+  const members = assignorMembers(group, view);
   const targets = assign(group.assignor, { members, topics });
   const changed = members.flatMap(({ memberId, previous }) => {
     const partitions = targets.get(memberId) ?? new Set<PartitionKey>();
@@ -110,13 +119,19 @@ function retarget(
   draft.add({ type: "target-assigned", groupId, epoch, targets: changed });
 }
 
-function assignorMember(group: Group, member: Member, view: TopicsView): AssignorMember {
-  const topics = new Set<TopicId>();
-  for (const { topicId, name } of group.topics.values()) {
-    if (wantsTopic(member, name, view)) topics.add(topicId);
-  }
-  const previous = group.targets.get(member.memberId) ?? new Set<PartitionKey>();
-  return { memberId: member.memberId, topics, previous };
+function assignorMembers(group: Group, view: TopicsView): readonly AssignorMember[] {
+  const all = [...group.topics.values()];
+  // Most members have the same subscription, which is matched against the topics only once.
+  const matched = new Map<string, ReadonlySet<TopicId>>();
+  return membersById(group).map((member) => {
+    const key = JSON.stringify([member.topics, member.prefixes, member.pattern]);
+    const topics =
+      matched.get(key) ??
+      new Set(all.filter(({ name }) => wantsTopic(member, name, view)).map((one) => one.topicId));
+    matched.set(key, topics);
+    const previous = group.targets.get(member.memberId) ?? new Set<PartitionKey>();
+    return { memberId: member.memberId, topics, previous };
+  });
 }
 
 /** The existing topics with at least one subscriber, sorted by name. */

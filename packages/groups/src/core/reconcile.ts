@@ -1,4 +1,4 @@
-import type { Member, MemberState, OwnedPartitions } from "./group.ts";
+import type { Group, Member, MemberState, OwnedPartitions } from "./group.ts";
 import type { PartitionKey } from "./partition-key.ts";
 
 /**
@@ -36,6 +36,14 @@ export function reconcileMember(
     ...changed(member, { state, assigned, revoking: member.revoking }),
     memberEpoch: target.epoch,
   };
+}
+
+/** Whether a member owns exactly its target, in whichever epoch it got there. */
+export function ownsTarget(group: Group, { memberId, state, assigned }: Member): boolean {
+  const target = group.targets.get(memberId);
+  if (state !== "stable" || target?.size !== assigned.size) return false;
+  for (const key of target) if (!assigned.has(key)) return false;
+  return true;
 }
 
 /** The member with a new assignment. `revision` numbers a member's assignments. */

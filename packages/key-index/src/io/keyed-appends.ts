@@ -67,8 +67,7 @@ export class KeyedAppends {
     index: ReplicaIndex | undefined | Promise<ReplicaIndex | undefined>,
   ): Promise<ProduceResult> {
     const refuse = (error: unknown): Prepared => ({
-      // Waiting for room in the partition would not fix a failed decompression or disk read.
-      request: { ...request, waitsForRoom: false, refusal: CodedError.from(error) },
+      request: { ...request, refusal: CodedError.from(error) },
     });
     let prepared: Prepared | Promise<Prepared>;
     try {

@@ -26,6 +26,13 @@ test.runIf(runsOn("Linux", "/proc"))(
   },
 );
 
+test("two directories on one disk have the same disk id", async () => {
+  const directory = await mkdtemp(join(tmpdir(), "disk-id-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const id = await new NodeFileSystem().diskId(tmpdir());
+  expect(await new NodeFileSystem().diskId(directory)).toBe(id);
+});
+
 /** With "exclusive" the file must not exist, and the link does. */
 const LINK_REFUSED = /^open .*: (?:ELOOP: too many symbolic links|EEXIST)/;
 

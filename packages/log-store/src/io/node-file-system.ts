@@ -1,4 +1,5 @@
 import * as fs from "node:fs";
+import { hostname } from "node:os";
 import { dirname } from "node:path";
 import { promisify } from "node:util";
 import { machineTime } from "@stratalog/base";
@@ -108,6 +109,15 @@ export class NodeFileSystem implements FileSystem {
     const stats = await mapped("space", directory, fs.promises.statfs(directory));
     const blockBytes = blockBytesOf(stats);
     return { totalBytes: stats.blocks * blockBytes, freeBytes: stats.bavail * blockBytes };
+  }
+
+  async diskId(directory: string): Promise<string> {
+    const { dev } = await mapped("space", directory, fs.promises.stat(directory));
+    // The containers of a Linux machine have different host names, but the same boot id.
+    const machine = await fs.promises
+      .readFile("/proc/sys/kernel/random/boot_id", "utf8")
+      .catch(() => hostname());
+    return `${machine.trim()}/${dev}`;
   }
 
   allowBlocking<T>(work: () => Promise<T>): Promise<T> {

@@ -31,6 +31,11 @@ export interface FileSystem {
   /** Size and free space of the disk that contains a directory. */
   space(directory: string): Promise<DiskSpace>;
   /**
+   * A string that is the same for directories on one disk, and differs between disks and between
+   * machines. A file system that is not on a disk has none.
+   */
+  diskId?(directory: string): Promise<string>;
+  /**
    * Runs work during which calls may block the event loop, where that is faster. A stuck disk then
    * stops the whole process, so this is for a broker that serves nothing yet.
    */

@@ -87,6 +87,12 @@ export const LEVEL = {
   announcedTransactions: 4,
   /** Batches with conditions on several keys. */
   conditionLists: 5,
+  /** The call by which a coordinator asks leaders where partitions end, for the lag metric. */
+  partitionEnds: 5,
+  /** The call by which a leader lets a follower serve the readers in its rack. */
+  followerReads: 5,
+  /** The use of disks in the reports to the controller, and the mark of a heavy disk. */
+  diskUse: 5,
 } as const;
 
 /** The release that introduced each level, the first one first. */

@@ -70,6 +70,8 @@ export interface BrokerState {
   readonly retiredDirectories: readonly DirectoryId[];
   /** Its disk has no room for more replicas. */
   readonly isFull: boolean;
+  /** Its disk is much fuller than the others, so new partitions avoid it. */
+  readonly isHeavy?: boolean;
 }
 
 /** One partition: its Raft group and its replicas. */

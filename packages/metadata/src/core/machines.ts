@@ -4,12 +4,21 @@ import type { BrokerRegistration, MetadataImage } from "./image.ts";
 import type { PlacedGroup } from "./placed-group.ts";
 import { brokersOf } from "./replica-set.ts";
 
-/** A machine whose loss would leave Raft groups without a majority. */
-export interface VitalMachine {
-  readonly machine: string;
+/** The Raft groups that one failure would leave without a majority. */
+interface Dependents {
   readonly groupCount: number;
   /** The first `NAMES_MAX` of those groups. */
   readonly names: readonly string[];
+}
+
+/** A machine whose loss would leave Raft groups without a majority. */
+export interface VitalMachine extends Dependents {
+  readonly machine: string;
+}
+
+/** A rack whose loss would leave Raft groups without a majority. */
+export interface VitalRack extends Dependents {
+  readonly rack: string;
 }
 
 const NAMES_MAX = 5;
@@ -63,26 +72,43 @@ export class Machines {
     return crowded !== undefined && hasFreeMachine ? this.#machines.get(crowded) : undefined;
   }
 
-  /**
-   * The machines that groups depend on, by name. A group of fewer than three replicas is left out,
-   * because it does not survive the loss of a broker either.
-   */
-  risks(groups: readonly PlacedGroup[]): readonly VitalMachine[] {
-    const dependents = new Map<string, string[]>();
-    for (const { name, set } of groups) {
-      const brokers = brokersOf(set.replicas);
-      if (brokers.length < 3) continue;
-      const vital = brokers.filter((id) => 2 * (1 + this.mates(id, brokers)) >= brokers.length);
-      for (const machine of new Set(vital.flatMap((id) => this.#machines.get(id) ?? []))) {
-        const names = dependents.get(machine) ?? [];
-        names.push(name);
-        dependents.set(machine, names);
-      }
-    }
-    return Array.from(dependents, ([machine, names]) => ({
-      machine,
-      groupCount: names.length,
-      names: names.slice(0, NAMES_MAX),
-    })).toSorted((a, b) => (a.machine < b.machine ? -1 : 1));
+  /** The machines that groups depend on, by name. */
+  risks(groups: Iterable<PlacedGroup>): readonly VitalMachine[] {
+    return vitalPlaces(this.#machines, groups).map(([machine, rest]) => ({ machine, ...rest }));
   }
+}
+
+/** The racks that groups depend on, by name. */
+export function vitalRacks(
+  { brokers }: MetadataImage,
+  groups: Iterable<PlacedGroup>,
+): readonly VitalRack[] {
+  const racks = new Map(Array.from(brokers, ([id, { rack }]) => [id, rack]));
+  return vitalPlaces(racks, groups).map(([rack, rest]) => ({ rack, ...rest }));
+}
+
+/**
+ * The places that hold at least half of a group's replicas. A cluster in one place is not meant to
+ * survive its loss, and a group of fewer than three replicas does not even survive that of a
+ * broker, so both are left out.
+ */
+function vitalPlaces(
+  places: ReadonlyMap<BrokerId, string | undefined>,
+  groups: Iterable<PlacedGroup>,
+): readonly (readonly [string, Dependents])[] {
+  const placeCount = new Set(places.values()).size;
+  if (placeCount === 1 || placeCount === places.size) return [];
+  const dependents = new Map<string, { groupCount: number; names: string[] }>();
+  for (const { name, set } of groups) {
+    const used = brokersOf(set.replicas).map((id) => places.get(id));
+    if (used.length < 3) continue;
+    for (const place of new Set(used)) {
+      const replicaCount = used.filter((each) => each === place).length;
+      if (place === undefined || 2 * replicaCount < used.length) continue;
+      const found = dependents.get(place) ?? { groupCount: 0, names: [] };
+      if (found.groupCount++ < NAMES_MAX) found.names.push(name);
+      dependents.set(place, found);
+    }
+  }
+  return [...dependents].toSorted(([a], [b]) => (a < b ? -1 : 1));
 }

@@ -8,10 +8,11 @@ import { replicaTotals } from "./topic-totals.ts";
  * Places replicas. For each partition in turn it chooses first the leader, then the followers. Each
  * time the broker with the lowest score wins; scores are compared field by field:
  *
- *   leader    full disk; leaders, then replicas of this topic; leaders, then replicas of all topics
+ *   leader    full disk; heavy disk (much fuller than the others); leaders, then replicas of this
+ *             topic; leaders, then replicas of all topics
  *   follower  full disk; fenced (down or stopping), if that costs the majority; replicas of this
  *             partition on the same machine; fenced; replicas of this partition in the same rack;
- *             replicas of this topic; replicas of all topics
+ *             heavy disk; replicas of this topic; replicas of all topics
  *
  * A machine that is being restarted still gets its replica: with two on another machine, the
  * partition would stop when that one is restarted next. Machines come before racks, since a rack
@@ -29,6 +30,7 @@ interface Candidate {
   readonly rack: string;
   readonly isFenced: boolean;
   readonly isFull: boolean;
+  readonly isHeavy: boolean;
   topicLeaders: number;
   topicReplicas: number;
   allLeaders: number;
@@ -80,6 +82,7 @@ function candidateOf(image: MetadataImage, broker: BrokerRegistration): Candidat
     rack: rackOf(image, broker.brokerId),
     isFenced: broker.isFenced,
     isFull: brokerStateOf(image, broker.brokerId).isFull,
+    isHeavy: brokerStateOf(image, broker.brokerId).isHeavy === true,
     topicLeaders: 0,
     topicReplicas: 0,
     allLeaders: leaderCount,
@@ -112,7 +115,9 @@ function placeOne(
   random: Random,
 ): readonly BrokerId[] {
   const unfenced = candidates.filter((candidate) => !candidate.isFenced);
-  const leader = lowest(unfenced, leaderScore, random);
+  // Leading takes no more space than following, so a heavy disk that gets a replica anyway leads.
+  const avoidsHeavy = candidates.filter(({ isHeavy }) => !isHeavy).length >= replicationFactor;
+  const leader = lowest(unfenced, (candidate) => leaderScore(candidate, avoidsHeavy), random);
   const chosen = [leader];
   while (chosen.length < replicationFactor) {
     const rest = candidates.filter((candidate) => !chosen.includes(candidate));
@@ -123,9 +128,16 @@ function placeOne(
   return chosen.map((candidate) => candidate.brokerId);
 }
 
-function leaderScore(candidate: Candidate): readonly number[] {
+function leaderScore(candidate: Candidate, avoidsHeavy: boolean): readonly number[] {
   const { topicLeaders, topicReplicas, allLeaders, allReplicas } = candidate;
-  return [Number(candidate.isFull), topicLeaders, topicReplicas, allLeaders, allReplicas];
+  return [
+    Number(candidate.isFull),
+    Number(avoidsHeavy && candidate.isHeavy),
+    topicLeaders,
+    topicReplicas,
+    allLeaders,
+    allReplicas,
+  ];
 }
 
 function followerScore(
@@ -142,6 +154,7 @@ function followerScore(
     sameMachine,
     Number(isFenced),
     sameRack,
+    Number(candidate.isHeavy),
     topicReplicas,
     allReplicas,
   ];

@@ -95,6 +95,8 @@ export const metadataRecordShape = shape.tagged({
     firstEpoch: counterShape,
     retiredDirectories: shape.list(directoryIdShape),
     isFull: shape.flag,
+    /** From `LEVEL.diskUse` on. */
+    isHeavy: shape.optional(shape.flag),
   }),
   /** All settings of a group or broker after the change, not a difference. */
   "settings-changed": shape.exact({

@@ -3,7 +3,7 @@ import type { MetadataImage, TopicImage } from "./image.ts";
 import { targetReplicas } from "./replica-set.ts";
 import { nameForMetrics } from "./topic-name.ts";
 
-// Every new topic is checked and placed against all others. These functions do not read them all.
+// Every new topic or schedule is checked against all others. These functions do not read them all.
 
 /** The replicas that a broker has or is getting, and how many of them are preferred leaders. */
 interface ReplicaTotals {
@@ -33,6 +33,23 @@ const namesOf = PersistentMap.summarizer(
   (topics: Iterable<TopicImage>) =>
     new Map(Array.from(topics, ({ name }) => [nameForMetrics(name), name])),
 );
+
+const scheduleSumsOf = PersistentMap.summarizer((topics: Iterable<TopicImage>) => {
+  const sum = { count: 0, jobBytes: 0 };
+  for (const { schedules } of topics) {
+    sum.count += schedules?.byKey.size ?? 0;
+    sum.jobBytes += schedules?.totals.jobBytes ?? 0;
+  }
+  return sum;
+});
+
+/** The number of schedules of all topics, and the size of their jobs. */
+export function scheduleTotals(image: MetadataImage): { count: number; jobBytes: number } {
+  return scheduleSumsOf(image.topics).reduce((a, b) => ({
+    count: a.count + b.count,
+    jobBytes: a.jobBytes + b.jobBytes,
+  }));
+}
 
 /** The number of partitions of all topics. */
 export function partitionTotal(image: MetadataImage): number {

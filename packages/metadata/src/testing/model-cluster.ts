@@ -22,7 +22,7 @@ import type {
   ClusterHealth,
   ReplicaTrouble,
 } from "../core/repair/cluster-health.ts";
-import { planRepairs, type RepairPlan } from "../core/repair/repair-plan.ts";
+import { planRepairs, type RepairPlan, type RepairPolicy } from "../core/repair/repair-plan.ts";
 import { wantCommand } from "../core/repair/replica-change.ts";
 import { replayMetadata } from "../core/replay.ts";
 import { brokersOf, replicaOn } from "../core/replica-set.ts";
@@ -32,6 +32,7 @@ const GIB = 1024 ** 3;
 /** Metadata with made-up health, in which a change settles when the test says so. */
 export class ModelCluster implements ClusterHealth {
   image = emptyImage();
+  balancing: RepairPolicy["balancing"] = "steady";
   readonly random: SeededRandom;
   /** Brokers that are not steady. */
   readonly states = new Map<number, BrokerCondition["state"]>();
@@ -135,7 +136,7 @@ export class ModelCluster implements ClusterHealth {
 
   /** Plans, and begins the changes. */
   plan(): RepairPlan {
-    const plan = planRepairs(this.image, this, { movesMax: 2, balancing: "steady" });
+    const plan = planRepairs(this.image, this, { movesMax: 2, balancing: this.balancing });
     for (const change of plan.changes) this.run(wantCommand(change));
     return plan;
   }
@@ -174,6 +175,10 @@ export class ModelCluster implements ClusterHealth {
   /** Each partition has one GiB. */
   sizeBytesOf(group: GroupNumber): number {
     return group === 0 ? 0 : GIB;
+  }
+
+  peakBytesOf(group: GroupNumber): number {
+    return this.sizeBytesOf(group);
   }
 
   copiedBytesOf(): number {

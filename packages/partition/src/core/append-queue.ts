@@ -54,6 +54,11 @@ export class AppendQueue {
     return this.#durableAt > this.#head;
   }
 
+  /** Whether a majority has stored the oldest proposal. */
+  get isOldestAcknowledged(): boolean {
+    return this.#acknowledgedAt > this.#head;
+  }
+
   push(append: PendingAppend): void {
     const last = this.#appends.at(-1);
     assert(last === undefined || last.index < append.index, () => `append at ${append.index}`);

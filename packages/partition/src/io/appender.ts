@@ -24,15 +24,10 @@ import type { PartitionConfig, PartitionLimits } from "../partition-config.ts";
 import type { ProduceRequest, ProduceResult } from "../ports/partition-service.ts";
 import { DelayedAppends } from "./delayed-appends.ts";
 import type { Deadlines } from "./deadlines.ts";
+import { checkPressure, type StoragePressure, tooMuchInFlight } from "./overload-errors.ts";
 import { checkReadyLeader, notLeader, outcomeUnknown } from "./partition-errors.ts";
 import type { Transactions } from "./parts/transactions.ts";
 import type { ReplicaProgress } from "./replica-progress.ts";
-
-/**
- * Whether the storage of the broker accepts more records. "busy" ends by itself; "full" needs disk
- * space.
- */
-export type StoragePressure = "none" | "busy" | "full";
 
 /** Refusals that follow from the end of the log, which only the current leader knows. */
 const LOG_VERDICTS: readonly ErrorCode[] = [
@@ -73,6 +68,9 @@ export class Appender {
   readonly #recordsMax: () => number;
   readonly #queue = new AppendQueue();
   readonly #delayed: DelayedAppends;
+  readonly #refusal: () => CodedError | undefined;
+  /** When the oldest proposal last got further: onto this broker's disk, or out of the queue. */
+  #movedAtMs = Number.NEGATIVE_INFINITY;
   config: PartitionConfig;
 
   constructor(options: {
@@ -86,7 +84,10 @@ export class Appender {
     readonly pressure: (() => StoragePressure) | undefined;
     readonly compressions: (() => readonly Compression[]) | undefined;
     readonly recordsMax: (() => number) | undefined;
+    /** Why the partition takes no records now, such as a full queue. */
+    readonly refusal: () => CodedError | undefined;
   }) {
+    this.#refusal = options.refusal;
     this.#state = options.state;
     this.#pressure = options.pressure ?? (() => "none");
     this.#compressions = options.compressions ?? (() => COMPRESSIONS);
@@ -96,7 +97,7 @@ export class Appender {
     this.#deadlines = options.deadlines;
     this.#clock = options.clock;
     this.#limits = options.limits;
-    this.#delayed = new DelayedAppends(options.clock, options.deadlines);
+    this.#delayed = new DelayedAppends(this.#clock, this.#deadlines, () => this.#queue.count > 0);
     this.config = options.config;
   }
 
@@ -118,23 +119,33 @@ export class Appender {
         if (judgesLog) this.#refuseAsLeader(error, request.timeoutMs, reply);
         else reject(error);
       };
-      if (request.waitsForRoom === true) {
-        const attempt = (timeoutMs: number): void =>
-          this.#produce({ ...request, timeoutMs }, reply);
-        this.#delayed.enter({ attempt, refuse }, request.timeoutMs);
-        return;
-      }
-      try {
-        this.#produce(request, reply);
-      } catch (error) {
-        refuse(error);
-      }
+      const { waitsForRoom = false } = request;
+      let header: BatchHeader | undefined;
+      const attempt = (timeoutMs: number): CodedError | undefined => {
+        try {
+          checkReadyLeader(this.#state, request.leaderEpoch);
+          header ??= this.#validate(request.batch);
+          const timed = timeoutMs === request.timeoutMs ? request : { ...request, timeoutMs };
+          this.#produce(timed, header, reply);
+        } catch (error) {
+          // Waiting does not cure a refusal that came with the request, whatever its code.
+          const mayWait = waitsForRoom && error !== request.refusal;
+          if (mayWait && CodedError.is(error) && error.code === "THROTTLED") return error;
+          refuse(error);
+        }
+        return undefined;
+      };
+      if (waitsForRoom) this.#delayed.enter({ attempt, refuse }, request.timeoutMs);
+      else attempt(request.timeoutMs);
     });
   }
 
   /** The batch at `index` is committed and applied here: it leaves the queue. */
   onCommitted(index: number, term: number): void {
-    if (this.#queue.count > 0) this.#queue.commit(index, term);
+    if (this.#queue.count > 0) {
+      this.#queue.commit(index, term);
+      this.#movedAtMs = this.#clock.monotonicMs();
+    }
     this.#delayed.wake();
   }
 
@@ -149,6 +160,8 @@ export class Appender {
 
   /** This broker's disk has everything up to `index`, which is enough for acks "leader". */
   onDurable(index: number): void {
+    const { count, isOldestDurable } = this.#queue;
+    if (count > 0 && !isOldestDurable) this.#movedAtMs = this.#clock.monotonicMs();
     this.#queue.durable(index);
   }
 
@@ -158,9 +171,7 @@ export class Appender {
     this.#delayed.wake();
   }
 
-  #produce(request: ProduceRequest, reply: Reply): void {
-    checkReadyLeader(this.#state, request.leaderEpoch);
-    const header = this.#validate(request.batch);
+  #produce(request: ProduceRequest, header: BatchHeader, reply: Reply): void {
     if (header.isTransactional) this.#transactions.checkAdmitted(header, request);
     else if (header.producerId >= TRANSACTIONAL_PRODUCER_ID_MIN)
       this.#transactions.checkPlain(header);
@@ -171,10 +182,11 @@ export class Appender {
       }
       if (this.#answerDuplicate(request, identity, reply)) return;
     }
-    if (request.refusal !== undefined) throw request.refusal;
+    const refusal = request.refusal ?? this.#refusal();
+    if (refusal !== undefined) throw refusal;
     this.#checkExpectedOffset(request.expectedOffset);
     request.guard?.check();
-    this.#checkPressure();
+    checkPressure(this.#pressure());
     request.beforeProposal?.();
     this.#propose(request, header, reply);
   }
@@ -279,38 +291,11 @@ export class Appender {
     );
   }
 
-  #checkPressure(): void {
-    switch (this.#pressure()) {
-      case "none":
-        return;
-      case "busy":
-        throw new CodedError("THROTTLED", "the broker's disk is behind; retry a little later");
-      case "full":
-        throw new CodedError(
-          "STORAGE_FULL",
-          "the broker's disk is full: it accepts no more records",
-        );
-    }
-  }
-
-  /**
-   * The error for too many bytes in flight. It names the cause: a stalled local disk, a stalled
-   * majority, or just fast producers.
-   */
-  #overloaded(): CodedError {
-    const { bytes, oldestProposedAtMs, isOldestDurable } = this.#queue;
+  /** For how long the proposals have stood still. Undefined while they move, however slowly. */
+  #stalledMs(): number | undefined {
     const nowMs = this.#clock.monotonicMs();
-    const waitedMs = Math.round(nowMs - (oldestProposedAtMs ?? nowMs));
-    const { name } = this.#state;
-    if (waitedMs > this.#limits.stalledAfterMs) {
-      if (!isOldestDurable) {
-        const message = `the disk of the leader of ${name} has not answered for ${waitedMs} ms`;
-        return new CodedError("THROTTLED", `${message}; retry a little later`);
-      }
-      const message = `no majority of the replicas of ${name} has answered for ${waitedMs} ms`;
-      return new CodedError("NOT_ENOUGH_REPLICAS", message);
-    }
-    return new CodedError("THROTTLED", `${bytes} bytes of ${name} are not stored yet; retry soon`);
+    const stillMs = nowMs - Math.max(this.#queue.oldestProposedAtMs ?? nowMs, this.#movedAtMs);
+    return stillMs > this.#limits.stalledAfterMs ? Math.round(stillMs) : undefined;
   }
 
   #propose(request: ProduceRequest, header: BatchHeader, reply: Reply): void {
@@ -328,7 +313,7 @@ export class Appender {
     patchLeaderEpoch(batch, 0, replication.term);
     const answer = replication.propose({ kind: "data", payload: batch, span: header.recordCount });
     if (!answer.ok) {
-      // A batch that waits for room is validated again, and no producer may send the broker's time.
+      // A refused batch is validated again, and no producer may send the broker's time.
       if (sentHeader !== undefined) batch.set(sentHeader);
       throw this.#refused(answer.reason);
     }
@@ -357,7 +342,7 @@ export class Appender {
 
   #refused(reason: string): CodedError {
     const { name } = this.#state;
-    if (reason === "overloaded") return this.#overloaded();
+    if (reason === "overloaded") return tooMuchInFlight(name, this.#queue, this.#stalledMs());
     if (reason === "transferring") {
       return new CodedError("LEADER_NOT_AVAILABLE", `${name} is being handed over; retry`);
     }

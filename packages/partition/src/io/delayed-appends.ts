@@ -1,15 +1,17 @@
-import { type Clock, CodedError } from "@stratalog/base";
+import type { Clock, CodedError } from "@stratalog/base";
 import type { Deadline, Deadlines } from "./deadlines.ts";
 
 /** A produce call that waits out backpressure instead of failing at once. */
 export interface DelayedAppend {
-  /** Proposes the batch with the time that is left. Throws THROTTLED under backpressure. */
-  attempt(leftMs: number): void;
-  refuse(error: unknown): void;
+  /** Proposes or refuses the batch with the time that is left, or returns why there is no room. */
+  attempt(leftMs: number): CodedError | undefined;
+  refuse(error: CodedError): void;
 }
 
 /** Polling interval: this partition gets no event when the disk or other partitions catch up. */
 const RETRY_MS = 10;
+/** The interval while a commit is due, which wakes the calls. It only has to notice a stall. */
+const STALL_CHECK_MS = 100;
 
 /**
  * Queues the throttled produce calls of one partition and retries them in order of arrival, until
@@ -18,42 +20,57 @@ const RETRY_MS = 10;
 export class DelayedAppends {
   readonly #clock: Clock;
   readonly #deadlines: Deadlines;
-  /** Each call with the time at which it is refused. */
-  readonly #waiting = new Map<DelayedAppend, number>();
+  readonly #expectsCommit: () => boolean;
+  readonly #waiting = new Map<DelayedAppend, Deadline>();
+  /** Why the first call waits. Undefined when none does. */
+  #obstacle: CodedError | undefined;
   #retry: Deadline | undefined;
+  #isWaking = false;
 
-  constructor(clock: Clock, deadlines: Deadlines) {
+  constructor(clock: Clock, deadlines: Deadlines, expectsCommit: () => boolean) {
     this.#clock = clock;
     this.#deadlines = deadlines;
+    this.#expectsCommit = expectsCommit;
   }
 
   /** Attempts the call synchronously unless others wait. */
   enter(call: DelayedAppend, timeoutMs: number): void {
-    this.#waiting.set(call, this.#clock.monotonicMs() + timeoutMs);
-    if (this.#waiting.size === 1) this.#advance();
+    const obstacle = this.#obstacle ?? call.attempt(timeoutMs);
+    if (obstacle === undefined) return;
+    const expire = (): void => {
+      this.#waiting.delete(call);
+      call.refuse(this.#obstacle ?? obstacle);
+      this.wake();
+    };
+    this.#waiting.set(call, this.#deadlines.add(timeoutMs, expire));
+    if (this.#obstacle === undefined) this.#retryLater(obstacle);
   }
 
   /** Retries the waiting calls: a commit has freed capacity, or leadership has ended. */
   wake(): void {
+    if (this.#obstacle === undefined || this.#isWaking) return;
+    this.#isWaking = true;
     // Deferred, because the caller is still changing the replica's state, which a proposal reads.
-    if (this.#waiting.size > 0) void Promise.resolve().then(() => this.#advance());
+    void Promise.resolve().then(() => this.#advance());
   }
 
   #advance(): void {
     if (this.#retry !== undefined) this.#deadlines.remove(this.#retry);
     this.#retry = undefined;
-    for (const [call, dueMs] of this.#waiting) {
-      const leftMs = Math.max(0, Math.ceil(dueMs - this.#clock.monotonicMs()));
-      try {
-        call.attempt(leftMs);
-      } catch (error) {
-        if (leftMs > 0 && CodedError.is(error) && error.code === "THROTTLED") {
-          this.#retry = this.#deadlines.add(RETRY_MS, () => this.#advance());
-          return;
-        }
-        call.refuse(error);
-      }
+    this.#isWaking = false;
+    for (const [call, deadline] of this.#waiting) {
+      const leftMs = Math.max(0, Math.ceil(deadline.dueMs - this.#clock.monotonicMs()));
+      const obstacle = call.attempt(leftMs);
+      if (obstacle !== undefined) return this.#retryLater(obstacle);
+      this.#deadlines.remove(deadline);
       this.#waiting.delete(call);
     }
+    this.#obstacle = undefined;
+  }
+
+  #retryLater(obstacle: CodedError): void {
+    this.#obstacle = obstacle;
+    const delayMs = this.#expectsCommit() ? STALL_CHECK_MS : RETRY_MS;
+    this.#retry = this.#deadlines.add(delayMs, () => this.#advance());
   }
 }

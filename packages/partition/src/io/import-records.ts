@@ -2,7 +2,7 @@ import { CodedError } from "@stratalog/base";
 import { patchLeaderEpoch } from "@stratalog/record-batch";
 import { planImport } from "../core/import-plan.ts";
 import type { RecordImport } from "../ports/partition-service.ts";
-import type { StoragePressure } from "./appender.ts";
+import type { StoragePressure } from "./overload-errors.ts";
 import { checkReadyLeader, notLeader } from "./partition-errors.ts";
 import type { PartContext } from "./parts/part.ts";
 

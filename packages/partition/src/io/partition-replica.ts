@@ -36,12 +36,14 @@ import type {
   RecordDeletion,
   RecordImport,
 } from "../ports/partition-service.ts";
+import type { AcceptedLease, LeaseOffer } from "../ports/rack-routes.ts";
 import { Appender } from "./appender.ts";
 import { type ImportContext, importRecords } from "./import-records.ts";
 import type { CloseReason, PartDefinitions, PartOwner, PartsOf } from "./parts/part.ts";
 import { PartSet } from "./parts/part-set.ts";
 import { PartStore } from "./parts/part-store.ts";
 import { checkLeader } from "./partition-errors.ts";
+import { ReadLease } from "./read-lease.ts";
 import { Reader } from "./reader.ts";
 import type { PartitionReplicaOptions } from "./replica-options.ts";
 import { ReplicaProgress } from "./replica-progress.ts";
@@ -64,6 +66,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
   readonly #parts: PartSet;
   readonly #appender: Appender;
   readonly #reader: Reader;
+  readonly #lease: ReadLease;
   readonly #importing: ImportContext;
   readonly #compaction: PartitionReplicaOptions["compaction"];
   readonly #availableCallbacks = new Set<() => void>();
@@ -94,6 +97,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     const producers = this.#parts.producers.table;
     const { transactions } = this.#parts;
     this.#appender = new Appender({
+      refusal: () => this.#parts.refusal,
       config,
       pressure,
       compressions,
@@ -102,7 +106,13 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
       transactions,
       ...shared,
     });
-    this.#reader = new Reader({ transactions, ...shared });
+    this.#lease = new ReadLease(this.#state, deadlines, () => this.#notifyAvailable());
+    this.#reader = new Reader({
+      transactions,
+      lease: this.#lease,
+      racks: options.racks,
+      ...shared,
+    });
     this.#importing = { ...shared, pressure, onAvailable: (call) => this.onAvailable(call) };
     this.#parts.attach(this);
   }
@@ -238,7 +248,11 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     };
   }
 
-  /** Tells the sessions that a download from the archive has ended. */
+  takeLease(offer: LeaseOffer): AcceptedLease | undefined {
+    return this.#lease.take(offer);
+  }
+
+  /** Tells the sessions that a download from the archive has ended, or that a route is known. */
   announceRecords(): void {
     this.#notifyAvailable();
   }
@@ -355,6 +369,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
   }
 
   onRole(change: GroupRole): void {
+    this.#lease.end();
     const leadingTerm = change.role === "leader" ? change.term : 0;
     const wasLeading = this.#leadingTerm !== 0;
     if (leadingTerm === this.#leadingTerm) return;
@@ -386,6 +401,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
 
   /** Resolves once the parts of the leader's snapshot are durable. */
   onSnapshot(snapshot: Omit<InstalledSnapshot, "term">): Promise<void> {
+    this.#lease.onSnapshot(snapshot.index);
     const { highWatermark } = this;
     const stored = this.#parts.install(snapshot);
     if (this.highWatermark > highWatermark) this.#notifyAvailable();
@@ -401,6 +417,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     // The replica does not wait for its parts before it refuses calls.
     const partsClosed = this.#parts.close(reason);
     this.#state.isClosed = true;
+    this.#lease.end();
     this.#leadingTerm = 0;
     this.#loseLeadership();
     this.#availableCallbacks.clear();
@@ -410,8 +427,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     ]);
   }
 
-  #append(request: ProduceRequest, first?: CodedError): Promise<ProduceResult> {
-    const refusal = first ?? request.refusal ?? this.#parts.refusal;
+  #append(request: ProduceRequest, refusal?: CodedError): Promise<ProduceResult> {
     return this.#appender.produce(refusal === undefined ? request : { ...request, refusal });
   }
 

@@ -7,7 +7,7 @@ import {
 } from "@stratalog/record-batch";
 import { FOREIGN_BATCHES } from "@stratalog/record-batch/testing";
 import { describe, expect, it } from "vitest";
-import type { StoragePressure } from "./appender.ts";
+import type { StoragePressure } from "./overload-errors.ts";
 import { openLeader, openReplica, testBatch } from "../testing/index.ts";
 
 // Produce calls on one replica with a fake Raft group: which responses they get, and when.
@@ -349,6 +349,47 @@ describe("a call that waits for room", () => {
     await time.advanceAsync(10);
     raft.commit();
     expect([await first, await second]).toMatchObject([{ baseOffset: 0 }, { baseOffset: 1 }]);
+  });
+
+  it("keeps its own timeout behind a call with a longer one", async () => {
+    const { replica, time } = await openLeader({ pressure: () => "busy" });
+    const long = watch(replica.produce({ ...patient(), timeoutMs: 60_000 }));
+    const short = watch(replica.produce(patient()));
+    await time.advanceAsync(1_010);
+    expect([long.state, short.state]).toMatchObject(["open", { code: "THROTTLED" }]);
+  });
+
+  it("goes on waiting while the replicas are slow, but not when they have stalled", async () => {
+    const { replica, log, raft, time } = await openLeader();
+    const send = () => watch(replica.produce({ ...patient(), timeoutMs: 60_000 }));
+    send();
+    send();
+    raft.refusal = "overloaded";
+    const waiting = send();
+    await time.advanceAsync(5_000);
+    raft.durable();
+    await time.advanceAsync(2_500);
+    raft.commit(log.lastIndex - 1);
+    await time.advanceAsync(2_500);
+    expect(waiting.state).toBe("open");
+    await time.advanceAsync(1_000);
+    expect(waiting.state).toMatchObject({ code: "NOT_ENOUGH_REPLICAS" });
+  });
+
+  it("has its condition checked when its turn comes", async () => {
+    const { replica, raft, time } = await openLeader();
+    raft.refusal = "overloaded";
+    const calls = [0, 0].map((expectedOffset) =>
+      watch(replica.produce({ ...patient(), expectedOffset })),
+    );
+    raft.refusal = undefined;
+    await time.advanceAsync(10);
+    raft.commit();
+    await turn();
+    expect(calls.map(({ state }) => state)).toMatchObject([
+      { baseOffset: 0 },
+      { code: "WRONG_EXPECTED_OFFSET" },
+    ]);
   });
 
   it("is refused at its timeout, and when the replica closes", async () => {

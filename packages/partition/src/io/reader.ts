@@ -14,11 +14,13 @@ import type {
   PartitionBounds,
   PartitionReadRequest,
 } from "../ports/partition-service.ts";
+import type { RackRoutes } from "../ports/rack-routes.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { FetchWaiters } from "./fetch-waiters.ts";
 import { findByTime } from "./find-by-time.ts";
-import { checkLeader, checkReadyLeader, offsetOutOfRange } from "./partition-errors.ts";
+import { checkLeader, checkReadyLeader, notLeader, offsetOutOfRange } from "./partition-errors.ts";
 import type { Transactions } from "./parts/transactions.ts";
+import type { ReadLease } from "./read-lease.ts";
 import type { ReplicaProgress } from "./replica-progress.ts";
 
 const NO_BATCHES: readonly Uint8Array[] = [];
@@ -27,7 +29,7 @@ const NO_BATCHES: readonly Uint8Array[] = [];
 type ArchiveRead = "read" | "peek";
 
 /**
- * The read path of a leader: fetches, waits and offset lookups. Readers never see records at or
+ * The read path of a replica: fetches, waits and offset lookups. Readers never see records at or
  * above the high watermark, and by default none of an open or aborted transaction.
  */
 export class Reader {
@@ -37,6 +39,8 @@ export class Reader {
   readonly #deadlines: Deadlines;
   readonly #limits: PartitionLimits;
   readonly #waiters: FetchWaiters;
+  readonly #lease: ReadLease;
+  readonly #racks: RackRoutes | undefined;
   #bounds: PartitionBounds | undefined;
 
   constructor(options: {
@@ -45,7 +49,11 @@ export class Reader {
     readonly clock: Clock;
     readonly deadlines: Deadlines;
     readonly limits: PartitionLimits;
+    readonly lease: ReadLease;
+    readonly racks: RackRoutes | undefined;
   }) {
+    this.#lease = options.lease;
+    this.#racks = options.racks;
     this.#state = options.state;
     this.#transactions = options.transactions;
     this.#clock = options.clock;
@@ -109,7 +117,56 @@ export class Reader {
 
   /** Returns the available batches, if any. It waits neither for more nor for the archive. */
   read(request: PartitionReadRequest): FetchResult | Promise<FetchResult> {
-    return this.#read(request, "peek");
+    const { rack, offset, leaderEpoch } = request;
+    if (rack === undefined || this.#racks === undefined) return this.#read(request, "peek");
+    const state = this.#state;
+    if (!state.isLeader && this.#racks.isOwnRack(rack)) return this.#readAsFollower(request);
+    checkLeader(state, leaderEpoch);
+    const isInRange = offset >= state.startOffset && offset <= state.highWatermark;
+    const mayRoute = isInRange && state.replication.isLeaderReady;
+    const route = mayRoute ? this.#racks.route(rack, offset) : "here";
+    if (route === "here") return this.#read(request, "peek");
+    const nothing = this.#nothing(request);
+    return route === "pending" ? nothing : { ...nothing, readReplica: route };
+  }
+
+  /** Serves applied records from this replica's own log, and leaves all else to the leader. */
+  #readAsFollower(request: PartitionReadRequest): FetchResult | Promise<FetchResult> {
+    const { offset, leaderEpoch } = request;
+    this.#lease.check(offset, leaderEpoch);
+    const endOffset = readEnd(request, this.#state);
+    if (offset >= endOffset) return this.#nothing(request);
+    const { forgottenBelow } = this.#state.transactions.aborted;
+    const finish = (batches: BatchRead): FetchResult => {
+      if (batches.kind === "below-log-start" || this.#hasForgottenAborts(forgottenBelow, offset)) {
+        throw notLeader(this.#state);
+      }
+      return this.#finish(request, batches);
+    };
+    const read = this.#readLog(request, endOffset);
+    if (!(read instanceof Promise)) return finish(read);
+    return this.#lease.watch(read).then((late) => {
+      // A snapshot may have replaced the aborted ranges during the read.
+      this.#lease.check(offset, leaderEpoch);
+      return finish(late);
+    });
+  }
+
+  #readLog(request: PartitionReadRequest, endOffset: number): BatchRead | Promise<BatchRead> {
+    const { offset: fromOffset, readerChecks } = request;
+    const maxBytes = Math.min(request.maxBytes, this.#limits.readBytesMax);
+    return this.#state.log.readBatches({ fromOffset, endOffset, maxBytes, readerChecks });
+  }
+
+  /** The files that were read may have aborted batches whose ranges are forgotten by now. */
+  #hasForgottenAborts(forgottenAtStart: number, offset: number): boolean {
+    return this.#state.transactions.aborted.forgottenBelow > Math.max(forgottenAtStart, offset);
+  }
+
+  /** The result for a reader that has to wait for `onAvailable`. */
+  #nothing(request: PartitionReadRequest): FetchResult {
+    const nothing = { batches: NO_BATCHES, bytes: 0, nextOffset: request.offset };
+    return { ...this.#result(request, nothing), hasMore: false };
   }
 
   #read(request: PartitionReadRequest, how: ArchiveRead): FetchResult | Promise<FetchResult> {
@@ -130,14 +187,11 @@ export class Reader {
       case "wait":
         return this.#result(request, { batches: NO_BATCHES, bytes: 0, nextOffset: offset });
       case "readable": {
-        const maxBytes = Math.min(request.maxBytes, this.#limits.readBytesMax);
-        const { readerChecks } = request;
-        const read = log.readBatches({ fromOffset: offset, endOffset, maxBytes, readerChecks });
+        const read = this.#readLog(request, endOffset);
         if (!(read instanceof Promise)) return this.#finish(request, read);
         const { forgottenBelow } = transactions.aborted;
         return read.then((late) =>
-          // The files that were read may have aborted batches whose ranges are forgotten by now.
-          transactions.aborted.forgottenBelow > Math.max(forgottenBelow, offset) ||
+          this.#hasForgottenAborts(forgottenBelow, offset) ||
           (late.kind === "below-log-start" && this.#state.archive !== undefined)
             ? this.#read(request, how)
             : this.#finish(request, late),
@@ -161,9 +215,7 @@ export class Reader {
     const maxBytes = Math.min(request.maxBytes, this.#limits.readBytesMax);
     const read = archive[how]({ fromOffset: offset, endOffset: log.nextOffset, maxBytes });
     if (read instanceof Promise) return read.then((late) => this.#finish(request, late));
-    if (read !== undefined) return this.#finish(request, read);
-    const nothing = { batches: NO_BATCHES, bytes: 0, nextOffset: offset };
-    return { ...this.#result(request, nothing), hasMore: false };
+    return read === undefined ? this.#nothing(request) : this.#finish(request, read);
   }
 
   async listOffset(target: OffsetTarget, leaderEpoch?: number): Promise<ListedOffset> {

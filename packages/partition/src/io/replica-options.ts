@@ -3,8 +3,9 @@ import type { CompactionStatus } from "@stratalog/log-store";
 import type { Compression } from "@stratalog/record-batch";
 import type { AskCoordinator } from "@stratalog/transactions";
 import type { PartitionConfig, PartitionLimits } from "../partition-config.ts";
+import type { RackRoutes } from "../ports/rack-routes.ts";
 import type { ReplicaLog } from "../ports/replica-log.ts";
-import type { StoragePressure } from "./appender.ts";
+import type { StoragePressure } from "./overload-errors.ts";
 import type { Deadlines } from "./deadlines.ts";
 import type { SnapshotPlace } from "./parts/part-store.ts";
 
@@ -20,6 +21,8 @@ export interface PartitionReplicaOptions {
   readonly limits?: Partial<PartitionLimits>;
   /** Asks about a producer in the name of this partition. Without it transactions are refused. */
   readonly askCoordinator?: AskCoordinator | undefined;
+  /** Without it the leader serves all readers. */
+  readonly racks?: RackRoutes | undefined;
   /** Stores snapshots of the parts. Without it a restart replays the whole log. */
   readonly snapshots?: SnapshotPlace;
   /**

@@ -121,6 +121,11 @@ export interface PartitionReadRequest {
   readonly isUncommitted?: boolean | undefined;
   /** As in log-store's `BatchRange`. */
   readonly readerChecks?: boolean | undefined;
+  /**
+   * The reader's rack, for `read`. A leader may then name a `readReplica`, and a follower in that
+   * rack serves the read while it has a lease.
+   */
+  readonly rack?: string | undefined;
 }
 
 export interface FetchRequest extends PartitionReadRequest {
@@ -167,6 +172,8 @@ export interface FetchResult {
   readonly abortedSpans?: readonly AbortedSpan[];
   /** Whether a read at `nextOffset` would get further without waiting. */
   readonly hasMore: boolean;
+  /** The broker at which the reader should continue. There are no batches then. */
+  readonly readReplica?: number;
   /** As of the end of the read. */
   readonly bounds: PartitionBounds;
   /**

@@ -2,7 +2,7 @@ import { encodeUtf8, silentLogger } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { BatchBuilder, type Compression } from "@stratalog/record-batch";
 import type { AskCoordinator } from "@stratalog/transactions";
-import type { StoragePressure } from "../io/appender.ts";
+import type { StoragePressure } from "../io/overload-errors.ts";
 import { Deadlines } from "../io/deadlines.ts";
 import { PartitionReplica } from "../io/partition-replica.ts";
 import type { PartDefinitions, PartsOf } from "../io/parts/part.ts";
@@ -12,6 +12,7 @@ import {
   type PartitionConfig,
   type PartitionLimits,
 } from "../partition-config.ts";
+import type { RackRoutes } from "../ports/rack-routes.ts";
 import { FakeReplication } from "./fake-replication.ts";
 import { MemoryLog } from "./memory-log.ts";
 
@@ -31,6 +32,7 @@ export interface HarnessOptions {
   readonly log?: MemoryLog;
   readonly snapshots?: SnapshotPlace;
   readonly askCoordinator?: AskCoordinator;
+  readonly racks?: RackRoutes;
   readonly limits?: Partial<PartitionLimits>;
   readonly config?: Partial<PartitionConfig>;
   readonly pressure?: () => StoragePressure;
@@ -53,6 +55,7 @@ export async function openReplica<Definitions extends PartDefinitions>(
     deadlines: new Deadlines(time, time),
     logger: silentLogger,
     config: { ...PARTITION_CONFIG_DEFAULTS, ...options.config },
+    racks: options.racks,
     askCoordinator: options.askCoordinator,
     ...(options.limits === undefined ? {} : { limits: options.limits }),
     ...(options.pressure === undefined ? {} : { pressure: options.pressure }),

@@ -391,6 +391,21 @@ export interface DescribeClusterResponse {
    * machine, and from brokers before 0.3.0.
    */
   readonly machineRisks: readonly MachineRisk[];
+  /**
+   * Racks whose loss would stop partitions or the controller, by name. Empty for a cluster in one
+   * rack, and from brokers before 0.5.0.
+   */
+  readonly rackRisks: readonly RackRisk[];
+}
+
+/** A rack that hosts at least half of the replicas of some Raft groups with three or more. */
+export interface RackRisk {
+  /** Name of the rack. */
+  readonly rack: string;
+  /** Number of those groups: the controller, and partitions that the caller may see. */
+  readonly groupCount: number;
+  /** Up to five of them, as "controller" or "orders/3". */
+  readonly names: readonly string[];
 }
 
 /** A machine that hosts at least half of the replicas of some Raft groups with three or more. */
@@ -510,8 +525,8 @@ export interface DescribeReplicationResponse {
   /** Why it cannot use its object store, as a sentence; otherwise absent. */
   readonly storeTrouble?: string;
   /**
-   * Messages about data that the cluster may have lost, which say what to do. Several brokers
-   * may send the same one. Empty before 0.4.0.
+   * Messages about data that the cluster may have lost, or about misconfigured brokers, which say
+   * what to do. Several brokers may send the same one. Empty before 0.4.0.
    */
   readonly warnings: readonly string[];
 }

@@ -7,8 +7,9 @@ import type { WireRecord } from "./record.ts";
 
 /**
  * Reads committed records of partitions. Only the broker that leads a partition answers; others
- * return NOT_LEADER. By default a read ends at the stable offset, where the oldest open transaction
- * begins, and leaves out the records of aborted transactions.
+ * return NOT_LEADER, except as ConsumePartition.rack describes. By default a read ends at the
+ * stable offset, where the oldest open transaction begins, and leaves out the records of aborted
+ * transactions.
  */
 export interface FetchService {
   /**
@@ -128,6 +129,12 @@ export interface ConsumePartition {
    * broker then finds the damage, and another replica takes over. Default false. Since 0.3.0.
    */
   readonly readerChecks: boolean;
+  /**
+   * The client's rack, of at most 255 characters. The leader may then end the subscription with
+   * ConsumePush.read_replica. Subscribe at that broker with the same rack, and return to the leader
+   * after any error there. Empty: the leader serves the subscription. Since 0.5.0.
+   */
+  readonly rack: string;
 }
 
 /** Moves one subscription. */
@@ -181,6 +188,11 @@ export interface ConsumeResponse {
    * pushes comes twice a second.
    */
   readonly pushes: readonly ConsumePush[];
+  /**
+   * True in a message without pushes that comes every second while a follower serves one of the
+   * subscriptions. Return to the leader when no message arrives for several seconds. Since 0.5.0.
+   */
+  readonly heartbeat: boolean;
 }
 
 /** Batches or an error of one subscription. */
@@ -229,6 +241,11 @@ export interface ConsumePush {
    * gets a push whenever this changes.
    */
   readonly openTransaction: OpenTransaction | null;
+  /**
+   * Number of a broker in the subscription's rack at which to continue at next_offset; 0 for none.
+   * The push has no batches then, and the subscription is removed. Since 0.5.0.
+   */
+  readonly readReplica: number;
 }
 
 /** The oldest open transaction of a partition, which readers wait for. */

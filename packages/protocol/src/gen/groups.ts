@@ -326,7 +326,7 @@ export interface CommitOffsetsResponse {
 export interface FetchOffsetsRequest {
   /** Name of the group. An unknown group has no committed offsets. */
   readonly groupId: string;
-  /** The partitions; empty: all that have an offset. At most 10,000 partitions. */
+  /** The partitions; empty: all that have an offset. At most 50,000 partitions. */
   readonly partitions: readonly TopicPartitions[];
 }
 
@@ -364,6 +364,12 @@ export interface GroupSummary {
 export interface DescribeGroupRequest {
   /** Name of the group; GROUP_NOT_FOUND when there is none. */
   readonly groupId: string;
+  /**
+   * Leaves out the offsets, and lists only a few of the members that own partitions. Some that have
+   * no connection and some that must give up partitions are among them, if there are any. That
+   * tells a member why it has none. Brokers before 0.5.0 describe the whole group.
+   */
+  readonly brief: boolean;
 }
 
 /** The group. */

@@ -45,6 +45,8 @@ export interface GetMetadataResponse {
    * version than an earlier one is stale.
    */
   readonly version: number;
+  /** True when the cluster's feature level lets ConsumePartition.rack take effect. Since 0.5.0. */
+  readonly hasFollowerReads: boolean;
 }
 
 /** One broker, at the address of the listener that the client came through. */

@@ -21,7 +21,7 @@ export interface RepairNowResponse {
   readonly repairs: RepairsDescription | null;
 }
 
-/** Evens out replicas and preferred leaders. */
+/** Evens out disk use, replicas and preferred leaders. */
 export interface RebalanceRequest {
   /** Only lists the changes, as waiting ones. Default false. */
   readonly validateOnly: boolean;
@@ -160,4 +160,9 @@ export interface BrokerRepairState {
   readonly replicaBytes: number;
   /** Replicas that move to it or away from it now. */
   readonly movingCount: number;
+  /**
+   * How much of the space that replicas can use on its disk is taken, 0 to 100. Absent when
+   * unknown.
+   */
+  readonly diskUsePercent?: number;
 }

@@ -197,16 +197,20 @@ export class HostedGroup implements RaftGroup {
     this.#options.host.markDirty(this);
   }
 
+  announceCommitsTo(follower: number, isOn: boolean): void {
+    this.node.announceCommitsTo(follower, isOn);
+  }
+
   status(): GroupStatus {
-    return {
+    // A scrape asks every group, and a spread would copy each status field by field.
+    return Object.assign(this.node.status(), {
       group: this.group,
       nextOffset: this.nextOffset,
       durableIndex: this.#storage.durableIndex,
       recentCommitIndex: this.#leadership.sampleCommit(),
       failure: this.#failure,
       stoppedReplicas: this.members.others.filter((id) => this.stoppedPeers.has(id)),
-      ...this.node.status(),
-    };
+    });
   }
 
   /** A tick of the host, for a group that is awake. */

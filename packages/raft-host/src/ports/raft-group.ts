@@ -183,5 +183,7 @@ export interface RaftGroup extends Replication {
    * learner or about to become one.
    */
   transferLeadership(to: ReplicaId): void;
+  /** Turns `announceCommits` on or off for one follower, until this leadership ends. */
+  announceCommitsTo(follower: ReplicaId, isOn: boolean): void;
   status(): GroupStatus;
 }

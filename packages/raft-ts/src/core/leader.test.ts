@@ -126,6 +126,20 @@ function tells(sent: readonly Message[], to: ReplicaId, commit: number): boolean
 }
 
 describe("a leader that does not announce commits", () => {
+  it("announces them to one follower while that is asked for", () => {
+    const leader = new Leader({ announceCommits: false });
+    const commit = (index, isOn) => {
+      leader.raft.announceCommitsTo(3, isOn);
+      leader.raft.propose(Uint8Array.of(1));
+      leader.work();
+      leader.acknowledge(2, index);
+      leader.acknowledge(3, index);
+      return leader.work();
+    };
+    expect(commit(2, true)).toMatchObject([{ type: "append", to: 3, commit: 2, entries: [] }]);
+    expect(commit(3, false)).toEqual([]);
+  });
+
   it("sends them with the next entries or heartbeat", () => {
     const leader = new Leader({ announceCommits: false });
     leader.raft.propose(Uint8Array.of(1));

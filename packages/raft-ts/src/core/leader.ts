@@ -140,8 +140,9 @@ function handleAcknowledgement(
   if (maybeCommit(state, leader)) {
     releaseDeferredReads(state, leader);
     if (announceCommits) broadcastAppend(state, leader);
-  } else if (announceCommits && isOther && progress.canBumpCommit(state.log.committed)) {
-    maybeSendAppend(state, progress, "even-if-empty");
+    else for (const each of leader.progress.items) if (each.wantsCommits) sendCommit(state, each);
+  } else if (announceCommits || progress.wantsCommits) {
+    sendCommit(state, progress);
   }
   if (!isOther) return;
   // The acknowledgement made room for more appends in flight.
@@ -149,6 +150,11 @@ function handleAcknowledgement(
   if (progress.id === leader.transferee && progress.match === state.log.lastIndex) {
     sendTimeoutNow(state, progress.id);
   }
+}
+
+function sendCommit(state: ReplicaState, progress: Progress): void {
+  if (progress.id === state.id || !progress.canBumpCommit(state.log.committed)) return;
+  maybeSendAppend(state, progress, "even-if-empty");
 }
 
 function handleHeartbeatResponse(

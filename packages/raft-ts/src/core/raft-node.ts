@@ -204,6 +204,16 @@ export class RaftNode {
     }
   }
 
+  /**
+   * On a leader without `announceCommits`: whether `peer` learns each new commit index at once all
+   * the same. The choice ends with the leadership.
+   */
+  announceCommitsTo(peer: ReplicaId, isOn: boolean): void {
+    const { role } = this.#state;
+    const progress = role.name === "leader" ? role.progress.find(peer) : undefined;
+    if (progress !== undefined) progress.wantsCommits = isOn;
+  }
+
   /** The transport lost a message to `peer`: probe it instead of streaming. */
   reportUnreachable(peer: ReplicaId): void {
     const { role } = this.#state;

@@ -2,7 +2,12 @@ import type { GroupNumber } from "@stratalog/base";
 import type { PartitionKeys } from "@stratalog/key-index";
 import type { GroupDescriptor, RecoveredGroup } from "@stratalog/log-store";
 import type { PartitionImage, TopicImage } from "@stratalog/metadata";
-import type { ArchiveChecks, PartitionService, ReplicaLog } from "@stratalog/partition";
+import type {
+  ArchiveChecks,
+  LeasedReplica,
+  PartitionService,
+  ReplicaLog,
+} from "@stratalog/partition";
 import type { PartitionQueues, QueueBackup, ScheduleReports } from "@stratalog/queues";
 import type { GroupListener, RaftGroup } from "@stratalog/raft-host";
 import type { TransactionStatus } from "@stratalog/transactions";
@@ -40,6 +45,7 @@ export interface HostedReplica {
   readonly appliedIndex: number;
   /** Operations for clients; absent for replicas of a state machine. */
   readonly service?: PartitionService;
+  readonly leased?: LeasedReplica;
   readonly queues?: PartitionQueues;
   readonly queueBackup?: Pick<QueueBackup, "save" | "release">;
   readonly schedules?: ScheduleReports;

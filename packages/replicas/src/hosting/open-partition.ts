@@ -11,6 +11,7 @@ import {
   PartitionReplica,
   type PartitionReplicaOptions,
   PartStore,
+  type RackRoutes,
   type StoragePressure,
 } from "@stratalog/partition";
 import type { QueueOptions, QueuePart } from "@stratalog/queues";
@@ -61,6 +62,8 @@ export interface PartitionOpenerOptions {
   readonly archives: ReplicaArchives;
   /** How a partition asks about a transactional producer. Without it their batches are refused. */
   readonly askCoordinator?: (group: GroupNumber) => AskCoordinator;
+  /** Without it leaders serve all readers. */
+  readonly racks?: (group: GroupNumber) => RackRoutes;
   /** Without it no replica is compacted. */
   readonly cleaning?: (group: GroupNumber) => ReplicaCleaning;
 }
@@ -106,6 +109,7 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
       listener: replica,
       appliedIndex: replica.appliedIndex,
       service: replica,
+      leased: replica,
       attach: (raftGroup) => {
         replica.attach(raftGroup);
         cleaning?.update(replica, config, partition);
@@ -149,6 +153,7 @@ function fixedOptions(
     recordsMax: () =>
       featureLevel() >= LEVEL.largeBatches ? STORED_RECORDS_MAX : BATCH_RECORDS_MAX,
     askCoordinator: options.askCoordinator?.(group),
+    racks: options.racks?.(group),
     snapshots: { store: keyValue, key: snapshotKey(group) },
   };
 }

@@ -4,11 +4,28 @@ import { declareCall, jsonBody } from "@stratalog/raft-host";
 
 const count = shape.integer(0);
 
+const diskShape = shape.object({
+  /** The same for brokers that share a file system. */
+  id: shape.text,
+  totalBytes: count,
+  /** Free bytes above the reserve. */
+  freeBytes: count,
+  /** Bytes of this broker's replicas, including those that are being copied to it. */
+  replicaBytes: count,
+  /** `replicaBytes`, plus the old files that the broker deletes when it needs room. */
+  heldBytes: count,
+});
+
+/** One measurement of a broker's disk. */
+export type DiskReport = Shaped<typeof diskShape>;
+
 const reportShape = shape.object({
   /** Bytes that new replicas may take on its disk. */
   roomBytes: count,
   /** Whether its disk refuses producers. */
   isFull: shape.flag,
+  /** From `LEVEL.diskUse` on, as is `peakBytes` below. */
+  disk: shape.optional(diskShape),
   /** Logs in its data directory, the controller's included. */
   logCount: count,
   /** damaged: a replica here cannot run. behind: a follower of a group led here is out of sync. */
@@ -34,7 +51,9 @@ const reportShape = shape.object({
     }),
   ),
   /** Sizes of its replicas; empty unless the request has `withSizes`. */
-  sizes: shape.list(shape.object({ group: groupShape, sizeBytes: count })),
+  sizes: shape.list(
+    shape.object({ group: groupShape, sizeBytes: count, peakBytes: shape.optional(count) }),
+  ),
 });
 
 /** What a broker knows of its disk and its replicas. A healthy broker's report is a few bytes. */

@@ -18,7 +18,9 @@ import {
 } from "@stratalog/metadata";
 import type { BrokerReport } from "./broker-report.ts";
 import { CatchUps } from "./catch-ups.ts";
+import { ClusterDisks } from "./cluster-disks.ts";
 import { Outages } from "./outages.ts";
+import { CYCLE_MS, Peaks } from "./peaks.ts";
 
 /** When a broker or a replica counts as lost, so that the controller replaces it. */
 export interface HealthRules {
@@ -48,6 +50,7 @@ const BRAKED =
  * needless repairs after a failover.
  */
 export class HealthWatch implements ClusterHealth {
+  readonly disks = new ClusterDisks();
   readonly #rules: HealthRules;
   readonly #brokerOutages: Outages<BrokerId>;
   /** By `keyOf`. A replica's outage is timed only while its broker answers. */
@@ -60,6 +63,9 @@ export class HealthWatch implements ClusterHealth {
   /** Per group, the epoch of a replica that was reported damaged, and when. Kept for a minute. */
   readonly #lastDamage = new Map<GroupNumber, { readonly epoch: number; readonly atMs: number }>();
   readonly #sizeBytes = new Map<GroupNumber, number>();
+  readonly #reportedPeakBytes = new Map<GroupNumber, number>();
+  /** No broker knows the peak of a group whose replicas have all just moved. */
+  readonly #seenPeakBytes = new Peaks<GroupNumber>(CYCLE_MS);
   readonly #copiedBytes = new Map<GroupNumber, number>();
   #reports: ReadonlyMap<BrokerId, BrokerReport> = new Map();
   #image = emptyImage();
@@ -94,6 +100,7 @@ export class HealthWatch implements ClusterHealth {
     this.#noteTroubles();
     this.#noteSuspects();
     this.#noteSizes();
+    this.disks.update([...image.brokers.keys()], reports, nowMs);
   }
 
   /** Counts the brokers and replicas that are out now as lost, without waiting `lostAfterMs`. */
@@ -108,10 +115,12 @@ export class HealthWatch implements ClusterHealth {
       return { state: this.lostInMs(broker) === 0 ? "lost" : "away", roomBytes: 0 };
     }
     const { roomBytes } = report;
-    if (this.#rules.maintenanceLeftMs(broker) > 0) return { state: "drained", roomBytes };
+    const disk = this.disks.of(broker);
+    if (this.#rules.maintenanceLeftMs(broker) > 0) return { state: "drained", roomBytes, disk };
     const upMs = this.#nowMs - (this.#upSinceMs.get(broker) ?? this.#nowMs);
     const isSuspect = this.#nowMs < (this.#suspectUntilMs.get(broker) ?? 0);
-    return { state: upMs >= this.#rules.steadyAfterMs ? "steady" : "up", roomBytes, isSuspect };
+    const state = upMs >= this.#rules.steadyAfterMs ? "steady" : "up";
+    return { state, roomBytes, isSuspect, disk };
   }
 
   /** Time until a broker that is away counts as lost; Infinity if only an operator can decide. */
@@ -145,6 +154,10 @@ export class HealthWatch implements ClusterHealth {
 
   sizeBytesOf(group: GroupNumber): number {
     return this.#sizeBytes.get(group) ?? 0;
+  }
+
+  peakBytesOf(group: GroupNumber): number {
+    return Math.max(this.#seenPeakBytes.of(group), this.#reportedPeakBytes.get(group) ?? 0);
   }
 
   copiedBytesOf(group: GroupNumber): number {
@@ -206,9 +219,12 @@ export class HealthWatch implements ClusterHealth {
 
   #noteSizes(): void {
     this.#sizeBytes.clear();
+    this.#reportedPeakBytes.clear();
     this.#copiedBytes.clear();
     for (const { sizes, copies } of this.#reports.values()) {
-      for (const { group, sizeBytes } of sizes) {
+      for (const { group, sizeBytes, peakBytes = 0 } of sizes) {
+        this.#seenPeakBytes.note(group, sizeBytes, this.#nowMs);
+        this.#reportedPeakBytes.set(group, Math.max(peakBytes, this.peakBytesOf(group)));
         this.#sizeBytes.set(group, Math.max(sizeBytes, this.sizeBytesOf(group)));
       }
       for (const { group, copiedBytes } of copies) {

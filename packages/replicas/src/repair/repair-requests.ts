@@ -57,6 +57,7 @@ export const REPAIR_REQUEST = declareCall<RepairRequest, RepairsView>({
           lostInMs: shape.optional(count),
           replicaCount: count,
           replicaBytes: count,
+          diskUsePercent: shape.optional(count),
           movingCount: count,
         }),
       ),

@@ -110,13 +110,18 @@ export class RepairTerm {
   async round(): Promise<void> {
     const { view } = this.#options;
     // Sizes add an entry per replica to each report, so they are asked for only when needed.
-    const withSizes = this.isBusy;
+    let withSizes = this.isBusy;
     await this.#survey(withSizes);
-    const upkeep = upkeepCommands(view.image, this.#reports);
+    const upkeep = upkeepCommands(view.image, this.#reports, this.#health.disks);
     await this.#submitAll(upkeep.map((command) => this.#submit(command)));
     const isIdle = this.#health.isCalm && this.#idleImage === view.image;
     this.#idleRoundCount = isIdle ? this.#idleRoundCount + 1 : 0;
     if (isIdle && this.#planAgeMs < IDLE_PLAN_MS) return;
+    // Without sizes, a plan would not notice that one disk is fuller than another.
+    if (!withSizes && this.#health.disks.areSeveral) {
+      withSizes = true;
+      await this.#survey(withSizes);
+    }
     const changes = this.#plan();
     // A plan made without sizes is not carried out, since it could overfill a disk. Planning has
     // set `isBusy`, so the repeated round asks for the sizes.

@@ -144,12 +144,14 @@ function brokerViews(
     .map((brokerId) => {
       const { state } = health.brokerOf(brokerId);
       const lostInMs = Math.ceil(health.lostInMs(brokerId));
+      const use = health.disks.useOf(brokerId);
       return {
         brokerId,
         state: state === "away" || state === "lost" ? state : "up",
         ...(state === "away" && Number.isFinite(lostInMs) && { lostInMs }),
         replicaCount: counts.of(brokerId),
         replicaBytes: bytes.of(brokerId),
+        ...(use !== undefined && { diskUsePercent: Math.round(100 * use) }),
         movingCount: moving.filter(({ from, to }) => [...from, ...to].includes(brokerId)).length,
       };
     });

@@ -1,10 +1,13 @@
 import { type BrokerId, type Clock, CONTROLLER_GROUP, type Logger } from "@stratalog/base";
+import type { FileSystem } from "@stratalog/log-store";
+import { LEVEL } from "@stratalog/metadata";
 import type { Controller, Repairs, RepairsView } from "@stratalog/services";
 import type { ReplicaRegistry } from "../hosting/replica-registry.ts";
 import type { LocalBroker } from "../local-broker.ts";
 import { REPAIR_REPORT } from "./broker-report.ts";
 import { MemberChanges } from "./member-changes.ts";
 import { OldFiles } from "./old-files.ts";
+import { OwnDisk, reportable } from "./own-disk.ts";
 import { ownReport } from "./own-report.ts";
 import type { RepairConfig } from "./repair-config.ts";
 import { REPAIR_REQUEST, repairsAtController } from "./repair-requests.ts";
@@ -21,6 +24,9 @@ export interface RepairOptions {
   readonly maintenanceLeftMs: (broker: BrokerId) => number;
   /** Whether the stored metadata has everything committed before this broker started. */
   readonly isCurrent: () => boolean;
+  readonly fileSystem: FileSystem;
+  /** The log store's directory. */
+  readonly directory: string;
   /** Free bytes of the data directory's disk. */
   readonly freeBytes: () => number;
   /** Free bytes below which producers are refused. */
@@ -68,6 +74,7 @@ export function startRepairs(local: LocalBroker, options: RepairOptions): Runnin
     controllerTerm: () =>
       controller.group?.isLeaderReady === true ? controller.group.term : undefined,
   });
+  const ownDisk = new OwnDisk({ ...options, ...shared, logs: local.logs });
   const oldFiles = new OldFiles({
     ...shared,
     brokerId: local.brokerId,
@@ -75,14 +82,23 @@ export function startRepairs(local: LocalBroker, options: RepairOptions): Runnin
     wasLed: (group) => leaders.leaderOf(group) !== undefined,
     logs: local.logs,
     keepMs: config.keepFilesMs,
-    needsRoom: () => roomBytes(options) === 0,
+    needsRoom: () => roomBytes(options) === 0 || ownDisk.isFilling,
     wallClock: options.wallClock,
   });
-  REPAIR_REPORT.serve(calls, ({ withSizes }) => ({
-    roomBytes: roomBytes(options),
-    ...ownReport(local, replicas, withSizes),
-    steps: members.steps,
-  }));
+  REPAIR_REPORT.serve(calls, ({ withSizes }) => {
+    const report = {
+      roomBytes: roomBytes(options),
+      ...ownReport(local, replicas, withSizes),
+      steps: members.steps,
+    };
+    const disk = view.image.featureLevel >= LEVEL.diskUse ? ownDisk.report() : undefined;
+    if (disk === undefined) return report;
+    const sizes = report.sizes.map((size) => ({
+      ...size,
+      peakBytes: ownDisk.peakBytes.of(size.group),
+    }));
+    return { ...report, disk, sizes };
+  });
   REPAIR_REQUEST.serve(calls, (request) => repairer.handle(request));
   return {
     requests: repairsAtController({ ...shared, leaders }),
@@ -101,6 +117,5 @@ export function startRepairs(local: LocalBroker, options: RepairOptions): Runnin
  * stay clear of that point, copies leave twice the reserve free.
  */
 function roomBytes({ freeBytes, reserveBytes }: RepairOptions): number {
-  const bytes = Math.floor(freeBytes() - 2 * reserveBytes);
-  return bytes > 0 ? Math.min(bytes, Number.MAX_SAFE_INTEGER) : 0;
+  return reportable(freeBytes() - 2 * reserveBytes);
 }

@@ -8,6 +8,7 @@ import {
   stayingBrokers,
 } from "@stratalog/metadata";
 import type { BrokerReport } from "./broker-report.ts";
+import type { ClusterDisks } from "./cluster-disks.ts";
 
 /** Replication factor of `growsWithCluster` topics once the cluster has this many brokers. */
 const GROWN_FACTOR = 3;
@@ -16,14 +17,16 @@ const TOPICS_MAX = 100;
 
 /**
  * The controller's routine commands besides moves of replicas. They remove a decommissioned broker
- * once it is empty, mark full disks, and raise replication factors in a cluster that has grown.
+ * once it is empty, mark full and heavy disks, and raise replication factors in a cluster that has
+ * grown.
  */
 export function upkeepCommands(
   image: MetadataImage,
   reports: ReadonlyMap<BrokerId, BrokerReport>,
+  disks: ClusterDisks,
 ): readonly ControllerCommand[] {
   const ofBrokers = [...image.brokers.keys()].flatMap(
-    (id) => brokerCommand(image, id, reports.get(id)) ?? [],
+    (id) => brokerCommand(image, id, reports.get(id), disks) ?? [],
   );
   return [...ofBrokers, ...factorCommands(image)];
 }
@@ -32,8 +35,9 @@ function brokerCommand(
   image: MetadataImage,
   brokerId: BrokerId,
   report: BrokerReport | undefined,
+  disks: ClusterDisks,
 ): ControllerCommand | undefined {
-  const { status, isFull } = brokerStateOf(image, brokerId);
+  const { status, isFull, isHeavy = false } = brokerStateOf(image, brokerId);
   // A leaving broker is removed once it has deleted its logs and the metadata places no replica on
   // it. A broker without a report may be gone for good, so its logs are not waited for.
   const isEmptied =
@@ -45,6 +49,9 @@ function brokerCommand(
   // The mark is cleared only with room to spare. A disk that hovers at its limit would otherwise
   // flood the controller's log with changes.
   const shouldBeFull = report.isFull || (isFull && report.roomBytes === 0);
+  if (disks.isHeavy(brokerId, isHeavy) !== isHeavy) {
+    return { type: "mark-disk", brokerId, isFull: shouldBeFull, isHeavy: !isHeavy };
+  }
   return shouldBeFull === isFull
     ? undefined
     : { type: "mark-disk", brokerId, isFull: shouldBeFull };

@@ -16,9 +16,12 @@ import {
   Machines,
   type MetadataImage,
   partitionGroup,
+  type PlacedGroup,
   type TopicImage,
   topicByName,
   topicsByName,
+  type VitalRack,
+  vitalRacks,
 } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
@@ -80,6 +83,8 @@ export interface ClusterOverview {
   readonly removedBrokerIds: readonly BrokerId[];
   /** Empty in a cluster on one machine. */
   readonly machineRisks: readonly VitalMachine[];
+  /** Empty in a cluster in one rack. */
+  readonly rackRisks: readonly VitalRack[];
   /** Without internal topics. */
   readonly topicCount: number;
   readonly partitionCount: number;
@@ -164,7 +169,8 @@ export class ClusterService {
         .filter(({ status }) => status === "removed")
         .map(({ brokerId }) => brokerId)
         .toSorted((a, b) => a - b),
-      machineRisks: machineRisksOf(image, topics),
+      machineRisks: new Machines(image).risks(groupsOf(image, topics)),
+      rackRisks: vitalRacks(image, groupsOf(image, topics)),
       topicCount: clientTopics.length,
       partitionCount: clientTopics.reduce((sum, topic) => sum + topic.partitions.length, 0),
     };
@@ -267,14 +273,9 @@ function increment(counts: Map<BrokerId, number>, key: BrokerId): void {
   counts.set(key, (counts.get(key) ?? 0) + 1);
 }
 
-function machineRisksOf(
-  image: MetadataImage,
-  topics: readonly TopicImage[],
-): readonly VitalMachine[] {
-  const machines = new Machines(image);
-  if (!machines.areShared) return [];
-  const partitions = topics.flatMap((topic) =>
-    topic.partitions.map((set) => partitionGroup(topic, set)),
-  );
-  return machines.risks([controllerGroup(image), ...partitions]);
+function* groupsOf(image: MetadataImage, topics: readonly TopicImage[]): Iterable<PlacedGroup> {
+  yield controllerGroup(image);
+  for (const topic of topics) {
+    for (const partition of topic.partitions) yield partitionGroup(topic, partition);
+  }
 }

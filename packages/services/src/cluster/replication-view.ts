@@ -43,28 +43,31 @@ export function replicationView(sources: ReplicationSources): ReplicationView {
   const { replicas } = sources;
   return {
     damagedReplicaCount: replicas.damagedCount,
-    partitions: replicas.ledPartitions().map((led) => ({
-      topic: led.topic,
-      partition: led.partition,
-      leaderEpoch: led.term,
-      commitIndex: led.commitIndex,
-      lastIndex: led.lastIndex,
-      ...extentOf(sources, led),
-      followers: led.followers.map((follower) => ({
-        brokerId: follower.brokerId,
-        lagBatches: follower.lagEntries,
-        isInSync: isInSync(sources, follower),
-      })),
-    })),
+    partitions: replicas.ledPartitions().map((led) => ledPartitionView(sources, led)),
   };
 }
 
-function extentOf({ replicas }: ReplicationSources, { topic, partition }: LedPartition): LogExtent {
-  const place = replicas.lookup(topic, partition);
-  if (place.kind !== "local") return { logStartOffset: 0, highWatermark: 0, sizeBytes: 0 };
-  const { logStartOffset, highWatermark, sizeBytes, compaction, archive } =
-    place.replica.describe();
-  return { logStartOffset, highWatermark, sizeBytes, compaction, archive };
+/** Names each field, because spreads are several times slower and this runs for every partition. */
+function ledPartitionView(sources: ReplicationSources, led: LedPartition): LedPartitionView {
+  const place = sources.replicas.lookup(led.topic, led.partition);
+  const extent = place.kind === "local" ? place.replica.describe() : undefined;
+  return {
+    topic: led.topic,
+    partition: led.partition,
+    leaderEpoch: led.term,
+    commitIndex: led.commitIndex,
+    lastIndex: led.lastIndex,
+    logStartOffset: extent?.logStartOffset ?? 0,
+    highWatermark: extent?.highWatermark ?? 0,
+    sizeBytes: extent?.sizeBytes ?? 0,
+    compaction: extent?.compaction,
+    archive: extent?.archive,
+    followers: led.followers.map((follower) => ({
+      brokerId: follower.brokerId,
+      lagBatches: follower.lagEntries,
+      isInSync: isInSync(sources, follower),
+    })),
+  };
 }
 
 /** Number of partitions led here with a replica that is not in sync. */

@@ -10,6 +10,7 @@ import { TransactionRights } from "../transactions/transaction-rights.ts";
 import {
   type ConsumePush,
   hasOtherHolder,
+  newSubscription,
   type PartitionSubscription,
   type SubscribeRequest,
 } from "./subscription.ts";
@@ -80,8 +81,8 @@ export class ConsumeSession {
   /** Content of the next message; `#pushedBytes` is the size of its batches. */
   #pushes: ConsumePush[] = [];
   #pushedBytes = 0;
-  /** Errors in `#pushes`. */
-  #waitingErrors = 0;
+  /** Pushes in `#pushes` that have ended their subscriptions. */
+  #waitingEnds = 0;
   #creditBytes = 0;
   #readCount = 0;
   readonly #quotaPause: QuotaPause;
@@ -121,9 +122,17 @@ export class ConsumeSession {
     });
   }
 
-  /** Subscriptions that count towards the limit, including failed ones whose error is unsent. */
+  /** Subscriptions that count towards the limit, including ended ones whose last push is unsent. */
   get heldCount(): number {
-    return this.#subscriptions.size + this.#waitingErrors;
+    return this.#subscriptions.size + this.#waitingEnds;
+  }
+
+  /** Whether a follower serves one of the subscriptions. */
+  get readsFollower(): boolean {
+    for (const { rack, replica } of this.#subscriptions.values()) {
+      if (rack !== undefined && !replica.isLeader) return true;
+    }
+    return false;
   }
 
   get creditBytes(): number {
@@ -146,22 +155,7 @@ export class ConsumeSession {
     }
     try {
       const replica = this.#finder.find(request, "fetch", this.#principal);
-      const subscription: PartitionSubscription = {
-        id,
-        topic: request.topic,
-        replica,
-        leaderEpoch: request.leaderEpoch,
-        // Recoding would give a damaged batch a good checksum.
-        readerChecks: request.readerChecks === true && !this.#mayRecode,
-        offset: request.offset,
-        generation: 0,
-        isPaused: false,
-        isReading: false,
-        hasChanged: false,
-        isQueued: false,
-        announced: undefined,
-        stopListening: () => {},
-      };
+      const subscription = newSubscription(request, replica, this.#mayRecode);
       this.#subscriptions.set(id, subscription);
       subscription.stopListening = replica.onAvailable(() => this.#enqueue(subscription));
       this.#enqueue(subscription);
@@ -274,7 +268,7 @@ export class ConsumeSession {
       const pushes = this.#pushes;
       this.#pushes = [];
       this.#pushedBytes = 0;
-      this.#waitingErrors = 0;
+      this.#waitingEnds = 0;
       this.#stream.send(pushes);
     }
   }
@@ -304,13 +298,13 @@ export class ConsumeSession {
   }
 
   #read(subscription: PartitionSubscription): void {
-    const { offset, generation, leaderEpoch, replica, readerChecks } = subscription;
+    const { offset, generation, leaderEpoch, replica, readerChecks, rack } = subscription;
     const roomBytes = this.#limits.messageBytes - this.#pushedBytes;
     const maxBytes = Math.min(this.#limits.partitionBytes, roomBytes, this.#creditBytes);
     const epoch = leaderEpoch === undefined ? {} : { leaderEpoch };
     const isUncommitted = this.#isUncommitted;
     try {
-      const request = { offset, maxBytes, isUncommitted, readerChecks, ...epoch };
+      const request = { offset, maxBytes, isUncommitted, readerChecks, rack, ...epoch };
       const answer = this.#readPartition(replica, request);
       if (!(answer instanceof Promise)) {
         this.#take(subscription, generation, answer);
@@ -348,7 +342,7 @@ export class ConsumeSession {
       this.#enqueue(subscription);
       return;
     }
-    const { batches, bytes, nextOffset, abortedCount, hasMore, release } = result;
+    const { batches, bytes, nextOffset, abortedCount, hasMore, release, readReplica } = result;
     // A read can pass compacted or aborted offsets without finding a batch.
     const hasAdvanced = nextOffset > subscription.offset;
     subscription.offset = nextOffset;
@@ -356,16 +350,25 @@ export class ConsumeSession {
     // The first push after a subscribe or seek is sent even when empty: it announces the
     // partition's start and end. So is one that tells which transaction the client waits for.
     const { id, announced } = subscription;
-    if (!hasAdvanced && announced !== undefined) {
+    if (!hasAdvanced && announced !== undefined && readReplica === undefined) {
       if (this.#isUncommitted || !hasOtherHolder(announced, result.bounds)) return;
     }
     subscription.announced = result.bounds;
     const bounds = this.#transactionRights.boundsFor(this.#principal, result.bounds);
+    if (readReplica !== undefined) {
+      this.#remove(id);
+      this.#waitingEnds++;
+      this.#pushes.push({ id, generation, batches, nextOffset, abortedCount, bounds, readReplica });
+      return;
+    }
     this.#creditBytes -= bytes;
     this.#pushedBytes += bytes;
     this.#quotas.charge(this.#principal, "fetch", bytes);
     if (bytes > 0) this.#quotaPause.beginIfDue();
     this.#metrics.fetched(batches.length, bytes);
+    if (subscription.rack !== undefined && !subscription.replica.isLeader) {
+      this.#metrics.fetchedFromFollower(bytes);
+    }
     this.#pushes.push({ id, generation, batches, nextOffset, abortedCount, bounds, release });
   }
 
@@ -379,7 +382,7 @@ export class ConsumeSession {
   #pushError(at: { readonly id: number; readonly generation: number }, error: unknown): void {
     this.#metrics.fetchFailed(CodedError.from(error).code);
     this.#pushes.push({ id: at.id, generation: at.generation, error });
-    this.#waitingErrors++;
+    this.#waitingEnds++;
     this.#pumpSoon();
   }
 }

@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { type Clock, CodedError } from "@stratalog/base";
 import type { FetchResult, PartitionBounds } from "@stratalog/partition";
 import {
   endOffsetOf,
@@ -13,6 +13,7 @@ import { PollSession, type PollSessionOptions } from "./poll-session.ts";
 import type { PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
 import { TransactionRights } from "../transactions/transaction-rights.ts";
 import { abortedBelow } from "./aborted-below.ts";
+import { RackReader } from "./rack-reader.ts";
 import type { RecodedReads } from "./recoded-reads.ts";
 import { ResponseBudget } from "./response-budget.ts";
 
@@ -47,15 +48,20 @@ const DECOMPRESSED_BYTES_MAX = 16 * 1024 * 1024;
 /** Reads records for clients that ask for them, decoded or in batches. */
 export class FetchService {
   readonly #options: Omit<PollSessionOptions, "principal">;
+  readonly #clock: Clock;
   readonly #finder: PartitionFinder;
   readonly #metrics: ServiceMetrics;
   readonly #recodedReads: RecodedReads;
   readonly #transactionRights: TransactionRights;
 
   constructor(
-    options: Omit<PollSessionOptions, "principal"> & { readonly recodedReads: RecodedReads },
+    options: Omit<PollSessionOptions, "principal"> & {
+      readonly recodedReads: RecodedReads;
+      readonly clock: Clock;
+    },
   ) {
     this.#options = options;
+    this.#clock = options.clock;
     this.#finder = options.finder;
     this.#metrics = options.metrics;
     this.#recodedReads = options.recodedReads;
@@ -65,6 +71,11 @@ export class FetchService {
   /** Opens a session for a client that asks for batches again and again. */
   openPollSession(principal: Principal): PollSession {
     return new PollSession({ ...this.#options, principal });
+  }
+
+  /** The state of a polling client that names its rack. It outlasts the client's sessions. */
+  rackReader(rack: string): RackReader {
+    return new RackReader(rack, this.#clock);
   }
 
   /** Waits for batches and returns them as they are stored. Rejects with a CodedError. */

@@ -6,6 +6,7 @@ import type { Principal } from "../access/principal.ts";
 import type { Quotas } from "../access/quotas.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 import type { PartitionFinder } from "../topics/partition-finder.ts";
+import type { RackReader } from "./rack-reader.ts";
 import { readUpTo } from "./read-up-to.ts";
 
 /** A partition whose topic is named, or known by its id alone. */
@@ -47,6 +48,8 @@ export interface PollLimits {
   readonly maxWaitMs: number;
   /** Also reads the records of open and aborted transactions. */
   readonly isUncommitted?: boolean;
+  /** Present when the client can continue at a follower in its rack. */
+  readonly rackReader?: RackReader | undefined;
   /** Makes the poll return at once with what it has read. */
   readonly signal: AbortSignal;
 }
@@ -88,6 +91,7 @@ export class PollSession {
   readonly #stopListening: () => void;
   #readBytes = 0;
   #isUncommitted = false;
+  #rackReader: RackReader | undefined;
   #wake: () => void = () => {};
 
   constructor(options: PollSessionOptions) {
@@ -128,6 +132,7 @@ export class PollSession {
     // Kafka's Java consumer closes with a poll of no partitions, and waits for the answer.
     if (this.#entries.size === 0) return [];
     this.#setIsolation(limits.isUncommitted ?? false);
+    this.#rackReader = limits.rackReader;
     let isOver = limits.maxWaitMs <= 0 || limits.signal.aborted;
     const end = (): void => {
       isOver = true;
@@ -186,7 +191,7 @@ export class PollSession {
       if ("error" in outcome) {
         isEnough = true;
       } else {
-        const { bytes, hasMore, holeEpoch, release } = outcome.result;
+        const { bytes, hasMore, holeEpoch, release, readReplica } = outcome.result;
         if (this.#readBytes > 0 && this.#readBytes + bytes > maxBytes) {
           // Only the poll's first batch may exceed `maxBytes`, so this read waits for the next
           // poll.
@@ -198,8 +203,8 @@ export class PollSession {
         // The read stopped at a byte limit, so waiting adds nothing to it. A client with a backlog
         // could otherwise wait for `minBytes` in every poll.
         if (bytes > 0 && hasMore) isEnough = true;
-        // Only an answer moves the client past a hole.
-        if (bytes === 0 && holeEpoch !== undefined) isEnough = true;
+        // Only an answer moves the client past a hole, or to another broker.
+        if (bytes === 0 && (holeEpoch !== undefined || readReplica !== undefined)) isEnough = true;
       }
       this.#outcomes.set(entry, outcome);
     }
@@ -214,6 +219,7 @@ export class PollSession {
         offset,
         maxBytes: Math.min(maxBytes, roomBytes),
         isUncommitted: this.#isUncommitted,
+        rack: this.#rackReader?.rackFor(keyOf(entry.partition)),
         ...(leaderEpoch === undefined ? {} : { leaderEpoch }),
       });
       const result = read instanceof Promise ? await read : read;
@@ -274,6 +280,12 @@ export class PollSession {
     }
   }
 
+  #noteRackRead({ partition, replica }: Entry, { bytes, readReplica }: PolledRead): void {
+    if (replica?.isLeader === false) this.#options.metrics.fetchedFromFollower(bytes);
+    if (readReplica === undefined) return;
+    this.#rackReader?.noteRedirect(keyOf(partition), partition.offset);
+  }
+
   /** Builds the poll's answer from the outcomes, and clears them for the next poll. */
   #takeResults(answer: "all" | "changed"): readonly PolledResult[] {
     const results: PolledResult[] = [];
@@ -287,6 +299,7 @@ export class PollSession {
         if (answer === "changed" && !isNews) continue;
         entry.reported = bounds;
         if (bytes > 0) metrics.fetched(batches.length, bytes);
+        if (this.#rackReader !== undefined) this.#noteRackRead(entry, outcome.result);
       }
       results.push({ ...entry.partition, ...outcome });
       // The entry stays due: until the client sets another offset, the next poll repeats this
@@ -311,8 +324,8 @@ function endsInHole({ batches, nextOffset }: FetchResult, fromOffset: number): b
   return nextOffset > (last === undefined ? fromOffset : endOffsetOf(last, 0));
 }
 
-function hasAdvanced({ bytes, holeEpoch }: PolledRead): boolean {
-  return bytes > 0 || holeEpoch !== undefined;
+function hasAdvanced({ bytes, holeEpoch, readReplica }: PolledRead): boolean {
+  return bytes > 0 || holeEpoch !== undefined || readReplica !== undefined;
 }
 
 function haveEndsMoved(before: PartitionBounds | undefined, now: PartitionBounds): boolean {

@@ -8,6 +8,7 @@ export interface PartitionSubscription {
   readonly replica: PartitionService;
   readonly leaderEpoch: number | undefined;
   readonly readerChecks: boolean;
+  readonly rack: string | undefined;
   /** Next offset to read. */
   offset: number;
   /** Number of the client's last seek. Results of reads from before it are dropped. */
@@ -42,6 +43,33 @@ export interface SubscribeRequest {
   readonly leaderEpoch?: number;
   /** The client verifies checksums, and subscribes again without this when one is wrong. */
   readonly readerChecks?: boolean;
+  /** The client's rack, if it can continue at a follower there. */
+  readonly rack?: string | undefined;
+}
+
+/** A subscription that has not been read yet. */
+export function newSubscription(
+  request: SubscribeRequest,
+  replica: PartitionService,
+  mayRecode: boolean,
+): PartitionSubscription {
+  return {
+    id: request.id,
+    topic: request.topic,
+    replica,
+    leaderEpoch: request.leaderEpoch,
+    // Recoding would give a damaged batch a good checksum.
+    readerChecks: request.readerChecks === true && !mayRecode,
+    rack: request.rack,
+    offset: request.offset,
+    generation: 0,
+    isPaused: false,
+    isReading: false,
+    hasChanged: false,
+    isQueued: false,
+    announced: undefined,
+    stopListening: () => {},
+  };
 }
 
 /** Batches or an error of one subscription. */
@@ -53,6 +81,8 @@ export type ConsumePush =
       readonly nextOffset: number;
       readonly abortedCount: number;
       readonly bounds: PartitionBounds;
+      /** The subscription has ended, and the client continues at this broker. */
+      readonly readReplica?: number;
       /** Called once the batches were copied; see `FetchResult`. */
       readonly release?: (() => void) | undefined;
     }

@@ -109,7 +109,9 @@ export class GroupService {
   async describe(groupId: string, { principal }: Pick<Call, "principal">): Promise<GroupDetails> {
     this.#check(groupId, "describeGroup", principal);
     const group = await this.#coordinator.describeGroup(groupId);
-    return withTopics(group, (topic) => this.#access.allows(principal, "describeTopic", topic));
+    const isVisible = (topic: string): boolean =>
+      this.#access.allows(principal, "describeTopic", topic);
+    return namesIn(group).every(isVisible) ? group : withTopics(group, isVisible);
   }
 
   async delete(groupId: string, { principal }: Pick<Call, "principal">): Promise<void> {
@@ -123,6 +125,18 @@ export class GroupService {
   }
 }
 
+const namesByGroup = new WeakMap<GroupDetails, readonly string[]>();
+
+/** All names that `withTopics` asks about. Many callers may share one description. */
+function namesIn(group: GroupDetails): readonly string[] {
+  const known = namesByGroup.get(group);
+  if (known !== undefined) return known;
+  const names = new Set<string>();
+  withTopics(group, (name) => names.add(name).has(name));
+  namesByGroup.set(group, [...names]);
+  return [...names];
+}
+
 /** A group without the topics, prefixes and patterns that the caller may not see. */
 function withTopics(group: GroupDetails, isVisible: (topic: string) => boolean): GroupDetails {
   const hasVisibleTopic = ({ topic }: { readonly topic: string }): boolean => isVisible(topic);
@@ -133,7 +147,7 @@ function withTopics(group: GroupDetails, isVisible: (topic: string) => boolean):
       ...member,
       topics: member.topics.filter(isVisible),
       topicPrefixes: member.topicPrefixes.filter((prefix) => isVisible(`${prefix}*`)),
-      topicPattern: isVisible("*") ? member.topicPattern : "",
+      topicPattern: member.topicPattern !== "" && isVisible("*") ? member.topicPattern : "",
       owned: member.owned.filter(hasVisibleTopic),
       target: member.target.filter(hasVisibleTopic),
     })),

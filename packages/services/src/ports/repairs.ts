@@ -32,6 +32,8 @@ export interface BrokerHealthView {
   readonly replicaCount: number;
   /** Their size, as far as it is known. */
   readonly replicaBytes: number;
+  /** The share of its disk's capacity that replicas take; absent when unknown. */
+  readonly diskUsePercent?: number;
   /** Replicas that move to it or away from it now. */
   readonly movingCount: number;
 }

@@ -10,6 +10,8 @@ export interface ServiceMetrics {
   appendFailed(code: ErrorCode): void;
   /** Batches were sent to a consumer. */
   fetched(batchCount: number, bytes: number): void;
+  /** So many of the fetched bytes came from a replica that does not lead. */
+  fetchedFromFollower(bytes: number): void;
   /** A batch was decompressed for a client that does not know its codec. */
   recoded(): void;
   fetchFailed(code: ErrorCode): void;

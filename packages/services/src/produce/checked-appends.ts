@@ -49,8 +49,7 @@ export class CheckedAppends {
     }
     return this.#recoder.inspectRecords(batch, rules).then(
       (check) => judged(request, rules, check),
-      // The thread's failure is THROTTLED, which waiting in the partition would not cure.
-      (error: unknown) => ({ ...request, waitsForRoom: false, refusal: CodedError.from(error) }),
+      (error: unknown) => ({ ...request, refusal: CodedError.from(error) }),
     );
   }
 }

@@ -1,4 +1,11 @@
-import { type Acks, type ByteBudget, type Clock, CodedError, SUBCODE } from "@stratalog/base";
+import {
+  type Acks,
+  type ByteBudget,
+  type Clock,
+  CodedError,
+  SUBCODE,
+  type Timers,
+} from "@stratalog/base";
 import type { KeyedRequest } from "@stratalog/key-index";
 import {
   resolveTopicConfig,
@@ -23,14 +30,13 @@ import { refuseConditionLists, refuseIds, refuseKeys } from "../streams/index-re
 import type { PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
 import type { TransactionRights } from "../transactions/transaction-rights.ts";
 import { CheckedAppends } from "./checked-appends.ts";
+import { ProduceRoom, type RoomPause } from "./produce-room.ts";
 
 /** Options of an append. */
 export interface ProduceOptions
   extends PartitionName,
     Pick<KeyedRequest, "expected" | "conditions" | "checksIds"> {
   readonly acks: Acks;
-  /** Whether to wait for a busy partition or disk, instead of failing at once with THROTTLED. */
-  readonly waitsForRoom?: boolean;
   /** The append fails unless the partition ends at this offset. */
   readonly expectedOffset?: number | undefined;
   readonly leaderEpoch?: number | undefined;
@@ -50,11 +56,12 @@ export interface RecordsRequest extends ProduceOptions {
 }
 
 /**
- * Appends to the partitions that this broker leads. The budget counts the bytes of unanswered
- * batches over all clients; callers check it before they read more requests.
+ * Appends to the partitions that this broker leads. A batch waits for a busy partition or disk,
+ * because a refused one would only be sent again, and later batches could overtake it. Callers read
+ * no more requests while their `RoomPause` is on.
  */
 export class ProduceService {
-  readonly budget: ByteBudget;
+  readonly room: ProduceRoom;
   readonly quotas: Quotas;
   readonly #finder: PartitionFinder;
   readonly #transactionRights: TransactionRights;
@@ -69,6 +76,7 @@ export class ProduceService {
     readonly quotas: Quotas;
     readonly budget: ByteBudget;
     readonly clock: Clock;
+    readonly timers: Timers;
     readonly metrics: ServiceMetrics;
     readonly recoder: BatchRecoder;
   }) {
@@ -76,23 +84,27 @@ export class ProduceService {
     this.#finder = options.finder;
     this.#transactionRights = options.transactionRights;
     this.quotas = options.quotas;
-    this.budget = options.budget;
+    this.room = new ProduceRoom(options.budget, options.timers);
     this.#clock = options.clock;
     this.#metrics = options.metrics;
   }
 
   /**
    * Appends one batch. Batches reach their partition in the order of the calls. Rejects with
-   * a CodedError.
+   * a CodedError. `pause` begins if the batch leaves no room for more.
    */
-  async append(request: BatchRequest, principal: Principal): Promise<ProduceResult> {
+  async append(
+    request: BatchRequest,
+    principal: Principal,
+    pause?: RoomPause,
+  ): Promise<ProduceResult> {
     const { batch, conditions } = request;
     // The keys of conditions take memory and work too, even where the batch has no record of them.
     const bytes =
       batch.byteLength + (conditions?.reduce((sum, { key }) => sum + key.length, 0) ?? 0);
     const startMs = this.#clock.monotonicMs();
     this.quotas.charge(principal, "produce", bytes);
-    this.budget.take(bytes);
+    let share: ByteBudget | undefined;
     try {
       const { replica, keys = replica } = this.#finder.findParts(request, "produce", principal);
       if (this.#configOf(request.topic).isImporting) throw stillImporting(request.topic);
@@ -100,28 +112,42 @@ export class ProduceService {
         this.#withTransactionCheck(request, principal),
         principal,
       );
-      const result = await this.#appends.append(keys, guarded, this.#rulesFor(request));
+      share = this.room.shareOf(replica);
+      this.room.take(share, bytes);
+      pause?.beginIfExhausted(share);
+      pause?.beginIfExhausted(this.room.budget);
+      const waiting = { waitsForRoom: true, ...guarded };
+      const result = await this.#appends.append(keys, waiting, this.#rulesFor(request));
       this.#metrics.appended(batch.byteLength, this.#clock.monotonicMs() - startMs);
       return result;
     } catch (error) {
       this.#metrics.appendFailed(CodedError.from(error).code);
       throw error;
     } finally {
-      this.budget.release(bytes);
+      if (share !== undefined) this.room.release(share, bytes);
     }
   }
 
-  /** Builds one uncompressed batch from the records and appends it. */
+  /** Builds one uncompressed batch from the records and appends it once there is room. */
   async appendRecords(request: RecordsRequest, principal: Principal): Promise<ProduceResult> {
-    if (this.budget.isExhausted) {
-      throw new CodedError("THROTTLED", "too many bytes in flight on this broker; retry", {
-        details: { limitBytes: this.budget.limitBytes },
-      });
-    }
     const { records, ...options } = request;
     const builder = new BatchBuilder();
     for (const record of records) builder.append(record);
-    return await this.append({ ...options, batch: builder.build() }, principal);
+    const batch = builder.build();
+    try {
+      const share = this.room.shareOf(this.#finder.find(request, "produce", principal));
+      const waiting = this.room.wait(share, batch.length, options.timeoutMs);
+      if (waiting !== undefined) {
+        const dueMs = this.#clock.monotonicMs() + options.timeoutMs;
+        await waiting;
+        options.timeoutMs = Math.max(0, Math.ceil(dueMs - this.#clock.monotonicMs()));
+      }
+    } catch (error) {
+      this.quotas.charge(principal, "produce", batch.length);
+      this.#metrics.appendFailed(CodedError.from(error).code);
+      throw error;
+    }
+    return await this.append({ ...options, batch }, principal);
   }
 
   /** Appends batches of another log at their own offsets. Rejects with a CodedError. */

@@ -2,6 +2,7 @@ import type { Timers } from "@stratalog/base";
 import type { ProduceResult } from "@stratalog/partition";
 import type { Principal } from "../access/principal.ts";
 import type { QuotaPause } from "../access/quota-pause.ts";
+import { RoomPause } from "./produce-room.ts";
 import type { BatchRequest, ProduceService } from "./produce-service.ts";
 
 /** One batch of a stream. */
@@ -45,9 +46,9 @@ const PRODUCE_SESSION_LIMITS: ProduceSessionLimits = {
 /**
  * One client's stream of batches. Each batch reaches the service synchronously, so that the
  * partition's order is the stream's order. Answers that are ready at the same time leave in one
- * message. Reading stops while the stream or the broker has too much in flight. After `close`
- * answers are dropped; the batches stay in flight and release their bytes when their partitions
- * answer.
+ * message. Reading stops while the stream, one of its partitions or the broker has too much in
+ * flight. After `close` answers are dropped; the batches stay in flight and release their bytes
+ * when their partitions answer.
  */
 export class ProduceSession {
   readonly #service: ProduceService;
@@ -61,8 +62,7 @@ export class ProduceSession {
   #isFlushScheduled = false;
   #isReading = true;
   #state: "open" | "ending" | "closed" = "open";
-  /** Set while the broker's budget of bytes in flight is exhausted; cancels the wait for room. */
-  #stopWaiting: (() => void) | undefined;
+  readonly #roomPause = new RoomPause(() => this.#pace());
   readonly #quotaPause: QuotaPause;
 
   constructor(options: {
@@ -82,7 +82,8 @@ export class ProduceSession {
       if (this.#stream.isWritable) this.#stream.send([], this.#quotaPause.leftMs);
       this.#pace();
     });
-    if (this.#quotaPause.isOn) this.#pace();
+    this.#roomPause.beginIfExhausted(this.#service.room.budget);
+    this.#pace();
   }
 
   get inflightCount(): number {
@@ -120,8 +121,7 @@ export class ProduceSession {
     this.#state = "closed";
     this.#outcomes = [];
     this.#quotaPause.cancel();
-    this.#stopWaiting?.();
-    this.#stopWaiting = undefined;
+    this.#roomPause.cancel();
   }
 
   #append(append: SessionAppend): void {
@@ -134,7 +134,7 @@ export class ProduceSession {
       this.#inflightCount--;
       this.#answer(outcome);
     };
-    this.#service.append(append, this.#principal).then(
+    this.#service.append(append, this.#principal, this.#roomPause).then(
       (result) => settle({ correlation, result }),
       (error: unknown) => settle({ correlation, error }),
     );
@@ -173,17 +173,10 @@ export class ProduceSession {
   #pace(): void {
     if (this.#state !== "open") return;
     const { inflightBytes, inflightCount } = this.#limits;
-    const { budget } = this.#service;
     const isFull =
       this.#inflightBytes >= inflightBytes ||
       this.#inflightCount + this.#outcomes.length >= inflightCount;
-    if (budget.isExhausted && this.#stopWaiting === undefined) {
-      this.#stopWaiting = budget.onRoom(() => {
-        this.#stopWaiting = undefined;
-        this.#pace();
-      });
-    }
-    const isReading = !isFull && !budget.isExhausted && !this.#quotaPause.isOn;
+    const isReading = !isFull && !this.#roomPause.isOn && !this.#quotaPause.isOn;
     if (isReading === this.#isReading) return;
     this.#isReading = isReading;
     this.#stream.setReading(isReading);

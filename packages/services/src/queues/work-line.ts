@@ -26,6 +26,8 @@ export interface WorkLineOptions {
   readonly finder: QueueFinder;
   readonly metadata: ClusterMetadata;
   readonly timers: Timers;
+  /** This broker has begun or ceased to serve a partition of the queue. */
+  readonly onLedChanged: () => void;
 }
 
 /**
@@ -48,6 +50,7 @@ export class WorkLine {
   #refreshTimer: Timer | undefined;
   #tellTimer: Timer | undefined;
   #idleCount = 0;
+  #ledCount: number | undefined;
 
   constructor(options: WorkLineOptions, queue: QueueRef, onClose: () => void) {
     this.queue = queue;
@@ -174,10 +177,14 @@ export class WorkLine {
   #refresh(): void {
     const { finder, timers } = this.#options;
     const count = finder.current(this.queue)?.topic.partitions.length ?? 0;
+    let ledCount = 0;
     for (let partition = 0; partition < count; partition++) {
       const isLed = this.#follow(partition)?.status(this.queue.number) !== undefined;
       if (isLed && !this.#serving.has(partition)) this.ready.add(partition);
+      if (isLed) ledCount++;
     }
+    if (ledCount !== (this.#ledCount ?? ledCount)) this.#options.onLedChanged();
+    this.#ledCount = ledCount;
     this.#dispatch();
     this.#refreshTimer = afterPeriod(timers, REFRESH_MS, () => {
       this.#idleCount = this.#takers.size + this.#watchers.size > 0 ? 0 : this.#idleCount + 1;

@@ -7,10 +7,11 @@ import type { Quotas } from "../access/quotas.ts";
 import type { Call } from "../call.ts";
 import { ResponseBudget } from "../fetch/response-budget.ts";
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
-import type { ClusterMetadata } from "../ports/cluster.ts";
+import type { ClusterMetadata, Leaders } from "../ports/cluster.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 import { type DecodedJob, decodeJobs } from "./decode-jobs.ts";
 import { checkHold } from "./hold-check.ts";
+import { LayoutWatch } from "./layout-watch.ts";
 import { LongPoll, type LongPollOptions } from "./long-poll.ts";
 import type { QueueFinder } from "./queue-finder.ts";
 import { type QueueInfo, queueInfo, type QueueName, type QueueRef } from "./queue-info.ts";
@@ -39,6 +40,7 @@ export interface WorkServiceOptions {
   readonly access: Access;
   readonly quotas: Quotas;
   readonly metadata: ClusterMetadata;
+  readonly leaders: Pick<Leaders, "onChange">;
   readonly metrics: ServiceMetrics;
   readonly recoder: BatchRecoder;
   readonly clock: Clock;
@@ -63,9 +65,14 @@ export class WorkService {
   /** By topic id and queue number. */
   readonly #lines = new Map<string, WorkLine>();
   readonly #holdListeners = new Map<() => void, QueueRef>();
+  readonly #layoutWatch: LayoutWatch;
 
   constructor(options: WorkServiceOptions) {
     this.#options = options;
+    this.#layoutWatch = new LayoutWatch(options.timers);
+    for (const source of [options.metadata, options.leaders, options.access]) {
+      source.onChange(() => this.#layoutWatch.noteChange());
+    }
     this.#pollOptions = {
       ...options,
       lineOf: (queue) => this.#lineOf(queue),
@@ -106,6 +113,11 @@ export class WorkService {
     };
     this.#layouts.set(topic, layouts.set(queue.number, layout));
     return layout;
+  }
+
+  /** Calls back when `layoutOf` may have another result. Returns a function that unsubscribes. */
+  onLayoutChange(callback: () => void): () => void {
+    return this.#layoutWatch.add(callback);
   }
 
   /** The queue of a share group on a topic, which is made when there is none. */
@@ -275,7 +287,8 @@ export class WorkService {
     const key = `${queue.topicId}/${queue.number}`;
     let line = this.#lines.get(key);
     if (line === undefined) {
-      line = new WorkLine(this.#options, queue, () => this.#lines.delete(key));
+      const onLedChanged = (): void => this.#layoutWatch.noteChange();
+      line = new WorkLine({ ...this.#options, onLedChanged }, queue, () => this.#lines.delete(key));
       this.#lines.set(key, line);
     }
     return line;

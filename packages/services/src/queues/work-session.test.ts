@@ -1,4 +1,5 @@
-import { describe, expect, it } from "vitest";
+import { CodedError } from "@stratalog/base";
+import { describe, expect, it, vi } from "vitest";
 import { ANONYMOUS } from "../access/principal.ts";
 import { scriptedQueue } from "../testing/scripted-queues.ts";
 import type { WorkNews } from "./work-stream.ts";
@@ -34,6 +35,17 @@ describe("a worker's stream", () => {
     await time.advanceAsync(100);
     expect(sent.flatMap(({ deliveries }) => deliveries)).toMatchObject([{ id: 7, locks: [{}] }]);
     expect(sent.filter(({ hasJobs }) => hasJobs)).toHaveLength(1);
+  });
+
+  it("checks its layout rarely while nothing changes, and soon after a change", async () => {
+    const { services, sent, at, time } = await open();
+    await time.advanceAsync(1_000);
+    const checks = vi.spyOn(services.work, "layoutOf");
+    await time.advanceAsync(30_000);
+    expect(checks).toHaveBeenCalledTimes(6);
+    at(0).refusal = new CodedError("NOT_LEADER", "another broker leads");
+    await time.advanceAsync(750);
+    expect(sent).toMatchObject([{ layout: { partitions: [] } }]);
   });
 
   it("answers waiting asks at a recall, and before its end", async () => {

@@ -1,4 +1,4 @@
-import { afterPeriod, CodedError, type Timer, type Timers } from "@stratalog/base";
+import { CodedError, type Timers } from "@stratalog/base";
 import { AbortWatch } from "./abort-watch.ts";
 import { checkJobsRequest, type JobsAnswer, type JobsRequest } from "./work-request.ts";
 import type {
@@ -18,7 +18,6 @@ const REPORTS_MAX = 10_000;
 const ASK_BYTES = 2 * 1024 * 1024;
 /** Only a single lock may make a message larger. Clients accept 16 MiB. */
 const MESSAGE_BYTES = 8 * 1024 * 1024;
-const LAYOUT_MS = 250;
 const WATCH_MS = 60_000;
 /** Without a reason each abort would make an exception with a stack. */
 const RECALLED = "recalled";
@@ -44,7 +43,7 @@ export class WorkSession {
   readonly #stopFollowingHolds: () => void;
   #layout: QueueLayout | undefined;
   #isLayoutNew = false;
-  #layoutTimer: Timer | undefined;
+  readonly #stopFollowingLayout: () => void;
   readonly #stopFollowingTime: (() => void) | undefined;
   #isFlushDue = false;
   #state: "open" | "ending" | "closed" = "open";
@@ -57,6 +56,14 @@ export class WorkSession {
     this.#aborts = new AbortWatch(worker, () => this.#flushSoon());
     checkJobsRequest(this.#requestOf({ maxJobs: 1, maxWaitMs: 0 }, AbortSignal.abort(RECALLED)));
     this.#checkLayout();
+    this.#stopFollowingLayout = work.onLayoutChange(() => {
+      try {
+        this.#checkLayout();
+      } catch (error) {
+        this.#stopFollowingLayout();
+        this.#fail(error);
+      }
+    });
     this.#stopFollowingTime = this.#timers.onSkip?.(() => this.#renewAll());
     this.#stopFollowingHolds = work.onHold(worker.queue, () => {
       this.#wasHeld = true;
@@ -130,7 +137,7 @@ export class WorkSession {
     this.#stopWatching();
     this.stopRenewing();
     this.#stopFollowingHolds();
-    this.#layoutTimer?.cancel();
+    this.#stopFollowingLayout();
     this.#aborts.close();
     for (const { locks } of this.#deliveries.splice(0)) this.#work.release(locks);
   }
@@ -186,13 +193,6 @@ export class WorkSession {
       this.#aborts.watch(layout.partitions, (at) => this.#work.abortsOf(this.#worker.queue, at));
       this.#flushSoon();
     }
-    this.#layoutTimer = afterPeriod(this.#timers, LAYOUT_MS, () => {
-      try {
-        this.#checkLayout();
-      } catch (error) {
-        this.#fail(error);
-      }
-    });
   }
 
   /** A connected worker would have renewed its locks in the time that a test has skipped. */

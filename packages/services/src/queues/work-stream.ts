@@ -90,5 +90,6 @@ export interface WorkCalls {
   abortsOf(queue: QueueRef, partition: number): AbortSource | undefined;
   release(taken: readonly PartitionJobs[]): void;
   onHold(queue: QueueRef, callback: () => void): () => void;
+  onLayoutChange(callback: () => void): () => void;
   layoutOf(queue: QueueRef, principal: Principal): QueueLayout;
 }

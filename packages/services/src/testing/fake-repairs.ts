@@ -7,6 +7,7 @@ const HEALTH: ClusterHealth = {
   brokerOf: () => ({ state: "steady", roomBytes: 1 }),
   troubleOf: () => undefined,
   sizeBytesOf: () => 0,
+  peakBytesOf: () => 0,
   copiedBytesOf: () => 0,
 };
 

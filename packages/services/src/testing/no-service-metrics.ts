@@ -5,6 +5,7 @@ export const noServiceMetrics: ServiceMetrics = {
   appended: () => {},
   appendFailed: () => {},
   fetched: () => {},
+  fetchedFromFollower: () => {},
   recoded: () => {},
   fetchFailed: () => {},
   watchInflightBytes: () => {},

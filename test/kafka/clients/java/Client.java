@@ -40,6 +40,10 @@ public final class Client {
       case "consume" -> consume(settings, topic, arguments[3], Integer.parseInt(arguments[4]));
       case "join" -> join(settings, topic, arguments[3], arguments[4]);
       case "assign" -> assign(settings, topic, arguments[3], arguments[4]);
+      case "nearby" -> {
+        settings.put("client.rack", arguments[3]);
+        read(settings, topic, 0);
+      }
       default -> throw new IllegalArgumentException(arguments[0]);
     }
   }

@@ -112,6 +112,11 @@ def read(since_ms):
     show_until_stopped(consumer)
 
 
+def nearby(rack):
+    connection["client.rack"] = rack
+    read(0)
+
+
 def show_until_stopped(consumer):
     is_stopped = []
     signal.signal(signal.SIGTERM, lambda *_: is_stopped.append(True))

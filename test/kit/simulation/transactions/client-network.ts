@@ -1,6 +1,6 @@
 import { CodedError, deferred } from "@stratalog/base";
 import type { Connection, OutgoingStream, StreamListener } from "@stratalog/client";
-import type { ServiceName } from "@stratalog/protocol";
+import type { ConsumePush, ConsumeResponse, ServiceName } from "@stratalog/protocol";
 import type { Services } from "@stratalog/services";
 import type { SimNode } from "@stratalog/simulator";
 import type { LocalConnection } from "../../../../packages/gateways/src/local/local-connection.ts";
@@ -65,6 +65,8 @@ const brokerAt = (address: string): number => Number(address.split(":").at(-1));
  */
 export class ClientNetwork {
   readonly late: LateDeliveries;
+  /** Sees each push of a consume stream before the client does. */
+  onPush: ((caller: Caller, broker: number, push: ConsumePush) => void) | undefined;
   readonly #world: World;
   readonly #lines = new WeakMap<Services, Line>();
   readonly #open = new Set<Exchange>();
@@ -199,6 +201,8 @@ export class ClientNetwork {
     const stream = this.#lineTo(broker)?.connection.open(service, method, {
       onMessage: (message) => {
         if (!this.#open.has(exchange)) return;
+        const pushes = method === "consume" ? (message as ConsumeResponse).pushes : [];
+        for (const push of pushes) this.onPush?.(caller, broker, push);
         if (isProduce) this.#step(ends, "batch answered");
         if (isProduce && this.#losesAnswer()) hangUp();
         else caller.node.scheduleNow(() => listener.onMessage(message as never));

@@ -31,13 +31,13 @@ export class ClientProcess {
   }
 
   /** The SDK as it ships. */
-  sdk(): Stratalog {
+  sdk(options: { readonly rack?: string } = {}): Stratalog {
     const { clock, timers, random } = this.node;
     const transport = { connect: (address: string) => this.#network.connect(this, address) };
     const brokers = [1, 2, 3].map((id) => `127.0.0.1:${id}`);
     return new Stratalog(
       { clock, timers, random, transport, logger: silentLogger },
-      { brokers, requestTimeoutMs: REQUEST_TIMEOUT_MS },
+      { brokers, requestTimeoutMs: REQUEST_TIMEOUT_MS, ...options },
     );
   }
 

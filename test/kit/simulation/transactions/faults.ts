@@ -27,7 +27,7 @@ type Strike = (broker: SimulatedMachine, client: ClientSlot) => void;
 /** What another level has in place of the steps and faults of transactions. */
 interface OwnFaults {
   readonly steps: readonly string[];
-  readonly strikes: Readonly<Record<string, Strike>>;
+  readonly strikes?: Readonly<Record<string, Strike>>;
 }
 
 /** Strikes brokers and clients, each time at a step of the protocol that the seed has drawn. */
@@ -139,7 +139,7 @@ export class Faults {
       ...Array.from({ length: shape.trims ? 3 : 0 }, () => "deleted records" as const),
       ...Array.from({ length: shape.moves ? 10 : 0 }, () => "move" as const),
     ];
-    if (this.#own === undefined) return kinds;
+    if (this.#own?.strikes === undefined) return kinds;
     const own = Object.keys(this.#own.strikes);
     return [...kinds.filter((kind) => !OF_TRANSACTIONS.has(kind)), ...own, ...own];
   }

@@ -25,10 +25,7 @@ export class SecondProtocol {
       step: "batch",
       // The broker owns the bytes of each attempt.
       work: ({ produce }) =>
-        produce.append(
-          { ...request, batch: append.batch.slice(), waitsForRoom: true },
-          CALL.principal,
-        ),
+        produce.append({ ...request, batch: append.batch.slice() }, CALL.principal),
     });
     world.coverage.add("second protocol: batch");
     return baseOffset;

@@ -33,9 +33,16 @@ export async function runTransactions(seed: number): Promise<TransactionRunRepor
   const world = new World(seed);
   using cluster = world.cluster;
   try {
-    await prepare(world);
-    await storm(world);
-    judge(world);
+    await prepareWorld(world);
+    const network = new ClientNetwork(world);
+    const { writers, all } = clientsOf(world, network);
+    const faults = new Faults(world, network, all);
+    world.isStormy = true;
+    for (const client of all) client.start();
+    watchPosition(new ClientProcess(world, network, "watcher"), WIRE);
+    const ending = await passStorm(world, network, faults, writers);
+    await ending.finish(world.shape.hasPipeline ? [WIRE, PIPELINE] : [WIRE]);
+    judgeHistory(world);
   } catch (error) {
     throw new SimulationFailure(seed, cluster.lines, error);
   }
@@ -43,7 +50,8 @@ export async function runTransactions(seed: number): Promise<TransactionRunRepor
   return { eventCount: kernel.eventCount, simulatedMs: nowMs, covered: coverage.counts };
 }
 
-async function prepare(world: World): Promise<void> {
+/** Starts the brokers, and creates the topics and the queue of the world's shape. */
+export async function prepareWorld(world: World): Promise<void> {
   const { cluster, shape, topics, coverage } = world;
   for (const machine of cluster.machines) {
     const { id, onLine } = machine;
@@ -103,14 +111,14 @@ function clientsOf(world: World, network: ClientNetwork) {
   return { writers, all: [...writers, ...readers] };
 }
 
-async function storm(world: World): Promise<void> {
+/** Lets the faults strike, and then waits until the brokers are back and the writers have ended. */
+export async function passStorm(
+  world: World,
+  network: ClientNetwork,
+  faults: Faults,
+  writers: readonly ClientSlot[],
+): Promise<Ending> {
   const { cluster, shape } = world;
-  const network = new ClientNetwork(world);
-  const { writers, all } = clientsOf(world, network);
-  const faults = new Faults(world, network, all);
-  world.isStormy = true;
-  for (const client of all) client.start();
-  watchPosition(new ClientProcess(world, network, "watcher"), WIRE);
   faults.aim();
   for (let passedMs = 0; passedMs < shape.stormMs; passedMs += LOOK_MS) {
     await cluster.pass(LOOK_MS);
@@ -125,10 +133,11 @@ async function storm(world: World): Promise<void> {
     ...cluster.machines.flatMap(({ id, isReady }) => (isReady ? [] : `broker ${id} is not ready`)),
     ...writers.flatMap(({ name, isRunning }) => (isRunning ? `writer ${name} hangs` : [])),
   ]);
-  await ending.finish(shape.hasPipeline ? [WIRE, PIPELINE] : [WIRE]);
+  return ending;
 }
 
-function judge({ history, coverage }: World): void {
+/** Throws if the history has an anomaly. */
+export function judgeHistory({ history, coverage }: World): void {
   const { anomalies, counts } = checkHistory(history);
   const found = anomalies.slice(0, 3).map(({ kind, text }) => `${kind}: ${text}`);
   must(found.length === 0, found.join("; "));

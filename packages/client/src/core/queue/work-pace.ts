@@ -1,10 +1,18 @@
-/** A worker takes ahead what its handlers finish in this time: about one take under load. */
-const AHEAD_MS = 25;
-/** Handlers that take longer gain little from it, and an idle worker could begin the job. */
-const QUICK_MS_MAX = 15;
+import { RoundTrip } from "../round-trip.ts";
+
+/** A worker takes ahead what its handlers finish in at least this time: one take under load. */
+const AHEAD_MS_MIN = 25;
+/** A distant worker allows for a second take, but its jobs should not wait longer than this. */
+const RESERVE_MS_MAX = 100;
+/**
+ * Handlers that last longer than this many takes gain little from taking ahead, and an idle worker
+ * could begin the job. Beyond `maxMs`, a job would be given back before a slot is free.
+ */
+const QUICK = { takes: 4, minMs: 15, maxMs: 150 };
+const TAKE_SAMPLES = 4;
 const AHEAD_JOBS_MAX = 5_000;
 const AHEAD_BYTES_MAX = 32 * 1024 * 1024;
-const WINDOW_MS = 250;
+const WINDOW_MS_MIN = 250;
 
 interface Window {
   count: number;
@@ -14,12 +22,18 @@ interface Window {
 /** Measures a worker's handlers, and says how many jobs it may lock beyond its free slots. */
 export class WorkPace {
   readonly #concurrency: number;
+  readonly #take = new RoundTrip(TAKE_SAMPLES);
   #current: Window = { count: 0, busyMs: 0 };
   #previous: Window = { count: 0, busyMs: 0 };
   #windowEndMs = 0;
 
   constructor(concurrency: number) {
     this.#concurrency = concurrency;
+  }
+
+  /** Notes how long jobs took to arrive, without the time for which the queue was empty. */
+  noteTake(tookMs: number): void {
+    this.#take.note(tookMs);
   }
 
   noteFinished(durationMs: number, nowMs: number): void {
@@ -39,16 +53,23 @@ export class WorkPace {
     this.#roll(nowMs);
     const count = this.#current.count + this.#previous.count;
     const meanMs = (this.#current.busyMs + this.#previous.busyMs) / count;
-    if (count === 0 || meanMs > QUICK_MS_MAX) return 0;
-    const finishable = (this.#concurrency * AHEAD_MS) / meanMs;
+    const quickMs = Math.min(QUICK.maxMs, Math.max(QUICK.minMs, QUICK.takes * this.#take.ms));
+    if (count === 0 || meanMs > quickMs) return 0;
+    const finishable = Math.max(1, (this.#concurrency * this.#aheadMs) / meanMs);
     return Math.floor(Math.min(finishable, count / 2, AHEAD_JOBS_MAX, AHEAD_BYTES_MAX / jobBytes));
+  }
+
+  get #aheadMs(): number {
+    const takeMs = this.#take.ms;
+    return Math.max(AHEAD_MS_MIN, takeMs + Math.min(takeMs, RESERVE_MS_MAX));
   }
 
   #roll(nowMs: number): void {
     if (nowMs < this.#windowEndMs) return;
-    if (nowMs >= this.#windowEndMs + WINDOW_MS) this.reset();
+    const windowMs = Math.max(WINDOW_MS_MIN, 2 * this.#aheadMs);
+    if (nowMs >= this.#windowEndMs + windowMs) this.reset();
     this.#previous = this.#current;
     this.#current = { count: 0, busyMs: 0 };
-    this.#windowEndMs = nowMs + WINDOW_MS;
+    this.#windowEndMs = nowMs + windowMs;
   }
 }

@@ -1,4 +1,5 @@
 import type { DryRunOptions } from "../../core/options/dry-run.ts";
+import type { MachineRisk, RackRisk } from "./risk-types.ts";
 
 export type * from "./maintenance-types.ts";
 export type * from "./topic-change-types.ts";
@@ -131,21 +132,6 @@ export interface BrokerDescription {
   }[];
 }
 
-/**
- * A machine whose failure would stop partitions or the controller, because it holds at least half
- * of their three or more replicas. Only clusters on several machines report this.
- */
-export interface MachineRisk {
-  /** The name of the machine. */
-  readonly machine: string;
-  /**
-   * How many Raft groups are affected: the controller, and the partitions that the user may see.
-   */
-  readonly groupCount: number;
-  /** Up to five of the affected groups, such as "controller" or "orders/3". */
-  readonly names: readonly string[];
-}
-
 /** The brokers and the size of a cluster. */
 export interface ClusterDescription {
   /** The UUID that the cluster was given when it formed. */
@@ -161,6 +147,11 @@ export interface ClusterDescription {
    * none.
    */
   readonly machineRisks?: readonly MachineRisk[];
+  /**
+   * The racks whose failure would stop partitions or the controller. It is absent if there are
+   * none. Not reported before 0.5.0.
+   */
+  readonly rackRisks?: readonly RackRisk[];
   /** The number of topics. */
   readonly topicCount: number;
   /** The number of partitions. */

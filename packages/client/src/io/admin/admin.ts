@@ -197,6 +197,7 @@ export class Admin {
       brokers: response.brokers.map(brokerDescription),
       removedBrokers: response.removedBrokerIds,
       ...(response.machineRisks.length > 0 && { machineRisks: response.machineRisks }),
+      ...(response.rackRisks.length > 0 && { rackRisks: response.rackRisks }),
       topicCount: response.topicCount,
       partitionCount: response.partitionCount,
     };

@@ -84,7 +84,9 @@ export function repairsDescription({ repairs: view }: DescribeRepairsResponse): 
     bytesLeft: view.bytesLeft,
     brokers: view.brokers.map((broker) => {
       const { brokerId, state, lostInMs, replicaCount, replicaBytes, movingCount } = broker;
-      return { brokerId, state, lostInMs, replicaCount, replicaBytes, movingCount };
+      const { diskUsePercent } = broker;
+      const use = diskUsePercent !== undefined && { diskUsePercent };
+      return { brokerId, state, lostInMs, replicaCount, replicaBytes, movingCount, ...use };
     }),
   };
 }

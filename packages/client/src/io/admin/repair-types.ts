@@ -43,6 +43,11 @@ export interface BrokerRepairState {
   readonly replicaCount: number;
   /** The known size of those replicas, in bytes. */
   readonly replicaBytes: number;
+  /**
+   * How much of the space that replicas can use on the broker's disk is taken, from 0 to 100. It is
+   * absent if the broker has not reported it.
+   */
+  readonly diskUsePercent?: number;
   /** How many replicas are moving to or from the broker. */
   readonly movingCount: number;
 }

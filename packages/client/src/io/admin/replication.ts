@@ -50,8 +50,8 @@ export interface ReplicationDescription {
    */
   readonly underReplicatedInternal?: readonly string[];
   /**
-   * Signs of data that the cluster has lost, such as another cluster's backup in its object store.
-   * Each says what to do. Not reported before 0.4.0.
+   * Signs of data that the cluster has lost, such as another cluster's backup in its object store,
+   * and addresses that several brokers advertise. Each says what to do. Not reported before 0.4.0.
    */
   readonly warnings?: readonly string[];
   /** The brokers that did not respond, with the reason. */
@@ -78,7 +78,10 @@ export async function replicationOf(
   { brokers, partitionCount }: ClusterDescription,
   options: AdminCallOptions & { readonly brokerTimeoutMs: number },
 ): Promise<ReplicationDescription> {
-  const answers = await Promise.all(brokers.map((broker) => ask(cluster, broker, options)));
+  const all = await Promise.all(brokers.map((broker) => ask(cluster, broker, options)));
+  // Where brokers share an address, one of them may answer several times.
+  const answered = all.filter(({ failure }) => failure === undefined);
+  const answers = [...new Map(answered.map((answer) => [answer.brokerId, answer])).values()];
   const newest = new Map<string, PartitionReplication>();
   for (const partition of answers.flatMap(({ partitions }) => partitions)) {
     const key = `${partition.topic}/${partition.partition}`;
@@ -106,7 +109,7 @@ export async function replicationOf(
       ...new Set(answers.flatMap((each) => each.underReplicatedInternal ?? [])),
     ],
     warnings: [...new Set(answers.flatMap((each) => each.warnings ?? []))],
-    silentBrokers: answers.flatMap(({ brokerId, failure }) =>
+    silentBrokers: all.flatMap(({ brokerId, failure }) =>
       failure === undefined ? [] : [{ brokerId, reason: failure.message }],
     ),
   };
@@ -125,12 +128,12 @@ async function ask(
     const answer = await connection.call("AdminService", "describeReplication", {}, limits);
     return {
       ...answer,
-      brokerId,
+      brokerId: answer.answeringBrokerId,
       failure: undefined,
       partitions: answer.partitions.map(({ topic, partition, leaderEpoch, followers }) => ({
         topic,
         partition,
-        leader: brokerId,
+        leader: answer.answeringBrokerId,
         leaderEpoch,
         followers: followers.map(({ brokerId: follower, lagBatches, inSync }) => ({
           brokerId: follower,

@@ -34,6 +34,10 @@ export class WaitingStream<Message> implements OutgoingStream<Message> {
     else this.#stream.onDrain(callback);
   }
 
+  async ping(): Promise<boolean> {
+    return (await this.#stream?.ping?.()) === true;
+  }
+
   end(): void {
     if (this.#stream === undefined) this.#actions.push((stream) => stream.end());
     else this.#stream.end();

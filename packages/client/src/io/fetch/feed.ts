@@ -1,10 +1,10 @@
-import type { ConsumePush } from "@stratalog/protocol";
+import type { ConsumePartition, ConsumePush, Input } from "@stratalog/protocol";
 import { baseOffsetOf, endOffsetOf, validateBatch } from "@stratalog/record-batch";
 import type { FetchStream } from "./fetch-stream.ts";
 
 /**
  * One partition that is being read. `Fetcher` subscribes to it on a stream to its leader, which
- * then sends batches in messages called pushes. Only `Fetcher` changes a feed.
+ * then sends batches in messages called pushes. Only `Fetcher` and its parts change a feed.
  */
 export interface Feed {
   readonly topic: string;
@@ -47,6 +47,10 @@ export interface Feed {
   subscription: number;
   brokerId: number;
   stream: FetchStream | undefined;
+  /** The follower that the leader has named, until the subscription there ends. */
+  follower: number | undefined;
+  /** How often the feed has left a follower since one last sent it records. */
+  followerFailures: number;
   /** Failures since the last push or seek; the backoff grows with them. */
   attempts: number;
   /** Earliest time of the next subscription, monotonic. */
@@ -80,15 +84,26 @@ export function newFeed(topic: string, partition: number, offset: number): Feed 
     subscription: 0,
     brokerId: 0,
     stream: undefined,
+    follower: undefined,
+    followerFailures: 0,
     attempts: 0,
     wakeAtMs: 0,
     lastPushMs: 0,
   };
 }
 
+/** The request for a feed's current subscription. */
+export function subscriptionOf(feed: Feed, rack: string | undefined): Input<ConsumePartition> {
+  const { subscription, topic, partition, position: offset, topicId } = feed;
+  return { subscription, topic, partition, offset, topicId, readerChecks: !feed.isSuspect, rack };
+}
+
 /** Takes the partition's facts from a push, before the feed's position passes its batches. */
 export function notePush(feed: Feed, push: ConsumePush): void {
-  feed.highWatermark = push.highWatermark;
+  const isFromFollower = feed.follower !== undefined;
+  if (isFromFollower && push.nextOffset > feed.position) feed.followerFailures = 0;
+  // A follower may not have reached the end that the leader has reported.
+  feed.highWatermark = Math.max(push.highWatermark, isFromFollower ? feed.highWatermark : 0);
   feed.logStartOffset = push.logStartOffset;
   feed.leaderEpoch = push.leaderEpoch;
   if (push.tombstonesRemovedBelow > Math.max(feed.position, feed.missedTombstonesBelow)) {
@@ -100,6 +115,8 @@ export function notePush(feed: Feed, push: ConsumePush): void {
 export function noteHolder(feed: Feed, push: ConsumePush): void {
   const stableOffset = push.stableOffset ?? push.highWatermark;
   const isSame = stableOffset === feed.stableOffset && feed.openTransaction !== null;
+  // The leader's report is at least as new then, and only it has the transaction's name.
+  if (feed.follower !== undefined && (isSame || stableOffset < feed.stableOffset)) return;
   if (!isSame) feed.stableSinceMs = feed.lastPushMs;
   feed.stableOffset = stableOffset;
   feed.openTransaction = push.openTransaction ?? null;

@@ -38,14 +38,14 @@ export class FetchStream {
   readonly #stream: OutgoingStream<Input<ConsumeRequest>>;
   readonly #grantBytes: number;
   #readBytes = 0;
-  #hasAnswered = false;
+  #messageCount = 0;
 
   constructor(connection: Connection, options: FetchStreamOptions, listener: FetchStreamListener) {
     this.#grantBytes = Math.max(1, Math.floor(options.bufferBytes / 4));
     this.#stream = connection.open("FetchService", "consume", {
       onMessage: (message) => {
-        this.#hasAnswered = true;
-        if (message.pushes.length === 0) listener.onThrottled();
+        this.#messageCount++;
+        if (message.pushes.length === 0 && !message.heartbeat) listener.onThrottled();
         for (const push of message.pushes) listener.onPush(push);
       },
       onEnd: (error) => listener.onEnd(error),
@@ -60,7 +60,16 @@ export class FetchStream {
 
   /** Whether the broker has answered. It answers every subscription, also without records. */
   get hasAnswered(): boolean {
-    return this.#hasAnswered;
+    return this.#messageCount > 0;
+  }
+
+  get messageCount(): number {
+    return this.#messageCount;
+  }
+
+  /** Resolves with whether the broker has answered on this stream and responds to a ping now. */
+  async ping(): Promise<boolean> {
+    return this.hasAnswered && (await this.#stream.ping?.()) === true;
   }
 
   subscribe(partitions: readonly Input<ConsumePartition>[]): void {

@@ -1,4 +1,4 @@
-import { CodedError, type Timer } from "@stratalog/base";
+import type { CodedError } from "@stratalog/base";
 import { type ConsumePush, fromWireError } from "@stratalog/protocol";
 import { backoffMs, LEADER_BACKOFF, waitAfter } from "../../core/backoff.ts";
 import type { Cluster } from "../cluster.ts";
@@ -13,10 +13,13 @@ import {
   newFeed,
   noteHolder,
   notePush,
+  subscriptionOf,
   takePush,
 } from "./feed.ts";
 import { topicRecreated, interrupted, permanentFailure } from "./fetch-errors.ts";
-import { noteHeldUp, withHold } from "./held-up-feeds.ts";
+import { FollowerRoutes } from "./follower-routes.ts";
+import { withHold } from "./held-up-feeds.ts";
+import { SilenceWatch } from "./silence-watch.ts";
 
 /** Receives the fetcher's events. */
 interface FetcherListener {
@@ -40,13 +43,10 @@ export interface FetcherOptions {
   readonly listener: FetcherListener;
 }
 
-/** A broker that pushes nothing for this long may no longer lead: the metadata is refreshed. */
-const SILENT_MS = 2_000;
-
 /**
  * Reads partitions from their leaders into one queue of batches. A feed is the reading state of one
  * partition; it is "unrouted" until it is subscribed at the leader. A broker pushes only as many
- * bytes as its stream has credit for.
+ * bytes as its stream has credit for. A leader may pass a feed on to a follower in the client's rack.
  */
 export class Fetcher {
   readonly #options: FetcherOptions;
@@ -59,12 +59,20 @@ export class Fetcher {
   #head = 0;
   #lastSubscription = 0;
   #isScheduled = false;
-  #watchTimer: Timer | undefined;
+  readonly #silence: SilenceWatch;
+  readonly #followers: FollowerRoutes | undefined;
 
   constructor(options: FetcherOptions) {
     this.#options = options;
     this.#cluster = options.cluster;
     this.#scope = options.scope;
+    const onRefreshed = (feeds: readonly Feed[]): void => this.#rerouteIfLeaderMoved(feeds);
+    this.#silence = new SilenceWatch({ ...options, feeds: this.#feeds, onRefreshed });
+    const { rack } = this.#cluster.options;
+    if (rack !== undefined) {
+      const reroute = (feed: Feed): void => this.#reroute(feed);
+      this.#followers = new FollowerRoutes({ ...options, rack, feeds: this.#feeds, reroute });
+    }
     const stopListening = this.#cluster.cache.onNewLeader((topic, partition) => {
       for (const feed of this.#feeds) {
         if (feed.state !== "unrouted" || feed.topic !== topic) continue;
@@ -84,7 +92,7 @@ export class Fetcher {
     const feed = newFeed(topic, partition, offset);
     this.#feeds.add(feed);
     this.#scheduleRoute();
-    this.#watchTimer ??= this.#cluster.environment.timers.after(SILENT_MS, () => this.#watch());
+    this.#silence.start();
     return feed;
   }
 
@@ -178,7 +186,13 @@ export class Fetcher {
       feed.stream?.unsubscribe(feed.subscription);
     }
     feed.state = "unrouted";
-    feed.stream = undefined;
+    feed.stream = feed.follower = undefined;
+  }
+
+  #reroute(feed: Feed, follower?: number): void {
+    this.#unsubscribe(feed);
+    feed.follower = follower;
+    this.#scheduleRoute();
   }
 
   /** Frees the credit of outdated batches at once, because the stream's other feeds need it. */
@@ -195,7 +209,7 @@ export class Fetcher {
     this.#cluster.environment.timers.endOfTurn(() => this.#route());
   }
 
-  /** Subscribes every unrouted feed at its leader, one message per broker. */
+  /** Subscribes every unrouted feed at its leader or follower, one message per broker. */
   #route(): void {
     this.#isScheduled = false;
     if (this.#scope.isClosed) return;
@@ -204,9 +218,11 @@ export class Fetcher {
     const leaderless = new Set<string>();
     for (const feed of this.#feeds) {
       if (feed.state !== "unrouted" || feed.wakeAtMs > nowMs) continue;
-      const leader = this.#cluster.cache.leader(feed.topic, feed.partition);
-      const stream = leader === undefined ? undefined : this.#stream(leader.brokerId);
-      if (leader === undefined || stream === undefined) {
+      const brokerId =
+        feed.follower ?? this.#cluster.cache.leader(feed.topic, feed.partition)?.brokerId;
+      const stream = brokerId === undefined ? undefined : this.#stream(brokerId);
+      if (brokerId === undefined || stream === undefined) {
+        if (feed.follower !== undefined) this.#followers?.leave(feed);
         leaderless.add(feed.topic);
         continue;
       }
@@ -219,23 +235,15 @@ export class Fetcher {
       feed.topicId = topicId;
       feed.state = "subscribed";
       feed.lastPushMs = nowMs;
-      feed.brokerId = leader.brokerId;
+      feed.brokerId = brokerId;
       feed.stream = stream;
       feed.subscription = ++this.#lastSubscription;
       this.#bySubscription.set(feed.subscription, feed);
-      groups.set(stream, [...(groups.get(stream) ?? []), feed]);
+      if (!groups.has(stream)) groups.set(stream, []);
+      groups.get(stream)?.push(feed);
     }
     for (const [stream, feeds] of groups) {
-      stream.subscribe(
-        feeds.map((feed) => ({
-          subscription: feed.subscription,
-          topic: feed.topic,
-          partition: feed.partition,
-          offset: feed.position,
-          topicId: feed.topicId,
-          readerChecks: !feed.isSuspect,
-        })),
-      );
+      stream.subscribe(feeds.map((feed) => subscriptionOf(feed, this.#followers?.rackFor(feed))));
     }
     if (leaderless.size > 0) this.#findLeaders([...leaderless]);
   }
@@ -275,10 +283,7 @@ export class Fetcher {
 
   #onPush(stream: FetchStream, push: ConsumePush): void {
     const subscribed = this.#bySubscription.get(push.subscription);
-    if (subscribed !== undefined && becomesSuspect(subscribed, push)) {
-      this.#unsubscribe(subscribed);
-      this.#scheduleRoute();
-    }
+    if (subscribed !== undefined && becomesSuspect(subscribed, push)) this.#reroute(subscribed);
     const feed = this.#bySubscription.get(push.subscription);
     if (feed === undefined) {
       // The feed was moved or removed, or reads these batches again: only the credit is returned.
@@ -298,12 +303,23 @@ export class Fetcher {
     if (!this.#options.isUncommitted) noteHolder(feed, push);
     if (push.abortedCount > 0) feed.abortedCount += abortedBefore(this.#options.endOf(feed), push);
     takePush(feed, push, { stream, queue: this.#queue });
+    if (push.readReplica > 0) {
+      // The leader has ended the subscription, so it needs no message about that.
+      this.#bySubscription.delete(push.subscription);
+      feed.state = "unrouted";
+      this.#reroute(feed, push.readReplica);
+    }
     this.#options.listener.onData();
   }
 
   #onPushError(feed: Feed, error: CodedError): void {
     feed.state = "unrouted";
     feed.stream = undefined;
+    if (feed.follower !== undefined) {
+      // Only the leader's errors count, because a follower's log or metadata may be behind.
+      this.#cluster.cache.applyHint(feed.topic, feed.partition, error.details);
+      return this.#followers?.leave(feed);
+    }
     if (error.code === "OFFSET_OUT_OF_RANGE") {
       feed.state = "stopped";
       this.#options.listener.onOutOfRange(feed, error);
@@ -353,35 +369,14 @@ export class Fetcher {
     }
   }
 
-  /** Finds partitions whose silent broker is no longer their leader. */
-  #watch(): void {
-    this.#watchTimer = undefined;
-    if (this.#scope.isClosed || this.#feeds.size === 0) return;
-    this.#watchTimer = this.#cluster.environment.timers.after(SILENT_MS, () => this.#watch());
-    const nowMs = this.#nowMs();
-    noteHeldUp(this.#feeds, this.#cluster.waits);
-    const silent = [...this.#bySubscription.values()].filter(
-      ({ lastPushMs }) => nowMs - lastPushMs >= SILENT_MS,
-    );
-    if (silent.length === 0) return;
-    this.#cluster.refresh([...new Set(silent.map(({ topic }) => topic))]).then(
-      () => this.#rerouteIfLeaderMoved(silent),
-      () => {
-        // The next check refreshes again.
-      },
-    );
-  }
-
   #rerouteIfLeaderMoved(feeds: readonly Feed[]): void {
     for (const feed of feeds) {
-      if (feed.state !== "subscribed") continue;
+      if (feed.state !== "subscribed" || feed.follower !== undefined) continue;
       const leader = this.#cluster.cache.leader(feed.topic, feed.partition);
       if (leader?.brokerId === feed.brokerId && feed.stream?.hasAnswered === false) {
         this.#cluster.suspect(feed.brokerId, "silence");
       }
-      if (leader === undefined || leader.brokerId === feed.brokerId) continue;
-      this.#unsubscribe(feed);
-      this.#scheduleRoute();
+      if (leader !== undefined && leader.brokerId !== feed.brokerId) this.#reroute(feed);
     }
   }
 
@@ -390,7 +385,6 @@ export class Fetcher {
   }
 
   #stop(): void {
-    this.#watchTimer?.cancel();
     for (const stream of this.#streams.values()) stream.cancel();
     this.#streams.clear();
     this.#bySubscription.clear();

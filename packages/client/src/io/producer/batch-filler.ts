@@ -45,8 +45,8 @@ export class BatchFiller {
     this.#time = time;
   }
 
-  onBatchClosed(queue: PartitionQueue): void {
-    this.#topics.get(queue.topic)?.onBatchClosed(queue.partition);
+  moveOn(queue: PartitionQueue): void {
+    this.#topics.get(queue.topic)?.moveOn(queue.partition);
   }
 
   /** Adds a record to the queue that its key or partition chooses. */
@@ -188,7 +188,7 @@ export class BatchFiller {
     this.#cluster.refreshIfOld(known, nowMs);
     const { grownBytes, closed, wasFull } = queue.append(input, nowMs, recipient);
     if (closed !== undefined) this.#sender.prepare(queue, closed);
-    if (wasFull) this.onBatchClosed(queue);
+    if (wasFull) this.moveOn(queue);
     return grownBytes;
   }
 

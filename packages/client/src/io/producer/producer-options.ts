@@ -169,9 +169,8 @@ export interface SendSettings {
 
 /** The settings of one pipeline, with its hooks and its buffers. */
 export interface ProducerSettings extends SendSettings {
-  /** Milliseconds until an append without an answer counts as failed. */
-  readonly sendTimeoutMs: number;
-  readonly onBatchClosed: (queue: PartitionQueue) => void;
+  /** Lets records without a key leave the partition of this queue. */
+  readonly moveOn: (queue: PartitionQueue) => void;
   /** Only the producer that sends the records of transactions has one. */
   readonly gate: SendGate | undefined;
   readonly buffers: BatchBuffers;
@@ -208,7 +207,7 @@ export function sendSettings(options: Omit<ProducerOptions, "key" | "value">): S
 /** Completes the settings for one pipeline. */
 export function producerSettings(
   settings: SendSettings,
-  hooks: Pick<ProducerSettings, "onBatchClosed" | "sendTimeoutMs" | "gate">,
+  hooks: Pick<ProducerSettings, "moveOn" | "gate">,
 ): ProducerSettings {
   const buffers = new BatchBuffers({
     bufferBytes: settings.grownBatchBytes,

@@ -216,7 +216,11 @@ export function placed<Listed extends { readonly partition?: number }>(
   partition: number | undefined,
 ): Listed {
   if (partition === undefined || record.partition !== undefined) return record;
-  return copyWith(record, { partition });
+  if (Object.getPrototypeOf(record) !== Object.prototype) return copyWith(record, { partition });
+  // V8 is slow to add a field after a spread. The record may have its own, which is undefined.
+  const copy: { partition?: number } = { partition, ...record };
+  copy.partition = partition;
+  return copy as Listed;
 }
 
 /** The fields that a producer reads from a record or a batch. */

@@ -12,9 +12,9 @@ let broker: StreamListener<ProduceStreamResponse>;
 let heard: unknown[];
 let stream: ProducerStream;
 
-/** Only the bytes of a batch matter to a stream. */
+/** A stream reads only the bytes of a batch, and notes the response time in its queue. */
 function sent(sizeBytes: number): SentBatch {
-  return { batch: { bytes: new Uint8Array(sizeBytes) } as ProduceBatch } as SentBatch;
+  return { batch: { bytes: new Uint8Array(sizeBytes) } as ProduceBatch, queue: {} } as SentBatch;
 }
 
 const sizeOf = ({ batch }: SentBatch): number => batch.bytes.length;

@@ -12,6 +12,7 @@ import type { Objections } from "../../core/append-verdicts.ts";
 import { PartialWindow } from "../../core/partial-window.ts";
 import type { PartitionQueue } from "../../core/partition-queue.ts";
 import type { ProduceBatch } from "../../core/produce-batch.ts";
+import { RoundTrip } from "../../core/round-trip.ts";
 import type { Connection } from "../../ports/transport.ts";
 import { SharedStreams, type StreamShare, type StreamUser } from "./shared-streams.ts";
 import { conditionToWire, objectionsOf } from "./wire-conditions.ts";
@@ -49,6 +50,8 @@ export const MESSAGE_BYTES = 192 * 1024;
 const APPENDS_PER_MESSAGE = 1_024;
 /** About what a condition takes in a message besides its key. */
 const CONDITION_BYTES = 12;
+const SMALL_BATCH_BYTES = 16 * 1024;
+const ROUND_TRIP_SAMPLES = 16;
 
 /**
  * A producer's stream to one broker. Combines the batches of a turn of the event loop into few
@@ -57,6 +60,9 @@ const CONDITION_BYTES = 12;
  */
 export class ProducerStream {
   readonly window = new PartialWindow<PartitionQueue>();
+  readonly roundTrip = new RoundTrip(ROUND_TRIP_SAMPLES);
+  /** When the broker last answered a batch, on the monotonic clock. */
+  answeredMs = Number.NEGATIVE_INFINITY;
   readonly #streams: SharedStreams;
   readonly #user: StreamUser;
   #share: StreamShare | undefined;
@@ -83,7 +89,7 @@ export class ProducerStream {
     this.#streams = SharedStreams.of(connection);
     this.#user = {
       onThrottle: (throttleMs) => this.#setThrottle(throttleMs, options.clock.monotonicMs()),
-      onResult: (result) => this.#answer(result),
+      onResult: (result) => this.#answer(result, options.clock.monotonicMs()),
       onDrain: () => {
         this.#isCongested = false;
         this.#listener.onDrain();
@@ -166,10 +172,14 @@ export class ProducerStream {
     return found.sent;
   }
 
-  #answer(result: AppendResult): void {
+  #answer(result: AppendResult, nowMs: number): void {
+    this.answeredMs = nowMs;
     const sent = this.#take(result.correlation);
     // The batch was abandoned and sent again: only the later send counts.
     if (sent === undefined) return;
+    sent.queue.answerMs = nowMs - sent.batch.sentMs;
+    // The answers to large batches tell how heavy the load is, not how far away the broker is.
+    if (sent.batch.bytes.length < SMALL_BATCH_BYTES) this.roundTrip.note(sent.queue.answerMs);
     const { baseOffset, error } = result;
     if (error !== null) {
       this.#listener.onRefused(sent, fromWireError(error), objectionsOf(result));

@@ -22,6 +22,9 @@ export class ProducerTopic {
   readonly #offsetQueues: (PartitionQueue | undefined)[] = [];
   readonly #keyLanes: (KeyLanes | undefined)[] = [];
 
+  readonly #backlogMsOf = (partition: number): number =>
+    this.#queues[partition]?.backlogMs(this.#cluster.environment.clock.monotonicMs()) ?? 0;
+
   readonly newSends = (): BatchSends => new BatchSends(this.name);
 
   constructor(name: string, cluster: Cluster, settings: ProducerSettings) {
@@ -52,10 +55,10 @@ export class ProducerTopic {
     return this.queue(this.#sticky.choose(count));
   }
 
-  /** Moves records without a key to another partition after a closed batch. */
-  onBatchClosed(partition: number): void {
+  /** Moves records without a key to another partition after a closed or held up batch. */
+  moveOn(partition: number): void {
     const count = this.known?.leaders.length ?? 0;
-    if (count > 0) this.#sticky.onBatchClosed(partition, count);
+    this.#sticky.moveOn(partition, count, this.#backlogMsOf);
   }
 
   queue(partition: number): PartitionQueue {

@@ -191,8 +191,8 @@ export class RecordAccumulator {
     return this.#admission.idle();
   }
 
-  onBatchClosed(queue: PartitionQueue): void {
-    this.#filler.onBatchClosed(queue);
+  moveOn(queue: PartitionQueue): void {
+    this.#filler.moveOn(queue);
   }
 
   /** Called when a turn of the event loop is over. */

@@ -51,8 +51,7 @@ export class SendPipeline {
     this.#onIdle = onIdle;
     this.#telemetry = cluster.telemetry;
     this.#settings = producerSettings(settings, {
-      sendTimeoutMs: cluster.options.requestTimeoutMs,
-      onBatchClosed: (queue) => this.accumulator.onBatchClosed(queue),
+      moveOn: (queue) => this.accumulator.moveOn(queue),
       gate,
     });
     const { maxBufferBytes: limitBytes, maxBlockMs } = settings;

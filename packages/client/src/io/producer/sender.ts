@@ -25,7 +25,7 @@ import {
 import type { ProducerSettings } from "./producer-options.ts";
 import { QueueAlarms } from "./queue-alarms.ts";
 import type { SenderListener } from "./sender-listener.ts";
-import { checkStalled } from "./stalled-batches.ts";
+import { StalledBatches } from "./stalled-batches.ts";
 
 /** Interval of the check for old batches. */
 const SWEEP_MS = 250;
@@ -51,6 +51,7 @@ export class Sender {
   readonly #busy = new Set<PartitionQueue>();
   readonly #alarms: QueueAlarms;
   readonly #search: LeaderSearch;
+  readonly #stalled: StalledBatches;
   readonly #streams = new Map<number, ProducerStream>();
   readonly #streamListener: Omit<ProducerStreamListener, "onEnd">;
   /** Target size of messages; lowered when a broker reports a smaller limit. */
@@ -74,6 +75,7 @@ export class Sender {
     this.#identities = new IdentitySource(cluster);
     this.#alarms = new QueueAlarms(cluster.environment, (queue) => this.markDirty(queue));
     this.#search = new LeaderSearch(cluster, this.#alarms);
+    this.#stalled = new StalledBatches(cluster, options.settings.deliveryTimeoutMs);
     this.#streamListener = {
       onStored: (sent, baseOffset) => this.#onStored(sent, baseOffset),
       onRefused: (sent, error, objections) => this.#onRefused(sent, error, objections),
@@ -179,6 +181,7 @@ export class Sender {
     if (gate !== undefined && !queue.isEmpty && !gate(queue, this)) return;
     lane.settle();
     if (queue.isOverdue || this.#mayClosePartial(queue, nowMs)) this.#closeOpen(queue);
+    else if (queue.isHeldUp(nowMs)) this.#settings.moveOn(queue);
     if (queue.isEmpty) {
       if (!queue.isDirty) this.#busy.delete(queue);
       return;
@@ -212,25 +215,25 @@ export class Sender {
     // The stream's `onDrain` schedules every queue with records.
   }
 
-  /** True once the lane is empty and `lingerMs` and the window, or `drain`, allow. */
+  /** True once the lane allows, and so do `lingerMs` and the window unless `drain` waits. */
   #mayClosePartial(queue: PartitionQueue, nowMs: number): boolean {
-    const { open, lane } = queue;
-    if (open === undefined || lane.batchCount > 0) return false;
-    const remainingMs = open.createdMs + this.#settings.lingerMs - nowMs;
-    if (remainingMs > 0 && this.#drainCount === 0) {
-      this.#alarms.wakeAfter(queue, remainingMs);
-      return false;
-    }
+    const { open } = queue;
+    if (open === undefined) return false;
     const leader = this.#cluster.cache.leader(queue.topic, queue.partition);
-    const window = leader && this.#streams.get(leader.brokerId)?.window;
-    return this.#drainCount > 0 || window?.admit(queue, open.sizeBytes) !== false;
+    const stream = leader && this.#streams.get(leader.brokerId);
+    const dueMs = queue.partialDueMs(stream?.window.isQuiet === true ? stream.roundTrip.ms : 0);
+    if (dueMs === undefined) return false;
+    if (this.#drainCount > 0) return true;
+    const remainingMs = Math.max(dueMs, open.createdMs + this.#settings.lingerMs) - nowMs;
+    if (remainingMs > 0) this.#alarms.wakeAfter(queue, remainingMs);
+    return remainingMs <= 0 && stream?.window.admit(queue, open.sizeBytes) !== false;
   }
 
   #closeOpen(queue: PartitionQueue): void {
     const batch = queue.closeOpen();
     if (batch === undefined) return;
     this.prepare(queue, batch);
-    this.#settings.onBatchClosed(queue);
+    this.#settings.moveOn(queue);
   }
 
   #send(sent: SentBatch, stream: ProducerStream): void {
@@ -243,7 +246,7 @@ export class Sender {
       partition,
       acks: acksToWire(this.#settings.acks),
       checkMessageIds: batch.hasIds || undefined,
-      timeoutMs: this.#cluster.options.requestTimeoutMs,
+      timeoutMs: this.#stalled.timeoutMsOf(sent),
       topicId: this.#cluster.cache.topic(topic)?.topicId,
     });
   }
@@ -347,7 +350,7 @@ export class Sender {
     if (this.#scope.isClosed) return;
     const nowMs = this.#nowMs();
     const { deliveryTimeoutMs } = this.#settings;
-    const stalledTopics = checkStalled(this.#cluster, this.#streams, this.#settings);
+    const stalledTopics = this.#stalled.check(this.#streams, nowMs);
     for (const { window } of this.#streams.values()) window.reopen();
     for (const topic of stalledTopics) this.#search.refresh(topic);
     for (const queue of this.#busy) {

@@ -88,6 +88,10 @@ export class HandlerSlots implements JobTaker {
     return this.suspects.holdsOthers ? 0 : this.#pace.aheadCount(nowMs, jobBytes);
   }
 
+  noteTake(tookMs: number): void {
+    this.#pace.noteTake(tookMs);
+  }
+
   onSurplus(): void {
     this.#pace.reset();
   }

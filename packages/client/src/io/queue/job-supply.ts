@@ -209,7 +209,9 @@ export class JobSupply implements Settler {
   #onJobs(locked: LockedJobs, askedMs: number): void {
     const arrival = { settler: this, nowMs: this.#now() };
     // A test cluster's clock may have jumped while the ask waited.
-    const lock = new HeldLock<HeldJob>(locked, Math.min(askedMs + locked.waitedMs, arrival.nowMs));
+    const lockedMs = Math.min(askedMs + locked.waitedMs, arrival.nowMs);
+    const lock = new HeldLock<HeldJob>(locked, lockedMs);
+    this.#taker.noteTake?.(arrival.nowMs - lockedMs);
     const jobs: HeldJob[] = [];
     for (const range of locked.ranges.toSorted((a, b) => a.offset - b.offset)) {
       for (let offset = range.offset; offset < range.offset + range.count; offset++) {

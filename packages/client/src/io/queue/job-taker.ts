@@ -7,6 +7,8 @@ export interface JobTaker {
   readonly freeCount: number;
   /** Jobs to lock beyond those. */
   aheadCount(nowMs: number, jobBytes: number): number;
+  /** Jobs have arrived, this long after they were both asked for and available. */
+  noteTake?(tookMs: number): void;
   /** `next` may have a job. */
   onJobs(): void;
   /** Jobs have waited too long, and were given back. */

@@ -4,7 +4,7 @@ import type { ProducerIdentity } from "../../core/produce-batch.ts";
 import { groupByTopic, type TopicPartition } from "../../core/topic-partition.ts";
 import type { CallLimits } from "../../ports/transport.ts";
 import type { Cluster } from "../cluster.ts";
-import { type Coordinator, FIND_TIMEOUT_MS } from "../group-calls.ts";
+import type { Coordinator } from "../group-calls.ts";
 import { CoordinatorLink, type LinkLimits } from "./coordinator-link.ts";
 import { abortedBy, commitUnknown } from "./endings.ts";
 
@@ -194,7 +194,7 @@ export class WriterSession {
         method: "findTransactionCoordinator",
         request: { transactionalId: this.#transactionalId },
         effect: "read",
-        attemptTimeoutMs: FIND_TIMEOUT_MS,
+        isLookUp: true,
         ...limits,
       });
       return { brokerId, connection: this.#cluster.brokerAt(brokerId, host, port) };

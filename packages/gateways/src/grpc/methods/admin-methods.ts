@@ -144,13 +144,24 @@ function clusterDescription({
   });
 }
 
+/** Names each field, because spreads are several times slower and this runs for every partition. */
 function progressToWire(led: LedPartitionView): Input<LedPartition> {
-  const { followers, compaction, ...partition } = led;
   return {
-    compacted: compaction !== undefined,
-    ...partition,
+    topic: led.topic,
+    partition: led.partition,
+    leaderEpoch: led.leaderEpoch,
+    commitIndex: led.commitIndex,
+    lastIndex: led.lastIndex,
+    logStartOffset: led.logStartOffset,
+    highWatermark: led.highWatermark,
+    sizeBytes: led.sizeBytes,
+    compacted: led.compaction !== undefined,
     archive: archiveToWire(led),
-    followers: followers.map(({ isInSync: inSync, ...follower }) => ({ ...follower, inSync })),
+    followers: led.followers.map(({ brokerId, lagBatches, isInSync }) => ({
+      brokerId,
+      lagBatches,
+      inSync: isInSync,
+    })),
   };
 }
 

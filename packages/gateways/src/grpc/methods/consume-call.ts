@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { afterPeriod, CodedError, type Timer } from "@stratalog/base";
 import {
   type ConsumeOpen,
   type ConsumePush as WirePush,
@@ -24,6 +24,8 @@ import { readerFor } from "./reader-codecs.ts";
 
 /** Approximate memory of a subscription. */
 const SUBSCRIPTION_BYTES = 512;
+const HEARTBEAT_MS = 1_000;
+const RACK_CHARACTERS_MAX = 255;
 const BYTES = { absent: 512 * 1024, min: 1_024, max: 8 * 1024 * 1024 };
 const PARTITIONS = { name: "partitions", min: 1, max: 1_000 };
 const SUBSCRIPTIONS = { name: "subscriptions", min: 1, max: 10_000 };
@@ -37,6 +39,7 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
   readonly #stream: OpenStream<ConsumeResponse>;
   readonly #closed = new AbortController();
   #session: ConsumeSession | undefined;
+  #heartbeat: Timer | undefined;
 
   constructor(environment: MethodEnvironment, stream: OpenStream<ConsumeResponse>) {
     this.#environment = environment;
@@ -75,16 +78,28 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
 
   onClose(): void {
     this.#closed.abort();
+    this.#heartbeat?.cancel();
     this.#session?.close();
   }
 
   #subscribe(session: ConsumeSession, subscribe: ConsumeSubscribe): void {
     subscribeAll(session, subscribe);
+    if (subscribe.partitions.some(({ rack }) => rack !== "")) this.#sendHeartbeats(session);
     if (this.#hold(session)) return;
     throw new CodedError(
       "THROTTLED",
       "this connection has too many subscriptions; use another one",
     );
+  }
+
+  /** No election tells a client that a follower is down, so a follower shows that it is up. */
+  #sendHeartbeats(session: ConsumeSession): void {
+    this.#heartbeat ??= afterPeriod(this.#environment.timers, HEARTBEAT_MS, () => {
+      this.#heartbeat = undefined;
+      if (!session.readsFollower) return;
+      this.#sendHeartbeats(session);
+      if (this.#stream.isWritable) this.#stream.write({ heartbeat: true });
+    });
   }
 
   /** Charges the subscriptions' memory to the stream. Returns false when there is no room. */
@@ -117,8 +132,8 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
           const message = { pushes: pushes.map((push) => this.#encode(push)) };
           stream.write(message, () => releaseAll(pushes));
           const session = this.#session;
-          // A failed subscription stops counting once its error is sent.
-          if (session !== undefined && pushes.some((push) => "error" in push)) this.#hold(session);
+          // An ended subscription stops counting once its last push is sent.
+          if (session !== undefined && pushes.some(isLastPush)) this.#hold(session);
         },
       },
     });
@@ -130,7 +145,7 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
       const error = toWireError(localized(this.#environment, push.error));
       return { subscription, generation, error };
     }
-    const { batches, nextOffset, abortedCount, bounds } = push;
+    const { batches, nextOffset, abortedCount, bounds, readReplica } = push;
     const openTransaction = bounds.oldestOpen;
     return {
       subscription,
@@ -139,9 +154,14 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
       nextOffset,
       abortedCount,
       openTransaction,
+      readReplica,
       ...bounds,
     };
   }
+}
+
+function isLastPush(push: ConsumePush): boolean {
+  return "error" in push || push.readReplica !== undefined;
 }
 
 function releaseAll(pushes: readonly ConsumePush[]): void {
@@ -168,10 +188,16 @@ function subscribeAll(session: ConsumeSession, { partitions }: ConsumeSubscribe)
       partition: wire.partition,
       topicId: wire.topicId,
       readerChecks: wire.readerChecks,
+      rack: rackFromWire(wire.rack),
       offset: offsetFromWire(wire.offset, "offset"),
       ...(leaderEpoch === undefined ? {} : { leaderEpoch }),
     });
   }
+}
+
+function rackFromWire(rack: string): string | undefined {
+  if (rack.length <= RACK_CHARACTERS_MAX) return rack === "" ? undefined : rack;
+  throw invalidRequest(`rack has ${rack.length} characters; it may have ${RACK_CHARACTERS_MAX}`);
 }
 
 function checked(ids: readonly number[]): readonly number[] {

@@ -25,7 +25,8 @@ import type {
 const NAME_BYTES_MAX = 255;
 const TOPICS_MAX = 1_000;
 const OFFSETS_MAX = 10_000;
-const PARTITIONS_MAX = 10_000;
+/** One member may own all partitions of its group, and each may be of another topic. */
+const PARTITIONS_MAX = 50_000;
 const OFFSET_METADATA_BYTES_MAX = 4_096;
 const TIMEOUT_MS = { min: 1_000, max: 1_800_000 };
 const SESSION_TIMEOUT_MS = { ...TIMEOUT_MS, name: "session_timeout_ms", absent: 45_000 };
@@ -110,9 +111,9 @@ function checkBytes(text: string, maxBytes: number, name: string): void {
   throw invalidRequest(`${name} has more than ${maxBytes} bytes`);
 }
 
-/** Decodes partitions of a request, at most 10,000 in total. */
+/** Decodes partitions of a request. */
 export function partitionsFromWire(list: readonly WirePartitions[]): readonly NamedPartitions[] {
-  checkCount(list, { name: "topics", min: 0, max: TOPICS_MAX });
+  checkCount(list, { name: "topics", min: 0, max: PARTITIONS_MAX });
   checkCount(
     list.flatMap((topic) => topic.partitions),
     { name: "partitions", min: 0, max: PARTITIONS_MAX },

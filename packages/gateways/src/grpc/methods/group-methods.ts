@@ -10,6 +10,7 @@ import {
 import type { CommitRequest } from "@stratalog/services";
 import { addressOn } from "../../leader-address.ts";
 import { GroupCall } from "./group-call.ts";
+import { groupDescriptions } from "./group-descriptions.ts";
 import { offsetsFromWire, partitionsFromWire } from "./group-messages.ts";
 import {
   type MethodEnvironment,
@@ -25,6 +26,7 @@ export function groupMethods(
 ): ServiceMethods<Contract["GroupService"]> {
   // A broker lists and describes only the groups that it coordinates, so it reports its own id.
   const { groups, brokerId: coordinatorId } = environment.services;
+  const descriptionOf = groupDescriptions(coordinatorId);
   return {
     groupSession: stream(
       (open: OpenStream<GroupSessionResponse>) => new GroupCall(environment, open),
@@ -46,10 +48,9 @@ export function groupMethods(
       const listed = (await groups.list(call)).filter((group) => group.groupId.startsWith(prefix));
       return { groups: listed.map((group) => ({ ...group, coordinatorId })) };
     }),
-    describeGroup: unary(async ({ groupId }, call) => ({
-      ...(await groups.describe(groupId, call)),
-      coordinatorId,
-    })),
+    describeGroup: unary(async ({ groupId, brief }, call) =>
+      descriptionOf(await groups.describe(groupId, call), brief),
+    ),
     deleteGroup: unary(async ({ groupId }, call) => {
       await groups.delete(groupId, call);
       return {};

@@ -38,6 +38,7 @@ export function metadataMethods(
       return {
         ...view,
         brokerId: services.brokerId,
+        hasFollowerReads: services.metadata.image.featureLevel >= LEVEL.followerReads,
         brokers: brokers.map((broker) => brokerToWire(broker, listener)),
         topics: topics.map((answer) => topicToWire(answer, services)),
       };

@@ -1,5 +1,6 @@
 import { getEventListeners } from "node:events";
 import { fetchApi, KAFKA_ERRORS, NO_UUID, type RequestTo } from "@stratalog/kafka-protocol";
+import { topicByName } from "@stratalog/metadata";
 import { testBatch } from "@stratalog/partition/testing";
 import { describe, expect, it, vi } from "vitest";
 import {
@@ -37,6 +38,21 @@ async function append(port: RunningKafkaPort, partition: number): Promise<void> 
 }
 
 describe("Fetch", () => {
+  it("names the leader to a client with a rack that repeats a refused fetch", async () => {
+    await using port = await startKafkaPort();
+    const client = await port.connect();
+    port.cluster.harness("orders", 0).raft.becomeFollower({ leader: 2, truncate: false });
+    port.cluster.lead(topicByName(port.cluster.image, "orders").partitions[0].group, 2);
+    const answers = [];
+    for (const rackId of ["", "", "a", "a", "a"]) {
+      const { responses } = await client.call(fetchApi, 11, fetchOf([0, -1], { 0: 0 }, { rackId }));
+      const [{ errorCode, preferredReadReplica }] = responses[0].partitions;
+      answers.push([errorCode, preferredReadReplica]);
+    }
+    const refused = [KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER, -1];
+    expect(answers).toEqual([refused, refused, refused, [NONE, 2], refused]);
+  });
+
   it("carries a session's changes, and nothing that has not changed", async () => {
     await using port = await startKafkaPort();
     const client = await port.connect();

@@ -1,6 +1,7 @@
 import { fetchApi, KAFKA_ERRORS, NO_UUID, type ResponseTo } from "@stratalog/kafka-protocol";
+import { topicByName } from "@stratalog/metadata";
 import { compressionTypeOf } from "@stratalog/record-batch";
-import type { PolledResult } from "@stratalog/services";
+import type { PolledResult, RackReader } from "@stratalog/services";
 import { partitionErrorOf } from "../error-codes.ts";
 import { type KafkaCall, kafkaHandler } from "../handler.ts";
 import { visibleTopicName } from "../visible-topic.ts";
@@ -37,18 +38,25 @@ export function fetchHandler() {
       // An answer holds at most a second of the quota, so that records flow without long gaps.
       const quotaBytes = call.services.quotas.perSecond(call.principal, "fetch");
       const isCommitted = readsCommitted(request);
+      const rackReader = sessions.rackReader(request, call);
       const limits = {
         isUncommitted: !isCommitted,
         minBytes: request.minBytes,
         maxBytes: Math.min(request.maxBytes, ANSWER_BYTES_MAX, quotaBytes),
         maxWaitMs: request.maxWaitMs,
+        rackReader,
         signal: call.signal,
       };
       const results = await turn.poll.poll(limits, turn.answer);
       return {
         errorCode: KAFKA_ERRORS.NONE,
         sessionId: turn.sessionId,
-        responses: byTopic(results, (result) => partitionToWire(result, isCommitted, call)),
+        responses: byTopic(
+          results,
+          (result) =>
+            (rackReader && backToLeader(result, rackReader, call)) ??
+            partitionToWire(result, isCommitted, call),
+        ),
       };
     } finally {
       turn.end();
@@ -75,9 +83,29 @@ function byTopic(
   return [...topics.values()];
 }
 
+/**
+ * Older clients stay with a follower for minutes after NOT_LEADER_OR_FOLLOWER. So a client that
+ * repeats a refused fetch gets the leader as its preferred replica. The error comes in between,
+ * because only that makes a client refresh its metadata.
+ */
+function backToLeader(
+  result: PolledResult,
+  reader: RackReader,
+  call: KafkaCall,
+): Partition | undefined {
+  if (!("error" in result) || result.error.code !== "NOT_LEADER") return undefined;
+  const { metadata, leaders, brokerId } = call.services;
+  const name = visibleTopicName(result.topicId, call) ?? result.topic;
+  const group = topicByName(metadata.image, name)?.partitions[result.partition]?.group;
+  const leader = group === undefined ? undefined : leaders.leaderOf(group)?.leader;
+  if (leader === undefined || leader === brokerId) return undefined;
+  if (!reader.isRefusedAgain(String(group), result.offset)) return undefined;
+  return { ...failedPartition(result, KAFKA_ERRORS.NONE), preferredReadReplica: leader };
+}
+
 function partitionToWire(result: PolledResult, isCommitted: boolean, call: KafkaCall): Partition {
   if ("error" in result) return failedPartition(result, errorOf(result, result.error, call));
-  const { batches, bounds, release, nextOffset, holeEpoch } = result.result;
+  const { batches, bounds, release, nextOffset, holeEpoch, readReplica } = result.result;
   const { highWatermark, stableOffset, logStartOffset } = bounds;
   if (release !== undefined) call.onSent(release);
   if (
@@ -96,6 +124,7 @@ function partitionToWire(result: PolledResult, isCommitted: boolean, call: Kafka
     logStartOffset,
     // Aborted batches are left out of a committed read, so the client has nothing to filter.
     abortedTransactions: isCommitted ? [] : null,
+    preferredReadReplica: readReplica ?? -1,
     records: isOnlyHole ? [fillerAt(nextOffset - 1, holeEpoch)] : batches,
   };
 }

@@ -92,10 +92,9 @@ async function append(
     const timeoutMs = Math.min(Math.max(0, request.timeoutMs), call.timeoutMs);
     const joinsAs = call.version < JOINS_SINCE ? undefined : (request.transactionalId ?? undefined);
     const result = await call.services.produce.append(
-      // Waits instead of refusing: without idempotence, later batches in flight would overtake a
-      // refused one.
-      { topic, partition, batch: records, acks, timeoutMs, waitsForRoom: true, joinsAs },
+      { topic, partition, batch: records, acks, timeoutMs, joinsAs },
       call.principal,
+      call.roomPause,
     );
     const { baseOffset, logStartOffset, logAppendTimeMs = -1 } = result;
     return {

@@ -69,7 +69,10 @@ function smallest(shares: readonly Share[]): Share {
 
 /** Moves one partition from the largest share that can give one; false when none can. */
 function moveOne(shares: readonly Share[]): boolean {
-  const largestFirst = shares.toSorted((a, b) => b.partitions.size - a.partitions.size);
+  if (shares.length === 0) return false;
+  const leastSize = smallest(shares).partitions.size;
+  const givers = shares.filter(({ partitions }) => partitions.size >= leastSize + 2);
+  const largestFirst = givers.toSorted((a, b) => b.partitions.size - a.partitions.size);
   return largestFirst.some((giver) => giveOne(giver, shares));
 }
 

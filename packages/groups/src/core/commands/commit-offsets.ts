@@ -23,6 +23,7 @@ import {
 } from "../limits.ts";
 import { parsePartitionKey, partitionsByTopic, toPartitionKey } from "../partition-key.ts";
 import { pendingKeys } from "../pending-offsets.ts";
+import { ownsTarget } from "../reconcile.ts";
 import type { GroupRecord, OffsetFields } from "../records.ts";
 import type { TopicShape } from "../topics-view.ts";
 import type { GroupContext, GroupResult } from "./command-result.ts";
@@ -243,7 +244,16 @@ function refuseCommitter(
     if ("code" in found) return found;
     const isCurrent = member.memberEpoch === found.member.memberEpoch;
     if (!isCurrent || command.allowsUnowned !== true) {
-      return refuseMember(found.member, member.memberEpoch, offsets);
+      // The group's description shows this epoch for a member that was left alone in an older one.
+      const isAsDescribed =
+        member.memberEpoch === found.group.assignmentEpoch &&
+        !isCurrent &&
+        ownsTarget(found.group, found.member);
+      return refuseMember(
+        found.member,
+        (isAsDescribed ? found.member : member).memberEpoch,
+        offsets,
+      );
     }
     if (command.transaction === undefined) return undefined;
     // The partition's next owner processes the same records again.

@@ -1,12 +1,12 @@
-import { accept, type GroupId, type MemberId, type Refusal, refuse } from "@stratalog/base";
-import { Draft } from "../draft.ts";
+import { type GroupId, type MemberId, type Refusal, refuse } from "@stratalog/base";
+import type { Draft } from "../draft.ts";
 import type { AssignorName, Group, GroupsState, Member, Subscription } from "../group.ts";
 import { GROUPS_MAX, MEMBERS_PER_GROUP_MAX } from "../limits.ts";
 import { ownedPartitionsOf } from "../owned-partitions.ts";
 import type { PartitionKey } from "../partition-key.ts";
-import { memberAssigned, rebalance, reconcile } from "../rebalance.ts";
-import type { GroupContext, GroupResult } from "./command-result.ts";
+import { memberAssigned } from "../rebalance.ts";
 import { refuseEpoch, refuseFenced, refuseGroupId } from "./find-member.ts";
+import type { CommandStep } from "./command-step.ts";
 import { acknowledge, refuseReport } from "./report.ts";
 import { refuseSubscription } from "./subscription.ts";
 
@@ -34,11 +34,12 @@ export interface Joined {
  * former partitions are free at once. With another epoch it claims to still own `owned`. The claim
  * is accepted when all those partitions were assigned to it, and it keeps them.
  */
-export function handleJoin(
-  state: GroupsState,
+export function beginJoin(
+  draft: Draft,
   command: Join,
-  context: GroupContext,
-): GroupResult<Joined> {
+  nowMs: number,
+): CommandStep<Joined> | Refusal {
+  const { state } = draft;
   const group = state.groups.get(command.groupId);
   const known = group?.members.get(command.memberId);
   const wrong =
@@ -48,10 +49,9 @@ export function handleJoin(
     (known === undefined ? refuseNewMember(state, group, command) : refuseReturn(known, command));
   if (wrong !== undefined) return wrong;
 
-  const draft = new Draft(state);
   const { groupId, memberId, assignor } = command;
   if (group === undefined) {
-    draft.add({ type: "group-created", groupId, assignor, atMs: context.nowMs });
+    draft.add({ type: "group-created", groupId, assignor, atMs: nowMs });
   }
   const replaced = replacedMember(draft.group(groupId), command);
   if (replaced !== undefined) {
@@ -65,13 +65,14 @@ export function handleJoin(
   const isChanged = known === undefined || !isSameSubscription(known, command);
   if (isChanged) draft.add({ type: "member-joined", groupId, ...subscriptionOf(command) });
   const isNew = known === undefined || command.memberEpoch === 0;
-  // Freed partitions are handed out only now, by the targets of the new subscription.
-  if (isChanged || isNew || replaced !== undefined) {
-    rebalance(draft, groupId, { ...context, reason: "members", before: group });
-  } else reconcile(draft, groupId, context.canTell);
-  const memberEpoch = draft.group(groupId).members.get(memberId)?.memberEpoch ?? 0;
   const { sessionTimeoutMs } = command;
-  return accept(draft.records, { memberId, memberEpoch, sessionTimeoutMs });
+  return {
+    needs: isChanged || isNew || replaced !== undefined ? "rebalance" : "reconcile",
+    outcome() {
+      const memberEpoch = draft.group(groupId).members.get(memberId)?.memberEpoch ?? 0;
+      return { ok: true, response: { memberId, memberEpoch, sessionTimeoutMs } };
+    },
+  };
 }
 
 /**

@@ -1,9 +1,7 @@
-import { accept, type Done, type GroupId, type MemberId } from "@stratalog/base";
-import { Draft } from "../draft.ts";
-import type { GroupsState } from "../group.ts";
-import { rebalance } from "../rebalance.ts";
-import type { GroupContext, GroupResult } from "./command-result.ts";
+import type { Done, GroupId, MemberId, Refusal } from "@stratalog/base";
+import type { Draft } from "../draft.ts";
 import { findMember } from "./find-member.ts";
+import { type CommandStep, plainStep } from "./command-step.ts";
 
 /** Removes a member. Its partitions are free at once. */
 export interface Leave {
@@ -25,44 +23,27 @@ export interface ExpireMember extends Leave {
 }
 
 /** Refuses with UNKNOWN_MEMBER when there is no such member. */
-export function handleLeave(
-  state: GroupsState,
-  command: Leave,
-  context: GroupContext,
-): GroupResult<Done> {
-  const found = findMember(state, command.groupId, command.memberId);
+export function beginLeave(
+  draft: Draft,
+  { groupId, memberId }: Leave,
+): CommandStep<Done> | Refusal {
+  const found = findMember(draft.state, groupId, memberId);
   if ("code" in found) return found;
-  return removeMember(state, { ...command, reason: "left" }, context);
+  draft.add({ type: "member-left", groupId, memberId, reason: "left" });
+  return plainStep("rebalance");
 }
 
 /**
  * Changes nothing when the member has left in the meantime. A rebalance timeout is also void when
  * the member has nothing left to give up, or has a later assignment.
  */
-export function handleExpireMember(
-  state: GroupsState,
-  command: ExpireMember,
-  context: GroupContext,
-): GroupResult<Done> {
-  const found = findMember(state, command.groupId, command.memberId);
-  if ("code" in found) return accept([], {});
+export function beginExpiry(draft: Draft, command: ExpireMember): CommandStep<Done> {
+  const { groupId, memberId, reason } = command;
+  const found = findMember(draft.state, groupId, memberId);
+  if ("code" in found) return plainStep("nothing");
   const { member } = found;
   const isVoid = member.revoking.size === 0 || member.revision !== command.revision;
-  if (command.reason === "rebalance-timeout" && isVoid) return accept([], {});
-  return removeMember(state, command, context);
-}
-
-function removeMember(
-  state: GroupsState,
-  removal: Leave & { readonly reason: ExpireMember["reason"] | "left" },
-  context: GroupContext,
-): GroupResult<Done> {
-  const { groupId, memberId, reason } = removal;
-  const draft = new Draft(state);
+  if (reason === "rebalance-timeout" && isVoid) return plainStep("nothing");
   draft.add({ type: "member-left", groupId, memberId, reason });
-  rebalance(draft, groupId, { ...context, reason: "members" });
-  if (draft.group(groupId).members.size === 0) {
-    draft.add({ type: "group-emptied", groupId, atMs: context.nowMs });
-  }
-  return accept(draft.records, {});
+  return plainStep("rebalance");
 }

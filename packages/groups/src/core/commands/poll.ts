@@ -1,12 +1,11 @@
-import { accept, type GroupId, type MemberId, present } from "@stratalog/base";
-import { Draft } from "../draft.ts";
-import type { Group, GroupsState, Member } from "../group.ts";
+import type { GroupId, MemberId, Refusal } from "@stratalog/base";
+import type { Draft } from "../draft.ts";
+import type { Group, Member } from "../group.ts";
 import { ownedPartitionsOf } from "../owned-partitions.ts";
 import type { PartitionKey } from "../partition-key.ts";
-import { reconcile } from "../rebalance.ts";
-import type { GroupContext, GroupResult } from "./command-result.ts";
 import { findMember, refuseEpoch, refuseFenced } from "./find-member.ts";
-import { handleJoin, type Join } from "./join.ts";
+import { beginJoin, type Join } from "./join.ts";
+import type { CommandStep } from "./command-step.ts";
 import { release } from "./report.ts";
 
 /**
@@ -39,11 +38,8 @@ export interface Polled {
  * A member would not report on partitions that came and went between two heartbeats, and the group
  * would wait for that report until the rebalance timeout.
  */
-export function handlePoll(
-  state: GroupsState,
-  poll: Poll,
-  context: GroupContext,
-): GroupResult<Polled> {
+export function beginPoll(draft: Draft, poll: Poll, nowMs: number): CommandStep<Polled> | Refusal {
+  const { state } = draft;
   const { groupId, memberId, memberEpoch, subscription, owned } = poll;
   const before = state.groups.get(groupId)?.members.get(memberId);
   if (memberEpoch !== 0 || subscription === undefined) {
@@ -52,35 +48,37 @@ export function handlePoll(
     if (wrong !== undefined) return wrong;
   }
 
-  const draft = new Draft(state);
-  const current = (): Member => present(draft.group(groupId).members.get(memberId), "the member");
-  const canTell = (group: GroupId, id: MemberId): boolean => {
-    return id === memberId || context.canTell?.(group, id) !== false;
+  const releaseUnowned = (): boolean => {
+    const member = draft.group(groupId).members.get(memberId);
+    return owned !== undefined && member !== undefined && release(draft, groupId, member, owned);
   };
+  let needs: CommandStep<Polled>["needs"] = "reconcile";
   if (subscription !== undefined) {
     const held = before === undefined ? new Map() : ownedPartitionsOf(before);
     // Without `owned` the member keeps all that it holds.
     const kept = new Set([...held.keys()].filter((key) => owned?.has(key) ?? true));
     const place = { groupId, memberId, memberEpoch, revision: before?.revision ?? 0, owned: kept };
-    const joined = handleJoin(state, { ...subscription, ...place }, { ...context, canTell });
-    if (!joined.ok) return joined;
-    for (const record of joined.records) draft.add(record);
-  } else {
-    if (owned !== undefined) release(draft, groupId, current(), owned);
-    reconcile(draft, groupId, canTell);
-  }
+    const joined = beginJoin(draft, { ...subscription, ...place }, nowMs);
+    if ("code" in joined) return joined;
+    needs = joined.needs;
+  } else releaseUnowned();
 
   // Partitions from an answer that was lost are not in `owned`. If this step takes them away, the
   // member sees no change and sends no further report, so they are free now.
   const mayHaveMissed = poll.isFull || memberEpoch !== before?.memberEpoch;
-  if (mayHaveMissed && owned !== undefined && release(draft, groupId, current(), owned)) {
-    reconcile(draft, groupId, canTell);
-  }
-  const after = current();
-  const assigned = new Set(after.assigned.keys());
-  const { revision } = after;
-  const mustSend = mayHaveMissed || revision !== before?.revision;
-  return accept(draft.records, { memberEpoch: after.memberEpoch, revision, assigned, mustSend });
+  return {
+    needs,
+    releaseMore: () => mayHaveMissed && releaseUnowned(),
+    outcome() {
+      // A later join of the batch may have replaced the member.
+      const found = findMember(draft.state, groupId, memberId);
+      if ("code" in found) return found;
+      const { memberEpoch: epoch, revision } = found.member;
+      const assigned = new Set(found.member.assigned.keys());
+      const mustSend = mayHaveMissed || revision !== before?.revision;
+      return { ok: true, response: { memberEpoch: epoch, revision, assigned, mustSend } };
+    },
+  };
 }
 
 /** Whether a heartbeat changes nothing and needs no assignment in its answer, as most do. */

@@ -1,11 +1,11 @@
-import { accept, type Done, type GroupId, type MemberId, type Refusal } from "@stratalog/base";
-import { Draft } from "../draft.ts";
-import type { GroupsState, Member } from "../group.ts";
+import type { Done, GroupId, MemberId, Refusal } from "@stratalog/base";
+import type { Draft } from "../draft.ts";
+import type { Member } from "../group.ts";
 import { ownedPartitionsOf } from "../owned-partitions.ts";
 import type { PartitionKey } from "../partition-key.ts";
-import { memberAssigned, reconcile } from "../rebalance.ts";
-import type { GroupContext, GroupResult } from "./command-result.ts";
+import { memberAssigned } from "../rebalance.ts";
 import { findMember, refuseEpoch, refuseFenced } from "./find-member.ts";
+import { type CommandStep, plainStep } from "./command-step.ts";
 
 /** A member reports the partitions that it owns after an assignment. */
 export interface Report {
@@ -19,25 +19,19 @@ export interface Report {
 }
 
 /**
- * Frees the partitions that the member gave up and assigns them to other members.
+ * Frees the partitions that the member gave up, so that other members can get them.
  *
  * Only a report on the member's latest assignment frees partitions. An older report may have been
  * sent before the member received that assignment: a partition that the report lacks may be one
  * that the member is about to start.
  */
-export function handleReport(
-  state: GroupsState,
-  command: Report,
-  context: GroupContext,
-): GroupResult<Done> {
+export function beginReport(draft: Draft, command: Report): CommandStep<Done> | Refusal {
   const { groupId, memberId } = command;
-  const found = findMember(state, groupId, memberId);
+  const found = findMember(draft.state, groupId, memberId);
   if ("code" in found) return found;
   const wrong = refuseReport(found.member, command);
   if (wrong !== undefined) return wrong;
-  const draft = new Draft(state);
-  if (acknowledge(draft, found.member, command)) reconcile(draft, groupId, context.canTell);
-  return accept(draft.records, {});
+  return plainStep(acknowledge(draft, found.member, command) ? "reconcile" : "nothing");
 }
 
 /** Refuses a report with an epoch, an assignment or partitions that the member was never given. */

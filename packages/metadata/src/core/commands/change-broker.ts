@@ -44,8 +44,12 @@ export const replaceBrokerShape = shape.object({
   acceptsLoss: shape.flag,
 });
 
-/** Notes whether a broker's disk is full. */
-export const markDiskShape = shape.object({ brokerId: brokerIdShape, isFull: shape.flag });
+/** Notes whether a broker's disk is full, and whether it is much fuller than the others. */
+export const markDiskShape = shape.object({
+  brokerId: brokerIdShape,
+  isFull: shape.flag,
+  isHeavy: shape.optional(shape.flag),
+});
 
 /** A refusal lists at most this many topics or groups. */
 const NAMES_MAX = 5;
@@ -113,13 +117,15 @@ export function handleReplaceBroker(
   return loss ?? accept([stateRecord(image, brokerId, retirementOf(image, broker))], {});
 }
 
-/** Placement avoids a broker while its disk is marked as full. */
+/** Placement avoids a broker while its disk is marked as full or heavy. */
 export function handleMarkDisk(
   image: MetadataImage,
-  { brokerId, isFull }: Shaped<typeof markDiskShape>,
+  { brokerId, isFull, isHeavy }: Shaped<typeof markDiskShape>,
 ): CommandResult<Done> {
   const broker = changeableBroker(image, brokerId);
-  return "code" in broker ? broker : accept([stateRecord(image, brokerId, { isFull })], {});
+  if ("code" in broker) return broker;
+  const heavy = isHeavy !== undefined && image.featureLevel >= LEVEL.diskUse && { isHeavy };
+  return accept([stateRecord(image, brokerId, { isFull, ...heavy })], {});
 }
 
 function changeableBroker(image: MetadataImage, id: BrokerId): BrokerRegistration | Refusal {

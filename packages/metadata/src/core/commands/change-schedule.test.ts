@@ -144,5 +144,33 @@ describe("a schedule in the metadata", () => {
     expect(cluster.set({ job })).toMatchObject({ revision: count });
     expect(cluster.set({ job, ...every(2_000, 0) })).toMatchObject({ revision: count + 1 });
     expect(cluster.set({ name: "more" })).toContain(reason);
+    cluster.run({ type: "remove-schedule", queue: 1, name: "tick" });
+    expect(cluster.set({ name: "more", job })).toMatchObject({ revision: count + 3 });
+  });
+
+  it("is added without a look at the others", () => {
+    const cluster = controller();
+    let readCount = 0;
+    const get = (target: object, name: string) => {
+      readCount++;
+      return Reflect.get(target, name);
+    };
+    for (let number = 0; number < 500; number++) {
+      const schedule = new Proxy<ScheduleImage>({ ...TICK, name: `s${number}` }, { get });
+      cluster.image = replayMetadata(cluster.image, { type: "schedule-set", topicId, schedule });
+    }
+    readCount = 0;
+    expect(cluster.set()).toMatchObject({ revision: 501 });
+    expect(readCount).toBe(0);
+  });
+
+  it("no longer counts once its queue is deleted", () => {
+    const cluster = controller();
+    cluster.set({ job: large });
+    cluster.set({ queue: 2 });
+    const queues = cluster.topic().queues!.slice(1);
+    cluster.apply([{ type: "queues-changed", topicId, queues, nextNumber: 3 }]);
+    const countByQueue = new Map([[2, 1]]);
+    expect(schedulesOf(cluster.topic()).totals).toEqual({ jobBytes: 1, countByQueue });
   });
 });

@@ -12,10 +12,10 @@ import {
 import {
   findSchedule,
   schedulesOf,
-  schedulesOfQueue,
   type TopicSchedules,
   withoutSchedule,
 } from "../schedules/topic-schedules.ts";
+import { scheduleTotals } from "../topic-totals.ts";
 import type { CommandResult } from "./command-result.ts";
 
 /** Creates or replaces a schedule. An existing one keeps its partition unless its key changes. */
@@ -165,20 +165,19 @@ function refuseOverLimit(
 ): Refusal | undefined {
   const { perQueue, perCluster, clusterJobBytes } = SCHEDULE_LIMITS;
   const replaced = findSchedule(schedules, wanted);
-  if (replaced === undefined && schedulesOfQueue(schedules, wanted.queue).length >= perQueue) {
+  const queueCount = schedules.totals.countByQueue.get(wanted.queue) ?? 0;
+  if (replaced === undefined && queueCount >= perQueue) {
     return refuse("INVALID_REQUEST", `a queue can have ${perQueue} schedules; remove one first`);
   }
-  const others = [...image.topics.values()]
-    .flatMap((topic) => [...(topic.schedules?.byKey.values() ?? [])])
-    .filter((schedule) => schedule !== replaced);
-  if (others.length >= perCluster) {
+  const { count, jobBytes } = scheduleTotals(image);
+  if (replaced === undefined && count >= perCluster) {
     return refuse(
       "INVALID_REQUEST",
       `a cluster can have ${perCluster} schedules; remove one first`,
     );
   }
-  const bytes = [...others, wanted].reduce((sum, { job }) => sum + scheduledJobBytes(job), 0);
-  if (bytes <= clusterJobBytes) return undefined;
+  const freedBytes = replaced === undefined ? 0 : scheduledJobBytes(replaced.job);
+  if (jobBytes - freedBytes + scheduledJobBytes(wanted.job) <= clusterJobBytes) return undefined;
   return refuse(
     "INVALID_REQUEST",
     `the jobs of all schedules in a cluster can have ${formatBytes(clusterJobBytes)} together; ` +

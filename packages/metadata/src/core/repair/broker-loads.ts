@@ -7,6 +7,7 @@ import type { PlacedGroup } from "../placed-group.ts";
 import { rackOf } from "../placement.ts";
 import { brokersOf, joiningReplicas, targetReplicas } from "../replica-set.ts";
 import type { ClusterHealth } from "./cluster-health.ts";
+import { DiskLoads } from "./disk-loads.ts";
 import { receiversOf, type ReplicaChange } from "./replica-change.ts";
 
 /** A replica grows while it is copied, so a copy needs this multiple of its present size. */
@@ -45,6 +46,7 @@ export class BrokerLoads {
   /** Brokers that are neither being decommissioned nor lost (away for too long to wait for). */
   readonly brokers: readonly BrokerId[];
   readonly total: Counts = { replicas: new Tally(), leaders: new Tally() };
+  readonly disks: DiskLoads;
   readonly #machines: Machines;
   readonly #topics = new Map<TopicImage | undefined, Counts>();
   /** Disk space that running and planned copies have yet to fill. */
@@ -58,6 +60,7 @@ export class BrokerLoads {
     this.brokers = stayingBrokers(image)
       .map(({ brokerId }) => brokerId)
       .filter((id) => health.brokerOf(id).state !== "lost");
+    this.disks = new DiskLoads(health, this.brokers, groups);
     for (const placed of groups) {
       this.#count(placed, brokersOf(targetReplicas(placed.set)), 1);
       if (placed.set.wanted === undefined) continue;
@@ -116,6 +119,7 @@ export class BrokerLoads {
     this.#count(placed, brokersOf(targetReplicas(placed.set)), -1);
     this.#count(placed, brokers, 1);
     this.#emptiest = undefined;
+    this.disks.apply(placed, brokers);
     this.#reservedBytes.add(receiversOf(change), this.neededBytes(placed));
   }
 

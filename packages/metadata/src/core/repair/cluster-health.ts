@@ -11,6 +11,15 @@ export interface ReplicaTrouble {
   readonly delay: string | undefined;
 }
 
+/** A file system that holds the data of one or more brokers. */
+export interface DiskCondition {
+  readonly id: string;
+  /** What replicas take, plus what they could still take. It is above 0. */
+  readonly capacityBytes: number;
+  /** The lowest capacity lately, as the files of other programs come and go. It is above 0. */
+  readonly lowCapacityBytes: number;
+}
+
 /** A broker as the controller sees it. */
 export interface BrokerCondition {
   /**
@@ -25,6 +34,8 @@ export interface BrokerCondition {
   readonly roomBytes: number;
   /** A replica has failed on it lately, so one that balancing moved there would likely fail too. */
   readonly isSuspect?: boolean;
+  /** Unknown below `LEVEL.diskUse`, and until the broker has measured it. */
+  readonly disk?: DiskCondition | undefined;
 }
 
 /** What the controller knows besides the metadata. Nothing of it is stored. */
@@ -34,6 +45,8 @@ export interface ClusterHealth {
   troubleOf(group: GroupNumber, replica: ReplicaIdentity): ReplicaTrouble | undefined;
   /** Size of the group's largest replica; 0 when unknown. */
   sizeBytesOf(group: GroupNumber): number;
+  /** The highest `sizeBytesOf` lately, including the present one. */
+  peakBytesOf(group: GroupNumber): number;
   /** Bytes that the new replicas of a group have on their disks already. */
   copiedBytesOf(group: GroupNumber): number;
 }

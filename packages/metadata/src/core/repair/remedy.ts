@@ -91,6 +91,7 @@ export function bestTarget(
     loads.crowding(id, others),
     // The disk that damaged one replica may damage the next.
     Number(troubleOn(loads, placed, id)?.kind === "damaged"),
+    loads.disks.excessWith(id, placed),
     loads.total.replicas.of(id),
     loads.ofTopic(placed).replicas.of(id),
   ]);
@@ -117,12 +118,14 @@ function bestReplicas(
   while (best.length > count) {
     const brokers = brokersOf(best);
     // Dropped first, in this order: due for replacement, in trouble, not yet a full member, on a
-    // shared machine or rack, not the first of the list, on the broker with the most replicas.
+    // shared machine or rack, on a disk with more than its share, not the first of the list, on
+    // the broker with the most replicas.
     const worst = lowestBy(best, (replica) => [
       Number(!isDue(loads.health.troubleOf(group, replica))),
       Number(loads.health.troubleOf(group, replica) === undefined),
       Number(hasReplica(set.replicas, replica)),
       -loads.crowding(replica.brokerId, brokers),
+      Number(loads.disks.useOf(replica.brokerId) <= loads.disks.unevenUse),
       Number(replica === replicas[0]),
       -loads.total.replicas.of(replica.brokerId),
     ]);

@@ -3,6 +3,7 @@ import { allGroups } from "../placed-group.ts";
 import { balance } from "./balance.ts";
 import { BrokerLoads } from "./broker-loads.ts";
 import type { ClusterHealth } from "./cluster-health.ts";
+import { FILLING_USE } from "./disk-loads.ts";
 import { findFaults } from "./findings.ts";
 import { MoveSlots } from "./move-slots.ts";
 import { remedy } from "./remedy.ts";
@@ -14,7 +15,7 @@ export interface RepairPolicy {
   readonly movesMax: number;
   /**
    * When balancing may begin. steady: once every broker has been up for a while. now: as soon as
-   * every broker is up.
+   * every broker is up. Only "now" also evens out disks that are not filling up.
    */
   readonly balancing: "off" | "steady" | "now";
 }
@@ -67,7 +68,8 @@ export function planRepairs(
       !loads.isAvailable(id) || (balancing === "steady" && health.brokerOf(id).state === "up"),
   );
   const healthy = groups.filter((placed) => !faulty.has(placed));
-  for (const change of balance(loads, healthy)) {
+  const useMax = balancing === "now" ? loads.disks.unevenUse : FILLING_USE;
+  for (const change of balance(loads, healthy, useMax)) {
     if (unready === undefined) schedule(change);
     else pending.push(waitingChange(change, `broker ${unready} is down, drained or just started`));
   }

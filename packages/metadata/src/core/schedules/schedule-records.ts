@@ -26,8 +26,8 @@ export function* scheduleRecordsOf(topic: TopicImage): Iterable<ScheduleRecord> 
   for (const schedule of queues.flatMap(({ number }) => schedulesOfQueue(schedules, number))) {
     yield { type: "schedule-set", topicId, schedule };
   }
-  const { byKey: _, ...counters } = schedules;
-  yield { type: "schedule-counters-set", topicId, ...counters };
+  const { revision, vacated, vacatedRevision } = schedules;
+  yield { type: "schedule-counters-set", topicId, revision, vacated, vacatedRevision };
 }
 
 /**

@@ -1,6 +1,6 @@
 import { type PartitionNumber, PersistentMap, present } from "@stratalog/base";
 import type { QueueImage } from "../queue-image.ts";
-import type { ScheduleImage } from "./schedule-image.ts";
+import { scheduledJobBytes, type ScheduleImage } from "./schedule-image.ts";
 
 /** The schedules of a topic's queues. */
 export interface TopicSchedules {
@@ -11,6 +11,13 @@ export interface TopicSchedules {
   /** The revision of the last removal. */
   readonly vacatedRevision: number;
   readonly byKey: PersistentMap<string, ScheduleImage>;
+  /** Derived from `byKey`, so that checking a limit reads no schedule. It is not stored. */
+  readonly totals: ScheduleTotals;
+}
+
+interface ScheduleTotals {
+  readonly jobBytes: number;
+  readonly countByQueue: ReadonlyMap<number, number>;
 }
 
 type ScheduleAddress = Pick<ScheduleImage, "queue" | "name">;
@@ -20,6 +27,7 @@ const NO_SCHEDULES: TopicSchedules = {
   vacated: [],
   vacatedRevision: 0,
   byKey: PersistentMap.empty(),
+  totals: { jobBytes: 0, countByQueue: new Map() },
 };
 
 export function schedulesOf(topic: { readonly schedules?: TopicSchedules }): TopicSchedules {
@@ -41,17 +49,20 @@ export function schedulesOfQueue({ byKey }: TopicSchedules, queue: number): Sche
 
 export function withSchedule(before: TopicSchedules, schedule: ScheduleImage): TopicSchedules {
   const byKey = before.byKey.with(keyOf(schedule), schedule);
-  return { ...before, revision: before.revision + 1, byKey };
+  const replaced = findSchedule(before, schedule);
+  const others = replaced === undefined ? before.totals : counted(before.totals, replaced, -1);
+  return { ...before, revision: before.revision + 1, byKey, totals: counted(others, schedule, 1) };
 }
 
 export function withoutSchedule(before: TopicSchedules, address: ScheduleAddress): TopicSchedules {
-  const { partition } = present(findSchedule(before, address), "the removed schedule");
+  const removed = present(findSchedule(before, address), "the removed schedule");
   const revision = before.revision + 1;
   return {
     revision,
-    vacated: [...new Set([...before.vacated, partition])],
+    vacated: [...new Set([...before.vacated, removed.partition])],
     vacatedRevision: revision,
     byKey: before.byKey.without(keyOf(address)),
+    totals: counted(before.totals, removed, -1),
   };
 }
 
@@ -63,7 +74,19 @@ export function withOnlyQueues(
   const numbers = new Set(queues.map(({ number }) => number));
   const kept = [...before.byKey.entries()].filter(([, { queue }]) => numbers.has(queue));
   if (kept.length === before.byKey.size) return before;
-  return { ...before, revision: before.revision + 1, byKey: PersistentMap.of(kept) };
+  const totals = kept.reduce((sum, [, each]) => counted(sum, each, 1), NO_SCHEDULES.totals);
+  return { ...before, revision: before.revision + 1, byKey: PersistentMap.of(kept), totals };
+}
+
+function counted(
+  before: ScheduleTotals,
+  { queue, job }: ScheduleImage,
+  sign: 1 | -1,
+): ScheduleTotals {
+  const count = (before.countByQueue.get(queue) ?? 0) + sign;
+  const countByQueue = new Map(before.countByQueue).set(queue, count);
+  if (count === 0) countByQueue.delete(queue);
+  return { jobBytes: before.jobBytes + sign * scheduledJobBytes(job), countByQueue };
 }
 
 function keyOf({ queue, name }: ScheduleAddress): string {

@@ -2,7 +2,7 @@ import { MemoryKeyValueStore } from "@stratalog/base/testing";
 import { describe, expect, it, vi } from "vitest";
 import { COUNT, CountingPart } from "../../testing/counting-part.ts";
 import { openLeader, openReplica, type ReplicaHarness, testBatch } from "../../testing/index.ts";
-import type { StoragePressure } from "../appender.ts";
+import type { StoragePressure } from "../overload-errors.ts";
 import type { PartContext } from "./part.ts";
 
 const counting = { create: (context: PartContext) => new CountingPart(context) };

@@ -18,15 +18,15 @@ export function timetableOf(timing: ScheduleTiming): Timetable {
 }
 
 function cronTimes(pattern: string, timeZone: string): Timetable["next"] {
-  checkTimeZone(timeZone);
   cronOf(pattern, timeZone);
   return (afterMs) => cronOf(pattern, timeZone).nextRun(new Date(afterMs))?.getTime() ?? Infinity;
 }
 
 function cronOf(pattern: string, timeZone: string): Cron {
-  const key = `${timeZone} ${pattern}`;
+  const key = JSON.stringify([timeZone, pattern]);
   const known = parsed.get(key);
   if (known !== undefined) return known;
+  checkTimeZone(timeZone);
   const cron = parseCron(pattern, timeZone);
   if (parsed.size >= PARSED_MAX) parsed.clear();
   parsed.set(key, cron);

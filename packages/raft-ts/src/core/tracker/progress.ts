@@ -49,6 +49,8 @@ export class Progress {
   pendingSnapshot = 0;
   /** Number of the last linearizable read for which the replica confirmed this leader. */
   ackedReads = 0;
+  /** Whether the replica learns each commit index at once, also without `announceCommits`. */
+  wantsCommits = false;
   readonly inflights: Inflights;
   /** Highest commit index sent and not known to be lost. */
   #sentCommit = 0;

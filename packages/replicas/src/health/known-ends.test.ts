@@ -1,0 +1,60 @@
+import { deferred, encodeJson, type GroupNumber } from "@stratalog/base";
+import { ManualTime } from "@stratalog/base/testing";
+import { LEVEL } from "@stratalog/metadata";
+import { expect, it, vi } from "vitest";
+import { KnownEnds } from "./known-ends.ts";
+
+const GROUPS = Array.from({ length: 3_000 }, (_, group) => group as GroupNumber);
+const endsAt = (offset: number) => encodeJson({ offsets: Array(1_000).fill(offset) });
+
+/** Broker 1 of three that lead in turn. It has replicas of the first two groups, which end at 5. */
+function broker(featureLevel: number = LEVEL.partitionEnds) {
+  const time = new ManualTime();
+  const call = vi.fn(async () => endsAt(70));
+  const local = {
+    brokerId: 1,
+    view: { image: { featureLevel } },
+    leaders: { leaderOf: (group: number) => ({ leader: 1 + (group % 3) }) },
+    isUp: () => true,
+    calls: { handle() {}, call },
+    steadyTime: { timers: time },
+  };
+  const own = { replica: { service: { highWatermark: 5 } } } as never;
+  const ends = new KnownEnds(local as never, {
+    runningReplica: (group) => (group < 2 ? own : undefined),
+  });
+  const first = () => GROUPS.slice(0, 3).map((group) => ends.endOf(group));
+  return { time, call, first, refresh: (groups = GROUPS) => ends.refresh(new Set(groups)) };
+}
+
+it("each leader is asked once, and its answer is kept through failures while it is needed", async () => {
+  const { call, first, refresh } = broker();
+  await refresh();
+  expect(call).toHaveBeenCalledTimes(2);
+  call.mockRejectedValueOnce(new Error("down")).mockResolvedValueOnce(endsAt(0));
+  await refresh();
+  expect(first()).toEqual([5, 70, 70]);
+  await refresh([]);
+  expect(first()).toEqual([5, 5, undefined]);
+});
+
+it("a slow leader is not waited for or asked again, and its late answer counts", async () => {
+  const { time, call, first, refresh } = broker();
+  const late = deferred<Uint8Array>();
+  call.mockReturnValue(late.promise);
+  const waiting = refresh();
+  time.advance(500);
+  await waiting;
+  await refresh();
+  expect(call).toHaveBeenCalledTimes(2);
+  late.resolve(endsAt(90));
+  await new Promise(setImmediate);
+  expect(first()).toEqual([5, 90, 90]);
+});
+
+it("only the broker's own replicas count until the upgrade is finished", async () => {
+  const { call, first, refresh } = broker(LEVEL.partitionEnds - 1);
+  await refresh();
+  expect(call).not.toHaveBeenCalled();
+  expect(first()).toEqual([5, 5, undefined]);
+});

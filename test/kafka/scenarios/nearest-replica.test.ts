@@ -1,0 +1,187 @@
+import { connect, type Stratalog } from "@stratalog/client";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
+import { builtJavaClients, pythonWithClients } from "../../kit/outside/kafka/installed-clients.ts";
+import { canRun, isRequired } from "../../kit/skips.ts";
+import { eventually } from "../../kit/waits/eventually.ts";
+import { ClientProcess } from "./client-process.ts";
+import { javaClients, pythonClients } from "./clients.ts";
+
+// Readers in the rack of one of three brokers. The brokers' metrics tell who has served them.
+
+const hasOtherClients = canRun({
+  need: "kafka-clients",
+  isMet: isRequired("kafka-clients"),
+  name: "client.rack of Java's client and librdkafka",
+  reason: "they need Python, Java and Maven: STRATALOG_REQUIRE=kafka-clients",
+});
+const programs = hasOtherClients
+  ? [
+      ...pythonClients(await pythonWithClients()).filter(({ name }) => name === "confluent"),
+      ...javaClients(await builtJavaClients(["4.4.0", "3.9.2"])),
+    ]
+  : [];
+
+const NEAR = 2;
+const RACK = `rack-${NEAR}`;
+const PARTITIONS = [0, 1, 2];
+const ROUND_RECORDS = 50;
+
+let cluster: ProcessCluster;
+let writer: Stratalog;
+
+beforeAll(async () => {
+  cluster = await ProcessCluster.start({
+    brokers: 3,
+    servesKafka: true,
+    hasRacks: true,
+  });
+  writer = connect({ brokers: cluster.addresses });
+});
+
+afterAll(async () => {
+  await writer?.close();
+  await cluster?.[Symbol.asyncDispose]();
+});
+
+interface Reader extends AsyncDisposable {
+  readonly records: readonly { partition: number; offset: number }[];
+  until(what: string, holds: () => boolean): Promise<void>;
+}
+
+function sdkReader(topic: string): Reader {
+  const client = connect({ brokers: cluster.addresses, rack: RACK });
+  const records = [];
+  const reading = (async () => {
+    const assign = PARTITIONS.map((partition) => ({ topic, partition, offset: "earliest" }));
+    const consumer = client.consumer({ assign });
+    for await (const { partition, position } of consumer)
+      records.push({ partition, offset: position });
+  })();
+  return {
+    records,
+    until: (what, holds) => Promise.race([reading, eventually(what, holds)]),
+    [Symbol.asyncDispose]: () => client.close(),
+  };
+}
+
+/** The bytes that each broker has sent to readers. */
+function sentBytes(): Promise<number[]> {
+  return Promise.all(
+    cluster.brokers.map(async ({ plan }) => {
+      const response = await fetch(`http://127.0.0.1:${plan.httpPort}/metrics`);
+      return Number(/^stratalog_fetch_bytes_total\S* (\S+)$/m.exec(await response.text())?.[1]);
+    }),
+  );
+}
+
+/** Waits for a span of work that stays in the rack. A stalled broker rightly loses its readers. */
+async function expectNear(work: () => Promise<void>): Promise<void> {
+  let bytes: number[] = [];
+  await eventually(
+    () => `95 % of the bytes come from broker ${NEAR}: ${bytes.join(", ")}`,
+    async () => {
+      const before = await sentBytes();
+      await work();
+      bytes = (await sentBytes()).map((count, index) => count - before[index]);
+      return bytes[NEAR - 1] / bytes.reduce((sum, count) => sum + count) >= 0.95;
+    },
+  );
+}
+
+async function write(topic: string): Promise<void> {
+  await using producer = writer.producer();
+  const records = PARTITIONS.flatMap((partition) =>
+    Array.from({ length: ROUND_RECORDS }, () => ({ partition, value: "x".repeat(200) })),
+  );
+  await producer.sendBatch({ topic, records });
+}
+
+async function filledTopic(topic: string): Promise<void> {
+  await writer
+    .admin()
+    .createTopic({ name: topic, partitions: PARTITIONS.length, replicationFactor: 3 });
+  await write(topic);
+}
+
+test("a replay reads from its rack", async () => {
+  await filledTopic("replayed");
+  await using client = connect({ brokers: cluster.addresses, rack: RACK });
+  await expectNear(async () => {
+    const offsets = [];
+    for await (const { position } of client.replay({ topic: "replayed" })) offsets.push(position);
+    expect(offsets).toHaveLength(PARTITIONS.length * ROUND_RECORDS);
+  });
+});
+
+const READERS = [
+  { name: "sdk", open: sdkReader },
+  ...programs.map(({ name, command }) => ({
+    name,
+    open: (topic: string): Reader =>
+      new ClientProcess(command, "nearby", cluster.kafkaAddresses.join(","), topic, RACK),
+  })),
+];
+
+test.each(READERS)(
+  "$name reads from its rack, survives that broker's death, and returns",
+  async ({ name: topic, open }) => {
+    await filledTopic(topic);
+    let end = ROUND_RECORDS;
+    await using reader = open(topic);
+    const rounds = async () => {
+      for (let round = 0; round < 5; round++) {
+        await write(topic);
+        end += ROUND_RECORDS;
+        const count = end * PARTITIONS.length;
+        await reader.until(`${count} records are read`, () => reader.records.length >= count);
+      }
+    };
+
+    await expectNear(rounds);
+    await cluster.broker(NEAR).kill();
+    await rounds();
+    await cluster.broker(NEAR).start();
+    await expectNear(rounds);
+
+    for (const partition of PARTITIONS) {
+      const read = reader.records.filter((record) => record.partition === partition);
+      expect(read.map(({ offset }) => offset)).toEqual(Array.from({ length: end }, (_, n) => n));
+    }
+  },
+  300_000,
+);
+
+test.each(READERS)(
+  "$name leaves a replica that is removed",
+  async ({ name, open }) => {
+    const topic = `${name}-moved`;
+    const admin = writer.admin();
+    const move = async (brokers: number[]) => {
+      await admin.movePartition({ topic, partition: 0, brokers });
+      await eventually(`the partition is on ${String(brokers)}`, async () => {
+        const [{ replicas, move }] = (await admin.describeTopic(topic)).partitions;
+        return move === undefined && String(replicas) === String(brokers);
+      });
+    };
+    await admin.createTopic({ name: topic, partitions: PARTITIONS.length, replicationFactor: 2 });
+    // A replica that joins last does not lead.
+    await move([1, 3]);
+    await move([1, NEAR]);
+    await write(topic);
+    let count = PARTITIONS.length * ROUND_RECORDS;
+    await using reader = open(topic);
+    await using producer = writer.producer();
+    const readOneMore = async () => {
+      await producer.send({ topic, partition: 0, value: "x" });
+      count++;
+      await reader.until(`${count} records are read`, () => reader.records.length >= count);
+    };
+    await readOneMore();
+    await expectNear(readOneMore);
+    await move([1, 3]);
+    await readOneMore();
+    expect(reader.records).toHaveLength(count);
+  },
+  300_000,
+);
