@@ -111,12 +111,15 @@ function checkBytes(text: string, maxBytes: number, name: string): void {
   throw invalidRequest(`${name} has more than ${maxBytes} bytes`);
 }
 
-/** Decodes partitions of a request. */
-export function partitionsFromWire(list: readonly WirePartitions[]): readonly NamedPartitions[] {
-  checkCount(list, { name: "topics", min: 0, max: PARTITIONS_MAX });
+/** Decodes partitions of a request, at most `max` in total. */
+export function partitionsFromWire(
+  list: readonly WirePartitions[],
+  max: number = PARTITIONS_MAX,
+): readonly NamedPartitions[] {
+  checkCount(list, { name: "topics", min: 0, max });
   checkCount(
     list.flatMap((topic) => topic.partitions),
-    { name: "partitions", min: 0, max: PARTITIONS_MAX },
+    { name: "partitions", min: 0, max },
   );
   return list.map(({ topic, partitions }) => {
     checkBytes(topic, NAME_BYTES_MAX, "topic");

@@ -18,6 +18,7 @@ import { type MethodEnvironment, type ServiceMethods, unary } from "./method.ts"
 const TIMEOUT_DEFAULT_MS = 10_000;
 const EPOCH_MAX = 0x7fff;
 const PAGE_SIZE = 1_000;
+const ADDED_PARTITIONS_MAX = 10_000;
 const GROUP_IDS = { name: "group_ids", min: 0, max: 1_000 };
 const OUTCOMES: Readonly<Record<TransactionOutcome, WireOutcome>> = {
   committed: "TRANSACTION_OUTCOME_COMMITTED",
@@ -45,7 +46,7 @@ export function transactionMethods(
     }),
     addToTransaction: unary(async ({ writer, groupIds, ...request }, call) => {
       checkCount(groupIds, GROUP_IDS);
-      const partitions = partitionsFromWire(request.partitions);
+      const partitions = partitionsFromWire(request.partitions, ADDED_PARTITIONS_MAX);
       if (groupIds.length === 0 && partitions.every((topic) => topic.partitions.length === 0)) {
         throw invalidRequest("name at least one partition or group to add");
       }
