@@ -67,7 +67,7 @@ groups:
           summary: Leaders are changing unexpectedly
           description: "Partitions are electing new leaders although no broker was restarted."
       - alert: StratalogNoLeader
-        expr: stratalog_partitions_leaderless > 0
+        expr: stratalog_cluster_partitions_leaderless > 0 or stratalog_partitions_leaderless > 0
         for: 10s
         annotations:
           summary: Partitions have no leader

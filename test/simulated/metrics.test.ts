@@ -35,7 +35,7 @@ it("lag and missing leaders are exported for partitions on other brokers", async
   await cluster.atCoordinator((all) => all.commitOffsets({ groupId: "billing", offsets }, CALL));
   await cluster.pass(30_000);
   expect(await scrapeAll(cluster, "group_lag_records")).toEqual([6]);
-  expect(await scrapeAll(cluster, "partitions_leaderless")).toEqual([0, 0, 0]);
+  expect(await scrapeAll(cluster, "cluster_partitions_leaderless")).toEqual([0, 0, 0]);
 
   const coordinator = await cluster.settled(
     cluster.services.groups.findCoordinator("billing", CALL),
@@ -43,7 +43,8 @@ it("lag and missing leaders are exported for partitions on other brokers", async
   cluster.crash(1 + (coordinator % 3));
   await cluster.pass(8_000);
   expect(await scrapeAll(cluster, "group_lag_records")).toEqual([6]);
-  expect(await scrapeAll(cluster, "partitions_leaderless")).toEqual([1, 1]);
+  expect(await scrapeAll(cluster, "cluster_partitions_leaderless")).toEqual([1, 1]);
+  expect(await scrapeAll(cluster, "partitions_leaderless")).toEqual([0, 0]);
 });
 
 it("the gauges of a scrape share one list of the replicas", async () => {

@@ -46,6 +46,11 @@ export function addPartitionGauges(metrics: BrokerMetrics, parts: PartitionGauge
   });
   metrics.addGauge({
     name: "partitions_leaderless",
+    help: "Partitions whose replica on this broker knows no leader.",
+    read: () => census().leaderlessCount,
+  });
+  metrics.addGauge({
+    name: "cluster_partitions_leaderless",
     help: "Partitions of the cluster for which this broker knows no leader.",
     read: () => census().leaderlessCount + leaderlessElsewhere(parts),
   });
