@@ -1,6 +1,6 @@
 import { getEventListeners } from "node:events";
 import { fetchApi, KAFKA_ERRORS, NO_UUID, type RequestTo } from "@stratalog/kafka-protocol";
-import { topicByName } from "@stratalog/metadata";
+import { LEVEL, topicByName } from "@stratalog/metadata";
 import { testBatch } from "@stratalog/partition/testing";
 import { describe, expect, it, vi } from "vitest";
 import {
@@ -38,8 +38,14 @@ async function append(port: RunningKafkaPort, partition: number): Promise<void> 
 }
 
 describe("Fetch", () => {
-  it("names the leader to a client with a rack that repeats a refused fetch", async () => {
+  const refused = [KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER, -1];
+
+  it.each([
+    ["names the leader", LEVEL.followerReads, [NONE, 2]],
+    ["below level 5 names no broker", LEVEL.followerReads - 1, refused],
+  ])("%s when a client with a rack repeats a refused fetch", async (_, featureLevel, repeated) => {
     await using port = await startKafkaPort();
+    port.cluster.image = { ...port.cluster.image, featureLevel };
     const client = await port.connect();
     port.cluster.harness("orders", 0).raft.becomeFollower({ leader: 2, truncate: false });
     port.cluster.lead(topicByName(port.cluster.image, "orders").partitions[0].group, 2);
@@ -49,8 +55,7 @@ describe("Fetch", () => {
       const [{ errorCode, preferredReadReplica }] = responses[0].partitions;
       answers.push([errorCode, preferredReadReplica]);
     }
-    const refused = [KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER, -1];
-    expect(answers).toEqual([refused, refused, refused, [NONE, 2], refused]);
+    expect(answers).toEqual([refused, refused, refused, repeated, refused]);
   });
 
   it("carries a session's changes, and nothing that has not changed", async () => {
