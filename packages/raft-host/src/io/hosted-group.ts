@@ -199,6 +199,8 @@ export class HostedGroup implements RaftGroup {
 
   announceCommitsTo(follower: number, isOn: boolean): void {
     this.node.announceCommitsTo(follower, isOn);
+    // An idle group has nothing to send, and stays asleep.
+    if (this.node.hasReady()) this.#options.host.markDirty(this);
   }
 
   status(): GroupStatus {

@@ -138,6 +138,8 @@ describe("a leader that does not announce commits", () => {
     };
     expect(commit(2, true)).toMatchObject([{ type: "append", to: 3, commit: 2, entries: [] }]);
     expect(commit(3, false)).toEqual([]);
+    leader.raft.announceCommitsTo(3, true);
+    expect(leader.work()).toMatchObject([{ type: "append", to: 3, commit: 3, entries: [] }]);
   });
 
   it("sends them with the next entries or heartbeat", () => {

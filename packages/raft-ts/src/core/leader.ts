@@ -152,7 +152,8 @@ function handleAcknowledgement(
   }
 }
 
-function sendCommit(state: ReplicaState, progress: Progress): void {
+/** Tells a follower the commit index, unless it cannot raise its own with it. */
+export function sendCommit(state: ReplicaState, progress: Progress): void {
   if (progress.id === state.id || !progress.canBumpCommit(state.log.committed)) return;
   maybeSendAppend(state, progress, "even-if-empty");
 }

@@ -1,6 +1,6 @@
 import { maybeCampaign, usualCampaign } from "./election.ts";
 import type { StepOutcome } from "./follower.ts";
-import { handleSnapshotOutcome, handleUnreachable, startTransfer } from "./leader.ts";
+import { handleSnapshotOutcome, handleUnreachable, sendCommit, startTransfer } from "./leader.ts";
 import { isMember } from "./membership/configuration.ts";
 import { applyConfChange, applyConfState } from "./membership/reconfigure.ts";
 import type { Message } from "./messages.ts";
@@ -205,13 +205,15 @@ export class RaftNode {
   }
 
   /**
-   * On a leader without `announceCommits`: whether `peer` learns each new commit index at once all
-   * the same. The choice ends with the leadership.
+   * On a leader without `announceCommits`: whether `peer` learns each commit index at once all the
+   * same, beginning with the present one. The choice ends with the leadership.
    */
   announceCommitsTo(peer: ReplicaId, isOn: boolean): void {
     const { role } = this.#state;
     const progress = role.name === "leader" ? role.progress.find(peer) : undefined;
-    if (progress !== undefined) progress.wantsCommits = isOn;
+    if (progress === undefined || progress.wantsCommits === isOn) return;
+    progress.wantsCommits = isOn;
+    if (isOn) sendCommit(this.#state, progress);
   }
 
   /** The transport lost a message to `peer`: probe it instead of streaming. */
