@@ -1,6 +1,10 @@
-import { silentLogger } from "@stratalog/base";
+import { encodeUtf8, silentLogger } from "@stratalog/base";
 import { Stratalog } from "@stratalog/client";
-import { PEER_MESSAGE } from "@stratalog/raft-host/testing";
+import { frameCodec } from "@stratalog/log-store";
+import { topicByName } from "@stratalog/metadata";
+import { MemoryObjectStore } from "@stratalog/object-store";
+import { decodeWireMessages, PEER_MESSAGE } from "@stratalog/raft-host/testing";
+import { BatchBuilder } from "@stratalog/record-batch";
 import { ANONYMOUS } from "@stratalog/services";
 import { SimNode } from "@stratalog/simulator";
 import { expect, test } from "vitest";
@@ -12,15 +16,17 @@ import { enforce } from "./administrator.ts";
 
 const place = { topic: "orders", partition: 0 };
 
-async function threeRacks(level = 5) {
-  const cluster = new ChangingCluster({ seed: 1, founders: 3, joiners: 0 });
+async function threeRacks({ level = 5, settings = [], config = {}, values = ["first"] } = {}) {
+  const cluster = new ChangingCluster({ seed: 1, founders: 3, joiners: 0, settings });
+  const store = new MemoryObjectStore();
   for (const machine of cluster.machines) {
     machine.settings = [...machine.settings, `rack=rack-${machine.id}`];
     machine.featureLevels = { min: 1, max: level };
+    machine.store = store;
   }
   await cluster.start(1, 2, 3);
-  await cluster.createTopic();
-  await cluster.produce(0, ["first"]);
+  await cluster.createTopic(config);
+  await cluster.produce(0, values);
   await cluster.pass(5_000);
   const leader = cluster.leaderId(0);
   const near = (leader % 3) + 1;
@@ -96,6 +102,113 @@ test("the follower serves everything, and a quiet partition's record without a h
   expect(metrics).toMatch(/^stratalog_fetch_follower_bytes_total\S* [1-9]/m);
 });
 
+test("the first reader gets the newest record without a heartbeat", async () => {
+  using cluster = await threeRacks();
+  await cluster.produce(0, ["newest"]);
+  await cluster.pass(5);
+  const readAt = (id) =>
+    cluster
+      .machine(id)
+      .services.finder.find(place, "fetch", ANONYMOUS)
+      .read({ offset: 1, maxBytes: 1_000, rack: cluster.rack });
+  await cluster.until(() => readAt(cluster.far).readReplica === cluster.near);
+  await cluster.pass(5);
+  expect(await readAt(cluster.near)).toMatchObject({ nextOffset: 2 });
+});
+
+test("a lease leaves an idle group asleep", async () => {
+  using cluster = await threeRacks();
+  await cluster.pass(60_000);
+  const { group } = topicByName(cluster.image, place.topic).partitions[0];
+  const sent = [];
+  cluster.network.tap = (from, to, kind, payload) => {
+    if (kind !== PEER_MESSAGE.raft) return;
+    sent.push(...decodeWireMessages(payload, frameCodec, { from, to }));
+  };
+  const reader = readerOf(cluster);
+  await cluster.pass(5_000);
+  expect(reader.senders).toEqual([cluster.near]);
+  expect(sent.filter((each) => each.group === group)).toEqual([]);
+});
+
+test("a follower serves a quiet partition after a restart", async () => {
+  using cluster = await threeRacks();
+  await cluster.pass(60_000);
+  cluster.crash(cluster.near);
+  await cluster.start(cluster.near);
+  await cluster.pass(5_000);
+  const reader = readerOf(cluster);
+  await cluster.pass(1_000);
+  expect(reader.senders).toEqual([cluster.near]);
+});
+
+test("a follower leads its reader past compacted records and removed tombstones", async () => {
+  using cluster = await threeRacks({
+    settings: ["log.cleaner.backoff.ms=200"],
+    config: {
+      "cleanup.policy": "compact",
+      "max.compaction.lag.ms": "100",
+      "delete.retention.ms": "0",
+    },
+    values: [],
+  });
+  const write = async (...updates) => {
+    for (const update of updates) {
+      const builder = new BatchBuilder();
+      const value = update.endsWith("=") ? null : encodeUtf8(update);
+      builder.append({ key: encodeUtf8(update[0]), value, timestampMs: 1 });
+      const request = { batch: builder.build(), acks: "all", timeoutMs: 5_000 };
+      await cluster.retried(0, (leader) => leader.produce(request));
+    }
+    await cluster.pass(10_000);
+  };
+  await write("a=1", "b=1", "c=1", "a=", "c=2");
+  const reader = readerOf(cluster);
+  await cluster.pass(1_000);
+  await write("c=3", "c=4");
+  await write("a=2");
+  expect(reader.values).toEqual(["b=1", "c=2", "c=3", "c=4", "a=2"]);
+  expect(reader.subscribed).toEqual([cluster.far, cluster.near]);
+  expect(reader.senders).not.toContain(cluster.far);
+});
+
+test("the leader serves what is only in the archive, and the follower the rest", async () => {
+  const values = Array.from({ length: 20 }, (_, index) => `${index}`.padEnd(2_000));
+  using cluster = await threeRacks({
+    settings: ["remote.storage.url=file:///archive"],
+    config: {
+      "remote.storage.enable": "true",
+      "remote.upload.interval.ms": "1000",
+      "segment.bytes": "16384",
+      "local.retention.bytes": "0",
+    },
+    values,
+  });
+  await cluster.pass(90_000);
+  const reader = readerOf(cluster);
+  await cluster.pass(1_000);
+  expect(reader.senders[0]).toBe(cluster.far);
+  expect(await reader.senderOf("local", 100)).toBe(cluster.near);
+  expect(reader.values).toEqual([...values, "local"]);
+  expect(reader.subscribed).toEqual([cluster.far, cluster.near]);
+});
+
+test("a follower's reader begins anew in a topic that was deleted and created again", async () => {
+  using cluster = await threeRacks();
+  const reader = readerOf(cluster);
+  expect(await reader.senderOf("old", 1_000)).toBe(cluster.near);
+  // The reader misses the deletion, and its position is a valid offset of the new topic.
+  reader.muted = cluster.near;
+  await cluster.settled(reader.client.admin().deleteTopic(place.topic));
+  await cluster.createTopic();
+  await cluster.produce(0, ["a", "b", "c"]);
+  reader.muted = 0;
+  await cluster.pass(40_000);
+  expect(reader.error).toBeUndefined();
+  expect(await reader.senderOf("d", 100)).toBe(cluster.near);
+  expect(reader.values).toEqual(["first", "old", "a", "b", "c", "d"]);
+});
+
 test("a follower whose renewal has failed serves promptly until its lease expires", async () => {
   using cluster = await threeRacks();
   const reader = readerOf(cluster);
@@ -131,7 +244,7 @@ test.for([
   { level: 4, rack: undefined, warning: "feature level 5" },
   { level: 5, rack: "elsewhere", warning: 'no broker is in rack "elsewhere"' },
 ])("the leader serves, with one warning: $warning", async ({ level, rack, warning }) => {
-  using cluster = await threeRacks(level);
+  using cluster = await threeRacks({ level });
   const reader = readerOf(cluster, rack);
   expect(await reader.senderOf("second", 1_000)).toBe(cluster.far);
   expect(reader.warnings).toEqual([expect.stringContaining(warning)]);
