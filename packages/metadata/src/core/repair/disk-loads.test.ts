@@ -114,6 +114,21 @@ it.each(["shared", undefined])("balances only counts when the disk is %s", (id) 
   expect(model.held).toEqual([2, 90, 2]);
 });
 
+it.each([5, 30, 200])("comes to rest on volumes that share %i GiB of free space", (free) => {
+  const model = holding([20, 20, 10, 5, 3], [8, 1, 0, 0, 0], [0, 0, 0, 0, 0]);
+  model.balancing = "now";
+  const moved = [];
+  for (let round = 0; round < 20; round++) {
+    for (const [index, held] of model.held.entries()) model.capacities.set(index + 1, held + free);
+    for (const { placed } of model.plan().changes) {
+      moved.push(placed.name);
+      model.settle(placed.name);
+    }
+  }
+  expect(moved).not.toEqual([]);
+  expect(moved).toEqual([...new Set(moved)]);
+});
+
 it("repairs onto the emptier disk, although its broker has more replicas", () => {
   const model = holding([60], [1, 1], [5, 5, 5], [10]);
   model.balancing = "off";
