@@ -16,6 +16,7 @@ export type {
   ScheduleStatus,
   ScheduleTiming,
 } from "./core/schedules/schedule.ts";
+export { scheduleKey } from "./core/schedules/schedule.ts";
 export { scheduledBatch } from "./core/schedules/scheduled-batch.ts";
 export { timetableOf } from "./io/schedules/timetable-of.ts";
 export { mergeUsedTimes } from "./core/schedules/used-times.ts";

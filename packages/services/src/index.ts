@@ -53,7 +53,7 @@ export type { JobSource } from "./queues/work-request.ts";
 export type { JobTarget } from "./queues/targeted-job.ts";
 export type { WorkSession } from "./queues/work-session.ts";
 export type { WorkNews } from "./queues/work-stream.ts";
-export { partitionSchedulesOf } from "./schedules/partition-schedules.ts";
+export { followSchedules } from "./schedules/partition-schedules.ts";
 export type { ScheduleRequest } from "./schedules/schedule-request.ts";
 export type { ScheduleInfo } from "./schedules/schedule-service.ts";
 export { createServices, type Services } from "./services.ts";

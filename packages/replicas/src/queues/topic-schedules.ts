@@ -3,7 +3,7 @@ import type { PartitionKeys } from "@stratalog/key-index";
 import type { TopicImage } from "@stratalog/metadata";
 import type { PartDefinition, ProduceRequest } from "@stratalog/partition";
 import { type QueuePart, type ScheduleOptions, SchedulePart } from "@stratalog/queues";
-import { partitionSchedulesOf } from "@stratalog/services";
+import { followSchedules } from "@stratalog/services";
 
 /** The options that the schedules of all partitions on a broker share. */
 export type SharedScheduleOptions = Pick<ScheduleOptions, "timers" | "onTimes">;
@@ -34,8 +34,9 @@ export function defineSchedulePart(
     return Promise.reject(new CodedError("INVALID_REQUEST", message));
   };
   const queues = (): QueuePart => parts().queues;
+  const settingsOf = followSchedules(partition);
   return {
     create: (context) => new SchedulePart(context, { ...options, queues, produce, isDiskFull }),
-    settings: () => partitionSchedulesOf(topic(), partition),
+    settings: () => settingsOf(topic()),
   };
 }

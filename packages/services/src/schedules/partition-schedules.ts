@@ -1,18 +1,30 @@
-import { present } from "@stratalog/base";
-import type { ScheduleImage, TopicImage } from "@stratalog/metadata";
-import type { PartitionSchedules, ScheduleDefinition } from "@stratalog/queues";
+import { PersistentMap, present } from "@stratalog/base";
+import { type ScheduleImage, schedulesOf, type TopicImage } from "@stratalog/metadata";
+import { type PartitionSchedules, type ScheduleDefinition, scheduleKey } from "@stratalog/queues";
 import { jobOfImage } from "./job-image.ts";
 
+const NO_DEFINITIONS = PersistentMap.empty<string, ScheduleDefinition>();
 /** A leader keeps what it has computed for a definition as long as it gets the same object. */
 const definitions = new WeakMap<ScheduleImage, ScheduleDefinition>();
 
-/** What one partition must know of its topic's schedules. */
-export function partitionSchedulesOf(topic: TopicImage, partition: number): PartitionSchedules {
-  const all = [...(topic.schedules?.byKey.values() ?? [])];
-  const own = all.filter((schedule) => schedule.partition === partition);
-  return {
-    revision: topic.schedules?.revision ?? 0,
-    schedules: own.map((schedule) => definitionOf(topic, schedule)),
+/**
+ * Makes a function that returns what one partition must know of its topic's schedules. Each call
+ * reads only the schedules that have changed since the previous one.
+ */
+export function followSchedules(partition: number): (topic: TopicImage) => PartitionSchedules {
+  let seen = schedulesOf({}).byKey;
+  let schedules = NO_DEFINITIONS;
+  return (topic) => {
+    const { revision, byKey } = schedulesOf(topic);
+    for (const [key, schedule] of byKey.changesSince(seen)) {
+      const ownKey = scheduleKey(schedule ?? present(seen.get(key), "a removed schedule"));
+      schedules =
+        schedule?.partition === partition
+          ? schedules.with(ownKey, definitionOf(topic, schedule))
+          : schedules.without(ownKey);
+    }
+    seen = byKey;
+    return { revision, schedules };
   };
 }
 

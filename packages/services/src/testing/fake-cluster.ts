@@ -30,7 +30,7 @@ import type { PreferredElections } from "../ports/elections.ts";
 import type { StoreReplacement } from "../ports/store-replacements.ts";
 import type { QueueActivity } from "../ports/queue-activity.ts";
 import type { OperatedQueues, QueueLeaders } from "../ports/queue-leaders.ts";
-import { partitionSchedulesOf } from "../schedules/partition-schedules.ts";
+import { followSchedules } from "../schedules/partition-schedules.ts";
 import type { LedPartition, ReplicaLookup, ReplicaPlace } from "../ports/replica-lookup.ts";
 import type { ClusterMetadata, Controller, GroupLeader, Leaders } from "../ports/cluster.ts";
 import type { Health, OwnTroubles } from "../ports/health.ts";
@@ -298,7 +298,7 @@ export class FakeCluster
       const { queues = [], nextQueueNumber: nextNumber = 1, config } = topic;
       const retention = { retentionMs: -1, retentionBytes: -1 };
       part.update({ topic: { queues, nextNumber, ...queueRetention(config) }, retention });
-      schedules.update(partitionSchedulesOf(topic, partition));
+      schedules.update(followSchedules(partition)(topic));
     }
   }
 

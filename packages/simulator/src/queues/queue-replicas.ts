@@ -79,7 +79,7 @@ export class QueueReplicas implements ReplicaExtension {
       },
     );
     parts.queues.update({ topic: this.#topic.viewOf(member.id), retention });
-    parts.schedules.update(this.#topic.viewOf(member.id));
+    parts.schedules.update(this.#topic.schedulesAt(member.id));
     this.#opened.set(replica, { replica, ...parts, appliedCount: 0 });
     if (replica.appliedIndex > 0) this.#jobs.coverage.add("restart from a snapshot");
     return replica;

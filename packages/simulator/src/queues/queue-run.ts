@@ -179,7 +179,7 @@ export class QueueRun implements QueueWorld, DeskWorld {
     }
     topic.inform(member.id);
     served.queues.update({ topic: topic.newest, retention: this.#shape.retention });
-    served.schedules.update(topic.newest);
+    served.schedules.update(topic.schedulesAt(member.id));
   }
 
   #maintain(member: PartitionMember): void {

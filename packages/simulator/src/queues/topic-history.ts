@@ -1,10 +1,19 @@
-import { present } from "@stratalog/base";
-import type { PartitionSchedules, QueueDefinition, TopicQueues } from "@stratalog/queues";
+import { PersistentMap, present } from "@stratalog/base";
+import {
+  type PartitionSchedules,
+  type QueueDefinition,
+  type ScheduleDefinition,
+  scheduleKey,
+  type TopicQueues,
+} from "@stratalog/queues";
 import type { Dice } from "./dice.ts";
 import { drawQueueOptions } from "./options/option-shape.ts";
 import type { QueueShape } from "./queue-shape.ts";
 
-type TopicVersion = TopicQueues & PartitionSchedules;
+interface TopicVersion extends TopicQueues {
+  readonly revision: number;
+  readonly schedules: readonly ScheduleDefinition[];
+}
 
 /** The controller's part: every version of a topic's queues. A broker's view never goes back. */
 export class TopicHistory {
@@ -27,6 +36,12 @@ export class TopicHistory {
 
   viewOf(broker: number): TopicVersion {
     return present(this.#versions[this.#knownVersions.get(broker) ?? 0], "topic");
+  }
+
+  schedulesAt(broker: number): PartitionSchedules {
+    const { revision, schedules } = this.viewOf(broker);
+    const entries = schedules.map((each) => [scheduleKey(each), each] as const);
+    return { revision, schedules: PersistentMap.of(entries) };
   }
 
   /** A broker gets the newest version. */

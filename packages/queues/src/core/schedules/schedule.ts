@@ -1,3 +1,4 @@
+import type { PersistentMap } from "@stratalog/base";
 import type { RecordHeader } from "@stratalog/record-batch";
 import type { UsedTimes } from "./used-times.ts";
 
@@ -35,7 +36,8 @@ export interface ScheduleDefinition {
 export interface PartitionSchedules {
   /** Grows with every change of a schedule of the topic. */
   readonly revision: number;
-  readonly schedules: readonly ScheduleDefinition[];
+  /** By `scheduleKey`. A leader reads only what differs from the previous version. */
+  readonly schedules: PersistentMap<string, ScheduleDefinition>;
 }
 
 /** A job that a schedule has added. */

@@ -1,6 +1,6 @@
-import { CodedError, type Deferred, deferred } from "@stratalog/base";
+import { CodedError, type Deferred, deferred, PersistentMap } from "@stratalog/base";
 import type { Deadline, PartContext } from "@stratalog/partition";
-import { type PartitionSchedules, scheduleKey } from "../../core/schedules/schedule.ts";
+import type { PartitionSchedules } from "../../core/schedules/schedule.ts";
 import type { ScheduleMark } from "../../core/schedules/schedule-mark.ts";
 import type { ScheduleMarks } from "../../core/schedules/schedule-marks.ts";
 import { LedSchedule, type ScheduleOptions, type ScheduleTools } from "./led-schedule.ts";
@@ -21,6 +21,11 @@ export class ScheduleLeader implements ScheduleTools {
   readonly schedules = new Map<string, LedSchedule>();
   readonly #marks: ScheduleMarks;
   readonly #term: number;
+  #definitions: PartitionSchedules["schedules"] = PersistentMap.empty();
+  /** The schedules that every round visits, because they have changed or know no next time. */
+  readonly #active = new Set<string>();
+  /** The other schedules have nothing to do before this wall-clock time. */
+  #nextMs = Infinity;
   #revision = 0;
   /** The newest revision in the log, including this leader's own uncommitted fences. */
   #fencedRevision: number;
@@ -54,15 +59,13 @@ export class ScheduleLeader implements ScheduleTools {
   }
 
   update({ revision, schedules }: PartitionSchedules): void {
-    const wanted = new Map(schedules.map((definition) => [scheduleKey(definition), definition]));
-    for (const [key, led] of this.schedules) {
-      if (led.definition === wanted.get(key)) continue;
-      led.close();
-      this.schedules.delete(key);
+    for (const [key, definition] of schedules.changesSince(this.#definitions)) {
+      this.schedules.get(key)?.close();
+      if (definition === undefined) this.schedules.delete(key);
+      else this.schedules.set(key, new LedSchedule(this, definition));
+      this.#active.add(key);
     }
-    for (const [key, definition] of wanted) {
-      if (!this.schedules.has(key)) this.schedules.set(key, new LedSchedule(this, definition));
-    }
+    this.#definitions = schedules;
     this.#revision = revision;
     this.wake();
   }
@@ -73,6 +76,12 @@ export class ScheduleLeader implements ScheduleTools {
     if (this.#isRunning) return;
     this.#isRunning = true;
     this.options.timers.endOfTurn(() => this.#continue(this.#rounds()));
+  }
+
+  /** As `wake`, but the round visits every schedule, because the clock may have been set back. */
+  wakeAll(): void {
+    this.#nextMs = -Infinity;
+    this.wake();
   }
 
   /** Resolves when the times that are due have been handled, and the log has a fence at `revision`. */
@@ -110,15 +119,20 @@ export class ScheduleLeader implements ScheduleTools {
   *#rounds(): Iterator<void> {
     for (let round; (round = this.#nextRound) !== undefined; round.resolve()) {
       this.#nextRound = undefined;
-      let nextMs = Infinity;
+      if (this.#nextMs <= this.context.clock.wallMs()) {
+        this.#nextMs = Infinity;
+        for (const key of this.schedules.keys()) this.#active.add(key);
+      }
       this.#fence();
-      for (const led of this.schedules.values()) {
+      for (const key of this.#active) {
         // Stale metadata may have a schedule that has been changed or removed since.
         if (!this.#fence()) break;
-        nextMs = Math.min(nextMs, led.step());
+        const nextMs = this.schedules.get(key)?.step();
+        if (nextMs !== Infinity) this.#active.delete(key);
+        this.#nextMs = Math.min(this.#nextMs, nextMs ?? Infinity);
         yield;
       }
-      this.#setTimer(nextMs);
+      this.#setTimer(this.#nextMs);
     }
   }
 
@@ -127,12 +141,19 @@ export class ScheduleLeader implements ScheduleTools {
     if (!this.isCurrent) return false;
     const revision = this.#revision;
     if (revision > this.#fencedRevision) {
-      const removed = [...this.#marks.byKey.keys()].filter((key) => !this.schedules.has(key));
-      const forgotten = removed.slice(0, -REMOVED_MARKS_MAX).slice(0, REMOVED_MARKS_MAX);
+      const forgotten = this.#surplusMarks();
       if (this.writer.write({ type: "fence", revision, forgotten }))
         this.#fencedRevision = revision;
     }
     return revision === this.#fencedRevision;
+  }
+
+  /** The oldest marks of removed schedules, as far as there are too many. */
+  #surplusMarks(): readonly string[] {
+    const { byKey } = this.#marks;
+    if (byKey.size - this.schedules.size <= REMOVED_MARKS_MAX) return [];
+    const removed = [...byKey.keys()].filter((key) => !this.schedules.has(key));
+    return removed.slice(0, -REMOVED_MARKS_MAX).slice(0, REMOVED_MARKS_MAX);
   }
 
   #setTimer(wallMs: number): void {

@@ -1,14 +1,20 @@
-import { decodeUtf8, encodeUtf8, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
+import {
+  decodeUtf8,
+  encodeUtf8,
+  PersistentMap,
+  TRANSACTIONAL_PRODUCER_ID_MIN,
+} from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import type { StoragePressure } from "@stratalog/partition";
 import { openLeader, PART_CONTRACT, type PartSubject } from "@stratalog/partition/testing";
 import { decodeBatch } from "@stratalog/record-batch";
 import { describe, expect, it, vi } from "vitest";
-import type { ScheduleDefinition } from "../../core/schedules/schedule.ts";
+import { type ScheduleDefinition, scheduleKey } from "../../core/schedules/schedule.ts";
 import { ScheduleMarks } from "../../core/schedules/schedule-marks.ts";
 import { scheduledBatch } from "../../core/schedules/scheduled-batch.ts";
 import { jobBatch, MAIL, testPart } from "../../testing/queue-harness.ts";
 import type { QueuePart } from "../queue-part.ts";
+import { LedSchedule } from "./led-schedule.ts";
 import { SchedulePart } from "./schedule-part.ts";
 
 const YEAR_SECONDS = 365 * 86_400;
@@ -20,6 +26,9 @@ const OPEN = {
   openedAtMs: 1,
   phase: "open",
 } as const;
+
+const byKey = (all: ScheduleDefinition[]) =>
+  PersistentMap.of(all.map((each) => [scheduleKey(each), each]));
 
 /** A leader with a schedule for every second. Times are given in seconds since its creation. */
 async function openSchedule() {
@@ -82,7 +91,7 @@ async function openSchedule() {
       }
     },
     define(revision: number, ...schedules: ScheduleDefinition[]) {
-      parts.schedules.update({ revision, schedules });
+      parts.schedules.update({ revision, schedules: byKey(schedules) });
       return committed();
     },
     /** An election that loses the uncommitted entries. */
@@ -120,6 +129,18 @@ describe("a schedule", () => {
       runCount: 3,
       missedCount: 497,
     });
+  });
+
+  it("is added without a visit to the others, which still fire", async () => {
+    const tick = await openSchedule();
+    const all = Array.from({ length: 100 }, (_, at) => ({ ...tick.definition, name: `s${at}` }));
+    await tick.define(2, ...all);
+    using steps = vi.spyOn(LedSchedule.prototype, "step");
+    await tick.define(3, ...all, tick.definition);
+    await tick.status(3);
+    expect(new Set(steps.mock.contexts).size).toBe(1);
+    await tick.run(1);
+    expect(tick.fired()).toHaveLength(101);
   });
 
   it("skips times while its job waits or runs, but not once that is dead", async () => {
@@ -278,7 +299,7 @@ describe("the part of schedules", async () => {
     observe: ({ part }) =>
       [...(part.save()?.values() ?? [])].map((bytes) => ScheduleMarks.restore(bytes)),
     propose: ({ part }) => {
-      part.update({ revision: 2, schedules: [tick.definition] });
+      part.update({ revision: 2, schedules: byKey([tick.definition]) });
       timers.advance(0);
     },
   };

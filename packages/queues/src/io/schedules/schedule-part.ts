@@ -1,4 +1,4 @@
-import { CodedError, present } from "@stratalog/base";
+import { CodedError, PersistentMap, present } from "@stratalog/base";
 import {
   checkLeader,
   type Chunks,
@@ -20,7 +20,7 @@ import { MarkWriter } from "./mark-writer.ts";
 import { ScheduleLeader } from "./schedule-leader.ts";
 
 const CHUNK = "marks";
-const NO_SCHEDULES: PartitionSchedules = { revision: 0, schedules: [] };
+const NO_SCHEDULES: PartitionSchedules = { revision: 0, schedules: PersistentMap.empty() };
 
 /**
  * The schedules of one replica. Every replica keeps their marks; the leader computes their times
@@ -50,11 +50,11 @@ export class SchedulePart implements KeyedPart, ScheduleReports {
   update(settings: PartitionSchedules): void {
     this.#settings = settings;
     this.#leader?.update(settings);
-    this.maintain();
+    if (settings.schedules.size > 0) this.#lead();
   }
 
   maintain(): void {
-    if (this.#settings.schedules.length > 0) this.#lead()?.wake();
+    if (this.#settings.schedules.size > 0) this.#lead()?.wakeAll();
   }
 
   ownsCommand(payload: Uint8Array): boolean {
