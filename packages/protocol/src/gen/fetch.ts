@@ -205,7 +205,8 @@ export interface ConsumePush {
    * Whole RecordBatch v2 batches in order of offset. Empty once after a subscribe or seek without
    * records to send, so that the client learns the partition's end, and with an error. In a
    * compacted topic, and where a transaction was aborted, offsets are missing, and a push without
-   * batches may advance next_offset. Also empty when only open_transaction is new.
+   * batches may advance next_offset. Also empty when only open_transaction or partition_count is
+   * new.
    */
   readonly batches: readonly Uint8Array[];
   /** Offset at which the next push continues; also set without batches. */
@@ -246,6 +247,11 @@ export interface ConsumePush {
    * The push has no batches then, and the subscription is removed. Since 0.5.0.
    */
   readonly readReplica: number;
+  /**
+   * Number of partitions of the topic, in the first push after a subscribe or seek, and in a push
+   * that follows when partitions are added. Otherwise 0. Since 0.5.0.
+   */
+  readonly partitionCount: number;
 }
 
 /** The oldest open transaction of a partition, which readers wait for. */

@@ -66,6 +66,7 @@ export class ConsumeSession {
   readonly #finder: PartitionFinder;
   readonly #quotas: Quotas;
   readonly #stopListening: () => void;
+  readonly #stopWatchingGrowth: () => void;
   readonly #principal: Principal;
   readonly #stream: ConsumeTransport;
   readonly #timers: Timers;
@@ -106,6 +107,7 @@ export class ConsumeSession {
     this.#finder = options.finder;
     this.#quotas = options.quotas;
     this.#stopListening = options.access.onChange(() => this.#endForbidden(options.access));
+    this.#stopWatchingGrowth = options.finder.onGrowth((topic) => this.#announceAgain(topic));
     this.#principal = options.principal;
     this.#stream = options.stream;
     this.#timers = options.timers;
@@ -212,6 +214,7 @@ export class ConsumeSession {
   close(): void {
     this.#isClosed = true;
     this.#stopListening();
+    this.#stopWatchingGrowth();
     this.#quotaPause.cancel();
     for (const id of this.#subscriptions.keys()) this.#remove(id);
     this.#queue = [];
@@ -223,6 +226,15 @@ export class ConsumeSession {
     for (const subscription of this.#subscriptions.values()) {
       const error = access.refusal(this.#principal, "fetch", subscription.topic);
       if (error !== undefined) this.#fail(subscription, subscription.generation, error);
+    }
+  }
+
+  /** Tells the client of added partitions, so that it need not poll the metadata for them. */
+  #announceAgain(topic: string): void {
+    for (const subscription of this.#subscriptions.values()) {
+      if (subscription.topic !== topic) continue;
+      subscription.announced = undefined;
+      this.#enqueue(subscription);
     }
   }
 
@@ -369,7 +381,12 @@ export class ConsumeSession {
     if (subscription.rack !== undefined && !subscription.replica.isLeader) {
       this.#metrics.fetchedFromFollower(bytes);
     }
-    this.#pushes.push({ id, generation, batches, nextOffset, abortedCount, bounds, release });
+    const push = { id, generation, batches, nextOffset, abortedCount, bounds, release };
+    this.#pushes.push(
+      announced === undefined
+        ? { ...push, partitionCount: this.#finder.partitionCountOf(subscription.topic) }
+        : push,
+    );
   }
 
   #fail(subscription: PartitionSubscription, generation: number, error: unknown): void {

@@ -22,7 +22,7 @@ export interface PartitionSubscription {
   hasChanged: boolean;
   /** Whether the subscription waits in the session's queue. */
   isQueued: boolean;
-  /** The bounds that the client has last received; undefined after a subscribe or seek. */
+  /** The bounds that the client has last received; undefined if even an empty push is due. */
   announced: PartitionBounds | undefined;
   stopListening: () => void;
 }
@@ -81,6 +81,8 @@ export type ConsumePush =
       readonly nextOffset: number;
       readonly abortedCount: number;
       readonly bounds: PartitionBounds;
+      /** Of the topic. Present after a subscribe or seek, and when it has grown. */
+      readonly partitionCount?: number | undefined;
       /** The subscription has ended, and the client continues at this broker. */
       readonly readReplica?: number;
       /** Called once the batches were copied; see `FetchResult`. */

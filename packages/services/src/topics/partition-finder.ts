@@ -39,11 +39,13 @@ export class PartitionFinder {
   readonly #access: Access;
   readonly #replicas: Pick<ReplicaLookup, "lookup">;
   readonly #metadata: ClusterMetadata;
+  readonly #growthListeners = new Set<(topic: string) => void>();
 
   constructor(options: PartitionFinderOptions) {
     this.#access = options.access;
     this.#replicas = options.replicas;
     this.#metadata = options.metadata;
+    this.#watchGrowth();
   }
 
   /** The cluster's feature level, as far as this broker knows. */
@@ -95,6 +97,29 @@ export class PartitionFinder {
   /** Whether the `cleanup.policy` of a topic includes `policy`. */
   hasPolicy(topic: string, policy: "compact" | "delete"): boolean {
     return hasCleanupPolicy(this.settingsOf(topic), policy);
+  }
+
+  partitionCountOf(topic: string): number | undefined {
+    return topicByName(this.#metadata.image, topic)?.partitions.length;
+  }
+
+  /** Calls back with each topic that gets more partitions. Returns a function that unsubscribes. */
+  onGrowth(callback: (topic: string) => void): () => void {
+    this.#growthListeners.add(callback);
+    return () => void this.#growthListeners.delete(callback);
+  }
+
+  #watchGrowth(): void {
+    let { topics } = this.#metadata.image;
+    this.#metadata.onChange(() => {
+      const before = topics;
+      topics = this.#metadata.image.topics;
+      for (const [id, topic] of topics.changesSince(before)) {
+        const count = before.get(id)?.partitions.length ?? Infinity;
+        if (topic === undefined || topic.partitions.length <= count) continue;
+        for (const listener of this.#growthListeners) listener(topic.name);
+      }
+    });
   }
 
   #checkTopicId(topic: string, topicId: string): void {

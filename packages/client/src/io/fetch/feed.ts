@@ -32,6 +32,8 @@ export interface Feed {
   abortedCount: number;
   /** Its newest hole, until that is taken from the queue. */
   lastHole: FetchedBatch | undefined;
+  /** Of the topic, as the latest subscription reports it. Brokers before 0.5.0 do not. */
+  partitionCount: number | undefined;
   logStartOffset: number;
   leaderEpoch: number;
   /** Compaction may have removed tombstones below this offset before the feed reached them. */
@@ -76,6 +78,7 @@ export function newFeed(topic: string, partition: number, offset: number): Feed 
     openTransaction: null,
     abortedCount: 0,
     lastHole: undefined,
+    partitionCount: undefined,
     logStartOffset: 0,
     leaderEpoch: 0,
     missedTombstonesBelow: 0,
@@ -106,6 +109,7 @@ export function notePush(feed: Feed, push: ConsumePush): void {
   feed.highWatermark = Math.max(push.highWatermark, isFromFollower ? feed.highWatermark : 0);
   feed.logStartOffset = push.logStartOffset;
   feed.leaderEpoch = push.leaderEpoch;
+  if (push.partitionCount > 0) feed.partitionCount = push.partitionCount;
   if (push.tombstonesRemovedBelow > Math.max(feed.position, feed.missedTombstonesBelow)) {
     feed.missedTombstonesBelow = push.tombstonesRemovedBelow;
   }

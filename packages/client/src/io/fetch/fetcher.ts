@@ -233,6 +233,7 @@ export class Fetcher {
         continue;
       }
       feed.topicId = topicId;
+      feed.partitionCount = undefined;
       feed.state = "subscribed";
       feed.lastPushMs = nowMs;
       feed.brokerId = brokerId;

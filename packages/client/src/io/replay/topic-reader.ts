@@ -18,6 +18,8 @@ import { homesOf, rangesOf, resolveBounds } from "./replay-ranges.ts";
 const STORED_CHECK_MS = 500;
 /** How often a reader of new records looks whether its topic has more partitions, or is gone. */
 const LIVE_CHECK_MS = 2_000;
+/** A look for more partitions visits every feed, so a busy reader does not look at each batch. */
+const LOOK_PAUSE_MS = 100;
 
 /** Records of one partition: fetched, or found by the key index. */
 export interface TopicBatch<Key, Value>
@@ -58,6 +60,7 @@ export class TopicReader<Key, Value> {
   /** Where fetching ends, by partition. It is empty while new records are read. */
   readonly #ends = new Map<number, number>();
   #positions: (number | undefined)[] = [];
+  #lookedMs = -Infinity;
   #topicId: string | undefined;
   #starting: Promise<Start<Key, Value>> | undefined;
   #fetchScope: Scope | undefined;
@@ -212,7 +215,18 @@ export class TopicReader<Key, Value> {
     while (this.#positions.length < known.leaders.length) {
       this.#addFeed(queue, this.#positions.push(0) - 1);
     }
-    this.#cluster.refreshIfOld(known, this.#cluster.environment.clock.monotonicMs(), LIVE_CHECK_MS);
+    this.#lookForPartitions(known);
+  }
+
+  /** Polls the metadata, but rarely while the brokers confirm the number of partitions. */
+  #lookForPartitions(known: KnownTopic): void {
+    const nowMs = this.#cluster.environment.clock.monotonicMs();
+    if (nowMs - this.#lookedMs < LOOK_PAUSE_MS) return;
+    this.#lookedMs = nowMs;
+    const confirms = ({ state, partitionCount }: Feed): boolean =>
+      state === "subscribed" && partitionCount === known.leaders.length;
+    const isConfirmed = this.feeds.size > 0 && [...this.feeds.values()].every(confirms);
+    this.#cluster.refreshIfOld(known, nowMs, isConfirmed ? undefined : LIVE_CHECK_MS);
   }
 
   #addFeed({ fetcher }: BatchQueue<Key, Value>, partition: number): void {

@@ -145,7 +145,7 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
       const error = toWireError(localized(this.#environment, push.error));
       return { subscription, generation, error };
     }
-    const { batches, nextOffset, abortedCount, bounds, readReplica } = push;
+    const { batches, nextOffset, abortedCount, bounds, readReplica, partitionCount } = push;
     const openTransaction = bounds.oldestOpen;
     return {
       subscription,
@@ -155,6 +155,7 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
       abortedCount,
       openTransaction,
       readReplica,
+      partitionCount,
       ...bounds,
     };
   }
