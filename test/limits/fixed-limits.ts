@@ -7,6 +7,7 @@ import { TOPIC } from "./limited-broker.ts";
 
 const MIB = 1024 * 1024;
 const QUIET_MS = 1_000;
+const SUBSCRIPTIONS_MAX = 50_000;
 const COMMAND_SIZE = 1_000;
 const TEXT_BYTES = 4_096;
 const RETRY_MS = 50;
@@ -61,7 +62,9 @@ const subscribe = (count: number): Attack => {
   const commands = many(Math.ceil(count / COMMAND_SIZE), (index) => ({
     subscribe: { partitions: partitions.slice(index * COMMAND_SIZE, (index + 1) * COMMAND_SIZE) },
   }));
-  return streamFor(QUIET_MS, "FetchService/Consume", commands);
+  // A refusal ends the wait, and comes only after the broker has handled all earlier commands.
+  const waitMs = count > SUBSCRIPTIONS_MAX ? 60_000 : QUIET_MS;
+  return streamFor(waitMs, "FetchService/Consume", commands);
 };
 /** Retries until the groups' topic exists; the first search for a coordinator creates it. */
 const onceCoordinated =
@@ -219,7 +222,7 @@ export const FIXED_LIMITS: readonly FixedLimit[] = [
   },
   {
     what: "subscriptions of one consume stream",
-    bound: 10_000,
+    bound: SUBSCRIPTIONS_MAX,
     code: REQUEST,
     ask: subscribe,
   },

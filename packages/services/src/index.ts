@@ -9,9 +9,9 @@ export type { ElectionOutcome } from "./cluster/election-service.ts";
 export type { SettingsOwner, StoredSettingDetails } from "./cluster/settings-service.ts";
 export { waitForChange } from "./cluster/metadata-wait.ts";
 export { type LedPartitionView, underReplicatedCount } from "./cluster/replication-view.ts";
+export type { ConsumeSessionLimits } from "./fetch/consume-limits.ts";
 export {
   ConsumeSession,
-  type ConsumeSessionLimits,
   type ReadPartition,
 } from "./fetch/consume-session.ts";
 export type { RecordsFetch } from "./fetch/fetch-service.ts";

@@ -92,7 +92,7 @@ export type Codec =
 
 /** Adds partitions to the stream. */
 export interface ConsumeSubscribe {
-  /** 1 to 1,000; at most 10,000 subscriptions per stream. */
+  /** 1 to 1,000; at most 50,000 subscriptions per stream. */
   readonly partitions: readonly ConsumePartition[];
 }
 

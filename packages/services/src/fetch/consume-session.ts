@@ -7,6 +7,7 @@ import type { Quotas } from "../access/quotas.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 import type { PartitionFinder } from "../topics/partition-finder.ts";
 import { TransactionRights } from "../transactions/transaction-rights.ts";
+import { CONSUME_SESSION_LIMITS, type ConsumeSessionLimits } from "./consume-limits.ts";
 import {
   type ConsumePush,
   hasOtherHolder,
@@ -29,28 +30,6 @@ export type ReadPartition = (
   replica: PartitionService,
   request: PartitionReadRequest,
 ) => FetchResult | Promise<FetchResult>;
-
-/** Limits of one stream. */
-export interface ConsumeSessionLimits {
-  /** Soft limit for the batches of one message: a larger batch is sent alone. */
-  readonly messageBytes: number;
-  /** Soft limit for the batches of one partition in one message. */
-  readonly partitionBytes: number;
-  readonly subscriptionCount: number;
-  /** Largest unused credit; more is discarded. */
-  readonly creditBytes: number;
-  /** Concurrent reads from disk. */
-  readonly readCount: number;
-}
-
-/** Default limits. */
-const CONSUME_SESSION_LIMITS: ConsumeSessionLimits = {
-  messageBytes: 512 * 1024,
-  partitionBytes: 512 * 1024,
-  subscriptionCount: 10_000,
-  creditBytes: 64 * 1024 * 1024,
-  readCount: 4,
-};
 
 /**
  * Pushes the records of a client's subscribed partitions over one stream. Subscriptions that may
