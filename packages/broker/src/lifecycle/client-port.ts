@@ -212,6 +212,7 @@ function listenerLimitsOf(limits: LimitsConfig): ListenerLimits {
     handshakeMs: limits.handshakeMs,
     ageMs: limits.ageMs,
     ageGraceMs: LISTENER_LIMITS.ageGraceMs,
+    explainMs: LISTENER_LIMITS.explainMs,
     streamsPerConnection: limits.streamsPerConnection,
     messageBytes: limits.requestBytes,
     headerBytes: limits.headerBytes,

@@ -64,6 +64,8 @@ export interface ListenerLimits extends ConnectionBounds, SessionLimits {
   readonly headerBytes: number;
   /** Time without a call after which a connection is closed. */
   readonly idleMs: number;
+  /** Time for a refused client to make the call that gets the reason, with its TLS handshake. */
+  readonly explainMs: number;
 }
 
 /** Default limits. */
@@ -77,6 +79,7 @@ export const LISTENER_LIMITS: ListenerLimits = {
   messageBytes: 16 * 1024 * 1024 + 64 * 1024,
   headerBytes: 16 * 1024,
   idleMs: 600_000,
+  explainMs: 1_000,
   keepaliveMs: 20_000,
   keepaliveTimeoutMs: 20_000,
 };
@@ -187,6 +190,7 @@ export class GrpcListener implements ClientPort {
       counter: this.#counter,
       accept: (socket) => this.#accept(socket),
       explain: refuseCalls,
+      explainMs: this.#limits.explainMs,
     });
     this.#acceptor = acceptor;
     this.#scheduleSweep();

@@ -86,21 +86,22 @@ describe("connections", () => {
     [{ connectionsPerAddress: 1 }, /max\.connections\.per\.ip$/],
     [{ descriptors: { limit: 1, usedCount: 0 } }, /ulimit -n/],
   ])("beyond %j get the limit's name, until there is room", async (limits, name) => {
-    await using api = await startPort({ limits: { ...limits, handshakeMs: 600_000 } });
+    const patient = { handshakeMs: 600_000, explainMs: 600_000 };
+    await using api = await startPort({ limits: { ...limits, ...patient } });
     const first = await open(api);
     const client = api.client("MetadataService");
-    const ask = () =>
-      callUnary(client.getMetadata.bind(client), {}, { deadlineMs: Date.now() + 30_000 }).catch(
-        (error) => error,
-      );
-    // The broker waits only a second for a refused client's call, which a stalled machine may miss.
-    await expect.poll(ask, { timeout: 30_000 }).toMatchObject({
+    const deadlineMs = Date.now() + 300_000;
+    const refused = callUnary(client.getMetadata.bind(client), {}, { deadlineMs });
+    await expect(refused).rejects.toMatchObject({
       code: "BROKER_NOT_AVAILABLE",
       message: expect.stringMatching(name),
       details: { subcode: "too-many-connections" },
     });
     first.destroy();
-    await expect.poll(ask, { timeout: 30_000 }).toMatchObject({ brokerId: 1 });
+    await settled(() => api.listener.connectionCount === 0);
+    const next = await open(api);
+    expect(await ending(request(next, METADATA).end(frame(new Uint8Array(0))))).toBe("status 0");
+    next.destroy();
   });
 
   it("have at most the allowed streams, and are closed after the idle time", async () => {

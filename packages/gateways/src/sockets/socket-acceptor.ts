@@ -18,13 +18,14 @@ export interface SocketAcceptorOptions {
   readonly accept: (socket: Socket) => void;
   /** Tells a client why its connection is refused. Default: the socket is closed at once. */
   readonly explain?: (socket: Socket, reason: string) => void;
+  /** The longest time for which a socket stays open for `explain`. */
+  readonly explainMs?: number;
 }
 
 /** Most TLS handshakes at a time. Each costs processor time for a signature. */
 export const HANDSHAKES_MAX = 256;
-/** Refused sockets that stay open for their explanation, and the longest time for which they do. */
+/** Refused sockets that stay open for their explanation. */
 const EXPLAINING_MAX = 64;
-const EXPLAINING_MS = 1_000;
 
 /** Accepts and counts sockets, and performs the TLS handshake. The caller binds its server. */
 export class SocketAcceptor {
@@ -61,9 +62,10 @@ export class SocketAcceptor {
   #keeps(socket: Socket): boolean {
     const refusal = this.#options.counter.admit(socket);
     if (refusal === undefined) return true;
-    if (this.#options.explain === undefined || this.#refusals.size >= EXPLAINING_MAX) return false;
+    const { explain, explainMs = 0 } = this.#options;
+    if (explain === undefined || this.#refusals.size >= EXPLAINING_MAX) return false;
     this.#refusals.set(socket, refusal);
-    const timer = backgroundTimers.after(EXPLAINING_MS, () => socket.destroy());
+    const timer = backgroundTimers.after(explainMs, () => socket.destroy());
     socket.once("close", () => {
       timer.cancel();
       this.#refusals.delete(socket);
