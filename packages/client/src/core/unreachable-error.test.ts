@@ -14,3 +14,11 @@ test("the error of all brokers has the most telling subcode of any", () => {
   expect(subcodeOf("other", "hung-up")).toBe("hung-up");
   expect(subcodeOf("other")).toBeUndefined();
 });
+
+test.each([
+  ["BROKER_NOT_AVAILABLE", /Is the cluster running/],
+  ["REQUEST_TIMED_OUT", /Is a machine overloaded/],
+])("the advice after %s is %s", (code, advice) => {
+  const failures = new Map([["a:1", new CodedError(code, "failed")]]);
+  expect(unreachableError(failures).message).toMatch(advice);
+});

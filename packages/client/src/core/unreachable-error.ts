@@ -4,8 +4,36 @@ import { CodedError, SUBCODE } from "@stratalog/base";
 const TELLING_SUBCODES = [SUBCODE.untrustedCertificate, SUBCODE.tooManyConnections, SUBCODE.hungUp];
 
 /** Shortens an error message to the operating system's error code, where it has one. */
-export function brief(message: string): string {
+function brief(message: string): string {
   return /\bE[A-Z]{4,}\b/.exec(message)?.[0] ?? message;
+}
+
+/** Whether a broker has refused a connection because of one of its limits. */
+export function isOverConnectionLimit(error: CodedError | undefined): boolean {
+  return error?.details["subcode"] === SUBCODE.tooManyConnections;
+}
+
+function adviceFor(failures: readonly CodedError[]): string {
+  if (failures.some(isOverConnectionLimit)) {
+    return "Close clients that are not needed, or raise that limit on the brokers.";
+  }
+  return failures.some(({ code }) => code === "REQUEST_TIMED_OUT")
+    ? "Is a machine overloaded, or does the network drop the traffic to these addresses?"
+    : "Is the cluster running, and are these its client addresses?";
+}
+
+/** What the client logs while it waits for one broker. */
+export function brokerWaitText(
+  brokerId: number,
+  address: string,
+  reason: CodedError | "silence",
+): string {
+  const broker = `broker ${brokerId} at ${address}`;
+  const error = reason === "silence" ? new CodedError("REQUEST_TIMED_OUT", reason) : reason;
+  if (isOverConnectionLimit(error)) return `${broker} has ${error.message}. ${adviceFor([error])}`;
+  const load = error.code === "REQUEST_TIMED_OUT" ? "is it overloaded, and " : "";
+  const question = `${load}can this machine reach that address?`;
+  return `no response yet from ${broker} (${brief(error.message)}): ${question}`;
 }
 
 /** The error of a call that no broker answered, from the failure at each address. */
@@ -13,10 +41,7 @@ export function unreachableError(failures: ReadonlyMap<string, CodedError>): Cod
   const listed = [...failures].map(([address, { message }]) => `${address} (${brief(message)})`);
   const subcodes = [...failures.values()].map(({ details }) => details["subcode"]);
   const subcode = TELLING_SUBCODES.find((each) => subcodes.includes(each));
-  const advice =
-    subcode === SUBCODE.tooManyConnections
-      ? "Close clients that are not needed, or raise that limit on the brokers."
-      : "Is the cluster running, and are these its client addresses?";
+  const advice = adviceFor([...failures.values()]);
   return new CodedError(
     "BROKER_NOT_AVAILABLE",
     `no broker answered: ${listed.join(", ")}. ${advice}`,

@@ -3,6 +3,7 @@ import { Metadata, status as Status } from "@grpc/grpc-js";
 import { CodedError } from "@stratalog/base";
 import { fromCallError, sizeOfParts, writeMessage } from "@stratalog/protocol";
 import { endOfStream } from "../core/end-of-stream.ts";
+import { isOverConnectionLimit } from "../core/unreachable-error.ts";
 import type { OutgoingStream, StreamListener } from "../ports/transport.ts";
 import type { BulkMethod } from "./bulk-methods.ts";
 import { GrpcMessages } from "./grpc-messages.ts";
@@ -184,8 +185,9 @@ export class BulkCall<Request, Response> implements OutgoingStream<Request> {
     // open.
     if (!this.#stream.closed) this.#stream.close(constants.NGHTTP2_CANCEL);
     const reason = this.#isCancelled ? closed : error;
-    // Once connected, the broker may have stored batches, whatever ended the stream.
-    const isInDoubt = method.isWrite && this.#options.wasConnected();
+    // Once connected, the broker may have stored batches, unless it has refused the connection.
+    const isInDoubt =
+      method.isWrite && this.#options.wasConnected() && !isOverConnectionLimit(error);
     listener.onEnd(isInDoubt ? reason.withOutcomeUnknown() : reason);
   }
 }

@@ -5,7 +5,7 @@ import { FirstContact } from "../core/first-contact.ts";
 import { LookUpTimeout } from "../core/look-up-timeout.ts";
 import { joinAddress, type KnownTopic, MetadataCache } from "../core/metadata-cache.ts";
 import { meetsNeeds, type TopicNeeds, unmetNeed } from "../core/topic-needs.ts";
-import { brief, unreachableError } from "../core/unreachable-error.ts";
+import { brokerWaitText, unreachableError } from "../core/unreachable-error.ts";
 import type { ClientEnvironment } from "../ports/environment.ts";
 import type { Connection, MethodRequest, MethodResponse, UnaryName } from "../ports/transport.ts";
 import { ConnectionPool } from "./connection-pool.ts";
@@ -44,6 +44,8 @@ export interface AnyCall<S extends ServiceName, M extends UnaryName<S>> {
   readonly attemptTimeoutMs?: number;
   /** Brokers answer it from memory, so the default of that timeout follows their recent answers. */
   readonly isLookUp?: boolean;
+  /** Gets the failure of each round, for a caller that may stop waiting before the call ends. */
+  readonly onFailure?: (error: CodedError) => void;
 }
 
 /** A read that gets no answer within this time goes to another broker. */
@@ -127,12 +129,11 @@ export class Cluster {
    * Moves a broker that did not answer to the end of the list of brokers to try. Pass `reason` when
    * work is blocked on this broker: the client then logs the wait, until `trust` is called.
    */
-  suspect(brokerId: number, reason?: string): void {
+  suspect(brokerId: number, reason?: CodedError | "silence"): void {
     const address = this.cache.address(brokerId);
     if (address === undefined) return;
     if (reason !== undefined) {
-      const what = `no response yet from broker ${brokerId} at ${address} (${brief(reason)})`;
-      this.waits.note(`broker ${brokerId}`, `${what}: can this machine reach that address?`);
+      this.waits.note(`broker ${brokerId}`, brokerWaitText(brokerId, address, reason));
     }
     this.#failedMs.set(address, this.environment.clock.monotonicMs());
     if (this.#lastGood === address) this.#lastGood = undefined;
@@ -276,6 +277,7 @@ export class Cluster {
         const round = await this.#askRound(call, { attempt, deadlineMs });
         if (!round.ok) {
           error = round.error;
+          call.onFailure?.(error);
           noteWait();
         }
         return round;

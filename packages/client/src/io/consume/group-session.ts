@@ -237,7 +237,7 @@ export class GroupSession {
       },
       onEnd: (error) => {
         if (this.#confirmsLeave(error)) this.#mayBeMember = false;
-        else if (error.retriable) this.#cluster.suspect(brokerId, error.message);
+        else if (error.retriable) this.#cluster.suspect(brokerId, error);
         ended.reject(error);
       },
     });

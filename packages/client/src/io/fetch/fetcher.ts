@@ -362,7 +362,7 @@ export class Fetcher {
   #onStreamEnd(brokerId: number, stream: FetchStream, error: CodedError): void {
     if (this.#streams.get(brokerId) === stream) this.#streams.delete(brokerId);
     if (this.#scope.isClosed) return;
-    if (interrupted(error).retriable) this.#cluster.suspect(brokerId, error.message);
+    if (interrupted(error).retriable) this.#cluster.suspect(brokerId, error);
     for (const [subscription, feed] of this.#bySubscription) {
       if (feed.stream !== stream) continue;
       this.#bySubscription.delete(subscription);

@@ -8,6 +8,8 @@ import type { Cluster } from "../cluster.ts";
  * id. A lane that has to restart its sequence numbers gets an id of its own.
  */
 export class IdentitySource {
+  /** Why the latest attempt got no id. A batch may time out before the request does. */
+  failure: CodedError | undefined;
   readonly #cluster: Cluster;
   readonly #shared = new Map<string, Promise<ProducerIdentity>>();
   readonly #awaiting = new Set<PartitionQueue>();
@@ -58,7 +60,11 @@ export class IdentitySource {
       request: {},
       // An id whose answer was lost is never used, so the request may be repeated.
       effect: "read",
+      onFailure: (error) => {
+        this.failure = error;
+      },
     });
+    this.failure = undefined;
     return { producerId, producerEpoch };
   }
 }

@@ -57,3 +57,33 @@ test("a record that lingers does not make the producer dial a dead broker over a
   await time.advanceAsync(5);
   expect(streamCount).toBe(1);
 });
+
+test.each(["producer id", "stream", "first stream"])(
+  "a send names the limit on connections that has refused its %s",
+  async (refused) => {
+    const time = new ManualTime();
+    const said: string[] = [];
+    const details = { subcode: "too-many-connections" };
+    const refusal = new CodedError("BROKER_NOT_AVAILABLE", "max.connections", { details });
+    const hangUp = new CodedError("REQUEST_TIMED_OUT", "the connection ended");
+    let writeCount = 0;
+    const cluster = manualCluster(time, {
+      brokers: ["a:1"],
+      answer: async (_address, method) => {
+        if (refused === "producer id" && method === "initProducerId") throw refusal;
+        return ANSWERS[method];
+      },
+      logger: { ...silentLogger, warn: (_: object, text: string) => void said.push(text) },
+      onWrite: (_request, listener) => {
+        const isExplained = refused === "stream" || writeCount++ === 0;
+        time.after(200, () => listener.onEnd(isExplained ? refusal : hangUp));
+      },
+    });
+    const producer = new Producer(cluster, { deliveryTimeoutMs: 5_000 });
+    const failure = producer.send({ topic: "t", value: "x" }).catch((error: unknown) => error);
+    await time.advanceAsync(7_000);
+    expect(said).toEqual([expect.stringMatching(/max\.connections.*raise that limit/)]);
+    const message = expect.stringContaining("max.connections");
+    expect(await failure).toMatchObject({ message, details });
+  },
+);

@@ -15,7 +15,7 @@ import type { Cluster } from "../cluster.ts";
 import type { Scope } from "../scope.ts";
 import { IdentitySource } from "./identity-source.ts";
 import { LeaderSearch } from "./leader-search.ts";
-import { overdueError } from "./overdue.ts";
+import { overdueError, unansweredReason } from "./overdue.ts";
 import {
   MESSAGE_BYTES,
   ProducerStream,
@@ -322,7 +322,8 @@ export class Sender {
     this.markDirty(queue);
   }
 
-  #onUnanswered(sent: SentBatch, error: CodedError): void {
+  #onUnanswered(sent: SentBatch, failure: CodedError): void {
+    const error = unansweredReason(sent.batch, failure, this.#nowMs());
     sent.queue.lane.onUnanswered(sent.batch, error);
     if (isAccessError(error)) {
       // Each batch knows whether it may be stored; the stream's doubt is not that of unsent ones.
@@ -332,7 +333,7 @@ export class Sender {
       );
       return;
     }
-    this.#cluster.suspect(sent.brokerId, error.message);
+    this.#cluster.suspect(sent.brokerId, error);
     this.#search.handleFailure(sent, error);
   }
 
@@ -355,11 +356,13 @@ export class Sender {
     for (const topic of stalledTopics) this.#search.refresh(topic);
     for (const queue of this.#busy) {
       if (queue.open !== undefined && queue.lane.needsIdentity) this.#closeOpen(queue);
-      const isGone = this.#isUnknown(queue.topic);
+      const topicError = this.#cluster.cache.topicError(queue.topic);
+      const isGone = topicError?.code === "UNKNOWN_TOPIC_OR_PARTITION";
       const limitMs = isGone ? Math.min(UNKNOWN_TOPIC_MS, deliveryTimeoutMs) : deliveryTimeoutMs;
       while (queue.open?.appends && queue.ageMs(queue.open, nowMs) >= limitMs) queue.closeOpen();
       for (const batch of queue.lane.batches().slice()) {
         if (isWaiting(batch) && queue.ageMs(batch, nowMs) >= limitMs) {
+          if (queue.lane.needsIdentity) batch.lastError ??= this.#identities.failure;
           this.#giveUp(queue, batch, overdueError(queue, batch, limitMs));
         }
       }
@@ -369,10 +372,6 @@ export class Sender {
       const pauseMs = stalledTopics.size > 0 ? STALLED_SWEEP_MS : SWEEP_MS;
       this.#sweepTimer ??= this.#cluster.environment.timers.after(pauseMs, () => this.#sweep());
     }
-  }
-
-  #isUnknown(topic: string): boolean {
-    return this.#cluster.cache.topicError(topic)?.code === "UNKNOWN_TOPIC_OR_PARTITION";
   }
 
   /** Notes why a queue cannot send. If access is refused, its waiting batches fail at once. */

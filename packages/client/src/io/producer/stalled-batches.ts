@@ -52,7 +52,7 @@ export class StalledBatches {
         if (waitedMs < STALLED_MS && !isOld) return false;
         const silentMs = Math.min(waitedMs, nowMs - stream.answeredMs);
         const isSilent = silentMs >= STALLED_MS;
-        if (isSilent) cluster.suspect(brokerId, silentMs < warnAfterMs ? undefined : error.message);
+        if (isSilent) cluster.suspect(brokerId, silentMs < warnAfterMs ? undefined : error);
         if (isRefreshDue || (isSilent && silentMs < FAILOVER_MS)) topics.add(queue.topic);
         const leader = cluster.cache.leader(queue.topic, queue.partition);
         return isOld || (leader !== undefined && leader.brokerId !== brokerId);

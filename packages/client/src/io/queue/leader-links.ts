@@ -135,7 +135,7 @@ export class LeaderLinks {
       this.#listener.onFailure(error);
       return;
     }
-    this.#cluster.suspect(link.brokerId, error.message);
+    this.#cluster.suspect(link.brokerId, error);
     this.#refreshSoon();
   }
 
