@@ -142,7 +142,10 @@ class ProposalBudget {
     if (this.#totalBytes === 0) return true;
     if (this.#totalBytes + bytes > this.#bytesMax) return false;
     const open = this.#openBytes.get(group);
-    return open === undefined || open + bytes <= this.#groupBytesMax;
+    // Once half of the host's budget is used, each group's limit shrinks with what is left, so that
+    // groups without a majority leave room for the others.
+    const scale = Math.min(1, 2 * (1 - this.#totalBytes / this.#bytesMax));
+    return open === undefined || open + bytes <= this.#groupBytesMax * scale;
   }
 
   /** Counts a proposed frame. */
