@@ -78,7 +78,10 @@ export const limitSettings = {
     ),
   "produce.inflight.max.bytes": whole(MIB, 16 * GIB)
     .default(64 * MIB)
-    .describe("The maximum total size of produce requests in progress, across all clients."),
+    .describe(
+      "The total size of unanswered batches at which the broker pauses its producers. Batches " +
+        "that wait for a crowded or stuck partition may take more.",
+    ),
   "request.timeout.ms": whole(100, 600_000)
     .default(30 * SECOND_MS)
     .describe("The timeout for client requests that do not set their own."),

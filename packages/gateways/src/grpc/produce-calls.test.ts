@@ -209,6 +209,28 @@ describe("produceStream", () => {
     expect(await unary).toMatchObject({ recordCount: 1 });
   });
 
+  it("reads on for other partitions when a stuck one has used up the budget", async () => {
+    await using api = await startPort({ produceInflightBytes: 100_000 });
+    api.cluster.commits = "by-hand";
+    const [stuck, healthy] = [0, 1].map((partition) => api.cluster.harness("orders", partition));
+    const { stream, results } = open(api);
+    const batch = testBatch({ values: ["x".repeat(100_000)] });
+    for (const [correlation, partition] of [0, 0, 0, 1].entries()) {
+      stream.write({ appends: [{ correlation, topic: "orders", partition, batch }] });
+    }
+    while (stuck.log.nextOffset === 0) await tick();
+    // The broker's own disk holds up every partition, so more batches would only take memory.
+    stuck.time.advance(600);
+    expect(stuck.replica.isStuck).toBe(false);
+    stuck.raft.durable();
+    stuck.time.advance(600);
+    while (healthy.log.nextOffset === 0) await tick();
+    healthy.raft.commit();
+    expect(await results.count(1)).toMatchObject([{ correlation: 3, error: null }]);
+    stuck.raft.commit();
+    expect((await results.count(4)).map(({ baseOffset }) => baseOffset)).toEqual([0, 0, 1, 2]);
+  });
+
   it("gives everything back when the client goes away", async () => {
     await using api = await startPort({ produceInflightBytes: 10 });
     api.cluster.commits = "by-hand";

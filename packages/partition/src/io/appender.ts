@@ -25,7 +25,7 @@ import type { ProduceRequest, ProduceResult } from "../ports/partition-service.t
 import { DelayedAppends } from "./delayed-appends.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { checkPressure, type StoragePressure, tooMuchInFlight } from "./overload-errors.ts";
-import { checkReadyLeader, notLeader, outcomeUnknown } from "./partition-errors.ts";
+import { checkReadyLeader, handedOver, notLeader, outcomeUnknown } from "./partition-errors.ts";
 import type { Transactions } from "./parts/transactions.ts";
 import type { ReplicaProgress } from "./replica-progress.ts";
 
@@ -36,6 +36,9 @@ const LOG_VERDICTS: readonly ErrorCode[] = [
   "WRONG_EXPECTED_REVISION",
   "MESSAGE_ID_CONFLICT",
 ];
+
+/** Longer than a round trip between distant brokers, with its fsync. */
+const STUCK_AFTER_MS = 500;
 
 /** Settles one produce call. */
 interface Reply {
@@ -109,6 +112,13 @@ export class Appender {
     return this.#queue.bytes;
   }
 
+  get isStuck(): boolean {
+    if (!this.#state.replication.isLeaderReady) return true;
+    const { isOldestDurable, isOldestAcknowledged } = this.#queue;
+    const awaitsMajority = isOldestDurable && !isOldestAcknowledged;
+    return awaitsMajority && this.#stalledMs(STUCK_AFTER_MS) !== undefined;
+  }
+
   produce(request: ProduceRequest): Promise<ProduceResult> {
     return new Promise((resolve, reject) => {
       const reply = { resolve, reject };
@@ -130,7 +140,8 @@ export class Appender {
         } catch (error) {
           // Waiting does not cure a refusal that came with the request, whatever its code.
           const mayWait = waitsForRoom && error !== request.refusal;
-          if (mayWait && CodedError.is(error) && error.code === "THROTTLED") return error;
+          const waitedMs = request.timeoutMs - timeoutMs;
+          if (mayWait && CodedError.is(error) && this.#passesSoon(error, waitedMs)) return error;
           refuse(error);
         }
         return undefined;
@@ -169,6 +180,15 @@ export class Appender {
   loseLeadership(): void {
     this.#queue.loseAll();
     this.#delayed.wake();
+  }
+
+  /**
+   * Whether a batch waits instead of being refused. Clients learn of a new leader before its first
+   * entry is committed, which takes long under load, and would send their batches over and over.
+   */
+  #passesSoon({ code }: CodedError, waitedMs: number): boolean {
+    if (code !== "LEADER_NOT_AVAILABLE") return code === "THROTTLED";
+    return !this.#state.replication.isLeaderReady && waitedMs < this.#limits.stalledAfterMs;
   }
 
   #produce(request: ProduceRequest, header: BatchHeader, reply: Reply): void {
@@ -292,10 +312,10 @@ export class Appender {
   }
 
   /** For how long the proposals have stood still. Undefined while they move, however slowly. */
-  #stalledMs(): number | undefined {
+  #stalledMs(afterMs = this.#limits.stalledAfterMs): number | undefined {
     const nowMs = this.#clock.monotonicMs();
     const stillMs = nowMs - Math.max(this.#queue.oldestProposedAtMs ?? nowMs, this.#movedAtMs);
-    return stillMs > this.#limits.stalledAfterMs ? Math.round(stillMs) : undefined;
+    return stillMs > afterMs ? Math.round(stillMs) : undefined;
   }
 
   #propose(request: ProduceRequest, header: BatchHeader, reply: Reply): void {
@@ -315,7 +335,9 @@ export class Appender {
     if (!answer.ok) {
       // A refused batch is validated again, and no producer may send the broker's time.
       if (sentHeader !== undefined) batch.set(sentHeader);
-      throw this.#refused(answer.reason);
+      if (answer.reason === "not-leader") throw notLeader(this.#state);
+      if (answer.reason === "transferring") throw handedOver(this.#state);
+      throw tooMuchInFlight(this.#state.name, this.#queue, this.#stalledMs());
     }
     const { index, term, baseOffset } = answer;
     const identity = identityOf(header, logAppendTimeMs);
@@ -338,15 +360,6 @@ export class Appender {
     this.#state.onProposed?.(batch);
     if (request.acks === "none") reply.resolve(this.#result(pending, term, false));
     else this.#wait(pending, request, { reply, duplicate: false });
-  }
-
-  #refused(reason: string): CodedError {
-    const { name } = this.#state;
-    if (reason === "overloaded") return tooMuchInFlight(name, this.#queue, this.#stalledMs());
-    if (reason === "transferring") {
-      return new CodedError("LEADER_NOT_AVAILABLE", `${name} is being handed over; retry`);
-    }
-    return notLeader(this.#state);
   }
 
   #wait(

@@ -22,7 +22,7 @@ export function checkPressure(pressure: StoragePressure): void {
 /**
  * The error for too many bytes in flight. It names the cause: a stalled local disk, a stalled
  * majority, or just fast producers. Only a stalled majority ends the wait for room, because the
- * waiting batches would hold up their producers' batches for healthy partitions.
+ * waiting batches would use up the memory that the broker allows to stuck partitions.
  */
 export function tooMuchInFlight(
   name: string,

@@ -20,6 +20,11 @@ export function notLeader(state: ReplicaProgress): CodedError {
   });
 }
 
+/** The leader takes no proposals while it transfers its leadership. */
+export function handedOver(state: ReplicaProgress): CodedError {
+  return new CodedError("LEADER_NOT_AVAILABLE", `${state.name} is being handed over; retry`);
+}
+
 /** The replica was closed: its topic was deleted or its broker is stopping. */
 export function replicaClosed(state: ReplicaProgress): CodedError {
   return new CodedError("NOT_LEADER", `the replica of ${state.name} here was closed; ask again`);

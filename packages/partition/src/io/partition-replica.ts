@@ -154,6 +154,10 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     return this.#state.replication.term;
   }
 
+  get isStuck(): boolean {
+    return this.#appender.isStuck;
+  }
+
   get highWatermark(): number {
     return this.#state.highWatermark;
   }

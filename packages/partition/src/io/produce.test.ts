@@ -376,6 +376,25 @@ describe("a call that waits for room", () => {
     expect(waiting.state).toMatchObject({ code: "NOT_ENOUGH_REPLICAS" });
   });
 
+  it("gives a new leader three seconds to commit its first entry", async () => {
+    const { replica, raft, time } = await openReplica();
+    raft.becomeLeader();
+    const send = () => watch(replica.produce({ ...patient(), timeoutMs: 60_000 }));
+    const calls = [send()];
+    await time.advanceAsync(2_000);
+    calls.push(send(), send());
+    await time.advanceAsync(2_000);
+    raft.commit();
+    await time.advanceAsync(10);
+    raft.commit();
+    await turn();
+    expect(calls.map(({ state }) => state)).toMatchObject([
+      { code: "LEADER_NOT_AVAILABLE" },
+      { baseOffset: 0 },
+      { baseOffset: 1 },
+    ]);
+  });
+
   it("has its condition checked when its turn comes", async () => {
     const { replica, raft, time } = await openLeader();
     raft.refusal = "overloaded";

@@ -34,3 +34,20 @@ it("lets a limited number of unary calls wait for their partition, until their t
   expect(await outcomes).toMatchObject([refused, { status: "fulfilled" }, refused]);
   expect(time.pendingCount).toBe(0);
 });
+
+it("sets the bytes of stuck partitions aside, up to a limit, until they are answered", () => {
+  const time = new ManualTime();
+  const room = new ProduceRoom(new ByteBudget(64 * MIB), time);
+  const replicas = Array.from({ length: 10 }, () => ({ isStuck: false }));
+  const shares = replicas.map((replica) => room.shareOf(replica));
+  for (const share of shares) room.take(share, 20 * MIB);
+  time.advance(1_000);
+  expect(room.budget.isExhausted).toBe(true);
+  for (const replica of replicas) replica.isStuck = true;
+  time.advance(100);
+  expect([room.usedBytes, room.budget.usedBytes]).toEqual([200 * MIB, 0]);
+  for (const share of shares) room.take(share, 10 * MIB);
+  expect(room.budget.usedBytes).toBe((300 - 256) * MIB);
+  for (const share of shares) room.release(share, 30 * MIB);
+  expect([room.usedBytes, room.budget.usedBytes, time.pendingCount]).toEqual([0, 0, 0]);
+});

@@ -1,25 +1,44 @@
-import { ByteBudget, CodedError, type Timers } from "@stratalog/base";
+import { ByteBudget, CodedError, type Timer, type Timers } from "@stratalog/base";
+import type { PartitionService } from "@stratalog/partition";
 
 /** A partition's share is a quarter of the budget, and at least twice what Raft takes of it. */
 const SHARES = 4;
 const SHARE_BYTES_MIN = 16 * 1024 * 1024;
-/** How many times the budget may wait outside it: for one partition, and in unary calls. */
+/** How many times the budget may wait outside it: in one partition, stuck, and in unary calls. */
 const EXCESS_FACTOR = 4;
 /** About what a waiting unary call takes besides its batch. */
 const CALL_BYTES = 16 * 1024;
+/** How often a broker without room looks for stuck partitions. */
+const STUCK_CHECK_MS = 100;
+
+type Replica = Pick<PartitionService, "isStuck">;
+
+/** The unanswered bytes of one partition. Each is either in `budget` or set aside. */
+export interface PartitionShare {
+  readonly replica: Replica;
+  readonly budget: ByteBudget;
+  asideBytes: number;
+}
 
 /**
  * The memory of unanswered batches. A partition takes only its share from the broker's budget, so
- * one that is stuck or crowded leaves room for the others. A connection that writes beyond the
+ * one that is crowded leaves room for the others. A connection that writes beyond the
  * share is paused, which limits the excess to one message for each connection. Connections that
  * come and go could add to it without end, so a very large excess counts again.
+ *
+ * The bytes of stuck partitions are set aside, up to a limit, and pause no producer. Such a pause
+ * would not end soon, and would hold up the batches for healthy partitions.
  */
 export class ProduceRoom {
   readonly budget: ByteBudget;
   readonly #timers: Timers;
   readonly #shareBytes: number;
   readonly #excessBytesMax: number;
-  readonly #shares = new WeakMap<object, ByteBudget>();
+  readonly #shares = new WeakMap<Replica, PartitionShare>();
+  /** The shares that have bytes in their budgets. */
+  readonly #inUse = new Set<PartitionShare>();
+  #stuckCheck: Timer | undefined;
+  #asideBytes = 0;
   #usedBytes = 0;
   #waitingBytes = 0;
 
@@ -36,34 +55,39 @@ export class ProduceRoom {
     return this.#usedBytes;
   }
 
-  shareOf(replica: object): ByteBudget {
+  shareOf(replica: Replica): PartitionShare {
     let share = this.#shares.get(replica);
     if (share === undefined) {
-      share = new ByteBudget(this.#shareBytes);
+      share = { replica, budget: new ByteBudget(this.#shareBytes), asideBytes: 0 };
       this.#shares.set(replica, share);
     }
     return share;
   }
 
-  take(share: ByteBudget, bytes: number): void {
+  take(share: PartitionShare, bytes: number): void {
+    const { usedBytes } = share.budget;
     this.#usedBytes += bytes;
-    this.budget.take(this.#counted(share.usedBytes + bytes) - this.#counted(share.usedBytes));
-    share.take(bytes);
+    this.budget.take(this.#counted(usedBytes + bytes) - this.#counted(usedBytes));
+    share.budget.take(bytes);
+    this.#inUse.add(share);
+    if (share.asideBytes > 0) this.#setAsideIfStuck(share);
+    this.#watchIfFull(share);
   }
 
-  release(share: ByteBudget, bytes: number): void {
-    const countedBytes = this.#counted(share.usedBytes) - this.#counted(share.usedBytes - bytes);
+  release(share: PartitionShare, bytes: number): void {
+    const asideBytes = Math.min(bytes, share.asideBytes);
     this.#usedBytes -= bytes;
-    share.release(bytes);
-    this.budget.release(countedBytes);
+    this.#asideBytes -= asideBytes;
+    share.asideBytes -= asideBytes;
+    this.#giveBack(share, bytes - asideBytes);
   }
 
   /**
    * Lets a unary call, which cannot be paused, wait in line with the paused connections. Returns
    * undefined if there is room now. Rejects with THROTTLED at the timeout, or if too many wait.
    */
-  wait(share: ByteBudget, batchBytes: number, timeoutMs: number): Promise<void> | undefined {
-    const full = share.isExhausted ? share : this.budget;
+  wait(share: PartitionShare, batchBytes: number, timeoutMs: number): Promise<void> | undefined {
+    const full = share.budget.isExhausted ? share.budget : this.budget;
     if (!full.isExhausted) return undefined;
     if (this.#waitingBytes >= this.#excessBytesMax) return Promise.reject(this.#noRoom());
     const bytes = batchBytes + CALL_BYTES;
@@ -80,6 +104,34 @@ export class ProduceRoom {
     }).finally(() => {
       this.#waitingBytes -= bytes;
     });
+  }
+
+  #giveBack(share: PartitionShare, bytes: number): void {
+    const { usedBytes } = share.budget;
+    if (bytes === usedBytes) this.#inUse.delete(share);
+    if (this.#inUse.size === 0) {
+      this.#stuckCheck?.cancel();
+      this.#stuckCheck = undefined;
+    }
+    share.budget.release(bytes);
+    this.budget.release(this.#counted(usedBytes) - this.#counted(usedBytes - bytes));
+  }
+
+  #watchIfFull({ budget }: PartitionShare): void {
+    if (!budget.isExhausted && !this.budget.isExhausted) return;
+    this.#stuckCheck ??= this.#timers.after(STUCK_CHECK_MS, () => {
+      this.#stuckCheck = undefined;
+      for (const share of this.#inUse) this.#setAsideIfStuck(share);
+      for (const share of this.#inUse) this.#watchIfFull(share);
+    });
+  }
+
+  #setAsideIfStuck(share: PartitionShare): void {
+    if (!share.replica.isStuck) return;
+    const bytes = Math.min(share.budget.usedBytes, this.#excessBytesMax - this.#asideBytes);
+    this.#asideBytes += bytes;
+    share.asideBytes += bytes;
+    this.#giveBack(share, bytes);
   }
 
   /** How much of a partition's bytes the broker's budget counts. */

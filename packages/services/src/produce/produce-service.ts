@@ -30,7 +30,7 @@ import { refuseConditionLists, refuseIds, refuseKeys } from "../streams/index-re
 import type { PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
 import type { TransactionRights } from "../transactions/transaction-rights.ts";
 import { CheckedAppends } from "./checked-appends.ts";
-import { ProduceRoom, type RoomPause } from "./produce-room.ts";
+import { type PartitionShare, ProduceRoom, type RoomPause } from "./produce-room.ts";
 
 /** Options of an append. */
 export interface ProduceOptions
@@ -104,7 +104,7 @@ export class ProduceService {
       batch.byteLength + (conditions?.reduce((sum, { key }) => sum + key.length, 0) ?? 0);
     const startMs = this.#clock.monotonicMs();
     this.quotas.charge(principal, "produce", bytes);
-    let share: ByteBudget | undefined;
+    let share: PartitionShare | undefined;
     try {
       const { replica, keys = replica } = this.#finder.findParts(request, "produce", principal);
       if (this.#configOf(request.topic).isImporting) throw stillImporting(request.topic);
@@ -114,7 +114,7 @@ export class ProduceService {
       );
       share = this.room.shareOf(replica);
       this.room.take(share, bytes);
-      pause?.beginIfExhausted(share);
+      pause?.beginIfExhausted(share.budget);
       pause?.beginIfExhausted(this.room.budget);
       const waiting = { waitsForRoom: true, ...guarded };
       const result = await this.#appends.append(keys, waiting, this.#rulesFor(request));
