@@ -44,8 +44,9 @@ export class Trial implements AsyncDisposable {
 
   /** A client with connections of its own, which ends with the trial. */
   connect(brokers: readonly string[] = this.cluster.addresses): Client {
-    // Hundreds of clients would each warn of a killed broker.
-    const client = connect({ brokers, logger: { warn: () => {} } });
+    // Hundreds of clients would each warn of a killed broker. They also share one event loop, which
+    // can be busy for longer than the first contact waits by default.
+    const client = connect({ brokers, logger: { warn: () => {} }, requestTimeoutMs: 30_000 });
     this.#clients.push(client);
     return client;
   }
