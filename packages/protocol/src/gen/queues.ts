@@ -594,6 +594,25 @@ export interface DescribeQueueResponse {
   readonly featureLevel: number;
   /** Present while a limit or a hold keeps jobs waiting. */
   readonly throttle: QueueThrottle | null;
+  /**
+   * The 10 keys with the most waiting and locked jobs, the busiest first. Empty unless the queue is
+   * fair by key, and the caller has the permissions for PeekJobs.
+   */
+  readonly busiestKeys: readonly BusyKey[];
+}
+
+/** The jobs of one key in a queue that is fair by key. */
+export interface BusyKey {
+  /** Absent for the jobs without a key. Only the first 1,024 bytes of a longer key. */
+  readonly key?: Uint8Array;
+  /** Number of the partition. */
+  readonly partition: number;
+  /** Jobs that wait for a worker, or for a place below the key's limit. */
+  readonly waiting: number;
+  /** Jobs that a worker holds. */
+  readonly locked: number;
+  /** The key has as many locked jobs as max_running_per_key allows. */
+  readonly atLimit: boolean;
 }
 
 /** Why a queue hands out no job at the moment. */

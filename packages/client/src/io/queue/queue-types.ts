@@ -193,6 +193,22 @@ export interface QueueThrottle {
   readonly untilMs?: number | undefined;
 }
 
+/** The jobs of one key in a queue with `fairBy: "key"`. */
+export interface BusyKey {
+  /** The first 1,024 bytes of the key as UTF-8, or `null` for the jobs without a key. */
+  readonly key: string | null;
+  /** The same bytes undecoded, for keys that are not strings. */
+  readonly keyBytes: Uint8Array | null;
+  /** The partition that has these jobs. */
+  readonly partition: number;
+  /** The number of waiting jobs. Delayed and retrying jobs do not count. */
+  readonly waiting: number;
+  /** The number of jobs that workers hold. */
+  readonly locked: number;
+  /** Whether the key has reached `maxRunningPerKey`. */
+  readonly isAtLimit: boolean;
+}
+
 /** A queue, its settings and its state. */
 export interface QueueDescription extends QueueSummary {
   /** The job counts, added up over `partitions`. */
@@ -201,6 +217,11 @@ export interface QueueDescription extends QueueSummary {
   readonly bounds: readonly QueueBound[];
   /** Present while the queue is held, or while jobs wait because of `rate` or `maxRunning`. */
   readonly throttle?: QueueThrottle | undefined;
+  /**
+   * With `fairBy: "key"`, the 10 keys with the most waiting and locked jobs, the busiest first. The
+   * list is empty for a caller without permission to read the jobs.
+   */
+  readonly busiestKeys?: readonly BusyKey[] | undefined;
   /** The partitions whose leader responded. */
   readonly partitions: readonly QueuePartition[];
   /** The partitions that could not be described, with the error. */
