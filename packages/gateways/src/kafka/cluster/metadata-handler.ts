@@ -15,6 +15,7 @@ import { kafkaErrorOf } from "../error-codes.ts";
 import { type KafkaCall, kafkaHandler, type KafkaHandler } from "../handler.ts";
 import type { KafkaSettings } from "../kafka-settings.ts";
 import { visibleTopicName } from "../visible-topic.ts";
+import { TurnBudget } from "./turn-budget.ts";
 
 type Response = ResponseTo<typeof metadataApi>;
 type Topic = Response["topics"][number];
@@ -23,6 +24,7 @@ type Partition = Topic["partitions"][number];
 /** A call with one view of the brokers for its whole answer. */
 interface MetadataCall extends KafkaCall {
   readonly availability: Availability;
+  readonly budget: TurnBudget;
 }
 
 /** A requested topic: by name, or by id alone. */
@@ -35,52 +37,55 @@ interface Wanted {
 const CREATION_MS_MAX = 5_000;
 /** First version whose answer may have a topic without a name. Requests may from version 10. */
 const NULL_NAME_SINCE = 12;
+/** After a rebalance, all members of a group ask for all of its partitions at the same moment. */
+const PARTITIONS_PER_TURN = 10_000;
 
 /** Answers with the brokers and the leaders of partitions. */
 export function metadataHandler({ autoCreateTopics }: KafkaSettings): KafkaHandler {
-  return kafkaHandler(
-    metadataApi,
-    "describeTopic",
-    async (request, kafkaCall): Promise<Response | undefined> => {
-      const { services } = kafkaCall;
-      const call = { ...kafkaCall, availability: services.cluster.availability() };
-      if (services.metadata.image.clusterId === undefined) {
-        // An answer cannot say that this broker is starting. Only a port that the system chose
-        // listens so early.
-        call.disconnect();
-        return undefined;
-      }
-      const wanted = wantedTopics(request, call);
-      const brokers = [...services.metadata.image.brokers.values()].toSorted(
-        (a, b) => a.brokerId - b.brokerId,
-      );
-      const topics =
-        wanted === "all"
-          ? services.cluster
-              .routing("all", call)
-              .topics.flatMap((answer) =>
-                "topic" in answer ? [topicToWire(answer.topic, call)] : [],
-              )
-          : await Promise.all(
-              wanted.map((topic) => {
-                const mayCreate = autoCreateTopics && request.allowAutoTopicCreation;
-                return answerTopic(topic, mayCreate, call);
-              }),
-            );
-      return {
-        brokers: brokers.flatMap((broker) => brokerToWire(broker, call)),
-        clusterId: services.metadata.image.clusterId ?? null,
-        // This broker names itself, since every broker forwards requests to the real controller.
-        controllerId: services.brokerId,
-        topics: request.includeTopicAuthorizedOperations
-          ? topics.map((topic) => withOperations(topic, call))
-          : topics,
-        ...(request.includeClusterAuthorizedOperations && {
-          clusterAuthorizedOperations: authorizedOperations(call, "cluster"),
-        }),
-      };
-    },
+  const budget = new TurnBudget(PARTITIONS_PER_TURN);
+  return kafkaHandler(metadataApi, "describeTopic", (request, call) =>
+    budget.run(() => {
+      const availability = call.services.cluster.availability();
+      const mayCreate = autoCreateTopics && request.allowAutoTopicCreation;
+      return answerRequest(request, mayCreate, { ...call, availability, budget });
+    }),
   );
+}
+
+async function answerRequest(
+  request: RequestOf<typeof metadataApi>,
+  mayCreate: boolean,
+  call: MetadataCall,
+): Promise<Response | undefined> {
+  const { services } = call;
+  if (services.metadata.image.clusterId === undefined) {
+    // An answer cannot say that this broker is starting. Only a port that the system chose
+    // listens so early.
+    call.disconnect();
+    return undefined;
+  }
+  const wanted = wantedTopics(request, call);
+  const brokers = [...services.metadata.image.brokers.values()].toSorted(
+    (a, b) => a.brokerId - b.brokerId,
+  );
+  const topics =
+    wanted === "all"
+      ? services.cluster
+          .routing("all", call)
+          .topics.flatMap((answer) => ("topic" in answer ? [topicToWire(answer.topic, call)] : []))
+      : await Promise.all(wanted.map((topic) => answerTopic(topic, mayCreate, call)));
+  return {
+    brokers: brokers.flatMap((broker) => brokerToWire(broker, call)),
+    clusterId: services.metadata.image.clusterId ?? null,
+    // This broker names itself, since every broker forwards requests to the real controller.
+    controllerId: services.brokerId,
+    topics: request.includeTopicAuthorizedOperations
+      ? topics.map((topic) => withOperations(topic, call))
+      : topics,
+    ...(request.includeClusterAuthorizedOperations && {
+      clusterAuthorizedOperations: authorizedOperations(call, "cluster"),
+    }),
+  };
 }
 
 function wantedTopics(
@@ -156,6 +161,7 @@ function failedTopic(topic: Pick<Topic, "name" | "topicId" | "errorCode">): Topi
 }
 
 function topicToWire(topic: TopicImage, call: MetadataCall): Topic {
+  call.budget.spend(topic.partitions.length, call.timers);
   return {
     errorCode: KAFKA_ERRORS.NONE,
     name: topic.name,
