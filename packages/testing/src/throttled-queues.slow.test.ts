@@ -73,7 +73,7 @@ describe("a throttled queue", { timeout: 60_000 }, () => {
   });
 
   it("starts no prefetched job after a hold, and goes on when it is resumed", async () => {
-    await using queue = await backlog({ name: "resumed", attempts: 1 }, 1_000);
+    await using queue = await backlog({ name: "resumed", backoffMs: 3_600_000 }, 1_000);
     let count = 0;
     await queue.work({ handler: (job) => void (++count === 500 && job.release(HOLD)) });
     await untilDescribed("resumed", { waiting: 501 }, "held");

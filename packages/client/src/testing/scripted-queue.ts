@@ -27,6 +27,8 @@ export class ScriptedQueue {
   readonly asks: WorkAsk[] = [];
   /** Offsets that are handed out as suspects. */
   readonly suspects = new Set<number>();
+  /** The own attempts of jobs, by offset. */
+  readonly attempts = new Map<number, number>();
   readonly log: Stratalog;
   /** What each broker was sent, also while it was silent. */
   readonly reports: (WorkReport & { readonly broker: number })[] = [];
@@ -114,7 +116,7 @@ export class ScriptedQueue {
         if (method === "peekJobs") return decoded("PeekJobsResponse", { jobs: this.peeked });
         return decoded("DescribeQueueResponse", {
           featureLevel: this.featureLevel,
-          queue: { name: "mail", topic: "mail", attempts: 5 },
+          queue: { name: "mail", topic: "mail", attempts: 5, lockMs: 30_000 },
         });
       },
       open: (_service: string, _method: string, listener: StreamListener<WorkResponse>) => {
@@ -166,7 +168,8 @@ export class ScriptedQueue {
       const ranges = this.#priorities.slice(first, first + ask.maxJobs).map((priority, index) => {
         builder.append({ key: null, value: encodeUtf8("job"), timestampMs: 1 });
         const offset = first + index;
-        return { offset, count: 1, attempt: 1, priority, isSuspect: this.suspects.has(offset) };
+        const [isSuspect, attempts] = [this.suspects.has(offset), this.attempts.get(offset)];
+        return { offset, count: 1, attempt: 1, priority, isSuspect, attempts };
       });
       const batch = builder.build();
       patchBaseOffset(batch, 0, first);

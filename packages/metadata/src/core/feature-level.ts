@@ -87,6 +87,8 @@ export const LEVEL = {
   announcedTransactions: 4,
   /** Batches with conditions on several keys. */
   conditionLists: 5,
+  /** The id of the worker in a queue's locks. */
+  workerIds: 5,
   /** The call by which a coordinator asks leaders where partitions end, for the lag metric. */
   partitionEnds: 5,
   /** The call by which a leader lets a follower serve the readers in its rack. */

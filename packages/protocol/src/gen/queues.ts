@@ -292,6 +292,12 @@ export interface WorkOpen {
   readonly worker: string;
   /** As in TakeRequest. */
   readonly lockMs: number;
+  /**
+   * A random number below 2^53, the same on all streams of one worker and never used again after
+   * its process has ended. A new stream ends the worker's earlier one to this broker. From feature
+   * level 5 on, locks store it, for own_jobs in WorkResponse. 0: none.
+   */
+  readonly workerId: number;
 }
 
 /** Asks for jobs of the partitions that the broker leads. */
@@ -329,7 +335,7 @@ export interface WorkReport {
 
 /** Answers and news for a worker. */
 export interface WorkResponse {
-  /** Present in the first message, and when it has changed. */
+  /** Present in the first message, when it has changed, and after an election. */
   readonly layout: WorkLayout | null;
   /** Answers to reports. */
   readonly receipts: readonly WorkReceipt[];
@@ -347,6 +353,24 @@ export interface WorkResponse {
   readonly aborted: readonly AbortedJob[];
   /** A worker has just put the queue on hold. Release the jobs that have not started. */
   readonly wasHeld: boolean;
+  /**
+   * With a layout: the jobs that are locked for this worker_id. A failover or a broken stream may
+   * have lost their delivery. Release the jobs that the worker does not have, so that they lose no
+   * attempt, and do not start them if their delivery still arrives.
+   */
+  readonly ownJobs: readonly OwnJobs[];
+}
+
+/** Jobs at consecutive offsets that are locked for a worker. */
+export interface OwnJobs {
+  /** Number of their partition. */
+  readonly partition: number;
+  /** Token of their lock. */
+  readonly token: number;
+  /** Offset of the first job. */
+  readonly offset: number;
+  /** Number of jobs. */
+  readonly count: number;
 }
 
 /** What the broker serves. */
@@ -357,7 +381,7 @@ export interface WorkLayout {
   readonly partitions: readonly number[];
   /**
    * Ask only for jobs that can start at once, because the queue has a rate, a limit on running
-   * jobs, or unique keys.
+   * jobs, unique keys, or a single attempt.
    */
   readonly forbidsPrefetch: boolean;
   /** The cluster's feature level allows hold_queue. */

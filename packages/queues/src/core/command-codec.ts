@@ -1,5 +1,5 @@
 import { laterRelease } from "@stratalog/base";
-import type { JobRange } from "./job.ts";
+import { type JobRange, STORED_STARTS } from "./job.ts";
 import { decodeRetry, encodeRetry } from "./job-retry.ts";
 import { endOf, type JobRun, RUN_STATES } from "./job-run.ts";
 import type { QueueChange } from "./queue-change.ts";
@@ -28,6 +28,8 @@ const TYPES = [
   "replace",
   "abort",
   "throttle",
+  // A "take" with its `start` and `workerId`. It needs feature level 5.
+  "take-by",
 ] as const;
 /** The last two need feature level 4. */
 const BACK_STATES = ["waiting", "retrying", "dead", "yielded", "resting"] as const;
@@ -62,6 +64,9 @@ export function writeChange(writer: VarintWriter, change: QueueChange): void {
       return;
     case "take":
       writer.number(change.token).text(change.worker).number(change.lockMs).number(change.timeMs);
+      if (change.workerId !== undefined) {
+        writer.number(STORED_STARTS.indexOf(change.start)).number(change.workerId);
+      }
       return;
     case "back":
       writer.number(BACK_STATES.indexOf(change.state)).number(change.timeMs);
@@ -95,6 +100,7 @@ export function writeChange(writer: VarintWriter, change: QueueChange): void {
 }
 
 function storedTypeOf(change: QueueChange): (typeof TYPES)[number] {
+  if (change.type === "take" && change.workerId !== undefined) return "take-by";
   if (change.type === "take" && change.start !== undefined) {
     return change.start === "ahead" ? "take-ahead" : "take-at-once";
   }
@@ -122,12 +128,15 @@ function readChange(reader: VarintReader): QueueChange {
       return { type, queue, runs, endOffset: reader.number() };
     }
     case "take":
+    case "take-by":
     case "take-at-once":
     case "take-ahead": {
-      const start = type === "take" ? undefined : type === "take-ahead" ? "ahead" : "at-once";
       const [ranges, token, worker] = [readRanges(reader), reader.number(), reader.text()];
       const [lockMs, timeMs] = [reader.number(), reader.number()];
-      return { type: "take", queue, ranges, token, worker, lockMs, timeMs, start };
+      const implied = type === "take" ? undefined : type === "take-ahead" ? "ahead" : "at-once";
+      const start = type === "take-by" ? STORED_STARTS[reader.number()] : implied;
+      const workerId = type === "take-by" ? reader.number() : undefined;
+      return { type: "take", queue, ranges, token, worker, lockMs, timeMs, start, workerId };
     }
     case "done":
     case "due":

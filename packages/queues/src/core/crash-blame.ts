@@ -23,7 +23,7 @@ export function isBlamed(job: History, start: JobStart, attempts: number): boole
   if (suspicion === SUSPICION.alone) return true;
   if (start === "ahead" || isSuspect(job, attempts)) return false;
   // With a single attempt, the user wants a job that has started never to run again.
-  if (attempts === 1) return suspicion === SUSPICION.none;
+  if (attempts === 1) return true;
   // Another job may have caused the crash, so it must not use up this job's last attempt.
   return failedCount + 1 < attempts;
 }

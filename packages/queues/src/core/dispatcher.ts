@@ -7,6 +7,7 @@ import type {
   JobFailure,
   JobRange,
   JobStart,
+  LockedRange,
   LockHolder,
   RefusedRange,
   Settlement,
@@ -50,6 +51,7 @@ interface LockRequest {
   readonly maxJobs: number;
   readonly lockMs: number;
   readonly start?: JobStart | undefined;
+  readonly workerId?: number | undefined;
 }
 
 /** A lock that the leader has granted in its draft. It is not committed yet. */
@@ -132,16 +134,19 @@ export class Dispatcher {
     }
     this.#yielded.noteTaken(countOf(picked));
     if (picked.length === 0) return undefined;
-    const [token, ranges, { lockMs }] = [draft.set.lastToken + 1, ascending(picked), request];
+    const [token, ranges] = [draft.set.lastToken + 1, ascending(picked)];
+    const { lockMs, workerId } = request;
     const worker = truncateUtf8(request.worker, WORKER_BYTES_MAX);
     const start = draft.allowsExtendedFormat ? request.start : undefined;
-    draft.decide({ type: "take", ranges, token, worker, lockMs, timeMs: nowMs, start });
+    draft.decide({ type: "take", ranges, token, worker, lockMs, timeMs: nowMs, start, workerId });
     draft.count("taken", countOf(ranges));
     this.#lockRanges.set(token, ranges);
     this.renew(token);
+    // A worker must not start a prefetched job with one attempt, and may not know of a new setting.
+    const toldAttempts = start === "ahead" && draft.definition.attempts === 1 ? 1 : undefined;
     const jobs = picked.map((run): TakenRange => {
       const { offset, count, priority, failedCount } = run;
-      const attempts = run.retry?.attempts;
+      const attempts = run.retry?.attempts ?? toldAttempts;
       const plain = { offset, count, priority, attempt: failedCount + 1 };
       const range = attempts === undefined ? plain : { ...plain, attempts };
       const runsAlone =
@@ -209,6 +214,15 @@ export class Dispatcher {
     const tokens = [...this.#draft.state.locks].filter(([, lock]) => lock.worker === name);
     for (const [token] of tokens)
       this.#applySettlement(this.#heldUnder(token), { action, failure }, nowMs);
+  }
+
+  lockedFor(workerId: number): readonly LockedRange[] {
+    const ranges: LockedRange[] = [];
+    for (const [token, lock] of this.#draft.state.locks) {
+      if (lock.workerId !== workerId) continue;
+      for (const { offset, count } of this.#heldUnder(token)) ranges.push({ token, offset, count });
+    }
+    return ranges;
   }
 
   /** Stops the timers of locks whose records were deleted. */

@@ -46,6 +46,13 @@ export interface TakenRange extends JobRange, Pick<JobRetry, "attempts"> {
  * attempt when the lock expires.
  */
 export type JobStart = "at-once" | "ahead";
+/** A lock's start is stored as its index in this list. */
+export const STORED_STARTS = [undefined, "at-once", "ahead"] as const;
+
+/** Jobs under the lock with this token. */
+export interface LockedRange extends JobRange {
+  readonly token: number;
+}
 
 /** Identifies a lock by its token, or by its worker for Kafka's protocol, which has no tokens. */
 export type LockHolder = { readonly token: number } | { readonly worker: string };

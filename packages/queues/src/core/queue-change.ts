@@ -19,6 +19,8 @@ export type JobChange =
       readonly lockMs: number;
       readonly timeMs: number;
       readonly start?: JobStart | undefined;
+      /** Needs feature level 5. */
+      readonly workerId?: number | undefined;
     }
   /** The worker is about to run these locked suspects alone. */
   | { readonly type: "begin"; readonly ranges: Ranges }

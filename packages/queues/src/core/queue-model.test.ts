@@ -252,7 +252,7 @@ class ModelRun {
   #expire(job: ModelJob): void {
     const { start, suspicion, failedCount } = job;
     const attempts = this.#attempts;
-    const mayFail = attempts === 1 ? suspicion === 0 : suspicion < 2 && failedCount + 1 < attempts;
+    const mayFail = suspicion < 2 && (attempts === 1 || failedCount + 1 < attempts);
     const fails = start === undefined || suspicion === 3 || (start === "at-once" && mayFail);
     this.#giveBack(job, fails ? "retry" : "release", 0);
     if (start !== undefined) job.suspicion = Math.min(2, suspicion + 1);

@@ -1,5 +1,6 @@
 import { laterRelease, present } from "@stratalog/base";
 import { Failures } from "./failures.ts";
+import { STORED_STARTS } from "./job.ts";
 import { JobTable } from "./job-table.ts";
 import { QueueSet } from "./queue-set.ts";
 import { QueueState } from "./queue-state.ts";
@@ -12,10 +13,11 @@ type Chunks = ReadonlyMap<string, Uint8Array>;
 const FIRST_VERSION = 1;
 /** Feature level 4. Adds `clockMs`, the `start` of locks, wide rows, suspicions and newer states. */
 const EXTENDED_VERSION = 2;
-const STARTS = [undefined, "at-once", "ahead"] as const;
 const ROOT = "root";
 /** Present only in the extended format, once a queue has had a rate or a hold. */
 const THROTTLES = "throttles";
+/** The worker id of each lock, or 0. Present while a lock has one, which needs feature level 5. */
+const WORKER_IDS = "workers";
 
 /**
  * Encodes a partition's queues as snapshot chunks. "root" has the counters and locks. Each queue
@@ -34,7 +36,7 @@ export function saveQueues(set: QueueSet): Chunks {
     root.number(locks.size);
     for (const [token, { worker, lockMs, takenMs, jobCount, start }] of locks) {
       root.number(token).text(worker).number(lockMs).number(takenMs).number(jobCount);
-      if (set.usesExtendedFormat) root.number(STARTS.indexOf(start));
+      if (set.usesExtendedFormat) root.number(STORED_STARTS.indexOf(start));
     }
     root.number(cancelled.size);
     for (const offset of cancelled) root.number(offset);
@@ -50,6 +52,12 @@ export function saveQueues(set: QueueSet): Chunks {
     }
     chunks.set(`${number}.failures`, state.failures.chunk);
   }
+  const allLocks = [...set.queues.values()].flatMap(({ locks }) => [...locks.values()]);
+  if (allLocks.some(({ workerId }) => workerId !== undefined)) {
+    const ids = new VarintWriter();
+    for (const { workerId = 0 } of allLocks) ids.number(workerId);
+    chunks.set(WORKER_IDS, ids.toBytes());
+  }
   if (set.throttles.chunk !== undefined) chunks.set(THROTTLES, set.throttles.chunk);
   return chunks.set(ROOT, root.toBytes());
 }
@@ -62,6 +70,7 @@ export function restoreQueues(chunks: Chunks): QueueSet {
   if (version !== FIRST_VERSION && version !== EXTENDED_VERSION) {
     throw laterRelease("the state of a partition's queues");
   }
+  const workerIds = chunks.has(WORKER_IDS) ? new VarintReader(chunkOf(WORKER_IDS)) : undefined;
   const set = new QueueSet();
   set.usesExtendedFormat = version === EXTENDED_VERSION;
   set.lastNumber = root.number();
@@ -75,8 +84,9 @@ export function restoreQueues(chunks: Chunks): QueueSet {
       root.list(() => {
         const [token, worker, lockMs] = [root.number(), root.text(), root.number()];
         const [takenMs, jobCount] = [root.number(), root.number()];
-        const start = set.usesExtendedFormat ? STARTS[root.number()] : undefined;
-        return [token, { worker, lockMs, takenMs, jobCount, start }];
+        const start = set.usesExtendedFormat ? STORED_STARTS[root.number()] : undefined;
+        const workerId = workerIds?.number() || undefined;
+        return [token, { worker, lockMs, takenMs, jobCount, start, workerId }];
       }),
     );
     state.cancelled = new Set(root.list(() => root.number()));

@@ -13,6 +13,8 @@ export interface Lock {
   jobCount: number;
   /** Undefined if the worker did not declare it. Every job then counts as started. */
   readonly start: JobStart | undefined;
+  /** Unlike the name, this is not shared with another worker or with a restarted process. */
+  readonly workerId: number | undefined;
 }
 
 /**
@@ -61,8 +63,8 @@ export class QueueState {
       case "scan":
         return this.#scan(change.runs, change.endOffset);
       case "take": {
-        const { token, worker, lockMs, timeMs, start } = change;
-        const lock = { worker, lockMs, takenMs: timeMs, jobCount: 0, start };
+        const { token, worker, lockMs, timeMs, start, workerId } = change;
+        const lock = { worker, lockMs, takenMs: timeMs, jobCount: 0, start, workerId };
         this.locks.set(token, lock);
         return this.#update(change.ranges, (run) => {
           lock.jobCount += run.count;

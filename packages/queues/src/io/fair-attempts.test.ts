@@ -69,6 +69,16 @@ describe("an expired lock", () => {
     expect(jobs[0]).toMatchObject({ failedCount: attempts, failure: { code: "LOCK_EXPIRED" } });
   });
 
+  it("takes the only attempt of a job that an earlier crash has spared", async () => {
+    const queue = await QueueHarness.open({ attempts: 1 });
+    await queue.add(plain(1));
+    expect((await queue.take(1, AHEAD))?.jobs).toMatchObject([{ attempts: 1 }]);
+    await expire(queue);
+    await queue.take(1, AT_ONCE);
+    await expire(queue);
+    expect(await queue.counts()).toEqual({ dead: 1 });
+  });
+
   it("does not take the last attempt of a job that ran beside others", async () => {
     const queue = await QueueHarness.open({ attempts: 2, backoffMs: 0 });
     await queue.add(plain(1));
@@ -100,6 +110,23 @@ describe("an expired lock", () => {
     await queue.settle(await queue.take(1, AHEAD), { action: "retry" });
     expect((await queue.take(1, AHEAD))?.jobs[0]).not.toHaveProperty("isSuspect");
   });
+});
+
+it("a new leader lists a worker's committed locks by its id, and not by its name", async () => {
+  const queue = await QueueHarness.open();
+  const workerId = 2 ** 48;
+  await queue.add(plain(5));
+  await queue.take(1);
+  await queue.take(2, { ...AHEAD, workerId });
+  await queue.take(1, { workerId: 7 });
+  queue.queues.restore(queue.queues.save());
+  const term = queue.queues.termOf(1);
+  await queue.failOver();
+  expect(queue.queues.termOf(1)).toBeGreaterThan(term!);
+  const taking = queue.queues.take(1, { worker: "ann", workerId, maxJobs: 1, maxBytes: 1_000 });
+  expect(queue.queues.lockedFor(1, workerId)).toEqual([{ token: 2, offset: 1, count: 2 }]);
+  await queue.run(taking!);
+  expect(queue.queues.lockedFor(1, workerId)).toHaveLength(2);
 });
 
 describe("jobs that are released again and again", () => {

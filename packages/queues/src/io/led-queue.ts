@@ -2,7 +2,7 @@ import { DeadlineHeap, deferred, type Random, type Timers } from "@stratalog/bas
 import type { PartContext } from "@stratalog/partition";
 import { Dispatcher, type NewLock } from "../core/dispatcher.ts";
 import { admitDue, reachedScanLimit, skipDeleted } from "../core/intake.ts";
-import type { JobRange, QueueStatus, RefusedRange, Settlement } from "../core/job.ts";
+import type { JobRange, LockedRange, QueueStatus, RefusedRange, Settlement } from "../core/job.ts";
 import { type Backlog, type LeaderFacts, queueStatus } from "../core/inspection.ts";
 import { ascending, countOf, endOf } from "../core/job-run.ts";
 import type { QueueDraft } from "../core/queue-draft.ts";
@@ -155,14 +155,20 @@ export class LedQueue {
   take(request: TakeRequest): Promise<TakenJobs | undefined> | undefined {
     if (!this.hasWork) return undefined;
     const { context, records } = this.#leader;
-    const { worker, maxBytes, start, lockMs = this.draft.definition.lockMs } = request;
-    checkStorable({ lockMs }, 1);
+    const { worker, workerId, maxBytes, start, lockMs = this.draft.definition.lockMs } = request;
+    checkStorable({ lockMs, workerId }, 1);
     checkStorableLimits({ maxJobs: request.maxJobs });
     const fitting = Math.max(1, Math.floor(maxBytes / records.jobBytes));
     const share = Math.ceil(this.throttle.allowance / (request.takerCount ?? 1));
     const maxJobs = Math.min(request.maxJobs, fitting, share, TAKE_JOBS_MAX);
-    const lock = this.dispatcher.take({ worker, maxJobs, lockMs, start }, context.clock.wallMs());
+    const wanted = { worker, workerId, maxJobs, lockMs, start };
+    const lock = this.dispatcher.take(wanted, context.clock.wallMs());
     return lock && this.#deliver(lock, maxBytes);
+  }
+
+  /** An undelivered lock may never commit, and the next leader would use its token again. */
+  lockedFor(workerId: number): readonly LockedRange[] {
+    return this.dispatcher.lockedFor(workerId).filter(({ token }) => !this.#undelivered.has(token));
   }
 
   settle(settlements: readonly Settlement[]): readonly RefusedRange[] {

@@ -18,6 +18,7 @@ import type {
   CancelOptions,
   CancelOutcome,
   JobSelector,
+  LockedRange,
   QueueStatus,
   RefusedRange,
   Settlement,
@@ -217,6 +218,15 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     const { leader, led } = this.#serve(queue);
     led.dispatcher.giveBack(worker, action, this.#context.clock.wallMs());
     await leader.commands.confirmed();
+  }
+
+  termOf(queue: number): number | undefined {
+    const leader = this.#lead();
+    return leader?.queues.has(queue) === true ? leader.term : undefined;
+  }
+
+  lockedFor(queue: number, workerId: number): readonly LockedRange[] {
+    return this.#lead()?.queues.get(queue)?.lockedFor(workerId) ?? [];
   }
 
   async describe(queue: number): Promise<QueueStatus> {

@@ -6,6 +6,7 @@ import type {
   JobSelector,
   JobStart,
   JobView,
+  LockedRange,
   QueueStatus,
   RefusedRange,
   Settlement,
@@ -43,6 +44,10 @@ export interface PartitionQueues {
   renew(queue: number, tokens: readonly number[]): Promise<readonly number[]>;
   /** Gives back everything that a worker holds. */
   giveBack(queue: number, worker: string, action: "retry" | "release"): Promise<void>;
+  /** The term of the leadership. Undefined unless this replica leads and the queue is open. */
+  termOf(queue: number): number | undefined;
+  /** The jobs that this or an earlier leader has handed out to a worker. A follower lists none. */
+  lockedFor(queue: number, workerId: number): readonly LockedRange[];
   /**
    * Returns the queue's status, which covers every record that was acknowledged before the call.
    */
@@ -79,6 +84,8 @@ export interface TakeRequest {
    * At most `WORKER_BYTES_MAX`.
    */
   readonly worker: string;
+  /** Is stored for `lockedFor`. The caller must pass none below feature level 5. */
+  readonly workerId?: number | undefined;
   readonly maxJobs: number;
   /** The most bytes of records to return. The first job is returned even if it is larger. */
   readonly maxBytes: number;

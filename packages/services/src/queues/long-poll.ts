@@ -142,7 +142,7 @@ export class LongPoll {
 
   /** Divides the credit among the first ready partitions, and leaves the lines if one has jobs. */
   #serve(source: JobSource, line: WorkLine, wants: Waiter["wants"], wanted: JobsRequest): void {
-    const { worker, lockMs, start } = wanted;
+    const { worker, workerId, lockMs, start } = wanted;
     const turns = [...line.ready].filter(wants);
     const creditJobs = Math.min(wanted.maxJobs, TAKE_JOBS_MAX);
     let leftJobs = creditJobs;
@@ -153,7 +153,7 @@ export class LongPoll {
       const maxJobs = Math.ceil(leftJobs / shares);
       const maxBytes = Math.floor(wanted.maxBytes * (maxJobs / creditJobs));
       const waitedMs = Math.floor(this.#options.clock.monotonicMs() - this.#startMs);
-      const taking = line.take(partition, { worker, maxJobs, maxBytes, lockMs, start });
+      const taking = line.take(partition, { worker, workerId, maxJobs, maxBytes, lockMs, start });
       if (taking === undefined) continue;
       leftJobs -= maxJobs;
       this.#pendingCount++;

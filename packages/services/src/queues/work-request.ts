@@ -31,6 +31,7 @@ export interface WorkRequest {
 /** A wait that locks the jobs. */
 export interface JobsRequest extends WorkRequest {
   readonly worker: string;
+  readonly workerId?: number | undefined;
   /** Over all partitions. */
   readonly maxJobs: number;
   /** The first job of each partition comes even if it is larger. */

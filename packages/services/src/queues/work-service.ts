@@ -29,7 +29,7 @@ import {
   type WorkRequest,
 } from "./work-request.ts";
 import { WorkSession } from "./work-session.ts";
-import type { AbortSource, QueueLayout, WorkerOnStream } from "./work-stream.ts";
+import type { AbortSource, OwnJobsNotice, QueueLayout, WorkerOnStream } from "./work-stream.ts";
 
 /** The streams of all workers of a queue share one look at its partitions in this time. */
 const LAYOUT_AGE_MS = 100;
@@ -65,6 +65,8 @@ export class WorkService {
   /** By topic id and queue number. */
   readonly #lines = new Map<string, WorkLine>();
   readonly #holdListeners = new Map<() => void, QueueRef>();
+  /** Ends each worker's newest stream, by topic id, queue number and worker id. */
+  readonly #streamEnds = new Map<string, () => void>();
   readonly #layoutWatch: LayoutWatch;
 
   constructor(options: WorkServiceOptions) {
@@ -87,7 +89,30 @@ export class WorkService {
 
   /** Serves a worker's stream. Throws when the worker may not work on the queue. */
   openSession(worker: WorkerOnStream): WorkSession {
+    checkWhole("workerId", worker.workerId, 1);
     return new WorkSession(this, this.#options.timers, worker);
+  }
+
+  get storesWorkerIds(): boolean {
+    return this.#options.metadata.image.featureLevel >= LEVEL.workerIds;
+  }
+
+  /** Tells the worker's earlier stream that it is replaced, and calls back when this one is. */
+  onReplaced({ queue, workerId }: WorkerOnStream, callback: () => void): () => void {
+    if (workerId === undefined) return () => {};
+    const key = `${queue.topicId}/${queue.number}/${workerId}`;
+    this.#streamEnds.get(key)?.();
+    this.#streamEnds.set(key, callback);
+    return () => {
+      if (this.#streamEnds.get(key) === callback) this.#streamEnds.delete(key);
+    };
+  }
+
+  /** The jobs of a partition that are locked for a worker whose rights have been checked. */
+  lockedFor({ queue, workerId }: WorkerOnStream, partition: number): readonly OwnJobsNotice[] {
+    if (workerId === undefined) return [];
+    const ranges = this.#options.finder.local(queue, partition)?.lockedFor(queue.number, workerId);
+    return ranges?.map((range) => ({ ...range, partition })) ?? [];
   }
 
   /** What this broker serves of a queue, for a caller that may still work on it. */
@@ -107,7 +132,9 @@ export class WorkService {
     const layout = {
       partitionCount: topic.partitions.length,
       partitions,
-      forbidsPrefetch: rate !== undefined || maxRunning !== undefined || isUniqueByKey,
+      terms: partitions.map((each) => finder.local(queue, each)?.termOf(queue.number) ?? 0),
+      forbidsPrefetch:
+        settings.attempts === 1 || rate !== undefined || maxRunning !== undefined || isUniqueByKey,
       supportsHold: metadata.image.featureLevel >= LEVEL.queueOptions,
       atMs,
     };

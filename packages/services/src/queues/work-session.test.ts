@@ -22,7 +22,7 @@ async function open() {
   const session = rig.services.work.openSession({ ...worker, stream });
   await rig.time.advanceAsync(0);
   expect(sent.splice(0)).toMatchObject([{ layout: { partitionCount: 1, partitions: [0] } }]);
-  return { ...rig, session, stream, sent };
+  return { ...rig, session, stream, sent, worker };
 }
 
 describe("a worker's stream", () => {
@@ -70,6 +70,29 @@ describe("a worker's stream", () => {
     session.close();
     await time.advanceAsync(0);
     expect(at(0).settled).toMatchObject([{ action: "release", count: 2 }]);
+  });
+
+  it("lists the worker's jobs at its start, and when the same broker is elected again", async () => {
+    const { services, worker, stream, sent, at, time } = await open();
+    at(0).lockedFor = (_queue, token) => [{ token, offset: 3, count: 1 }];
+    services.work.openSession({ ...worker, workerId: 7, stream });
+    for (const term of [1, 2]) {
+      at(0).termOf = () => term;
+      await time.advanceAsync(30_000);
+      const listed = sent.splice(0).flatMap(({ ownJobs }) => ownJobs);
+      expect(listed).toEqual([{ partition: 0, token: 7, offset: 3, count: 1 }]);
+    }
+  });
+
+  it("locks no more jobs once the worker has opened another", async () => {
+    const { services, worker, stream, sent, at, time } = await open();
+    const [same, fail] = [{ ...worker, workerId: 7 }, vi.fn<() => void>()];
+    services.work.openSession({ ...same, stream: { ...stream, fail } }).ask({ id: 1, ...WAIT });
+    services.work.openSession({ ...same, stream }).ask({ id: 2, ...WAIT });
+    at(0).add(1);
+    await time.advanceAsync(100);
+    expect(sent.flatMap(({ deliveries }) => deliveries)).toMatchObject([{ id: 2, locks: [{}] }]);
+    expect(fail).toHaveBeenCalledOnce();
   });
 
   it("has up to 16 asks and 10,000 reports unanswered", async () => {

@@ -25,6 +25,8 @@ const RECALLED = "recalled";
 /**
  * One worker's stream. Each ask is a long poll, and the answers of a step leave in one message.
  * The session owns no lock: at its end it gives back only the jobs that it could not send.
+ * Each new layout comes with the jobs that are locked for the worker, because only the worker can
+ * tell which of them an earlier stream or leader has failed to deliver.
  */
 export class WorkSession {
   readonly #work: WorkCalls;
@@ -41,6 +43,7 @@ export class WorkSession {
   #hasJobs = false;
   #wasHeld = false;
   readonly #stopFollowingHolds: () => void;
+  readonly #stopFollowingStreams: () => void;
   #layout: QueueLayout | undefined;
   #isLayoutNew = false;
   readonly #stopFollowingLayout: () => void;
@@ -68,6 +71,11 @@ export class WorkSession {
     this.#stopFollowingHolds = work.onHold(worker.queue, () => {
       this.#wasHeld = true;
       this.#flushSoon();
+    });
+    // The open asks of a stream that was dropped silently would go on locking jobs.
+    this.#stopFollowingStreams = work.onReplaced(worker, () => {
+      this.#fail(new CodedError("ABORTED", "the worker has opened a newer stream"));
+      this.close();
     });
     this.#watchIfIdle();
   }
@@ -137,6 +145,7 @@ export class WorkSession {
     this.#stopWatching();
     this.stopRenewing();
     this.#stopFollowingHolds();
+    this.#stopFollowingStreams();
     this.#stopFollowingLayout();
     this.#aborts.close();
     for (const { locks } of this.#deliveries.splice(0)) this.#work.release(locks);
@@ -145,8 +154,9 @@ export class WorkSession {
   #requestOf(ask: Ask, signal: AbortSignal): JobsRequest {
     const { queue, worker, lockMs } = this.#worker;
     const { maxJobs, maxWaitMs, start } = ask;
-    const sources = [{ queue }];
-    return { sources, worker, lockMs, maxJobs, maxBytes: ASK_BYTES, maxWaitMs, start, signal };
+    const [sources, maxBytes] = [[{ queue }], ASK_BYTES];
+    const workerId = this.#work.storesWorkerIds ? this.#worker.workerId : undefined;
+    return { sources, worker, workerId, lockMs, maxJobs, maxBytes, maxWaitMs, start, signal };
   }
 
   #deliver(id: number, { taken, failures }: JobsAnswer): void {
@@ -250,6 +260,7 @@ export class WorkSession {
       receipts,
       deliveries,
       aborted: this.#aborts.take(deliveries),
+      ownJobs: layout?.partitions.flatMap((at) => this.#work.lockedFor(this.#worker, at)) ?? [],
       hasJobs,
       wasHeld,
     };
@@ -270,7 +281,9 @@ function fittingCount(sizes: readonly number[]): number {
 function isSameLayout(a: QueueLayout, b: QueueLayout | undefined): boolean {
   if (a.partitionCount !== b?.partitionCount) return false;
   if (a.forbidsPrefetch !== b.forbidsPrefetch || a.supportsHold !== b.supportsHold) return false;
-  return a === b || a.partitions.join() === b.partitions.join();
+  return (
+    a === b || (a.partitions.join() === b.partitions.join() && a.terms.join() === b.terms.join())
+  );
 }
 
 function tooMany(what: string, max: number): CodedError {

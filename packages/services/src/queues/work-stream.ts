@@ -9,7 +9,12 @@ export interface QueueLayout {
   readonly partitionCount: number;
   /** The partitions that it leads. */
   readonly partitions: readonly number[];
-  /** Jobs that wait in a worker would start in bursts, use up `maxRunning`, or escape replacement. */
+  /** The term in which it leads each of them. */
+  readonly terms: readonly number[];
+  /**
+   * Jobs that wait in a worker would start in bursts, use up `maxRunning`, or escape replacement.
+   * After a crash, nobody would know whether they have used their only attempt.
+   */
   readonly forbidsPrefetch: boolean;
   readonly supportsHold: boolean;
 }
@@ -40,6 +45,14 @@ export interface AbortNotice {
   readonly offset: number;
 }
 
+/** Jobs that are locked for a worker, whether or not they have reached it. */
+export interface OwnJobsNotice {
+  readonly partition: number;
+  readonly token: number;
+  readonly offset: number;
+  readonly count: number;
+}
+
 export type AbortSource = Pick<PartitionQueues, "abortedJobs" | "onAbort">;
 
 /** One message to a worker. */
@@ -48,6 +61,7 @@ export interface WorkNews {
   readonly receipts: readonly WorkReceipt[];
   readonly deliveries: readonly JobDelivery[];
   readonly aborted: readonly AbortNotice[];
+  readonly ownJobs: readonly OwnJobsNotice[];
   readonly hasJobs: boolean;
   /** The queue has just been put on hold. */
   readonly wasHeld: boolean;
@@ -66,6 +80,8 @@ export interface WorkStream {
 export interface WorkerOnStream {
   readonly queue: QueueRef;
   readonly worker: string;
+  /** The same on all streams of one worker, and on no others. */
+  readonly workerId?: number | undefined;
   readonly lockMs: number | undefined;
   readonly principal: Principal;
   readonly stream: WorkStream;
@@ -88,6 +104,11 @@ export interface WorkCalls {
     principal: Principal,
   ): Promise<readonly number[]>;
   abortsOf(queue: QueueRef, partition: number): AbortSource | undefined;
+  lockedFor(worker: WorkerOnStream, partition: number): readonly OwnJobsNotice[];
+  /** Whether the cluster's feature level allows a `workerId` in `take`. */
+  readonly storesWorkerIds: boolean;
+  /** Calls back when the worker opens another stream. Returns a function that unsubscribes. */
+  onReplaced(worker: WorkerOnStream, callback: () => void): () => void;
   release(taken: readonly PartitionJobs[]): void;
   onHold(queue: QueueRef, callback: () => void): () => void;
   onLayoutChange(callback: () => void): () => void;

@@ -95,6 +95,8 @@ export class ScriptedPartition implements PartitionQueues {
 
   readonly renew = async () => [];
   readonly giveBack = async () => {};
+  termOf: PartitionQueues["termOf"] = () => 1;
+  lockedFor: PartitionQueues["lockedFor"] = () => [];
   readonly revive = async () => 0;
   readonly cancel = async () => "not-found" as const;
   readonly cancelJobs = this.cancel;

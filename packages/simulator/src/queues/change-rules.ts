@@ -277,8 +277,7 @@ export class ChangeRules {
   #verdictOfExpiry(job: LedgerJob, lock: LedgerLock): Verdict {
     const { isAlone, crashCount, failedCount } = job;
     const { attempts } = this.queue.retryOf(job);
-    const mayFail =
-      attempts === 1 ? crashCount === 0 : crashCount < 2 && failedCount + 1 < attempts;
+    const mayFail = crashCount < 2 && (attempts === 1 || failedCount + 1 < attempts);
     const isBlamed = lock.start === undefined || isAlone || (lock.start === "at-once" && mayFail);
     return { action: isBlamed ? "retry" : "release", askedMs: 0 };
   }

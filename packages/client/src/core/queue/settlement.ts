@@ -21,6 +21,8 @@ export interface Outcome {
 export const JOB_DONE: Outcome = { action: "done" };
 export const JOB_RELEASED: Outcome = { action: "release" };
 export const JOB_YIELDED: Outcome = { action: "release", yields: true };
+/** Releases a job that the worker does not have. It may be long settled, so a refusal is normal. */
+export const JOB_DISOWNED: Outcome = { action: "release" };
 
 /** An outcome on its way to a broker. */
 export interface Settling {
@@ -91,7 +93,7 @@ export function lostOf<Item extends Settling>(
     const start = offset - (run[0]?.offset ?? 0);
     for (const item of run.slice(start, start + count)) {
       const { action } = item.outcome;
-      if (action === "progress") continue;
+      if (action === "progress" || item.outcome === JOB_DISOWNED) continue;
       const hasCounted = action === "done" ? finished : !expired && isLockValid(item);
       if (!item.isRepeated || action === "begin" || !hasCounted) lost.add(item);
     }

@@ -1,13 +1,13 @@
 import { CodedError, deferred, type Logger, type Timer } from "@stratalog/base";
-import type { JobStart, LockedJobs, QueueDescription } from "@stratalog/protocol";
+import type { LockedJobs, OwnJobs, QueueDescription } from "@stratalog/protocol";
 import type { ConsumerSerdes } from "../../core/consumed-record.ts";
-import { planAsks } from "../../core/queue/ask-plan.ts";
 import { HeldLock } from "../../core/queue/held-lock.ts";
 import { JobPile } from "../../core/queue/job-pile.ts";
 import { type Outcome, JOB_RELEASED } from "../../core/queue/settlement.ts";
 import type { Cluster } from "../cluster.ts";
 import { FailureLog } from "../failure-log.ts";
 import { HeldJob, jobWording, type Settler } from "./held-job.ts";
+import { JobAsks } from "./job-asks.ts";
 import type { JobTaker } from "./job-taker.ts";
 import { LeaderLinks } from "./leader-links.ts";
 import { LockWatch, TICK_MS } from "./lock-watch.ts";
@@ -15,6 +15,8 @@ import { ProgressReports } from "./progress-reports.ts";
 import { emptyJob, loadCodecsOf, readJobs } from "./read-jobs.ts";
 import { QueueHolds } from "./queue-holds.ts";
 import { ReportBox, type Reported } from "./report-box.ts";
+import { releasesOfUnreceived } from "./unreceived-jobs.ts";
+import type { OpenAsk } from "./work-link.ts";
 
 /** Which jobs a supply locks, and in whose name. */
 export interface SupplyOptions {
@@ -42,6 +44,7 @@ export class JobSupply implements Settler {
   readonly #options: SupplyOptions;
   readonly #taker: JobTaker;
   readonly #links: LeaderLinks;
+  readonly #asks: JobAsks;
   readonly #reports: ReportBox<HeldLock<HeldJob>>;
   readonly #progress: ProgressReports;
   readonly #pile = new JobPile<HeldJob>();
@@ -53,9 +56,6 @@ export class JobSupply implements Settler {
   #state: "running" | "stopped" | "closing" | "ended" = "running";
   /** Jobs whose codec is being loaded. */
   #unreadCount = 0;
-  /** Mean size of the jobs that came last. */
-  #jobBytes = 1;
-  #lastAskId = 0;
   #isFlushDue = false;
   #tickCount = 0;
   /** Present while no job may begin, so that renewals and outcomes can reach the brokers first. */
@@ -79,7 +79,9 @@ export class JobSupply implements Settler {
       onFailure: (error) => this.#end(error),
     });
     const open = { queue: queue.name, topic: queue.topic, queueId: queue.queueId, worker, lockMs };
-    this.#links = new LeaderLinks(cluster, open, {
+    const { random } = cluster.environment;
+    const workerId = 1 + random.below(2 ** 16) * 2 ** 32 + random.uint32();
+    this.#links = new LeaderLinks(cluster, { ...open, workerId }, lockMs ?? queue.lockMs, {
       onLayout: ({ layout }) => {
         this.#holds.isSupported ||= layout?.supportsHold === true;
         this.#accepted.resolve();
@@ -90,12 +92,14 @@ export class JobSupply implements Settler {
       },
       onHeld: () => this.#releaseUnstarted(),
       onReceipt: (_link, receipt) => this.#reports.onReceipt(receipt, this.#now()),
-      onJobs: (jobs, askedMs) => this.#onJobs(jobs, askedMs),
+      onJobs: (jobs, ask) => this.#onJobs(jobs, ask),
+      onOwnJobs: (jobs) => this.#releaseUnreceived(jobs),
       onChange: () => this.#onChange(),
       onEnd: (ended) => this.#reports.takeBack((link) => link === ended),
       onNewLeader: (partition) => this.#onNewLeader(partition),
       onFailure: (error) => this.#end(error),
     });
+    this.#asks = new JobAsks(this.#links, taker);
     this.#timer = cluster.environment.timers.after(TICK_MS, () => this.#tick());
     this.#stopWatching = cluster.scope.onClose(() => this.#end(cluster.scope.closedError()));
     this.#links.connect();
@@ -206,7 +210,13 @@ export class JobSupply implements Settler {
     this.#pile.takeOlder(Number.POSITIVE_INFINITY);
   }
 
-  #onJobs(locked: LockedJobs, askedMs: number): void {
+  #releaseUnreceived(locked: readonly OwnJobs[]): void {
+    for (const link of this.#links.all) link.disown(locked);
+    const known = [...this.locks.jobs(), ...this.#reports.unanswered()];
+    for (const release of releasesOfUnreceived(locked, known)) this.#reports.add(release);
+  }
+
+  #onJobs(locked: LockedJobs, { askedMs, start }: OpenAsk): void {
     const arrival = { settler: this, nowMs: this.#now() };
     // A test cluster's clock may have jumped while the ask waited.
     const lockedMs = Math.min(askedMs + locked.waitedMs, arrival.nowMs);
@@ -223,6 +233,7 @@ export class JobSupply implements Settler {
       for (const job of jobs) job.settle(JOB_RELEASED);
       return;
     }
+    if (start === "JOB_START_AHEAD") this.#asks.screenPrefetched(jobs, arrival.nowMs);
     if (isOld) this.#catchUp([lock], arrival.nowMs);
     const loading = loadCodecsOf(locked.batches);
     if (loading === undefined) this.#read(jobs, locked);
@@ -244,8 +255,9 @@ export class JobSupply implements Settler {
     const origin = { topic: queue.topic, partition, serdes };
     const message = readJobs(jobs, batches, origin);
     const unreadable: Outcome = { action: "retry", failure: { code: "UNREADABLE", message } };
-    this.#jobBytes = batches.reduce((sum, batch) => sum + batch.length, 1) / jobs.length;
+    this.#asks.jobBytes = batches.reduce((sum, batch) => sum + batch.length, 1) / jobs.length;
     for (const job of jobs) {
+      if (job.isSettled) continue;
       if (job.record === undefined) {
         job.record = emptyJob(job, origin);
         job.settle({ ...unreadable, error: new CodedError("CORRUPT_BATCH", message) });
@@ -301,40 +313,14 @@ export class JobSupply implements Settler {
     const links = this.#links;
     for (const report of this.#progress.take(nowMs)) this.#reports.add(report);
     this.#reports.send((partition) => links.linkOf(partition), nowMs);
-    this.#ask(nowMs);
+    const isTaking = this.#acceptsJobs && this.#reports.outcomeCount < OUTCOMES_MAX;
+    this.#asks.send(isTaking, this.#pile.size + this.#unreadCount, nowMs);
     let isIdle = this.#reports.outcomeCount === 0;
     for (const link of links.all) {
       link.flush();
       isIdle &&= link.openCount === 0;
     }
     if (isIdle && this.#state === "closing") this.#end(undefined);
-  }
-
-  #ask(nowMs: number): void {
-    const { serving, all } = this.#links;
-    const isTaking = this.#acceptsJobs && this.#reports.outcomeCount < OUTCOMES_MAX;
-    const prefetches = isTaking && !serving.some(({ layout }) => layout?.forbidsPrefetch === true);
-    const slack = prefetches ? this.#taker.aheadCount(nowMs, this.#jobBytes) : 0;
-    let room = isTaking ? this.#taker.freeCount + slack - this.#pile.size - this.#unreadCount : 0;
-    for (const link of all) {
-      if (serving.includes(link)) continue;
-      room -= link.askedCount;
-      if (link.isWaiting) link.recall();
-    }
-    const { recalls, asks } = planAsks(serving, { room, slack });
-    for (const link of recalls) link.recall();
-    let freeSlots = serving.reduce((left, link) => left - link.askedCount, room - slack);
-    for (const { source, maxJobs, waits } of asks) {
-      freeSlots -= maxJobs;
-      this.#lastAskId = (this.#lastAskId + 1) >>> 0;
-      source.ask(this.#lastAskId, { maxJobs, waits, askedMs: nowMs }, this.#startOf(freeSlots));
-    }
-  }
-
-  /** `freeSlots` is what is left when the ask is filled; below 0 its jobs may have to wait. */
-  #startOf(freeSlots: number): JobStart {
-    if (this.#taker.suspects === undefined) return "JOB_START_UNSPECIFIED";
-    return freeSlots >= 0 ? "JOB_START_AT_ONCE" : "JOB_START_AHEAD";
   }
 
   #tick(): void {

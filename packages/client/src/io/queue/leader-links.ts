@@ -15,7 +15,9 @@ export interface LinksListener extends LinkListener {
 /** A broker that owes an answer for this long may have been replaced as the leader. */
 const DOUBT_MS = 500;
 /** After this long its stream is given up, so that the worker's room can go to other brokers. */
-const SILENT_MS_MAX = 8_000;
+const SILENT_MS = { min: 2_000, max: 8_000 };
+/** An idle worker renews its asks this often, which shows that the broker is alive. */
+const ASK_WAIT_MS = { min: 1_000, max: 10_000 };
 /** A leader that is cut off cannot say that it has been replaced. */
 const REFRESH_MS = 5_000;
 /** A broker may hear of a new queue later than the one that described it. */
@@ -30,6 +32,8 @@ export class LeaderLinks {
   readonly #links = new Map<number, WorkLink>();
   /** Brokers that have accepted this worker before. */
   readonly #accepted = new Set<number>();
+  readonly #askWaitMs: number;
+  readonly #silentMsMax: number;
   readonly #startedMs: number;
   readonly #stopWatching: () => void;
   /** The links of leaders that have accepted the worker. */
@@ -44,8 +48,12 @@ export class LeaderLinks {
   constructor(
     cluster: Cluster,
     open: Input<WorkOpen> & { topic: string },
+    lockMs: number,
     listener: LinksListener,
   ) {
+    // A stream that was dropped silently must be replaced before a lock that went into it expires.
+    this.#askWaitMs = within(ASK_WAIT_MS, lockMs / 3);
+    this.#silentMsMax = within(SILENT_MS, lockMs / 2);
     this.#cluster = cluster;
     this.#topic = open.topic;
     this.#open = open;
@@ -73,7 +81,7 @@ export class LeaderLinks {
     for (const brokerId of this.#leaderIds()) {
       const connection = this.#links.has(brokerId) ? undefined : this.#cluster.broker(brokerId);
       if (connection === undefined) continue;
-      const link = new WorkLink({ brokerId, connection }, this.#open, {
+      const link = new WorkLink({ brokerId, connection }, this.#open, this.#askWaitMs, {
         ...this.#listener,
         onLayout: (opened) => this.#onLayout(opened),
         onEnd: (ended, error) => this.#onEnd(ended, error),
@@ -98,7 +106,7 @@ export class LeaderLinks {
       const silentMs = link.tick(periodMs, nowMs);
       const leads = leaderIds.has(link.brokerId);
       isInDoubt ||= silentMs >= DOUBT_MS;
-      if (silentMs >= (leads ? SILENT_MS_MAX : 2 * DOUBT_MS)) {
+      if (silentMs >= (leads ? this.#silentMsMax : 2 * DOUBT_MS)) {
         link.end(new CodedError("REQUEST_TIMED_OUT", `no response for ${silentMs} ms`));
       } else if (!leads && link.isIdle) {
         this.#links.delete(link.brokerId);
@@ -206,4 +214,8 @@ export class LeaderLinks {
     this.connect();
     this.#listener.onChange();
   }
+}
+
+function within({ min, max }: { readonly min: number; readonly max: number }, ms: number): number {
+  return Math.min(max, Math.max(min, Math.floor(ms)));
 }

@@ -67,6 +67,12 @@ export class ReportBox<Lock extends HeldLock<unknown>> {
     return this.#unsent.size === 0 && this.#sent.size === 0;
   }
 
+  /** The outcomes that no broker has answered. */
+  unanswered(): readonly Reported[] {
+    const unsent = [...this.#unsent.values()].flatMap(({ jobs }) => jobs);
+    return [...unsent, ...[...this.#sent.values()].flatMap(({ runs }) => runs.flat())];
+  }
+
   add(job: Reported): void {
     this.outcomeCount++;
     this.#unsentOf(job.lock.partition).jobs.push(job);

@@ -4,6 +4,7 @@ import type {
   Input,
   JobStart,
   LockedJobs,
+  OwnJobs,
   WorkAsk,
   WorkLayout,
   WorkOpen,
@@ -19,7 +20,9 @@ import type { Connection, OutgoingStream } from "../../ports/transport.ts";
 export interface LinkListener {
   onLayout(link: WorkLink): void;
   onReceipt(link: WorkLink, receipt: WorkReceipt): void;
-  onJobs(jobs: LockedJobs, askedMs: number): void;
+  onJobs(jobs: LockedJobs, ask: OpenAsk): void;
+  /** A leader has these jobs locked for the worker. */
+  onOwnJobs(jobs: readonly OwnJobs[]): void;
   /** Some worker has put the queue on hold. */
   onHeld(): void;
   onAborted(jobs: readonly AbortedJob[]): void;
@@ -28,14 +31,15 @@ export interface LinkListener {
   onEnd(link: WorkLink, error: CodedError): void;
 }
 
-interface OpenAsk {
+/** A request for jobs that the broker has not answered. */
+export interface OpenAsk {
   readonly maxJobs: number;
   readonly askedMs: number;
+  readonly start: JobStart;
   waits: boolean;
+  /** Locks that were released while the ask was open, as "partition/token". */
+  disowned?: Set<string>;
 }
-
-/** An idle worker renews its asks this often, which shows that the broker is alive. */
-const ASK_WAIT_MS = 10_000;
 
 /** A worker's stream to one broker. The commands between two flushes leave in one message. */
 export class WorkLink implements AskSource {
@@ -47,6 +51,7 @@ export class WorkLink implements AskSource {
   lastAskId = 0;
   readonly #stream: OutgoingStream<Input<WorkRequest>>;
   readonly #listener: LinkListener;
+  readonly #askWaitMs: number;
   readonly #asks = new Map<number, OpenAsk>();
   #reportCount = 0;
   #silentMs = 0;
@@ -56,8 +61,10 @@ export class WorkLink implements AskSource {
   constructor(
     broker: { readonly brokerId: number; readonly connection: Connection },
     open: Input<WorkOpen>,
+    askWaitMs: number,
     listener: LinkListener,
   ) {
+    this.#askWaitMs = askWaitMs;
     this.brokerId = broker.brokerId;
     this.#listener = listener;
     this.#stream = broker.connection.open("QueueService", "work", {
@@ -81,17 +88,25 @@ export class WorkLink implements AskSource {
     return this.#asks.size === 0 && this.#reportCount === 0;
   }
 
-  ask(id: number, ask: OpenAsk, start: JobStart): void {
-    const { maxJobs, waits } = ask;
+  ask(id: number, ask: OpenAsk): void {
+    const { maxJobs, waits, start } = ask;
     this.#asks.set(id, ask);
     this.askedCount += maxJobs;
     this.lastAskId = id;
-    this.#message().asks.push({ id, maxJobs, maxWaitMs: waits ? ASK_WAIT_MS : 0, start });
+    this.#message().asks.push({ id, maxJobs, maxWaitMs: waits ? this.#askWaitMs : 0, start });
   }
 
   recall(): void {
     for (const ask of this.#asks.values()) ask.waits = false;
     this.#message().recall = true;
+  }
+
+  /** Ignores these jobs' locks if an open ask still brings them, since others may get the jobs. */
+  disown(jobs: readonly OwnJobs[]): void {
+    for (const ask of this.#asks.values()) {
+      ask.disowned ??= new Set();
+      for (const { partition, token } of jobs) ask.disowned.add(`${partition}/${token}`);
+    }
   }
 
   report(report: Input<WorkReport>): void {
@@ -116,7 +131,7 @@ export class WorkLink implements AskSource {
   tick(periodMs: number, nowMs: number): number {
     let isOwing = this.layout === undefined || this.#reportCount > 0;
     for (const { waits, askedMs } of this.#asks.values()) {
-      isOwing ||= !waits || nowMs > askedMs + ASK_WAIT_MS;
+      isOwing ||= !waits || nowMs > askedMs + this.#askWaitMs;
     }
     this.#silentMs = isOwing ? this.#silentMs + periodMs : 0;
     return this.#silentMs;
@@ -135,8 +150,9 @@ export class WorkLink implements AskSource {
     return this.#next;
   }
 
-  #receive({ layout, receipts, deliveries, aborted, hasJobs, wasHeld }: WorkResponse): void {
+  #receive(response: WorkResponse): void {
     if (this.#isOver) return;
+    const { layout, receipts, deliveries, aborted, ownJobs, hasJobs, wasHeld } = response;
     const listener = this.#listener;
     this.#silentMs = 0;
     if (layout !== null) {
@@ -155,10 +171,12 @@ export class WorkLink implements AskSource {
       let count = 0;
       for (const jobs of locks) {
         for (const range of jobs.ranges) count += range.count;
-        listener.onJobs(jobs, ask.askedMs);
+        if (ask.disowned?.has(`${jobs.partition}/${jobs.token}`) === true) continue;
+        listener.onJobs(jobs, ask);
       }
       this.hasJobs = count >= ask.maxJobs && !this.isWaiting;
     }
+    if (ownJobs.length > 0) listener.onOwnJobs(ownJobs);
     if (aborted.length > 0) listener.onAborted(aborted);
     this.hasJobs ||= hasJobs;
     if (wasHeld) listener.onHeld();

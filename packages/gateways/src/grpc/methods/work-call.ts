@@ -93,6 +93,7 @@ export class WorkCall implements StreamHandler<WorkRequest> {
     return work.openSession({
       queue,
       worker: open.worker || stream.peer,
+      workerId: open.workerId || undefined,
       lockMs: open.lockMs || undefined,
       principal,
       stream: {
@@ -112,12 +113,14 @@ export class WorkCall implements StreamHandler<WorkRequest> {
     receipts,
     deliveries,
     aborted,
+    ownJobs,
     hasJobs,
     wasHeld,
   }: WorkNews): Input<WorkResponse> {
     return {
       layout,
       aborted,
+      ownJobs,
       hasJobs,
       wasHeld,
       receipts: receipts.map((receipt) =>
