@@ -1,4 +1,4 @@
-import { QUEUE_RANGES } from "@stratalog/metadata";
+import { QUEUE_SETTING } from "@stratalog/base";
 import {
   ABORTED_JOBS_MAX,
   CODE_BYTES_MAX,
@@ -42,11 +42,16 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
     "INVALID_CONFIG",
     RANGES,
   ),
-  row("attempts", QUEUE_RANGES.attempts.max, "INVALID_CONFIG", RANGES),
+  row("attempts", QUEUE_SETTING.attempts.range.max, "INVALID_CONFIG", RANGES),
   row("back-off", "366 days", "INVALID_CONFIG", RANGES),
   row("`rate`", "1,000,000 jobs, in a window of 1 ms to 1 day", "INVALID_CONFIG", LIMITS),
-  row("`maxRunning`", QUEUE_RANGES.maxRunning.max, "INVALID_CONFIG", LIMITS),
-  row("`keepDeadMs`", "3,660 days, and at least 1 s", "INVALID_CONFIG", LIMITS),
+  row(
+    "`maxRunning`, `maxRunningPerKey`",
+    QUEUE_SETTING.maxRunning.range.max,
+    "INVALID_CONFIG",
+    LIMITS,
+  ),
+  row("`keepDeadMs`, `keepResultsMs`", "3,660 days, and at least 1 s", "INVALID_CONFIG", LIMITS),
   row("delay of a retry or a release", "366 days", "INVALID_REQUEST", REQUEST),
   row("name of a worker", `${WORKER_BYTES_MAX} bytes`, "INVALID_REQUEST", REQUEST),
   row("unanswered asks and reports on a worker's stream", "16 and 10,000", "INVALID_REQUEST", {

@@ -7,6 +7,7 @@ import { STRATA } from "../kit/strata/strata-program.ts";
 import { eventually } from "../kit/waits/eventually.ts";
 
 const OLD = releasedProgram("0.3.0", "queue settings during an upgrade from 0.3.0") ?? "";
+const FOURTH = releasedProgram("0.4.0", "queue settings during an upgrade from 0.4.0") ?? "";
 const HOUR_MS = 3_600_000;
 const LIMITS = { rate: { max: 10, perMs: 1_000 }, maxRunning: 3, keepDeadMs: 60_000 };
 const REFUSED = { code: "UNSUPPORTED_VERSION", message: expect.stringContaining("level 4") };
@@ -71,4 +72,33 @@ it.skipIf(OLD === "")("queue settings wait for level 4, and then bind older clie
   await expect(growth).rejects.toMatchObject({
     type: "INVALID_PARTITIONS",
   });
+});
+
+it.skipIf(FOURTH === "")("results and fairness wait for level 5", async () => {
+  await using cluster = await ProcessCluster.create({ brokers: 1 });
+  const broker = cluster.broker(1);
+  const refused = { code: "UNSUPPORTED_VERSION", message: expect.stringContaining("level 5") };
+  for (const [round, program] of [FOURTH, STRATA, FOURTH].entries()) {
+    broker.program = program;
+    await cluster.startAll();
+    await using log = connect({ brokers: cluster.addresses });
+    const [admin, name] = [log.admin(), `mail-${round}`];
+    await admin.createQueue({ name, fairBy: "none", keepResultsMs: null, deduplication: true });
+    await log.queue({ name }).add({ id: "once", value: "job" });
+    const before = await admin.listQueues();
+    for (const setting of [
+      { fairBy: "key" },
+      { keepResultsMs: HOUR_MS },
+      { maxRunningPerKey: 2 },
+    ]) {
+      const changes = { ...setting, maxRunning: 9 };
+      for (const queue of [{ name: "new" }, { name, ifNotExists: true }]) {
+        await expect(admin.createQueue({ ...queue, ...changes })).rejects.toMatchObject(refused);
+      }
+      if ("fairBy" in setting) continue;
+      await expect(admin.alterQueue(name, changes)).rejects.toMatchObject(refused);
+    }
+    expect(await admin.listQueues()).toEqual(before);
+    await broker.stop();
+  }
 });

@@ -51,6 +51,7 @@ export { type LogFields, type Logger, silentLogger } from "./ports/logger.ts";
 export { type Random, randomUuid } from "./ports/random.ts";
 export type { Time } from "./ports/time.ts";
 export { afterPeriod, type SleepSignal, sleep, type Timer, type Timers } from "./ports/timers.ts";
+export * from "./queue-settings.ts";
 export { type StateFormat, stateFormat } from "./state-format.ts";
 export { RefusalLog } from "./refusal-log.ts";
 export { retry } from "./retry.ts";

@@ -75,10 +75,7 @@ export { metricsTwinOf } from "./core/topic-totals.ts";
 export { type QueueChangeFields, refuseEarlyQueues } from "./core/commands/change-queue.ts";
 export * from "./core/placed-queue.ts";
 export {
-  checkQueueNumber,
   checkQueueNumbers,
-  limitsOf,
-  QUEUE_RANGES,
   type QueueSettings,
 } from "./core/queue-image.ts";
 export { needsOnePartition, refuseEarlyQueueOptions } from "./core/queue-requirements.ts";

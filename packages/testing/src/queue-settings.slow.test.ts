@@ -63,6 +63,10 @@ describe("unique keys and limits", () => {
     [{ rate: { max: 0, perMs: 0 } }, "max is 0"],
     [{ maxRunning: 0 }, "maxRunning is 0"],
     [{ keepDeadMs: 14 }, "keepDeadMs is 14"],
+    [{ keepResultsMs: Infinity }, "keepResultsMs is Infinity"],
+    [{ maxRunningPerKey: 2 }, "maxRunningPerKey needs a fair queue"],
+    [{ fairBy: "key", unique: "key" }, "fairBy cannot be combined with unique"],
+    [{ fairBy: "key", orderBy: "key" }, "fairBy cannot be combined with orderBy"],
     [{ unique: true }, 'it must be "key" or "none"'],
     [{ rate, partitions: 2 }, "need a topic with one partition, not 2"],
   ])("refuse %j, and create nothing", async (settings: object, reason) => {
@@ -74,7 +78,7 @@ describe("unique keys and limits", () => {
   });
 
   it("are suggested for BullMQ's words", async () => {
-    const words: object = { limiter: {}, removeOnFail: true, deduplication: {}, concurrency: 2 };
+    const words: object = { limiter: {}, removeOnFail: true, debounce: {}, concurrency: 2 };
     await admin.createQueue({ name: "bull", ...words, dryRun: true });
     expect(warnings.join()).toMatch(/write rate.*write keepDeadMs.*write unique.*"maxRunning"/);
   });
@@ -88,6 +92,38 @@ describe("unique keys and limits", () => {
     await admin.alterQueue("slow", { maxRunning: null });
     await admin.addPartitions("slow", 2);
     await expect(admin.alterQueue("slow", { rate })).rejects.toThrow("one partition, not 2");
+  });
+});
+
+it("fairness is fixed at creation, and its limit and the time for results can change", async () => {
+  const settings = { fairBy: "key", maxRunningPerKey: 5, keepResultsMs: DAY_MS } as const;
+  expect(await admin.createQueue({ name: "fair", ...settings })).toMatchObject(settings);
+  await admin.alterQueue("fair", { maxRunningPerKey: null, keepResultsMs: 2 * DAY_MS });
+  const changed = await admin.describeQueue("fair");
+  expect(changed).toMatchObject({ fairBy: "key", keepResultsMs: 2 * DAY_MS });
+  expect(changed).not.toHaveProperty("maxRunningPerKey");
+  await expect(admin.alterQueue("fair", { fairBy: "none" })).rejects.toThrow("cannot be changed");
+  await expect(admin.addPartitions("fair", 4)).rejects.toThrow("has a queue with fairBy");
+  await admin.createQueue({ name: "unfair" });
+  await expect(admin.alterQueue("unfair", { maxRunningPerKey: 1 })).rejects.toThrow("a fair queue");
+});
+
+describe("deduplication", () => {
+  it.each(["new", "existing"])("is turned on for a topic that is %s", async (name) => {
+    if (name === "existing") await admin.createTopic({ name });
+    await admin.createQueue({ name, deduplication: true });
+    const queue = log.queue({ name });
+    const first = await queue.add({ id: "a", value: 1 });
+    expect(await queue.add({ id: "a", value: 2 })).toMatchObject({ address: first.address });
+    expect(warnings).toEqual([]);
+  });
+
+  it("keeps the window of a topic, and the settings of a queue that exists", async () => {
+    await admin.createTopic({ name: "window", deduplication: { windowMs: 5_000 } });
+    await admin.createQueue({ name: "window", deduplication: { windowMs: 9_000 } });
+    await admin.createQueue({ name: "plain" });
+    await admin.createQueue({ name: "plain", deduplication: true, ifNotExists: true });
+    expect(warnings.join()).toMatch(/windowMs is 5000, not 9000.*deduplication is false, not true/);
   });
 });
 

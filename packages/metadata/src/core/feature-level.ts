@@ -5,6 +5,8 @@ import type { BrokerId, FeatureLevels } from "@stratalog/base";
  * supports the next one. Code that writes something new first checks `image.featureLevel >=
  * LEVEL.name`. Code that reads does not: a build reads everything up to its own highest level.
  *
+ * The level of each queue setting is in `QUEUE_SETTING` of the base package, which clients share.
+ *
  * A released level is closed, because brokers of that release claim it without knowing anything
  * that is added later. Levels 1 to 4 are released, so a new feature belongs to level 5.
  */

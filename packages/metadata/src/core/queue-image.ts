@@ -1,39 +1,53 @@
-import { shape, type Shaped } from "@stratalog/base";
+import {
+  isQueueSettingOn,
+  mapQueueSettings,
+  type OptionalShape,
+  pickQueueSettings,
+  QUEUE_RATE_RANGES,
+  QUEUE_SETTINGS,
+  type QueueSetting,
+  type QueueSettingValue,
+  type QueueSettingValues,
+  type Shape,
+  shape,
+  type Shaped,
+  type SomeQueueSettings,
+  type StoredQueueSettings,
+} from "@stratalog/base";
 import { counterShape, uuidShape } from "./fields.ts";
 
 /** Queues of one topic. They share each partition's bounds. */
 export const QUEUES_PER_TOPIC_MAX = 16;
 
-const DAY_MS = 86_400_000;
+const ALWAYS_STORED = QUEUE_SETTINGS.filter((setting) => setting.stored === "always");
+const STORED_IF_SET = QUEUE_SETTINGS.filter((setting) => setting.stored === "if-set");
 
-/** The range of each number that a queue has. */
-export const QUEUE_RANGES = {
-  lockMs: { min: 1_000, max: DAY_MS / 2 },
-  attempts: { min: 1, max: 10_000 },
-  backoffMs: { min: 0, max: 366 * DAY_MS },
-  backoffMaxMs: { min: 0, max: 366 * DAY_MS },
-  "rate.max": { min: 1, max: 1_000_000 },
-  "rate.perMs": { min: 1, max: DAY_MS },
-  maxRunning: { min: 1, max: 1_000_000 },
-  keepDeadMs: { min: 1_000, max: 3_660 * DAY_MS },
-} as const;
+const SHAPE_OF_KIND: Record<QueueSetting["kind"], Shape<QueueSettingValue>> = {
+  count: counterShape,
+  duration: counterShape,
+  flag: shape.flag,
+  key: shape.flag,
+  rate: shape.exact({ max: counterShape, perMs: counterShape }),
+};
 
-/** At most `max` jobs are handed out in any `perMs` milliseconds. */
-export const queueRateShape = shape.exact({ max: counterShape, perMs: counterShape });
+type Shapes<Values> = { [Name in keyof Values]: Shape<Values[Name]> };
+type OptionalShapes<Values> = { [Name in keyof Values]: OptionalShape<Values[Name]> };
 
-/** A limit that is not set is absent, so that earlier releases can read the queue. */
-export type LimitSettings = Pick<QueueImage, "rate" | "maxRunning" | "keepDeadMs">;
+function settingShapes<Setting extends QueueSetting>(
+  settings: readonly Setting[],
+): Shapes<QueueSettingValues<Setting>> {
+  const shapes: object = mapQueueSettings(settings, "field", ({ kind }) => SHAPE_OF_KIND[kind]);
+  return shapes as Shapes<QueueSettingValues<Setting>>;
+}
 
-/** What can be changed after a queue's creation. */
-export interface QueueSettings extends LimitSettings {
-  readonly lockMs: number;
-  readonly attempts: number;
-  /** The wait after the first failure. It doubles up to `backoffMaxMs`. */
-  readonly backoffMs: number;
-  readonly backoffMaxMs: number;
-  readonly isPaused: boolean;
-  /** Whether the topic keeps the records that the queue still needs. */
-  readonly holdsRecords: boolean;
+/** The fields of an object in which each of these settings may be absent. */
+export function optionalSettingShapes<Setting extends QueueSetting>(
+  settings: readonly Setting[],
+): OptionalShapes<QueueSettingValues<Setting>> {
+  const shapes: object = mapQueueSettings(settings, "field", ({ kind }) =>
+    shape.optional(SHAPE_OF_KIND[kind]),
+  );
+  return shapes as OptionalShapes<QueueSettingValues<Setting>>;
 }
 
 export const queueOriginShape = shape.oneOf(["created", "joined"]);
@@ -51,24 +65,24 @@ export const queueImageShape = shape.exact({
   from: queueStartShape,
   /** The topic's partitions at the creation. Later ones begin at their first record. */
   firstPartitionCount: shape.integer(1),
-  isOrderedByKey: shape.flag,
-  lockMs: counterShape,
-  attempts: counterShape,
-  backoffMs: counterShape,
-  backoffMaxMs: counterShape,
   isPaused: shape.flag,
-  holdsRecords: shape.flag,
-  /** Present only when it is true. */
-  isUniqueByKey: shape.optional(shape.flag),
-  rate: shape.optional(queueRateShape),
-  maxRunning: shape.optional(counterShape),
-  keepDeadMs: shape.optional(counterShape),
+  ...settingShapes(ALWAYS_STORED),
+  ...optionalSettingShapes(STORED_IF_SET),
 });
 
 /** One queue of a topic. */
 export type QueueImage = Shaped<typeof queueImageShape>;
 
-const COMMON_DEFAULTS = { lockMs: 30_000, attempts: 5, backoffMaxMs: 3_600_000, isPaused: false };
+/** What a queue stores of its settings, and whether it is paused. */
+export type QueueSettings = Pick<QueueImage, keyof StoredQueueSettings | "isPaused">;
+
+const COMMON_DEFAULTS = {
+  isOrderedByKey: false,
+  lockMs: 30_000,
+  attempts: 5,
+  backoffMaxMs: 3_600_000,
+  isPaused: false,
+};
 
 /** A queue that a join has made behaves as a share group does in Kafka. */
 export const QUEUE_DEFAULTS: Readonly<Record<QueueImage["origin"], QueueSettings>> = {
@@ -76,44 +90,40 @@ export const QUEUE_DEFAULTS: Readonly<Record<QueueImage["origin"], QueueSettings
   joined: { ...COMMON_DEFAULTS, backoffMs: 0, holdsRecords: false },
 };
 
-/** Why a number of a queue is out of its range; undefined when it is valid. */
-export function checkQueueNumber(
-  name: keyof typeof QUEUE_RANGES,
-  value: number | undefined,
-): string | undefined {
-  const { min, max } = QUEUE_RANGES[name];
-  if (value === undefined || (Number.isInteger(value) && value >= min && value <= max)) {
-    return undefined;
+/** The queue with the wanted values, and without the settings that they turn off. */
+export function withQueueSettings<Queue extends QueueSettings>(
+  queue: Queue,
+  wanted: SomeQueueSettings,
+): Queue {
+  const stored = [...ALWAYS_STORED, ...STORED_IF_SET];
+  const changed = { ...queue, ...pickQueueSettings(stored, "field", ({ field }) => wanted[field]) };
+  for (const { field } of STORED_IF_SET) {
+    if (!isQueueSettingOn(changed[field])) Reflect.deleteProperty(changed, field);
   }
-  return `${name} must be an integer from ${min} to ${max}, not ${value}`;
+  return changed;
 }
 
 /** Why one of the given settings is out of its range; undefined when none is. */
-export function checkQueueNumbers(
-  settings: { readonly [Name in keyof QueueSettings]?: QueueSettings[Name] | undefined },
-): string | undefined {
-  const { rate, maxRunning, keepDeadMs } = limitsOf(settings);
-  return (
-    checkQueueNumber("lockMs", settings.lockMs) ??
-    checkQueueNumber("attempts", settings.attempts) ??
-    checkQueueNumber("backoffMs", settings.backoffMs) ??
-    checkQueueNumber("backoffMaxMs", settings.backoffMaxMs) ??
-    checkQueueNumber("rate.max", rate?.max) ??
-    checkQueueNumber("rate.perMs", rate?.perMs) ??
-    checkQueueNumber("maxRunning", maxRunning) ??
-    checkQueueNumber("keepDeadMs", keepDeadMs)
-  );
+export function checkQueueNumbers(wanted: SomeQueueSettings): string | undefined {
+  for (const { field, stored, range } of QUEUE_SETTINGS) {
+    const value = wanted[field];
+    if (value === undefined || typeof value === "boolean") continue;
+    if (stored === "if-set" && !isQueueSettingOn(value)) continue;
+    const wrong =
+      typeof value === "number"
+        ? range && checkRange(field, value, range)
+        : (checkRange(`${field}.max`, value.max, QUEUE_RATE_RANGES.max) ??
+          checkRange(`${field}.perMs`, value.perMs, QUEUE_RATE_RANGES.perMs));
+    if (wrong !== undefined) return wrong;
+  }
+  return undefined;
 }
 
-/** The limits that are set, without those that are absent or zero. */
-export function limitsOf({
-  rate,
-  maxRunning = 0,
-  keepDeadMs = 0,
-}: { readonly [Name in keyof LimitSettings]?: LimitSettings[Name] | undefined }): LimitSettings {
-  return {
-    ...(rate !== undefined && (rate.max !== 0 || rate.perMs !== 0) && { rate }),
-    ...(maxRunning !== 0 && { maxRunning }),
-    ...(keepDeadMs !== 0 && { keepDeadMs }),
-  };
+function checkRange(
+  name: string,
+  value: number,
+  { min, max }: { readonly min: number; readonly max: number },
+): string | undefined {
+  if (Number.isInteger(value) && value >= min && value <= max) return undefined;
+  return `${name} must be an integer from ${min} to ${max}, not ${value}`;
 }

@@ -1,34 +1,51 @@
-// What a queue's optional settings require of the cluster and of the queue's topic.
-import { type Refusal, refuse } from "@stratalog/base";
-import { LEVEL } from "./feature-level.ts";
+// What a queue's optional settings require of each other, of the cluster and of the queue's topic.
+import {
+  isQueueSettingOn,
+  newestQueueSetting,
+  type Refusal,
+  refuse,
+  type SomeQueueSettings,
+} from "@stratalog/base";
 import type { MetadataImage, TopicImage } from "./image.ts";
-import { limitsOf, type QueueImage, type LimitSettings } from "./queue-image.ts";
+import type { QueueSettings } from "./queue-image.ts";
 
-/** Refuses unique keys and limits until every broker knows them. */
+/** Refuses a setting until every broker knows it. */
 export function refuseEarlyQueueOptions(
   { featureLevel }: MetadataImage,
-  wanted: LimitSettings & Pick<QueueImage, "isUniqueByKey">,
+  wanted: SomeQueueSettings,
 ): Refusal | undefined {
-  if (featureLevel >= LEVEL.queueOptions) return undefined;
-  const name = wanted.isUniqueByKey === true ? "unique" : Object.keys(limitsOf(wanted))[0];
-  if (name === undefined) return undefined;
+  const newest = newestQueueSetting(({ field }) => wanted[field]);
+  if (newest === undefined || featureLevel >= newest.level) return undefined;
   return refuse(
     "UNSUPPORTED_VERSION",
-    `the queue setting ${name} needs feature level ${LEVEL.queueOptions}, and the cluster is at ` +
-      `${featureLevel}: upgrade every broker, then run \`strata cluster upgrade finish\``,
+    `the queue setting ${newest.option} needs feature level ${newest.level}, and the cluster is ` +
+      `at ${featureLevel}: upgrade every broker, then run \`strata cluster upgrade finish\``,
   );
 }
 
+/** Refuses settings that exclude each other, or of which one lacks the other. */
+export function refuseCombination(settings: QueueSettings): Refusal | undefined {
+  const { isOrderedByKey, isUniqueByKey = false, isFairByKey = false } = settings;
+  if (isFairByKey && (isOrderedByKey || isUniqueByKey)) {
+    const message =
+      `fairBy cannot be combined with ${isOrderedByKey ? "orderBy" : "unique"}, because each ` +
+      "gives the key a meaning of its own: choose one of the two";
+    return refuse("INVALID_CONFIG", message);
+  }
+  if (isFairByKey || settings.maxRunningPerKey === undefined) return undefined;
+  const message = 'maxRunningPerKey needs a fair queue: create the queue with fairBy: "key"';
+  return refuse("INVALID_CONFIG", message);
+}
+
 /** One leader must see all jobs of a queue to limit their rate or their concurrency. */
-export function needsOnePartition(limits: LimitSettings): boolean {
-  const { rate, maxRunning } = limitsOf(limits);
-  return rate !== undefined || maxRunning !== undefined;
+export function needsOnePartition({ rate, maxRunning }: SomeQueueSettings): boolean {
+  return isQueueSettingOn(rate) || isQueueSettingOn(maxRunning);
 }
 
 /** Refuses limits that cannot be enforced on the topic. */
 export function refuseLimitsOn(
   { name, partitions }: TopicImage,
-  limits: LimitSettings,
+  limits: QueueSettings,
 ): Refusal | undefined {
   if (partitions.length === 1 || !needsOnePartition(limits)) return undefined;
   return refuse(
@@ -46,9 +63,11 @@ export function refuseLimitsOn(
 export function refuseGrowthForQueues(topic: TopicImage): Refusal | undefined {
   const { name, partitions, queues = [] } = topic;
   const details = { partitionCount: partitions.length };
-  if (queues.some(({ isUniqueByKey }) => isUniqueByKey === true)) {
+  const keyed = queues.find((queue) => queue.isUniqueByKey === true || queue.isFairByKey === true);
+  if (keyed !== undefined) {
+    const setting = keyed.isFairByKey === true ? "fairBy" : "unique keys";
     const message =
-      `topic ${name} has a queue with unique keys, and more partitions would move keys away ` +
+      `topic ${name} has a queue with ${setting}, and more partitions would move keys away ` +
       "from their jobs: create a new queue on a topic with more partitions";
     return refuse("INVALID_PARTITIONS", message, details);
   }

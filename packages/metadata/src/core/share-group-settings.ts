@@ -1,4 +1,5 @@
-import { QUEUE_DEFAULTS, QUEUE_RANGES, type QueueSettings } from "./queue-image.ts";
+import { QUEUE_SETTING } from "@stratalog/base";
+import { QUEUE_DEFAULTS, type QueueSettings } from "./queue-image.ts";
 import type { TopicSettingRule } from "./topic-setting-rule.ts";
 
 /** The settings of Kafka's share groups, which are the queues of the group's name. */
@@ -15,7 +16,7 @@ export const SHARE_GROUP_RULES = {
     kind: "number",
     type: "integer",
     default: QUEUE_DEFAULTS.joined.attempts,
-    ...QUEUE_RANGES.attempts,
+    ...QUEUE_SETTING.attempts.range,
     meaning: "Attempts of the queues of this name, after which a record is a dead letter.",
   },
   "share.heartbeat.interval.ms": {
@@ -37,7 +38,7 @@ export const SHARE_GROUP_RULES = {
     kind: "number",
     type: "integer",
     default: QUEUE_DEFAULTS.joined.lockMs,
-    ...QUEUE_RANGES.lockMs,
+    ...QUEUE_SETTING.lockMs.range,
     meaning: "Time for which the queues of this name lock a record.",
   },
   "share.renew.acknowledge.enable": {

@@ -475,6 +475,17 @@ export interface QueueChanges {
   readonly maxRunning?: number;
   /** Milliseconds after which a dead job is removed, from 1,000 to 3,660 days. Default 0: never. */
   readonly keepDeadMs?: number;
+  /**
+   * Milliseconds for which the results of jobs are kept, from 1,000 to 3,660 days. Default 0: none
+   * are stored. This field and the next need feature level 5. A broker before 0.5.0 ignores them, so
+   * look for them in the response of ValidateQueueChange first if the cluster may have one.
+   */
+  readonly keepResultsMs?: number;
+  /**
+   * Most jobs of one key that are locked at a time, up to 1,000,000. 0 removes the limit. The queue
+   * must have fair_by_key.
+   */
+  readonly maxRunningPerKey?: number;
 }
 
 /** A limit on the jobs that are handed out in any window of time, retries included. */
@@ -523,6 +534,12 @@ export interface QueueDescription {
   readonly maxRunning?: number;
   /** As in QueueChanges. Absent when dead jobs stay. */
   readonly keepDeadMs?: number;
+  /** As in QueueChanges. Absent when no results are stored. */
+  readonly keepResultsMs?: number;
+  /** As in QueueChanges. Absent without a limit. */
+  readonly maxRunningPerKey?: number;
+  /** As in CreateQueueRequest. */
+  readonly fairByKey: boolean;
 }
 
 /** A queue to create. */
@@ -546,6 +563,17 @@ export interface CreateQueueRequest {
    * later, and the topic cannot grow. It needs feature level 4, like the rate in QueueChanges.
    */
   readonly uniqueByKey: boolean;
+  /**
+   * The next job comes from the key with the fewest locked jobs. It cannot be changed later or be
+   * combined with ordered_by_key or unique_by_key, and the topic cannot grow. It needs feature level
+   * 5, like keep_results_ms in QueueChanges.
+   */
+  readonly fairByKey: boolean;
+  /**
+   * For a topic that is created with the queue: its message.id.window.ms, which turns deduplication
+   * on. A topic that exists keeps its setting, and a broker before 0.5.0 ignores this field.
+   */
+  readonly messageIdWindowMs: number;
 }
 
 /** The queue as created. */

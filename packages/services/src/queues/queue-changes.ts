@@ -1,7 +1,12 @@
-import { CodedError, refusalError } from "@stratalog/base";
+import {
+  ALTERABLE_QUEUE_SETTINGS,
+  CodedError,
+  pickQueueSettings,
+  refusalError,
+  type SomeQueueSettings,
+} from "@stratalog/base";
 import {
   checkQueueNumbers,
-  limitsOf,
   type MetadataImage,
   type QueueChangeFields,
   refuseEarlyQueueOptions,
@@ -19,18 +24,17 @@ export type QueueChanges = {
 /** The changes as the controller takes them. Throws if they are invalid. */
 export function checkedChanges(
   image: MetadataImage,
-  wanted: QueueChanges & { readonly isUniqueByKey?: boolean | undefined },
+  wanted: QueueChanges & SomeQueueSettings,
 ): QueueChangeFields {
   const wrong = checkQueueNumbers(wanted);
   if (wrong !== undefined) throw new CodedError("INVALID_CONFIG", wrong);
-  const { lockMs, attempts, backoffMs, backoffMaxMs, isPaused, holdsRecords, removesDone } = wanted;
-  const { rate, maxRunning, keepDeadMs, isUniqueByKey = false } = wanted;
   // The controller checks the level too, but one of an earlier release would drop these settings.
-  const early = refuseEarlyQueueOptions(image, { ...limitsOf(wanted), isUniqueByKey });
+  const early = refuseEarlyQueueOptions(image, wanted);
   if (early !== undefined) throw refusalError(early);
-  const numbers = { lockMs, attempts, backoffMs, backoffMaxMs, rate, maxRunning, keepDeadMs };
-  const all = { ...numbers, isPaused, holdsRecords, removesDone };
-  return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
+  return {
+    ...pickQueueSettings(ALTERABLE_QUEUE_SETTINGS, "field", ({ field }) => wanted[field]),
+    ...(wanted.isPaused !== undefined && { isPaused: wanted.isPaused }),
+  };
 }
 
 /** Whether the queue has all of the changed settings. */

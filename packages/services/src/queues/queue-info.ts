@@ -21,8 +21,6 @@ export interface QueueInfo extends QueueRef, QueueSettings {
   /** joined: a member of one of Kafka's share groups found no queue. */
   readonly origin: "created" | "joined";
   readonly from: "earliest" | "latest";
-  readonly isOrderedByKey: boolean;
-  readonly isUniqueByKey?: boolean;
   /** The topic's `remove.done`. */
   readonly removesDone: boolean;
 }

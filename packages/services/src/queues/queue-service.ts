@@ -1,4 +1,12 @@
-import { CodedError, present, type Random, randomUuid } from "@stratalog/base";
+import {
+  CodedError,
+  FIXED_QUEUE_SETTINGS,
+  pickQueueSettings,
+  present,
+  type Random,
+  randomUuid,
+  type SomeQueueSettings,
+} from "@stratalog/base";
 import {
   allQueues,
   checkQueueName,
@@ -34,14 +42,14 @@ import { type FoundJob, type JobTarget, TargetedJob } from "./targeted-job.ts";
 import { type QueueDetails, type QueueReset, WholeQueue } from "./whole-queue.ts";
 
 /** A queue to create. */
-export interface QueueCreation extends QueueName, QueueChanges {
+export interface QueueCreation extends QueueName, QueueChanges, SomeQueueSettings {
   /** Default: earliest. */
   readonly from?: "earliest" | "latest" | undefined;
-  readonly isOrderedByKey?: boolean | undefined;
-  readonly isUniqueByKey?: boolean | undefined;
   /** For a topic that is missing. One that exists must have these numbers. */
   readonly partitionCount?: number | undefined;
   readonly replicationFactor?: number | undefined;
+  /** The deduplication window of a topic that is missing. */
+  readonly messageIdWindowMs?: number | undefined;
 }
 
 /** A share group's subscription to a topic. */
@@ -85,7 +93,7 @@ export class QueueService {
   /** Creates a queue, and its topic when that is missing. The topic's default name is the queue's. */
   async create(creation: QueueCreation, call: DryRunCall): Promise<QueueInfo> {
     const { finder, metadata, topics } = this.#options;
-    const { name, from = "earliest", isOrderedByKey = false } = creation;
+    const { name, from = "earliest" } = creation;
     const topic = creation.topic === undefined || creation.topic === "" ? name : creation.topic;
     checkFormed(metadata);
     finder.demand({ name, topic }, "manageQueue", call.principal);
@@ -94,8 +102,8 @@ export class QueueService {
     if (invalid !== undefined) throw new CodedError("INVALID_GROUP_ID", invalid);
     const changes = this.#checkedChanges(topic, creation, call);
     const keys = {
-      isOrderedByKey,
-      ...(creation.isUniqueByKey === true && { isUniqueByKey: true }),
+      isOrderedByKey: false,
+      ...pickQueueSettings(FIXED_QUEUE_SETTINGS, "field", ({ field }) => creation[field]),
     };
     const queue = { name, topic, origin: "created", from, ...keys, changes } as const;
     const existing = topicByName(metadata.image, topic);
@@ -103,9 +111,10 @@ export class QueueService {
       checkLayout(existing, creation);
       return await this.#create(queue, call);
     }
-    const { replicationFactor } = creation;
+    const { replicationFactor, messageIdWindowMs: windowMs = 0 } = creation;
+    const config = windowMs === 0 ? {} : { "message.id.window.ms": String(windowMs) };
     const partitionCount = creation.partitionCount ?? (needsOnePartition(changes) ? 1 : undefined);
-    const wanted = { name: topic, partitionCount, replicationFactor, config: {} };
+    const wanted = { name: topic, partitionCount, replicationFactor, config };
     return await this.#create({ ...queue, newTopic: topics.creationCommand(wanted, call) }, call);
   }
 

@@ -1,5 +1,5 @@
-import { CodedError } from "@stratalog/base";
-import { checkQueueNumber, QUEUE_RANGES } from "@stratalog/metadata";
+import { CodedError, QUEUE_SETTING } from "@stratalog/base";
+import { checkQueueNumbers } from "@stratalog/metadata";
 import {
   type JobStart,
   PROGRESS_BYTES_MAX,
@@ -65,7 +65,7 @@ export interface JobsAnswer {
   readonly failures: readonly SourceFailure[];
 }
 
-const DELAY_MS_MAX = QUEUE_RANGES.backoffMaxMs.max;
+const DELAY_MS_MAX = QUEUE_SETTING.backoffMaxMs.range.max;
 
 /** Throws INVALID_REQUEST unless the number is absent, or whole and within its range. */
 export function checkWhole(
@@ -91,7 +91,7 @@ export function checkJobsRequest({ worker, maxJobs, maxBytes, lockMs }: JobsRequ
   checkWorker(worker);
   checkWhole("maxJobs", maxJobs, 1);
   checkWhole("maxBytes", maxBytes, 0);
-  const wrong = checkQueueNumber("lockMs", lockMs);
+  const wrong = lockMs === undefined ? undefined : checkQueueNumbers({ lockMs });
   if (wrong !== undefined) throw invalid(wrong);
 }
 

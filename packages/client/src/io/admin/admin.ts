@@ -467,7 +467,7 @@ export class Admin {
     return await this.#queues.createQueue(queue, options);
   }
 
-  /** Changes the given settings of a queue. `null` removes `rate`, `maxRunning` or `keepDeadMs`. */
+  /** Changes the given settings of a queue. `null` removes an optional one, such as `rate`. */
   async alterQueue(
     name: QueueName,
     changes: QueueSettings & DryRunOptions,

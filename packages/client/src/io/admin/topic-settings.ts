@@ -73,7 +73,8 @@ function typedSettings(topic: NewTopic): readonly TypedSetting[] {
   ];
 }
 
-function windowMsOf(deduplication: NewTopic["deduplication"]): number | undefined {
+/** The value of `message.id.window.ms` that the option stands for. */
+export function windowMsOf(deduplication: NewTopic["deduplication"]): number | undefined {
   if (typeof deduplication === "object") return deduplication.windowMs ?? DEDUPLICATION_WINDOW_MS;
   if (deduplication === undefined) return undefined;
   return deduplication ? DEDUPLICATION_WINDOW_MS : 0;

@@ -1,45 +1,67 @@
-import { CodedError } from "@stratalog/base";
+import {
+  ALTERABLE_QUEUE_SETTINGS,
+  CodedError,
+  FIXED_QUEUE_SETTINGS,
+  mapQueueSettings,
+  QUEUE_RATE_RANGES,
+  QUEUE_SETTINGS,
+  type QueueSetting,
+} from "@stratalog/base";
 import { DRY_RUN_RULES, type DryRunOptions } from "../../core/options/dry-run.ts";
 import { forbid, guard, guardSpelling, type Mistakes, warn } from "../../core/options/mistakes.ts";
-import type { OptionSetOf } from "../../core/options/option-check.ts";
+import type { OptionRule, OptionSetOf } from "../../core/options/option-check.ts";
 import {
   aText,
+  either,
   flag,
   objectWith,
   oneOf,
   orForms,
   wholeNumberFrom,
 } from "../../core/options/option-kind.ts";
+import type { DeduplicationOptions } from "../admin/topic-change-types.ts";
 import type { NewQueue, QueueRate, QueueRetryOptions, QueueSettings } from "./queue-types.ts";
-import { LOCK_MS } from "./work-options.ts";
 
 const FIXED = "it cannot be changed; create another queue";
-
-const ATTEMPTS = wholeNumberFrom(1, 10_000);
-const WAIT_MS = wholeNumberFrom(0);
-const JOB_COUNT = wholeNumberFrom(1, 1_000_000);
-const DAY_MS = 86_400_000;
 
 const RATE_OPTIONS: OptionSetOf<QueueRate> = {
   owner: "a queue's rate",
   code: "INVALID_CONFIG",
   rules: {
-    max: { kind: JOB_COUNT, isRequired: true },
-    perMs: { kind: wholeNumberFrom(1, DAY_MS), isRequired: true },
+    max: { kind: wholeNumberFrom(1, QUEUE_RATE_RANGES.max.max), isRequired: true },
+    perMs: { kind: wholeNumberFrom(1, QUEUE_RATE_RANGES.perMs.max), isRequired: true },
   },
   mistakes: guard({ max: ["limit"], perMs: ["duration", "per", "windowMs", "intervalMs"] }),
 };
 
-const REPLACING = 'to replace the waiting job of a key, write unique: "key"';
+function ruleOf(setting: QueueSetting): OptionRule {
+  const isOptional = setting.stored === "if-set";
+  if (setting.kind === "flag") return { kind: flag };
+  if (setting.kind === "rate") {
+    return { kind: orForms(objectWith("{ max, perMs }"), [false, null]), parts: RATE_OPTIONS };
+  }
+  if (setting.kind === "key") {
+    const kind = oneOf("key", "none");
+    return { kind: isOptional ? orForms(kind, [false, null]) : kind };
+  }
+  const kind = wholeNumberFrom(setting.range.min, setting.range.max);
+  // Infinity removes a limit. It must not remove a duration whose absence means "not at all".
+  const isLimit = isOptional && (setting.kind === "count" || setting.offWord === "forever");
+  return { kind: isLimit ? orForms(kind, [Infinity, null]) : kind };
+}
+
+const RULES = mapQueueSettings(ALTERABLE_QUEUE_SETTINGS, "option", ruleOf);
+
+/** Advice for a setting that is passed to a call which does not take it. */
+export const SETTING_ADVICE = mapQueueSettings(QUEUE_SETTINGS, "option", ({ kind }) => {
+  const calls = kind === "key" ? "createQueue" : "createQueue or alterQueue";
+  return `it is a setting of the queue: pass it to ${calls}`;
+});
 
 const RETRY_OPTIONS: OptionSetOf<QueueRetryOptions> = {
   owner: "a queue's retry",
   code: "INVALID_CONFIG",
-  rules: {
-    attempts: { kind: ATTEMPTS },
-    backoffMs: { kind: WAIT_MS },
-    maxBackoffMs: { kind: WAIT_MS },
-  },
+  rules: { attempts: RULES.attempts, backoffMs: RULES.backoffMs, maxBackoffMs: RULES.maxBackoffMs },
   mistakes: warn({
     attempts: ["retries", "maxRetries", "maxAttempts"],
     backoffMs: ["initialRetryTime", "delay"],
@@ -48,10 +70,18 @@ const RETRY_OPTIONS: OptionSetOf<QueueRetryOptions> = {
   }),
 };
 
+const DEDUPLICATION_OPTIONS: OptionSetOf<DeduplicationOptions> = {
+  owner: "createQueue, deduplication",
+  code: "INVALID_CONFIG",
+  rules: { windowMs: { kind: wholeNumberFrom(1) } },
+  mistakes: warn({ windowMs: ["window", "ttl", "ttlMs"], id: "pass it to queue.add" }),
+};
+
 const SETTING_MISTAKES: Mistakes = {
   ...warn({
     rate: ["rateLimit"],
     maxRunning: ["concurrency", "globalConcurrency", "maxAckPending"],
+    maxRunningPerKey: ["groupConcurrency", "concurrencyPerKey"],
     limiter: "write rate: { max, perMs }",
     removeOnFail: "write keepDeadMs, in milliseconds",
   }),
@@ -66,28 +96,20 @@ const SETTING_MISTAKES: Mistakes = {
 };
 
 /** The rules of the changes of `alterQueue`. */
-export const QUEUE_SETTINGS: OptionSetOf<QueueSettings & DryRunOptions> = {
+export const ALTER_QUEUE_OPTIONS: OptionSetOf<QueueSettings & DryRunOptions> = {
   owner: "alterQueue",
   code: "INVALID_CONFIG",
   rules: {
-    lockMs: { kind: LOCK_MS },
-    attempts: { kind: ATTEMPTS },
-    backoffMs: { kind: WAIT_MS },
-    maxBackoffMs: { kind: WAIT_MS },
+    ...RULES,
     retry: {
       kind: orForms(objectWith("an object"), [true, null], [false, { attempts: 1 }]),
       parts: RETRY_OPTIONS,
     },
-    holdsRecords: { kind: flag },
-    removeDone: { kind: flag },
-    rate: { kind: orForms(objectWith("{ max, perMs }"), [false, null]), parts: RATE_OPTIONS },
-    maxRunning: { kind: orForms(JOB_COUNT, [Infinity, null]) },
-    keepDeadMs: { kind: orForms(wholeNumberFrom(1_000, 3_660 * DAY_MS), [Infinity, null]) },
     ...DRY_RUN_RULES,
   },
   mistakes: {
     ...SETTING_MISTAKES,
-    ...forbid({ unique: FIXED }),
+    ...forbid(mapQueueSettings(FIXED_QUEUE_SETTINGS, "option", () => FIXED)),
     ...guard({ orderBy: FIXED, from: FIXED, paused: "call pauseQueue or resumeQueue" }),
   },
 };
@@ -102,17 +124,17 @@ export const NEW_QUEUE_OPTIONS: OptionSetOf<NewQueue> = {
     partitions: { kind: wholeNumberFrom(1, 2_000) },
     replicationFactor: { kind: wholeNumberFrom(1, 65_535) },
     from: { kind: oneOf("earliest", "latest") },
-    orderBy: { kind: oneOf("key", "none") },
-    unique: { kind: orForms(oneOf("key", "none"), [false, null]) },
-    ...QUEUE_SETTINGS.rules,
+    deduplication: { kind: either(flag, objectWith("an object")), parts: DEDUPLICATION_OPTIONS },
+    ...mapQueueSettings(FIXED_QUEUE_SETTINGS, "option", ruleOf),
+    ...ALTER_QUEUE_OPTIONS.rules,
     ifNotExists: { kind: flag },
   },
   mistakes: {
     ...SETTING_MISTAKES,
     ...warn({
       unique: ["uniqueBy", "uniqueByKey"],
-      deduplication: REPLACING,
-      debounce: REPLACING,
+      fairBy: ["fair", "fairByKey", "groupBy"],
+      debounce: 'to replace the waiting job of a key, write unique: "key"',
       signal: "pass it in the second argument",
     }),
     ...guardSpelling("topic", "from", "ifNotExists"),

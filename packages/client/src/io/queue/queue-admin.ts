@@ -1,4 +1,9 @@
-import { CodedError } from "@stratalog/base";
+import {
+  CodedError,
+  isQueueSettingOn,
+  newestQueueSetting,
+  type QueueSetting,
+} from "@stratalog/base";
 import type {
   Input,
   QueueChanges,
@@ -23,17 +28,12 @@ import type {
   AdminChangeOptions,
   TopicDescription,
 } from "../admin/admin-types.ts";
-import { type ComparedSetting, warnOfDifferences, warnOfRisks } from "../admin/setting-warnings.ts";
+import { warnOfDifferences, warnOfRisks } from "../admin/setting-warnings.ts";
 import { askForTopic } from "../admin/topic-changes.ts";
+import { windowMsOf } from "../admin/topic-settings.ts";
 import type { Cluster } from "../cluster.ts";
 import { takeOptions } from "../take-options.ts";
-import { NEW_QUEUE_OPTIONS, QUEUE_SETTINGS, withRetrySettings } from "./new-queue-options.ts";
-import {
-  compareOptionalSettings,
-  firstOptionalSetting,
-  limitChanges,
-  optionalSettingsOf,
-} from "./optional-settings.ts";
+import { NEW_QUEUE_OPTIONS, ALTER_QUEUE_OPTIONS, withRetrySettings } from "./new-queue-options.ts";
 import {
   requiredPart,
   callQueue,
@@ -41,8 +41,9 @@ import {
   errorOf,
   findQueue,
   nameFields,
-  needsLevel4,
+  needsLevel,
 } from "./queue-calls.ts";
+import { applyDeduplication, compareDeduplication } from "./queue-deduplication.ts";
 import { hasQueueLevel, requireQueueLevel } from "./queue-level.ts";
 import type {
   CreatedQueue,
@@ -54,17 +55,12 @@ import type {
   QueueSummary,
   QueueThrottle,
 } from "./queue-types.ts";
-
-/** Settings that have the same name in `NewQueue` and `QueueSummary`. */
-const COMPARED = [
-  "orderBy",
-  "lockMs",
-  "attempts",
-  "backoffMs",
-  "maxBackoffMs",
-  "holdsRecords",
-  "removeDone",
-] as const;
+import {
+  changesToWire,
+  compareQueueSettings,
+  fixedSettingsToWire,
+  settingsFromWire,
+} from "./setting-messages.ts";
 
 /** Implements the calls of `Admin` for queues. They need feature level 3. */
 export class QueueAdmin {
@@ -85,17 +81,18 @@ export class QueueAdmin {
       partitionCount: wanted.partitions,
       replicationFactor: wanted.replicationFactor,
       fromLatest: wanted.from === "latest",
-      orderedByKey: wanted.orderBy === "key",
-      uniqueByKey: wanted.unique === "key",
-      settings: { ...changesOf(wanted), ...limitChanges(settings, wanted) },
+      messageIdWindowMs: windowMsOf(wanted.deduplication),
+      ...fixedSettingsToWire(wanted),
+      settings: changesToWire(settings, wanted),
     };
-    const what = firstOptionalSetting(wanted);
-    if (what !== undefined) await this.#requireLevelToCreate(request, what, signal);
+    const need = levelNeedOf(wanted);
+    if (need !== undefined) await this.#requireLevelToCreate(request, need, signal);
     try {
       const response = isDryRun
         ? await this.#validate({ createQueue: request }, signal)
         : await callQueue(cluster, "createQueue", request, signal);
       const created = summaryOf(response.queue);
+      if (!isDryRun) await applyDeduplication(cluster, wanted, created.topic, signal);
       await this.#warnOfRisks(created, signal);
       return { ...created, isNew: true };
     } catch (error) {
@@ -105,6 +102,7 @@ export class QueueAdmin {
         // The name is taken on another topic than the one that was asked for.
         throw CodedError.is(failure) && failure.code === "QUEUE_NOT_FOUND" ? error : failure;
       });
+      if (need !== undefined) await requireQueueLevel(cluster, found, { ...need, signal });
       await this.#warnOfDifferences(wanted, summaryOf(found), signal);
       return { ...summaryOf(found), isNew: false };
     }
@@ -116,12 +114,13 @@ export class QueueAdmin {
     options: AdminChangeOptions,
   ): Promise<QueueSummary> {
     const cluster = this.#cluster;
-    const [settings, rest] = gatherSettings(QUEUE_SETTINGS, changes, options);
-    const wanted = takeOptions(QUEUE_SETTINGS, settings, cluster.environment.logger);
+    const [settings, rest] = gatherSettings(ALTER_QUEUE_OPTIONS, changes, options);
+    const wanted = takeOptions(ALTER_QUEUE_OPTIONS, settings, cluster.environment.logger);
     const change = takeChange(cluster, ADMIN_OPTIONS.alterQueue, rest, name, wanted);
-    const fields = { ...changesOf(withRetrySettings(wanted)), ...limitChanges(settings, wanted) };
-    const what = firstOptionalSetting(wanted);
-    if (what !== undefined) await requireQueueLevel(cluster, name, { what, signal: change.signal });
+    const fields = changesToWire(settings, withRetrySettings(wanted));
+    const need = levelNeedOf(wanted);
+    if (need !== undefined)
+      await requireQueueLevel(cluster, name, { ...need, signal: change.signal });
     const altered = await this.#alter(name, fields, change);
     if (wanted.removeDone === true || wanted.holdsRecords === true) {
       await this.#warnOfRisks(altered, change.signal);
@@ -197,18 +196,21 @@ export class QueueAdmin {
   /** There is no queue yet to ask for the feature level, but a dry run is refused below it. */
   async #requireLevelToCreate(
     createQueue: MethodRequest<"QueueService", "createQueue">,
-    what: string,
+    { what, level, wire }: SettingNeed,
     signal: AbortSignal | undefined,
   ): Promise<void> {
-    if (hasQueueLevel(this.#cluster)) return;
+    if (hasQueueLevel(this.#cluster, level)) return;
     try {
-      await callQueue(this.#cluster, "validateQueueChange", { createQueue }, signal);
+      const plan = await callQueue(this.#cluster, "validateQueueChange", { createQueue }, signal);
+      if (isQueueSettingOn(plan.queue?.[wire])) return;
     } catch (error) {
       if (!CodedError.is(error)) throw error;
       // Brokers check the level first. Whether the name is taken is for the controller to say.
       if (error.code === "QUEUE_ALREADY_EXISTS") return;
-      throw isUnknownMethod(error) ? needsLevel4(what, error) : error;
+      throw isUnknownMethod(error) ? needsLevel(level, what, error) : error;
     }
+    // A broker of an earlier release has dropped the field that it does not know.
+    throw needsLevel(level, what);
   }
 
   #validate(
@@ -230,15 +232,15 @@ export class QueueAdmin {
     found: QueueSummary,
     signal: AbortSignal | undefined,
   ): Promise<void> {
-    const needsTopic = wanted.replicationFactor !== undefined;
+    const needsTopic = (wanted.replicationFactor ?? wanted.deduplication) !== undefined;
     const topic = needsTopic ? await this.#topicIfKnown(found, signal) : undefined;
     warnOfDifferences(this.#cluster.environment.logger, { kind: "queue", name: found.name }, [
       ["partitions", wanted.partitions, found.partitionCount],
       ["replicationFactor", wanted.replicationFactor, topic?.replicationFactor],
       // A queue that was created with its topic says "earliest", whatever was asked for.
       ["from", wanted.from === "earliest" ? wanted.from : undefined, found.from],
-      ...COMPARED.map((name): ComparedSetting => [name, wanted[name], found[name]]),
-      ...compareOptionalSettings(wanted, found),
+      compareDeduplication(wanted, topic),
+      ...compareQueueSettings(wanted, found),
     ]);
   }
 
@@ -251,9 +253,20 @@ export class QueueAdmin {
   }
 }
 
-function changesOf(settings: QueueSettings): Input<QueueChanges> {
-  const { lockMs, attempts, backoffMs, maxBackoffMs, holdsRecords, removeDone } = settings;
-  return { lockMs, attempts, backoffMs, maxBackoffMs, holdsRecords, removeDone };
+interface SettingNeed {
+  readonly what: string;
+  readonly level: number;
+  readonly wire: QueueSetting["wire"];
+}
+
+/** The feature level that the settings need, unless every cluster with queues has them. */
+function levelNeedOf(wanted: Partial<NewQueue>): SettingNeed | undefined {
+  const newest = newestQueueSetting(({ option }) => {
+    const value = wanted[option];
+    return typeof value === "string" ? value === "key" : value;
+  });
+  if (newest === undefined) return undefined;
+  return { what: `the queue setting ${newest.option}`, level: newest.level, wire: newest.wire };
 }
 
 /** A queue of the wire as users see it. */
@@ -265,15 +278,8 @@ export function summaryOf(wire: WireQueue | null): QueueSummary {
     partitionCount: queue.partitionCount,
     origin: queue.joined ? "joined" : "created",
     from: queue.fromLatest ? "latest" : "earliest",
-    orderBy: queue.orderedByKey ? "key" : "none",
     isPaused: queue.paused,
-    lockMs: queue.lockMs,
-    attempts: queue.attempts,
-    backoffMs: queue.backoffMs,
-    maxBackoffMs: queue.maxBackoffMs,
-    holdsRecords: queue.holdsRecords,
-    removeDone: queue.removeDone,
-    ...optionalSettingsOf(queue),
+    ...settingsFromWire(queue),
   };
 }
 

@@ -63,7 +63,7 @@ export async function callQueue<M extends Method>(
       const error = CodedError.from(thrown);
       if (error.code === "QUEUE_NOT_FOUND") return { ok: false, error };
       if (!isUnknownMethod(error)) throw error;
-      if (!OF_LEVEL_3.includes(method)) throw needsLevel4("this call", error);
+      if (!OF_LEVEL_3.includes(method)) throw needsLevel(4, "this call", error);
       const message =
         "this broker has no queues, which need feature level 3: upgrade every broker, then run " +
         "`strata cluster upgrade finish`";
@@ -73,9 +73,9 @@ export async function callQueue<M extends Method>(
 }
 
 /** The refusal of a call or an option that the cluster is too old for. */
-export function needsLevel4(what: string, cause?: CodedError): CodedError {
+export function needsLevel(level: number, what: string, cause?: CodedError): CodedError {
   const message =
-    `${what} needs feature level 4: upgrade every broker to 0.4.0 or later, then run ` +
+    `${what} needs feature level ${level}: upgrade every broker to 0.${level}.0 or later, then run ` +
     "`strata cluster upgrade finish`";
   return new CodedError("UNSUPPORTED_VERSION", message, cause && { cause });
 }

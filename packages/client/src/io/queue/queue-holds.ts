@@ -2,7 +2,7 @@ import { CodedError } from "@stratalog/base";
 import type { Outcome } from "../../core/queue/settlement.ts";
 import { warnOnce } from "../warn-once.ts";
 import type { HeldJob } from "./held-job.ts";
-import { needsLevel4 } from "./queue-calls.ts";
+import { needsLevel } from "./queue-calls.ts";
 
 /**
  * A worker's releases with `holdQueue`, until a leader has answered them.
@@ -39,7 +39,7 @@ export class QueueHolds {
     });
     // A handler need not await the answer, since a refusal is logged.
     answer.catch(() => {});
-    if (!this.isSupported) this.refuse([job], needsLevel4("holdQueue"));
+    if (!this.isSupported) this.refuse([job], needsLevel(4, "holdQueue"));
     return answer;
   }
 

@@ -3,6 +3,7 @@ import type { OptionSetOf } from "../../core/options/option-check.ts";
 import { aText, objectWith } from "../../core/options/option-kind.ts";
 import type { Serde } from "../../core/serde.ts";
 import { outsideProducer, type ProducerOptions } from "../producer/producer-options.ts";
+import { SETTING_ADVICE } from "./new-queue-options.ts";
 
 /** The options of {@link Stratalog.queue}. */
 export interface QueueOptions<Key = Uint8Array, Value = Uint8Array> {
@@ -40,11 +41,7 @@ export const QUEUE_OPTIONS: OptionSetOf<QueueOptions> = {
     ...outsideProducer(NOT_FOR_JOBS),
     ...warn({
       retry: OF_THE_QUEUE,
-      orderBy: OF_THE_QUEUE,
-      unique: "it is a setting of the queue: pass it to createQueue",
-      rate: OF_THE_QUEUE,
-      maxRunning: OF_THE_QUEUE,
-      keepDeadMs: OF_THE_QUEUE,
+      ...SETTING_ADVICE,
       limiter: "pass rate to createQueue or alterQueue",
       defaultJobOptions: "pass delayMs, at and priority to queue.add",
     }),

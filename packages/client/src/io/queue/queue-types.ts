@@ -3,6 +3,7 @@ import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import type { DryRunOptions } from "../../core/options/dry-run.ts";
 import type { JobError } from "../../core/queue/job-error.ts";
 import type { JobProgress } from "../../core/queue/job-progress.ts";
+import type { DeduplicationOptions } from "../admin/topic-change-types.ts";
 
 /**
  * Identifies a queue. You only need `topic` if Kafka share groups use the same name on several
@@ -47,6 +48,16 @@ export interface QueueSettings {
    * that are already dead. `null` keeps them. Default: dead jobs stay.
    */
   readonly keepDeadMs?: number | null | undefined;
+  /**
+   * Stores what each handler returns, and keeps it for this long, in milliseconds. `null` turns
+   * that off. Default: no results are stored.
+   */
+  readonly keepResultsMs?: number | null | undefined;
+  /**
+   * Limits how many jobs with the same key run at a time, over all workers. The queue must have
+   * `fairBy: "key"`. `null` removes the limit. Default: no limit.
+   */
+  readonly maxRunningPerKey?: number | null | undefined;
 }
 
 /** The rate limit of a queue. */
@@ -96,6 +107,17 @@ export interface NewQueue extends QueueSettings, DryRunOptions {
    */
   readonly unique?: "key" | "none" | undefined;
   /**
+   * With "key", the next job comes from the key with the fewest running jobs, so that one tenant's
+   * backlog does not hold up the others. It excludes `orderBy` and `unique`, and the topic can then
+   * get no more partitions. Default: "none".
+   */
+  readonly fairBy?: "key" | "none" | undefined;
+  /**
+   * Turns on deduplication for the queue's topic, as in `createTopic`, so that jobs can have an
+   * `id`. A topic that already has it keeps its window. Default: false.
+   */
+  readonly deduplication?: boolean | DeduplicationOptions | undefined;
+  /**
    * Returns an existing queue of this name unchanged, instead of rejecting with
    * QUEUE_ALREADY_EXISTS. A warning names any settings that differ. Default: false.
    */
@@ -140,6 +162,12 @@ export interface QueueSummary {
   readonly maxRunning?: number | undefined;
   /** How long a dead job is kept, in milliseconds. Absent if dead jobs stay. */
   readonly keepDeadMs?: number | undefined;
+  /** How long a job's result is kept, in milliseconds. Absent if no results are stored. */
+  readonly keepResultsMs?: number | undefined;
+  /** "key" if the keys share the workers fairly. Absent otherwise. */
+  readonly fairBy?: "key" | undefined;
+  /** How many jobs with the same key may run at a time. Absent without a limit. */
+  readonly maxRunningPerKey?: number | undefined;
 }
 
 /** The result of `createQueue`. */

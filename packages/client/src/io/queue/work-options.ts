@@ -1,3 +1,4 @@
+import { QUEUE_SETTING } from "@stratalog/base";
 import { guard, guardSpelling, warn } from "../../core/options/mistakes.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import {
@@ -8,6 +9,7 @@ import {
   wholeNumberFrom,
 } from "../../core/options/option-kind.ts";
 import type { Job } from "./job.ts";
+import { SETTING_ADVICE } from "./new-queue-options.ts";
 
 /** The second argument of a job handler. */
 export interface JobContext {
@@ -94,19 +96,16 @@ export interface WorkOptions<Key = Uint8Array, Value = Uint8Array, Null extends 
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 
 /** The range of a lock's time. */
-export const LOCK_MS = wholeNumberFrom(1_000, 43_200_000);
+const LOCK_MS = wholeNumberFrom(QUEUE_SETTING.lockMs.range.min, QUEUE_SETTING.lockMs.range.max);
 
 const OF_THE_QUEUE = "it is a setting of the queue: pass it to createQueue or alterQueue";
 const OF_QUEUE_OR_JOB = `${OF_THE_QUEUE}, or to add for one job`;
+const { lockMs: _, ...OF_THE_QUEUE_ONLY } = SETTING_ADVICE;
 const HINTS = {
+  ...OF_THE_QUEUE_ONLY,
   attempts: OF_QUEUE_OR_JOB,
   backoffMs: OF_QUEUE_OR_JOB,
-  maxBackoffMs: OF_THE_QUEUE,
   retry: OF_THE_QUEUE,
-  removeDone: OF_THE_QUEUE,
-  rate: OF_THE_QUEUE,
-  maxRunning: OF_THE_QUEUE,
-  keepDeadMs: OF_THE_QUEUE,
   limiter: "pass rate to createQueue or alterQueue",
   removeOnFail: "pass keepDeadMs to createQueue or alterQueue",
   removeOnComplete: "pass removeDone to createQueue or alterQueue",

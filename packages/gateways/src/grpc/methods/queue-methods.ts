@@ -1,4 +1,10 @@
 import {
+  ALTERABLE_QUEUE_SETTINGS,
+  FIXED_QUEUE_SETTINGS,
+  pickQueueSettings,
+  QUEUE_SETTINGS,
+} from "@stratalog/base";
+import {
   type AlterQueueRequest,
   type Contract,
   type CreateQueueRequest,
@@ -164,29 +170,21 @@ function creationOf(request: CreateQueueRequest): QueueCreation {
     partitionCount: request.partitionCount || undefined,
     replicationFactor: request.replicationFactor || undefined,
     from: request.fromLatest ? "latest" : "earliest",
-    isOrderedByKey: request.orderedByKey,
-    isUniqueByKey: request.uniqueByKey,
+    messageIdWindowMs: request.messageIdWindowMs,
+    ...pickQueueSettings(FIXED_QUEUE_SETTINGS, "field", ({ wire }) => request[wire]),
     ...changesOf(request.settings),
   };
 }
 
-function changesOf(wire: WireChanges | null): QueueChanges {
+function changesOf(changes: WireChanges | null): QueueChanges {
   return {
-    lockMs: wire?.lockMs,
-    attempts: wire?.attempts,
-    backoffMs: wire?.backoffMs,
-    backoffMaxMs: wire?.maxBackoffMs,
-    isPaused: wire?.paused,
-    holdsRecords: wire?.holdsRecords,
-    removesDone: wire?.removeDone,
-    rate: wire?.rate ? { max: wire.rate.max, perMs: wire.rate.perMs } : undefined,
-    maxRunning: wire?.maxRunning,
-    keepDeadMs: wire?.keepDeadMs,
+    ...pickQueueSettings(ALTERABLE_QUEUE_SETTINGS, "field", ({ wire }) => changes?.[wire]),
+    isPaused: changes?.paused,
   };
 }
 
 function queueToWire(queue: QueueInfo): Input<QueueDescription> {
-  const { name, topic, partitionCount, lockMs, attempts, backoffMs, holdsRecords } = queue;
+  const { name, topic, partitionCount } = queue;
   return {
     name,
     topic,
@@ -194,18 +192,8 @@ function queueToWire(queue: QueueInfo): Input<QueueDescription> {
     partitionCount,
     joined: queue.origin === "joined",
     fromLatest: queue.from === "latest",
-    orderedByKey: queue.isOrderedByKey,
-    lockMs,
-    attempts,
-    backoffMs,
-    maxBackoffMs: queue.backoffMaxMs,
     paused: queue.isPaused,
-    holdsRecords,
-    removeDone: queue.removesDone,
-    uniqueByKey: queue.isUniqueByKey,
-    rate: queue.rate,
-    maxRunning: queue.maxRunning,
-    keepDeadMs: queue.keepDeadMs,
+    ...pickQueueSettings(QUEUE_SETTINGS, "wire", ({ field }) => queue[field]),
   };
 }
 

@@ -1,31 +1,34 @@
-import { accept, type Done, type Refusal, refuse, shape, type Shaped } from "@stratalog/base";
+import {
+  accept,
+  ALTERABLE_QUEUE_SETTINGS,
+  type Done,
+  type Refusal,
+  refuse,
+  shape,
+  type Shaped,
+} from "@stratalog/base";
 import { LEVEL } from "../feature-level.ts";
-import { counterShape, topicIdShape } from "../fields.ts";
+import { topicIdShape } from "../fields.ts";
 import type { MetadataImage, TopicImage } from "../image.ts";
 import {
   checkQueueNumbers,
-  limitsOf,
+  optionalSettingShapes,
   type QueueImage,
-  queueRateShape,
   type QueueSettings,
+  withQueueSettings,
 } from "../queue-image.ts";
-import { refuseEarlyQueueOptions, refuseLimitsOn } from "../queue-requirements.ts";
+import {
+  refuseCombination,
+  refuseEarlyQueueOptions,
+  refuseLimitsOn,
+} from "../queue-requirements.ts";
 import type { MetadataRecord } from "../records.ts";
 import type { CommandResult } from "./command-result.ts";
 
 /** Settings to change; absent ones stay, and zero removes a limit. */
 export const queueChangesShape = shape.object({
-  lockMs: shape.optional(shape.integer()),
-  attempts: shape.optional(shape.integer()),
-  backoffMs: shape.optional(shape.integer()),
-  backoffMaxMs: shape.optional(shape.integer()),
+  ...optionalSettingShapes(ALTERABLE_QUEUE_SETTINGS),
   isPaused: shape.optional(shape.flag),
-  holdsRecords: shape.optional(shape.flag),
-  rate: shape.optional(queueRateShape),
-  maxRunning: shape.optional(counterShape),
-  keepDeadMs: shape.optional(counterShape),
-  /** The topic's setting `remove.done`. */
-  removesDone: shape.optional(shape.flag),
 });
 export type QueueChangeFields = Shaped<typeof queueChangesShape>;
 
@@ -58,12 +61,10 @@ export function handleAlterQueue(
   if (topic?.queues === undefined || before === undefined) {
     return refuse("QUEUE_NOT_FOUND", "the queue has been deleted");
   }
-  const settings = changedSettings(before, changes);
-  if ("code" in settings) return settings;
-  const unfit = refuseEarlyQueueOptions(image, settings) ?? refuseLimitsOn(topic, settings);
+  const queue = changedSettings(before, changes);
+  if ("code" in queue) return queue;
+  const unfit = refuseEarlyQueueOptions(image, queue) ?? refuseLimitsOn(topic, queue);
   if (unfit !== undefined) return unfit;
-  const { rate: _rate, maxRunning: _running, keepDeadMs: _dead, ...unlimited } = before;
-  const queue = { ...unlimited, ...settings };
   const queues = topic.queues.map((each) => (each === before ? queue : each));
   return accept([...removeDoneRecords(topic, changes), queuesRecord(topic, queues)], { queue });
 }
@@ -80,10 +81,10 @@ export function handleDeleteQueue(
 }
 
 /** The settings after a change, or why they are invalid. */
-export function changedSettings(
-  before: QueueSettings,
+export function changedSettings<Queue extends QueueSettings>(
+  before: Queue,
   changes: QueueChangeFields,
-): QueueSettings | Refusal {
+): Queue | Refusal {
   const wrong = checkQueueNumbers(changes);
   if (wrong !== undefined) return refuse("INVALID_CONFIG", wrong);
   // The one of the two that is not given follows the other.
@@ -94,15 +95,9 @@ export function changedSettings(
     const message = `backoffMs (${backoffMs}) must not exceed backoffMaxMs (${backoffMaxMs})`;
     return refuse("INVALID_CONFIG", message);
   }
-  return {
-    lockMs: changes.lockMs ?? before.lockMs,
-    attempts: changes.attempts ?? before.attempts,
-    backoffMs,
-    backoffMaxMs,
-    isPaused: changes.isPaused ?? before.isPaused,
-    holdsRecords: changes.holdsRecords ?? before.holdsRecords,
-    ...limitsOf({ ...before, ...changes }),
-  };
+  const isPaused = changes.isPaused ?? before.isPaused;
+  const after = { ...withQueueSettings(before, changes), backoffMs, backoffMaxMs, isPaused };
+  return refuseCombination(after) ?? after;
 }
 
 /** The record that gives a topic these queues. */

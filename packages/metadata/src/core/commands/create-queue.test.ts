@@ -1,4 +1,4 @@
-import { brokerId, randomUuid, SeededRandom, type TopicId } from "@stratalog/base";
+import { brokerId, QUEUE_SETTING, randomUuid, SeededRandom, type TopicId } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import {
   type ControllerCommand,
@@ -8,7 +8,6 @@ import {
 import { LEVEL } from "../feature-level.ts";
 import { emptyImage, topicByName } from "../image.ts";
 import { allQueues, queuesNamed } from "../placed-queue.ts";
-import { QUEUE_RANGES } from "../queue-image.ts";
 import { metadataRecordShape } from "../records.ts";
 import { replayMetadata } from "../replay.ts";
 import { recordsOf } from "../snapshot.ts";
@@ -137,7 +136,7 @@ describe("a queue", () => {
     const alter = (changes: CreateQueue["changes"]) =>
       cluster.run({ type: "alter-queue", topicId, number: 1, changes });
     for (const name of ["lockMs", "attempts", "backoffMs", "backoffMaxMs"] as const) {
-      const { min, max } = QUEUE_RANGES[name];
+      const { min, max } = QUEUE_SETTING[name].range;
       for (const value of [min, max]) expect(alter({ [name]: value })).toBe("ok");
       for (const value of [min - 1, max + 1])
         expect(alter({ [name]: value })).toContain(`INVALID_CONFIG: ${name}`);
@@ -215,16 +214,21 @@ describe("the optional settings of a queue", () => {
   });
 
   it("take each limit up to the ends of its range", () => {
-    const { alter } = withQueue();
-    for (const [name, changeTo] of [
-      ["rate.max", (max: number) => ({ rate: { max, perMs: 1 } })],
-      ["rate.perMs", (perMs: number) => ({ rate: { max: 1, perMs } })],
-      ["maxRunning", (maxRunning: number) => ({ maxRunning })],
-      ["keepDeadMs", (keepDeadMs: number) => ({ keepDeadMs })],
+    const { cluster } = withQueue(5);
+    const { topicId } = cluster.orders();
+    cluster.create("fair", { isFairByKey: true });
+    const alter = (changes) => cluster.run({ type: "alter-queue", topicId, number: 2, changes });
+    const DAY_MS = 86_400_000;
+    for (const [name, min, max, changeTo = (value) => ({ [name]: value })] of [
+      ["rate.max", 1, 1_000_000, (jobs) => ({ rate: { max: jobs, perMs: 1 } })],
+      ["rate.perMs", 1, DAY_MS, (perMs) => ({ rate: { max: 1, perMs } })],
+      ["maxRunning", 0, 1_000_000],
+      ["maxRunningPerKey", 0, 1_000_000],
+      ["keepDeadMs", 1_000, 3_660 * DAY_MS],
+      ["keepResultsMs", 1_000, 3_660 * DAY_MS],
     ] as const) {
-      const { min, max } = QUEUE_RANGES[name];
       for (const value of [min, max]) expect(alter(changeTo(value))).toBe("ok");
-      for (const value of name === "maxRunning" ? [max + 1] : [min - 1, max + 1]) {
+      for (const value of min === 0 ? [max + 1] : [min - 1, max + 1]) {
         expect(alter(changeTo(value))).toContain(`INVALID_CONFIG: ${name}`);
       }
     }

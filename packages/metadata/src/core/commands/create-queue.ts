@@ -1,13 +1,23 @@
-import { accept, type Refusal, refuse, shape, type Shaped, type TopicId } from "@stratalog/base";
+import {
+  accept,
+  FIXED_QUEUE_SETTINGS,
+  type Refusal,
+  refuse,
+  shape,
+  type Shaped,
+  type TopicId,
+} from "@stratalog/base";
 import { uuidShape } from "../fields.ts";
 import { type MetadataImage, topicByName, type TopicImage } from "../image.ts";
 import { queuesNamed } from "../placed-queue.ts";
 import {
+  optionalSettingShapes,
   QUEUE_DEFAULTS,
   type QueueImage,
   queueOriginShape,
   QUEUES_PER_TOPIC_MAX,
   queueStartShape,
+  withQueueSettings,
 } from "../queue-image.ts";
 import { refuseEarlyQueueOptions, refuseLimitsOn } from "../queue-requirements.ts";
 import type { MetadataRecord } from "../records.ts";
@@ -33,8 +43,9 @@ export const createQueueShape = shape.object({
   topic: shape.text,
   origin: queueOriginShape,
   from: queueStartShape,
+  ...optionalSettingShapes(FIXED_QUEUE_SETTINGS),
+  /** Controllers of earlier releases require this one. */
   isOrderedByKey: shape.flag,
-  isUniqueByKey: shape.optional(shape.flag),
   /** What differs from the defaults of the origin. */
   changes: queueChangesShape,
   /** Absent: a missing topic is refused. */
@@ -57,20 +68,20 @@ export function handleCreateQueue(
   command: CreateQueue,
   context: ControllerContext,
 ): CommandResult<QueueCreated> {
-  const { queueId, name, origin, from, isOrderedByKey, changes, newTopic } = command;
+  const { queueId, name, origin, from, changes, newTopic } = command;
   const found = queuesNamed(image, name).find(({ topic, queue }) =>
     origin === "joined" ? topic.name === command.topic : queue.queueId === queueId,
   );
   if (found !== undefined) return accept([], { topicId: found.topic.topicId, queue: found.queue });
-  const uniqueness = command.isUniqueByKey === true && { isUniqueByKey: true };
   const wrong =
     refuseEarlyQueues(image) ??
-    refuseEarlyQueueOptions(image, { ...changes, ...uniqueness }) ??
+    refuseEarlyQueueOptions(image, { ...command, ...changes }) ??
     refuseName(image, command);
   if (wrong !== undefined) return wrong;
   const groupSettings = image.settings.group.get(name) ?? {};
   const ofGroup = queueNumbersOf(groupSettings);
-  const settings = changedSettings({ ...QUEUE_DEFAULTS[origin], ...ofGroup }, changes);
+  const initial = withQueueSettings(QUEUE_DEFAULTS[origin], { ...ofGroup, ...command });
+  const settings = changedSettings(initial, changes);
   if ("code" in settings) return settings;
 
   const records: MetadataRecord[] = [];
@@ -94,8 +105,6 @@ export function handleCreateQueue(
     // A leader may open the queue after the first producer has found the new topic.
     from: records.length > 0 || isGroupFromStart ? "earliest" : from,
     firstPartitionCount: topic.partitions.length,
-    isOrderedByKey,
-    ...uniqueness,
     ...settings,
   };
   const queues = [...(topic.queues ?? []), queue];

@@ -1,0 +1,241 @@
+// Each setting of a queue is declared here. The stored form, the checks, the translation to and
+// from gRPC, the SDK's option rules and the command line's flags all follow from this table.
+
+const DAY_MS = 86_400_000;
+const JOB_COUNT = { min: 1, max: 1_000_000 } as const;
+const BACKOFF_MS = { min: 0, max: 366 * DAY_MS } as const;
+const KEEP_MS = { min: 1_000, max: 3_660 * DAY_MS } as const;
+
+/** The ranges of the two numbers of a rate. */
+export const QUEUE_RATE_RANGES = { max: JOB_COUNT, perMs: { min: 1, max: DAY_MS } } as const;
+
+interface ValueOfKind {
+  readonly count: number;
+  readonly duration: number;
+  readonly flag: boolean;
+  /** At most `max` jobs are handed out in any `perMs` milliseconds, retries included. */
+  readonly rate: { readonly max: number; readonly perMs: number };
+  /** How the queue treats keys. It is fixed at creation, and users write "key" or "none". */
+  readonly key: boolean;
+}
+
+interface Declaration {
+  readonly kind: keyof ValueOfKind;
+  readonly range?: { readonly min: number; readonly max: number };
+  /**
+   * A new setting must be "if-set": absent while it is off, so that earlier releases can read the
+   * queue. In a change, zero removes it.
+   */
+  readonly stored: "always" | "if-set" | "in-topic";
+  /** The feature level that turning it on needs, if that is later than the level of queues. */
+  readonly level?: number;
+  /** Its name in the SDK and in messages. Default: the stored name. */
+  readonly option?: string;
+  /** Its name in the gRPC messages. Default: the name in the SDK. */
+  readonly wire?: string;
+  /** Its flag on the command line, without the dashes. */
+  readonly flag: string;
+  readonly help: string;
+  /** The help of the flag's `--no-` form. */
+  readonly helpIfOff?: string;
+  /** The word that removes it on the command line. Default: "none". */
+  readonly offWord?: string;
+}
+
+/** The settings by their stored names. */
+export const QUEUE_SETTING = {
+  isOrderedByKey: {
+    kind: "key",
+    stored: "always",
+    option: "orderBy",
+    wire: "orderedByKey",
+    flag: "order-by",
+    help: "run the jobs of each key one at a time, in order",
+  },
+  isUniqueByKey: {
+    kind: "key",
+    stored: "if-set",
+    level: 4,
+    option: "unique",
+    wire: "uniqueByKey",
+    flag: "unique",
+    help: "let a new job replace the waiting one with the same key",
+  },
+  isFairByKey: {
+    kind: "key",
+    stored: "if-set",
+    level: 5,
+    option: "fairBy",
+    wire: "fairByKey",
+    flag: "fair-by",
+    help: "take the next job from the key with the fewest running jobs",
+  },
+  attempts: {
+    kind: "count",
+    // A partition counts a job's attempts in 14 bits.
+    range: { min: 1, max: 10_000 },
+    stored: "always",
+    flag: "attempts",
+    help: "number of attempts before a job is dead",
+  },
+  backoffMs: {
+    kind: "duration",
+    range: BACKOFF_MS,
+    stored: "always",
+    flag: "backoff",
+    help: "delay after the first failure; it doubles with each further failure",
+  },
+  backoffMaxMs: {
+    kind: "duration",
+    range: BACKOFF_MS,
+    stored: "always",
+    option: "maxBackoffMs",
+    flag: "max-backoff",
+    help: "maximum delay between attempts",
+  },
+  lockMs: {
+    kind: "duration",
+    range: { min: 1_000, max: DAY_MS / 2 },
+    stored: "always",
+    flag: "lock",
+    help: "how long a job stays locked after its worker dies",
+  },
+  holdsRecords: {
+    kind: "flag",
+    stored: "always",
+    flag: "hold-records",
+    help: "protect unfinished jobs from retention",
+    helpIfOff: "let retention delete unfinished jobs",
+  },
+  removesDone: {
+    kind: "flag",
+    stored: "in-topic",
+    option: "removeDone",
+    flag: "remove-done",
+    help: "delete records once every queue on the topic has finished them",
+    helpIfOff: "keep the records of finished jobs",
+  },
+  rate: {
+    kind: "rate",
+    stored: "if-set",
+    level: 4,
+    flag: "rate",
+    help: "how fast jobs may start over all workers, such as 10/1s",
+  },
+  maxRunning: {
+    kind: "count",
+    range: JOB_COUNT,
+    stored: "if-set",
+    level: 4,
+    flag: "max-running",
+    help: "how many jobs may run at a time over all workers",
+  },
+  maxRunningPerKey: {
+    kind: "count",
+    range: JOB_COUNT,
+    stored: "if-set",
+    level: 5,
+    flag: "max-running-per-key",
+    help: "how many jobs of one key may run at a time in a fair queue",
+  },
+  keepDeadMs: {
+    kind: "duration",
+    range: KEEP_MS,
+    stored: "if-set",
+    level: 4,
+    flag: "keep-dead",
+    help: "how long a dead job is kept, such as 14d",
+    offWord: "forever",
+  },
+  keepResultsMs: {
+    kind: "duration",
+    range: KEEP_MS,
+    stored: "if-set",
+    level: 5,
+    flag: "keep-results",
+    help: "how long the values that handlers return are kept, such as 1d",
+  },
+} as const satisfies Record<string, Declaration>;
+
+type Table = typeof QUEUE_SETTING;
+type Declared<Row, Name extends string, Default> =
+  Row extends Record<Name, infer Value> ? Value : Default;
+
+/** A row of the table with all three of its names. */
+export type QueueSetting = {
+  [Field in keyof Table]: Declaration &
+    Table[Field] & {
+      readonly field: Field;
+      readonly option: Declared<Table[Field], "option", Field>;
+      readonly wire: Declared<Table[Field], "wire", Declared<Table[Field], "option", Field>>;
+    };
+}[keyof Table];
+
+export type QueueSettingValue<Setting extends QueueSetting = QueueSetting> =
+  ValueOfKind[Setting["kind"]];
+
+type Naming = "field" | "option" | "wire";
+
+/** The values of some settings, under their stored names, those of the SDK, or those of gRPC. */
+export type QueueSettingValues<Setting extends QueueSetting, By extends Naming = "field"> = {
+  readonly [Each in Setting as Each[By]]: QueueSettingValue<Each>;
+};
+
+/** Values by their stored names, of which any may be missing. */
+export type SomeQueueSettings<Setting extends QueueSetting = QueueSetting> = {
+  readonly [Each in Setting as Each["field"]]?: QueueSettingValue<Each> | undefined;
+};
+
+/** The settings as a queue stores them. */
+export type StoredQueueSettings = QueueSettingValues<Extract<QueueSetting, { stored: "always" }>> &
+  SomeQueueSettings<Extract<QueueSetting, { stored: "if-set" }>>;
+
+/** The rows of the table. The cast holds because `QueueSetting` applies the same defaults. */
+export const QUEUE_SETTINGS = Object.entries<Declaration>(QUEUE_SETTING).map(
+  ([field, row]) => ({ field, option: field, wire: row.option ?? field, ...row }) as QueueSetting,
+);
+
+export type FixedQueueSetting = Extract<QueueSetting, { kind: "key" }>;
+export type AlterableQueueSetting = Exclude<QueueSetting, FixedQueueSetting>;
+
+export const FIXED_QUEUE_SETTINGS: readonly FixedQueueSetting[] = QUEUE_SETTINGS.filter(
+  (setting) => setting.kind === "key",
+);
+export const ALTERABLE_QUEUE_SETTINGS: readonly AlterableQueueSetting[] = QUEUE_SETTINGS.filter(
+  (setting) => setting.kind !== "key",
+);
+
+/** An object with one entry for each setting, such as its rule. */
+export function mapQueueSettings<Setting extends QueueSetting, By extends Naming, Entry>(
+  settings: readonly Setting[],
+  by: By,
+  entryOf: (setting: Setting) => Entry,
+): Record<Setting[By], Entry> {
+  const entries = settings.map((setting) => [setting[by], entryOf(setting)]);
+  return Object.fromEntries(entries.filter(([, entry]) => entry !== undefined));
+}
+
+/** Collects the settings that have a value. `valueOf` must return one of the setting's own kind. */
+export function pickQueueSettings<Setting extends QueueSetting, By extends Naming>(
+  settings: readonly Setting[],
+  by: By,
+  valueOf: (setting: Setting) => QueueSettingValue | null | undefined,
+): Partial<QueueSettingValues<Setting, By>> {
+  const values: object = mapQueueSettings(settings, by, (each) => valueOf(each) ?? undefined);
+  return values;
+}
+
+/** Whether a value turns an "if-set" setting on. */
+export function isQueueSettingOn(value: QueueSettingValue | null | undefined): boolean {
+  if (typeof value !== "object" || value === null) return Boolean(value);
+  return value.max !== 0 || value.perMs !== 0;
+}
+
+/** Of the settings that are turned on, the first one that needs the highest feature level. */
+export function newestQueueSetting(
+  valueOf: (setting: QueueSetting) => QueueSettingValue | null | undefined,
+): (QueueSetting & { readonly level: number }) | undefined {
+  return QUEUE_SETTINGS.filter((setting) => setting.stored === "if-set")
+    .filter((setting) => isQueueSettingOn(valueOf(setting)))
+    .toSorted((a, b) => b.level - a.level)[0];
+}
