@@ -22,9 +22,10 @@ export const QUEUES_PER_TOPIC_MAX = 16;
 const ALWAYS_STORED = QUEUE_SETTINGS.filter((setting) => setting.stored === "always");
 const STORED_IF_SET = QUEUE_SETTINGS.filter((setting) => setting.stored === "if-set");
 
+/** The ranges are left to `checkQueueNumbers`, whose refusal names them. */
 const SHAPE_OF_KIND: Record<QueueSetting["kind"], Shape<QueueSettingValue>> = {
-  count: counterShape,
-  duration: counterShape,
+  count: shape.integer(),
+  duration: shape.integer(),
   flag: shape.flag,
   key: shape.flag,
   rate: shape.exact({ max: counterShape, perMs: counterShape }),
