@@ -101,6 +101,21 @@ describe("a client", () => {
     ]);
   });
 
+  it("runs a job with one attempt that was sent into a dropped connection", async () => {
+    await using proxy = await LossyProxy.start();
+    await using _cluster = await startBehind(proxy);
+    await using log = connect({ brokers: [proxy.address], logger: silentLogger });
+    // The lock outlasts the test, so only a release can bring the job back.
+    await log.admin().createQueue({ name: "mail", attempts: 1, lockMs: 3_600_000 });
+    const handler = vi.fn();
+    await log.queue({ name: "mail" }).work({ handler });
+    await log.queue({ name: "mail" }).counts();
+    proxy.drop();
+    await using other = connect({ brokers: [proxy.address] });
+    await other.queue({ name: "mail" }).add({ value: "one" });
+    await expect.poll(() => handler.mock.calls.length, { timeout: 90_000 }).toBe(1);
+  }, 120_000);
+
   it("does not wait at its close for aborted calls that never reached a cluster", async () => {
     await using proxy = await LossyProxy.start();
     const log = connect({ brokers: [proxy.address], requestTimeoutMs: 300_000 });

@@ -106,6 +106,7 @@ export class LeaderLinks {
       const silentMs = link.tick(periodMs, nowMs);
       const leads = leaderIds.has(link.brokerId);
       isInDoubt ||= silentMs >= DOUBT_MS;
+      if (silentMs >= DOUBT_MS && silentMs < DOUBT_MS + periodMs) link.ping();
       if (silentMs >= (leads ? this.#silentMsMax : 2 * DOUBT_MS)) {
         link.end(new CodedError("REQUEST_TIMED_OUT", `no response for ${silentMs} ms`));
       } else if (!leads && link.isIdle) {

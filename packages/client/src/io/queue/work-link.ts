@@ -114,6 +114,11 @@ export class WorkLink implements AskSource {
     this.#message().reports.push(report);
   }
 
+  /** Lets the transport find out whether the network has dropped the connection. */
+  ping(): void {
+    void this.#stream.ping?.();
+  }
+
   stopRenewing(): void {
     this.#stream.write({ stopsRenewing: true });
   }
