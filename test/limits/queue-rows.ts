@@ -122,7 +122,7 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
       claim: "counts a flood with %s, and shows a different error in it",
     },
   ),
-  row("bytes of a job's progress, as JSON", PROGRESS_BYTES_MAX, "INVALID_REQUEST", {
+  row("bytes of a job's progress, as JSON", PROGRESS_BYTES_MAX, "the SDK drops it and warns", {
     file: "packages/testing/src/job-status.slow.test.ts",
     claim: "is a number, or JSON of up to 1,024 bytes",
   }),

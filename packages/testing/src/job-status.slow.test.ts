@@ -157,8 +157,9 @@ describe("progress", { timeout: 60_000 }, () => {
       expect(await queue.peek()).toMatchObject([{ progress }]);
     }
     for (const wrong of [NaN, Infinity, undefined, null, 1n, "x".repeat(1_023), "é".repeat(512)]) {
-      expect(() => job.progress(wrong as never)).toThrow(expect.objectContaining(INVALID));
+      await job.progress(wrong as never);
     }
+    expect(await queue.get(job)).toMatchObject({ state: "locked", progress: "é".repeat(511) });
   });
 
   it("and aborts work with unary calls", async () => {

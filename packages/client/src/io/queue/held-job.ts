@@ -17,7 +17,7 @@ import type { Reported } from "./report-box.ts";
 export interface Settler {
   readonly logger: Logger;
   send(job: HeldJob): void;
-  sendProgress(job: HeldJob): void;
+  sendProgress(job: HeldJob, progress: unknown): Promise<void>;
   releaseAndHold(job: HeldJob, outcome: Outcome): Promise<void>;
 }
 
@@ -99,10 +99,8 @@ export class HeldJob implements JobHandle, Reported {
     this.#controller?.abort(reason);
   }
 
-  setProgress(json: number | string): void {
-    if (this.isSettled || json === this.progress) return;
-    this.progress = json;
-    this.#settler.sendProgress(this);
+  setProgress(progress: unknown): Promise<void> {
+    return this.#settler.sendProgress(this, progress);
   }
 
   /** A job that has started keeps its lock until it is settled, so that no successor overlaps it. */

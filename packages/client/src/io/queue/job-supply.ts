@@ -6,6 +6,7 @@ import { JobPile } from "../../core/queue/job-pile.ts";
 import { type Outcome, JOB_RELEASED } from "../../core/queue/settlement.ts";
 import type { Cluster } from "../cluster.ts";
 import { FailureLog } from "../failure-log.ts";
+import { CatchUp } from "./catch-up.ts";
 import { HeldJob, jobWording, type Settler } from "./held-job.ts";
 import { JobAsks } from "./job-asks.ts";
 import type { JobTaker } from "./job-taker.ts";
@@ -33,8 +34,6 @@ const PILE_MS_MAX = 200;
 const OUTCOMES_MAX = 50_000;
 /** Ticks between two searches for callers who have waited too long. */
 const GIVE_UP_TICKS = 10;
-/** Ticks for which jobs wait for the brokers' answers after the event loop was blocked. */
-const CATCH_UP_TICKS = 10;
 
 /** Locks jobs for a worker, keeps their locks, and brings their outcomes to the brokers. */
 export class JobSupply implements Settler {
@@ -48,6 +47,7 @@ export class JobSupply implements Settler {
   readonly #reports: ReportBox<HeldLock<HeldJob>>;
   readonly #progress: ProgressReports;
   readonly #pile = new JobPile<HeldJob>();
+  readonly #catchUp = new CatchUp();
   readonly #holds = new QueueHolds();
   readonly #accepted = deferred<void>();
   readonly #ended = deferred<CodedError | undefined>();
@@ -58,8 +58,6 @@ export class JobSupply implements Settler {
   #unreadCount = 0;
   #isFlushDue = false;
   #tickCount = 0;
-  /** Present while no job may begin, so that renewals and outcomes can reach the brokers first. */
-  #pause: { readonly sinceMs: number; readonly untilTick: number } | undefined;
   #timer: Timer;
 
   constructor(options: SupplyOptions, taker: JobTaker) {
@@ -125,8 +123,8 @@ export class JobSupply implements Settler {
 
   /** The next job to begin. */
   next(nowMs: number): HeldJob | undefined {
-    if (this.locks.isBehind(nowMs)) this.#catchUp(this.locks.catchUp(nowMs), nowMs);
-    if (this.#pause !== undefined) return undefined;
+    this.#renewIfBehind(nowMs);
+    if (this.#catchUp.sinceMs !== undefined) return undefined;
     for (let job = this.#pile.take(); job !== undefined; job = this.#pile.take()) {
       if (job.isSettled || !this.locks.check(job.lock, nowMs)) continue;
       job.isStarted = true;
@@ -160,8 +158,10 @@ export class JobSupply implements Settler {
     return answer;
   }
 
-  sendProgress(job: HeldJob): void {
-    if (this.#progress.add(job)) this.flushSoon();
+  sendProgress(job: HeldJob, progress: unknown): Promise<void> {
+    this.#progress.set(job, progress);
+    this.flushSoon();
+    return this.#catchUp.nextTurn();
   }
 
   /** Sends outcomes and asks at the end of this turn, so that each broker gets one message. */
@@ -234,7 +234,7 @@ export class JobSupply implements Settler {
       return;
     }
     if (start === "JOB_START_AHEAD") this.#asks.screenPrefetched(jobs, arrival.nowMs);
-    if (isOld) this.#catchUp([lock], arrival.nowMs);
+    if (isOld) this.#renewFirst([lock], arrival.nowMs);
     const loading = loadCodecsOf(locked.batches);
     if (loading === undefined) this.#read(jobs, locked);
     else void this.#readAfter(loading, jobs, locked);
@@ -270,19 +270,19 @@ export class JobSupply implements Settler {
     for (const job of this.#pile.takeOlder(Number.POSITIVE_INFINITY)) job.settle(JOB_RELEASED);
   }
 
-  /**
-   * A renewal takes several turns of the event loop. If a handler that computes for long began in
-   * each of them, locks would run out although no single handler lasts as long as a lock.
-   */
-  #catchUp(locks: readonly HeldLock<HeldJob>[], nowMs: number): void {
+  #renewIfBehind(nowMs: number): void {
+    if (this.locks.isBehind(nowMs)) this.#renewFirst(this.locks.catchUp(nowMs), nowMs);
+  }
+
+  #renewFirst(locks: readonly HeldLock<HeldJob>[], nowMs: number): void {
     for (const lock of locks) this.#reports.renew(lock);
-    if (this.#reports.isIdle) return;
-    this.#pause = { sinceMs: nowMs, untilTick: this.#tickCount + CATCH_UP_TICKS };
+    if (this.#reports.isIdle || this.hasEnded) return;
+    this.#catchUp.begin(nowMs);
     this.flushSoon();
   }
 
   #onChange(): void {
-    if (this.#reports.isIdle) this.#pause = undefined;
+    if (this.#reports.isIdle) this.#catchUp.end();
     this.flushSoon();
     if (this.#pile.size > 0) this.#taker.onJobs();
   }
@@ -307,9 +307,11 @@ export class JobSupply implements Settler {
   }
 
   #flush(): void {
+    const nowMs = this.#now();
+    if (this.#catchUp.isAwaited) this.#renewIfBehind(nowMs);
+    this.#catchUp.endTurn();
     this.#isFlushDue = false;
     if (this.#state === "ended") return;
-    const nowMs = this.#now();
     const links = this.#links;
     for (const report of this.#progress.take(nowMs)) this.#reports.add(report);
     this.#reports.send((partition) => links.linkOf(partition), nowMs);
@@ -328,15 +330,15 @@ export class JobSupply implements Settler {
     this.#timer = environment.timers.after(TICK_MS, () => this.#tick());
     const nowMs = this.#now();
     const isBehind = this.locks.isBehind(nowMs);
-    if (isBehind) this.#catchUp(this.locks.catchUp(nowMs), nowMs);
+    this.#renewIfBehind(nowMs);
     for (const lock of this.locks.tick(nowMs)) {
       this.#reports.renew(lock);
       // A leader that is elected again has lost the progress, and its layout may not show that.
       this.#progress.repeat(lock.jobs);
     }
     this.#progress.tick();
-    // A pause does not count as waiting, or a slow network would let no job begin at all.
-    const surplus = this.#pile.takeOlder((this.#pause?.sinceMs ?? nowMs) - PILE_MS_MAX);
+    // Catching up does not count as waiting, or a slow network would let no job begin at all.
+    const surplus = this.#pile.takeOlder((this.#catchUp.sinceMs ?? nowMs) - PILE_MS_MAX);
     for (const job of surplus) job.settle(JOB_RELEASED);
     if (surplus.length > 0) this.#taker.onSurplus();
     this.#reports.tick();
@@ -349,10 +351,7 @@ export class JobSupply implements Settler {
     // A running handler may block the event loop again before the end of this turn.
     if (isBehind) this.#flush();
     else this.flushSoon();
-    if (this.#pause !== undefined && this.#tickCount > this.#pause.untilTick) {
-      this.#pause = undefined;
-      this.#onChange();
-    }
+    if (this.#catchUp.tick()) this.#onChange();
   }
 
   #end(error: CodedError | undefined): void {
@@ -361,6 +360,8 @@ export class JobSupply implements Settler {
     const reason = error ?? new CodedError("CLOSED", "the worker was closed");
     this.#timer.cancel();
     this.#stopWatching();
+    this.#catchUp.end();
+    this.#catchUp.endTurn();
     this.#links.close();
     this.failures.close();
     for (const job of this.locks.jobs()) job.takeAway(JOB_RELEASED, reason);

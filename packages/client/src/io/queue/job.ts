@@ -6,7 +6,7 @@ import {
   type RecordOrigin,
 } from "../../core/consumed-record.ts";
 import { jobErrorOf } from "../../core/queue/job-error.ts";
-import { encodeProgress, type JobProgress } from "../../core/queue/job-progress.ts";
+import type { JobProgress } from "../../core/queue/job-progress.ts";
 import { JOB_DONE, type Outcome, JOB_YIELDED } from "../../core/queue/settlement.ts";
 import { checkDone, delayOf, errorOfFail, holdsQueue } from "./settle-options.ts";
 
@@ -18,7 +18,7 @@ export interface JobHandle {
   readonly signal: AbortSignal;
   readonly logger: Logger;
   settleByHand(outcome: Outcome): Promise<void>;
-  setProgress(json: number | string): void;
+  setProgress(progress: unknown): Promise<void>;
   releaseAndHold(outcome: Outcome): Promise<void>;
 }
 
@@ -91,11 +91,15 @@ export class Job<
 
   /**
    * Reports how far this attempt has got, for `get` and `peek`. Pass a finite number, or a JSON
-   * value of up to 1,024 bytes; anything else throws INVALID_REQUEST. The worker sends the newest
+   * value of up to 1,024 bytes; anything else is dropped with a warning. The worker sends the newest
    * value in the background, up to ten times a second, so you can call this in a tight loop.
+   *
+   * A handler that computes should await the call between its steps, which lets the worker renew
+   * its locks. Other handlers can ignore the result, because it never rejects.
    */
-  progress(progress: JobProgress): void {
-    this.#handle.setProgress(encodeProgress(progress));
+  progress(progress: JobProgress): PromiseLike<void> & void {
+    // Programs for 0.4.0, where the result was void, must still compile and pass their linters.
+    return this.#handle.setProgress(progress) as Promise<void> & void;
   }
 
   /** Marks the job as done, so that it is never delivered again. */

@@ -1,4 +1,5 @@
 import { CodedError } from "@stratalog/base";
+import { encodeProgress } from "../../core/queue/job-progress.ts";
 import type { Cluster } from "../cluster.ts";
 import { warnOnce } from "../warn-once.ts";
 import type { HeldJob } from "./held-job.ts";
@@ -20,6 +21,7 @@ export class ProgressReports {
   readonly #unsent = new Set<HeldJob>();
   readonly #unanswered = new Set<HeldJob>();
   #isDue = true;
+  #hasWarned = false;
   #nextLevelCheckMs = Number.NEGATIVE_INFINITY;
 
   constructor(
@@ -34,10 +36,15 @@ export class ProgressReports {
     return this.#unanswered.size;
   }
 
-  /** Notes that a job's progress has changed. Returns whether `take` would report it now. */
-  add(job: HeldJob): boolean {
-    this.#unsent.add(job);
-    return this.#isDue;
+  /** Progress is only for display, so a wrong value gets a warning and does not fail its job. */
+  set(job: HeldJob, progress: unknown): void {
+    if (job.isSettled) return;
+    const encoded = encodeProgress(progress);
+    if (typeof encoded === "object") this.#warn(job, encoded.problem);
+    else if (encoded !== job.progress) {
+      job.progress = encoded;
+      this.#unsent.add(job);
+    }
   }
 
   /** Sends the progress of these jobs again, because their leader may not have it. */
@@ -62,6 +69,14 @@ export class ProgressReports {
       else if (isSupported && hasRoom) reports.push(this.#report(job, nowMs));
     }
     return reports;
+  }
+
+  #warn({ lock: { partition }, offset }: HeldJob, problem: string): void {
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    const queue = this.#queue.name;
+    const text = `a report of job ${partition}/${offset} of queue ${queue} is dropped: ${problem}`;
+    this.#cluster.environment.logger.warn({ queue, partition, offset }, text);
   }
 
   #report(job: HeldJob, settledMs: number): Reported {

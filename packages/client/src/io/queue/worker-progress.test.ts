@@ -30,6 +30,33 @@ describe("progress", () => {
     expect(sent.length).toBeLessThanOrEqual(11);
     expect(sent.at(-1)?.progress).toBe("1000");
   });
+
+  it.each([NaN, Infinity, undefined, null, 1n, "x".repeat(1_023), "é".repeat(512)])(
+    "is dropped with one warning if it cannot be shown (%#)",
+    async (wrong) => {
+      const { script, time, job } = await start();
+      job.progress(wrong as never);
+      job.progress(wrong as never);
+      await time.advanceAsync(200);
+      expect(script.settled()).toEqual([]);
+      expect(script.warnings).toEqual([expect.stringMatching(/job 0\/0 .* dropped: progress/)]);
+    },
+  );
+
+  it.each([50, 7_000])("keeps the lock if it is awaited after steps of %i ms", async (stepMs) => {
+    const { script, time, job } = await start();
+    const [read, blocked] = [time.monotonicMs.bind(time), { ms: 0 }];
+    time.monotonicMs = () => read() + blocked.ms;
+    const compute = async () => {
+      for (; blocked.ms < 30_000; blocked.ms += stepMs) await job.progress("busy");
+      await job.done();
+    };
+    void compute();
+    await time.advanceAsync(1_000);
+    const renewals = script.reports.flatMap(({ renewTokens }) => renewTokens);
+    expect(renewals.length).toBeGreaterThan(3);
+    expect([script.settled().at(-1), script.warnings]).toEqual(["0 done", []]);
+  });
 });
 
 describe("an aborted job", () => {
