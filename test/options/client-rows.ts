@@ -265,6 +265,10 @@ export const CLIENT_ROWS: Readonly<Record<string, CallRow>> = {
   "Queue.pause": hasDryRun((o, scene) => queue(scene).pause(o)),
   "Queue.resume": hasDryRun((o, scene) => queue(scene).resume(o)),
   "Queue.close": changes((o, scene) => queue(scene).close(o), ["timeoutMs"]),
+  "Worker.pause": changes(async (o, scene) => {
+    await using worker = await queue(scene).work({ handler });
+    await worker.pause(o);
+  }, []),
   "Worker.close": changes(
     async (o, scene) => (await queue(scene).work({ handler })).close(o),
     ["timeoutMs"],
@@ -321,6 +325,7 @@ export const WITHOUT_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   MemorySnapshotStore: ["clear", "load", "save"],
   Replay: ["batches", "start"],
   Stratalog: ["access", "admin", "metrics"],
+  Worker: ["resume"],
 };
 
 /** Methods that are marked `@internal`, or that only the SDK itself calls. */

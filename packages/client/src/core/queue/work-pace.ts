@@ -21,14 +21,14 @@ interface Window {
 
 /** Measures a worker's handlers, and says how many jobs it may lock beyond its free slots. */
 export class WorkPace {
-  readonly #concurrency: number;
+  concurrency: number;
   readonly #take = new RoundTrip(TAKE_SAMPLES);
   #current: Window = { count: 0, busyMs: 0 };
   #previous: Window = { count: 0, busyMs: 0 };
   #windowEndMs = 0;
 
   constructor(concurrency: number) {
-    this.#concurrency = concurrency;
+    this.concurrency = concurrency;
   }
 
   /** Notes how long jobs took to arrive, without the time for which the queue was empty. */
@@ -55,7 +55,7 @@ export class WorkPace {
     const meanMs = (this.#current.busyMs + this.#previous.busyMs) / count;
     const quickMs = Math.min(QUICK.maxMs, Math.max(QUICK.minMs, QUICK.takes * this.#take.ms));
     if (count === 0 || meanMs > quickMs) return 0;
-    const finishable = Math.max(1, (this.#concurrency * this.#aheadMs) / meanMs);
+    const finishable = Math.max(1, (this.concurrency * this.#aheadMs) / meanMs);
     return Math.floor(Math.min(finishable, count / 2, AHEAD_JOBS_MAX, AHEAD_BYTES_MAX / jobBytes));
   }
 

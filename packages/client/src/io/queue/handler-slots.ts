@@ -59,7 +59,7 @@ export class HandlerSlots implements JobTaker {
     this.#pace = new WorkPace(options.concurrency);
     this.#queue = supply.queue.name;
     this.suspects = new SuspectLine(supply.cluster, {
-      concurrency: options.concurrency,
+      concurrency: () => this.concurrency,
       runningCount: () => this.#running.size,
       announce: (job) => this.supply.announce(job),
       run: (job) => this.#runSuspect(job),
@@ -78,10 +78,22 @@ export class HandlerSlots implements JobTaker {
     });
   }
 
+  get concurrency(): number {
+    return this.#pace.concurrency;
+  }
+
+  set concurrency(concurrency: number) {
+    this.#pace.concurrency = concurrency;
+    this.suspects.wake();
+    this.supply.flushSoon();
+    // No handler starts inside of the application's assignment.
+    this.#environment.timers.endOfTurn(() => this.onJobs());
+  }
+
   get freeCount(): number {
     const { holdsOthers, reservedCount } = this.suspects;
     if (holdsOthers) return 0;
-    return Math.max(0, this.#options.concurrency - this.#running.size - reservedCount);
+    return Math.max(0, this.concurrency - this.#running.size - reservedCount);
   }
 
   aheadCount(nowMs: number, jobBytes: number): number {
@@ -245,7 +257,10 @@ export class HandlerSlots implements JobTaker {
     if (this.#tracer !== undefined) this.#endSpan(job, ofHandler);
     this.supply.flushSoon();
     this.suspects.wake();
-    if (this.#running.size === 0) this.#idle?.resolve();
+    if (this.#running.size === 0) {
+      this.#idle?.resolve();
+      this.#idle = undefined;
+    }
     return true;
   }
 }

@@ -1,4 +1,4 @@
-import { CodedError, deferred, type Logger, type Timer } from "@stratalog/base";
+import { CodedError, type Deferred, deferred, type Logger, type Timer } from "@stratalog/base";
 import type { LockedJobs, OwnJobs, QueueDescription } from "@stratalog/protocol";
 import type { ConsumerSerdes } from "../../core/consumed-record.ts";
 import { HeldLock } from "../../core/queue/held-lock.ts";
@@ -54,6 +54,8 @@ export class JobSupply implements Settler {
   readonly #stopWatching: () => void;
   /** "stopped": it locks no more jobs. "closing": it ends when nothing is on its way. */
   #state: "running" | "stopped" | "closing" | "ended" = "running";
+  #isPaused = false;
+  #quiet: Deferred<void> | undefined;
   /** Jobs whose codec is being loaded. */
   #unreadCount = 0;
   #isFlushDue = false;
@@ -179,6 +181,19 @@ export class JobSupply implements Settler {
     this.flushSoon();
   }
 
+  /** Like `stop`, but for a while. */
+  setPaused(isPaused: boolean): void {
+    this.#isPaused = isPaused;
+    if (isPaused) this.#releaseUnstarted();
+    this.flushSoon();
+  }
+
+  /** Resolves when the brokers have answered all outcomes and asks, or at the end. */
+  async quiet(): Promise<void> {
+    this.flushSoon();
+    if (!this.hasEnded) await (this.#quiet = deferred<void>()).promise;
+  }
+
   /** Lets the locks run out. */
   stopRenewing(): void {
     this.locks.stopRenewing();
@@ -202,7 +217,7 @@ export class JobSupply implements Settler {
   }
 
   get #acceptsJobs(): boolean {
-    return this.#state === "running" && !this.#holds.isPending;
+    return this.#state === "running" && !this.#isPaused && !this.#holds.isPending;
   }
 
   #releaseUnstarted(): void {
@@ -322,6 +337,7 @@ export class JobSupply implements Settler {
       link.flush();
       isIdle &&= link.openCount === 0;
     }
+    if (isIdle) this.#quiet?.resolve();
     if (isIdle && this.#state === "closing") this.#end(undefined);
   }
 
@@ -366,6 +382,7 @@ export class JobSupply implements Settler {
     this.failures.close();
     for (const job of this.locks.jobs()) job.takeAway(JOB_RELEASED, reason);
     this.#reports.giveUp(Number.POSITIVE_INFINITY, () => reason);
+    this.#quiet?.resolve();
     this.#ended.resolve(error);
     this.#accepted.resolve();
   }

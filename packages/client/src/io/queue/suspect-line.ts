@@ -4,7 +4,7 @@ import type { HeldJob } from "./held-job.ts";
 
 /** What the line needs of its worker. */
 export interface SuspectHost {
-  readonly concurrency: number;
+  concurrency(): number;
   /** Handlers that are running. */
   runningCount(): number;
   /** Tells the job's leader that it is about to run. Resolves with whether it still may. */
@@ -92,7 +92,7 @@ export class SuspectLine {
   async #runAlone(job: HeldJob): Promise<void> {
     const host = this.#host;
     this.#isReservingSlot = true;
-    while (!job.isSettled && host.runningCount() >= (this.holdsOthers ? 1 : host.concurrency)) {
+    while (!job.isSettled && host.runningCount() >= (this.holdsOthers ? 1 : host.concurrency())) {
       await this.nextChange();
     }
     const mayRun = !job.isSettled && (await host.announce(job));

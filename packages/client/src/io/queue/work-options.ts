@@ -4,6 +4,7 @@ import type { OptionSetOf } from "../../core/options/option-check.ts";
 import {
   aFunction,
   aName,
+  flag,
   numberFrom,
   signal,
   wholeNumberFrom,
@@ -112,6 +113,25 @@ const HINTS = {
   from: "it is a setting of the queue: pass it to createQueue",
 };
 
+const CONCURRENCY = wholeNumberFrom(1, 10_000);
+
+/** The rule for an assignment to `worker.concurrency`. */
+export const CONCURRENCY_CHANGE: OptionSetOf<{ readonly concurrency: number }> = {
+  owner: "worker",
+  code: "INVALID_CONFIG",
+  // The usual conversion reads an empty string as "left out", and there is no default to go back to.
+  rules: { concurrency: { kind: { ...CONCURRENCY, convert: Number }, isRequired: true } },
+};
+
+/** The rules of the options of `worker.pause`. */
+export const WORKER_PAUSE_OPTIONS: OptionSetOf<{ readonly wait?: boolean }> = {
+  owner: "pause",
+  code: "INVALID_CONFIG",
+  refusesDryRun: true,
+  rules: { wait: { kind: flag } },
+  mistakes: guard({ doNotWaitActive: "pass wait: false" }),
+};
+
 /** The rules of a loop's options. */
 export const JOBS_OPTIONS: OptionSetOf<JobsOptions> = {
   owner: "jobs",
@@ -142,7 +162,7 @@ export const WORK_OPTIONS: OptionSetOf<WorkOptions> = {
   rules: {
     handler: { kind: aFunction, isRequired: true },
     onError: { kind: aFunction },
-    concurrency: { kind: wholeNumberFrom(1, 10_000) },
+    concurrency: { kind: CONCURRENCY },
     drainTimeoutMs: { kind: numberFrom(0, 1_800_000) },
     ...JOBS_OPTIONS.rules,
   },

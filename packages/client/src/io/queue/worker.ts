@@ -1,10 +1,12 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, type Deferred, deferred } from "@stratalog/base";
 import { type CloseTimes, closeTimes, MORE_TIME_ADVICE } from "../../core/close-times.ts";
 import { onAbort } from "../abort-watch.ts";
 import type { Cluster } from "../cluster.ts";
 import { abortedError } from "../scope.ts";
 import { type Closing, closeChecked } from "../shutdown.ts";
+import { takeOptions } from "../take-options.ts";
 import type { HandlerSlots } from "./handler-slots.ts";
+import { CONCURRENCY_CHANGE, WORKER_PAUSE_OPTIONS } from "./work-options.ts";
 
 /** Default timeout of `close`, beyond the time that handlers get. */
 export const CLOSE_TIMEOUT_MS = 10_000;
@@ -27,6 +29,8 @@ export class Worker implements AsyncDisposable {
   readonly #slots: HandlerSlots;
   readonly #options: WorkerOptions;
   #closing: Closing | undefined;
+  /** Present while the worker is paused. It resolves for the callers of `pause`. */
+  #pause: Deferred<void> | undefined;
 
   /** @internal */
   constructor(cluster: Cluster, slots: HandlerSlots, options: WorkerOptions) {
@@ -44,6 +48,50 @@ export class Worker implements AsyncDisposable {
     });
     // The application need not await it.
     this.finished.catch(() => {});
+  }
+
+  /**
+   * How many jobs are processed at a time. Assign an integer from 1 to 10,000 to change it; anything
+   * else throws INVALID_CONFIG. Lowering it interrupts no running job.
+   */
+  get concurrency(): number {
+    return this.#slots.concurrency;
+  }
+
+  set concurrency(concurrency: number) {
+    const { logger } = this.#cluster.environment;
+    this.#slots.concurrency = takeOptions(CONCURRENCY_CHANGE, { concurrency }, logger).concurrency;
+  }
+
+  /** True from a call of `pause` until `resume`. It does not show whether the queue is paused. */
+  get isPaused(): boolean {
+    return this.#pause !== undefined;
+  }
+
+  /**
+   * Starts no more jobs until `resume`. Jobs that have not started return to the queue immediately,
+   * and running ones go on. Other workers are not affected.
+   *
+   * Resolves when the running handlers have ended and the brokers have confirmed their outcomes, for
+   * which they get 10 seconds. It also resolves when the worker is resumed or closed. Inside a
+   * handler, pass `wait: false`, or the handler would wait for itself.
+   */
+  async pause(options: { readonly wait?: boolean } = {}): Promise<void> {
+    const { logger } = this.#cluster.environment;
+    const { wait = true } = takeOptions(WORKER_PAUSE_OPTIONS, options, logger);
+    if (this.#pause === undefined) {
+      this.#pause = deferred<void>();
+      this.#slots.supply.setPaused(true);
+      void this.#resolveWhenIdle(this.#pause);
+    }
+    if (wait) await this.#pause.promise;
+  }
+
+  /** Lets a paused worker take jobs again. A closed worker stays closed. */
+  resume(): void {
+    this.#pause?.resolve();
+    this.#pause = undefined;
+    this.#slots.supply.setPaused(false);
   }
 
   /**
@@ -70,6 +118,14 @@ export class Worker implements AsyncDisposable {
   /** Calls `close` at the end of an `await using` block. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  async #resolveWhenIdle(pause: Deferred<void>): Promise<void> {
+    await this.#slots.idle();
+    if (this.#pause !== pause) return;
+    const quiet = Promise.race([this.#slots.supply.quiet(), pause.promise]);
+    await this.#cluster.scope.waitFor(quiet, CLOSE_TIMEOUT_MS);
+    pause.resolve();
   }
 
   /** A further close with a `timeoutMs` runs beside the first, and the earlier deadline counts. */
