@@ -16,6 +16,7 @@ import type { Job } from "./job.ts";
 import { JobSupply, type SupplyOptions } from "./job-supply.ts";
 import type { JobTaker } from "./job-taker.ts";
 import { limitJob } from "./job-timeout.ts";
+import { isWrongDelay } from "./settle-options.ts";
 import { SuspectLine } from "./suspect-line.ts";
 import type { JobContext, JobErrorHandler, JobHandler } from "./work-options.ts";
 
@@ -225,7 +226,8 @@ export class HandlerSlots implements JobTaker {
     const code = error instanceof CodedError ? error.code : undefined;
     // A client that closes takes its producers from the handlers that are finishing.
     if (code === "CLOSED" && !this.supply.isRunning) return JOB_RELEASED;
-    const mayPass = isRetriable(error) || (code !== undefined && PASSING.includes(code));
+    const mayPass =
+      isRetriable(error) || isWrongDelay(error) || (code !== undefined && PASSING.includes(code));
     return { action: mayPass ? "retry" : "fail", failure: jobErrorOf(error), error };
   }
 

@@ -90,5 +90,11 @@ export function delayOf(
   throw new CodedError(
     "INVALID_REQUEST",
     `${call}: delayMs is ${String(delayMs)}; it must be a number from 0 to ${DELAY_MS_MAX}`,
+    { details: { delayOf: call } },
   );
+}
+
+/** A delay often comes from a Retry-After header, so a wrong one says nothing against its job. */
+export function isWrongDelay(error: unknown): boolean {
+  return error instanceof CodedError && error.details["delayOf"] !== undefined;
 }

@@ -20,6 +20,13 @@ async function holding() {
   return { ...started, job: await got.promise };
 }
 
+it.each(["retry", "release"] as const)("a delay of NaN in %s fails one attempt", async (call) => {
+  const { script, time } = await start({ handler: (job) => job[call]({ delayMs: NaN }) });
+  script.add(1);
+  await time.advanceAsync(10);
+  expect(script.settled()).toEqual(["0 retry"]);
+});
+
 describe("a worker's asks", () => {
   it("promise an immediate start for no more jobs than it has slots", async () => {
     let durationMs = 1;
