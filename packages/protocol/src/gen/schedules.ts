@@ -40,6 +40,8 @@ export interface SetScheduleRequest {
 export interface SetScheduleResponse {
   /** The schedule as it is now. */
   readonly schedule: Schedule | null;
+  /** How the pattern or the time zone may differ from what was meant. Show these to the user. */
+  readonly warnings: readonly string[];
 }
 
 /** Asks for the schedules of a queue. */

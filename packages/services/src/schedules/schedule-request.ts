@@ -14,6 +14,7 @@ import {
   SCHEDULE_AT_HEADER,
   SCHEDULE_NAME_HEADER,
 } from "@stratalog/record-batch";
+import { patternMistake, zoneMistake } from "./cron-mistakes.ts";
 
 /** A schedule to create or replace. It has either `cron` or `everyMs`. */
 export interface ScheduleRequest {
@@ -56,6 +57,26 @@ export function checkedTiming(
     throw invalid(`everyMs must be an integer from ${everyMsMin} to ${everyMsMax}, not ${everyMs}`);
   }
   return { type: "every", everyMs, anchorMs: nowMs };
+}
+
+/**
+ * Returns warnings about a timing that may be a mistake, and refuses one that almost certainly is.
+ * What the stored schedule already has is never refused, so that a service which sets its schedules
+ * at each start still starts.
+ */
+export function reviewTiming(
+  timing: ScheduleTiming,
+  stored: ScheduleTiming | undefined,
+): readonly string[] {
+  if (timing.type !== "cron") return [];
+  const before = stored?.type === "cron" ? stored : undefined;
+  return [
+    { mistake: patternMistake(timing.cron), isNew: timing.cron !== before?.cron },
+    { mistake: zoneMistake(timing.timeZone), isNew: timing.timeZone !== before?.timeZone },
+  ].flatMap(({ mistake, isNew }) => {
+    if (mistake?.isRefused === true && isNew) throw invalid(mistake.message);
+    return mistake?.message ?? [];
+  });
 }
 
 /** Refuses a job that the metadata or the topic would not take, or that would be dead at once. */

@@ -43,6 +43,12 @@ describe("a schedule", () => {
     ["never matches", { cron: "0 0 30 2 *", timeZone: "Europe/Berlin" }],
     ["at most 256 characters", { cron: `${"1,".repeat(124)}1 * * * *` }],
     ["unknown time zone", { timeZone: "Berlin" }],
+    ["Asia/Dhaka", { timeZone: "BST" }],
+    ["America/Halifax", { timeZone: "ast" }],
+    ['write "0 12 * * *"', { cron: "0 12 * * ? *" }],
+    ['write "0 8 1 * *"', { cron: " 0  8 1 * ? *" }],
+    ["EventBridge", { cron: "0 18 ? * 2-6 *" }],
+    ["invalid cron pattern", { cron: "0 12 * * ? 2030" }],
     ["header deliver.at", withHeaders("deliver.at")],
     ["header schedule.at", withHeaders("schedule.at")],
     ["header message.id", withHeaders("message.id")],
@@ -53,6 +59,25 @@ describe("a schedule", () => {
     const { set, stored } = await openQueue();
     await expect(set(change)).rejects.toThrow(reason);
     expect(stored()).toEqual([]);
+  });
+
+  it.each<[string, Partial<ScheduleRequest>]>([
+    ["America/Los_Angeles", { timeZone: "PST" }],
+    ["America/Chicago", { timeZone: "CST" }],
+    ["no daylight saving time", { timeZone: "EST" }],
+    ["is UTC-5", { timeZone: "Etc/GMT+5" }],
+    ["1 is Monday", { cron: "0 0 12 ? * 2-6" }],
+  ])("is stored with the warning: %s", async (text, change) => {
+    const { set, stored } = await openQueue();
+    expect((await set(change)).warnings).toEqual([expect.stringContaining(text)]);
+    expect(stored()).toHaveLength(1);
+  });
+
+  it.each([
+    ...["utc", "CET", "Japan", "Asia/Dhaka", "Etc/GMT+0"].map((timeZone) => ({ timeZone })),
+    ...["0 0 12 * * ?", "0 0 12 ? * FRI#3", "0 12 * * ?", "0 9 * * 1-5"].map((cron) => ({ cron })),
+  ])("gets no warning for %j", async (change) => {
+    expect((await (await openQueue()).set(change)).warnings).toEqual([]);
   });
 
   it("must fit its topic's max.message.bytes", async () => {

@@ -5,6 +5,7 @@ import type { AdminCallOptions, AdminChangeOptions } from "../../admin/admin-typ
 import type { Cluster } from "../../cluster.ts";
 import { encodeHeaders } from "../../producer/producer-record.ts";
 import { takeOptions } from "../../take-options.ts";
+import { warnOnce } from "../../warn-once.ts";
 import type { JobSender } from "../job-sender.ts";
 import { recordOf } from "../new-job.ts";
 import {
@@ -44,6 +45,9 @@ export class QueueSchedules {
     const job = await cluster.scope.race(this.#serializedJob(schedule), signal);
     const request = { ...nameFields(this.#queue), name, cron, timeZone, everyMs, job, dryRun };
     const response = await callQueue(cluster, "setSchedule", request, signal);
+    for (const warning of response.warnings) {
+      warnOnce(cluster.environment.logger, { queue: request.queue, schedule: name }, warning);
+    }
     return scheduleSummaryOf(requiredPart(response.schedule));
   }
 

@@ -1,0 +1,66 @@
+/** A way in which a pattern or a time zone may not mean what its author thinks. */
+interface CronMistake {
+  readonly message: string;
+  /** Whether a new schedule is refused for it. Otherwise the caller gets a warning. */
+  readonly isRefused: boolean;
+}
+
+/** Node takes these abbreviations for another place than the one that they commonly name. */
+const MISLEADING_ZONES: ReadonlyMap<string, string> = new Map([
+  ["ART", "America/Argentina/Buenos_Aires"],
+  ["AST", "America/Halifax"],
+  ["BST", "Europe/London"],
+  ["NST", "America/St_Johns"],
+  ["SST", "Pacific/Pago_Pago"],
+]);
+/** These names stand for a fixed offset, although most of their area changes its clocks. */
+const WINTER_ZONES: ReadonlyMap<string, string> = new Map([
+  ["EST", "America/New_York"],
+  ["MST", "America/Denver"],
+]);
+/** The other IANA names that have three letters. */
+const SHORT_ZONES = new Set("CET EET GMT HST MET PRC ROC ROK UCT UTC WET".split(" "));
+
+/** Recognizes the patterns of other schedulers, which would run at other times here. */
+export function patternMistake(cron: string): CronMistake | undefined {
+  const fields = cron.split(" ");
+  const subject = `the cron pattern ${JSON.stringify(cron)}`;
+  if (isFromEventBridge(fields)) {
+    const message =
+      `${subject} seems to end with a year, as in AWS EventBridge, but six fields begin with ` +
+      `the second here; write "${fields.slice(0, 5).join(" ").replace("?", "*")}", with names ` +
+      "such as MON for weekdays, or replace ? with * if you do mean seconds";
+    return { message, isRefused: true };
+  }
+  if (fields.at(-3) !== "?" || !/(^|,)[1-7]/.test(fields.at(-1) ?? "")) return undefined;
+  const message =
+    `in ${subject}, weekday 1 is Monday, and not Sunday as in Quartz and AWS EventBridge; ` +
+    "use names such as MON";
+  return { message, isRefused: false };
+}
+
+/** Recognizes ambiguous names among the time zones that Node knows. */
+export function zoneMistake(timeZone: string): CronMistake | undefined {
+  const name = timeZone.toUpperCase();
+  const mistake = (meaning: string, example: string): CronMistake => ({
+    message: `the time zone "${timeZone}" ${meaning}; use the IANA name of a place, such as ${example}`,
+    isRefused: MISLEADING_ZONES.has(name),
+  });
+  const [, sign, hours] = /^ETC\/GMT([+-])([1-9]\d?)$/.exec(name) ?? [];
+  if (sign !== undefined) return mistake(`is UTC${sign === "+" ? "-" : "+"}${hours}`, "Asia/Tokyo");
+  const withSummer = WINTER_ZONES.get(name);
+  if (withSummer !== undefined) return mistake("has no daylight saving time", withSummer);
+  if (name.length !== 3 || SHORT_ZONES.has(name)) return undefined;
+  const place = new Intl.DateTimeFormat("en-US", { timeZone }).resolvedOptions().timeZone;
+  return mistake(
+    `is an abbreviation that is read as ${place}`,
+    MISLEADING_ZONES.get(name) ?? place,
+  );
+}
+
+/** EventBridge requires a question mark as either the day of the month or the weekday. */
+function isFromEventBridge(fields: readonly string[]): boolean {
+  const [, , day, , weekday, year = ""] = fields;
+  if (fields.length !== 6 || !year.startsWith("*")) return false;
+  return (day === "?" || weekday === "?") && fields.filter((field) => field === "?").length === 1;
+}
