@@ -36,7 +36,10 @@ export function nextUnusedTime(timetable: Timetable, used: UsedTimes, positionMs
   return timeMs;
 }
 
-/** The mark from which a definition runs. It keeps the times that its predecessors have used. */
+/**
+ * The mark from which a definition runs. It keeps the times that its predecessors have used, and
+ * their last job, which may still be running.
+ */
 export function startedMark(
   before: ScheduleMark | undefined,
   definition: ScheduleDefinition,
@@ -50,8 +53,13 @@ export function startedMark(
     key: scheduleKey(definition),
     timingRevision,
     usedTimes: withUsedTime([...(before?.usedTimes ?? []), ...definition.usedTimes], startMs),
-    history: isSameSchedule ? before.history : NO_HISTORY,
+    history: isSameSchedule ? before.history : { ...NO_HISTORY, lastRun: before?.history.lastRun },
   };
+}
+
+/** The history that users see. It has a predecessor's job only once that has cost a time. */
+export function shownHistory({ history }: ScheduleMark): ScheduleHistory {
+  return history.runCount + history.skippedCount > 0 ? history : { ...history, lastRun: undefined };
 }
 
 export function skippedMark(mark: ScheduleMark, due: DueTime): ScheduleMark {

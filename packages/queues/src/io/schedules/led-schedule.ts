@@ -13,6 +13,7 @@ import {
   nextUnusedTime,
   positionOf,
   type ScheduleMark,
+  shownHistory,
   skippedMark,
   startedMark,
 } from "../../core/schedules/schedule-mark.ts";
@@ -79,7 +80,7 @@ export class LedSchedule {
     const isStarted = stored !== undefined && positionOf(stored, definition, nowMs) !== undefined;
     const mark = isStarted ? stored : startedMark(stored, definition, nowMs);
     const nextMs = this.#timetable && this.#planFor(this.#timetable, mark, nowMs)?.nextMs;
-    return { ...mark.history, nextMs: nextMs === Infinity ? undefined : nextMs, failure };
+    return { ...shownHistory(mark), nextMs: nextMs === Infinity ? undefined : nextMs, failure };
   }
 
   /** Does what is due. Returns the wall-clock time of the next step, or Infinity if it is unknown. */

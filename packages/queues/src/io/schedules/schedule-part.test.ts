@@ -250,6 +250,23 @@ describe("a schedule", () => {
     expect(await tick.status()).toMatchObject({ runCount: 1 });
   });
 
+  it("waits for the job of a removed schedule with its name", async () => {
+    const tick = await openSchedule();
+    await tick.propose(1);
+    await tick.committed();
+    for (const revision of [3, 5]) {
+      await tick.define(revision - 1);
+      tick.elect();
+      const revisions = { createdRevision: revision, timingRevision: revision };
+      await tick.define(revision, { ...tick.definition, ...revisions });
+    }
+    expect(await tick.status()).toMatchObject({ runCount: 0, lastRun: undefined });
+    await tick.run(2);
+    expect(await tick.status()).toMatchObject({ skippedCount: 1, lastRun: { offset: 0 } });
+    await tick.run(3);
+    expect(tick.fired()).toEqual([1, 3]);
+  });
+
   it("is not fired by a leader that has not heard of its removal", async () => {
     const tick = await openSchedule();
     await expect(tick.status(2)).rejects.toMatchObject({ code: "LEADER_NOT_AVAILABLE" });
