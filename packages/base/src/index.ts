@@ -57,6 +57,7 @@ export { RefusalLog } from "./refusal-log.ts";
 export { retry } from "./retry.ts";
 export { SeededRandom } from "./seeded-random.ts";
 export { settingRisks } from "./setting-risks.ts";
+export { agreedWallMs } from "./agreed-wall-ms.ts";
 export { slowestWallMs } from "./slowest-wall-ms.ts";
 export { laterRelease, unreadable } from "./stored-format.ts";
 export { type Startable } from "./startable.ts";

@@ -16,4 +16,6 @@ export interface Clock {
    * would show now. Call it through the function `slowestWallMs`.
    */
   slowestWallMs?(windowMs: number, downtime: Downtime, earliestMs?: number): number;
+  /** Only on a broker: the median of the brokers' wall clocks. Call it through `agreedWallMs`. */
+  agreedWallMs?(): number;
 }

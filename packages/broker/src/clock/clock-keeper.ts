@@ -114,6 +114,7 @@ export class ClockKeeper {
       },
     );
     if (report === undefined) return;
+    clock.countVote(peer, report.wallMs, askedMs);
     const behindMs = clock.hear(report, askedMs, REPORT_VALID_MS);
     if (behindMs < WARNING_MS_MIN) {
       this.#slowPeers.delete(peer);

@@ -96,3 +96,36 @@ it("learns how another broker's clock was set earlier", () => {
   expect(clock.slowestWallMs(1_000, "counted")).toBe(machine.wallMs() - HOUR_MS);
   expect(clock.report().own).toEqual([]);
 });
+
+// Clocks are given as the hours by which they are ahead.
+it.each([
+  ["outvotes its own clock that is ahead", 9, [0, 0], 0],
+  ["outvotes its own clock that is behind", -9, [0, 0], 0],
+  ["outvotes a peer that is behind", 0, [-9, 0], 0],
+  ["follows a majority at once", 9, [9, 0], 9],
+  ["decides a tie against its own jump", 9, [0], 0],
+  ["decides a tie for its own steady clock", 0, [-9], 0],
+  ["doubts a jump that no peer confirms", 9, [], 0],
+])("the agreed time %s", (_claim, own, peers, agreed) => {
+  const machine = new Machine();
+  const clock = new WatchedClock(machine);
+  machine.nowMs += HOUR_MS;
+  const trueMs = machine.wallMs();
+  for (const [peer, hours] of peers.entries()) {
+    clock.countVote(peer as never, trueMs + hours * HOUR_MS, machine.nowMs);
+  }
+  machine.offMs = own * HOUR_MS;
+  expect(clock.agreedWallMs()).toBe(trueMs + agreed * HOUR_MS);
+  machine.nowMs += 300_001;
+  expect(clock.agreedWallMs()).toBe(machine.wallMs());
+});
+
+it("a broker that has just started believes a slower peer, but not a slow answer", () => {
+  const machine = new Machine();
+  const clock = new WatchedClock(machine);
+  machine.nowMs = 8_000;
+  clock.countVote(2 as never, machine.wallMs() - 7_000, 0);
+  expect(clock.agreedWallMs()).toBe(machine.wallMs());
+  clock.countVote(2 as never, machine.wallMs() - HOUR_MS, machine.nowMs);
+  expect(clock.agreedWallMs()).toBe(machine.wallMs() - HOUR_MS);
+});

@@ -1,4 +1,4 @@
-import type { Clock, Downtime } from "@stratalog/base";
+import type { BrokerId, Clock, Downtime } from "@stratalog/base";
 import { ClockHistory, type PastClock } from "./clock-history.ts";
 
 /** What a broker's wall clock shows, and how it was set before. */
@@ -22,6 +22,8 @@ const SKEW_MS_MIN = 1_000;
  * and a clock that is a little behind still shows that another has booted years ahead.
  */
 const REACH_MARGIN_MS = 86_400_000;
+/** A clock keeps its vote for this long after it was set forward, or its broker last reported. */
+const VOTE_MS = 300_000;
 
 /**
  * A clock that remembers how it and the other brokers' clocks have been set. It looks for a jump at
@@ -36,11 +38,15 @@ export class WatchedClock implements Clock {
   readonly #peers = new ClockHistory();
   /** Both of the above, as if they had stood still while this broker was down. */
   readonly #uptime = new ClockHistory();
+  /** Each peer's wall clock minus this monotonic clock, as last reported. */
+  readonly #votes = new Map<BrokerId, { readonly offsetMs: number; readonly untilMs: number }>();
+  readonly #startedMs: number;
   /** The wall clock minus the monotonic clock. */
   #offsetMs: number;
 
   constructor(source: Clock) {
     this.#source = source;
+    this.#startedMs = source.monotonicMs();
     this.isSetOnPurpose = source.isSetOnPurpose === true;
     this.#offsetMs = source.wallMs() - source.monotonicMs();
   }
@@ -70,6 +76,32 @@ export class WatchedClock implements Clock {
     const histories = downtime === "counted" ? [this.#own, this.#peers] : [this.#uptime];
     const reachedMs = earliestMs - REACH_MARGIN_MS;
     return Math.min(wallMs, ...histories.map((each) => each.slowestMs(windowMs, reachedMs, nowMs)));
+  }
+
+  agreedWallMs(): number {
+    const [wallMs, nowMs] = [this.wallMs(), this.monotonicMs()];
+    if (this.isSetOnPurpose) return wallMs;
+    const votes = [wallMs];
+    for (const [peer, { offsetMs, untilMs }] of this.#votes) {
+      if (untilMs < nowMs) this.#votes.delete(peer);
+      else votes.push(Math.floor(nowMs + offsetMs));
+    }
+    // This clock as it was before a recent jump breaks a tie, and stands in for missing peers. A
+    // broker may have started with a wrong clock, so at first a tie goes to the slower side.
+    const isNew = nowMs - this.#startedMs < VOTE_MS;
+    if (votes.length === 1 || (votes.length % 2 === 0 && !isNew)) {
+      votes.push(Math.min(wallMs, this.#own.slowestMs(VOTE_MS, -Infinity, nowMs)));
+    }
+    const medianMs = votes.toSorted((a, b) => a - b)[(votes.length - 1) >> 1] ?? wallMs;
+    return Math.abs(medianMs - wallMs) < SKEW_MS_MIN ? wallMs : medianMs;
+  }
+
+  /** Counts a peer's clock towards the agreed time. It was read since the monotonic `askedMs`. */
+  countVote(peer: BrokerId, wallMs: number, askedMs: number): void {
+    const nowMs = this.monotonicMs();
+    // A slow answer must not look like a different clock.
+    const offsetMs = Math.min(Math.max(this.wallMs() - nowMs, wallMs - nowMs), wallMs - askedMs);
+    this.#votes.set(peer, { offsetMs, untilMs: nowMs + VOTE_MS });
   }
 
   report(): ClockReport {

@@ -1,4 +1,5 @@
 import {
+  agreedWallMs,
   type Clock,
   CodedError,
   encodeUtf8,
@@ -96,7 +97,7 @@ export class ScheduleService {
     const placed = this.#find(queue, call);
     access.demand(call.principal, "produce", placed.topic.name);
     const [{ name, job }, { topicId }, rest] = [wanted, placed.topic, this.#remaining(call)];
-    const nowMs = partitionClock.wallMs();
+    const nowMs = agreedWallMs(partitionClock);
     const before = findSchedule(schedulesOf(placed.topic), { queue: placed.queue.number, name });
     const schedule = inPhaseWith(before, checkedSchedule(placed, wanted, nowMs));
     const warnings = reviewTiming(schedule.timing, before?.timing);

@@ -1,4 +1,4 @@
-import { CodedError, type Timers } from "@stratalog/base";
+import { agreedWallMs, CodedError, type Timers } from "@stratalog/base";
 import type { PartContext, PartOwner } from "@stratalog/partition";
 import type { QueueState } from "../../core/queue-state.ts";
 import {
@@ -75,7 +75,7 @@ export class LedSchedule {
 
   get status(): ScheduleStatus {
     const { definition, failure } = this;
-    const nowMs = this.#tools.context.clock.wallMs();
+    const nowMs = agreedWallMs(this.#tools.context.clock);
     const stored = this.#tools.markOf(this.#key);
     const isStarted = stored !== undefined && positionOf(stored, definition, nowMs) !== undefined;
     const mark = isStarted ? stored : startedMark(stored, definition, nowMs);
@@ -91,7 +91,7 @@ export class LedSchedule {
       // This broker's zone data may lack a zone that the broker which took the definition knew.
       this.#timetable ??= timetableOf(this.definition.timing);
       if (writer.isPending(this.#key)) return Infinity;
-      return this.#advance(this.#timetable, context.clock.wallMs());
+      return this.#advance(this.#timetable, agreedWallMs(context.clock));
     } catch (error) {
       this.#fail(error);
       return Infinity;
@@ -135,7 +135,7 @@ export class LedSchedule {
   }
 
   #handle(mark: ScheduleMark, due: DueTime, nowMs: number): void {
-    const { options, writer } = this.#tools;
+    const { context, options, writer } = this.#tools;
     const queue = options.queues().draftOf(this.definition.queue);
     if (queue === undefined) return;
     // Skips are log entries too, and would use up the reserve of a full disk.
@@ -152,7 +152,8 @@ export class LedSchedule {
       if (this.#isClosed) throw new CodedError("ABORTED", "the schedule has changed");
       return firedMark(mark, due, { addedMs: nowMs, offset });
     };
-    writer.append(this.#key, scheduledBatch(this.definition, due.timeMs, nowMs), markAt).then(
+    const batch = scheduledBatch(this.definition, due.timeMs, context.clock.wallMs());
+    writer.append(this.#key, batch, markAt).then(
       () => this.#count("added", due),
       (error: unknown) => this.#fail(error),
     );

@@ -1,4 +1,4 @@
-import { CodedError, type Deferred, deferred, PersistentMap } from "@stratalog/base";
+import { agreedWallMs, CodedError, type Deferred, deferred, PersistentMap } from "@stratalog/base";
 import type { Deadline, PartContext } from "@stratalog/partition";
 import type { PartitionSchedules } from "../../core/schedules/schedule.ts";
 import type { ScheduleMark } from "../../core/schedules/schedule-mark.ts";
@@ -119,7 +119,7 @@ export class ScheduleLeader implements ScheduleTools {
   *#rounds(): Iterator<void> {
     for (let round; (round = this.#nextRound) !== undefined; round.resolve()) {
       this.#nextRound = undefined;
-      if (this.#nextMs <= this.context.clock.wallMs()) {
+      if (this.#nextMs <= agreedWallMs(this.context.clock)) {
         this.#nextMs = Infinity;
         for (const key of this.schedules.keys()) this.#active.add(key);
       }
@@ -160,7 +160,7 @@ export class ScheduleLeader implements ScheduleTools {
     const { deadlines, clock } = this.context;
     if (this.#timer !== undefined) deadlines.remove(this.#timer);
     this.#timer = undefined;
-    const delayMs = wallMs - clock.wallMs();
+    const delayMs = wallMs - agreedWallMs(clock);
     if (delayMs > TIMER_MS_MAX || this.#isClosed) return;
     this.#timer = deadlines.add(Math.max(0, delayMs), () => {
       this.#timer = undefined;
