@@ -111,6 +111,13 @@ groups:
         annotations:
           summary: Jobs are waiting too long
           description: "A job in queue {{ $labels.queue }} has been waiting for {{ $value | humanizeDuration }}."
+      - alert: StratalogJobHangs
+        # A hung job raises no other alert if it only stops its schedule, or uses up maxRunning.
+        expr: max by (job, queue, topic) (stratalog_queue_oldest_lock_seconds) > 3600
+        for: 5m
+        annotations:
+          summary: A job is running too long
+          description: "A job in queue {{ $labels.queue }} has been running for {{ $value | humanizeDuration }}."
       - alert: StratalogJobsDead
         # Counts deaths and not dead jobs, which a queue may keep for weeks. A counter only appears
         # with its first death, which increase() does not see.

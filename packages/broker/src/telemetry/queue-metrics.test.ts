@@ -45,13 +45,15 @@ it("no kind of trouble hides another, and a scrape reads the queues once", async
     changed(led(`throttled${at}`, 9_000_000), { throttle: { reason: "rate" } }),
   ]);
   const failing = changed(led("failing", 0), { counts: { ...led("", 0).status.counts, dead: 1 } });
-  const read = vi.fn(() => [...crowd.flat(), failing, led("forgotten", 700_000)]);
+  const hung = changed(led("hung", 0), { oldestLockMs: 4_000_000 });
+  const read = vi.fn(() => [...crowd.flat(), failing, hung, led("forgotten", 700_000)]);
   const metrics = new BrokerMetrics();
   new QueueMetrics().addTo(metrics, { image: emptyImage, led: read });
   const text = await metrics.registry.metrics();
   expect(text).toContain('stratalog_queue_jobs{queue="failing",topic="t",state="dead"} 1');
   expect(text).toContain('stratalog_queue_oldest_job_seconds{queue="forgotten",topic="t"} 700');
-  expect(text.match(/^stratalog_queue_oldest_job_seconds/gm)).toHaveLength(1_002);
+  expect(text.match(/^stratalog_queue_oldest_job_seconds/gm)).toHaveLength(1_003);
+  expect(text).toContain('stratalog_queue_oldest_lock_seconds{queue="hung",topic="t"} 4000');
   await metrics.registry.metrics();
   expect(read).toHaveBeenCalledTimes(2);
 });

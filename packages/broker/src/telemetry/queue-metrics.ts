@@ -45,7 +45,7 @@ export class QueueMetrics {
       help:
         "Jobs by state in the partitions that this broker leads. Queue gauges cover the " +
         `${QUEUES_MAX} queues with the oldest jobs, and up to ${TROUBLED_QUEUES_MAX} each that ` +
-        "have dead jobs, are at a limit, or have kept a job waiting for a minute.",
+        "have dead jobs, are at a limit, or have kept a job waiting or locked for a minute.",
       labels: ["queue", "topic", "state"],
       read: () =>
         shown().flatMap(({ labels, counts }) =>
@@ -63,6 +63,15 @@ export class QueueMetrics {
           labels,
           value: oldestMs / 1_000,
         })),
+    });
+    metrics.addLabelledGauge({
+      name: "queue_oldest_lock_seconds",
+      help:
+        "The longest time for which a worker has been holding a job, in the partitions that this " +
+        "broker leads.",
+      labels: ["queue", "topic"],
+      read: () =>
+        shown().map(({ labels, oldestLockMs }) => ({ labels, value: oldestLockMs / 1_000 })),
     });
     metrics.addLabelledGauge({
       name: "queue_at_bound",
@@ -118,12 +127,16 @@ function mostPressing(led: Iterable<LedQueueStatus>) {
   const sums = Array.from(queues.values(), ({ labels, all }) => ({
     labels,
     ...sumOfStatuses(all),
+    oldestLockMs: Math.max(...all.map(({ oldestLockMs = 0 }) => oldestLockMs)),
   }));
   const byAge = sums.toSorted((a, b) => b.oldestMs - a.oldestMs);
   const waiting = byAge.filter(({ oldestMs }) => oldestMs >= LONG_WAIT_MS);
   const troubled = [
     sums.filter(({ counts }) => counts.dead > 0).toSorted((a, b) => b.counts.dead - a.counts.dead),
     byAge.filter(({ bounds }) => bounds.length > 0),
+    sums
+      .filter(({ oldestLockMs }) => oldestLockMs >= LONG_WAIT_MS)
+      .toSorted((a, b) => b.oldestLockMs - a.oldestLockMs),
     // A throttled queue raises no alert, but the rule has to know that it was throttled.
     waiting.filter(({ throttle }) => throttle === undefined),
     waiting.filter(({ throttle }) => throttle !== undefined),

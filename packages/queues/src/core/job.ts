@@ -178,6 +178,8 @@ export interface QueueStatus {
   readonly counts: Readonly<Record<JobState, number>>;
   /** How long the oldest waiting job has waited; 0 without one. */
   readonly oldestMs: number;
+  /** How long the oldest lock has been held. Only the status for metrics has it. */
+  readonly oldestLockMs?: number;
   /** Every job below this offset is done or dead. */
   readonly startOffset: number;
   /** Every job below this offset is done. */

@@ -116,6 +116,14 @@ export class LedQueue {
     return throttle === undefined ? status : { ...status, throttle };
   }
 
+  /** Neither a renewal nor a change of leader restarts the age of a lock. */
+  get oldestLockMs(): number {
+    const nowMs = this.#leader.context.clock.wallMs();
+    let sinceMs = nowMs;
+    for (const { takenMs } of this.draft.state.locks.values()) sinceMs = Math.min(sinceMs, takenMs);
+    return nowMs - sinceMs;
+  }
+
   get facts(): LeaderFacts {
     const { keyOrder, progress } = this.dispatcher;
     return {

@@ -235,7 +235,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
 
   status(queue: number): QueueStatus | undefined {
     const led = this.#lead()?.queues.get(queue);
-    return led && this.#withHold(queue, led.status);
+    return led && { ...this.#withHold(queue, led.status), oldestLockMs: led.oldestLockMs };
   }
 
   async peek(queue: number, request: PeekRequest): Promise<PeekedJobs> {
