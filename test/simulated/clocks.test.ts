@@ -170,3 +170,31 @@ it.each([
   await cluster.pass(50_000);
   expect(await counts()).toMatchObject({ dead: 0, waiting: 0 });
 });
+
+it.each([
+  ["jumps ahead", 3, 25, false],
+  ["is ahead at its start", 3, 25, true],
+  ["is behind", 3, -25, false],
+  ["jumps ahead without peers", 1, 25, false],
+])("a daily schedule runs on time if its leader's clock %s", async (_, brokers, hours, boots) => {
+  using cluster = new ClockCluster(testSeed(), brokers);
+  await cluster.open({}, {});
+  const queue = { name: "mail" };
+  const dueMs = Math.floor(cluster.machine(1).node.clock.wallMs() / 1_000) * 1_000 + MINUTE_MS;
+  const due = new Date(dueMs);
+  const cron = `${due.getUTCSeconds()} ${due.getUTCMinutes()} ${due.getUTCHours()} * * *`;
+  const daily = { name: "daily", cron, job: { key: null, value: null, headers: [] } };
+  const { partition } = await cluster.settled(cluster.services.schedules.set(queue, daily, CALL));
+  const status = async () =>
+    (await cluster.settled(cluster.services.schedules.list(queue, CALL))).schedules[0]?.status;
+  const leader = present(cluster.leaderId(partition), "a leader");
+  if (boots) await restart(cluster, () => cluster.setClocks(hours, [leader]));
+  else cluster.setClocks(hours, [leader]);
+  await cluster.pass(40_000);
+  expect(await status()).toMatchObject({ runCount: 0, nextMs: dueMs });
+  await cluster.pass(25_000);
+  expect(await status()).toMatchObject({ runCount: 1, lastRun: { scheduledMs: dueMs } });
+  cluster.setClocks(0);
+  await cluster.pass(2_000);
+  expect(await status()).toMatchObject({ runCount: 1, nextMs: dueMs + 24 * 60 * MINUTE_MS });
+});
