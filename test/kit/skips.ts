@@ -19,6 +19,7 @@ export type Need =
   | "runtimes"
   | "s3"
   | "slow"
+  | "promtool"
   | "python"
   | "release"
   | "registry";
