@@ -255,6 +255,7 @@ export const CLIENT_ROWS: Readonly<Record<string, CallRow>> = {
   "Queue.counts": reads((o, scene) => queue(scene).counts(o)),
   "Queue.peek": reads((o, scene) => queue(scene).peek(o)),
   "Queue.get": reads((o, scene) => queue(scene).get("0/0", o)),
+  "Queue.wait": reads((o, scene) => queue(scene).wait("0/1000000", o)),
   "Queue.cancel": hasDryRun((o, scene) => queue(scene).cancel({ partition: 0, offset: 0 }, o)),
   "Queue.revive": hasDryRun(
     (o, scene) => queue(scene).revive({ max: 1, ...o }),

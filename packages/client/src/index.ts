@@ -93,7 +93,9 @@ export type {
 } from "./io/queue/job-reference.ts";
 export type {
   AddedJob,
+  EndedJob,
   FinishedJob,
+  JobOutcome,
   JobLocation,
   JobStatus,
   UnfinishedJob,

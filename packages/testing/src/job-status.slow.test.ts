@@ -68,7 +68,12 @@ describe("get", { timeout: 60_000 }, () => {
     expect(await queue.get(job.address)).toMatchObject({ state: "dead", error: { message: "no" } });
     expect(await queue.cancel("0/0")).toBe("cancelled");
     await log.admin().deleteRecords("life", { before: "latest" });
-    expect(await queue.get(added)).toEqual({ ...added, address: "0/0", state: "finished" });
+    expect(await queue.get(added)).toEqual({
+      ...added,
+      address: "0/0",
+      state: "finished",
+      outcome: "dead",
+    });
     expect([await queue.get("0/1"), await queue.get("9/0")]).toEqual([undefined, undefined]);
   });
 

@@ -161,6 +161,7 @@ function queueRows({ name }: Subject): GrpcRows["QueueService"] {
     reviveJobs: [["consume", { ...queue, dryRun: true }]],
     purgeJobs: [["deleteOffsets", { ...queue, dryRun: true }]],
     getJob: [["seeOffsets", { ...queue, withoutRecord: true, job: { offset: 1_000_000 } }]],
+    waitJobs: [["seeOffsets", { ...queue, ranges: [{ offset: 1_000_000 }] }]],
     cancelJobs: [["consume", { ...queue, job: { offset: 1_000_000 }, abort: true }]],
     cancelJob: [["consume", { ...queue, job: { offset: 1_000_000 } }]],
     setSchedule: [["write", { ...queue, name, cron: "never" }, { meets: "INVALID_REQUEST" }]],

@@ -42,6 +42,8 @@ export interface AnyCall<S extends ServiceName, M extends UnaryName<S>> {
   readonly order?: "last-good" | "rotate";
   /** Timeout for one broker in the first round of a read; doubles with each round. Default 2,000. */
   readonly attemptTimeoutMs?: number;
+  /** For a long poll: how long the broker may wait on purpose, which is no reason for a warning. */
+  readonly maxWaitMs?: number;
   /** Brokers answer it from memory, so the default of that timeout follows their recent answers. */
   readonly isLookUp?: boolean;
   /** Gets the failure of each round, for a caller that may stop waiting before the call ends. */
@@ -260,7 +262,7 @@ export class Cluster {
       const what = error?.message ?? `no response to ${String(call.method)} yet`;
       this.waits.note(isUnreachable ? "brokers" : String(call.method), what, startMs);
     };
-    const noteTimer = timers.after(WAIT_LOGGED_MS, noteWait);
+    const noteTimer = timers.after(WAIT_LOGGED_MS + (call.maxWaitMs ?? 0), noteWait);
     const deadlineMs = startMs + budgetMs;
     const leftMs = (): number => {
       const contactMs = this.firstContact.limitMs(budgetMs, error);

@@ -28,6 +28,7 @@ const EFFECTS = {
   QueueService: {
     describeQueue: "read",
     getJob: "read",
+    waitJobs: "read",
     getQueueActivity: "read",
     listQueues: "read",
     listSchedules: "read",

@@ -65,6 +65,11 @@ export interface QueueService {
   /** Tells what has become of one job. It needs feature level 4. */
   readonly getJob: UnaryMethod<GetJobRequest, GetJobResponse>;
   /**
+   * Tells how jobs of one partition have ended, with an optional long poll until one of them has.
+   * It is safe to send again after any failure, and needs feature level 5.
+   */
+  readonly waitJobs: UnaryMethod<WaitJobsRequest, WaitJobsResponse>;
+  /**
    * Creates or replaces a schedule, which adds a job at regular times. An unchanged definition
    * changes nothing, so it is safe to send again. Schedules need feature level 4.
    */
@@ -964,6 +969,63 @@ export interface GetJobResponse {
   readonly job: QueuedJob | null;
   /** The topic of the job. */
   readonly topic: string;
+  /** For a finished or dead job: as in EndedJobs. Empty before 0.5.0. */
+  readonly outcome: string;
+}
+
+/** Jobs at consecutive offsets to wait for. */
+export interface AwaitedJobs {
+  /** Offset of the first job. */
+  readonly offset: number;
+  /** Number of jobs. 0: the default of 1. */
+  readonly count: number;
+}
+
+/** Asks how jobs have ended. */
+export interface WaitJobsRequest {
+  /** Name of the queue. */
+  readonly queue: string;
+  /** Its topic, as in TakeRequest. */
+  readonly topic: string;
+  /** As in WorkOpen. */
+  readonly queueId: string;
+  /** Number of the partition. */
+  readonly partition: number;
+  /** 1 to 10,000 jobs, in any order. */
+  readonly ranges: readonly AwaitedJobs[];
+  /** Milliseconds to wait while none of the jobs has ended, as in TakeRequest. */
+  readonly maxWaitMs: number;
+  /**
+   * A random id of at most 128 characters. A call ends the wait of an earlier one with the same id, so a
+   * client can change its ranges without cancelling calls. Empty: the call ends no other.
+   */
+  readonly waiter: string;
+}
+
+/** The requested jobs that have ended. */
+export interface WaitJobsResponse {
+  /** By offset. Empty when the wait is over and all jobs are unfinished. */
+  readonly ended: readonly EndedJobs[];
+  /** The broker that leads the partition. Asking it saves a hop. */
+  readonly leader: number;
+}
+
+/** Jobs at consecutive offsets that have ended in the same way. */
+export interface EndedJobs {
+  /** Offset of the first job. */
+  readonly offset: number;
+  /** Number of jobs. */
+  readonly count: number;
+  /**
+   * Only "done" is a success. The others are "dead"; "cancelled", also by a purge; "replaced" by a
+   * job with the same key; "lost" with its record; "unknown", when the queue does not remember; and
+   * "not-found", when there is no such record or its transaction was aborted.
+   */
+  readonly outcome: string;
+  /**
+   * The last failure of a dead job that is still in the queue. The message is as in GetJobResponse.
+   */
+  readonly failure: JobFailure | null;
 }
 
 /** A change of a queue to check. */

@@ -18,7 +18,7 @@ const TYPES = [
   "due",
   "revive",
   "skip",
-  // The rest need feature level 4. Two encode a "take" with its `start`, and "crash" encodes a
+  // These need feature level 4. Two encode a "take" with its `start`, and "crash" encodes a
   // "back" with `isCrash`.
   "take-at-once",
   "take-ahead",
@@ -28,7 +28,9 @@ const TYPES = [
   "replace",
   "abort",
   "throttle",
-  // A "take" with its `start` and `workerId`. It needs feature level 5.
+  // The rest need feature level 5.
+  "outcomes",
+  // A "take" with its `start` and `workerId`.
   "take-by",
 ] as const;
 /** The last two need feature level 4. */
@@ -90,6 +92,7 @@ export function writeChange(writer: VarintWriter, change: QueueChange): void {
         .flag(change.shiftMs < 0)
         .number(Math.abs(change.shiftMs));
       return;
+    case "outcomes":
     case "drop":
     case "done":
     case "abort":
@@ -123,6 +126,8 @@ function readChange(reader: VarintReader): QueueChange {
       return { type, queue, offset: reader.number(), isOrderedByKey: reader.flag() };
     case "drop":
       return { type, queue };
+    case "outcomes":
+      return { type, queue: 0 };
     case "scan": {
       const runs = readRanges(reader).map((range) => readRun(reader, range));
       return { type, queue, runs, endOffset: reader.number() };

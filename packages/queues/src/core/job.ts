@@ -202,3 +202,27 @@ export type JobEvent =
   | "dead"
   | "evicted"
   | "lost";
+
+/** The index of an outcome in this list is its stored number, so the order must not change. */
+export const JOB_OUTCOMES = [
+  "done",
+  "dead",
+  "cancelled",
+  "replaced",
+  "lost",
+  "unknown",
+  "not-found",
+] as const;
+
+/** How a job has ended. "not-found": there is no such record, or its transaction was aborted. */
+export type JobOutcome = (typeof JOB_OUTCOMES)[number];
+
+/** Consecutive jobs with the same outcome. */
+export interface OutcomeRange extends JobRange {
+  readonly outcome: JobOutcome;
+}
+
+/** Only a dead job that is still in its queue has a `failure`. */
+export interface EndedRange extends OutcomeRange {
+  readonly failure?: JobFailure | undefined;
+}

@@ -26,7 +26,11 @@ export type JobChange =
   | { readonly type: "begin"; readonly ranges: Ranges }
   /** These locked jobs are cancelled. The leader removes each when it leaves its lock. */
   | { readonly type: "abort"; readonly ranges: Ranges }
-  /** The jobs are done, cancelled or purged. One that is not scanned yet is skipped by the scan. */
+  /**
+   * The jobs leave the queue, and their state gives the reason. A locked job has succeeded unless
+   * it is aborted, so only its holder's report may lead to this change. A dead job stays dead, and
+   * any other is cancelled. One that is not scanned yet is skipped by the scan.
+   */
   | { readonly type: "done"; readonly ranges: Ranges }
   /**
    * Other jobs have taken the keys of these. Locked and dead jobs become superseded, and the others
@@ -67,6 +71,8 @@ export interface ClockChange {
 export type QueueChange = { readonly queue: number } & (
   | { readonly type: "open"; readonly offset: number; readonly isOrderedByKey: boolean }
   | { readonly type: "drop" }
+  /** From here on all queues keep the outcomes of their jobs. It needs feature level 5. */
+  | { readonly type: "outcomes"; readonly queue: 0 }
   | ClockChange
   | ThrottleChange
   | JobChange

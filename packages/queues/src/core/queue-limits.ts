@@ -34,6 +34,12 @@ export const PROGRESS_BYTES_MAX = 1_024;
 export const PROGRESS_JOBS_MAX = 10_000;
 /** How many jobs of a queue can be aborted and still locked in one partition. */
 export const ABORTED_JOBS_MAX = 10_000;
+/** How many jobs one call can wait for. */
+export const WAIT_JOBS_MAX = 10_000;
+/** How many calls can wait for the jobs of one partition. */
+export const WAIT_CALLS_MAX = 10_000;
+/** How many ranges those calls can have together. */
+export const AWAITED_RANGES_MAX = 100_000;
 
 // Every replica enforces the limits below when it applies a change, so changing one needs a new
 // feature level.
@@ -42,3 +48,7 @@ export const ABORTED_JOBS_MAX = 10_000;
 export const FAILURES_MAX = 10_000;
 /** How many different failure codes a queue keeps. Further codes are dropped with their message. */
 export const CODES_MAX = 255;
+/** How many ranges the outcome tables of a partition list. */
+export const OUTCOME_RANGES_MAX = 100_000;
+/** How many of those ranges are stored, and later forgotten, together. */
+export const OUTCOME_PAGE_RANGES = 1_000;

@@ -1,6 +1,7 @@
 import { present } from "@stratalog/base";
+import { OutcomeTable } from "./outcomes/outcome-table.ts";
 import { needsExtendedFormat, type QueueChange } from "./queue-change.ts";
-import { FAILURES_MAX } from "./queue-limits.ts";
+import { FAILURES_MAX, OUTCOME_RANGES_MAX } from "./queue-limits.ts";
 import { QueueState } from "./queue-state.ts";
 import { ThrottleStates } from "./throttle/throttle-states.ts";
 
@@ -18,6 +19,8 @@ export class QueueSet {
    * True once any change has needed the extended format. Releases before 0.4.0 cannot read that.
    */
   usesExtendedFormat = false;
+  /** True once every queue has an outcome table. Releases before 0.5.0 cannot read that. */
+  keepsOutcomes = false;
 
   /** What counts against `entriesMax`, which limits the size of the snapshot. */
   get entryCount(): number {
@@ -45,6 +48,7 @@ export class QueueSet {
     clone.clockMs = this.clockMs;
     clone.throttles = ThrottleStates.restore(this.throttles.chunk);
     clone.usesExtendedFormat = this.usesExtendedFormat;
+    clone.keepsOutcomes = this.keepsOutcomes;
     return clone;
   }
 
@@ -59,6 +63,10 @@ export class QueueSet {
     if (change.type === "open") {
       this.queues.set(change.queue, new QueueState(change.offset, change.isOrderedByKey));
       this.lastNumber = Math.max(this.lastNumber, change.queue);
+      if (this.keepsOutcomes) this.#beginOutcomes();
+    } else if (change.type === "outcomes") {
+      this.keepsOutcomes = this.usesExtendedFormat = true;
+      this.#beginOutcomes();
     } else if (change.type === "drop") {
       this.queues.delete(change.queue);
       this.throttles.drop(change.queue);
@@ -70,10 +78,25 @@ export class QueueSet {
       this.usesExtendedFormat = true;
       for (const { jobs } of this.queues.values()) jobs.shiftBackoffs(change.shiftMs);
     } else {
-      present(this.queues.get(change.queue), "the queue of a change").apply(change);
+      const state = present(this.queues.get(change.queue), "the queue of a change");
+      const listedCount = state.outcomes?.size;
+      state.apply(change);
+      if (state.outcomes?.size !== listedCount) this.#limitOutcomes();
       this.usesExtendedFormat ||= needsExtendedFormat(change);
       if (change.type === "take") this.lastToken = change.token;
       if (change.type === "back") this.#limitFailures();
+    }
+  }
+
+  #beginOutcomes(): void {
+    for (const state of this.queues.values()) state.outcomes ??= new OutcomeTable(state.scannedTo);
+  }
+
+  /** Enforces `OUTCOME_RANGES_MAX` at the expense of the queue that lists the most. */
+  #limitOutcomes(): void {
+    while (this.#sum(({ outcomes }) => outcomes?.size ?? 0) > OUTCOME_RANGES_MAX) {
+      const all = [...this.queues.values()].flatMap(({ outcomes }) => outcomes ?? []);
+      all.reduce((most, each) => (each.size > most.size ? each : most)).forgetOldest();
     }
   }
 

@@ -2,6 +2,8 @@ import { laterRelease, present } from "@stratalog/base";
 import { Failures } from "./failures.ts";
 import { STORED_STARTS } from "./job.ts";
 import { JobTable } from "./job-table.ts";
+import { OutcomePage } from "./outcomes/outcome-page.ts";
+import { OutcomeTable } from "./outcomes/outcome-table.ts";
 import { QueueSet } from "./queue-set.ts";
 import { QueueState } from "./queue-state.ts";
 import { RunBlock } from "./run-block.ts";
@@ -13,6 +15,8 @@ type Chunks = ReadonlyMap<string, Uint8Array>;
 const FIRST_VERSION = 1;
 /** Feature level 4. Adds `clockMs`, the `start` of locks, wide rows, suspicions and newer states. */
 const EXTENDED_VERSION = 2;
+/** Feature level 5. Adds the outcome tables, with "<number>.outcomes.<id>" for each page. */
+const OUTCOMES_VERSION = 3;
 const ROOT = "root";
 /** Present only in the extended format, once a queue has had a rate or a hold. */
 const THROTTLES = "throttles";
@@ -26,7 +30,8 @@ const WORKER_IDS = "workers";
  */
 export function saveQueues(set: QueueSet): Chunks {
   const chunks = new Map<string, Uint8Array>();
-  const version = set.usesExtendedFormat ? EXTENDED_VERSION : FIRST_VERSION;
+  const earlierVersion = set.usesExtendedFormat ? EXTENDED_VERSION : FIRST_VERSION;
+  const version = set.keepsOutcomes ? OUTCOMES_VERSION : earlierVersion;
   const root = new VarintWriter().number(version).number(set.lastNumber).number(set.lastToken);
   if (set.usesExtendedFormat) root.number(set.clockMs);
   root.number(set.queues.size);
@@ -51,6 +56,12 @@ export function saveQueues(set: QueueSet): Chunks {
       chunks.set(`${number}.${id}`, chunk);
     }
     chunks.set(`${number}.failures`, state.failures.chunk);
+    if (state.outcomes === undefined) continue;
+    root.number(state.outcomes.knownFrom).number(state.outcomes.pages.length);
+    for (const { id, chunk } of state.outcomes.pages) {
+      root.number(id);
+      chunks.set(`${number}.outcomes.${id}`, chunk);
+    }
   }
   const allLocks = [...set.queues.values()].flatMap(({ locks }) => [...locks.values()]);
   if (allLocks.some(({ workerId }) => workerId !== undefined)) {
@@ -67,12 +78,13 @@ export function restoreQueues(chunks: Chunks): QueueSet {
   const chunkOf = (name: string) => present(chunks.get(name), `the chunk ${name} of the queues`);
   const root = new VarintReader(chunkOf(ROOT));
   const version = root.number();
-  if (version !== FIRST_VERSION && version !== EXTENDED_VERSION) {
+  if (version < FIRST_VERSION || version > OUTCOMES_VERSION) {
     throw laterRelease("the state of a partition's queues");
   }
   const workerIds = chunks.has(WORKER_IDS) ? new VarintReader(chunkOf(WORKER_IDS)) : undefined;
   const set = new QueueSet();
-  set.usesExtendedFormat = version === EXTENDED_VERSION;
+  set.usesExtendedFormat = version >= EXTENDED_VERSION;
+  set.keepsOutcomes = version >= OUTCOMES_VERSION;
   set.lastNumber = root.number();
   set.lastToken = root.number();
   if (set.usesExtendedFormat) set.clockMs = root.number();
@@ -97,6 +109,11 @@ export function restoreQueues(chunks: Chunks): QueueSet {
     });
     state.jobs = new JobTable(blocks);
     state.failures = Failures.restore(chunkOf(`${number}.failures`));
+    if (set.keepsOutcomes) {
+      const [knownFrom, ids] = [root.number(), root.list(() => root.number())];
+      const pages = ids.map((id) => OutcomePage.restore(id, chunkOf(`${number}.outcomes.${id}`)));
+      state.outcomes = new OutcomeTable(knownFrom, pages);
+    }
     set.queues.set(number, state);
   }
   set.throttles = ThrottleStates.restore(chunks.get(THROTTLES));

@@ -1,8 +1,9 @@
 import { present } from "@stratalog/base";
 import { Failures } from "./failures.ts";
-import type { JobRange, JobStart } from "./job.ts";
+import type { JobOutcome, JobRange, JobStart } from "./job.ts";
 import { endOf, type JobRun, lockTokenOf, survivesReplacement, SUSPICION } from "./job-run.ts";
 import { JobTable } from "./job-table.ts";
+import type { OutcomeTable } from "./outcomes/outcome-table.ts";
 import type { JobChange } from "./queue-change.ts";
 
 /** The lock that one `take` has created. It ends when its last job leaves it. */
@@ -20,7 +21,7 @@ export interface Lock {
 /**
  * The replicated state of one queue in one partition.
  *
- * Invariant: a job below `scannedTo` that has no run is done.
+ * Invariant: a job below `scannedTo` that has no run has left the queue, and `outcomes` tells how.
  */
 export class QueueState {
   readonly isOrderedByKey: boolean;
@@ -35,6 +36,8 @@ export class QueueState {
   cancelled = new Set<number>();
   /** Cancelled jobs that are still locked. */
   aborted = new Set<number>();
+  /** Undefined until the change "outcomes". */
+  outcomes: OutcomeTable | undefined;
 
   constructor(offset: number, isOrderedByKey: boolean) {
     this.scannedTo = offset;
@@ -55,6 +58,7 @@ export class QueueState {
     clone.locks = new Map([...this.locks].map(([token, lock]) => [token, { ...lock }]));
     clone.cancelled = new Set(this.cancelled);
     clone.aborted = new Set(this.aborted);
+    clone.outcomes = this.outcomes?.clone();
     return clone;
   }
 
@@ -87,9 +91,9 @@ export class QueueState {
             this.cancelled.add(at);
           }
         }
-        return this.#remove(change.ranges);
+        return this.#done(change.ranges);
       case "replace":
-        for (const range of change.ranges) this.jobs.update(range, (run) => this.#replaced(run));
+        for (const range of change.ranges) this.#replace(range);
         return;
       case "back":
         return this.#update(change.ranges, (run) => {
@@ -112,8 +116,11 @@ export class QueueState {
   }
 
   #scan(runs: readonly JobRun[], endOffset: number): void {
+    let gapFrom = this.scannedTo;
     for (const run of runs) {
       if (run.offset >= this.scannedTo) {
+        this.#noteGap(gapFrom, run.offset, "not-found");
+        gapFrom = endOf(run);
         this.jobs.append(run);
         continue;
       }
@@ -121,13 +128,50 @@ export class QueueState {
         known.state === "folded" ? { ...run, offset: known.offset, count: known.count } : known,
       );
     }
+    this.#noteGap(gapFrom, endOffset, "not-found");
     this.#remove(this.#advance(endOffset));
+  }
+
+  #done(ranges: readonly JobRange[]): void {
+    // Removing a job also takes it out of `aborted`, so the aborted ones must be told apart first.
+    if (this.aborted.size > 0) {
+      const aborted: JobRange[] = [];
+      for (const range of ranges) {
+        for (let { offset } = range; offset < endOf(range); offset++) {
+          if (this.aborted.has(offset)) aborted.push({ offset, count: 1 });
+        }
+      }
+      this.#remove(aborted, (run) => this.outcomes?.add(run, "cancelled"));
+    }
+    this.#remove(ranges, (run) => this.outcomes?.add(run, this.#outcomeOfDone(run)));
+  }
+
+  #outcomeOfDone({ state }: JobRun): JobOutcome {
+    if (state === "locked") return "done";
+    return state === "dead" ? "dead" : "cancelled";
+  }
+
+  #replace(range: JobRange): void {
+    this.jobs.update(range, (run) => this.#replaced(run));
+    // The scan in the same command has left out the jobs that were replaced before they had a run.
+    for (const known of this.outcomes?.within(range.offset, endOf(range)) ?? []) {
+      if (known.outcome === "not-found") this.outcomes?.add(known, "replaced");
+    }
+  }
+
+  /** Lists records that `scannedTo` is about to pass although they have no run. */
+  #noteGap(offset: number, end: number, outcome: JobOutcome): void {
+    if (offset < end) this.outcomes?.add({ offset, count: end - offset }, outcome);
   }
 
   #skip(offset: number): void {
     const unscannedCount = Math.max(0, offset - this.scannedTo);
+    this.#noteGap(this.scannedTo, offset, "lost");
     this.lostCount += unscannedCount - this.#advance(offset).length;
-    this.#remove([{ offset: 0, count: offset }], (run) => (this.lostCount += run.count));
+    this.#remove([{ offset: 0, count: offset }], (run) => {
+      this.lostCount += run.count;
+      this.outcomes?.add(run, run.state === "dead" ? "dead" : "lost");
+    });
   }
 
   /** Raises `scannedTo`, and returns the cancelled jobs that it has passed. */
@@ -139,6 +183,7 @@ export class QueueState {
       this.cancelled.delete(cancelled);
       passed.push({ offset: cancelled, count: 1 });
     }
+    for (const job of passed) this.outcomes?.add(job, "cancelled");
     return passed;
   }
 
@@ -156,6 +201,7 @@ export class QueueState {
   #replaced(run: JobRun): JobRun | undefined {
     if (survivesReplacement(run)) return { ...run, isSuperseded: true };
     this.failures.remove(run);
+    this.outcomes?.add(run, "replaced");
     return undefined;
   }
 

@@ -3,6 +3,7 @@ import { scanPlainBatch } from "../core/batch-scan.ts";
 import { viewsOf } from "../core/inspection.ts";
 import type { JobView } from "../core/job.ts";
 import { sliceOf } from "../core/job-run.ts";
+import { outcomeOf } from "../core/outcomes/ended-jobs.ts";
 import type { LookedUpJob } from "../ports/partition-queues.ts";
 import type { LeaderTools, LedQueue } from "./led-queue.ts";
 
@@ -17,7 +18,8 @@ export async function lookUpJob(
 ): Promise<LookedUpJob> {
   const { state } = queue.draft;
   const { log, transactions } = leader.context.state;
-  if (offset >= log.nextOffset) return { type: "none" };
+  const outcome = state.outcomes && outcomeOf(state, offset);
+  if (offset >= log.nextOffset || outcome === "not-found") return { type: "none" };
   const run = state.jobs.runOf(offset);
   const isGone = run === undefined && (offset < state.scannedTo || state.cancelled.has(offset));
   // A folded run has neither the due time nor the priority of each of its jobs.
@@ -28,7 +30,9 @@ export async function lookUpJob(
     : hasRecord || known === undefined;
   const stored = needsBatch ? await batchWith(leader, offset) : undefined;
   if (stored !== undefined && transactions.isAborted(stored)) return { type: "none" };
-  if (isGone || offset < leader.context.state.startOffset) return { type: "finished", offset };
+  if (isGone || offset < leader.context.state.startOffset) {
+    return { type: "finished", offset, outcome };
+  }
   const plain = stored && (await leader.records.plain(stored));
   const job = known ?? viewOfRecord(offset, plain, leader.context.clock.wallMs());
   const cutter = hasRecord && plain !== undefined ? BatchCutter.of(plain) : undefined;

@@ -8,6 +8,7 @@ import { QUEUE_LIMITS, type QueueLimits } from "../core/queue-limits.ts";
 import type { QueueSet } from "../core/queue-set.ts";
 import type { BackoffClock } from "./backoff-clock.ts";
 import { type Inflate, JobRecords } from "./job-records.ts";
+import { JobWaits } from "./job-waits.ts";
 import { type LeaderTools, LedQueue } from "./led-queue.ts";
 import { CommandStream } from "./command-stream.ts";
 
@@ -26,6 +27,8 @@ export interface QueueOptions {
   ) => void;
   /** Whether the cluster's feature level allows the extended format. Default: it does not. */
   readonly allowsExtendedFormat?: () => boolean;
+  /** Whether it allows outcome tables. Default: it does not. */
+  readonly allowsOutcomes?: () => boolean;
   readonly limits?: Partial<QueueLimits>;
 }
 
@@ -45,6 +48,7 @@ export class QueueLeader implements LeaderTools {
   readonly random: Random;
   readonly commands: CommandStream;
   readonly records: JobRecords;
+  readonly waits: JobWaits;
   readonly draft: QueueSet;
   readonly steadyMs: () => number;
   readonly #options: QueueOptions;
@@ -77,6 +81,7 @@ export class QueueLeader implements LeaderTools {
     this.random = options.random;
     this.commands = new CommandStream(context, () => this.wake());
     this.records = new JobRecords(context.state, options.inflate);
+    this.waits = new JobWaits(context);
     this.#options = options;
     this.#limits = { ...QUEUE_LIMITS, ...options.limits };
     this.draft = inherited.draft;
@@ -168,6 +173,7 @@ export class QueueLeader implements LeaderTools {
     for (const queue of this.#queues.values()) queue.close();
     this.#setDueTimer(Infinity);
     this.commands.close();
+    this.waits.close();
   }
 
   #scanProposed(): void {
@@ -197,7 +203,8 @@ export class QueueLeader implements LeaderTools {
       hasWork ||= queue.hasWork;
     }
     if (hasWork) this.#onWork();
-    this.commands.flush("awaited");
+    // No call waits for the commit of a replacement or an expiry, but either can end a wait.
+    this.commands.flush(this.waits.isEmpty ? "awaited" : "all");
     this.#setDueTimer(dueMs);
   }
 
@@ -247,6 +254,11 @@ export class QueueLeader implements LeaderTools {
   }
 
   #decide(change: QueueChange): void {
+    // Replicas learn of a feature level at different times, so the switch goes through the log.
+    const isBeforeSwitch = !this.draft.keepsOutcomes && change.type !== "outcomes";
+    if (isBeforeSwitch && this.#options.allowsOutcomes?.() === true) {
+      this.#decide({ type: "outcomes", queue: 0 });
+    }
     if (change.type === "back" && BACKOFF_STATES.includes(change.state)) {
       this.#checkClock("beginning");
     }

@@ -36,6 +36,8 @@ import type {
   PeekRequest,
   TakenJobs,
   TakeRequest,
+  WaitAnswer,
+  WaitRequest,
 } from "../ports/partition-queues.ts";
 import { BackoffClock, type ClockReading } from "./backoff-clock.ts";
 import type { LedQueue } from "./led-queue.ts";
@@ -154,14 +156,17 @@ export class QueuePart implements KeyedPart, PartitionQueues {
 
   applyCommand({ payload, index, term }: Frame): void {
     const set = (this.#committed ??= new QueueSet());
+    const waits = this.#leader?.waits.isEmpty === false ? this.#leader.waits : undefined;
     let hasAborts = false;
     for (const change of readChanges(payload)) {
       hasAborts ||= change.type === "abort";
       if (change.type === "open") this.backup.onOpening(change.queue, change.offset);
+      waits?.beforeChange(set, change);
       set.apply(change);
       if (change.type === "clock") this.#noteReading();
       if (change.type === "throttle") this.#steadyReadAtMs = this.#context.clock.monotonicMs();
     }
+    waits?.afterCommand(set);
     if (hasAborts) for (const callback of this.#abortCallbacks ?? []) callback();
     if (term === this.#leader?.term) this.#leader.commands.onApplied(index, payload.length);
   }
@@ -266,6 +271,12 @@ export class QueuePart implements KeyedPart, PartitionQueues {
 
   async get(queue: number, job: JobSelector, { hasRecord = false }): Promise<LookedUpJob> {
     return await this.#operations(queue).get(job, hasRecord);
+  }
+
+  async wait(queue: number, request: WaitRequest): Promise<WaitAnswer> {
+    // A deposed leader would not know of a new job, or that a dead one was revived.
+    await this.#serve(queue).leader.commands.confirmed();
+    return await this.#serve(queue).leader.waits.wait(this.#committed, queue, request);
   }
 
   abortedJobs(queue: number): readonly AbortedJob[] {

@@ -20,7 +20,7 @@ interface ScannerTools {
 
 /**
  * Turns the records below the stable offset into jobs of one queue, one read at a time. An aborted
- * record never becomes a job, and so counts as done. Only `scanProposed` passes that offset.
+ * record never becomes a job. Only `scanProposed` passes that offset.
  */
 export class Scanner {
   readonly #context: PartContext;

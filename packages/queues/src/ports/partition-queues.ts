@@ -2,7 +2,10 @@ import type {
   AbortedJob,
   CancelOptions,
   CancelOutcome,
+  EndedRange,
   JobFilter,
+  JobOutcome,
+  JobRange,
   JobSelector,
   JobStart,
   JobView,
@@ -68,6 +71,8 @@ export interface PartitionQueues {
   cancelJobs(queue: number, job: JobSelector, options: CancelOptions): Promise<CancelOutcome>;
   /** Looks up one job, also if its record has not been scanned. A key names its newest job. */
   get(queue: number, job: JobSelector, options: { hasRecord: boolean }): Promise<LookedUpJob>;
+  /** Resolves with the jobs that have ended, as soon as there is one or the time is up. */
+  wait(queue: number, request: WaitRequest): Promise<WaitAnswer>;
   /** The aborted jobs that are still locked, in the committed state. Any replica answers. */
   abortedJobs(queue: number): readonly AbortedJob[];
   /** Calls back when an abort has committed. Returns a function that unsubscribes. */
@@ -120,8 +125,25 @@ export interface TakenJobs {
 /** "none": there is no such record, its transaction was aborted, or the key has no job. */
 export type LookedUpJob =
   | { readonly type: "none" }
-  | { readonly type: "finished"; readonly offset: number }
+  | {
+      readonly type: "finished";
+      readonly offset: number;
+      readonly outcome?: JobOutcome | undefined;
+    }
   | { readonly type: "found"; readonly job: JobView; readonly batch?: Uint8Array | undefined };
+
+export interface WaitRequest {
+  /** Ascending and without overlap, with at most `WAIT_JOBS_MAX` jobs. */
+  readonly ranges: readonly JobRange[];
+  readonly maxWaitMs: number;
+  /** A call supersedes the one that waits under the same id. */
+  readonly waiter?: string | undefined;
+}
+
+export interface WaitAnswer {
+  readonly ended: readonly EndedRange[];
+  readonly isSuperseded?: boolean | undefined;
+}
 
 export interface PeekRequest extends JobFilter {
   readonly maxJobs: number;

@@ -42,6 +42,7 @@ export interface TestJob {
 }
 
 type BatchOptions = ConstructorParameters<typeof BatchBuilder>[0];
+type Level = { readonly allowsExtendedFormat: boolean; readonly allowsOutcomes?: boolean };
 type Phase = "open" | "committing" | "aborting";
 
 /** A batch of jobs. */
@@ -67,7 +68,7 @@ export function testPart(
   context: PartContext,
   time: ManualTime,
   limits?: Partial<QueueLimits>,
-  level = { allowsExtendedFormat: true },
+  level: Level = { allowsExtendedFormat: true },
 ) {
   return new QueuePart(context, {
     timers: time,
@@ -75,6 +76,7 @@ export function testPart(
     inflate: (batch) => batchTasks.recode(batch, Infinity),
     limits: limits ?? {},
     allowsExtendedFormat: () => level.allowsExtendedFormat,
+    allowsOutcomes: () => level.allowsOutcomes ?? level.allowsExtendedFormat,
   });
 }
 
@@ -102,7 +104,7 @@ export class QueueHarness {
   static async open(
     queue: Partial<QueueDefinition> = {},
     limits?: Partial<QueueLimits>,
-    level = { allowsExtendedFormat: true },
+    level: Level = { allowsExtendedFormat: true },
   ) {
     const time = new ManualTime();
     let context: PartContext | undefined;

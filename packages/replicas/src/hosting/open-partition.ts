@@ -74,6 +74,7 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
   const queueOptions = {
     ...options.queues,
     allowsExtendedFormat: () => featureLevel() >= LEVEL.jobMarks,
+    allowsOutcomes: () => featureLevel() >= LEVEL.jobOutcomes,
   };
   return async (place) => {
     const { group, partition: number } = place.partition;

@@ -1,7 +1,7 @@
 // The calls by which any broker lets a partition's leader do what an operator asked of a queue.
 import { type OptionalShape, type Shape, shape, ShapeError } from "@stratalog/base";
 import { groupShape } from "@stratalog/metadata";
-import { CANCEL_OUTCOMES, JOB_STATES } from "@stratalog/queues";
+import { CANCEL_OUTCOMES, JOB_OUTCOMES, JOB_STATES } from "@stratalog/queues";
 import { declareCall, EMPTY_BODY, jsonBody } from "@stratalog/raft-host";
 
 /** A field that is absent or undefined; JSON makes the two the same. */
@@ -19,6 +19,8 @@ const milliseconds: Shape<number> = {
   },
 };
 const stateShape = shape.oneOf(JOB_STATES);
+const outcomeShape = shape.oneOf(JOB_OUTCOMES);
+const failureShape = shape.object({ code: shape.text, message: shape.text });
 
 const address = { group: groupShape, queue: shape.integer(1) };
 const filter = {
@@ -67,7 +69,7 @@ const jobShape = shape.object({
   attempts: shape.optional(count),
   backoffMs: shape.optional(count),
   timeMs: milliseconds,
-  failure: maybe(shape.object({ code: shape.text, message: shape.text })),
+  failure: maybe(failureShape),
   lock: shape.optional(shape.object({ worker: shape.text, token: count, leftMs: milliseconds })),
   behindOffset: optionalCount,
   progress: maybe(shape.text),
@@ -126,7 +128,7 @@ export const GET = declareCall({
   answer: jsonBody(
     shape.tagged({
       none: shape.object({}),
-      finished: shape.object({ offset: count }),
+      finished: shape.object({ offset: count, outcome: maybe(outcomeShape) }),
       /** The batch is in base64. */
       found: shape.object({ job: jobShape, batch: maybe(shape.text) }),
     }),
@@ -154,6 +156,28 @@ export const END_HOLD = declareCall({
   callers: "members",
   request: jsonBody(shape.object(address)),
   answer: EMPTY_BODY,
+});
+
+/** Needs feature level 5. */
+export const WAIT = declareCall({
+  method: "queue.wait",
+  callers: "members",
+  request: jsonBody(
+    shape.object({
+      ...address,
+      ranges: shape.list(shape.object({ offset: count, count })),
+      maxWaitMs: count,
+      waiter: maybe(shape.text),
+    }),
+  ),
+  answer: jsonBody(
+    shape.object({
+      ended: shape.list(
+        shape.object({ offset: count, count, outcome: outcomeShape, failure: maybe(failureShape) }),
+      ),
+      isSuperseded: maybe(shape.flag),
+    }),
+  ),
 });
 
 export const RESET = declareCall({

@@ -2,6 +2,7 @@ import {
   type BrokerId,
   CodedError,
   type GroupNumber,
+  sleep,
   type Timers,
   withTimeout,
 } from "@stratalog/base";
@@ -18,8 +19,14 @@ import {
   GET,
   PEEK,
   RESET,
+  WAIT,
 } from "./queue-calls.ts";
 import { SCHEDULES } from "./schedule-calls.ts";
+
+/** A broker serves only so many calls of its peers at a time, and waits must not use them up. */
+const FORWARDED_WAITS_MAX = 100;
+/** The waits beyond that limit ask the leader at this interval instead. */
+const POLL_INTERVAL_MS = 1_000;
 
 export interface QueueLeadersOptions {
   readonly self: BrokerId;
@@ -73,6 +80,7 @@ function serveCalls(options: QueueLeadersOptions) {
     if (found.type !== "found") return found;
     return { ...found, batch: found.batch && Buffer.from(found.batch).toString("base64") };
   });
+  const wait = open(WAIT, (request) => local(request.group).queues.wait(request.queue, request));
   const endHold = open(END_HOLD, async ({ group, queue }) => {
     await local(group).queues.endHold(queue);
     return undefined;
@@ -85,13 +93,25 @@ function serveCalls(options: QueueLeadersOptions) {
     await queues.reset(queue, offset);
     return undefined;
   });
-  return { describe, peek, change, cancel, cancelJobs, get, schedules, endHold, reset };
+  return { describe, peek, change, cancel, cancelJobs, get, wait, schedules, endHold, reset };
 }
 
 /** Serves what operators ask other brokers of the queues here, and returns the way to ask. */
 export function openQueueLeaders(options: QueueLeadersOptions): QueueLeaders {
-  const { describe, peek, change, cancel, cancelJobs, get, schedules, endHold, reset } =
+  const { describe, peek, change, cancel, cancelJobs, get, wait, schedules, endHold, reset } =
     serveCalls(options);
+  let forwardedCount = 0;
+  const waitAt: typeof wait = async (leader, request, limit) => {
+    if (leader === options.self) return await wait(leader, request, limit);
+    if (forwardedCount < FORWARDED_WAITS_MAX) {
+      forwardedCount++;
+      return await wait(leader, request, limit).finally(() => forwardedCount--);
+    }
+    const answer = await wait(leader, { ...request, maxWaitMs: 0 }, limit);
+    if (answer.ended.length > 0) return answer;
+    await sleep(options.timers, Math.min(request.maxWaitMs, POLL_INTERVAL_MS));
+    return answer;
+  };
   return {
     queuesAt: (leader, group, limit): OperatedQueues => {
       const changeBy = (action: "revive" | "purge") => (queue: number, selection: JobSelection) =>
@@ -121,6 +141,7 @@ export function openQueueLeaders(options: QueueLeadersOptions): QueueLeaders {
           if (found.type !== "found") return found;
           return { ...found, batch: found.batch ? Buffer.from(found.batch, "base64") : undefined };
         },
+        wait: (queue, request) => waitAt(leader, { ...request, group, queue }, limit),
         endHold: (queue) => endHold(leader, { group, queue }, limit),
         reset: (queue, target) => {
           const to =

@@ -8,7 +8,7 @@ export type ResetTarget = number | "earliest" | "latest";
 export interface OperatedQueues
   extends Pick<
     PartitionQueues,
-    "describe" | "peek" | "revive" | "purge" | "endHold" | "cancel" | "cancelJobs" | "get"
+    "describe" | "peek" | "revive" | "purge" | "endHold" | "cancel" | "cancelJobs" | "get" | "wait"
   > {
   reset(queue: number, to: ResetTarget): Promise<void>;
   readonly schedules: ScheduleReports["describe"];

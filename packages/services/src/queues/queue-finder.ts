@@ -123,14 +123,14 @@ export class QueueFinder {
     throw refusalError(tooEarly);
   }
 
-  /** Throws until the cluster can look up and abort jobs, keep their progress, and hold queues. */
-  checkJobLevel(what: string): void {
+  /** Throws below a level: by default, that of looking up and aborting jobs, progress and holds. */
+  checkJobLevel(what: string, level: number = LEVEL.jobOptions): void {
     const { featureLevel } = this.#metadata.image;
-    if (featureLevel >= LEVEL.jobOptions) return;
+    if (featureLevel >= level) return;
     checkCurrent(this.#metadata);
     throw new CodedError(
       "UNSUPPORTED_VERSION",
-      `${what} needs feature level ${LEVEL.jobOptions}, and the cluster is at ${featureLevel}: ` +
+      `${what} needs feature level ${level}, and the cluster is at ${featureLevel}: ` +
         "upgrade every broker, then run `strata cluster upgrade finish`",
     );
   }

@@ -39,6 +39,7 @@ import {
   type QueuePartitionsOptions,
 } from "./queue-partitions.ts";
 import { type FoundJob, type JobTarget, TargetedJob } from "./targeted-job.ts";
+import { type OutcomeAnswer, type OutcomeQuery, waitForJobs } from "./wait-for-jobs.ts";
 import { type QueueDetails, type QueueReset, WholeQueue } from "./whole-queue.ts";
 
 /** A queue to create. */
@@ -257,6 +258,11 @@ export class QueueService {
     const job = await this.#targeted(placed, target, call).get(hasRecord && mayPeek, recoder);
     if (mayPeek || job === undefined || job.state === "finished") return job;
     return { ...job, failure: job.failure && { code: job.failure.code, message: "" } };
+  }
+
+  /** Tells which of some jobs have ended and how, with the permissions of `get`. */
+  wait(name: QueueName, query: OutcomeQuery, call: Call): Promise<OutcomeAnswer> {
+    return waitForJobs(this.#options, name, query, call);
   }
 
   /** Forgets all jobs and locks of partitions, and begins them again. */

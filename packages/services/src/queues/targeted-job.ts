@@ -4,6 +4,7 @@ import {
   type CancelOptions,
   type CancelOutcome,
   combinedOutcome,
+  type JobOutcome,
   type JobSelector,
   type JobView,
 } from "@stratalog/queues";
@@ -22,7 +23,11 @@ export type JobTarget =
 /** What has become of a job. `attempts` is its own limit, or else the queue's. */
 export type FoundJob =
   | (ListedJob & { readonly topic: string; readonly attempts: number })
-  | (JobAddress & { readonly topic: string; readonly state: "finished" });
+  | (JobAddress & {
+      readonly topic: string;
+      readonly state: "finished";
+      readonly outcome: JobOutcome;
+    });
 
 /**
  * The job that one call names, after its rights have been checked. A key is looked for in all
@@ -71,7 +76,8 @@ export class TargetedJob {
     if (failure !== undefined) throw failure.error;
     const [only] = answers;
     if (only?.type !== "finished" || typeof this.#selector !== "number") return undefined;
-    return { topic: topic.name, partition: only.partition, offset: only.offset, state: "finished" };
+    const { partition, offset, outcome = "unknown" } = only;
+    return { topic: topic.name, partition, offset, state: "finished", outcome };
   }
 
   async cancel(options: CancelOptions): Promise<CancelOutcome> {

@@ -269,6 +269,7 @@ export class FakeCluster
     return {
       describe: (queue) => part.describe(queue),
       peek: (queue, request) => part.peek(queue, request),
+      wait: (queue, request) => part.wait(queue, request),
       revive: (queue, selection) => part.revive(queue, selection),
       purge: (queue, selection) => part.purge(queue, selection),
       cancel: (queue, offset) => part.cancel(queue, offset),

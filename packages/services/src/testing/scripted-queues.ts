@@ -101,6 +101,7 @@ export class ScriptedPartition implements PartitionQueues {
   readonly cancel = async () => "not-found" as const;
   readonly cancelJobs = this.cancel;
   readonly get = async () => ({ type: "none" }) as const;
+  readonly wait = async () => ({ ended: [] });
   readonly abortedJobs = () => [];
   readonly onAbort = () => () => {};
   readonly endHold = async () => {};

@@ -156,6 +156,7 @@ export class JobLedger implements ChangeContext {
   #apply(change: QueueChange, term: number): void {
     const { queue } = change;
     if (change.type === "open") return this.#openQueue(queue, change.offset);
+    if (change.type === "outcomes") return;
     if (change.type === "clock") {
       for (const each of this.#open.values()) each.shiftBackoffs(change.shiftMs);
       return;

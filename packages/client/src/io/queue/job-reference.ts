@@ -35,6 +35,7 @@ export interface CancelJobOptions extends AdminChangeOptions {
 
 const FLAG = { kind: orAsGiven(flag) };
 export const GET_OPTIONS = readCall("get", { records: FLAG }, warn({ records: ["record"] }));
+export const WAIT_OPTIONS = readCall("wait");
 export const CANCEL_OPTIONS = changeCall(
   "cancel",
   { abort: FLAG },

@@ -21,6 +21,34 @@ export interface JobLocation {
   readonly address: string;
 }
 
+/**
+ * How a job has ended. Only "done" is a success.
+ *
+ * - "done": a worker that held the job's lock completed it.
+ * - "dead": it failed for good. Reviving the job lets it end a second time.
+ * - "cancelled": it was cancelled, aborted or purged.
+ * - "replaced": a newer job took its key, in a queue with `unique: "key"`.
+ * - "lost": its record was deleted before it was done.
+ * - "unknown": it has ended, but the queue does not remember how.
+ * - "not-found": there is no such record, or its transaction was aborted.
+ */
+export type JobOutcome =
+  | "done"
+  | "dead"
+  | "cancelled"
+  | "replaced"
+  | "lost"
+  | "unknown"
+  | "not-found";
+
+/** The result of `queue.wait`. */
+export interface EndedJob extends JobLocation {
+  /** How the job has ended. */
+  readonly outcome: JobOutcome;
+  /** The last error of a dead job, until the job is removed. */
+  readonly error: QueuedJob["error"];
+}
+
 /** A job that is still in its queue, as `get` returns it. */
 export interface UnfinishedJob<Key = Uint8Array, Value = Uint8Array, Null extends null = null>
   extends JobLocation,
@@ -30,6 +58,8 @@ export interface UnfinishedJob<Key = Uint8Array, Value = Uint8Array, Null extend
     > {
   /** The job's current state. A running job is "locked". */
   readonly state: JobState;
+  /** Only a dead job has an outcome while it is in the queue. */
+  readonly outcome?: "dead" | undefined;
   /** How many attempts the job has used, including the one that is running. */
   readonly attempts: number;
   /** How many attempts the job gets: its own limit, or else the queue's. */
@@ -46,8 +76,10 @@ export interface UnfinishedJob<Key = Uint8Array, Value = Uint8Array, Null extend
 
 /** A job that has left its queue: it was done, cancelled, purged, replaced or deleted. */
 export interface FinishedJob extends JobLocation {
-  /** The queue does not remember how the job has ended. */
+  /** A finished job has not necessarily succeeded: see `outcome`. */
   readonly state: "finished";
+  /** How the job has ended. */
+  readonly outcome?: JobOutcome | undefined;
 }
 
 /**
@@ -61,14 +93,15 @@ export type JobStatus<Key = Uint8Array, Value = Uint8Array, Null extends null = 
 /** The status of a job that a broker has described like those of `peek`. */
 export function jobStatusOf<Key, Value, Null extends null>(
   job: Omit<QueuedJob<Key, Value, Null>, "state"> & { readonly state: JobState | "finished" },
-  { topic, maxAttempts }: { readonly topic: string; readonly maxAttempts: number },
+  { topic, maxAttempts, outcome }: Pick<EndedJob, "topic" | "outcome"> & { maxAttempts: number },
 ): JobStatus<Key, Value, Null> {
   const { partition, offset, state, failedCount, timeMs } = job;
   const location = { topic, partition, offset, address: `${partition}/${offset}` };
-  if (state === "finished") return publicResult({ ...location, state });
+  if (state === "finished") return publicResult({ ...location, state, outcome });
   return publicResult({
     ...location,
     state,
+    ...(state === "dead" && { outcome: state }),
     attempts: failedCount + (state === "locked" ? 1 : 0),
     maxAttempts,
     failedCount,

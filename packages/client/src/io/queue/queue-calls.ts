@@ -20,10 +20,12 @@ const REPEATABLE: readonly Method[] = [
   "describeQueue",
   "peekJobs",
   "getJob",
+  "waitJobs",
   "listSchedules",
   "setSchedule",
 ];
-/** The methods that came with queues. All others need feature level 4. */
+const OF_LEVEL_5: readonly Method[] = ["waitJobs"];
+/** The methods that came with queues. Those in neither list need feature level 4. */
 const OF_LEVEL_3: readonly Method[] = [
   "createQueue",
   "alterQueue",
@@ -46,10 +48,11 @@ export async function callQueue<M extends Method>(
   method: M,
   request: MethodRequest<"QueueService", M>,
   signal: AbortSignal | undefined,
+  poll?: { readonly brokerId: number | undefined; readonly maxWaitMs: number },
 ): Promise<MethodResponse<"QueueService", M>> {
   const isPlan = method === "cancelJobs" && Reflect.get(request, "dryRun") === true;
   const effect = REPEATABLE.includes(method) || isPlan ? "read" : "change";
-  const call = { service: "QueueService", method, request, effect, signal } as const;
+  const call = { service: "QueueService", method, request, effect, signal, ...poll } as const;
   const limits = {
     backoff: LEADER_BACKOFF,
     leftMs: cluster.firstContact.timeLeft(UNKNOWN_QUEUE_MS),
@@ -63,6 +66,7 @@ export async function callQueue<M extends Method>(
       const error = CodedError.from(thrown);
       if (error.code === "QUEUE_NOT_FOUND") return { ok: false, error };
       if (!isUnknownMethod(error)) throw error;
+      if (OF_LEVEL_5.includes(method)) throw needsLevel(5, "this call", error);
       if (!OF_LEVEL_3.includes(method)) throw needsLevel(4, "this call", error);
       const message =
         "this broker has no queues, which need feature level 3: upgrade every broker, then run " +

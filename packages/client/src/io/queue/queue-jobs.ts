@@ -1,5 +1,9 @@
 import { CodedError } from "@stratalog/base";
-import type { JobPlace as WirePlace, QueuedJob as WireJob } from "@stratalog/protocol";
+import type {
+  JobPlace as WirePlace,
+  QueueDescription as WireQueue,
+  QueuedJob as WireJob,
+} from "@stratalog/protocol";
 import type { ConsumerSerdes } from "../../core/consumed-record.ts";
 import { isDryRun } from "../../core/options/dry-run.ts";
 import { isPerRecord } from "../../core/per-record.ts";
@@ -13,6 +17,7 @@ import { readCall } from "../admin/admin-options.ts";
 import type { AdminCallOptions, AdminChangeOptions } from "../admin/admin-types.ts";
 import type { Cluster } from "../cluster.ts";
 import { serializerFor } from "../producer/producer-record.ts";
+import type { Scope } from "../scope.ts";
 import { takeOptions } from "../take-options.ts";
 import { encodeFieldCopy } from "../producer/field-encoding.ts";
 import {
@@ -32,8 +37,10 @@ import {
   type GetJobOptions,
   type JobReference,
   topicOf,
+  WAIT_OPTIONS,
 } from "./job-reference.ts";
-import { type JobStatus, jobStatusOf } from "./job-status.ts";
+import { type EndedJob, type JobOutcome, type JobStatus, jobStatusOf } from "./job-status.ts";
+import { OutcomePoll } from "./outcome-poll.ts";
 import {
   callQueue,
   countsOf,
@@ -42,7 +49,7 @@ import {
   nameFields,
   readAllPartitions,
 } from "./queue-calls.ts";
-import type { JobState, QueueCounts, QueuedJob, QueueName } from "./queue-types.ts";
+import type { JobPlace, JobState, QueueCounts, QueuedJob, QueueName } from "./queue-types.ts";
 
 const PEEK_JOBS = 100;
 const PAGE_JOBS = 1_000;
@@ -57,6 +64,8 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
   readonly #name: QueueName;
   readonly #serdes: ConsumerSerdes<Key, Value>;
   readonly #keySerde: Serializer<Key> | undefined;
+  readonly #polls = new Set<OutcomePoll>();
+  #finding: Promise<WireQueue> | undefined;
 
   /** Use {@link Stratalog.queue} instead of calling this. */
   constructor(
@@ -69,6 +78,11 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
     this.#name = name;
     this.#serdes = serdes;
     this.#keySerde = keySerde;
+  }
+
+  /** @internal Waits end when this closes. */
+  protected get waitScope(): Scope {
+    return this.#cluster.scope;
   }
 
   /**
@@ -141,11 +155,45 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
       ...(await this.#targetOf(reference, signal)),
       withoutRecord: records === false,
     };
-    const { job: found, topic } = await this.#onTopicOf(reference, signal, (name) =>
+    const { job: found, ...answer } = await this.#onTopicOf(reference, signal, (name) =>
       callQueue(cluster, "getJob", { ...name, ...asked }, signal),
     );
     if (found === null) return undefined;
-    return jobStatusOf(this.#jobOf(topic, found), { topic, maxAttempts: found.attempts ?? 0 });
+    const [{ topic }, maxAttempts] = [answer, found.attempts ?? 0];
+    const outcome = (answer.outcome || "unknown") as JobOutcome;
+    return jobStatusOf(this.#jobOf(topic, found), { topic, maxAttempts, outcome });
+  }
+
+  /**
+   * Waits until a job has ended, and resolves with its outcome, even if that is a failure. It works
+   * in any process, also after the job's end, and outlasts broker failures. It has no timeout, so
+   * pass a `signal`. Rejects with QUEUE_NOT_FOUND if the queue is deleted.
+   */
+  async wait(job: JobPlace | string, options: AdminCallOptions = {}): Promise<EndedJob> {
+    const [cluster, scope] = [this.#cluster, this.waitScope];
+    const { signal } = takeOptions(WAIT_OPTIONS, options, cluster.environment.logger);
+    const reference = checkReference(job);
+    if (!("place" in reference)) {
+      const message = "a key passes from job to job: wait for the result of add, or its address";
+      throw new CodedError("INVALID_REQUEST", message);
+    }
+    scope.check(signal);
+    this.#finding ??= findQueue(cluster, this.#name, scope.signal).finally(
+      () => (this.#finding = undefined),
+    );
+    const queue = await scope.race(this.#finding, signal);
+    refuseForeignJob(reference.topic, queue);
+    const { partition, offset } = reference.place;
+    const poll = this.#pollOf(queue, partition);
+    const { outcome, failure } = await poll.wait(offset, (answer) => scope.race(answer, signal));
+    return publicResult({
+      topic: queue.topic,
+      partition,
+      offset: toPublicOffset(offset),
+      address: `${partition}/${offset}`,
+      outcome: outcome as JobOutcome,
+      error: failure === null ? undefined : { code: failure.code, message: failure.message },
+    });
   }
 
   /**
@@ -186,6 +234,15 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
       if (dryRun) return await this.#planCancel(name, target.job, signal);
       return (await callQueue(cluster, "cancelJob", request, signal)).outcome;
     });
+  }
+
+  #pollOf(queue: WireQueue, partition: number): OutcomePoll {
+    for (const poll of this.#polls) if (poll.accepts(queue, partition)) return poll;
+    const poll = new OutcomePoll(this.#cluster, queue, partition, (): void => {
+      this.#polls.delete(poll);
+    });
+    this.#polls.add(poll);
+    return poll;
   }
 
   /** The fields that identify a job in a request. A key is written as `add` writes it. */

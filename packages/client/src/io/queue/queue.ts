@@ -107,6 +107,11 @@ export class Queue<
     return this.#sender.producer.closed;
   }
 
+  /** @internal */
+  protected override get waitScope(): Scope {
+    return this.#scope;
+  }
+
   /** Adds a job, and resolves once it is stored. You can pass the result to `get` and `cancel`. */
   add(
     job: NewJob<Written<KeyInput>, Written<ValueInput>>,

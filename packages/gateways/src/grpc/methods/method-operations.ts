@@ -87,6 +87,7 @@ export const METHOD_OPERATIONS: {
     cancelJob: "handleJobs",
     cancelJobs: "handleJobs",
     getJob: "describeQueue",
+    waitJobs: "describeQueue",
     setSchedule: "produce",
     listSchedules: "describeQueue",
     deleteSchedule: "produce",

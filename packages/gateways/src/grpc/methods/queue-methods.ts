@@ -36,8 +36,9 @@ import {
   type QueueCreation,
   type QueueInfo,
   type QueueName,
+  type QueueRef,
 } from "@stratalog/services";
-import { queueIdOf } from "./job-messages.ts";
+import { MAX_WAIT_MS, queueIdOf } from "./job-messages.ts";
 import { localized, type MethodEnvironment, type ServiceMethods, unary } from "./method.ts";
 import { scheduleMethods } from "./schedule-methods.ts";
 import { workMethods } from "./work-methods.ts";
@@ -104,19 +105,32 @@ export function queueMethods(
   };
 }
 
-/** The methods that name one job, or the jobs of one key. */
+/** The methods that name jobs by their addresses, or the jobs of one key. */
 function jobMethods({
   services: { queues },
 }: MethodEnvironment): Pick<
   ServiceMethods<Contract["QueueService"]>,
-  "getJob" | "cancelJob" | "cancelJobs"
+  "getJob" | "waitJobs" | "cancelJob" | "cancelJobs"
 > {
   return {
     getJob: unary(async (request, call) => {
       const options = { hasRecord: !request.withoutRecord };
       const job = await queues.get(nameOf(request), targetOf(request), options, call);
-      if (job === undefined || job.state === "finished") return { job, topic: job?.topic };
-      return { job: { ...job, record: job.record && recordToWire(job.record) }, topic: job.topic };
+      if (job === undefined) return {};
+      const { topic } = job;
+      if (job.state === "finished") return { job, topic, outcome: job.outcome };
+      const outcome = job.state === "dead" ? job.state : undefined;
+      return { job: { ...job, record: job.record && recordToWire(job.record) }, topic, outcome };
+    }),
+    waitJobs: unary((request, call) => {
+      const query = {
+        partition: request.partition,
+        ranges: request.ranges.map(({ offset, count }) => ({ offset, count: count || 1 })),
+        maxWaitMs: numberFromWire(request.maxWaitMs, MAX_WAIT_MS),
+        waiter: request.waiter || undefined,
+        isMeant: (queue: QueueRef) => ["", queueIdOf(queue)].includes(request.queueId),
+      };
+      return queues.wait(nameOf(request), query, call);
     }),
     cancelJob: unary(async (request, call) => ({
       outcome: await queues.cancel(nameOf(request), addressOf(request.job), call),

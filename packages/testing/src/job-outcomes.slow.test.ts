@@ -1,0 +1,83 @@
+// queue.wait, from the SDK to real brokers.
+import { silentLogger } from "@stratalog/base";
+import type { NewQueue, Stratalog } from "@stratalog/client";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { startTestCluster, type TestCluster } from "./test-cluster.ts";
+
+let cluster: TestCluster;
+let log: Stratalog;
+
+beforeAll(async () => {
+  cluster = await startTestCluster({ brokers: 3, clock: "virtual" });
+  log = cluster.connect({ logger: silentLogger });
+}, 60_000);
+
+afterAll(async () => {
+  await log.close();
+  await cluster.stop();
+});
+
+async function newQueue(settings: NewQueue) {
+  await log.admin().createQueue(settings);
+  return log.queue({ name: settings.name });
+}
+
+const codeOf = (call: Promise<unknown>) => call.catch(({ code }) => code);
+
+describe("wait", { timeout: 120_000 }, () => {
+  it("gives the same outcome before and after a job's end, as get does", async () => {
+    await using queue = await newQueue({ name: "ends", unique: "key" });
+    const jobs = await queue.addBatch(
+      ["good", "bad", "unwanted", "old"].map((key) => ({ key, value: key })),
+    );
+    const waitForAll = () => Promise.all(jobs.map(({ address }) => queue.wait(address)));
+    const early = waitForAll();
+    await queue.cancel(jobs[2]);
+    await queue.add({ key: "old", value: "new" });
+    await queue.work({ handler: (job) => (job.text() === "bad" ? job.fail("no") : undefined) });
+    const expected = [
+      { outcome: "done", address: "0/0", offset: 0n },
+      { outcome: "dead", error: { message: "no" } },
+      { outcome: "cancelled" },
+      { outcome: "replaced" },
+    ];
+    expect(await early).toMatchObject(expected);
+    expect(await waitForAll()).toMatchObject(expected);
+    expect(await Promise.all(jobs.map((job) => queue.get(job)))).toMatchObject(expected);
+    expect(await queue.wait("0/99")).toMatchObject({ outcome: "not-found" });
+  });
+
+  it("ends with its signal, its queue object or its queue, and leaves other waits alone", async () => {
+    await using queue = await newQueue({ name: "stops" });
+    const [job, controller] = [await queue.add({ value: 1 }), new AbortController()];
+    const other = log.queue({ name: "stops" });
+    const { signal } = controller;
+    const codes = [queue.wait(job, { signal }), other.wait(job), queue.wait(job)].map(codeOf);
+    await queue.wait("0/99");
+    controller.abort();
+    await other.close();
+    await log.admin().deleteQueue("stops");
+    await log.admin().createQueue({ name: "stops" });
+    expect(await Promise.all(codes)).toEqual(["ABORTED", "CLOSED", "QUEUE_NOT_FOUND"]);
+  });
+
+  it("refuses what is no address in its queue", async () => {
+    await using queue = await newQueue({ name: "strict" });
+    const added = await queue.add({ value: 1 });
+    for (const job of ["k", null, { key: "k" }, { ...added, topic: "other" }]) {
+      expect(await codeOf(queue.wait(job as never))).toBe("INVALID_REQUEST");
+    }
+    await expect(queue.wait("9/0")).rejects.toThrow("partition");
+  });
+
+  it("answers more waits than fit into one call, across an election", async () => {
+    await using queue = await newQueue({ name: "many" });
+    const jobs = await queue.addBatch(Array.from({ length: 12_000 }, (_, value) => ({ value })));
+    const waits = Promise.all(jobs.map(async (job) => (await queue.wait(job)).outcome));
+    await queue.purge({ max: 100 });
+    const [{ leader }] = (await log.admin().describeQueue("many")).partitions;
+    await cluster.killBroker(leader);
+    await queue.work({ concurrency: 100, handler: () => {} });
+    expect(await waits).toEqual(jobs.map((_, at) => (at < 100 ? "cancelled" : "done")));
+  });
+});
