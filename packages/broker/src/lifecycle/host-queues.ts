@@ -56,7 +56,7 @@ export function hostQueues(parts: JoinedParts, census: () => ReplicaCensus): Que
 function* ledQueues({ withQueues }: ReplicaCensus): Iterable<LedQueueStatus> {
   for (const { replica, wanted } of withQueues) {
     for (const { name, number } of wanted.topic.queues ?? []) {
-      const status = replica.queues?.status(number);
+      const status = replica.queues?.status(number, "alerts");
       if (status !== undefined) yield { queue: name, topic: wanted.topic.name, status };
     }
   }

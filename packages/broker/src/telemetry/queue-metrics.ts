@@ -56,7 +56,7 @@ export class QueueMetrics {
       name: "queue_oldest_job_seconds",
       help:
         "How long the oldest job has waited for a worker, in the partitions that this broker " +
-        "leads.",
+        "leads. The jobs of keys that are at maxRunningPerKey do not count.",
       labels: ["queue", "topic"],
       read: () =>
         shown().map(({ labels, oldestMs }) => ({

@@ -27,6 +27,8 @@ export interface ScanRequest {
   readonly fromOffset: number;
   readonly endOffset: number;
   readonly wantsKeys: boolean;
+  /** With `wantsKeys`, the records without a key share the hash 0, which no key has. */
+  readonly groupsKeyless?: boolean;
   readonly wantsKeyBytes: boolean;
   /** Treats the headers for a job's own retries as ordinary ones. */
   readonly ignoresRetry?: boolean;
@@ -82,7 +84,7 @@ function add(found: FoundJobs[], cursor: RecordCursor, request: ScanRequest): vo
   const { offset } = cursor;
   const { priority, dueMs, retry, failure } = readJobOptions(cursor, request.ignoresRetry);
   const key = request.wantsKeyBytes ? keyOf(cursor) : undefined;
-  const keyHash = key ? uniqueHashOf(key) : request.wantsKeys ? keyHashOf(cursor) : 0;
+  const keyHash = key ? uniqueHashOf(key) : request.wantsKeys ? keyHashOf(cursor, request) : 0;
   const last = key === undefined ? found.at(-1) : undefined;
   const isAlike = last?.dueMs === dueMs && last.priority === priority && last.keyHash === keyHash;
   const isNext =
@@ -95,10 +97,12 @@ function keyOf({ bytes, keyStart, keyLength }: RecordCursor): Uint8Array | undef
   return keyLength < 0 ? undefined : bytes.subarray(keyStart, keyStart + keyLength);
 }
 
-/** A record without a key needs no order, so its offset is hashed. */
-function keyHashOf({ bytes, keyStart, keyLength, offset }: RecordCursor): number {
-  if (keyLength < 0) return Math.imul(offset, 0x9e3779b1) >>> 0;
-  return hashOfBytes(bytes, keyStart, keyStart + keyLength);
+function keyHashOf(cursor: RecordCursor, { groupsKeyless = false }: ScanRequest): number {
+  const { bytes, keyStart, keyLength, offset } = cursor;
+  // A record without a key needs no order, so an ordered queue hashes its offset.
+  if (keyLength < 0) return groupsKeyless ? 0 : Math.imul(offset, 0x9e3779b1) >>> 0;
+  const hash = hashOfBytes(bytes, keyStart, keyStart + keyLength);
+  return groupsKeyless ? Math.max(1, hash) : hash;
 }
 
 function unreadable(batch: JobRange, request: ScanRequest): ScanResult {

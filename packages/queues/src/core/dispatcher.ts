@@ -3,6 +3,7 @@ import { DUE_MS_MAX } from "@stratalog/record-batch";
 import { removeAborted } from "./aborted-jobs.ts";
 import { isBlamed, isSuspect } from "./crash-blame.ts";
 import { truncateFailure, truncateUtf8, LOCK_EXPIRED } from "./failures.ts";
+import { FairPicker } from "./fair/fair-picker.ts";
 import type {
   JobFailure,
   JobRange,
@@ -73,6 +74,7 @@ export interface LockTimer {
  */
 export class Dispatcher {
   readonly keyOrder: KeyOrder | undefined;
+  readonly fairPicker: FairPicker | undefined;
   readonly progress: JobProgressTable;
   readonly #draft: QueueDraft;
   readonly #random: Random;
@@ -98,6 +100,7 @@ export class Dispatcher {
     const { jobs, locks, isOrderedByKey } = draft.state;
     this.progress = new JobProgressTable(jobs);
     this.keyOrder = isOrderedByKey ? new KeyOrder(jobs, draft.limits.lookAheadMax) : undefined;
+    this.fairPicker = draft.definition.isFairByKey === true ? new FairPicker(draft) : undefined;
     const ranges = new Map([...locks.keys()].map((token): [number, JobRun[]] => [token, []]));
     for (const run of jobs.runs(["locked"])) ranges.get(lockTokenOf(run))?.push(run);
     for (const [token, runs] of ranges) {
@@ -109,6 +112,7 @@ export class Dispatcher {
   get hasWork(): boolean {
     const { definition, state, set, limits } = this.#draft;
     if (definition.isPaused || set.lockCount >= limits.locksMax) return false;
+    if (this.fairPicker !== undefined) return this.fairPicker.hasReady;
     const { waiting, yielded } = state.jobs.counts;
     return yielded > 0 || (this.keyOrder?.hasReady ?? waiting > 0);
   }
@@ -122,17 +126,14 @@ export class Dispatcher {
     if (offset === this.#postponedBelow) return;
     this.#postponedBelow = offset;
     this.keyOrder?.postponeBelow(offset);
+    this.fairPicker?.postponeBelow(offset);
   }
 
   take(request: LockRequest, nowMs: number): NewLock | undefined {
     if (!this.hasWork) return undefined;
     const draft = this.#draft;
-    this.#yielded.admitInTurn(request.maxJobs);
-    let picked = this.#pick(request.maxJobs);
-    if (picked.length === 0 && this.#yielded.admit(request.maxJobs)) {
-      picked = this.#pick(request.maxJobs);
-    }
-    this.#yielded.noteTaken(countOf(picked));
+    const { maxJobs } = request;
+    const picked = this.fairPicker?.pick(maxJobs) ?? this.#pickWithYielded(maxJobs);
     if (picked.length === 0) return undefined;
     const [token, ranges] = [draft.set.lastToken + 1, ascending(picked)];
     const { lockMs, workerId } = request;
@@ -230,6 +231,14 @@ export class Dispatcher {
     for (const token of this.#lockRanges.keys()) {
       if (!this.#draft.state.locks.has(token)) this.#forget(token);
     }
+  }
+
+  #pickWithYielded(maxJobs: number): readonly JobRun[] {
+    this.#yielded.admitInTurn(maxJobs);
+    let picked = this.#pick(maxJobs);
+    if (picked.length === 0 && this.#yielded.admit(maxJobs)) picked = this.#pick(maxJobs);
+    this.#yielded.noteTaken(countOf(picked));
+    return picked;
   }
 
   #pick(maxJobs: number): readonly JobRun[] {

@@ -64,7 +64,9 @@ export function newRecordsScan(draft: QueueDraft, endOffset: number): ScanReques
 /** Adds the jobs that a scan has found to the queue. */
 export function admit(draft: QueueDraft, { found, endOffset }: ScanResult, nowMs: number): void {
   // Folded jobs lose their keys, and are unfolded one run at a time, which would reorder a key.
-  const folds = !hasRoomFor(draft, found.length) && !usesKeys(draft);
+  // In a fair queue, the due jobs of one key would wait behind the folded ones of all others.
+  const mayFold = !usesKeys(draft) && draft.definition.isFairByKey !== true;
+  const folds = mayFold && !hasRoomFor(draft, found.length);
   const runs: JobRun[] = [];
   for (const jobs of found) {
     const run = runOf(jobs, folds, nowMs);
@@ -110,7 +112,12 @@ function usesKeys({ state, definition }: QueueDraft): boolean {
 }
 
 function wantedKeys({ state, definition }: QueueDraft) {
-  return { wantsKeys: state.isOrderedByKey, wantsKeyBytes: definition.isUniqueByKey === true };
+  const isFair = definition.isFairByKey === true;
+  return {
+    wantsKeys: state.isOrderedByKey || isFair,
+    groupsKeyless: isFair,
+    wantsKeyBytes: definition.isUniqueByKey === true,
+  };
 }
 
 function runOf(jobs: FoundJobs, folds: boolean, nowMs: number): JobRun {

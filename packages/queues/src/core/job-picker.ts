@@ -6,7 +6,7 @@ import type { JobTable } from "./job-table.ts";
 /**
  * After this many jobs with a higher priority have overtaken the oldest job, that job goes next.
  */
-const OVERTAKINGS_MAX = 15;
+export const OVERTAKINGS_MAX = 15;
 
 /** The jobs that can be handed out now, by priority and offset. */
 export interface ReadyJobs {
@@ -34,6 +34,11 @@ export function waitingJobs(
   };
 }
 
+/** Whether jobs that have failed before have one attempt left. */
+export function isAtLastAttempt(run: JobRun, queueAttempts: number): boolean {
+  return run.failedCount > 0 && run.failedCount + 1 >= attemptsOf(run, queueAttempts);
+}
+
 /** Chooses the jobs of a take: the most urgent first, without starving the others. */
 export class JobPicker {
   #overtakingCount = 0;
@@ -49,8 +54,7 @@ export class JobPicker {
       const next = this.#next(heads);
       if (next === undefined) break;
       const { run, isOldest } = next;
-      const isLastAttempt =
-        run.failedCount > 0 && run.failedCount + 1 >= attemptsOf(run, queueAttempts);
+      const isLastAttempt = isAtLastAttempt(run, queueAttempts);
       if (isLastAttempt && picked.length > 0) break;
       const jobs = sliceOf(run, 0, run.offset + Math.min(left, isLastAttempt ? 1 : next.countMax));
       picked.push(jobs);

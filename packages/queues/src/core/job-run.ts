@@ -47,7 +47,7 @@ export interface JobRun extends JobRange {
    * dueMsOf} or {@link sinceMsOf}.
    */
   readonly stamp: number;
-  /** 0 unless the queue is ordered or unique by key. */
+  /** 0 unless the queue is ordered, unique or fair by key. */
   readonly keyHash: number;
   /** Another job has taken the key of this locked or dead one, which therefore never waits again. */
   readonly isSuperseded?: boolean | undefined;

@@ -83,6 +83,19 @@ export class JobTable {
     return this.#blocks.reduce((ms, { summary }) => Math.min(ms, summary.earliestDueMs), Infinity);
   }
 
+  /** Like `oldestWaitingMs`, but without the jobs of some keys. It may read every row. */
+  oldestWaitingMsExcept(keyHashes: ReadonlySet<number>): number {
+    const mask = stateMask(["waiting", "yielded"]);
+    let oldestMs = Infinity;
+    for (const block of this.#blocks) {
+      if (block.summary.oldestWaitingMs >= oldestMs) continue;
+      for (let row = block.find(0, mask); row !== undefined; row = block.find(row + 1, mask)) {
+        if (!keyHashes.has(block.keyHashAt(row))) oldestMs = Math.min(oldestMs, block.stampAt(row));
+      }
+    }
+    return oldestMs;
+  }
+
   observe(observer: RunObserver): void {
     this.#observers.push(observer);
   }

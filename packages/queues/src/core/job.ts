@@ -172,6 +172,15 @@ export interface ThrottleStatus {
   readonly untilMs?: number | undefined;
 }
 
+/** The jobs of one key in a fair queue. */
+export interface BusyKey {
+  /** At most `BUSY_KEY_BYTES_MAX` of the key. Undefined for the jobs without a key. */
+  readonly key?: Uint8Array | undefined;
+  readonly waiting: number;
+  readonly locked: number;
+  readonly isAtLimit: boolean;
+}
+
 /** One queue in one partition. */
 export interface QueueStatus {
   /** Records that the queue has not scanned yet count as waiting. */
@@ -189,6 +198,8 @@ export interface QueueStatus {
   readonly lostCount: number;
   readonly bounds: readonly QueueBound[];
   readonly throttle?: ThrottleStatus | undefined;
+  /** Only `describe` lists these, and only for a fair queue. */
+  readonly busiestKeys?: readonly BusyKey[] | undefined;
 }
 
 /** What happened to jobs, for counters. Locks are "expired", and old dead jobs are "evicted". */

@@ -40,6 +40,9 @@ export const WAIT_JOBS_MAX = 10_000;
 export const WAIT_CALLS_MAX = 10_000;
 /** How many ranges those calls can have together. */
 export const AWAITED_RANGES_MAX = 100_000;
+/** How many keys the description of a fair queue lists, and how much of each. */
+export const BUSY_KEYS_MAX = 10;
+export const BUSY_KEY_BYTES_MAX = 1_024;
 
 // Every replica enforces the limits below when it applies a change, so changing one needs a new
 // feature level.

@@ -130,6 +130,10 @@ export class RunBlock {
     return this.#read48(row * this.#rowBytes + STAMP);
   }
 
+  keyHashAt(row: number): number {
+    return this.#view.getUint32(row * this.#rowBytes + KEY_HASH, true);
+  }
+
   runAt(row: number): JobRun {
     const view = this.#view;
     const at = row * this.#rowBytes;

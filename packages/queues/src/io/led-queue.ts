@@ -13,6 +13,7 @@ import type { TakenJobs, TakeRequest } from "../ports/partition-queues.ts";
 import { ArchivedJobs } from "./archived-jobs.ts";
 import { DeadJobExpiry } from "./dead-job-expiry.ts";
 import { ExpiryLog } from "./expiry-log.ts";
+import { BusyKeys } from "./fair/busy-keys.ts";
 import { UnscannedAborts } from "./unscanned-aborts.ts";
 import type { JobRecords, ReadRecords } from "./job-records.ts";
 import type { CommandStream } from "./command-stream.ts";
@@ -50,6 +51,8 @@ export class LedQueue {
   readonly throttle: Throttle;
   /** Undefined unless the queue is unique by key. */
   readonly keys: UniqueKeys | undefined;
+  /** Undefined unless the queue is fair by key. */
+  readonly busyKeys: BusyKeys | undefined;
   readonly expiry: DeadJobExpiry;
   readonly unscannedAborts: UnscannedAborts;
   readonly #leader: LeaderTools;
@@ -81,6 +84,8 @@ export class LedQueue {
       start: (token, lockMs) => this.#locks.set(token, lockMs),
       stop: (token) => this.#locks.delete(token),
     });
+    const { fairPicker } = this.dispatcher;
+    this.busyKeys = fairPicker && new BusyKeys(leader, fairPicker);
     this.expiry = new DeadJobExpiry(context, draft);
     this.throttle = new Throttle(draft, leader.steadyMs);
     const archived = new ArchivedJobs(leader, draft, this.dispatcher);
@@ -124,6 +129,14 @@ export class LedQueue {
     return nowMs - sinceMs;
   }
 
+  /** The status without the age of jobs that wait on purpose, for their key's limit. */
+  get alertStatus(): QueueStatus {
+    const limited = this.dispatcher.fairPicker?.limitedKeys;
+    if (limited === undefined || limited.size === 0) return this.status;
+    const sinceMs = this.draft.state.jobs.oldestWaitingMsExcept(limited);
+    return { ...this.status, oldestMs: Math.max(0, this.#leader.context.clock.wallMs() - sinceMs) };
+  }
+
   get facts(): LeaderFacts {
     const { keyOrder, progress } = this.dispatcher;
     return {
@@ -144,6 +157,10 @@ export class LedQueue {
     this.throttle.recordTime();
     this.scanner.step();
     this.keys?.step();
+    if (this.dispatcher.fairPicker?.isIndexed === false) {
+      this.dispatcher.fairPicker.indexMore();
+      this.#leader.wake();
+    }
     if (reachedScanLimit(this.draft) !== undefined) this.#searchUnscannedAborts();
     const nowMs = clock.wallMs();
     const { jobs } = this.draft.state;
@@ -222,6 +239,7 @@ export class LedQueue {
         return undefined;
       }
       const { batches, bytes, stopOffset = Infinity } = read;
+      if (stopOffset < Infinity) this.dispatcher.fairPicker?.noteCrowdedOut(ranges, stopOffset);
       this.#release(token, ranges, stopOffset);
       // Records that were deleted meanwhile may be missing, so the worker gets none of this take.
       const isWhole = context.state.startOffset <= (ranges[0]?.offset ?? 0);

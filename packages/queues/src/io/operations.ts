@@ -35,10 +35,13 @@ export class Operations {
 
   async describe(): Promise<QueueStatus> {
     await this.#catchUp();
-    const { status } = this.#queue;
+    const { status, busyKeys } = this.#queue;
+    const busiestKeys = busyKeys && (await busyKeys.list());
     // The counts include what was decided meanwhile, which a change of leader could still undo.
     if (!this.#leader.commands.isEmpty) await this.#commit();
-    return status;
+    if (busiestKeys === undefined) return status;
+    this.#checkOpen();
+    return { ...status, busiestKeys };
   }
 
   async peek(request: PeekRequest): Promise<PeekedJobs> {
@@ -171,10 +174,11 @@ export class Operations {
    */
   async #catchUp(): Promise<void> {
     const { state, clock } = this.#leader.context;
-    const { scanner, unscannedAborts } = this.#queue;
+    const { scanner, unscannedAborts, dispatcher } = this.#queue;
     await this.#commit();
     const [endOffset, untilMs] = [state.stableOffset, clock.monotonicMs() + SCAN_WAIT_MS_MAX];
-    while (!scanner.hasReached(endOffset) && clock.monotonicMs() < untilMs) {
+    const isIndexing = () => !this.#queue.isClosed && dispatcher.fairPicker?.isIndexed === false;
+    while ((!scanner.hasReached(endOffset) || isIndexing()) && clock.monotonicMs() < untilMs) {
       await scanner.nextRound();
     }
     while (clock.monotonicMs() < untilMs && (await unscannedAborts.search()) === true);

@@ -238,9 +238,11 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     return this.#withHold(queue, await this.#operations(queue).describe());
   }
 
-  status(queue: number): QueueStatus | undefined {
+  status(queue: number, purpose?: "alerts"): QueueStatus | undefined {
     const led = this.#lead()?.queues.get(queue);
-    return led && { ...this.#withHold(queue, led.status), oldestLockMs: led.oldestLockMs };
+    if (led === undefined) return undefined;
+    const status = this.#withHold(queue, purpose === "alerts" ? led.alertStatus : led.status);
+    return { ...status, oldestLockMs: led.oldestLockMs };
   }
 
   async peek(queue: number, request: PeekRequest): Promise<PeekedJobs> {

@@ -57,8 +57,9 @@ export interface PartitionQueues {
   describe(queue: number): Promise<QueueStatus>;
   /**
    * The unconfirmed status, for metrics. Undefined unless this replica leads and the queue is open.
+   * For "alerts", `oldestMs` leaves out the keys that are at their limit, which takes longer.
    */
-  status(queue: number): QueueStatus | undefined;
+  status(queue: number, purpose?: "alerts"): QueueStatus | undefined;
   /** Lists jobs in offset order. Records that the queue has not scanned yet are not listed. */
   peek(queue: number, request: PeekRequest): Promise<PeekedJobs>;
   /** Makes dead jobs wait again, with all their attempts. Resolves with their number. */

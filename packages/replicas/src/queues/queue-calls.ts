@@ -32,6 +32,14 @@ const filter = {
   untilMs: optionalCount,
 };
 
+const busyKeyShape = shape.object({
+  /** In base64. */
+  key: maybe(shape.text),
+  waiting: count,
+  locked: count,
+  isAtLimit: shape.flag,
+});
+
 export const DESCRIBE = declareCall({
   method: "queue.describe",
   callers: "members",
@@ -57,6 +65,7 @@ export const DESCRIBE = declareCall({
           untilMs: maybe(milliseconds),
         }),
       ),
+      busiestKeys: maybe(shape.list(busyKeyShape)),
     }),
   ),
 });

@@ -6,7 +6,7 @@ import {
   type Timers,
   withTimeout,
 } from "@stratalog/base";
-import type { JobSelection, JobSelector } from "@stratalog/queues";
+import type { BusyKey, JobSelection, JobSelector, QueueStatus } from "@stratalog/queues";
 import type { Calls, PeerCall } from "@stratalog/raft-host";
 import type { OperatedQueues, QueueLeaders } from "@stratalog/services";
 import type { HostedReplica } from "../hosting/hosting.ts";
@@ -57,7 +57,11 @@ function serveCalls(options: QueueLeadersOptions) {
         ? await withTimeout(timers, answer(request), { timeoutMs, what: call.method })
         : await call.ask(calls, leader, request, { timeoutMs });
   };
-  const describe = open(DESCRIBE, ({ group, queue }) => local(group).queues.describe(queue));
+  const describe = open(DESCRIBE, async ({ group, queue }) =>
+    withKeysAs(await local(group).queues.describe(queue), (key: Uint8Array) =>
+      Buffer.from(key).toString("base64"),
+    ),
+  );
   const peek = open(PEEK, async ({ group, queue, ...request }) => {
     const { jobs, batches, nextOffset } = await local(group).queues.peek(queue, request);
     const encoded = batches.map((batch) => Buffer.from(batch).toString("base64"));
@@ -117,7 +121,10 @@ export function openQueueLeaders(options: QueueLeadersOptions): QueueLeaders {
       const changeBy = (action: "revive" | "purge") => (queue: number, selection: JobSelection) =>
         change(leader, { ...selection, group, queue, action }, limit);
       return {
-        describe: (queue) => describe(leader, { group, queue }, limit),
+        describe: async (queue) =>
+          withKeysAs(await describe(leader, { group, queue }, limit), (key: string) =>
+            Buffer.from(key, "base64"),
+          ),
         peek: async (queue, request) => {
           const { jobs, batches, nextOffset } = await peek(
             leader,
@@ -153,6 +160,20 @@ export function openQueueLeaders(options: QueueLeadersOptions): QueueLeaders {
       };
     },
   };
+}
+
+type StatusWith<Key> = Omit<QueueStatus, "busiestKeys"> & {
+  readonly busiestKeys?: readonly (Omit<BusyKey, "key"> & { key?: Key | undefined })[] | undefined;
+};
+
+function withKeysAs<From, To>(
+  { busiestKeys, ...status }: StatusWith<From>,
+  convert: (key: From) => To,
+): StatusWith<To> {
+  const converted = busiestKeys?.map(({ key, ...load }) =>
+    key === undefined ? load : { ...load, key: convert(key) },
+  );
+  return converted === undefined ? status : { ...status, busiestKeys: converted };
 }
 
 function selectorAsJson(job: JobSelector) {

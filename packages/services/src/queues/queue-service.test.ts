@@ -181,6 +181,22 @@ describe("rights", () => {
     await expect(byKey).rejects.toMatchObject({ code: "ACCESS_DENIED" });
   });
 
+  it("keep the busiest keys from those who may not peek", async () => {
+    const { services, cluster, call, at } = await scriptedQueue(2);
+    const secured = await SecuredCluster.of(cluster);
+    const key = { key: Uint8Array.of(7), waiting: 1, locked: 0, isAtLimit: false };
+    const status = { ...(await at(1).describe()), busiestKeys: [key] };
+    vi.spyOn(at(1), "describe").mockResolvedValue(status);
+    const describeAs = async (user: string, ...rights: string[]) => {
+      const principal = await secured.user(user, { granted: grantsOf(...rights) });
+      return await services.queues.describe(MAIL, { ...call, principal });
+    };
+    expect((await describeAs("ann", ...READ)).busiestKeys).toEqual([{ ...key, partition: 1 }]);
+    const hidden = await describeAs("bob", "read group mail", "describe topic jobs");
+    expect(hidden.busiestKeys).toEqual([]);
+    expect(hidden.partitions[1]).not.toHaveProperty("busiestKeys");
+  });
+
   it("hide queues from lists, and a deletion is audited", async () => {
     const { services, cluster, call, audited } = await scriptedQueue(1);
     const secured = await SecuredCluster.of(cluster);

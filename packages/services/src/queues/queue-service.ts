@@ -191,7 +191,12 @@ export class QueueService {
   }
 
   async describe(name: QueueName, call: Call): Promise<QueueDetails> {
-    return await this.#whole(name, "describeQueue", call).describe();
+    const { finder } = this.#options;
+    const placed = finder.named(name, "describeQueue", call.principal);
+    // Keys are part of the records, so they need the same permissions as `peek`.
+    const showsKeys = finder.allows(placed, "handleJobs", call.principal);
+    const partitions = new QueuePartitions(this.#options, placed.topic.name, call);
+    return await new WholeQueue(placed, partitions).describe({ showsKeys });
   }
 
   /** This broker's share of the queue's history. */

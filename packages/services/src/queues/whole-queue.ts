@@ -1,6 +1,8 @@
 import { CodedError, present } from "@stratalog/base";
 import type { PartitionImage, PlacedQueue } from "@stratalog/metadata";
 import {
+  BUSY_KEYS_MAX,
+  type BusyKey,
   JOB_STATES,
   type JobFilter,
   type JobState,
@@ -33,7 +35,7 @@ const JOB_OVERHEAD_BYTES = 2 * 1024;
 const UNLOCKED_STATES = JOB_STATES.filter((state) => state !== "locked");
 
 /** A queue in one partition, as its leader sees it. */
-export interface QueuePartitionStatus extends QueueStatus {
+export interface QueuePartitionStatus extends Omit<QueueStatus, "busiestKeys"> {
   readonly partition: number;
   readonly leader: number;
   readonly leaderEpoch: number;
@@ -43,6 +45,7 @@ export interface QueuePartitionStatus extends QueueStatus {
 export interface QueueDetails
   extends QueueInfo,
     Pick<QueueStatus, "counts" | "oldestMs" | "bounds" | "throttle"> {
+  readonly busiestKeys: readonly (BusyKey & { readonly partition: number })[];
   readonly partitions: readonly QueuePartitionStatus[];
   readonly failures: readonly PartitionFailure[];
 }
@@ -65,13 +68,18 @@ export class WholeQueue {
     this.#partitions = partitions;
   }
 
-  async describe(): Promise<QueueDetails> {
+  async describe({ showsKeys }: { readonly showsKeys: boolean }): Promise<QueueDetails> {
+    const keys: QueueDetails["busiestKeys"][number][] = [];
     const partitions = await this.#partitions.tryAll(this.#images(), async (queues, place) => {
       const { partition, leader, term: leaderEpoch } = place;
-      return { ...(await queues.describe(this.#number)), partition, leader, leaderEpoch };
+      const { busiestKeys = [], ...status } = await queues.describe(this.#number);
+      if (showsKeys) keys.push(...busiestKeys.map((key) => ({ ...key, partition })));
+      return { ...status, partition, leader, leaderEpoch };
     });
     const { failures } = this.#partitions;
-    return { ...queueInfo(this.#placed), ...sumOfStatuses(partitions), partitions, failures };
+    keys.sort((a, b) => b.waiting + b.locked - a.waiting - a.locked || a.partition - b.partition);
+    const sums = { ...sumOfStatuses(partitions), busiestKeys: keys.slice(0, BUSY_KEYS_MAX) };
+    return { ...queueInfo(this.#placed), ...sums, partitions, failures };
   }
 
   async peek(listing: JobListing, recoder: BatchRecoder): Promise<JobPage> {

@@ -128,13 +128,17 @@ export class WorkService {
     const known = layouts.get(queue.number);
     if (known !== undefined && atMs - known.atMs < LAYOUT_AGE_MS) return known;
     const partitions = this.#ledPartitions(queue);
-    const { rate, maxRunning, isUniqueByKey = false } = settings;
+    const { rate, maxRunning, isUniqueByKey = false, isFairByKey = false } = settings;
     const layout = {
       partitionCount: topic.partitions.length,
       partitions,
       terms: partitions.map((each) => finder.local(queue, each)?.termOf(queue.number) ?? 0),
       forbidsPrefetch:
-        settings.attempts === 1 || rate !== undefined || maxRunning !== undefined || isUniqueByKey,
+        settings.attempts === 1 ||
+        rate !== undefined ||
+        maxRunning !== undefined ||
+        isUniqueByKey ||
+        isFairByKey,
       supportsHold: metadata.image.featureLevel >= LEVEL.queueOptions,
       atMs,
     };

@@ -1,10 +1,12 @@
 import {
   CodedError,
+  decodeUtf8,
   isQueueSettingOn,
   newestQueueSetting,
   type QueueSetting,
 } from "@stratalog/base";
 import type {
+  BusyKey as WireBusyKey,
   Input,
   QueueChanges,
   QueueDescription as WireQueue,
@@ -46,6 +48,7 @@ import {
 import { applyDeduplication, compareDeduplication } from "./queue-deduplication.ts";
 import { hasQueueLevel, requireQueueLevel } from "./queue-level.ts";
 import type {
+  BusyKey,
   CreatedQueue,
   NewQueue,
   QueueBound,
@@ -173,6 +176,7 @@ export class QueueAdmin {
       counts: countsOf(answer.counts),
       bounds: [...new Set(partitions.flatMap(({ bounds }) => bounds))],
       ...(answer.throttle && { throttle: throttleOf(answer.throttle) }),
+      ...(answer.queue?.fairByKey === true && { busiestKeys: answer.busiestKeys.map(busyKeyOf) }),
       partitions,
       failures: answer.failures.map((each) => ({
         partition: each.partition,
@@ -281,6 +285,11 @@ export function summaryOf(wire: WireQueue | null): QueueSummary {
     isPaused: queue.paused,
     ...settingsFromWire(queue),
   };
+}
+
+function busyKeyOf({ key, partition, waiting, locked, atLimit }: WireBusyKey): BusyKey {
+  const text = key === undefined ? null : decodeUtf8(key);
+  return { key: text, keyBytes: key ?? null, partition, waiting, locked, isAtLimit: atLimit };
 }
 
 function throttleOf({ reason, untilMs }: WireThrottle): QueueThrottle {

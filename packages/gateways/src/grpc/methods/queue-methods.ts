@@ -76,6 +76,10 @@ export function queueMethods(
           return { ...state, counts: { ...counts, oldestMs } };
         }),
         throttle: details.throttle,
+        busiestKeys: details.busiestKeys.map(({ isAtLimit: atLimit, ...key }) => ({
+          ...key,
+          atLimit,
+        })),
         failures: failuresOf(details.failures),
       };
     }),
