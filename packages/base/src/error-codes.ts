@@ -131,6 +131,10 @@ export const ERROR_CODES = {
       "that is in the way.",
   ),
   LOCK_LOST: no("The job's lock has expired or ended, and another worker may have the job."),
+  JOB_FAILED: no("The job has ended without success. `details.outcome` says how."),
+  RESULT_NOT_AVAILABLE: no(
+    "The job's result has expired or could not be kept, or its outcome is no longer known.",
+  ),
   // Access
   AUTHENTICATION_FAILED: no(
     "The client sent no credentials, or they are wrong, expired or revoked.",

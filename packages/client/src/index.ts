@@ -102,6 +102,7 @@ export type {
 } from "./io/queue/job-status.ts";
 export type { AddJobOptions } from "./io/queue/add-options.ts";
 export type { JobTiming } from "./io/queue/job-timing.ts";
+export type { CompletedJob, JobHistoryOptions } from "./io/queue/queue-results.ts";
 export { Job } from "./io/queue/job.ts";
 export type { JobFilter, JobSelection, PeekOptions } from "./io/queue/job-filter.ts";
 export { jobHeaders, type NewJob } from "./io/queue/new-job.ts";

@@ -92,3 +92,4 @@ export {
 } from "./core/schedules/schedule-image.ts";
 export { restartedSchedules } from "./core/schedules/schedule-records.ts";
 export { findSchedule, schedulesOf, schedulesOfQueue } from "./core/schedules/topic-schedules.ts";
+export { isResultsTopic, resultsTopicOf } from "./core/results-topic.ts";

@@ -27,6 +27,7 @@ export type {
   ProduceStreamResponse,
 } from "./gen/produce.ts";
 export type * from "./gen/queues.ts";
+export type * from "./gen/results.ts";
 export type * from "./gen/schedules.ts";
 export type * from "./gen/record.ts";
 export type * from "./gen/repairs.ts";

@@ -77,3 +77,4 @@ export {
 } from "./node/record-check.ts";
 
 installNativeCrc32c();
+export { RESULT_BYTES_MAX, resultTooLarge } from "./job-result.ts";

@@ -73,3 +73,6 @@ export {
 export type * from "./ports/transaction-coordinator.ts";
 export { checkTransactionsLevel } from "./transactions/transactions-level.ts";
 export { recordsOfRead } from "./streams/stream-service.ts";
+export type { ResultEntry } from "./ports/result-log.ts";
+export { LocalResultLog } from "./queues/results/local-result-log.ts";
+export { RESULT_FACTS } from "./queues/results/result-record.ts";

@@ -40,6 +40,8 @@ import { ProduceService } from "./produce/produce-service.ts";
 import { ProducerIds } from "./produce/producer-ids.ts";
 import { QueueFinder } from "./queues/queue-finder.ts";
 import { QueueService } from "./queues/queue-service.ts";
+import { ResultService } from "./queues/results/result-service.ts";
+import { ResultWriter } from "./queues/results/result-writer.ts";
 import { WorkService } from "./queues/work-service.ts";
 import { ScheduleService } from "./schedules/schedule-service.ts";
 import { ShareGroupService } from "./share/share-group-service.ts";
@@ -100,6 +102,7 @@ export interface Services extends AccessControl {
   readonly transactions: TransactionService;
   readonly work: WorkService;
   readonly queues: QueueService;
+  readonly results: ResultService;
   readonly schedules: ScheduleService;
   readonly topics: TopicService;
   readonly topicConfig: TopicConfigService;
@@ -132,7 +135,9 @@ export function createServices(options: ServicesOptions): Services {
   const queueFinder = new QueueFinder({ access, replicas, metadata });
   const queueOptions = { ...options, ...options.steadyTime, access, finder: queueFinder };
   const queues = new QueueService({ ...queueOptions, topics });
-  const work = new WorkService({ ...queueOptions, quotas, queues });
+  const resultOptions = { ...queueOptions, budget, partitionClock: options.clock };
+  const resultWriter = new ResultWriter(resultOptions);
+  const work = new WorkService({ ...queueOptions, quotas, queues, resultWriter });
   const groups = new GroupService({ access, metadata, coordinator: options.coordinator });
   const kafkaGroups = new KafkaGroupService({ access, coordinator: options.coordinator });
   const transactionRights = new TransactionRights(access);
@@ -162,6 +167,7 @@ export function createServices(options: ServicesOptions): Services {
     shareGroups: new ShareGroupService({ ...queueOptions, work, queues }),
     work,
     queues,
+    results: new ResultService(resultOptions),
     schedules: new ScheduleService({ ...queueOptions, partitionClock: options.clock }),
     topics,
     topicConfig,

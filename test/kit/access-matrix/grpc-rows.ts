@@ -157,6 +157,8 @@ function queueRows({ name }: Subject): GrpcRows["QueueService"] {
     listQueues: [["seeOffsets", {}, { lists: true }]],
     describeQueue: [["seeOffsets", queue]],
     getQueueActivity: [["seeOffsets", { ...queue, stepMs: 5_000 }]],
+    getJobResult: [["consume", queue, { meets: "INVALID_REQUEST" }]],
+    listJobResults: [["consume", queue, { meets: "INVALID_REQUEST" }]],
     peekJobs: [["consume", { ...queue, withoutRecords: true }]],
     reviveJobs: [["consume", { ...queue, dryRun: true }]],
     purgeJobs: [["deleteOffsets", { ...queue, dryRun: true }]],

@@ -71,7 +71,7 @@ const TABLE = {
   settleJobs: need("read", "group", NEVER_SLOWED),
   /** Settings and counts; `describeTopic` is enough besides. Lists leave out the other queues. */
   describeQueue: need("describe", "group"),
-  /** Peek, revive and cancel. */
+  /** Peek, revive, cancel, and read results. */
   handleJobs: need("read", "group"),
   /** Create, change, purge, reset and delete. */
   manageQueue: need("manage", "group"),

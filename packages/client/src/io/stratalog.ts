@@ -149,9 +149,10 @@ export class Stratalog implements AsyncDisposable {
     Null extends null = null,
     ValueIn = unknown,
     KeyIn = unknown,
+    Result = unknown,
   >(
-    options: QueueOptions<Key, Value> & InferNull<Null> & InferInputs<ValueIn, KeyIn>,
-  ): Queue<Key, Value, Null, InputOf<ValueIn, Value>, InputOf<KeyIn, Key>> {
+    options: QueueOptions<Key, Value, Result> & InferNull<Null> & InferInputs<ValueIn, KeyIn>,
+  ): Queue<Key, Value, Null, InputOf<ValueIn, Value>, InputOf<KeyIn, Key>, Result> {
     this.#scope.check();
     return this.#keep(new Queue(this.#cluster, takeOptions(QUEUE_OPTIONS, options, this.#logger)));
   }

@@ -11,7 +11,7 @@ import {
   replayGroups,
   type TopicsView,
 } from "@stratalog/groups";
-import { type MetadataImage, topicByName } from "@stratalog/metadata";
+import { isResultsTopic, type MetadataImage, topicByName } from "@stratalog/metadata";
 import type { ReplicatedStateMachine, StateMachineDefinition } from "@stratalog/state-machine";
 import { matchesPattern } from "./topic-pattern.ts";
 
@@ -67,7 +67,9 @@ export function topicsView(metadata: { readonly image: MetadataImage }): TopicsV
   const names = (): readonly string[] => {
     const { topics } = metadata.image;
     if (named?.topics !== topics) {
-      const readable = [...topics.values()].filter(({ kind }) => kind === "clients");
+      const readable = [...topics.values()].filter(
+        ({ kind, name }) => kind === "clients" && !isResultsTopic(name),
+      );
       named = { topics, names: readable.map(({ name }) => name).toSorted() };
     }
     return named.names;
@@ -77,7 +79,7 @@ export function topicsView(metadata: { readonly image: MetadataImage }): TopicsV
     namesWithPrefix: (prefix) => names().filter((name) => name.startsWith(prefix)),
     byName(name) {
       const topic = topicByName(metadata.image, name);
-      if (topic?.kind !== "clients") return undefined;
+      if (topic?.kind !== "clients" || isResultsTopic(name)) return undefined;
       return { topicId: topic.topicId, partitionCount: topic.partitions.length };
     },
   };

@@ -71,6 +71,7 @@ import {
 import { formClusterShape, handleFormCluster } from "./commands/form-cluster.ts";
 import { handleRaiseFeatureLevel, raiseFeatureLevelShape } from "./commands/raise-feature-level.ts";
 import { handleRegisterBroker, registerBrokerShape } from "./commands/register-broker.ts";
+import { withResultsTopics } from "./commands/results-topics.ts";
 import { textMapShape, topicIdShape } from "./fields.ts";
 import type { MetadataImage } from "./image.ts";
 import { type QueueImage, queueImageShape } from "./queue-image.ts";
@@ -198,6 +199,14 @@ export const CONTROLLER_RESPONSE_SHAPES: {
 
 /** Returns the records that a command adds to this image, or a refusal. Changes nothing. */
 export function handleControllerCommand(
+  image: MetadataImage,
+  command: ControllerCommand,
+  context: ControllerContext,
+): CommandResult<ControllerResponse> {
+  return withResultsTopics(image, decide(image, command, context), context);
+}
+
+function decide(
   image: MetadataImage,
   command: ControllerCommand,
   context: ControllerContext,

@@ -91,6 +91,8 @@ export const LEVEL = {
   conditionLists: 5,
   /** How jobs have ended: in a partition's queues and their backups, and the call that waits. */
   jobOutcomes: 5,
+  /** The results of jobs: their topics, and the calls that store and read them. */
+  jobResults: 5,
   /** The id of the worker in a queue's locks. */
   workerIds: 5,
   /** The call by which a coordinator asks leaders where partitions end, for the lag metric. */

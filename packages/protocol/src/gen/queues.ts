@@ -3,6 +3,7 @@
 import type { BidiMethod, UnaryMethod } from "../method.ts";
 import type { WireError } from "./error.ts";
 import type { WireRecord } from "./record.ts";
+import type { GetJobResultRequest, GetJobResultResponse, JobResult, ListJobResultsRequest, ListJobResultsResponse } from "./results.ts";
 import type { DeleteScheduleRequest, DeleteScheduleResponse, ListSchedulesRequest, ListSchedulesResponse, SetScheduleRequest, SetScheduleResponse } from "./schedules.ts";
 
 /**
@@ -78,6 +79,12 @@ export interface QueueService {
   readonly listSchedules: UnaryMethod<ListSchedulesRequest, ListSchedulesResponse>;
   /** Deletes a schedule. The jobs that it has added stay. */
   readonly deleteSchedule: UnaryMethod<DeleteScheduleRequest, DeleteScheduleResponse>;
+  /**
+   * Reads what a job has returned. It does not wait: call WaitJobs first. It needs feature level 5.
+   */
+  readonly getJobResult: UnaryMethod<GetJobResultRequest, GetJobResultResponse>;
+  /** Lists the jobs that are done, with their results. It needs feature level 5. */
+  readonly listJobResults: UnaryMethod<ListJobResultsRequest, ListJobResultsResponse>;
 }
 
 /** A request for jobs. */
@@ -176,6 +183,11 @@ export interface JobSettlement {
    * settles nothing. A broker before 0.4.0 ignores this field.
    */
   readonly holdQueue: boolean;
+  /**
+   * For DONE: what the job has returned. A value needs a count of 1. It is dropped unless the queue
+   * has keep_results_ms. It needs feature level 5, and a broker before 0.5.0 ignores it.
+   */
+  readonly result: JobResult | null;
 }
 
 /** Why an attempt failed. */
@@ -430,6 +442,8 @@ export interface LockedJobs {
    * codec, and may have fewer records than offsets.
    */
   readonly batches: readonly Uint8Array[];
+  /** The queue has keep_results_ms, so send a result with each DONE. */
+  readonly keepsResults: boolean;
 }
 
 /** Jobs at consecutive offsets with the same properties. */

@@ -164,9 +164,9 @@ export class Dispatcher {
     return lock !== undefined;
   }
 
-  /** Whether a settlement's holder still has any of its jobs. */
-  accepts(settlement: Settlement): boolean {
-    return this.#held(settlement, settlement.holder).length > 0;
+  /** The jobs of a settlement that its holder still has. */
+  heldOf(settlement: Settlement): readonly JobRun[] {
+    return this.#held(settlement, settlement.holder);
   }
 
   settle(settlements: readonly Settlement[], nowMs: number): readonly RefusedRange[] {

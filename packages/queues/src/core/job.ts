@@ -83,6 +83,8 @@ export interface Settlement extends JobRange {
    * The delay before the jobs are handed out again. Default: the back-off for retry, 0 for release.
    */
   readonly delayMs?: number | undefined;
+  /** For done. The queue does not store it. */
+  readonly result?: JobResult | undefined;
   /** For retry and fail. */
   readonly failure?: JobFailure | undefined;
 }
@@ -236,4 +238,21 @@ export interface OutcomeRange extends JobRange {
 /** Only a dead job that is still in its queue has a `failure`. */
 export interface EndedRange extends OutcomeRange {
   readonly failure?: JobFailure | undefined;
+}
+
+/** What a job has returned: a value, null, or nothing. `problem` says why a value is not kept. */
+export interface JobResult {
+  readonly value?: Uint8Array | undefined;
+  readonly isNull?: boolean | undefined;
+  readonly problem?: string | undefined;
+}
+
+/** A locked job whose holder reports success. */
+export interface FinishingJob {
+  readonly offset: number;
+  readonly token: number;
+  readonly attempt: number;
+  readonly worker: string;
+  readonly startedMs: number;
+  readonly result: JobResult | undefined;
 }

@@ -200,7 +200,8 @@ export class LedQueue {
     // A hold is decided first, so that no release commits without its hold.
     const undelayed = settlements.map((settlement) => {
       if (settlement.holdsQueue !== true) return settlement;
-      if (this.dispatcher.accepts(settlement)) this.throttle.hold(settlement.delayMs ?? 0);
+      const isHeld = this.dispatcher.heldOf(settlement).length > 0;
+      if (isHeld) this.throttle.hold(settlement.delayMs ?? 0);
       // The jobs wait with the others, so they too go on when an operator ends the hold.
       return { ...settlement, delayMs: 0 };
     });

@@ -12,6 +12,7 @@ import type { Frame } from "@stratalog/raft-host";
 import { abortedJobs } from "../core/aborted-jobs.ts";
 import { QUEUES_PART } from "../core/initial-queues.ts";
 import { isQueueCommand, readChanges } from "../core/command-codec.ts";
+import { finishingJobs } from "../core/finishing-jobs.ts";
 import { hasKnownHolder, holdOf } from "../core/hold.ts";
 import type {
   AbortedJob,
@@ -210,6 +211,11 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     const refused = led.settle(settlements);
     await leader.commands.confirmed();
     return refused;
+  }
+
+  finishing(queue: number, settlements: readonly Settlement[]) {
+    const { leader, led } = this.#serve(queue);
+    return { term: leader.term, jobs: finishingJobs(led.draft.state, settlements, led.dispatcher) };
   }
 
   async renew(queue: number, tokens: readonly number[]): Promise<readonly number[]> {

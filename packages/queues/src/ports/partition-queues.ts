@@ -3,6 +3,7 @@ import type {
   CancelOptions,
   CancelOutcome,
   EndedRange,
+  FinishingJob,
   JobFilter,
   JobOutcome,
   JobRange,
@@ -41,6 +42,11 @@ export interface PartitionQueues {
    * Settles jobs, and resolves to those that it refused because their holder no longer had them.
    */
   settle(queue: number, settlements: readonly Settlement[]): Promise<readonly RefusedRange[]>;
+  /** The jobs that `settle` would make done now, and the leader's term. Renews their locks. */
+  finishing(
+    queue: number,
+    settlements: readonly Settlement[],
+  ): { readonly term: number; readonly jobs: readonly FinishingJob[] };
   /**
    * Restarts the locks with their full duration. Resolves to the tokens of those that had ended.
    */

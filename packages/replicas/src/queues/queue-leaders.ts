@@ -8,7 +8,7 @@ import {
 } from "@stratalog/base";
 import type { BusyKey, JobSelection, JobSelector, QueueStatus } from "@stratalog/queues";
 import type { Calls, PeerCall } from "@stratalog/raft-host";
-import type { OperatedQueues, QueueLeaders } from "@stratalog/services";
+import { LocalResultLog, type OperatedQueues, type QueueLeaders } from "@stratalog/services";
 import type { HostedReplica } from "../hosting/hosting.ts";
 import {
   CANCEL,
@@ -21,6 +21,13 @@ import {
   RESET,
   WAIT,
 } from "./queue-calls.ts";
+import {
+  APPEND_RESULTS,
+  FIND_RESULTS,
+  LIST_RESULTS,
+  resultAsJson,
+  resultOfJson,
+} from "./result-calls.ts";
 import { SCHEDULES } from "./schedule-calls.ts";
 
 /** A broker serves only so many calls of its peers at a time, and waits must not use them up. */
@@ -35,19 +42,12 @@ export interface QueueLeadersOptions {
   /** The replica that runs on this broker. */
   replicaOf(
     group: GroupNumber,
-  ): Pick<HostedReplica, "service" | "queues" | "schedules"> | undefined;
+  ): Pick<HostedReplica, "service" | "queues" | "schedules" | "keys"> | undefined;
 }
 
-/** Serves each call, and returns the functions that ask it of any broker. */
-function serveCalls(options: QueueLeadersOptions) {
-  const { self, calls, timers } = options;
-  const local = (group: GroupNumber) => {
-    const { service, queues, schedules } = options.replicaOf(group) ?? {};
-    if (service && queues && schedules) return { service, queues, schedules };
-    throw new CodedError("LEADER_NOT_AVAILABLE", `broker ${self} does not serve the partition`);
-  };
-  /** Serves a call, and returns the way to ask any broker. This one answers without the network. */
-  const open = <Request, Answer>(
+/** The result serves a call, and returns the way to ask any broker. This one needs no network. */
+function callOpener({ self, calls, timers }: QueueLeadersOptions) {
+  return <Request, Answer>(
     call: PeerCall<Request, Answer>,
     answer: (request: Request) => Promise<NoInfer<Answer>>,
   ) => {
@@ -57,6 +57,44 @@ function serveCalls(options: QueueLeadersOptions) {
         ? await withTimeout(timers, answer(request), { timeoutMs, what: call.method })
         : await call.ask(calls, leader, request, { timeoutMs });
   };
+}
+
+function serveResults(options: QueueLeadersOptions) {
+  const local = (group: GroupNumber): LocalResultLog => {
+    const { service, keys } = options.replicaOf(group) ?? {};
+    if (service && keys) return new LocalResultLog(service, keys);
+    const message = `broker ${options.self} does not serve the results`;
+    throw new CodedError("LEADER_NOT_AVAILABLE", message);
+  };
+  const open = callOpener(options);
+  const append = open(APPEND_RESULTS, async ({ group, entries }) => {
+    await local(group).append(entries.map(resultOfJson));
+    return undefined;
+  });
+  const find = open(FIND_RESULTS, async ({ group, jobs }) =>
+    (await local(group).find(jobs)).map(resultAsJson),
+  );
+  const list = open(LIST_RESULTS, (page) => local(page.group).list(page));
+  return (
+    leader: BrokerId,
+    group: GroupNumber,
+    limit: { timeoutMs: number },
+  ): OperatedQueues["results"] => ({
+    append: (entries) => append(leader, { group, entries: entries.map(resultAsJson) }, limit),
+    find: async (jobs) => (await find(leader, { group, jobs }, limit)).map(resultOfJson),
+    list: (page) => list(leader, { ...page, group }, limit),
+  });
+}
+
+/** Serves each call, and returns the functions that ask it of any broker. */
+function serveCalls(options: QueueLeadersOptions) {
+  const { self } = options;
+  const local = (group: GroupNumber) => {
+    const { service, queues, schedules } = options.replicaOf(group) ?? {};
+    if (service && queues && schedules) return { service, queues, schedules };
+    throw new CodedError("LEADER_NOT_AVAILABLE", `broker ${self} does not serve the partition`);
+  };
+  const open = callOpener(options);
   const describe = open(DESCRIBE, async ({ group, queue }) =>
     withKeysAs(await local(group).queues.describe(queue), (key: Uint8Array) =>
       Buffer.from(key).toString("base64"),
@@ -116,6 +154,7 @@ export function openQueueLeaders(options: QueueLeadersOptions): QueueLeaders {
     await sleep(options.timers, Math.min(request.maxWaitMs, POLL_INTERVAL_MS));
     return answer;
   };
+  const resultsAt = serveResults(options);
   return {
     queuesAt: (leader, group, limit): OperatedQueues => {
       const changeBy = (action: "revive" | "purge") => (queue: number, selection: JobSelection) =>
@@ -133,6 +172,7 @@ export function openQueueLeaders(options: QueueLeadersOptions): QueueLeaders {
           );
           return { jobs, batches: batches.map((text) => Buffer.from(text, "base64")), nextOffset };
         },
+        results: resultsAt(leader, group, limit),
         revive: changeBy("revive"),
         purge: changeBy("purge"),
         cancel: (queue, offset) => cancel(leader, { group, queue, offset }, limit),

@@ -1,5 +1,6 @@
 import type { BrokerId, GroupNumber } from "@stratalog/base";
 import type { PartitionQueues, ScheduleReports } from "@stratalog/queues";
+import type { ResultLog } from "./result-log.ts";
 
 /** Where a queue begins again. */
 export type ResetTarget = number | "earliest" | "latest";
@@ -12,6 +13,8 @@ export interface OperatedQueues
   > {
   reset(queue: number, to: ResetTarget): Promise<void>;
   readonly schedules: ScheduleReports["describe"];
+  /** Only for the partition of a results topic. */
+  readonly results: ResultLog;
 }
 
 /** Reaches the queues of partitions, on this broker or another. It checks no rights. */

@@ -16,6 +16,7 @@ import { LongPoll, type LongPollOptions } from "./long-poll.ts";
 import type { QueueFinder } from "./queue-finder.ts";
 import { type QueueInfo, queueInfo, type QueueName, type QueueRef } from "./queue-info.ts";
 import type { QueueJoin, QueueService } from "./queue-service.ts";
+import type { ResultWriter } from "./results/result-writer.ts";
 import { WorkLine } from "./work-line.ts";
 import {
   checkJobsRequest,
@@ -37,6 +38,7 @@ const LAYOUT_AGE_MS = 100;
 export interface WorkServiceOptions {
   readonly finder: QueueFinder;
   readonly queues: Pick<QueueService, "join">;
+  readonly resultWriter: ResultWriter;
   readonly access: Access;
   readonly quotas: Quotas;
   readonly metadata: ClusterMetadata;
@@ -187,21 +189,38 @@ export class WorkService {
     principal: Principal,
   ): Promise<readonly RefusedRange[]> {
     const queues = this.#held(queue, partition, principal);
+    const { resultWriter } = this.#options;
     settlements.forEach(checkSettlement);
     for (const settlement of settlements) {
+      if (settlement.result !== undefined) resultWriter.check(settlement);
       if (settlement.action !== "progress" && settlement.progress === undefined) continue;
       this.#options.finder.checkJobLevel("a job's progress");
       checkProgress(settlement);
     }
+    const settle = () => this.#settleNow(queues, queue, settlements, principal);
+    if (!this.keepsResults(queue)) return await settle();
+    return await resultWriter.store(queues, { queue, partition, settlements, principal }, settle);
+  }
+
+  keepsResults(queue: QueueRef): boolean {
+    return this.#options.finder.current(queue)?.queue.keepResultsMs !== undefined;
+  }
+
+  #settleNow(
+    queues: PartitionQueues,
+    queue: QueueRef,
+    settlements: readonly Settlement[],
+    principal: Principal,
+  ): Promise<readonly RefusedRange[]> {
     const holds = settlements.filter(({ holdsQueue }) => holdsQueue === true);
-    if (holds.length === 0) return await queues.settle(queue.number, settlements);
+    if (holds.length === 0) return queues.settle(queue.number, settlements);
     const { partitionCount } = this.layoutOf(queue, principal);
     this.#options.finder.checkJobLevel("holdQueue");
     for (const hold of holds) checkHold(hold, { name: queue.name, partitionCount });
     const settling = queues.settle(queue.number, settlements);
     // Prefetched jobs start within milliseconds, so the workers hear of a hold before it commits.
     if (queues.status(queue.number)?.throttle?.reason === "held") this.#announceHold(queue);
-    return await settling;
+    return settling;
   }
 
   /** Calls back when a worker puts a queue on hold. Returns a function that unsubscribes. */

@@ -34,6 +34,7 @@ import { followSchedules } from "../schedules/partition-schedules.ts";
 import type { LedPartition, ReplicaLookup, ReplicaPlace } from "../ports/replica-lookup.ts";
 import type { ClusterMetadata, Controller, GroupLeader, Leaders } from "../ports/cluster.ts";
 import type { Health, OwnTroubles } from "../ports/health.ts";
+import { NO_RESULTS } from "./no-results.ts";
 
 const UUID = "00000000-0000-4000-8000-00000000000";
 
@@ -276,6 +277,7 @@ export class FakeCluster
       cancelJobs: (queue, job, options) => part.cancelJobs(queue, job, options),
       get: (queue, job, options) => part.get(queue, job, options),
       schedules: (queue, query) => found.schedules.describe(queue, query),
+      results: NO_RESULTS,
       endHold: (queue) => part.endHold(queue),
       reset: (queue, to) => {
         const { logStartOffset: earliest, highWatermark: latest } = replica.bounds;

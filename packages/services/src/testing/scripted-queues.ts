@@ -17,6 +17,7 @@ import { FakeRepairs } from "./fake-repairs.ts";
 import { FakeUpgrade } from "./fake-upgrade.ts";
 import { noServiceMetrics } from "./no-service-metrics.ts";
 import { noTransactionCoordinator } from "./no-transaction-coordinator.ts";
+import { NO_RESULTS } from "./no-results.ts";
 
 const JOB_BYTES = 1_000;
 
@@ -31,6 +32,8 @@ export class ScriptedPartition implements PartitionQueues {
   readonly settled: Settlement[] = [];
   readonly listeners = new Set<() => void>();
 
+  readonly results = NO_RESULTS;
+  readonly finishing = () => ({ term: 1, jobs: [] });
   readonly schedules = () => Promise.resolve([]);
 
   add(count: number): void {

@@ -3,10 +3,11 @@ import { CodedError, type ErrorDetails, type TopicId } from "@stratalog/base";
 import {
   checkTopicName,
   hasCleanupPolicy,
+  isResultsTopic,
   type PartitionImage,
+  topicByName,
   type TopicConfigOverrides,
   type TopicImage,
-  topicByName,
 } from "@stratalog/metadata";
 import type { PartitionService } from "@stratalog/partition";
 import type { Access } from "../access/access.ts";
@@ -65,6 +66,9 @@ export class PartitionFinder {
   findParts(name: PartitionName, operation: Operation, principal: Principal): LocalReplica {
     const { topic, partition, topicId } = name;
     this.#access.demand(principal, operation, topic);
+    if (isResultsTopic(topic) && operation !== "describeTopic" && operation !== "verifyArchive") {
+      throw new CodedError("INVALID_TOPIC", `topic ${topic} is internal`);
+    }
     if (topicId !== undefined && topicId !== "") this.#checkTopicId(topic, topicId);
     const place = this.#replicas.lookup(topic, partition);
     if (place.kind === "local") return place;

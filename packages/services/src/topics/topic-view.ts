@@ -3,6 +3,7 @@ import {
   brokersOf,
   type ChangeReason,
   defaultSegmentBytes,
+  isResultsTopic,
   keyIndexState,
   type KeyIndexState,
   type MisplacedKeyImage,
@@ -84,7 +85,7 @@ export function holdersOf(partition: PartitionImage): readonly BrokerId[] {
 
 /** Whether a topic belongs to the cluster itself. */
 export function isInternal(topic: TopicImage): boolean {
-  return topic.kind !== "clients";
+  return topic.kind !== "clients" || isResultsTopic(topic.name);
 }
 
 /** Describes a topic. `defaults` are the broker's and override the built-in ones. */

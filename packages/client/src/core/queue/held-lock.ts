@@ -8,6 +8,8 @@ export class HeldLock<Job> {
   readonly partition: number;
   readonly token: number;
   readonly lockMs: number;
+  /** Whether the queue kept results when the lock was delivered. */
+  keepsResults = false;
   /** Its jobs that have not been settled. */
   readonly jobs = new Set<Job>();
   /** A renewal is on its way. */

@@ -1,10 +1,12 @@
-import type { Input, JobAction, JobSettlement, RefusedJobs } from "@stratalog/protocol";
+import type { Input, JobAction, JobResult, JobSettlement, RefusedJobs } from "@stratalog/protocol";
 import type { JobError } from "./job-error.ts";
 
 /** What became of a job. */
 export interface Outcome {
   /** "begin" announces a suspect. It and "progress" end nothing, but are sent like outcomes. */
   readonly action: "done" | "retry" | "fail" | "release" | "begin" | "progress";
+  /** For done, in a queue that keeps results. */
+  readonly result?: Partial<JobResult> | undefined;
   /** JSON text. */
   readonly progress?: string | undefined;
   /** For a release: the job takes turns with the other waiting jobs, instead of going first. */
@@ -70,6 +72,7 @@ export function settlementOf(run: readonly Settling[]): Input<JobSettlement> {
     count: run.length,
     action: ACTIONS[action],
     progress: outcome.progress,
+    result: outcome.result,
     delayMs,
     failure,
     yields,

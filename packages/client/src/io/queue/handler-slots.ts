@@ -2,7 +2,7 @@ import { CodedError, type Deferred, deferred, type ErrorCode, type Timer } from 
 import { errorChain } from "../../core/error-chain.ts";
 import { isPromiseLike } from "../../core/json-form.ts";
 import { jobErrorOf } from "../../core/queue/job-error.ts";
-import { JOB_DONE, JOB_RELEASED, type Outcome } from "../../core/queue/settlement.ts";
+import { JOB_RELEASED, type Outcome } from "../../core/queue/settlement.ts";
 import { WorkPace } from "../../core/queue/work-pace.ts";
 import { isRetriable } from "../../core/retry-policy.ts";
 import type { TelemetrySpan } from "../../ports/client-telemetry.ts";
@@ -173,12 +173,12 @@ export class HandlerSlots implements JobTaker {
       return;
     }
     if (!isPromiseLike(result)) {
-      this.#finish(job, JOB_DONE, startMs);
+      this.#finish(job, job.doneWith(result), startMs);
       return;
     }
     Promise.resolve(result).then(
-      () => {
-        this.#finish(job, JOB_DONE, startMs);
+      (returned) => {
+        this.#finish(job, job.doneWith(returned), startMs);
         this.onJobs();
       },
       (error: unknown) => {

@@ -8,7 +8,7 @@ import {
 } from "@stratalog/base";
 import type { JobRange } from "@stratalog/protocol";
 import type { HeldLock } from "../../core/queue/held-lock.ts";
-import { type Outcome, JOB_RELEASED } from "../../core/queue/settlement.ts";
+import { type Outcome, JOB_DONE, JOB_RELEASED } from "../../core/queue/settlement.ts";
 import type { FailureWording } from "../failure-log.ts";
 import type { Job, JobHandle } from "./job.ts";
 import type { Reported } from "./report-box.ts";
@@ -18,6 +18,7 @@ export interface Settler {
   readonly logger: Logger;
   send(job: HeldJob): void;
   sendProgress(job: HeldJob, progress: unknown): Promise<void>;
+  doneWith(job: HeldJob, returned: unknown): Outcome;
   releaseAndHold(job: HeldJob, outcome: Outcome): Promise<void>;
 }
 
@@ -111,6 +112,15 @@ export class HeldJob implements JobHandle, Reported {
     this.isCancelled = true;
     if (this.isStarted) this.abort(new CodedError("ABORTED", message, { details }));
     else this.settle(JOB_RELEASED);
+  }
+
+  get keepsResult(): boolean {
+    return this.lock.keepsResults;
+  }
+
+  /** The outcome for a success. The value is serialized only if it will be kept. */
+  doneWith(returned: unknown): Outcome {
+    return this.keepsResult && !this.isSettled ? this.#settler.doneWith(this, returned) : JOB_DONE;
   }
 
   /** Sends the outcome, unless the job has one. */

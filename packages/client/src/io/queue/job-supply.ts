@@ -4,6 +4,7 @@ import type { ConsumerSerdes } from "../../core/consumed-record.ts";
 import { HeldLock } from "../../core/queue/held-lock.ts";
 import { JobPile } from "../../core/queue/job-pile.ts";
 import { type Outcome, JOB_RELEASED } from "../../core/queue/settlement.ts";
+import type { Serde } from "../../core/serde.ts";
 import type { Cluster } from "../cluster.ts";
 import { FailureLog } from "../failure-log.ts";
 import { CatchUp } from "./catch-up.ts";
@@ -16,6 +17,7 @@ import { ProgressReports } from "./progress-reports.ts";
 import { emptyJob, loadCodecsOf, readJobs } from "./read-jobs.ts";
 import { QueueHolds } from "./queue-holds.ts";
 import { ReportBox, type Reported } from "./report-box.ts";
+import { doneWith } from "./result-value.ts";
 import { releasesOfUnreceived } from "./unreceived-jobs.ts";
 import type { OpenAsk } from "./work-link.ts";
 
@@ -24,14 +26,13 @@ export interface SupplyOptions {
   readonly cluster: Cluster;
   readonly queue: QueueDescription;
   readonly serdes: ConsumerSerdes<unknown, unknown>;
+  readonly resultSerde: Serde<unknown>;
   readonly worker: string;
   readonly lockMs: number | undefined;
 }
 
 /** A job that has not begun after this time goes back, because another worker may be idle. */
 const PILE_MS_MAX = 200;
-/** With so many unanswered outcomes a worker takes no more jobs. */
-const OUTCOMES_MAX = 50_000;
 /** Ticks between two searches for callers who have waited too long. */
 const GIVE_UP_TICKS = 10;
 
@@ -154,6 +155,13 @@ export class JobSupply implements Settler {
     this.flushSoon();
   }
 
+  doneWith(job: HeldJob, returned: unknown): Outcome {
+    const outcome = doneWith(returned, this.#options.resultSerde);
+    const problem = outcome.result?.problem;
+    if (problem !== undefined) this.failures.note(job, "is done, but lost its result", problem);
+    return outcome;
+  }
+
   releaseAndHold(job: HeldJob, outcome: Outcome): Promise<void> {
     const answer = this.#holds.release(job, outcome);
     if (this.#holds.isPending) this.#releaseUnstarted();
@@ -237,6 +245,7 @@ export class JobSupply implements Settler {
     const lockedMs = Math.min(askedMs + locked.waitedMs, arrival.nowMs);
     const lock = new HeldLock<HeldJob>(locked, lockedMs);
     this.#taker.noteTake?.(arrival.nowMs - lockedMs);
+    lock.keepsResults = locked.keepsResults;
     const jobs: HeldJob[] = [];
     for (const range of locked.ranges.toSorted((a, b) => a.offset - b.offset)) {
       for (let offset = range.offset; offset < range.offset + range.count; offset++) {
@@ -329,8 +338,9 @@ export class JobSupply implements Settler {
     if (this.#state === "ended") return;
     const links = this.#links;
     for (const report of this.#progress.take(nowMs)) this.#reports.add(report);
-    this.#reports.send((partition) => links.linkOf(partition), nowMs);
-    const isTaking = this.#acceptsJobs && this.#reports.outcomeCount < OUTCOMES_MAX;
+    const hasMore = this.#reports.send((partition) => links.linkOf(partition), nowMs);
+    if (hasMore) this.flushSoon();
+    const isTaking = this.#acceptsJobs && !this.#reports.isFull;
     this.#asks.send(isTaking, this.#pile.size + this.#unreadCount, nowMs);
     let isIdle = this.#reports.outcomeCount === 0;
     for (const link of links.all) {

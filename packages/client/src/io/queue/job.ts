@@ -7,8 +7,8 @@ import {
 } from "../../core/consumed-record.ts";
 import { jobErrorOf } from "../../core/queue/job-error.ts";
 import type { JobProgress } from "../../core/queue/job-progress.ts";
-import { JOB_DONE, type Outcome, JOB_YIELDED } from "../../core/queue/settlement.ts";
-import { checkDone, delayOf, errorOfFail, holdsQueue } from "./settle-options.ts";
+import { type Outcome, JOB_YIELDED } from "../../core/queue/settlement.ts";
+import { delayOf, errorOfFail, holdsQueue, resultOfDone } from "./settle-options.ts";
 
 /** What a job needs of the worker that holds it. */
 export interface JobHandle {
@@ -17,6 +17,8 @@ export interface JobHandle {
   readonly token: number;
   readonly signal: AbortSignal;
   readonly logger: Logger;
+  readonly keepsResult: boolean;
+  doneWith(returned: unknown): Outcome;
   settleByHand(outcome: Outcome): Promise<void>;
   setProgress(progress: unknown): Promise<void>;
   releaseAndHold(outcome: Outcome): Promise<void>;
@@ -34,6 +36,7 @@ export class Job<
   Key = Uint8Array,
   Value = Uint8Array,
   Null extends null = null,
+  Result = unknown,
 > extends ConsumedRecord<Key, Value, Null> {
   readonly #handle: JobHandle;
 
@@ -102,11 +105,14 @@ export class Job<
     return this.#handle.setProgress(progress) as Promise<void> & void;
   }
 
+  /** Marks the job as done, and stores its result if the queue has `keepResultsMs`. */
+  done(options: { readonly result: Result }): Promise<void>;
   /** Marks the job as done, so that it is never delivered again. */
   done(): Promise<void>;
   done(options?: unknown): Promise<void> {
-    if (options !== undefined) checkDone(options, this.#handle.logger);
-    return this.#handle.settleByHand(JOB_DONE);
+    const handle = this.#handle;
+    const result = options === undefined ? undefined : resultOfDone(options, handle);
+    return handle.settleByHand(handle.doneWith(result));
   }
 
   /**

@@ -23,6 +23,8 @@ const REPEATABLE: readonly Method[] = [
   "waitJobs",
   "listSchedules",
   "setSchedule",
+  "getJobResult",
+  "listJobResults",
 ];
 const OF_LEVEL_5: readonly Method[] = ["waitJobs"];
 /** The methods that came with queues. Those in neither list need feature level 4. */

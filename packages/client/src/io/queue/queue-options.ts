@@ -6,7 +6,7 @@ import { outsideProducer, type ProducerOptions } from "../producer/producer-opti
 import { SETTING_ADVICE } from "./new-queue-options.ts";
 
 /** The options of {@link Stratalog.queue}. */
-export interface QueueOptions<Key = Uint8Array, Value = Uint8Array> {
+export interface QueueOptions<Key = Uint8Array, Value = Uint8Array, Result = unknown> {
   /** The name of a queue that was created with `createQueue`. */
   readonly name: string;
   /**
@@ -17,6 +17,8 @@ export interface QueueOptions<Key = Uint8Array, Value = Uint8Array> {
   readonly key?: Serde<Key> | undefined;
   /** The serde for values. Default: the same as for keys. */
   readonly value?: Serde<Value> | undefined;
+  /** The serde for the results of jobs, in a queue with `keepResultsMs`. Default: JSON. */
+  readonly result?: Serde<Result> | undefined;
   /** The options of the producer that sends the jobs, without serdes. */
   readonly producer?: Omit<ProducerOptions, (typeof NOT_FOR_JOBS)[number]> | undefined;
 }
@@ -35,6 +37,7 @@ export const QUEUE_OPTIONS: OptionSetOf<QueueOptions> = {
     topic: { kind: aText },
     key: { kind: SERDE },
     value: { kind: SERDE },
+    result: { kind: SERDE },
     producer: { kind: objectWith("an object") },
   },
   mistakes: {

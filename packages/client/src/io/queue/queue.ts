@@ -1,6 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import type { ConsumerSerdes } from "../../core/consumed-record.ts";
 import { signalOptions } from "../../core/options/call-options.ts";
+import { json, type Serde } from "../../core/serde.ts";
 import type { AdminCallOptions, AdminChangeOptions } from "../admin/admin-types.ts";
 import { onAbort } from "../abort-watch.ts";
 import type { Cluster } from "../cluster.ts";
@@ -30,7 +31,8 @@ import { QueueAdmin, summaryOf } from "./queue-admin.ts";
 import { findQueue } from "./queue-calls.ts";
 import { QueueJobs } from "./queue-jobs.ts";
 import type { QueueOptions } from "./queue-options.ts";
-import type { QueueSummary } from "./queue-types.ts";
+import { type CompletedJob, type JobHistoryOptions, QueueResults } from "./queue-results.ts";
+import type { JobPlace, QueueSummary } from "./queue-types.ts";
 import { QueueSchedules } from "./schedules/queue-schedules.ts";
 import type { NewSchedule, Schedule, ScheduleSummary } from "./schedules/schedule-types.ts";
 import {
@@ -59,9 +61,10 @@ export class Queue<
     Null extends null = null,
     ValueInput = Value,
     KeyInput = Key,
+    Result = unknown,
   >
   extends QueueJobs<Key, Value, Null, KeyInput>
-  implements AsyncIterable<Job<Key, Value, Null>>, AsyncDisposable
+  implements AsyncIterable<Job<Key, Value, Null, Result>>, AsyncDisposable
 {
   /** The name of the queue. */
   readonly name: string;
@@ -71,6 +74,8 @@ export class Queue<
   readonly #serdes: ConsumerSerdes<Key, Value>;
   readonly #sender: JobSender<unknown, unknown>;
   readonly #schedules: QueueSchedules;
+  readonly #resultSerde: Serde<unknown> | undefined;
+  readonly #results: QueueResults;
   readonly #takers = new Set<Worker | JobLoop>();
   /** `work` has resolved in this turn. */
   #hasNewWorker = false;
@@ -100,6 +105,8 @@ export class Queue<
     this.#sender.producer.holder = this;
     this.#schedules = new QueueSchedules(cluster, this.#address, this.#sender);
     this.#scope = cluster.scope.droppableChild("queue");
+    this.#resultSerde = options.result;
+    this.#results = new QueueResults(cluster, this.#scope, this.#address, options.result ?? json());
   }
 
   /** Resolves when this object has closed, for any reason. */
@@ -161,6 +168,20 @@ export class Queue<
     );
   }
 
+  /**
+   * Waits until a job has ended, and resolves with what its handler returned. The queue needs
+   * `keepResultsMs`. Rejects with JOB_FAILED if the job did not succeed, and with
+   * RESULT_NOT_AVAILABLE if its result has expired or could not be kept.
+   */
+  result(job: JobPlace | string, options: AdminCallOptions = {}): Promise<Result> {
+    return this.#results.get((signal) => this.wait(job, { signal }), options) as Promise<Result>;
+  }
+
+  /** Lists the jobs that were done within `keepResultsMs`, newest first, with their results. */
+  history(options: JobHistoryOptions = {}): Promise<readonly CompletedJob<Result>[]> {
+    return this.#results.history(options) as Promise<readonly CompletedJob<Result>[]>;
+  }
+
   /** @internal Rejects unless jobs may have their own retry settings, for other producers. */
   checkOwnRetry(signal?: AbortSignal): Promise<void> {
     return this.#sender.checkLevel(signal);
@@ -207,7 +228,7 @@ export class Queue<
    * closed. Unlike `consumer.run`, this resolves as soon as the worker has started. Await
    * `worker.finished` to wait until it stops.
    */
-  async work(options: WorkOptions<Key, Value, Null>): Promise<Worker> {
+  async work(options: WorkOptions<Key, Value, Null, Result>): Promise<Worker> {
     const cluster = this.#cluster;
     const { logger, timers } = cluster.environment;
     const taken = takeOptions(WORK_OPTIONS, options, logger);
@@ -237,7 +258,9 @@ export class Queue<
    * iteration or later. Locks are renewed for as long as the loop runs. The loop ends when this
    * queue object is closed.
    */
-  async *jobs(options: JobsOptions = {}): AsyncGenerator<Job<Key, Value, Null>, void, void> {
+  async *jobs(
+    options: JobsOptions = {},
+  ): AsyncGenerator<Job<Key, Value, Null, Result>, void, void> {
     const taken = takeOptions(JOBS_OPTIONS, options, this.#cluster.environment.logger);
     const { signal } = taken;
     const supply = await this.#supplyOptions(taken);
@@ -248,7 +271,7 @@ export class Queue<
     void loop.supply.ended.then(forget);
     try {
       for (let job = await loop.next(signal); job !== undefined; job = await loop.next(signal)) {
-        yield job as Job<Key, Value, Null>;
+        yield job as Job<Key, Value, Null, Result>;
       }
     } finally {
       void loop.leave();
@@ -256,7 +279,7 @@ export class Queue<
   }
 
   /** The same as `jobs()` without options. */
-  [Symbol.asyncIterator](): AsyncGenerator<Job<Key, Value, Null>, void, void> {
+  [Symbol.asyncIterator](): AsyncGenerator<Job<Key, Value, Null, Result>, void, void> {
     return this.jobs();
   }
 
@@ -324,7 +347,12 @@ export class Queue<
     await cluster.topic(queue.topic, signal);
     const suffix = Math.floor(cluster.environment.random.fraction() * 36 ** 6).toString(36);
     const worker = name ?? `${cluster.options.clientId.slice(0, CLIENT_ID_CHARACTERS)}-${suffix}`;
-    return { cluster, queue, serdes: this.#serdes, worker, lockMs };
+    if (this.#resultSerde !== undefined && queue.keepResultsMs === undefined) {
+      const text = `queue ${queue.name} drops its results: set keepResultsMs with alterQueue`;
+      warnOnce(cluster.environment.logger, { queue: queue.name }, text);
+    }
+    const resultSerde = this.#resultSerde ?? json();
+    return { cluster, queue, serdes: this.#serdes, resultSerde, worker, lockMs };
   }
 
   #keep(taker: Worker | JobLoop, ended: Promise<unknown>): void {

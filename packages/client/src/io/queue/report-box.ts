@@ -45,6 +45,11 @@ interface Report<Lock> {
   readonly sentMs: number;
 }
 
+const OUTCOMES_MAX = 50_000;
+const UNANSWERED_RESULT_BYTES = 8 * 1024 * 1024;
+const MESSAGE_RESULT_BYTES = 2 * 1024 * 1024;
+/** Stands for the facts that a broker stores beside each value, or for the text of a problem. */
+const RESULT_OVERHEAD_BYTES = 500;
 const ITEMS_MAX = 5_000;
 /** Unanswered reports; brokers take twice as many. */
 const REPORTS_MAX = 5_000;
@@ -57,9 +62,15 @@ export class ReportBox<Lock extends HeldLock<unknown>> {
   readonly #unsent = new Map<number, Unsent<Lock>>();
   readonly #sent = new Map<number, Report<Lock>>();
   #lastId = 0;
+  #resultBytes = 0;
 
   constructor(listener: ReportListener<Lock>) {
     this.#listener = listener;
+  }
+
+  /** Whether so much is unanswered that the worker should take no more jobs. */
+  get isFull(): boolean {
+    return this.outcomeCount >= OUTCOMES_MAX || this.#resultBytes >= UNANSWERED_RESULT_BYTES;
   }
 
   /** Whether every outcome and renewal has been answered. */
@@ -75,6 +86,7 @@ export class ReportBox<Lock extends HeldLock<unknown>> {
 
   add(job: Reported): void {
     this.outcomeCount++;
+    this.#resultBytes += resultBytesOf(job);
     this.#unsentOf(job.lock.partition).jobs.push(job);
   }
 
@@ -83,20 +95,29 @@ export class ReportBox<Lock extends HeldLock<unknown>> {
     this.#unsentOf(lock.partition).locks.push(lock);
   }
 
-  /** Hands what waits to the links of its leaders. */
-  send(linkOf: (partition: number) => WorkLink | undefined, nowMs: number): void {
+  /** Hands what waits to the links of its leaders. Returns true if results have filled a message. */
+  send(linkOf: (partition: number) => WorkLink | undefined, nowMs: number): boolean {
+    let leftBytes = MESSAGE_RESULT_BYTES;
     for (const [partition, unsent] of this.#unsent) {
       const link = linkOf(partition);
       if (link === undefined || link === unsent.failedAt) continue;
-      if (this.#sent.size >= REPORTS_MAX) return;
-      const runs = runsOf(unsent.jobs.splice(0, ITEMS_MAX));
+      if (this.#sent.size >= REPORTS_MAX) return false;
+      const hasResults = this.#resultBytes > 0;
+      const last = hasResults
+        ? unsent.jobs.findIndex((job) => (leftBytes -= resultBytesOf(job)) < 0)
+        : -1;
+      const runs = runsOf(unsent.jobs.splice(0, Math.min(last + 1 || Infinity, ITEMS_MAX)));
       const locks = unsent.locks.splice(0, ITEMS_MAX);
       if (unsent.jobs.length + unsent.locks.length === 0) this.#unsent.delete(partition);
-      const id = (this.#lastId = (this.#lastId + 1) >>> 0);
-      this.#sent.set(id, { link, partition, runs, locks, sentMs: nowMs });
-      const renewTokens = locks.map((lock) => lock.token);
-      link.report({ id, partition, settlements: runs.map(settlementOf), renewTokens });
+      const report = { link, partition, runs, locks, sentMs: nowMs };
+      if (hasResults && locks.length > 0 && runs.length > 0) {
+        // Results go to another partition, whose election must not hold up the renewals.
+        this.#post({ ...report, runs: [] });
+        this.#post({ ...report, locks: [] });
+      } else this.#post(report);
+      if (leftBytes < 0) return true;
     }
+    return false;
   }
 
   onReceipt({ id, refused, endedTokens, error }: WorkReceipt, nowMs: number): void {
@@ -112,6 +133,7 @@ export class ReportBox<Lock extends HeldLock<unknown>> {
     for (const run of report.runs) {
       this.outcomeCount -= run.length;
       for (const job of run) {
+        this.#resultBytes -= resultBytesOf(job);
         if (refusal === undefined || !lost.has(job)) job.answer?.resolve();
         else job.answer?.reject(mayHaveCounted(job) ? refusal.withOutcomeUnknown() : refusal);
         job.onReceipt?.();
@@ -150,6 +172,14 @@ export class ReportBox<Lock extends HeldLock<unknown>> {
     }
   }
 
+  #post(report: Report<Lock>): void {
+    const { link, partition, runs, locks } = report;
+    const id = (this.#lastId = (this.#lastId + 1) >>> 0);
+    this.#sent.set(id, report);
+    const renewTokens = locks.map((lock) => lock.token);
+    link.report({ id, partition, settlements: runs.map(settlementOf), renewTokens });
+  }
+
   #onError(report: Report<Lock>, error: CodedError): void {
     if (this.#listener.dropHolds(report.runs.flat(), error)) {
       this.#putBack(report, false);
@@ -184,4 +214,8 @@ export class ReportBox<Lock extends HeldLock<unknown>> {
 /** A refused "done" has not counted, because its job is still in the queue. */
 function mayHaveCounted({ isRepeated, outcome }: Reported): boolean {
   return isRepeated && outcome.action !== "done";
+}
+
+function resultBytesOf({ outcome: { result } }: Reported): number {
+  return result === undefined ? 0 : RESULT_OVERHEAD_BYTES + (result.value?.length ?? 0);
 }

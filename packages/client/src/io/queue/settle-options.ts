@@ -15,10 +15,9 @@ const DONE_OPTIONS: OptionSet = {
   code: "INVALID_REQUEST",
   isOptional: true,
   refusesDryRun: true,
-  rules: {},
+  rules: { result: { kind: ANYTHING } },
   mistakes: warn({
     delayMs: LATER,
-    result: "a queue stores no results",
     error: "call retry or fail instead",
   }),
 };
@@ -35,12 +34,23 @@ const FAILURE_FIELDS: OptionSet = {
 
 const FAIL_OPTIONS: OptionSet = { ...FAILURE_FIELDS, rules: {} };
 
-/** `done` has no options, but JavaScript programs may pass a result or an error. */
-export function checkDone(options: unknown, logger: Logger): void {
+/** The result that `done` was given. JavaScript programs may pass an error, as to a callback. */
+export function resultOfDone(
+  options: unknown,
+  { logger, keepsResult }: { readonly logger: Logger; readonly keepsResult: boolean },
+): unknown {
   if (isError(options)) {
     const text = "job.done ignores an error, and the job is done: call retry or fail instead";
     warnOnce(logger, { option: "error" }, text);
-  } else takeOptions(DONE_OPTIONS, options as object, logger);
+    return undefined;
+  }
+  takeOptions(DONE_OPTIONS, options as object, logger);
+  const result = (options as { readonly result?: unknown } | null)?.result;
+  if (result !== undefined && !keepsResult) {
+    const text = 'job.done: the option "result" is ignored, because the queue has no keepResultsMs';
+    warnOnce(logger, { option: "result" }, text);
+  }
+  return result;
 }
 
 /** The error that `fail` was given: by itself, or as `{ error }`, as `retry` takes it. */

@@ -29,10 +29,10 @@ export interface JobContext {
 }
 
 /** Processes one job. The job is done when the function returns, or its promise resolves. */
-export type JobHandler<Key, Value, Null extends null = null> = (
-  job: Job<Key, Value, Null>,
+export type JobHandler<Key, Value, Null extends null = null, Result = unknown> = (
+  job: Job<Key, Value, Null, Result>,
   context: JobContext,
-) => unknown;
+) => Result | void | PromiseLike<Result | void>;
 
 /** The third argument of `onError`. */
 export interface JobErrorContext {
@@ -66,14 +66,19 @@ export interface JobsOptions {
 }
 
 /** Options of `queue.work`. */
-export interface WorkOptions<Key = Uint8Array, Value = Uint8Array, Null extends null = null>
-  extends JobsOptions {
+export interface WorkOptions<
+  Key = Uint8Array,
+  Value = Uint8Array,
+  Null extends null = null,
+  Result = unknown,
+> extends JobsOptions {
   /**
    * Called for each job. The job is done when the handler returns, and the attempt fails when it
    * throws. An error with `retriable: false` makes the job dead immediately. A call to `job.retry`,
-   * `job.fail` or `job.release` overrides the handler's outcome.
+   * `job.fail` or `job.release` overrides the handler's outcome. A queue with `keepResultsMs` stores
+   * what the handler returns.
    */
-  readonly handler: JobHandler<Key, Value, Null>;
+  readonly handler: JobHandler<Key, Value, Null, Result>;
   /**
    * Called once for each failed attempt of this worker: a throw, a timeout, `job.retry`, `job.fail`
    * or a lost lock. It cannot change the job's outcome, and the next job does not wait for it. If it

@@ -222,7 +222,7 @@ describe("the options of a job's calls", () => {
   });
 
   it.each([
-    ["done", { result: 1 }, "stores no results"],
+    ["done", { result: 1 }, "has no keepResultsMs"],
     ["done", new Error("no"), "call retry or fail"],
     ["fail", { delayMs: 1 }, "call retry or release"],
     ["release", { error: "no" }, "retry stores an error"],

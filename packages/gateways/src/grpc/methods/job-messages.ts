@@ -33,7 +33,7 @@ export function queueIdOf({ topicId, number }: QueueRef): string {
 /** Throws INVALID_REQUEST for too few or too many, and for one without an action. */
 export function settlementsFromWire(wire: readonly JobSettlement[], min: number): Settlement[] {
   checkCount(wire, { name: "settlements", min, max: ITEMS_MAX });
-  return wire.map(({ token, offset, count, delayMs, failure, yields, ...rest }) => {
+  return wire.map(({ token, offset, count, delayMs, failure, yields, result, ...rest }) => {
     const action = ACTIONS[rest.action];
     if (action === undefined) throw invalidRequest("a settlement needs an action");
     if (count > TAKE_JOBS_MAX) {
@@ -50,6 +50,14 @@ export function settlementsFromWire(wire: readonly JobSettlement[], min: number)
       holdsQueue: rest.holdQueue,
       progress: rest.progress || undefined,
       failure: failure ?? undefined,
+      result:
+        result === null
+          ? undefined
+          : {
+              value: result.value,
+              isNull: result.isNull || undefined,
+              problem: result.problem || undefined,
+            },
     };
   });
 }

@@ -81,6 +81,8 @@ export const METHOD_OPERATIONS: {
     listQueues: "describeQueue",
     describeQueue: "describeQueue",
     getQueueActivity: "describeQueue",
+    getJobResult: "handleJobs",
+    listJobResults: "handleJobs",
     peekJobs: "handleJobs",
     reviveJobs: "handleJobs",
     purgeJobs: "manageQueue",

@@ -40,6 +40,7 @@ import {
 } from "@stratalog/services";
 import { MAX_WAIT_MS, queueIdOf } from "./job-messages.ts";
 import { localized, type MethodEnvironment, type ServiceMethods, unary } from "./method.ts";
+import { resultMethods } from "./result-methods.ts";
 import { scheduleMethods } from "./schedule-methods.ts";
 import { workMethods } from "./work-methods.ts";
 
@@ -57,6 +58,7 @@ export function queueMethods(
   return {
     ...workMethods(environment),
     ...queueChanges(environment),
+    ...resultMethods(environment),
     ...scheduleMethods(environment),
     ...jobMethods(environment),
     listQueues: unary(({ topic }, call) => ({

@@ -130,8 +130,9 @@ export class WorkCall implements StreamHandler<WorkRequest> {
       ),
       deliveries: deliveries.map(({ id, locks }) => ({
         id,
-        locks: locks.map(({ partition, token, lockMs, waitedMs, jobs, batches }) => {
-          return { partition, token, lockMs, waitedMs, ranges: jobs, batches };
+        locks: locks.map(({ queue, partition, token, lockMs, waitedMs, jobs, batches }) => {
+          const keepsResults = this.#environment.services.work.keepsResults(queue);
+          return { partition, token, lockMs, waitedMs, ranges: jobs, batches, keepsResults };
         }),
       })),
     };

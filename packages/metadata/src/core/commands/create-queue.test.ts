@@ -234,3 +234,23 @@ describe("the optional settings of a queue", () => {
     }
   });
 });
+
+describe("the topic of a queue's results", () => {
+  it("follows keepResultsMs, and goes with the topic of the jobs", () => {
+    const cluster = controller(LEVEL.jobResults);
+    const retentions = () =>
+      [...cluster.image.topics.values()]
+        .filter(({ name }) => name.startsWith("__"))
+        .map(({ config }) => config["retention.ms"]);
+    const creation = cluster.queue("m".repeat(249), { changes: { keepResultsMs: 5_000 } });
+    expect([cluster.run(creation), cluster.run(creation)]).toEqual(["ok", "ok"]);
+    expect(retentions()).toEqual(["5000"]);
+    const { topicId } = topicByName(cluster.image, "orders")!;
+    for (const keepResultsMs of [9_000, 0, 7_000]) {
+      cluster.run({ type: "alter-queue", topicId, number: 1, changes: { keepResultsMs } });
+      expect(retentions()).toEqual(keepResultsMs === 0 ? [] : [String(keepResultsMs)]);
+    }
+    expect(cluster.run({ type: "delete-topic", name: "orders" })).toBe("ok");
+    expect(retentions()).toEqual([]);
+  });
+});

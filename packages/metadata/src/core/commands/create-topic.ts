@@ -2,7 +2,7 @@ import { accept, type Refusal, refuse, shape, type Shaped } from "@stratalog/bas
 import { expectedBrokerCount, stayingBrokers } from "../broker-state.ts";
 import { LEVEL } from "../feature-level.ts";
 import { textMapShape, topicIdShape } from "../fields.ts";
-import { type MetadataImage, type TopicKind, topicByName } from "../image.ts";
+import { type MetadataImage, topicByName } from "../image.ts";
 import { placePartitions } from "../placement.ts";
 import { settingBeyondSecondRelease } from "../second-release-topic-config.ts";
 import {
@@ -60,12 +60,13 @@ export function defaultReplicationFactor(image: MetadataImage): number {
 
 /**
  * Refuses invalid names, counts, replication factors and settings. Repeating the command with the
- * same topic id changes nothing.
+ * same topic id changes nothing. Only the cluster's own topics may have a reserved name.
  */
 export function handleCreateTopic(
   image: MetadataImage,
   command: CreateTopic,
   context: ControllerContext,
+  { isOwn } = { isOwn: command.kind === "coordinator" },
 ): CommandResult<TopicCreated> {
   const { topicId, name, kind = "clients", placement, config: given = {} } = command;
   const config = kind === "clients" ? withArchiveDefault(image, given) : given;
@@ -82,7 +83,7 @@ export function handleCreateTopic(
     });
   }
   const wrong =
-    refuseName(name, kind, image) ??
+    refuseName(name, isOwn, image) ??
     (image.topics.has(topicId)
       ? refuse("INVALID_REQUEST", `topic id ${topicId} is in use by another topic`)
       : undefined) ??
@@ -120,12 +121,11 @@ export function handleCreateTopic(
 
 function refuseName(
   name: string,
-  kind: TopicKind,
+  isOwn: boolean,
   { featureLevel }: MetadataImage,
 ): Refusal | undefined {
-  const isForClients = kind === "clients";
   const wrong =
-    checkTopicName(name) ?? (isForClients ? checkClientTopicName(name, featureLevel) : undefined);
+    checkTopicName(name) ?? (isOwn ? undefined : checkClientTopicName(name, featureLevel));
   return wrong === undefined ? undefined : refuse("INVALID_TOPIC", wrong);
 }
 
