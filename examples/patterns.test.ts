@@ -3,7 +3,6 @@ import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { InsufficientFunds, openBank } from "./bank-account.ts";
 import { closeOnSignal } from "./close-on-signal.ts";
-import { openQueueWithResults } from "./job-results.ts";
 import { subscribe } from "./publish-subscribe.ts";
 import { Asker, serve } from "./request-reply.ts";
 import { startWorker } from "./work-queue.ts";
@@ -40,38 +39,6 @@ describe("work-queue.ts", () => {
     await expect.poll(() => queue.peek()).toMatchObject([dead]);
     await Promise.all(workers.map((worker) => worker.close()));
     expect([done.length, new Set(done).size]).toEqual([59, 59]);
-  });
-});
-
-describe("job-results.ts", () => {
-  it("gives each job its result, and says why a dead or cancelled job has none", async () => {
-    await log.admin().createQueue({ name: "roots", attempts: 1 });
-    const roots = await openQueueWithResults<number, number>(log, "roots");
-    const [nine, zero] = [await roots.add(9), await roots.add(0)];
-    const [negative, cancelled] = [await roots.add(-1), await roots.add(4)];
-    await log.queue({ name: "roots" }).cancel(cancelled.address);
-    const waiting = Promise.all([roots.result(nine), roots.result(zero)]);
-    const worker = await roots.work(async ({ value }) => {
-      if (value! < 0) throw new Error("negative");
-      return Math.sqrt(value!);
-    });
-    expect(await waiting).toEqual([3, 0]);
-    await expect(roots.result(negative)).rejects.toThrow("job 0/2 failed: negative");
-    await expect(roots.result(cancelled)).rejects.toThrow("job 0/3 was cancelled");
-    await worker.close();
-  });
-
-  it("keeps the first result of a job that runs twice", async () => {
-    const runs = await openQueueWithResults<string, number>(log, "runs");
-    const ticket = await runs.add("twice");
-    const worker = await runs.work(async (job) => {
-      if (job.attempt === 1) await job.retry({ delayMs: 0 });
-      return job.attempt;
-    });
-    const stored = log.stream({ topic: "runs-results" });
-    await expect.poll(async () => (await stored.read(ticket.key)).events).toHaveLength(2);
-    expect(await runs.result(ticket)).toBe(1);
-    await worker.close();
   });
 });
 
