@@ -270,6 +270,21 @@ describe("a queue", { timeout: 60_000 }, () => {
     expect(await queue.peek()).toMatchObject([{ offset: 1n, error: { code: "LOCK_EXPIRED" } }]);
   });
 
+  it("lets a plain worker release the jobs of a take whose response it has lost", async () => {
+    await using queue = await newQueue({ name: "unheard", attempts: 1, lockMs: HOUR_MS });
+    await queue.add({ value: 1 });
+    const { leader } = (await log.admin().describeQueue("unheard")).partitions[0]!;
+    const broker = await log.connection({ brokerId: leader });
+    const call = (method, request) =>
+      broker.call("QueueService", method, { queue: "unheard", ...request }, CALL);
+    await call("take", { worker: "take-1", maxWaitMs: 9_000 });
+    const { jobs } = await call("peekJobs", { filter: { states: ["locked"] } });
+    const { offset, lock } = jobs.find((job) => job.lock.worker === "take-1");
+    const settlements = [{ token: lock.token, offset, action: "JOB_ACTION_RELEASE" }];
+    await call("settle", { settlements });
+    expect(await queue.peek()).toMatchObject([{ state: "waiting", failedCount: 0 }]);
+  });
+
   it("serves plain calls, whose locks run out when the clock is moved", async () => {
     await using queue = await newQueue({ name: "plain", replicationFactor: 1 });
     await queue.addBatch(values(2));
