@@ -90,6 +90,7 @@ it.skipIf(FOURTH === "")("results and fairness wait for level 5", async () => {
       { fairBy: "key" },
       { keepResultsMs: HOUR_MS },
       { maxRunningPerKey: 2 },
+      { keepFirst: true },
     ]) {
       const changes = { ...setting, maxRunning: 9 };
       for (const queue of [{ name: "new" }, { name, ifNotExists: true }]) {

@@ -115,6 +115,14 @@ export const QUEUE_SETTING = {
     help: "delete records once every queue on the topic has finished them",
     helpIfOff: "keep the records of finished jobs",
   },
+  keepFirst: {
+    kind: "flag",
+    stored: "if-set",
+    level: 5,
+    flag: "keep-first",
+    help: "in a unique queue, keep a key's waiting job and drop the new one",
+    helpIfOff: "in a unique queue, let a new job replace its key's waiting one",
+  },
   rate: {
     kind: "rate",
     stored: "if-set",

@@ -67,6 +67,7 @@ describe("unique keys and limits", () => {
     [{ maxRunningPerKey: 2 }, "maxRunningPerKey needs a fair queue"],
     [{ fairBy: "key", unique: "key" }, "fairBy cannot be combined with unique"],
     [{ fairBy: "key", orderBy: "key" }, "fairBy cannot be combined with orderBy"],
+    [{ keepFirst: true }, "keepFirst needs a unique queue"],
     [{ unique: true }, 'it must be "key" or "none"'],
     [{ rate, partitions: 2 }, "need a topic with one partition, not 2"],
   ])("refuse %j, and create nothing", async (settings: object, reason) => {
@@ -141,4 +142,18 @@ it("dead jobs expire on the virtual clock, and are counted", async () => {
   expect(await queue.counts()).toMatchObject({ dead: 0, waiting: 0 });
   const metrics = await fetch(new URL("/metrics", cluster.consoleUrls[0]));
   expect(await metrics.text()).toMatch(/queue="mail",event="evicted".*\} 1$/m);
+});
+
+it("keepFirst decides which of a key's jobs stays, and can change", async () => {
+  const wanted = { name: "first", unique: "key", keepFirst: true } as const;
+  expect(await admin.createQueue(wanted)).toMatchObject(wanted);
+  const queue = log.queue({ name: "first" });
+  await queue.add({ key: "k", value: "one" });
+  const dropped = await queue.add({ key: "k", value: "two" });
+  expect(await queue.get({ key: "k" })).toMatchObject({ offset: 0n });
+  expect(await queue.wait(dropped.address)).toMatchObject({ outcome: "replaced" });
+  await admin.alterQueue("first", { keepFirst: false });
+  expect(await admin.describeQueue("first")).not.toHaveProperty("keepFirst");
+  await admin.createQueue({ ...wanted, keepFirst: false, ifNotExists: true });
+  expect(warnings.join()).not.toContain("keepFirst");
 });

@@ -32,6 +32,10 @@ export function refuseCombination(settings: QueueSettings): Refusal | undefined 
       "gives the key a meaning of its own: choose one of the two";
     return refuse("INVALID_CONFIG", message);
   }
+  if (settings.keepFirst === true && !isUniqueByKey) {
+    const message = 'keepFirst needs a unique queue: create the queue with unique: "key"';
+    return refuse("INVALID_CONFIG", message);
+  }
   if (isFairByKey || settings.maxRunningPerKey === undefined) return undefined;
   const message = 'maxRunningPerKey needs a fair queue: create the queue with fairBy: "key"';
   return refuse("INVALID_CONFIG", message);

@@ -505,6 +505,11 @@ export interface QueueChanges {
    * must have fair_by_key.
    */
   readonly maxRunningPerKey?: number;
+  /**
+   * Keeps a key's waiting, delayed or retrying job, and drops the new one. The queue must have
+   * unique_by_key. It needs feature level 5.
+   */
+  readonly keepFirst?: boolean;
 }
 
 /** A limit on the jobs that are handed out in any window of time, retries included. */
@@ -559,6 +564,8 @@ export interface QueueDescription {
   readonly maxRunningPerKey?: number;
   /** As in CreateQueueRequest. */
   readonly fairByKey: boolean;
+  /** As in QueueChanges. Absent unless it is on. */
+  readonly keepFirst?: boolean;
 }
 
 /** A queue to create. */

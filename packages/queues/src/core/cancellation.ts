@@ -17,12 +17,13 @@ export function cancelJobs(
   { aborts = false, isDryRun = false }: CancelOptions,
 ): CancelOutcome {
   const { jobs, scannedTo, cancelled, aborted } = draft.state;
+  let aheadCount = cancelled.size;
   const outcomes = offsets.map((offset): CancelOutcome => {
     const run = jobs.runOf(offset);
     if (run === undefined) {
       const isAhead = offset >= scannedTo && offset < partition.logEndOffset;
       if (!isAhead || cancelled.has(offset)) return "not-found";
-      checkRoomAhead(draft, partition.name);
+      checkRoomAhead(aheadCount++, partition.name);
     }
     if (run?.state !== "locked") return "cancelled";
     if (aborts && !aborted.has(offset)) checkAbort(draft, partition.name);
@@ -41,11 +42,11 @@ export function combinedOutcome(outcomes: readonly CancelOutcome[]): CancelOutco
   return CANCEL_OUTCOMES.find((outcome) => outcomes.includes(outcome)) ?? "not-found";
 }
 
-function checkRoomAhead({ state: { cancelled } }: QueueDraft, partition: string): void {
-  if (cancelled.size < CANCELLED_AHEAD_MAX) return;
+function checkRoomAhead(aheadCount: number, partition: string): void {
+  if (aheadCount < CANCELLED_AHEAD_MAX) return;
   throw new CodedError(
     "THROTTLED",
-    `${cancelled.size} jobs of ${partition} are cancelled but not scanned yet, because the ` +
+    `only ${aheadCount} unscanned jobs of ${partition} can be cancelled while the ` +
       "queue is at a limit; cancel this one when earlier jobs are done",
   );
 }

@@ -128,7 +128,7 @@ export class Operations {
     });
   }
 
-  /** Calls `use` with the offsets that a selector names at that moment, newest first. */
+  /** Calls `use` with the offsets that a selector names at that moment, a key's owner first. */
   async #withOffsets<T>(job: JobSelector, use: (offsets: readonly number[]) => Promise<T>) {
     if (typeof job === "number") {
       checkStorable({ offset: job });

@@ -58,6 +58,11 @@ export interface QueueSettings {
    * `fairBy: "key"`. `null` removes the limit. Default: no limit.
    */
   readonly maxRunningPerKey?: number | null | undefined;
+  /**
+   * Keeps a key's waiting, delayed or retrying job and drops the new one, so that a busy key is not
+   * postponed for ever. The queue must have `unique: "key"`. Default: false.
+   */
+  readonly keepFirst?: boolean | undefined;
 }
 
 /** The rate limit of a queue. */
@@ -168,6 +173,8 @@ export interface QueueSummary {
   readonly fairBy?: "key" | undefined;
   /** How many jobs with the same key may run at a time. Absent without a limit. */
   readonly maxRunningPerKey?: number | undefined;
+  /** True if a unique queue drops a new job instead of replacing the old one. Absent otherwise. */
+  readonly keepFirst?: boolean | undefined;
 }
 
 /** The result of `createQueue`. */

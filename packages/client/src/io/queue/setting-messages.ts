@@ -28,7 +28,8 @@ export function fixedSettingsToWire(wanted: NewQueue): Input<CreateQueueRequest>
  */
 export function changesToWire(given: QueueSettings, checked: QueueSettings): Input<QueueChanges> {
   return pickQueueSettings(ALTERABLE_QUEUE_SETTINGS, "wire", ({ option, kind, stored }) => {
-    if (stored !== "if-set" || given[option] === undefined) return checked[option];
+    const isRemovable = stored === "if-set" && kind !== "flag";
+    if (!isRemovable || given[option] === undefined) return checked[option];
     return checked[option] ?? (kind === "rate" ? { max: 0, perMs: 0 } : 0);
   });
 }
@@ -51,7 +52,10 @@ export function compareQueueSettings(
   found: QueueSummary,
 ): readonly ComparedSetting[] {
   const asked = QUEUE_SETTINGS.filter(({ option }) => wanted[option] !== undefined);
-  return asked.map(({ option }) => [option, textOf(wanted[option]), textOf(found[option])]);
+  return asked.map(({ option, kind }) => {
+    const value = kind === "flag" ? found[option] === true : found[option];
+    return [option, textOf(wanted[option]), textOf(value)];
+  });
 }
 
 function textOf(value: NewQueue[Option]): string {

@@ -41,6 +41,28 @@ export class KeyedJobs {
     return this.#replacingEnd;
   }
 
+  /** Whether an owner that is still to start displaces new jobs, and not the other way round. */
+  get keepsFirst(): boolean {
+    return this.#draft.definition.keepFirst === true;
+  }
+
+  /** Whether an unscanned record will become a job, which it does unless it was cancelled. */
+  awaitsScan(offset: number): boolean {
+    const { scannedTo, cancelled } = this.#draft.state;
+    return offset >= scannedTo ? !cancelled.has(offset) : this.#runOf(offset)?.state === "folded";
+  }
+
+  /**
+   * The jobs of a key, beginning with the one that will own it. `unscanned` has its unscanned
+   * records in ascending order, or only the newest if that replaces the others.
+   */
+  jobsOf(wanted: JobKey, unscanned: readonly number[], read: ReadKeys): readonly number[] {
+    const scanned = this.olderJobs(wanted, read).toSorted((a, b) => b - a);
+    const later = unscanned.filter((offset) => this.awaitsScan(offset));
+    const isKept = scanned.some((offset) => this.#keepsItsKey(offset));
+    return isKept ? [...scanned, ...later] : [...later, ...scanned];
+  }
+
   /** The ascending offsets of the older jobs whose keys must be read to compare them with these. */
   missingKeys(records: readonly JobKey[], read: ReadKeys): readonly number[] {
     const missing = new Set<number>();
@@ -80,30 +102,37 @@ export class KeyedJobs {
     const replaced = new Set<number>();
     for (const record of records) {
       const owner = this.#ownerBefore(record, read);
-      if (owner === undefined) continue;
+      if (owner === undefined || this.keepsFirst) continue;
       replaced.add(owner);
       this.#replacingEnd = Math.max(this.#replacingEnd, record.offset + 1);
     }
     this.#replace(replaced);
   }
 
-  /** The jobs that lose their key to one of `found`, which may be among `found` themselves. */
+  /** The jobs that lose their key when `found` is added, which may be among `found` themselves. */
   #replacedBy(found: readonly (FoundJobs & JobKey)[], read: ReadKeys): ReadonlySet<number> {
     const replaced = new Set<number>();
     const newOwners = new Map<number, readonly (FoundJobs & JobKey)[]>();
     for (const job of found) {
+      // A cancelled job never runs, so no other may be dropped in its favour.
+      if (this.keepsFirst && !this.awaitsScan(job.offset)) continue;
       const sameHash = newOwners.get(job.keyHash) ?? [];
       const newOwner = sameHash.find(({ key }) => isSameKey(key, job.key));
       const owner = newOwner?.offset ?? this.#ownerBefore(job, read);
       if (owner !== undefined) {
         const isOwnerDead = newOwner?.failure !== undefined || this.#runOf(owner)?.state === "dead";
         // An invalid job is dead at once, and must not displace one that can still run.
-        replaced.add(job.failure === undefined || isOwnerDead ? owner : job.offset);
+        const yields = job.failure !== undefined || this.#keepsItsKey(owner);
+        replaced.add(yields && !isOwnerDead ? job.offset : owner);
       }
       if (replaced.has(job.offset)) continue;
       newOwners.set(job.keyHash, [...sameHash.filter((other) => other !== newOwner), job]);
     }
     return replaced;
+  }
+
+  #keepsItsKey(owner: number): boolean {
+    return this.keepsFirst && !survivesReplacement(this.#runOf(owner));
   }
 
   #ownerBefore(record: JobKey, read: ReadKeys): number | undefined {

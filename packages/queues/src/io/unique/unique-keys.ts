@@ -4,7 +4,7 @@ import { reachedScanLimit } from "../../core/intake.ts";
 import type { TakenRange } from "../../core/job.ts";
 import { endOf } from "../../core/job-run.ts";
 import type { QueueDraft } from "../../core/queue-draft.ts";
-import { hasKey, isSameKey, type JobKey, uniqueHashOf } from "../../core/unique/job-key.ts";
+import { hasKey, isSameKey, uniqueHashOf } from "../../core/unique/job-key.ts";
 import { KeyedJobs } from "../../core/unique/keyed-jobs.ts";
 import type { CommandStream } from "../command-stream.ts";
 import { JobKeyReader, type JobKeySource } from "./job-key-reader.ts";
@@ -43,9 +43,9 @@ export class UniqueKeys {
     return this.#stallCount > 0;
   }
 
-  /** Whether every acknowledged record has been scanned. */
+  /** Whether every acknowledged record that could replace a job has been scanned. */
   get isUpToDate(): boolean {
-    return this.#jobs.indexedTo >= this.#acknowledgedTo;
+    return this.#jobs.keepsFirst || this.#jobs.indexedTo >= this.#acknowledgedTo;
   }
 
   /** A producer gets its response when its batch commits, which may be before it is applied. */
@@ -56,6 +56,7 @@ export class UniqueKeys {
 
   /** At a limit, replaced jobs must leave first to make room for their replacements. */
   step(): void {
+    if (this.#jobs.keepsFirst) return;
     if (this.isStalled || reachedScanLimit(this.#draft) === undefined) return;
     if (this.#unscanned.needsSearch) void this.#search(0).then(() => this.#leader.wake());
   }
@@ -94,8 +95,8 @@ export class UniqueKeys {
   }
 
   /**
-   * Finds the job that owns a key and the older ones that still run, newest first, among all
-   * records below the high watermark. The first may be unscanned. `use` gets their offsets before
+   * Finds the job that owns a key and then the others that run or may yet run, among all
+   * records below the high watermark. Some may be unscanned. `use` gets their offsets before
    * anything else can change the draft.
    */
   async find<T>(key: Uint8Array, use: (offsets: readonly number[]) => T): Promise<T> {
@@ -104,11 +105,11 @@ export class UniqueKeys {
     const untilMs = clock.monotonicMs() + FIND_MS_MAX;
     for (;;) {
       const endOffset = state.highWatermark;
-      const newest = await this.#newestUnscanned(key, endOffset, untilMs);
+      const unscanned = await this.#unscannedOffsets(key, endOffset, untilMs);
       const found = await this.#reader.withOlderKeys([wanted], (read) => {
-        if (newest !== undefined) this.#jobs.replaceAhead([newest], read);
-        const offsets = this.#jobs.olderJobs(wanted, read).toSorted((a, b) => b - a);
-        if (newest !== undefined && this.#awaitsScan(newest.offset)) offsets.unshift(newest.offset);
+        const newest = unscanned.at(-1);
+        if (newest !== undefined) this.#jobs.replaceAhead([{ ...wanted, offset: newest }], read);
+        const offsets = this.#jobs.jobsOf(wanted, unscanned, read);
         // A record that arrived meanwhile may have replaced the job without being a job itself yet.
         const isUnsure = this.#jobs.replacingEnd > Math.max(endOffset, this.#jobs.indexedTo);
         return offsets.length === 0 && isUnsure ? undefined : { result: use(offsets) };
@@ -122,21 +123,17 @@ export class UniqueKeys {
     this.#reader.close();
   }
 
-  async #newestUnscanned(key: Uint8Array, endOffset: number, untilMs: number) {
+  async #unscannedOffsets(key: Uint8Array, endOffset: number, untilMs: number) {
     const { state, clock } = this.#leader.context;
-    let newest: JobKey | undefined;
+    const offsets: number[] = [];
     for await (const { keys } of this.#reader.unscanned(0, endOffset)) {
-      newest = keys.findLast((record) => isSameKey(key, record.key)) ?? newest;
+      for (const record of keys) if (isSameKey(key, record.key)) offsets.push(record.offset);
+      if (!this.#jobs.keepsFirst) offsets.splice(0, offsets.length - 1);
       if (clock.monotonicMs() <= untilMs) continue;
       const message = `the unscanned records of ${state.name} were not searched within ${FIND_MS_MAX} ms`;
       throw new CodedError("REQUEST_TIMED_OUT", `${message}; retry, or use the job's address`);
     }
-    return newest;
-  }
-
-  #awaitsScan(offset: number): boolean {
-    const { scannedTo, cancelled, jobs } = this.#draft.state;
-    return offset >= scannedTo ? !cancelled.has(offset) : jobs.runOf(offset)?.state === "folded";
+    return offsets;
   }
 
   /** Resolves to whether the search has succeeded in time. Otherwise the queue is stalled. */
