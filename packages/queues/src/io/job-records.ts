@@ -9,6 +9,7 @@ import {
 } from "@stratalog/record-batch";
 import type { JobRange } from "../core/job.ts";
 import { countOf, endOf } from "../core/job-run.ts";
+import { BatchExcerpts } from "./fair/batch-excerpts.ts";
 
 /** Decompresses a batch. If the result is still compressed, the batch is unreadable. */
 export type Inflate = (batch: Uint8Array) => Promise<Uint8Array>;
@@ -24,6 +25,8 @@ interface KeptBatch {
   readonly stored: Uint8Array;
   plain?: Promise<Uint8Array>;
   cutter?: BatchCutter | undefined;
+  /** Where a scattered read has stopped in the batch. */
+  resumeOffset?: number | undefined;
 }
 
 /** The records of some jobs. Those from `stopOffset` on are omitted, because of the byte limit. */
@@ -41,6 +44,7 @@ export class JobRecords {
   readonly #inflate: Inflate;
   /** By base offset, with the most recently used batch last. */
   readonly #kept = new Map<number, KeptBatch>();
+  readonly #excerpts = new BatchExcerpts();
 
   constructor(state: PartContext["state"], inflate: Inflate) {
     this.#state = state;
@@ -69,9 +73,14 @@ export class JobRecords {
 
   /**
    * The records of ascending ranges. Deleted and unreadable ones are missing. Only the first record
-   * may exceed `maxBytes`, and it is then the only one.
+   * may exceed `maxBytes`, and it is then the only one. `isScattered` says that later reads will
+   * continue in many batches.
    */
-  async read(ranges: readonly JobRange[], maxBytes: number): Promise<ReadRecords> {
+  async read(
+    ranges: readonly JobRange[],
+    maxBytes: number,
+    isScattered = false,
+  ): Promise<ReadRecords> {
     const batches: Uint8Array[] = [];
     let bytes = 0;
     let stopOffset: number | undefined;
@@ -79,16 +88,19 @@ export class JobRecords {
     const atHand: Uint8Array[] = [];
     for (let next; stopOffset === undefined && (next = wanted.first) !== undefined; ) {
       if (bytes > 0 && bytes >= maxBytes) return this.#result(batches, next.offset);
-      const stored = atHand.shift() ?? this.#keptWith(next.offset);
+      const excerpt = isScattered ? this.#excerptFor(next.offset, wanted) : undefined;
+      const stored = excerpt?.batch ?? atHand.shift() ?? this.#keptWith(next.offset);
       if (stored === undefined) atHand.push(...(await this.#readAt(next, wanted)));
       if (stored === undefined || endOffsetOf(stored, 0) <= next.offset) continue;
       const within = wanted.takeBelow(endOffsetOf(stored, 0));
       const isWhole = countOf(within) === recordCountOf(stored, 0);
       const fits = bytes + stored.length <= maxBytes || recordCountOf(stored, 0) === 1;
+      const last = isScattered ? within.at(-1) : undefined;
+      const leftBytes = maxBytes - bytes - BATCH_HEADER_BYTES;
       const cut =
         isWhole && fits
           ? { batch: stored, stopOffset: undefined }
-          : (await this.#cutterOf(stored))?.cut(within, maxBytes - bytes - BATCH_HEADER_BYTES);
+          : (excerpt?.cutter ?? (await this.#cutterOf(stored, last)))?.cut(within, leftBytes);
       if (cut === undefined || recordCountOf(cut.batch, 0) === 0) continue;
       if (bytes > 0 && bytes + cut.batch.length > maxBytes) {
         return this.#result(batches, next.offset);
@@ -103,6 +115,7 @@ export class JobRecords {
   /** Frees the memory of open batches. */
   forget(): void {
     this.#kept.clear();
+    this.#excerpts.clear();
   }
 
   #result(batches: readonly Uint8Array[], stopOffset: number | undefined): ReadRecords {
@@ -131,8 +144,16 @@ export class JobRecords {
     return undefined;
   }
 
-  async #cutterOf(stored: Uint8Array): Promise<BatchCutter | undefined> {
+  /** An excerpt is only used if it has all wanted jobs of its batch, so that no batch comes twice. */
+  #excerptFor(offset: number, wanted: WantedJobs) {
+    const excerpt = this.#excerpts.find(offset);
+    if (excerpt === undefined) return undefined;
+    return wanted.hasAny(excerpt.endOffset, endOffsetOf(excerpt.batch, 0)) ? undefined : excerpt;
+  }
+
+  async #cutterOf(stored: Uint8Array, resumeAfter?: JobRange): Promise<BatchCutter | undefined> {
     const kept = this.#keep(stored);
+    kept.resumeOffset = resumeAfter && endOf(resumeAfter);
     if (kept.cutter !== undefined) return kept.cutter;
     const plain = await this.plain(stored);
     return (kept.cutter ??= BatchCutter.of(plain));
@@ -143,9 +164,15 @@ export class JobRecords {
     const kept = this.#kept.get(baseOffset) ?? { stored };
     this.#kept.delete(baseOffset);
     this.#kept.set(baseOffset, kept);
-    const [oldest] = this.#kept.keys();
-    if (this.#kept.size > KEPT_BATCHES_MAX && oldest !== undefined) this.#kept.delete(oldest);
+    const [oldest] = this.#kept.values();
+    if (this.#kept.size > KEPT_BATCHES_MAX && oldest !== undefined) this.#evict(oldest);
     return kept;
+  }
+
+  #evict({ stored, cutter, resumeOffset }: KeptBatch): void {
+    this.#kept.delete(baseOffsetOf(stored, 0));
+    if (cutter === undefined || resumeOffset === undefined) return;
+    this.#excerpts.add(cutter, resumeOffset, endOffsetOf(stored, 0));
   }
 }
 
@@ -159,6 +186,11 @@ class WantedJobs {
 
   get first(): JobRange | undefined {
     return this.#reversed.at(-1);
+  }
+
+  hasAny(from: number, end: number): boolean {
+    const next = this.#reversed.findLast((range) => endOf(range) > from);
+    return next !== undefined && Math.max(from, next.offset) < end;
   }
 
   takeBelow(end: number): readonly JobRange[] {

@@ -266,7 +266,9 @@ export class LedQueue {
     maxBytes: number,
   ): Promise<ReadRecords | undefined> {
     const { commands, records, context } = this.#leader;
-    const readRecords = () => this.#archived.read(ranges, () => records.read(ranges, maxBytes));
+    const isFair = this.dispatcher.fairPicker !== undefined;
+    const readRecords = () =>
+      this.#archived.read(ranges, () => records.read(ranges, maxBytes, isFair));
     // Records that were locked before their commit cannot be read yet.
     const isReadable = ranges.every((range) => endOf(range) <= context.state.stableOffset);
     if (!isReadable) return (await this.#commitEarlyLock()) ? await readRecords() : undefined;

@@ -1,7 +1,13 @@
 import { encodeUtf8 } from "@stratalog/base";
 import { expect, it, vi } from "vitest";
 import { initialQueueChunks } from "../../core/initial-queues.ts";
-import { MAIL, offsetsOf, QueueHarness, type TestJob } from "../../testing/queue-harness.ts";
+import {
+  MAIL,
+  offsetsOf,
+  QueueHarness,
+  recordOffsets,
+  type TestJob,
+} from "../../testing/queue-harness.ts";
 
 const FAIR = { ...MAIL, isFairByKey: true };
 const ONE_EACH = { ...FAIR, maxRunningPerKey: 1 };
@@ -104,6 +110,19 @@ it("delivers a large job although a backlog comes first in the log", async () =>
     await queue.settle(taken, { action: "done" });
   }
   expect(offsets).toContain(100);
+});
+
+it("does not read a whole batch for each job when many keys take turns", async () => {
+  const queue = await QueueHarness.open(FAIR);
+  const value = "x".repeat(1_000);
+  for (const key of "abcdefgh") await queue.add(jobs(key.repeat(100), { value }));
+  const read = vi.spyOn(queue.context.state, "readBatches");
+  for (let round = 0; round < 40; round++) {
+    const taken = await queue.take(20);
+    expect(taken?.batches).toHaveLength(8);
+    expect(recordOffsets(taken?.batches)).toEqual(offsetsOf(taken).toSorted((a, b) => a - b));
+  }
+  expect(read.mock.calls.length).toBeLessThan(50);
 });
 
 it("knows the keys of waiting and dead jobs after a restore from a backup", async () => {
