@@ -52,7 +52,7 @@ async function gatedWorker(queue: Queue, concurrency: number, quickCount = 0) {
 async function killLeaderOf(name: string) {
   const { leader } = present((await log.admin().describeQueue(name)).partitions[0], "a partition");
   await cluster.killBroker(leader);
-  return { [Symbol.asyncDispose]: async () => void (await cluster.startBroker(leader)) };
+  return { [Symbol.asyncDispose]: () => cluster.startBroker(leader) };
 }
 
 describe("a fair queue", { timeout: 120_000 }, () => {

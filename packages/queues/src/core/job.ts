@@ -175,7 +175,7 @@ export interface ThrottleStatus {
 }
 
 /** The jobs of one key in a fair queue. */
-export interface BusyKey {
+export interface BusyKeyStatus {
   /** At most `BUSY_KEY_BYTES_MAX` of the key. Undefined for the jobs without a key. */
   readonly key?: Uint8Array | undefined;
   readonly waiting: number;
@@ -201,7 +201,7 @@ export interface QueueStatus {
   readonly bounds: readonly QueueBound[];
   readonly throttle?: ThrottleStatus | undefined;
   /** Only `describe` lists these, and only for a fair queue. */
-  readonly busiestKeys?: readonly BusyKey[] | undefined;
+  readonly busiestKeys?: readonly BusyKeyStatus[] | undefined;
 }
 
 /** What happened to jobs, for counters. Locks are "expired", and old dead jobs are "evicted". */

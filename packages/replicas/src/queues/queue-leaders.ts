@@ -6,7 +6,7 @@ import {
   type Timers,
   withTimeout,
 } from "@stratalog/base";
-import type { BusyKey, JobSelection, JobSelector, QueueStatus } from "@stratalog/queues";
+import type { BusyKeyStatus, JobSelection, JobSelector, QueueStatus } from "@stratalog/queues";
 import type { Calls, PeerCall } from "@stratalog/raft-host";
 import { LocalResultLog, type OperatedQueues, type QueueLeaders } from "@stratalog/services";
 import type { HostedReplica } from "../hosting/hosting.ts";
@@ -203,7 +203,9 @@ export function openQueueLeaders(options: QueueLeadersOptions): QueueLeaders {
 }
 
 type StatusWith<Key> = Omit<QueueStatus, "busiestKeys"> & {
-  readonly busiestKeys?: readonly (Omit<BusyKey, "key"> & { key?: Key | undefined })[] | undefined;
+  readonly busiestKeys?:
+    | readonly (Omit<BusyKeyStatus, "key"> & { key?: Key | undefined })[]
+    | undefined;
 };
 
 function withKeysAs<From, To>(

@@ -2,7 +2,7 @@ import { CodedError, present } from "@stratalog/base";
 import type { PartitionImage, PlacedQueue } from "@stratalog/metadata";
 import {
   BUSY_KEYS_MAX,
-  type BusyKey,
+  type BusyKeyStatus,
   JOB_STATES,
   type JobFilter,
   type JobState,
@@ -45,7 +45,7 @@ export interface QueuePartitionStatus extends Omit<QueueStatus, "busiestKeys"> {
 export interface QueueDetails
   extends QueueInfo,
     Pick<QueueStatus, "counts" | "oldestMs" | "bounds" | "throttle"> {
-  readonly busiestKeys: readonly (BusyKey & { readonly partition: number })[];
+  readonly busiestKeys: readonly (BusyKeyStatus & { readonly partition: number })[];
   readonly partitions: readonly QueuePartitionStatus[];
   readonly failures: readonly PartitionFailure[];
 }

@@ -3,8 +3,8 @@ import type { JobRange } from "../job.ts";
 import { isAtLastAttempt, OVERTAKINGS_MAX } from "../job-picker.ts";
 import { ascending, endOf, type JobRun, sliceOf } from "../job-run.ts";
 import { isFullOfFailures, type QueueDraft } from "../queue-draft.ts";
-import { KeyLanes } from "./key-lanes.ts";
-import { type KeyLoad, type KeyTurn, KeyTurns } from "./key-turns.ts";
+import { JobLanes } from "./job-lanes.ts";
+import { type KeyLoad, type KeyTurn, KeyRotation } from "./key-rotation.ts";
 
 /** What decides between the lanes of a key. */
 interface LaneHistory {
@@ -30,8 +30,8 @@ export interface SampledKey extends KeyLoad {
  */
 export class FairPicker {
   readonly #draft: QueueDraft;
-  #lanes = new KeyLanes();
-  #turns = new KeyTurns();
+  #lanes = new JobLanes();
+  #turns = new KeyRotation();
   /** Only keys with several priorities or with yielded jobs have an entry. */
   readonly #histories = new Map<number, LaneHistory>();
   /** The keys whose next job gets a take of its own. */
@@ -79,8 +79,8 @@ export class FairPicker {
   /** Builds the index again, without the waiting jobs below an offset. */
   postponeBelow(offset: number): void {
     this.#postponedBelow = offset;
-    this.#lanes = new KeyLanes();
-    this.#turns = new KeyTurns();
+    this.#lanes = new JobLanes();
+    this.#turns = new KeyRotation();
     this.#histories.clear();
     this.#crowdedOut.clear();
     this.#indexedTo = 0;

@@ -1,7 +1,7 @@
 import { withTimeout } from "@stratalog/base";
 import { decodeBatch } from "@stratalog/record-batch";
 import type { FairPicker, SampledKey } from "../../core/fair/fair-picker.ts";
-import type { BusyKey } from "../../core/job.ts";
+import type { BusyKeyStatus } from "../../core/job.ts";
 import { BUSY_KEY_BYTES_MAX, BUSY_KEYS_MAX } from "../../core/queue-limits.ts";
 import type { JobKeySource } from "../unique/job-key-reader.ts";
 
@@ -23,7 +23,7 @@ export class BusyKeys {
   }
 
   /** Leaves out a key that cannot be read, so that the queue can still be described. */
-  async list(): Promise<readonly BusyKey[]> {
+  async list(): Promise<readonly BusyKeyStatus[]> {
     const { context, timers } = this.#source;
     const earlier = this.#reads;
     this.#reads = new Map();

@@ -1,7 +1,7 @@
 import { assert } from "@stratalog/base";
 import { PRIORITY_MAX } from "@stratalog/record-batch";
 import { endOf, type JobRun } from "../job-run.ts";
-import { SortedRows } from "./sorted-rows.ts";
+import { PagedRows } from "./paged-rows.ts";
 
 const YIELDED_LANE = PRIORITY_MAX + 1;
 const LANES_PER_KEY = YIELDED_LANE + 1;
@@ -11,8 +11,8 @@ const [LANE, END, START] = [0, 1, 2];
  * The offsets of each key's waiting jobs, as ranges. A key has a lane for each priority, and one
  * for its yielded jobs. Each run of the table lies within one range.
  */
-export class KeyLanes {
-  readonly #ranges = new SortedRows(3);
+export class JobLanes {
+  readonly #ranges = new PagedRows(3);
 
   add(run: JobRun): void {
     const [ranges, lane] = [this.#ranges, laneOf(run)];

@@ -1,4 +1,4 @@
-import { SortedRows } from "./sorted-rows.ts";
+import { PagedRows } from "./paged-rows.ts";
 
 const KEY = { hash: 0, waiting: 1, locked: 2, turn: 3 };
 const LINE = { locked: 0, turn: 1, hash: 2 };
@@ -24,10 +24,10 @@ export interface KeyLoad {
  * that was served longest ago. A key without jobs is forgotten. A new key does not go to the front,
  * because a stream of new keys would then starve every backlog.
  */
-export class KeyTurns {
-  readonly #keys = new SortedRows(4);
+export class KeyRotation {
+  readonly #keys = new PagedRows(4);
   /** The keys that have waiting jobs, in their order. */
-  readonly #line = new SortedRows(3);
+  readonly #line = new PagedRows(3);
   #turnCount = 0;
   #lastServed: number | undefined;
 

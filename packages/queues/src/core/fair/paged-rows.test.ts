@@ -1,11 +1,11 @@
 import { SeededRandom } from "@stratalog/base";
 import { testSeed } from "@stratalog/base/testing";
 import { expect, it } from "vitest";
-import { SortedRows } from "./sorted-rows.ts";
+import { PagedRows } from "./paged-rows.ts";
 
 it("agrees with a sorted array while its pages split, join and empty", () => {
   const random = new SeededRandom(testSeed());
-  const rows = new SortedRows(3, 4);
+  const rows = new PagedRows(3, 4);
   const model = new Set<number>();
   const seek = (value: number) => rows.seek(value >> 3, value & 7);
   for (let step = 0; step < 4_000; step++) {

@@ -13,7 +13,7 @@ interface Page {
  *
  * Invariant: a page is empty only if it is the only one.
  */
-export class SortedRows {
+export class PagedRows {
   readonly #width: number;
   readonly #pageRows: number;
   readonly #pages: Page[];
