@@ -247,8 +247,8 @@ export class QueuePart implements KeyedPart, PartitionQueues {
   status(queue: number, purpose?: "alerts"): QueueStatus | undefined {
     const led = this.#lead()?.queues.get(queue);
     if (led === undefined) return undefined;
-    const status = this.#withHold(queue, purpose === "alerts" ? led.alertStatus : led.status);
-    return { ...status, oldestLockMs: led.oldestLockMs };
+    if (purpose !== "alerts") return this.#withHold(queue, led.status);
+    return { ...this.#withHold(queue, led.alertStatus), oldestLockMs: led.oldestLockMs };
   }
 
   async peek(queue: number, request: PeekRequest): Promise<PeekedJobs> {

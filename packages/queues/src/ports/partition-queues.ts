@@ -63,7 +63,7 @@ export interface PartitionQueues {
   describe(queue: number): Promise<QueueStatus>;
   /**
    * The unconfirmed status, for metrics. Undefined unless this replica leads and the queue is open.
-   * For "alerts", `oldestMs` leaves out the keys that are at their limit, which takes longer.
+   * "alerts" takes longer: it adds `oldestLockMs`, and `oldestMs` leaves out keys at their limit.
    */
   status(queue: number, purpose?: "alerts"): QueueStatus | undefined;
   /** Lists jobs in offset order. Records that the queue has not scanned yet are not listed. */

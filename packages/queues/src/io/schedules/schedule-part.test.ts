@@ -166,14 +166,14 @@ describe("a schedule", () => {
     const tick = await openSchedule();
     await tick.propose(1);
     await tick.committed();
-    expect(tick.queues.status(1)?.oldestLockMs).toBe(0);
+    expect(tick.queues.status(1, "alerts")?.oldestLockMs).toBe(0);
     const request = { worker: "w", maxJobs: 1, maxBytes: 1, lockMs: 60_000 };
     const taken = await tick.committed(tick.queues.take(1, request));
     await tick.run(5_001);
     await tick.committed(tick.queues.renew(1, [taken!.token]));
     tick.elect();
     await tick.run(5_001);
-    expect(tick.queues.status(1)?.oldestLockMs).toBe(5_000_000);
+    expect(tick.queues.status(1, "alerts")?.oldestLockMs).toBe(5_000_000);
   });
 
   it("counts a job behind an open transaction as unfinished", async () => {
