@@ -42,34 +42,8 @@ interface Declaration {
   readonly offWord?: string;
 }
 
-/** The settings by their stored names. */
+/** The settings by their stored names, in the order in which the command line shows them. */
 export const QUEUE_SETTING = {
-  isOrderedByKey: {
-    kind: "key",
-    stored: "always",
-    option: "orderBy",
-    wire: "orderedByKey",
-    flag: "order-by",
-    help: "run the jobs of each key one at a time, in order",
-  },
-  isUniqueByKey: {
-    kind: "key",
-    stored: "if-set",
-    level: 4,
-    option: "unique",
-    wire: "uniqueByKey",
-    flag: "unique",
-    help: "let a new job replace the waiting one with the same key",
-  },
-  isFairByKey: {
-    kind: "key",
-    stored: "if-set",
-    level: 5,
-    option: "fairBy",
-    wire: "fairByKey",
-    flag: "fair-by",
-    help: "take the next job from the key with the fewest running jobs",
-  },
   attempts: {
     kind: "count",
     // A partition counts a job's attempts in 14 bits.
@@ -100,6 +74,14 @@ export const QUEUE_SETTING = {
     flag: "lock",
     help: "how long a job stays locked after its worker dies",
   },
+  isOrderedByKey: {
+    kind: "key",
+    stored: "always",
+    option: "orderBy",
+    wire: "orderedByKey",
+    flag: "order-by",
+    help: "key runs the jobs of each key one at a time, in order",
+  },
   holdsRecords: {
     kind: "flag",
     stored: "always",
@@ -115,13 +97,14 @@ export const QUEUE_SETTING = {
     help: "delete records once every queue on the topic has finished them",
     helpIfOff: "keep the records of finished jobs",
   },
-  keepFirst: {
-    kind: "flag",
+  isUniqueByKey: {
+    kind: "key",
     stored: "if-set",
-    level: 5,
-    flag: "keep-first",
-    help: "in a unique queue, keep a key's waiting job and drop the new one",
-    helpIfOff: "in a unique queue, let a new job replace its key's waiting one",
+    level: 4,
+    option: "unique",
+    wire: "uniqueByKey",
+    flag: "unique",
+    help: "key makes a new job replace the waiting one with the same key",
   },
   rate: {
     kind: "rate",
@@ -137,14 +120,6 @@ export const QUEUE_SETTING = {
     level: 4,
     flag: "max-running",
     help: "how many jobs may run at a time over all workers",
-  },
-  maxRunningPerKey: {
-    kind: "count",
-    range: JOB_COUNT,
-    stored: "if-set",
-    level: 5,
-    flag: "max-running-per-key",
-    help: "how many jobs of one key may run at a time in a fair queue",
   },
   keepDeadMs: {
     kind: "duration",
@@ -162,6 +137,31 @@ export const QUEUE_SETTING = {
     level: 5,
     flag: "keep-results",
     help: "how long the values that handlers return are kept, such as 1d",
+  },
+  isFairByKey: {
+    kind: "key",
+    stored: "if-set",
+    level: 5,
+    option: "fairBy",
+    wire: "fairByKey",
+    flag: "fair-by",
+    help: "key gives each key a fair share of the workers",
+  },
+  maxRunningPerKey: {
+    kind: "count",
+    range: JOB_COUNT,
+    stored: "if-set",
+    level: 5,
+    flag: "max-running-per-key",
+    help: "how many jobs of one key may run at a time (needs --fair-by)",
+  },
+  keepFirst: {
+    kind: "flag",
+    stored: "if-set",
+    level: 5,
+    flag: "keep-first",
+    help: "in a unique queue, keep a key's waiting job and drop the new one",
+    helpIfOff: "in a unique queue, let a new job replace its key's waiting one",
   },
 } as const satisfies Record<string, Declaration>;
 

@@ -118,6 +118,44 @@ describe("strata queue", () => {
     expect(altered.out).toMatch(/rate +none\nmax-running +3\nkeep-dead +forever/);
   });
 
+  it("creates a fair queue, and shows its busiest keys", async () => {
+    await run("queue create fair -p 1 --fair-by key --max-running-per-key 1 --deduplication");
+    const queue = log.queue({ name: "fair" });
+    const keys = ["big", "big", "\u001b[2Jsmall"];
+    await queue.addBatch(keys.map((key, id) => ({ id: `${id}`, key, value: "" })));
+    await expect.poll(() => queue.peek()).toHaveLength(3);
+    const { out } = await run("queue describe fair");
+    expect(out).toMatch(/^big +0 +2 +0 +no\n.*small +0 +1 .*fair-by +key\n.*per-key +1$/ms);
+    expect(out).not.toContain("\u001b");
+    expect((await run("queue alter fair --max-running-per-key none")).out).toMatch(/per-key +none/);
+  });
+
+  it("waits for jobs, and exits with 0 only if all of them are done", async () => {
+    const queue = await queueOf("awaited", []);
+    expect((await add("awaited --print-address", "a\nb\n")).out).toBe("0/0\n0/1\n");
+    const waiting = run("queue wait awaited 0/0");
+    const loop = queue.jobs();
+    await (await loop.next()).value.done();
+    await (await loop.next()).value.fail({ code: "BAD", message: "no address" });
+    await loop.return();
+    expect(await waiting).toMatchObject({ code: 0, out: expect.stringMatching(/^0\/0 +done/m) });
+    await queue.add({ value: "c", delayMs: 3_600_000 });
+    expect((await run("queue wait awaited 0/2 --timeout 1s")).code).toBe(8);
+    expect((await run("queue wait awaited 0/0 0/9")).code).toBe(3);
+    await queue.cancel("0/2");
+    expect((await run("queue get awaited 0/2")).out).toMatch(/outcome +cancelled/);
+    const { code, out } = await run("queue wait awaited 0/0 0/1 0/2 --json");
+    expect(code).toBe(7);
+    expect(JSON.parse(out)).toMatchObject([
+      { outcome: "done" },
+      { outcome: "dead", error: { code: "BAD" } },
+      { outcome: "cancelled" },
+    ]);
+    for (const line of ["result awaited 0/0", "history awaited", "work awaited --result true"]) {
+      expect((await run(`queue ${line}`)).err).toContain("--keep-results 1d");
+    }
+  });
+
   it("names a topic's queues, which go with it", async () => {
     await queueOf("b", [], { topic: "of-b" });
     expect((await run("topic describe of-b")).out).toMatch(/^queues: b$/m);
@@ -218,6 +256,23 @@ describe.runIf(runsOn("POSIX", "signals"))("strata queue work", () => {
     await expect.poll(() => pids.filter(isRunning)).toEqual([]);
     const fresh = { state: "waiting", failedCount: 0 };
     expect(await queue.peek()).toMatchObject([fresh, fresh, fresh]);
+  });
+
+  it("stores a command's output as the result, which result and history print", async () => {
+    const scripts = ["echo [1,2]", "true", "head -c 3000000 /dev/zero", "echo half; exit 65"];
+    const queue = await queueOf("sums", scripts, { keepResultsMs: 3_600_000 });
+    const waiting = run("queue result sums 0/0");
+    expect((await run("queue work sums --result --max 4 --name anna", "sh")).out).toBe("");
+    expect(await waiting).toMatchObject({ code: 0, out: "[1,2]\n" });
+    expect(await queue.result("0/0")).toEqual([1, 2]);
+    expect(await run("queue result sums 0/1")).toMatchObject({ code: 0, out: "" });
+    expect(await run("queue result sums 0/2")).toMatchObject({ code: 1, out: "" });
+    expect(await run("queue result sums 0/3")).toMatchObject({ code: 7, out: "" });
+    expect((await run("queue history sums")).out).toMatch(
+      /RESULT\n0\/2 .*printed more than.*\n0\/1 .* -\n0\/0 .*anna +\[1,2\]/,
+    );
+    const { out } = await run("queue history sums --json");
+    expect(JSON.parse(out)[2]).toMatchObject({ address: "0/0", result: "[1,2]\n" });
   });
 
   it("kills its command when the queue is deleted", async () => {

@@ -9,6 +9,7 @@ import {
   withFormatOptions,
 } from "./client-command.ts";
 import {
+  addJobAddress,
   type NamedJob,
   jobAddress,
   jobCount,
@@ -76,7 +77,7 @@ function addGet(queue: Command, context: CliContext): void {
   type Options = FormatOptions & QueueNameOptions & { readonly key?: string };
   withQueueTopic(withFormatOptions(queue.command("get <queue>")))
     .argument("[job]", "the job's address (partition/offset), as `queue add` prints it", jobAddress)
-    .description("Shows the state, attempts, progress and last error of one job.")
+    .description("Shows the state, attempts, progress, last error and outcome of one job.")
     .option("--key <key>", "find the job by its key, in a queue with --unique key")
     .addHelpText(
       "after",
@@ -85,8 +86,9 @@ Examples:
   strata queue get mail 0/17
   strata queue get reminders --key visit-17 -o json
 
-A job that is done, cancelled, purged or replaced has the state "finished". Exits with code 3 if
-there never was a job at the address, or if the key has no unfinished or dead job.`,
+A job that has left the queue has the state "finished", and its outcome says whether it succeeded.
+Exits with code 3 if there never was a job at the address, or if the key has no unfinished or dead
+job.`,
     )
     .action(
       async (name: string, address: NamedJob | undefined, options: Options, command: Command) => {
@@ -127,15 +129,11 @@ Examples:
 }
 
 function addCancel(queue: Command, context: CliContext): void {
-  const addJob = (text: string, previous: readonly NamedJob[] = []): readonly NamedJob[] => [
-    ...previous,
-    jobAddress(text),
-  ];
   withQueueTopic(withClusterOption(queue.command("cancel <queue>")))
     .argument(
       "[jobs...]",
       "job addresses (partition/offset), as `queue add` and `queue peek` print them",
-      addJob,
+      addJobAddress,
     )
     .description("Removes the given jobs. A job that a worker has locked needs --abort.")
     .option(
@@ -187,8 +185,8 @@ Examples:
   strata queue purge mail --state dead --until -30d --dry-run
   strata queue purge mail --yes
 
-Purged jobs count as done. Their records stay in the topic for as long as those of other finished
-jobs.`,
+A purged job has the outcome "cancelled", unless it was dead. Its record stays in the topic for as
+long as those of other finished jobs.`,
     )
     .action(async (name: string, options: SelectionOptions, command: Command) => {
       if (options.yes !== true && options.dryRun !== true) {

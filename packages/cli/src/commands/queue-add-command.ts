@@ -1,3 +1,4 @@
+import { QUEUE_SETTING } from "@stratalog/base";
 import { type Command, Option } from "commander";
 import type { CliContext } from "./cli-context.ts";
 import { withClusterOption } from "./client-command.ts";
@@ -12,9 +13,8 @@ export interface QueueAddOptions extends ProduceCommandOptions, QueueNameOptions
   readonly priority?: number;
   readonly attempts?: number;
   readonly backoff?: number;
+  readonly printAddress?: boolean;
 }
-
-const ATTEMPTS_MAX = 10_000;
 
 const EXAMPLES = `
 Examples:
@@ -25,7 +25,10 @@ Examples:
   echo invoice-17 | strata queue add mail --attempts 10 --backoff 30s
 
 Each line becomes one job. See "strata produce --help" for the input formats. A delay starts when
-the line is read. A time without a time zone is local time.`;
+the line is read. A time without a time zone is local time.
+
+Pass the output of --print-address to "strata queue wait" or "strata queue result". With several
+partitions, the addresses may be in another order than the lines.`;
 
 /** Adds the options that override a queue's retry settings for new jobs. */
 export function withJobRetryOptions(command: Command): Command {
@@ -33,7 +36,7 @@ export function withJobRetryOptions(command: Command): Command {
     .option(
       "--attempts <count>",
       "number of attempts before a job is dead (default: the queue's)",
-      wholeNumber(1, ATTEMPTS_MAX),
+      wholeNumber(1, QUEUE_SETTING.attempts.range.max),
     )
     .option(
       "--backoff <duration>",
@@ -56,7 +59,8 @@ export function addQueueAdd(queue: Command, context: CliContext): void {
       "--priority <number>",
       "priority from 0 to 9; higher runs first (default: 4)",
       wholeNumber(0, 9),
-    );
+    )
+    .option("--print-address", "print each job's address on standard output, once it is stored");
   withQueueTopic(withInputOptions(withJobRetryOptions(add)))
     .addHelpText("after", EXAMPLES)
     .action(async (name: string, options: QueueAddOptions) => {

@@ -1,3 +1,4 @@
+import { ALTERABLE_QUEUE_SETTINGS, QUEUE_SETTINGS } from "@stratalog/base";
 import type { CreatedQueue, Stratalog } from "@stratalog/client";
 import { type Command, Option } from "commander";
 import { formatCounted } from "../output/figures.ts";
@@ -13,10 +14,11 @@ import {
   withFormatOptions,
 } from "./client-command.ts";
 import { addJobCommands } from "./job-commands.ts";
+import { addJobOutcomeCommands } from "./job-outcome-commands.ts";
 import { partitionCount, replicaCount } from "./option-parsers.ts";
 import { type QueueNameOptions, withQueueTopic } from "./queue-options.ts";
 import { addQueueAdd } from "./queue-add-command.ts";
-import { type SettingOptions, settingsOf, withSettings } from "./queue-setting-options.ts";
+import { settingsOf, withSettings } from "./queue-setting-options.ts";
 import { addQueueWork } from "./queue-work-command.ts";
 import { addScheduleCommands } from "./schedule-commands.ts";
 
@@ -50,6 +52,7 @@ Examples:
   addQueueAdd(queue, context);
   addQueueWork(queue, context);
   addJobCommands(queue, context);
+  addJobOutcomeCommands(queue, context);
   addScheduleCommands(queue, context);
   addPause(queue, context);
   addAlter(queue, context);
@@ -65,12 +68,11 @@ Examples:
   withQueueTopic(deletion);
 }
 
-interface CreateOptions extends QueueNameOptions, SettingOptions, DryRunFlag {
+interface CreateOptions extends QueueNameOptions, DryRunFlag {
   readonly partitions?: number;
   readonly replicationFactor?: number;
   readonly from?: "start" | "end" | "earliest" | "latest";
-  readonly orderBy?: "key" | "none";
-  readonly unique?: "key" | "none";
+  readonly deduplication?: boolean;
   readonly ifNotExists?: boolean;
 }
 
@@ -78,14 +80,6 @@ function addCreate(queue: Command, context: CliContext): void {
   const from = new Option(
     "--from <where>",
     "where the queue starts; end skips the topic's existing records",
-  );
-  const order = new Option(
-    "--order-by <what>",
-    "key runs the jobs of each key one at a time, in order",
-  );
-  const unique = new Option(
-    "--unique <what>",
-    "key makes a new job replace the waiting one with the same key",
   );
   const create = withClusterOption(queue.command("create <queue>"))
     .description("Creates a queue, and also its topic if that does not exist.")
@@ -101,9 +95,8 @@ function addCreate(queue: Command, context: CliContext): void {
       replicaCount,
     )
     .addOption(from.choices(["start", "end", "earliest", "latest"]))
-    .addOption(order.choices(["key", "none"]))
-    .addOption(unique.choices(["key", "none"]));
-  withSettings(create)
+    .option("--deduplication", "turn on deduplication for the topic, so that jobs can have an id");
+  withSettings(create, QUEUE_SETTINGS)
     .option("--if-not-exists", "succeed without changes if the queue already exists")
     .addOption(dryRunOption())
     .addHelpText(
@@ -114,17 +107,19 @@ Examples:
   strata queue create webhooks --order-by key --attempts 20 --max-backoff 10m --remove-done
   strata queue create invoicing --topic orders --from end
   strata queue create hooks --unique key --rate 10/1s --max-running 3 --keep-dead 14d
+  strata queue create reports --keep-results 1d --fair-by key --max-running-per-key 5
 
 The defaults are --from start --order-by none --attempts 5 --backoff 1s --max-backoff 1h --lock 30s
---hold-records. You can change everything later except --topic, --from, --order-by and --unique.
---rate and --max-running need a topic with one partition.`,
+--hold-records. You can change everything later except --topic, --from, --order-by, --unique and
+--fair-by. --rate and --max-running need a topic with one partition. --fair-by cannot be combined
+with --order-by or --unique.`,
     )
     .action(async (name: string, options: CreateOptions) => {
       const { output, signal } = context;
-      const { topic, partitions, replicationFactor, orderBy, ifNotExists, dryRun } = options;
+      const { topic, partitions, replicationFactor, deduplication, ifNotExists, dryRun } = options;
       const from = options.from && STARTS[options.from];
-      const layout = { topic, partitions, replicationFactor, orderBy, ifNotExists };
-      const wanted = { name, from, unique: options.unique, ...layout, ...settingsOf(options) };
+      const layout = { topic, partitions, replicationFactor, deduplication, ifNotExists };
+      const wanted = { name, from, ...layout, ...settingsOf(create, QUEUE_SETTINGS) };
       await useClient(options, async (client) => {
         const made = await client.admin().createQueue(wanted, { signal, dryRun });
         const size = formatCounted(made.partitionCount, "partition");
@@ -182,7 +177,7 @@ function addDescribe(queue: Command, context: CliContext): void {
   withQueueTopic(withFormatOptions(queue.command("describe <queue>")))
     .description(
       "Shows a queue's settings and schedules, what its jobs are waiting for, and which workers have " +
-        "locked them.",
+        "locked them. For a fair queue it also shows the busiest keys.",
     )
     .addHelpText(
       "after",
@@ -220,8 +215,9 @@ function addPause(queue: Command, context: CliContext): void {
 }
 
 function addAlter(queue: Command, context: CliContext): void {
-  type Options = FormatOptions & QueueNameOptions & SettingOptions & DryRunFlag;
-  withQueueTopic(withSettings(withFormatOptions(queue.command("alter <queue>"))))
+  type Options = FormatOptions & QueueNameOptions & DryRunFlag;
+  const alter = withFormatOptions(queue.command("alter <queue>"));
+  withQueueTopic(withSettings(alter, ALTERABLE_QUEUE_SETTINGS))
     .description("Changes the given settings of a queue. Its other settings stay as they are.")
     .addOption(dryRunOption())
     .addHelpText(
@@ -230,11 +226,13 @@ function addAlter(queue: Command, context: CliContext): void {
 Examples:
   strata queue alter mail --attempts 10 --backoff 30s
   strata queue alter mail --no-remove-done
-  strata queue alter mail --rate none --keep-dead 30d`,
+  strata queue alter mail --rate none --keep-dead 30d
+
+--keep-results none also deletes the results that are stored.`,
     )
     .action(async (name: string, options: Options, command: Command) => {
-      const changes = settingsOf(options);
-      if (Object.values(changes).every((value) => value === undefined)) {
+      const changes = settingsOf(command, ALTERABLE_QUEUE_SETTINGS);
+      if (Object.keys(changes).length === 0) {
         command.error("error: name what to change, such as --attempts 10");
       }
       const { topic, dryRun } = options;

@@ -1,4 +1,4 @@
-import { machineClock } from "@stratalog/base";
+import { machineClock, QUEUE_SETTING } from "@stratalog/base";
 import type { JobState } from "@stratalog/client";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { isLikelyTime, parseTime, unitText } from "../records/time-text.ts";
@@ -29,7 +29,9 @@ export interface JobFilterOptions {
 /** Bound of delays and back-offs. */
 export const YEAR_MS = 365 * 86_400_000;
 /** Bound of locks. */
-export const LOCK_MS_MAX = 12 * 3_600_000;
+export const LOCK_MS_MAX = QUEUE_SETTING.lockMs.range.max;
+/** Timers take little more. */
+export const WAIT_MS_MAX = 24 * 86_400_000;
 
 /** Parses the value of `--max`. */
 export const jobCount = wholeNumber(1, 1_000_000_000);
@@ -81,6 +83,14 @@ export function jobAddress(text: string): NamedJob {
   const [, partition, offset] = /^(\d{1,4})\/(\d{1,15})$/.exec(text) ?? [];
   if (offset !== undefined) return { partition: Number(partition), offset: BigInt(offset) };
   throw new InvalidArgumentError("Write partition/offset, as in 0/17; `queue peek` shows them.");
+}
+
+/** Collects the addresses of a list of jobs. */
+export function addJobAddress(
+  text: string,
+  previous: readonly NamedJob[] = [],
+): readonly NamedJob[] {
+  return [...previous, jobAddress(text)];
 }
 
 /** Parses a time as positions have it, with or without their @, into milliseconds since 1970. */

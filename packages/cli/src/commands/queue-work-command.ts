@@ -2,7 +2,13 @@ import { type Command, Option } from "commander";
 import type { CliContext } from "./cli-context.ts";
 import { withClusterOption } from "./client-command.ts";
 import { duration, wholeNumber } from "./option-parsers.ts";
-import { jobCount, LOCK_MS_MAX, type QueueNameOptions, withQueueTopic } from "./queue-options.ts";
+import {
+  jobCount,
+  LOCK_MS_MAX,
+  type QueueNameOptions,
+  WAIT_MS_MAX,
+  withQueueTopic,
+} from "./queue-options.ts";
 
 /** Options of `strata queue work`. */
 export interface QueueWorkOptions extends QueueNameOptions {
@@ -12,12 +18,11 @@ export interface QueueWorkOptions extends QueueNameOptions {
   readonly lock?: number;
   readonly max?: number;
   readonly name?: string;
+  readonly result?: boolean;
 }
 
 /** Each command takes three pipes, and many systems allow a process 1,024 files. */
 const CONCURRENCY_MAX = 256;
-/** Timers take little more. */
-const WAIT_MS_MAX = 24 * 86_400_000;
 
 const EXAMPLES = `
 Examples:
@@ -34,6 +39,9 @@ name) and STRATA_JOB_SCHEDULED_AT (ISO 8601).
 If your command exits with code 0, the job is done. Code 65 marks the job dead without retries. Any
 other code fails the attempt, with an error code such as EXIT_1 and the end of standard error as the
 message.
+
+With --result, standard output is stored instead of forwarded, and the queue needs --keep-results.
+Print JSON if programs read the results, because the SDK expects that by default.
 
 When --timeout expires, your command and its child processes receive SIGTERM, and SIGKILL 5 seconds
 later. The same happens when --drain expires after Ctrl-C, but those jobs return to the queue
@@ -62,6 +70,7 @@ export function addQueueWork(queue: Command, context: CliContext): void {
     .addOption(drain.argParser(duration(WAIT_MS_MAX, 0)).default(1_000, "1s"))
     .option("--max <count>", "stop after this many attempts", jobCount)
     .option("--lock <duration>", "override the queue's lock duration", duration(LOCK_MS_MAX))
+    .option("--result", "store the command's standard output as the job's result")
     .option("--name <text>", "name of this worker (default: its host name and process id)");
   withQueueTopic(work)
     .showHelpAfterError("(flags of the command to run go after --)")

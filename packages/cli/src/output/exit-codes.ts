@@ -15,6 +15,10 @@ export const EXIT = {
   denied: 5,
   /** The object to create exists, is in use, or is not as the command expects. */
   conflict: 6,
+  /** A job that the command waited for has ended without success. */
+  jobFailed: 7,
+  /** A job had not ended when the time to wait for it was over. */
+  jobUnfinished: 8,
   /** The command ran and found the cluster unhealthy. */
   unhealthy: 10,
   /** Ctrl-C ended the command early. */

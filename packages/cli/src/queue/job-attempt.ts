@@ -24,6 +24,8 @@ export interface AttemptPlan {
   readonly queue: string;
   readonly command: readonly string[];
   readonly timeoutMs: number | undefined;
+  /** The command's standard output is the job's result. */
+  readonly hasResult: boolean;
   readonly output: Output;
   /** Asks running commands to end, and gives their jobs back. */
   readonly stop: AbortSignal;
@@ -33,7 +35,8 @@ export interface AttemptPlan {
 
 /** What a worker says of a job. */
 type Verdict =
-  | { readonly action: "done" | "release" | "abort" }
+  | { readonly action: "done"; readonly result: Uint8Array | undefined }
+  | { readonly action: "release" | "abort" }
   | { readonly action: "retry" | "fail"; readonly error: JobError };
 
 /** How an attempt has ended. "lost": the queue has not taken the worker's verdict. */
@@ -63,13 +66,14 @@ export async function attemptJob(job: Job, plan: AttemptPlan): Promise<AttemptEn
 }
 
 async function runCommand(job: Job, plan: AttemptPlan): Promise<Verdict> {
-  const { command, timeoutMs, output } = plan;
+  const { command, timeoutMs, hasResult, output } = plan;
   if ((job.keyBytes?.length ?? 0) > KEY_BYTES_MAX) {
     const message = "a key of more than 64 KiB does not fit into a command's environment";
     return { action: "fail", error: { code: "KEY_TOO_LONG", message } };
   }
   const input = job.valueBytes ?? new Uint8Array();
-  const child = new JobProcess({ command, variables: variablesOf(job, plan.queue), input, output });
+  const variables = variablesOf(job, plan.queue);
+  const child = new JobProcess({ command, variables, input, hasResult, output });
   // After a signal a command may exit with 0 without having done its work.
   let imposed: Verdict | undefined;
   const impose = (verdict: Verdict, how: "stop" | "kill") => (): void => {
@@ -122,8 +126,8 @@ function timedOut(timeoutMs: number): Verdict {
   return { action: "retry", error: { code: "HANDLER_TIMED_OUT", message } };
 }
 
-function verdictOf({ status, lastWords: message }: CommandEnd): Verdict {
-  if (status === 0) return { action: "done" };
+function verdictOf({ status, lastWords: message, result }: CommandEnd): Verdict {
+  if (status === 0) return { action: "done", result };
   const code = typeof status === "number" ? `EXIT_${status}` : status;
   return { action: status === EXIT_DEAD ? "fail" : "retry", error: { code, message } };
 }
@@ -133,7 +137,7 @@ async function settle(job: Job, verdict: Verdict): Promise<CodedError | undefine
   try {
     if (verdict.action === "retry") await job.retry({ error: verdict.error });
     else if (verdict.action === "fail") await job.fail(verdict.error);
-    else if (verdict.action === "done") await job.done();
+    else if (verdict.action === "done") await job.done({ result: verdict.result });
     else await job.release();
     return undefined;
   } catch (error) {

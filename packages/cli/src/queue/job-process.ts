@@ -4,6 +4,7 @@ import type { Readable } from "node:stream";
 import { machineTimers, type Timer } from "@stratalog/base";
 import type { Output } from "../output/output.ts";
 import { splitLines } from "../records/line-splitter.ts";
+import { readCommandResult } from "./kept-results.ts";
 
 /** Time between SIGTERM and SIGKILL. */
 const GRACE_MS = 5_000;
@@ -21,6 +22,8 @@ export interface JobCommand {
   /** Added to this process's environment; undefined removes a variable. */
   readonly variables: Readonly<Record<string, string | undefined>>;
   readonly input: Uint8Array;
+  /** Standard output is collected instead of forwarded. */
+  readonly hasResult: boolean;
   readonly output: Output;
 }
 
@@ -30,6 +33,7 @@ export interface CommandEnd {
   readonly status: number | string;
   /** The last lines of its standard error that fit into an error's message. */
   readonly lastWords: string;
+  readonly result: Uint8Array | undefined;
 }
 
 /**
@@ -46,12 +50,12 @@ export class JobProcess {
   #isOver = false;
 
   /** Throws when the system refuses the environment, for its size. */
-  constructor({ command: [program = "", ...args], variables, input, output }: JobCommand) {
+  constructor({ command: [program = "", ...args], variables, ...pipes }: JobCommand) {
     this.#child = spawn(program, args, {
       detached: HAS_GROUPS,
       env: { ...process.env, ...variables },
     });
-    this.ended = this.#watch(input, output);
+    this.ended = this.#watch(pipes);
   }
 
   /** Whether the command itself has ended; what it has started may still run. */
@@ -77,14 +81,20 @@ export class JobProcess {
     });
   }
 
-  async #watch(input: Uint8Array, output: Output): Promise<CommandEnd> {
+  async #watch({
+    input,
+    hasResult,
+    output,
+  }: Omit<JobCommand, "command" | "variables">): Promise<CommandEnd> {
     const child = this.#child;
     try {
       await once(child, "spawn");
       // A command need not read its input.
       child.stdin.on("error", () => {}).end(input);
       const reading = Promise.all([
-        forEachLine(child.stdout, (line) => output.fields([line])),
+        hasResult
+          ? readCommandResult(child.stdout)
+          : forEachLine(child.stdout, (line) => output.fields([line])),
         forEachLine(child.stderr, (line) => {
           const text = Buffer.from(line).toString();
           output.note(text);
@@ -94,10 +104,11 @@ export class JobProcess {
       await once(child, "exit");
       // What the command has left running would work on without a lock.
       this.stop();
-      await reading;
+      const [result] = await reading;
       this.#signal("SIGKILL");
       child.stdin.destroy();
-      return { status: child.exitCode ?? String(child.signalCode), lastWords: this.#lastWords };
+      const status = child.exitCode ?? String(child.signalCode);
+      return { status, lastWords: this.#lastWords, result: result ?? undefined };
     } finally {
       this.#isOver = true;
       this.#timer?.cancel();

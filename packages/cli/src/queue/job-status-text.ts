@@ -1,14 +1,19 @@
 import type { JobStatus } from "@stratalog/client";
 import { formatSpan } from "../output/figures.ts";
 import { shownBytes } from "../output/terminal-text.ts";
-import { addressOf } from "./queue-text.ts";
+import { addressOf, jobErrorText, OUTCOME_TEXTS } from "./queue-text.ts";
 
 const FIELD_BYTES_MAX = 200;
 
 /** The lines of `strata queue get`. What does not apply to the job is left out. */
 export function statusRows(job: JobStatus, nowMs: number): string[][] {
-  if (job.state === "finished")
-    return [["state", "finished (done, cancelled, purged or replaced)"]];
+  if (job.state === "finished") {
+    const { outcome = "unknown" } = job;
+    return [
+      ["state", "finished"],
+      ["outcome", `${outcome} (${OUTCOME_TEXTS[outcome]})`],
+    ];
+  }
   const { state, partition, dueMs, lock, error, progress, behindOffset, record } = job;
   const span = formatSpan(Math.max(0, dueMs === undefined ? nowMs - job.timeMs : dueMs - nowMs));
   const rows = {
@@ -17,7 +22,7 @@ export function statusRows(job: JobStatus, nowMs: number): string[][] {
     attempts: `${job.attempts} of ${Math.max(job.attempts, job.maxAttempts)}`,
     progress: progress !== undefined && JSON.stringify(progress),
     worker: lock && `${lock.worker}, lock ends in ${formatSpan(lock.leftMs)}`,
-    "last error": error && [error.code, error.message].filter(Boolean).join(": "),
+    "last error": error && jobErrorText(error),
     "behind job": behindOffset !== undefined && addressOf({ partition, offset: behindOffset }),
     priority: String(job.priority),
     key: fieldText(record?.keyBytes),

@@ -1,4 +1,5 @@
 import type {
+  JobOutcome,
   JobPlace,
   JobProgress,
   JobState,
@@ -8,12 +9,30 @@ import type {
   QueueSummary,
 } from "@stratalog/client";
 import { formatCounted, formatSpan } from "../output/figures.ts";
+import { shownBytes } from "../output/terminal-text.ts";
 import { THROTTLE_WAITS } from "./throttle-text.ts";
 
 const PROGRESS_COLUMNS = 40;
 
 /** In the order of tables. */
 export const STATES: readonly JobState[] = ["waiting", "delayed", "locked", "retrying", "dead"];
+
+/** What each outcome means. */
+export const OUTCOME_TEXTS: Readonly<Record<JobOutcome, string>> = {
+  done: "a worker completed it",
+  dead: "it failed for good",
+  cancelled: "it was cancelled or purged",
+  replaced: "another job with its key took its place",
+  lost: "its record was deleted before it was done",
+  unknown: "it has ended, but the queue does not remember how",
+  "not-found": "there is no such job",
+};
+
+/** A job's last error in one line; empty if it has none. */
+export function jobErrorText(error: QueuedJob["error"]): string {
+  const text = [error?.code, error?.message].filter(Boolean).join(": ");
+  return text.replaceAll(/\s*\n\s*/g, " ");
+}
 
 /** A job's address for people: partition/offset. */
 export function addressOf({ partition, offset }: JobPlace): string {
@@ -31,7 +50,8 @@ export function stateWaitText(state: JobState, queue: QueueDescription): string 
     return `someone to revive them; each is removed after ${formatSpan(keepDeadMs)}`;
   }
   const { waiting, oldestMs } = queue.counts;
-  const worker = queue.orderBy === "key" ? "a worker, or an earlier job of their key" : "a worker";
+  const isKeyLimited = queue.orderBy === "key" || queue.maxRunningPerKey !== undefined;
+  const worker = isKeyLimited ? "a worker, or an earlier job of their key" : "a worker";
   const next = queue.throttle === undefined ? worker : THROTTLE_WAITS[queue.throttle.reason];
   const what = queue.isPaused ? "the queue to be resumed" : next;
   return waiting === 0 ? what : `${what}; the oldest for ${formatSpan(oldestMs)}`;
@@ -39,9 +59,9 @@ export function stateWaitText(state: JobState, queue: QueueDescription): string 
 
 /** What one job waits for, and why its last attempt has failed. */
 export function jobWaitText(job: QueuedJob, queue: QueueSummary, nowMs: number): string {
-  const reason = [job.error?.code, job.error?.message].filter(Boolean).join(": ");
+  const reason = jobErrorText(job.error);
   const wait = waitOf(job, queue, nowMs);
-  return reason === "" ? wait : `${wait}; ${reason.replaceAll(/\s*\n\s*/g, " ")}`;
+  return reason === "" ? wait : `${wait}; ${reason}`;
 }
 
 function waitOf(job: QueuedJob, queue: QueueSummary, nowMs: number): string {
@@ -62,7 +82,7 @@ function waitOf(job: QueuedJob, queue: QueueSummary, nowMs: number): string {
     return `worker ${lock.worker}${what}, for ${since} (${progress}${attempt}, lock ends in ${formatSpan(lock.leftMs)})`;
   }
   if (queue.isPaused) return `the queue to be resumed, for ${since}`;
-  const isLimited = (queue.rate ?? queue.maxRunning) !== undefined;
+  const isLimited = (queue.rate ?? queue.maxRunning ?? queue.maxRunningPerKey) !== undefined;
   const worker = isLimited ? "a worker or the queue's limits" : "a worker";
   if (behindOffset === undefined) return `${worker}, for ${since}`;
   return `job ${addressOf({ partition, offset: behindOffset })} of its key, for ${since}`;
@@ -117,4 +137,13 @@ export function queueWarnings(queue: QueueDescription): readonly string[] {
         `${error.code}: ${error.message}`,
     ),
   ];
+}
+
+/** A key, a value or a result for one cell of a table. */
+export function shortenedBytes(bytes: Uint8Array | null | undefined, columns: number): string {
+  if (bytes === null || bytes === undefined) return "-";
+  const text = shownBytes(bytes).replaceAll(/\s+/g, " ");
+  if (text.length <= columns) return text;
+  // The cut may fall between the halves of a character.
+  return `${text.slice(0, columns - 3).replace(/\p{Surrogate}$/u, "")}...`;
 }

@@ -15,10 +15,9 @@ import type {
 import type { NamedJob, JobFilterOptions, QueueNameOptions } from "../commands/queue-options.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
-import { shownBytes } from "../output/terminal-text.ts";
 import { recordAsJson } from "../records/record-text.ts";
 import { statusRows } from "./job-status-text.ts";
-import { addressOf, jobWaitText } from "./queue-text.ts";
+import { addressOf, jobWaitText, shortenedBytes } from "./queue-text.ts";
 
 const KEY_COLUMNS = 20;
 const VALUE_COLUMNS = 32;
@@ -46,8 +45,8 @@ export async function runPeek(
       addressOf(job),
       job.state,
       job.priority,
-      shortened(job.record?.keyBytes, KEY_COLUMNS),
-      shortened(job.record?.valueBytes, VALUE_COLUMNS),
+      shortenedBytes(job.record?.keyBytes, KEY_COLUMNS),
+      shortenedBytes(job.record?.valueBytes, VALUE_COLUMNS),
       jobWaitText(job, queue, nowMs),
     ]),
   });
@@ -144,12 +143,4 @@ function jobAsJson({ record, ...job }: QueuedJob | JobStatus): object {
   const line = recordAsJson({ topic, partition, offset, timestampMs, key, value, headers });
   const content: unknown = JSON.parse(line);
   return { ...job, record: content };
-}
-
-function shortened(bytes: Uint8Array | null | undefined, columns: number): string {
-  if (bytes === null || bytes === undefined) return "-";
-  const text = shownBytes(bytes).replaceAll(/\s+/g, " ");
-  if (text.length <= columns) return text;
-  // The cut may fall between the halves of a character.
-  return `${text.slice(0, columns - 3).replace(/\p{Surrogate}$/u, "")}...`;
 }

@@ -21,12 +21,15 @@ export async function runQueueAdd(
 ): Promise<number> {
   const { output, signal } = context;
   const headersOf = timedHeaders(options);
+  const onPlace = (partition: number, offset: number): void => {
+    if (options.printAddress === true) output.line(addressOf({ partition, offset }));
+  };
   const { run, isPaused } = await useClient(options, async (client) => {
     const queue = client.queue({ name, topic: options.topic });
     const { topic, isPaused } = await queue.settings({ signal });
     if ((options.attempts ?? options.backoff) !== undefined) await queue.checkOwnRetry(signal);
     // Each line of an indented job would be a job of its own, which no handler can read.
-    const request = { topic, options, context, headersOf, refusesIndentedJson: true };
+    const request = { topic, options, context, headersOf, onPlace, refusesIndentedJson: true };
     return { run: await sendInput(client, request), isPaused };
   });
   if (signal.aborted) {

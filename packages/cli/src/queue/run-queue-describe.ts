@@ -1,5 +1,6 @@
-import { machineClock } from "@stratalog/base";
+import { encodeUtf8, machineClock, QUEUE_SETTINGS, type QueueSetting } from "@stratalog/base";
 import type {
+  BusyKey,
   QueueDescription,
   QueuedJob,
   QueueSummary,
@@ -15,12 +16,13 @@ import { durationAsFlag } from "../records/duration-text.ts";
 import { strataCommand } from "../output/strata-command.ts";
 import { formatTable } from "../output/table.ts";
 import { queueAsJson } from "./find-queues.ts";
-import { queueWarnings, STATES, stateWaitText } from "./queue-text.ts";
+import { queueWarnings, shortenedBytes, STATES, stateWaitText } from "./queue-text.ts";
 import { scheduleAsJson, schedulesText } from "./schedule-text.ts";
 import { throttleNote } from "./throttle-text.ts";
 
 /** Locked jobs among which workers are counted. */
 const LOCKED_JOBS_MAX = 10_000;
+const KEY_COLUMNS = 48;
 
 /** A worker that holds jobs. */
 interface Holder {
@@ -47,10 +49,12 @@ export async function runQueueDescribe(
     return await printFacts(context, options, { json, headings: [], rows: [] });
   }
   const counts = STATES.map((state) => [state, queue.counts[state], stateWaitText(state, queue)]);
+  const { busiestKeys = [] } = queue;
   const parts = [
     headline(queue),
     ...queueWarnings(queue).map((text) => text.replaceAll("`strata ", `\`${strataCommand()} `)),
     formatTable(["state", "jobs", "waiting for"], counts),
+    ...(busiestKeys.length === 0 ? [] : [keysTable(busiestKeys)]),
     ...(workers.length === 0 ? [] : [workersTable(workers)]),
     ...(schedules.length === 0 ? [] : [schedulesText(schedules)]),
     partitionsTable(queue),
@@ -65,24 +69,21 @@ export async function printSettings(
   options: FormatOptions,
   context: CliContext,
 ): Promise<void> {
-  const { rate, keepDeadMs } = queue;
   await printFacts(context, options, {
     json: queue,
     headings: ["setting", "value"],
-    rows: [
-      ["attempts", String(queue.attempts)],
-      ["backoff", durationAsFlag(queue.backoffMs)],
-      ["max-backoff", durationAsFlag(queue.maxBackoffMs)],
-      ["lock", durationAsFlag(queue.lockMs)],
-      ["order-by", queue.orderBy],
-      ["hold-records", queue.holdsRecords ? "yes" : "no"],
-      ["remove-done", queue.removeDone ? "yes" : "no"],
-      ["unique", queue.unique ?? "none"],
-      ["rate", rate === undefined ? "none" : `${rate.max}/${durationAsFlag(rate.perMs)}`],
-      ["max-running", String(queue.maxRunning ?? "none")],
-      ["keep-dead", keepDeadMs === undefined ? "forever" : durationAsFlag(keepDeadMs)],
-    ],
+    rows: QUEUE_SETTINGS.map((setting) => [setting.flag, settingText(setting, queue)]),
   });
+}
+
+function settingText(
+  { option, kind, offWord = "none" }: QueueSetting,
+  queue: QueueSummary,
+): string {
+  const value = queue[option] ?? (kind === "flag" ? false : offWord);
+  if (typeof value === "boolean") return value ? "yes" : "no";
+  if (typeof value === "object") return `${value.max}/${durationAsFlag(value.perMs)}`;
+  return typeof value === "number" && kind === "duration" ? durationAsFlag(value) : String(value);
 }
 
 function headline(queue: QueueDescription): string {
@@ -138,6 +139,19 @@ function holdersOf(jobs: readonly QueuedJob[]): readonly Holder[] {
     holders.set(name, { name, jobCount: jobCount + 1, sinceMs: Math.min(sinceMs, timeMs) });
   }
   return [...holders.values()].toSorted((a, b) => a.sinceMs - b.sinceMs);
+}
+
+function keysTable(keys: readonly BusyKey[]): string {
+  return formatTable(
+    ["busiest keys", "partition", "waiting", "locked", "at its limit"],
+    keys.map(({ key, partition, waiting, locked, isAtLimit }) => [
+      key === null ? "(no key)" : shortenedBytes(encodeUtf8(key), KEY_COLUMNS),
+      partition,
+      waiting,
+      locked,
+      isAtLimit ? "yes" : "no",
+    ]),
+  );
 }
 
 function workersTable(workers: readonly Holder[]): string {

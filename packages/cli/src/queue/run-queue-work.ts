@@ -9,6 +9,7 @@ import { whenAborted } from "../commands/when-aborted.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCount } from "../output/figures.ts";
 import { type AttemptEnd, type AttemptPlan, attemptJob } from "./job-attempt.ts";
+import { COMMAND_RESULT, requireKeptResults } from "./kept-results.ts";
 
 /** What `strata queue work` was asked. */
 interface WorkCommandLine {
@@ -31,9 +32,11 @@ export async function runQueueWork(request: WorkCommandLine, context: CliContext
   const { name, options } = request;
   const { output, signal } = context;
   await useClient(options, async (client) => {
-    const queue = client.queue({ name, topic: options.topic });
-    const { isPaused } = await queue.settings({ signal });
-    output.note(`Waiting for jobs of ${name}${isPaused ? ", which is paused" : ""}.`);
+    const result = options.result === true ? COMMAND_RESULT : undefined;
+    const queue: Queue = client.queue({ name, topic: options.topic, result });
+    const settings = await queue.settings({ signal });
+    if (options.result === true) requireKeptResults(settings);
+    output.note(`Waiting for jobs of ${name}${settings.isPaused ? ", which is paused" : ""}.`);
     const worker = new CommandWorker(queue, request, context);
     await worker.run();
     output.note(worker.summary());
@@ -64,7 +67,8 @@ class CommandWorker {
     this.#queue = queue;
     this.#options = options;
     this.#signal = signal;
-    this.#plan = { queue: name, command, timeoutMs: options.timeout, output, stop, force };
+    const { timeout: timeoutMs, result: hasResult = false } = options;
+    this.#plan = { queue: name, command, timeoutMs, hasResult, output, stop, force };
     // Each running command listens to both.
     setMaxListeners(0, stop, force);
   }

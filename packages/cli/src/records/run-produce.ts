@@ -19,7 +19,7 @@ import { LineSet } from "./line-set.ts";
 import { idOfLine } from "./record-id.ts";
 import { RecordPlacement } from "./record-placement.ts";
 import { highestPartitionIn, readInput } from "./produce-input.ts";
-import { SentLines } from "./sent-lines.ts";
+import { type PlaceListener, SentLines } from "./sent-lines.ts";
 import { inputEncoding } from "../schemas/input-encoding.ts";
 
 const PROGRESS_LINES = 1000;
@@ -77,6 +77,7 @@ interface ProduceRequest {
   readonly headersOf?: (headers: InputHeaders, line: number) => InputHeaders;
   /** Whether JSON that spans several lines is an error, and not only worth a warning. */
   readonly refusesIndentedJson?: boolean;
+  readonly onPlace?: PlaceListener;
 }
 
 /** Sends the lines of an input until its end or the first failure. */
@@ -95,7 +96,10 @@ class ProduceRun {
     const { output, signal } = context;
     this.#request = request;
     this.#wanted = options.lines ?? LineSet.all;
-    this.#sent = new SentLines(client.producer({ compression: options.compression }));
+    this.#sent = new SentLines(
+      client.producer({ compression: options.compression }),
+      request.onPlace,
+    );
     this.#copyChecks = new CopyChecks(client, context);
     this.#placement = new RecordPlacement(topic, options, {
       partitionCount: async () =>

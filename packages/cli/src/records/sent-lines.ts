@@ -10,9 +10,13 @@ const BUFFERED_BYTES_MAX = 16 * 1024 * 1024;
 /** Limit on the ranges in a suggested `--lines` option, which must be short enough to copy. */
 const RANGES_MAX = 10;
 
+/** Is told where each acknowledged line is. */
+export type PlaceListener = (partition: number, offset: number) => void;
+
 /** Sends lines and keeps their outcomes, so that a second run can leave out the stored ones. */
 export class SentLines {
   readonly #producer: Pick<Producer, "bufferedBytes" | "enqueue">;
+  readonly #onPlace: PlaceListener | undefined;
   readonly #failedLines: number[] = [];
   #storedCount = 0;
   #duplicateCount = 0;
@@ -24,8 +28,9 @@ export class SentLines {
   #change: Deferred<void> | undefined;
   #failure: CodedError | undefined;
 
-  constructor(producer: Pick<Producer, "bufferedBytes" | "enqueue">) {
+  constructor(producer: Pick<Producer, "bufferedBytes" | "enqueue">, onPlace?: PlaceListener) {
     this.#producer = producer;
+    this.#onPlace = onPlace;
   }
 
   /** Number of acknowledged lines, with the duplicates. */
@@ -106,6 +111,7 @@ export class SentLines {
   ): void => {
     if (isDuplicate) this.#duplicateCount++;
     this.#firstStored ??= { partition, offset };
+    this.#onPlace?.(partition, offset);
     this.#storedCount++;
     this.#settleOne();
   };

@@ -1,0 +1,139 @@
+import { encodeUtf8, machineClock, machineTimers, present } from "@stratalog/base";
+import { bytes, type EndedJob, type Queue } from "@stratalog/client";
+import type { CliContext } from "../commands/cli-context.ts";
+import { printFacts, useClient } from "../commands/client-command.ts";
+import type { JobWaitOptions, QueueHistoryOptions } from "../commands/job-outcome-commands.ts";
+import type { NamedJob } from "../commands/queue-options.ts";
+import { EXIT } from "../output/exit-codes.ts";
+import { formatDuration, formatSpan } from "../output/figures.ts";
+import { jsonOf } from "../records/record-text.ts";
+import { addressOf, jobErrorText, OUTCOME_TEXTS, shortenedBytes } from "./queue-text.ts";
+import { requireKeptResults } from "./kept-results.ts";
+
+const RESULT_COLUMNS = 48;
+const LINE_FEED = 0x0a;
+
+/** A job after a wait. It has no outcome if the timeout came first. */
+interface AwaitedJob extends NamedJob, Pick<EndedJob, "address" | "error"> {
+  readonly outcome: EndedJob["outcome"] | null;
+}
+
+/** Runs `strata queue wait`; resolves to its exit code. */
+export async function runJobWait(
+  name: string,
+  places: readonly NamedJob[],
+  options: JobWaitOptions,
+  context: CliContext,
+): Promise<number> {
+  const jobs = await useClient(options, async (client) => {
+    const queue = client.queue({ name, topic: options.topic });
+    // A cluster that cannot be reached must not look like a job that takes long.
+    await queue.settings({ signal: context.signal });
+    return await awaitJobs(queue, places, options, context);
+  });
+  await printFacts(context, options, {
+    json: jobs,
+    headings: ["job", "outcome", "details"],
+    rows: jobs.map((job) => [job.address, job.outcome ?? "-", detailsOf(job)]),
+  });
+  return exitCodeOfJobs(jobs);
+}
+
+/** Runs `strata queue result`; resolves to its exit code. */
+export async function runJobResult(
+  name: string,
+  place: NamedJob,
+  options: JobWaitOptions,
+  context: CliContext,
+): Promise<number> {
+  const { output, signal } = context;
+  const { job, result } = await useClient(options, async (client) => {
+    const queue = client.queue({ name, topic: options.topic, result: bytes });
+    requireKeptResults(await queue.settings({ signal }));
+    const job = present((await awaitJobs(queue, [place], options, context))[0], "one job");
+    const isDone = job.outcome === "done";
+    return { job, result: isDone ? await queue.result(place, { signal }) : undefined };
+  });
+  if (options.output === "json") {
+    const json = { ...job, result: result && jsonOf(result) };
+    await printFacts(context, options, { json, headings: [], rows: [] });
+  } else if (job.outcome !== "done") {
+    output.note(`strata: job ${job.address} has no result: ${detailsOf(job)}`);
+  } else if (result !== undefined) output.fields([printable(result)]);
+  return exitCodeOfJobs([job]);
+}
+
+/** Runs `strata queue history`. */
+export async function runJobHistory(
+  name: string,
+  options: QueueHistoryOptions,
+  context: CliContext,
+): Promise<void> {
+  const { output, signal } = context;
+  const { topic, max } = options;
+  const found = await useClient(options, async (client) => {
+    const queue = client.queue({ name, topic, result: bytes });
+    requireKeptResults(await queue.settings({ signal }));
+    // One more tells whether the list is complete.
+    return await queue.history({ max: max + 1, signal });
+  });
+  const jobs = found.slice(0, max);
+  const nowMs = machineClock.wallMs();
+  await printFacts(context, options, {
+    json: jobs.map((job) => ({ ...job, result: job.result && jsonOf(job.result) })),
+    headings: ["job", "done", "took", "attempt", "worker", "result"],
+    rows: jobs.map(({ address, startedMs, finishedMs, attempt, worker, result, problem }) => [
+      address,
+      `${formatSpan(Math.max(0, nowMs - finishedMs))} ago`,
+      formatDuration(Math.max(0, finishedMs - startedMs)),
+      attempt,
+      worker,
+      problem === undefined
+        ? shortenedBytes(result === undefined ? undefined : printable(result), RESULT_COLUMNS)
+        : `not kept: ${problem}`,
+    ]),
+  });
+  if (found.length > max) output.note("there are more: raise --max to list them");
+}
+
+async function awaitJobs(
+  queue: Pick<Queue, "wait">,
+  places: readonly NamedJob[],
+  { timeout }: JobWaitOptions,
+  context: CliContext,
+): Promise<readonly AwaitedJob[]> {
+  const expiry = new AbortController();
+  const timer =
+    timeout === undefined ? undefined : machineTimers.after(timeout, () => expiry.abort());
+  const signal = AbortSignal.any([context.signal, expiry.signal]);
+  const wait = async (place: NamedJob): Promise<AwaitedJob> => {
+    const ended = await queue.wait(place, { signal }).catch((error: unknown) => {
+      if (!expiry.signal.aborted) throw error;
+    });
+    return {
+      address: addressOf(place),
+      ...place,
+      outcome: ended?.outcome ?? null,
+      error: ended?.error,
+    };
+  };
+  return await Promise.all(places.map(wait)).finally(() => timer?.cancel());
+}
+
+function exitCodeOfJobs(jobs: readonly AwaitedJob[]): number {
+  const outcomes = jobs.map(({ outcome }) => outcome).filter((outcome) => outcome !== "done");
+  if (outcomes.length === 0) return EXIT.ok;
+  if (outcomes.some((each) => each !== null && each !== "not-found")) return EXIT.jobFailed;
+  return outcomes.includes("not-found") ? EXIT.notFound : EXIT.jobUnfinished;
+}
+
+function detailsOf({ outcome, error }: AwaitedJob): string {
+  if (outcome === null) return "it had not ended when --timeout expired";
+  return [OUTCOME_TEXTS[outcome], jobErrorText(error)].filter(Boolean).join("; ");
+}
+
+/** The result without the line feed that printing adds again. */
+function printable(result: Uint8Array | null): Uint8Array {
+  if (result === null) return encodeUtf8("null");
+  return result.at(-1) === LINE_FEED ? result.subarray(0, -1) : result;
+}
