@@ -138,6 +138,58 @@ describe.skipIf(!canUseBrowser())("a queue in the console", () => {
     await tab.sees(/1 job in 1 h, over all workers[^]*Removed after 14 days/);
   });
 
+  it("lists completed jobs with their results, newest first, as text", async () => {
+    const queue = await createQueue({ name: "renders", keepResultsMs: HOUR_MS });
+    await tab.go("queues/renders/completed");
+    await tab.sees("No completed jobs");
+    await queue.addBatch(numbers(30).map((number) => ({ value: `page ${number}` })));
+    for await (const job of queue.jobs({ name: TAG })) {
+      if (job.offset === 28n) await job.fail(new Error(TAG));
+      else await job.done({ result: job.offset === 27n ? "x".repeat(2e6) : { html: TAG } });
+      if (job.offset === 29n) break;
+    }
+    await tab.sees(/Offset 29[^]*Done[^]*page 29\s+Offset 27\D+0\s+Done\s+not kept/);
+    await tab.front.getByRole("link", { name: "Offset 29" }).click();
+    await tab.sees(`"html": "${TAG}"`);
+    await expectAccessible(tab);
+    await tab.press("Older");
+    await expect.poll(() => tab.cells("Completed jobs")).toHaveLength(4);
+    await tab.press("All outcomes");
+    await tab.sees(/Offset 28\D+0\s+Dead\s+<img/);
+    expect(await tab.page.locator("main img").count()).toBe(0);
+  });
+
+  it("finds the outcomes behind a backlog, in a queue without results", async () => {
+    const queue = await createQueue({ name: "backlog" });
+    await queue.addBatch(numbers(12_000).map(() => ({ value: "" })));
+    await queue.purge({ max: 26 });
+    await tab.go("queues/backlog/completed");
+    await tab.sees(/Offset 25\D+0\s+Cancelled/);
+    await tab.press("Older");
+    await expect
+      .poll(async () => (await tab.cells("Completed jobs")).map(([job]) => job))
+      .toEqual(["Offset 0"]);
+  });
+
+  it("shows the busiest keys of a fair queue, and which are at their limit", async () => {
+    const queue = await createQueue({ name: "tenants", fairBy: "key", maxRunningPerKey: 2 });
+    await queue.addBatch([...numbers(5).map(() => ({ key: TAG, value: "" })), { value: "" }]);
+    const loop = queue.jobs();
+    for (const _ of numbers(3)) await loop.next();
+    await tab.go("queues/tenants");
+    await tab.front.getByRole("link", { name: "busiest keys" }).click();
+    await expect
+      .poll(() => tab.cells("Busiest keys"))
+      .toEqual([
+        [TAG, "At its limit", "3", "2", "0"],
+        ["no key", "0", "1", "0"],
+      ]);
+    await expectAccessible(tab);
+    await tab.go("queues/tenants/settings");
+    await tab.sees(/Fairness\s+By key[^]*Limit for each key\s+2 running jobs/);
+    await queue.close();
+  });
+
   it("charts what all leaders have counted, and nothing of an earlier queue of its name", async () => {
     const settings = { name: "busy", partitions: 6, attempts: 2, backoffMs: 0 };
     await createQueue({ ...settings, topic: "earlier" });

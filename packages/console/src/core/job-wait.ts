@@ -20,7 +20,7 @@ export function jobWait(
   job: Pick<QueuedJob, "state" | "timeMs" | "failedCount" | "attempts" | "behindOffset"> & {
     readonly isAborted?: boolean;
   },
-  queue: Pick<QueueDescription, "paused" | "attempts"> & {
+  queue: Pick<QueueDescription, "paused" | "attempts" | "maxRunningPerKey"> & {
     readonly throttle?: { readonly reason: string } | null;
   },
   nowMs: number,
@@ -31,6 +31,7 @@ export function jobWait(
   const due = timeMs > nowMs ? `due in ${spanText(timeMs - nowMs)}` : "due now";
   // The queue's attempts may have been lowered since the job failed.
   const attempt = `attempt ${failedCount + 1} of ${Math.max(failedCount + 1, attempts)}`;
+  const worker = queue.maxRunningPerKey === undefined ? "A worker" : "A worker, or its key's limit";
   switch (state) {
     case "delayed":
       return { cause: "Its scheduled time", detail: due };
@@ -48,7 +49,7 @@ export function jobWait(
       if (job.behindOffset !== undefined)
         return { cause: "An earlier job with its key", detail: past };
       if (queue.paused) return { cause: "The end of the pause", detail: past };
-      return { cause: THROTTLE_CAUSES[queue.throttle?.reason ?? ""] ?? "A worker", detail: past };
+      return { cause: THROTTLE_CAUSES[queue.throttle?.reason ?? ""] ?? worker, detail: past };
   }
 }
 

@@ -14,13 +14,14 @@ type Methods = Contract["AccessService"] &
   Contract["TransactionService"];
 
 /** A message as JSON, where bytes are base64. */
-type Json<T> = T extends Uint8Array ? string : { [Field in keyof T]: Json<T[Field]> };
+export type ApiJson<T> = T extends Uint8Array ? string : { [Field in keyof T]: ApiJson<T[Field]> };
 
-export type ApiRequest<Name extends keyof Methods> = Json<Input<Methods[Name]["request"]>>;
+export type ApiRequest<Name extends keyof Methods> = ApiJson<Input<Methods[Name]["request"]>>;
 
-/** The gateway writes the bytes of a key's records as base64. */
-type ApiResponse<Name extends keyof Methods> = Name extends "read"
-  ? Json<Methods[Name]["response"]>
+/** The gateway writes the bytes in these responses as base64. */
+type WithBytes = "read" | "describeQueue" | "getJobResult" | "listJobResults";
+type ApiResponse<Name extends keyof Methods> = Name extends WithBytes
+  ? ApiJson<Methods[Name]["response"]>
   : Methods[Name]["response"];
 
 interface Routing {

@@ -1,5 +1,6 @@
 import { encodeBase64, encodeUtf8, present } from "@stratalog/base";
 import type {
+  BusyKey,
   JobCounts,
   PeekJobsResponse,
   QueueDescription,
@@ -9,13 +10,14 @@ import type {
   QueueThrottle,
 } from "@stratalog/protocol";
 import type { PlaceInTopic } from "../core/record-row.ts";
-import { type ApiRequest, callApi } from "./api.ts";
+import { type ApiJson, type ApiRequest, callApi } from "./api.ts";
 import { may, type Wish } from "./session.ts";
 
 /** A broker waits half of a call's time for a partition without a leader. */
 const DESCRIBE_TIMEOUT_MS = 4_000;
-const PAGE_JOBS = 25;
+export const PAGE_JOBS = 25;
 const JOB_OPTIONS_LEVEL = 4;
+const OUTCOMES_LEVEL = 5;
 
 /** Share groups can use one name on several topics, so it takes both to name a queue. */
 export type QueueName = Pick<QueueDescription, "name" | "topic">;
@@ -26,6 +28,8 @@ export interface LiveQueue extends QueueDescription {
   readonly throttle: QueueThrottle | null;
   /** Whether the cluster's feature level allows looking up and aborting a job. */
   readonly hasJobOptions: boolean;
+  /** Whether the cluster's feature level lets queues remember how their jobs have ended. */
+  readonly hasOutcomes: boolean;
 }
 
 /** A queue and its jobs. The counts leave out the partitions in `failures`. */
@@ -33,6 +37,7 @@ export interface QueuePicture {
   readonly queue: LiveQueue;
   readonly counts: JobCounts;
   readonly partitions: readonly QueuePartition[];
+  readonly busiestKeys: readonly ApiJson<BusyKey>[];
   readonly failures: readonly QueueFailure[];
 }
 
@@ -53,7 +58,7 @@ export async function listVisibleQueues(topic = ""): Promise<readonly QueueDescr
 }
 
 export async function loadQueue({ name, topic }: QueueName): Promise<QueuePicture> {
-  const { queue, counts, partitions, failures, throttle, featureLevel } = await callApi(
+  const { queue, counts, throttle, featureLevel, ...rest } = await callApi(
     "describeQueue",
     { queue: name, topic },
     { timeoutMs: DESCRIBE_TIMEOUT_MS },
@@ -63,10 +68,10 @@ export async function loadQueue({ name, topic }: QueueName): Promise<QueuePictur
       ...present(queue ?? undefined, "an answer has the queue"),
       throttle,
       hasJobOptions: featureLevel >= JOB_OPTIONS_LEVEL,
+      hasOutcomes: featureLevel >= OUTCOMES_LEVEL,
     },
     counts: present(counts ?? undefined, "an answer has the counts"),
-    partitions,
-    failures,
+    ...rest,
   };
 }
 
@@ -88,10 +93,15 @@ export function filterOfPlace({ partition, offset }: PlaceInTopic): JobFilter {
 export async function loadJob(
   queue: LiveQueue,
   place: PlaceInTopic,
-): Promise<{ readonly job: QueuedJob | undefined; readonly failures: readonly QueueFailure[] }> {
+): Promise<{
+  readonly job: QueuedJob | undefined;
+  readonly outcome?: string;
+  readonly failures: readonly QueueFailure[];
+}> {
   if (queue.hasJobOptions) {
     const request = { queue: queue.name, topic: queue.topic, job: place, withoutRecord: true };
-    return { job: (await callApi("getJob", request)).job ?? undefined, failures: [] };
+    const { job, outcome } = await callApi("getJob", request);
+    return { job: job ?? undefined, outcome, failures: [] };
   }
   const { jobs, failures } = await loadJobs(queue, filterOfPlace(place));
   return { job: jobs[0], failures };

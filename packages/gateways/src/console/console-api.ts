@@ -153,7 +153,7 @@ export class ConsoleApi {
       const response = await this.#call(call);
       if (isRead) demandRoom(this.#memory);
       const json = JSON.stringify({
-        response: call.method === "read" ? withBase64(response) : response,
+        response: WITH_BYTES.has(call.method) ? withBase64(response) : response,
       });
       this.#memory.take(json.length);
       this.#heldBytes += json.length;
@@ -213,7 +213,9 @@ function decoded<T>(body: Uint8Array, of: Shape<T>): T {
   throw invalidRequest(`the request is malformed: ${decoding.reason}`);
 }
 
-/** The records of a key are mostly bytes, which JSON would write as lists of numbers. */
+/** The methods whose responses have bytes, which JSON would write as lists of numbers. */
+const WITH_BYTES = new Set(["read", "describeQueue", "getJobResult", "listJobResults"]);
+
 function withBase64(value: unknown): unknown {
   if (isUint8Array(value)) return Buffer.from(value).toString("base64");
   if (Array.isArray(value)) return value.map(withBase64);

@@ -32,6 +32,8 @@ const EFFECTS = {
     getQueueActivity: "read",
     listQueues: "read",
     listSchedules: "read",
+    getJobResult: "read",
+    listJobResults: "read",
     peekJobs: "read",
     alterQueue: "change",
     cancelJob: "change",

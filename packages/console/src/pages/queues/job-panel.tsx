@@ -12,6 +12,7 @@ import { Callout, LoadNote } from "../../parts/notes.tsx";
 import { ClientText, Moment, RecordLink } from "../../parts/texts.tsx";
 import { RecordDetails } from "../records/record-panel.tsx";
 import { WaitsFor } from "./job-facts.tsx";
+import { FinishedJobDetails } from "./job-outcome.tsx";
 import { ProgressView } from "./progress-view.tsx";
 import { AbortJobDialog, CancelJobDialog, ReviveJobDialog } from "./queue-dialogs.tsx";
 import { JobStateBadge, QUEUE_POLL_MS } from "./queue-facts.tsx";
@@ -22,7 +23,7 @@ export function JobPanel({ queue, place }: { queue: LiveQueue; place: PlaceInTop
   const { topic } = queue;
   const loaded = useLoaded(() => loadJob(queue, place), [placeText(place)], QUEUE_POLL_MS);
   const read = useLoaded(() => inWorker("loadDecoded", topic, [place]), [placeText(place)]);
-  const { job, failures = [] } = loaded.data ?? {};
+  const { job, outcome = "", failures = [] } = loaded.data ?? {};
   const record = read.data?.[0];
   return (
     <SidePanel
@@ -33,9 +34,7 @@ export function JobPanel({ queue, place }: { queue: LiveQueue; place: PlaceInTop
       <LoadNote of={loaded} />
       <MissingPartitions things="These details" failures={failures} />
       {job?.state === "finished" ? (
-        <Callout tone="plain">
-          This job is finished: it was done, cancelled, purged or replaced.
-        </Callout>
+        <FinishedJobDetails queue={queue} place={place} outcome={outcome} />
       ) : (
         job && <JobDetails queue={queue} job={job} />
       )}
@@ -50,7 +49,11 @@ export function JobPanel({ queue, place }: { queue: LiveQueue; place: PlaceInTop
       <h3>
         Record: <RecordLink topic={topic} place={place} />
       </h3>
-      <LoadNote of={read} />
+      {job?.state === "finished" && read.error?.code === "OFFSET_OUT_OF_RANGE" ? (
+        <p class="muted">The record has been removed from the topic.</p>
+      ) : (
+        <LoadNote of={read} />
+      )}
       {record && <RecordDetails topic={topic} record={record} />}
     </SidePanel>
   );

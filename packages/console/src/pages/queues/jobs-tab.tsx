@@ -1,5 +1,4 @@
 import type { QueuedJob } from "@stratalog/protocol";
-import { useRef } from "preact/hooks";
 import { useLoaded } from "../../browser/loading.ts";
 import {
   linkWith,
@@ -8,9 +7,7 @@ import {
   type RouteParameters,
   setParameters,
 } from "../../browser/route.ts";
-import { useShortcuts } from "../../browser/shortcuts.ts";
-import { inWorker } from "../../browser/worker-client.ts";
-import { parsePlace, placeText, type RecordRow } from "../../core/record-row.ts";
+import { parsePlace, placeText } from "../../core/record-row.ts";
 import { addJobSnippet } from "../../core/snippets.ts";
 import { type JobFilter, type LiveQueue, loadJobs } from "../../data/queues.ts";
 import { CodeSample } from "../../parts/code-sample.tsx";
@@ -18,13 +15,14 @@ import { Button, SearchBox, Segments, Select } from "../../parts/controls.tsx";
 import { DataTable, type TableColumn } from "../../parts/data-table.tsx";
 import { openDialog } from "../../parts/dialog.tsx";
 import { EmptyState, LoadNote } from "../../parts/notes.tsx";
-import { ClientText, PreviewText } from "../../parts/texts.tsx";
+import { ClientText } from "../../parts/texts.tsx";
 import { useTyped } from "../records/query-controls.tsx";
 import { FindJobDialog } from "./find-job-dialog.tsx";
+import { useJobColumns } from "./job-columns.tsx";
 import { WaitsFor } from "./job-facts.tsx";
 import { JobPanel } from "./job-panel.tsx";
 import { ProgressView } from "./progress-view.tsx";
-import { STATE_LOOKS, JobStateBadge, QUEUE_LIST_MS, QUEUE_POLL_MS } from "./queue-facts.tsx";
+import { STATE_LOOKS, JobStateBadge, partitionChoices, QUEUE_POLL_MS } from "./queue-facts.tsx";
 import { MissingPartitions } from "./queue-problems.tsx";
 
 const ALL = "All";
@@ -87,10 +85,6 @@ export function JobsTab({ queue }: { queue: LiveQueue }) {
 }
 
 function JobFilterBar({ queue }: { queue: LiveQueue }) {
-  const partitions = Array.from(
-    { length: queue.partitionCount },
-    (_, number) => [`${number}`, `Partition ${number}`] as const,
-  );
   return (
     <div class="bar job-filter">
       <Segments
@@ -104,7 +98,7 @@ function JobFilterBar({ queue }: { queue: LiveQueue }) {
       <Select
         label="Partition"
         value={parameter("partition")}
-        options={[["", "All partitions"], ...partitions]}
+        options={[["", "All partitions"], ...partitionChoices(queue)]}
         onChange={(partition) => select({ partition })}
       />
       <SearchBox
@@ -133,29 +127,9 @@ function NoJobs({ queue }: { queue: LiveQueue }) {
 }
 
 function JobList({ queue, jobs }: { queue: LiveQueue; jobs: readonly QueuedJob[] }) {
-  const rows = useRecordRows(queue.topic, jobs);
-  const step = (by: number): void => {
-    const job = jobs[jobs.findIndex((each) => placeText(each) === parameter("job")) + by];
-    if (job === undefined) return;
-    setParameters({ job: placeText(job) });
-    document.getElementById(`job-${placeText(job)}`)?.scrollIntoView({ block: "nearest" });
-  };
-  useShortcuts({ j: () => step(1), k: () => step(-1) });
+  const { link, record } = useJobColumns(queue.topic, jobs);
   const columns: readonly TableColumn<QueuedJob>[] = [
-    {
-      title: "Job",
-      cell: (job) => (
-        <a
-          id={`job-${placeText(job)}`}
-          class="lines"
-          href={linkWith({ job: placeText(job) })}
-          aria-current={placeText(job) === parameter("job")}
-        >
-          <b>Offset {job.offset}</b>
-          <small>partition {job.partition}</small>
-        </a>
-      ),
-    },
+    link,
     { title: "State", cell: ({ state }) => <JobStateBadge state={state} /> },
     {
       title: "Waits for",
@@ -167,23 +141,7 @@ function JobList({ queue, jobs }: { queue: LiveQueue; jobs: readonly QueuedJob[]
       ),
     },
     { title: "Last error", look: "extra", cell: (job) => job.failure && <LastError job={job} /> },
-    {
-      title: "Key and value",
-      look: "extra",
-      cell: (job) => {
-        const row = rows.get(placeText(job));
-        return (
-          row && (
-            <div class="lines clipped">
-              <PreviewText preview={row.key} whenNull="no key" />
-              <small>
-                <PreviewText preview={row.value} whenNull="null" />
-              </small>
-            </div>
-          )
-        );
-      },
-    },
+    record,
     { title: "Priority", look: "number extra", cell: ({ priority }) => priority },
   ];
   return <DataTable label="Jobs" columns={columns} rows={jobs} />;
@@ -201,19 +159,4 @@ function LastError({ job: { failure } }: { job: QueuedJob }) {
       )}
     </div>
   );
-}
-
-/** The records of the listed jobs, by place. Each is read once, however often the list is polled. */
-function useRecordRows(topic: string, jobs: readonly QueuedJob[]): ReadonlyMap<string, RecordRow> {
-  const known = useRef<ReadonlyMap<string, RecordRow>>(new Map());
-  const load = async () => {
-    const kept = jobs.flatMap((job) => known.current.get(placeText(job)) ?? []);
-    const unread = jobs.filter((job) => !known.current.has(placeText(job)));
-    const rows = unread.length === 0 ? [] : await inWorker("loadRows", topic, unread);
-    return new Map([...kept, ...rows].map((row) => [placeText(row), row]));
-  };
-  // Polling asks only for what could not be read.
-  const { data } = useLoaded(load, [jobs.map(placeText).join()], QUEUE_LIST_MS);
-  known.current = data ?? known.current;
-  return known.current;
 }

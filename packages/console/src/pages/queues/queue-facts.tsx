@@ -82,6 +82,10 @@ export function rateLimitText({ max, perMs }: QueueRate): string {
   return `${plural(max, "job")} in ${exactDurationText(perMs)}`;
 }
 
+export function partitionChoices({ partitionCount: length }: QueueDescription) {
+  return Array.from({ length }, (_, number) => [`${number}`, `Partition ${number}`] as const);
+}
+
 export function isTooOld(error: CodedError | undefined): boolean {
   return error?.code === "UNSUPPORTED_VERSION";
 }

@@ -1,7 +1,13 @@
 import type { QueueDescription } from "@stratalog/protocol";
 import { useLoaded } from "../../browser/loading.ts";
 import { linkTo, parameter } from "../../browser/route.ts";
-import { listVisibleQueues, loadQueue, type QueuePicture, queueWishes } from "../../data/queues.ts";
+import {
+  listVisibleQueues,
+  type LiveQueue,
+  loadQueue,
+  type QueuePicture,
+  queueWishes,
+} from "../../data/queues.ts";
 import { may } from "../../data/session.ts";
 import { Button } from "../../parts/controls.tsx";
 import { openDialog } from "../../parts/dialog.tsx";
@@ -10,6 +16,7 @@ import { EmptyState, LoadNote } from "../../parts/notes.tsx";
 import { IfAllowed } from "../../parts/rights.tsx";
 import { HeldReaders } from "../transactions/held-readers.tsx";
 import { ActivityTab } from "./activity-tab.tsx";
+import { CompletedTab } from "./completed-tab.tsx";
 import { JobsTab } from "./jobs-tab.tsx";
 import { PauseDialog, ReviveDialog } from "./queue-dialogs.tsx";
 import {
@@ -23,11 +30,13 @@ import {
   TooOldForQueues,
 } from "./queue-facts.tsx";
 import { QueueProblems } from "./queue-problems.tsx";
-import { PartitionsTab, SettingsTab } from "./queue-tabs.tsx";
+import { BusiestKeysTab, PartitionsTab, SettingsTab } from "./queue-tabs.tsx";
 import { SchedulesTab } from "./schedules-tab.tsx";
 
 const TABS = {
   "": "Jobs",
+  completed: "Completed",
+  keys: "Keys",
   activity: "Activity",
   schedules: "Schedules",
   partitions: "Partitions",
@@ -105,16 +114,18 @@ function FoundQueue({ listed, tab }: { listed: QueueDescription; tab: string }) 
             <Stat label="Oldest waiting">{figureText(state, "oldestMs") ?? "–"}</Stat>
           </dl>
           <nav class="tabs" aria-label="Queue">
-            {Object.entries(TABS).map(([path, label]) => (
+            {tabsOf(state.queue).map(([path, label]) => (
               <a key={path} href={queueLink(queue, path)} aria-current={path === tab && "page"}>
                 {label}
               </a>
             ))}
           </nav>
-          {tab === "" && (
+          {["", "completed", "keys"].includes(tab) && (
             <IfAllowed to={onQueue}>
               <IfAllowed to={onTopic}>
-                <JobsTab queue={state.queue} />
+                {tab === "" && <JobsTab queue={state.queue} />}
+                {tab === "completed" && <CompletedTab state={state} />}
+                {tab === "keys" && queue.fairByKey && <BusiestKeysTab state={state} />}
               </IfAllowed>
             </IfAllowed>
           )}
@@ -125,6 +136,12 @@ function FoundQueue({ listed, tab }: { listed: QueueDescription; tab: string }) 
         </>
       )}
     </>
+  );
+}
+
+function tabsOf({ hasOutcomes, fairByKey }: LiveQueue) {
+  return Object.entries(TABS).filter(
+    ([path]) => (path !== "completed" || hasOutcomes) && (path !== "keys" || fairByKey),
   );
 }
 

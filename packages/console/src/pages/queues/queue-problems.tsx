@@ -61,7 +61,8 @@ export function MissingPartitions(props: { things: string; failures: readonly Qu
 }
 
 /** Everything that keeps a queue from its work, each with what to do. */
-export function QueueProblems({ state: { queue, partitions, failures } }: { state: QueuePicture }) {
+export function QueueProblems({ state }: { state: QueuePicture }) {
+  const { queue, partitions, failures, busiestKeys } = state;
   const lostCount = totalOf(partitions, (each) => each.lostCount);
   return (
     <>
@@ -75,6 +76,15 @@ export function QueueProblems({ state: { queue, partitions, failures } }: { stat
       {!queue.paused && queue.throttle && (
         <Callout tone="plain">
           {throttleText(queue)} Waiting jobs use no attempts, and more workers would not help.
+        </Callout>
+      )}
+      {!queue.paused && busiestKeys.some(({ atLimit, waiting }) => atLimit && waiting > 0) && (
+        <Callout tone="plain">
+          <p>
+            Some jobs wait because their key is at its limit of{" "}
+            {plural(queue.maxRunningPerKey ?? 0, "running job")}. See the{" "}
+            <a href={queueLink(queue, "keys")}>busiest keys</a>.
+          </p>
         </Callout>
       )}
       {[...new Set(partitions.flatMap(({ bounds }) => bounds))].map((bound) => (

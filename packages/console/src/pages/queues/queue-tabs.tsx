@@ -1,13 +1,18 @@
+import { decodeBase64 } from "@stratalog/base";
 import type { QueueDescription, QueueFailure, QueuePartition } from "@stratalog/protocol";
 import { linkTo } from "../../browser/route.ts";
+import { previewOf } from "../../core/byte-text.ts";
 import { countText, plural } from "../../core/count-text.ts";
 import { exactDurationText } from "../../core/time-text.ts";
 import type { QueuePicture } from "../../data/queues.ts";
 import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
 import { FactList } from "../../parts/layout.tsx";
-import { Badge } from "../../parts/notes.tsx";
+import { Badge, EmptyState } from "../../parts/notes.tsx";
+import { PreviewText } from "../../parts/texts.tsx";
 import { STATE_LOOKS, oldestText, queueLink, rateLimitText } from "./queue-facts.tsx";
 import { isLeaderless } from "./queue-problems.tsx";
+
+const KEY_BYTES = 100;
 
 type Row = Partial<QueuePartition> & { partition: number; failure?: QueueFailure };
 
@@ -50,8 +55,48 @@ export function PartitionsTab({ state: { queue, partitions, failures } }: { stat
   );
 }
 
+/** The keys of a fair queue that have the most jobs. */
+export function BusiestKeysTab({ state: { queue, busiestKeys } }: { state: QueuePicture }) {
+  const limit = queue.maxRunningPerKey;
+  const columns: readonly TableColumn<(typeof busiestKeys)[number]>[] = [
+    {
+      title: "Key",
+      look: "name",
+      cell: ({ key, atLimit }) => {
+        const bytes = key === undefined ? undefined : decodeBase64(key);
+        return (
+          <div class="bar">
+            <PreviewText preview={previewOf(bytes ?? null, KEY_BYTES)} whenNull="no key" />
+            {atLimit && <Badge>At its limit</Badge>}
+          </div>
+        );
+      },
+    },
+    { title: "Waiting", look: "number", cell: ({ waiting }) => waiting },
+    { title: "Locked", look: "number", cell: ({ locked }) => locked },
+    { title: "Partition", look: "number extra", cell: ({ partition }) => `${partition}` },
+  ];
+  return (
+    <>
+      <p class="muted">
+        The keys with the most waiting and locked jobs. The next job comes from the key with the
+        fewest locked jobs.
+        {limit !== undefined && ` Each key may run ${plural(limit, "job")} at a time.`}
+      </p>
+      {busiestKeys.length === 0 ? (
+        <div class="card">
+          <EmptyState title="No key has waiting or locked jobs" />
+        </div>
+      ) : (
+        <DataTable label="Busiest keys" rows={busiestKeys} columns={columns} />
+      )}
+    </>
+  );
+}
+
 export function SettingsTab({ queue }: { queue: QueueDescription }) {
   const { topic, backoffMs, maxBackoffMs, rate, maxRunning, keepDeadMs } = queue;
+  const { fairByKey, maxRunningPerKey, keepResultsMs } = queue;
   const facts = {
     Topic: (
       <p>
@@ -62,13 +107,20 @@ export function SettingsTab({ queue }: { queue: QueueDescription }) {
     Began: queue.fromLatest ? "At the end of the topic" : "At the first record of the topic",
     Order: queue.orderedByKey
       ? "By key: the jobs of one key run one at a time, in the order they were added"
-      : "By priority; jobs of one key may run concurrently",
+      : `By priority${fairByKey ? " within each key" : ""}; jobs of one key may run concurrently`,
+    Fairness: fairByKey
+      ? "By key: the next job comes from the key with the fewest running jobs"
+      : "None",
     Keys: queue.uniqueByKey
-      ? "Unique: a new job replaces the waiting, delayed or retrying one with its key"
+      ? `Unique: a new job ${queue.keepFirst ? "gives way to" : "replaces"} the waiting, delayed or retrying one with its key`
       : "Several jobs may have the same key",
     "Rate limit": rate ? `${rateLimitText(rate)}, over all workers` : "None",
     "Concurrency limit":
       maxRunning === undefined ? "None" : `${plural(maxRunning, "running job")}, over all workers`,
+    ...(fairByKey && {
+      "Limit for each key":
+        maxRunningPerKey === undefined ? "None" : plural(maxRunningPerKey, "running job"),
+    }),
     Lock: `${exactDurationText(queue.lockMs)}, unless the worker renews it or overrides it`,
     Attempts: `${countText(queue.attempts)}, then the job is dead`,
     "Back-off":
@@ -79,6 +131,8 @@ export function SettingsTab({ queue }: { queue: QueueDescription }) {
       keepDeadMs === undefined
         ? "Kept until they are revived, cancelled or purged"
         : `Removed after ${exactDurationText(keepDeadMs)}`,
+    Results:
+      keepResultsMs === undefined ? "Not stored" : `Kept for ${exactDurationText(keepResultsMs)}`,
     Retention: queue.holdsRecords
       ? "Waits for the jobs that are not done"
       : "Does not wait: a job is lost with its record",

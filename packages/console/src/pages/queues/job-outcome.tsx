@@ -1,0 +1,80 @@
+import { useLoaded } from "../../browser/loading.ts";
+import { placeText, type PlaceInTopic } from "../../core/record-row.ts";
+import { durationText } from "../../core/time-text.ts";
+import { type JobWithResult, loadResult } from "../../data/completed-jobs.ts";
+import type { LiveQueue } from "../../data/queues.ts";
+import { FactList } from "../../parts/layout.tsx";
+import { Badge, Callout, LoadNote, type Tone } from "../../parts/notes.tsx";
+import { ClientText, Moment } from "../../parts/texts.tsx";
+import { ValueView } from "../../parts/value-view.tsx";
+
+type Look = readonly [label: string, tone: Tone, meaning: string];
+
+const UNKNOWN: Look = ["Unknown", "plain", "the queue does not remember how it ended"];
+const LOOKS: Readonly<Record<string, Look>> = {
+  done: ["Done", "good", "a worker completed it"],
+  dead: ["Dead", "bad", "it failed for good, and was then removed"],
+  cancelled: ["Cancelled", "plain", "it was cancelled or purged"],
+  replaced: ["Replaced", "plain", "another job with its key took its place"],
+  lost: ["Lost", "warn", "its record was deleted before it was done"],
+};
+
+export function OutcomeBadge({ outcome }: { outcome: string }) {
+  const [label, tone] = LOOKS[outcome] ?? UNKNOWN;
+  return <Badge tone={tone}>{label}</Badge>;
+}
+
+export function attemptText({ attempt, startedMs, finishedMs }: JobWithResult): string {
+  return `${durationText(Math.max(0, finishedMs - startedMs))}, attempt ${attempt}`;
+}
+
+/** How a job has left its queue, and what it returned. */
+export function FinishedJobDetails(props: {
+  queue: LiveQueue;
+  place: PlaceInTopic;
+  outcome: string;
+}) {
+  const { queue, place, outcome } = props;
+  const [, , meaning] = LOOKS[outcome] ?? UNKNOWN;
+  return (
+    <>
+      <div class="bar">
+        <OutcomeBadge outcome={outcome} />
+        <p>This job is finished: {meaning}.</p>
+      </div>
+      {outcome === "done" && queue.keepResultsMs !== undefined && (
+        <ResultDetails queue={queue} place={place} />
+      )}
+    </>
+  );
+}
+
+function ResultDetails({ queue, place }: { queue: LiveQueue; place: PlaceInTopic }) {
+  const loaded = useLoaded(() => loadResult(queue, place), [placeText(place)]);
+  const job = loaded.data;
+  if (job === undefined) return <LoadNote of={loaded} />;
+  if (job === null) {
+    return <p class="muted">Its result has expired, or the queue did not keep results yet.</p>;
+  }
+  return (
+    <>
+      <FactList
+        facts={{
+          Finished: <Moment timeMs={job.finishedMs} />,
+          Took: attemptText(job),
+          Worker: <ClientText text={job.worker} />,
+        }}
+      />
+      <h3>Result</h3>
+      {job.value !== undefined ? (
+        <ValueView bytes={job.value} fileName={`${queue.name}-${placeText(place)}-result`} />
+      ) : job.problem === "" ? (
+        <p class="muted">The handler returned nothing.</p>
+      ) : (
+        <Callout tone="warn">
+          The result was not kept: <ClientText text={job.problem} />
+        </Callout>
+      )}
+    </>
+  );
+}
