@@ -165,6 +165,21 @@ export class HeldJob implements JobHandle, Reported {
   }
 }
 
+/** Makes the jobs of a new lock, sorted by offset. */
+export function holdJobs(
+  lock: HeldLock<HeldJob>,
+  ranges: readonly JobRange[],
+  arrival: { readonly settler: Settler; readonly nowMs: number },
+): HeldJob[] {
+  const jobs: HeldJob[] = [];
+  for (const range of ranges.toSorted((a, b) => a.offset - b.offset)) {
+    for (let offset = range.offset; offset < range.offset + range.count; offset++) {
+      jobs.push(new HeldJob(lock, range, offset, arrival));
+    }
+  }
+  return jobs;
+}
+
 /** How the log of failures names the jobs of a queue. */
 export function jobWording(queue: string): FailureWording<HeldJob> {
   return {

@@ -8,7 +8,7 @@ import type { Serde } from "../../core/serde.ts";
 import type { Cluster } from "../cluster.ts";
 import { FailureLog } from "../failure-log.ts";
 import { CatchUp } from "./catch-up.ts";
-import { HeldJob, jobWording, type Settler } from "./held-job.ts";
+import { HeldJob, holdJobs, jobWording, type Settler } from "./held-job.ts";
 import { JobAsks } from "./job-asks.ts";
 import type { JobTaker } from "./job-taker.ts";
 import { LeaderLinks } from "./leader-links.ts";
@@ -246,12 +246,7 @@ export class JobSupply implements Settler {
     const lock = new HeldLock<HeldJob>(locked, lockedMs);
     this.#taker.noteTake?.(arrival.nowMs - lockedMs);
     lock.keepsResults = locked.keepsResults;
-    const jobs: HeldJob[] = [];
-    for (const range of locked.ranges.toSorted((a, b) => a.offset - b.offset)) {
-      for (let offset = range.offset; offset < range.offset + range.count; offset++) {
-        jobs.push(new HeldJob(lock, range, offset, arrival));
-      }
-    }
+    const jobs = holdJobs(lock, locked.ranges, arrival);
     const isOld = this.locks.add(lock, arrival.nowMs);
     if (!this.#acceptsJobs) {
       for (const job of jobs) job.settle(JOB_RELEASED);
