@@ -68,7 +68,7 @@ async function openShop(program: string) {
       const restored = client();
       await startPipeline(restored);
       await eventually("all work is done", () => isPipelineIdle(restored));
-      return { notes: finished.stderr, ...(await pipelineResults(restored)) };
+      return { notes: finished.stderr, restored, ...(await pipelineResults(restored)) };
     },
   };
 }
@@ -118,9 +118,10 @@ test("a restore repeats the work whose output is lost, and no other", async () =
   await shop.planned({ billing: 5, audit: 0, mail: 0 }, "--keep-newest", "mail");
   await shop.planned(idle, "--keep-newest", "*");
 
-  const { notes, orderCount, results } = await shop.loseDiskAndRestore();
+  const { notes, orderCount, results, restored } = await shop.loseDiskAndRestore();
   expect(notes).toContain("group billing: 5 records will be read again\n");
   expect(notes).toContain("queue mail: 5 jobs will run again\n");
+  expect(await restored.queue({ name: "mail" }).wait("0/0")).toMatchObject({ outcome: "done" });
   expect(notes).toMatch(/the last records of (invoices|receipts)/);
   expect(notes).not.toMatch(/audit|skip/);
   expect(orderCount).toBe(15);

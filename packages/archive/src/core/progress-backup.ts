@@ -3,6 +3,15 @@ import { shape, type Shaped } from "@stratalog/base";
 const count = shape.integer(0);
 const position = { topicId: shape.text, partition: count, offset: shape.integer() };
 const range = { offset: count, count };
+const outcome = shape.oneOf([
+  "done",
+  "dead",
+  "cancelled",
+  "replaced",
+  "lost",
+  "unknown",
+  "not-found",
+]);
 
 /** How far a consumer group has come. */
 export const groupProgressShape = shape.exact({
@@ -24,7 +33,7 @@ export const groupProgressShape = shape.exact({
   ),
 });
 
-/** The jobs of a queue in one partition. One below `scannedTo` that is in neither list is done. */
+/** The jobs of a queue in one partition. One below `scannedTo` that is in neither list has left. */
 export const savedJobsShape = shape.exact({
   scannedTo: count,
   unfinished: shape.list(shape.exact(range)),
@@ -42,6 +51,8 @@ export const savedJobsShape = shape.exact({
       ),
     }),
   ),
+  /** How the jobs that have left ended, as far as that is known. It needs feature level 5. */
+  outcomes: shape.optional(shape.list(shape.exact({ ...range, outcome }))),
 });
 
 /** How far the queues of a partition have come. `group` is the number of its Raft group. */

@@ -15,6 +15,7 @@ export function initialQueueChunks(
   })[],
 ): Chunks {
   const set = new QueueSet();
+  if (queues.some(({ jobs }) => jobs.outcomes)) set.apply({ type: "outcomes", queue: 0 });
   for (const { number: queue, isOrderedByKey, jobs } of queues) {
     set.apply({ type: "open", queue, offset: jobs.scannedTo, isOrderedByKey });
     addSavedJobs(present(set.queues.get(queue), "the opened queue"), jobs);

@@ -1,5 +1,6 @@
-import type { JobRange, JobRetry } from "./job.ts";
+import type { JobRange, JobRetry, OutcomeRange } from "./job.ts";
 import { ascending, endOf, type JobRun, sinceMsOf } from "./job-run.ts";
+import { restoreOutcomes, saveOutcomes } from "./outcomes/saved-outcomes.ts";
 import type { QueueState } from "./queue-state.ts";
 import type { RunBlock } from "./run-block.ts";
 
@@ -16,11 +17,13 @@ interface DeadJobs extends JobRange, Pick<JobRun, "priority" | "keyHash" | "fail
   readonly retry?: JobRetry;
 }
 
-/** What a backup keeps of a queue. A job below `scannedTo` that is in neither list is done. */
+/** What a backup keeps of a queue. A job below `scannedTo` that is in neither list has left. */
 export interface SavedJobs {
   readonly scannedTo: number;
   readonly unfinished: readonly JobRange[];
   readonly dead: readonly DeadJobs[];
+  /** How the jobs that have left ended. It needs feature level 5. */
+  readonly outcomes?: readonly OutcomeRange[];
 }
 
 /** By a block's bytes, so that a large backlog which has not changed is not decoded again. */
@@ -57,16 +60,20 @@ export function saveJobs(state: QueueState, rangesMax = RANGES_MAX): SavedJobs {
   const unfinished = without(ascending(ranges), state.aborted);
   const last = unfinished.at(-1);
   // A backlog at the end needs no range, because an ordinary scan finds it again.
-  return last !== undefined && endOf(last) === scannedTo
-    ? { scannedTo: last.offset, unfinished: unfinished.slice(0, -1), dead }
-    : { scannedTo, unfinished, dead };
+  const saved =
+    last !== undefined && endOf(last) === scannedTo
+      ? { scannedTo: last.offset, unfinished: unfinished.slice(0, -1), dead }
+      : { scannedTo, unfinished, dead };
+  const outcomes = saveOutcomes(state, saved.scannedTo);
+  return outcomes === undefined ? saved : { ...saved, outcomes };
 }
 
 /**
  * Adds saved jobs to a queue that was opened at their `scannedTo`. The unfinished ones are folded
  * and due, so the leader reads their times, priorities and keys from the log, in its order.
  */
-export function addSavedJobs(state: QueueState, { unfinished, dead }: SavedJobs): void {
+export function addSavedJobs(state: QueueState, { unfinished, dead, outcomes }: SavedJobs): void {
+  if (outcomes !== undefined) state.outcomes = restoreOutcomes(outcomes, state.scannedTo);
   const runs: JobRun[] = [];
   for (const { sinceMs: stamp, code, ...jobs } of dead) {
     const codeNumber = state.failures.add({ ...jobs, count: 0 }, { code, message: "" });

@@ -80,6 +80,7 @@ async function plan(backups, { firstNumber = 1, startOffset = 0, coordinator, ..
 }
 
 const SERIES = [10, 20, 30].map((offset) => backup(offset, { invoices: offset, ledger: 3 }));
+const succeeded = (offset, count) => ({ offset, count, outcome: "done" });
 const LATE = { invoices: 21 };
 
 describe("a group", () => {
@@ -205,6 +206,19 @@ describe("a queue", () => {
       pendingCount: 11,
       repeatedCount: 7,
     });
+  });
+
+  it("keeps outcomes, but none for jobs that run again or were lost unfinished", async () => {
+    const cancelled = { offset: 10, count: 1, outcome: "cancelled" };
+    const outcomes = [succeeded(0, 10), cancelled, succeeded(11, 86)];
+    const jobs = { scannedTo: 97, unfinished: [{ offset: 3, count: 1 }], dead, outcomes };
+    const { queue } = await plan([covered, late(jobs)], { startOffset: 20 });
+    expect(queue.outcomes).toEqual([
+      succeeded(1, 2),
+      succeeded(4, 6),
+      cancelled,
+      succeeded(11, 79),
+    ]);
   });
 
   it("keeps a later reset", async () => {

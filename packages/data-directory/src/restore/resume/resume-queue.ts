@@ -28,11 +28,15 @@ export function resumeQueue(
   );
   const toRun = without(union([...open, ...revived]), lost);
   const repeated = without(toRun, openRangesOf(newest));
+  // The list means nothing for these jobs, and those whose records are gone must not count as done.
+  const queued = union([...openRangesOf(newest), ...newest.dead]);
+  const outcomes = newest.outcomes && within(without(newest.outcomes, queued), 0, scannedTo);
   return {
     jobs: {
       scannedTo,
       unfinished: within(toRun, startOffset, scannedTo),
       dead: within(without(newest.dead, union([...toRun, ...lost])), startOffset, scannedTo),
+      ...(outcomes && { outcomes }),
     },
     counts: {
       pendingCount: countOf(within(toRun, startOffset, endOffset)),
