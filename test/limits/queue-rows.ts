@@ -1,14 +1,18 @@
 import { QUEUE_SETTING } from "@stratalog/base";
 import {
   ABORTED_JOBS_MAX,
+  AWAITED_RANGES_MAX,
   CODE_BYTES_MAX,
   CODES_MAX,
   FAILURES_MAX,
   MESSAGE_BYTES_MAX,
+  OUTCOME_RANGES_MAX,
   PROGRESS_BYTES_MAX,
   PROGRESS_JOBS_MAX,
   QUEUE_LIMITS,
   TAKE_JOBS_MAX,
+  WAIT_CALLS_MAX,
+  WAIT_JOBS_MAX,
   WORKER_BYTES_MAX,
 } from "@stratalog/queues";
 import type { OtherLimit, Proof } from "./limit.ts";
@@ -26,6 +30,9 @@ const inCounts = proofsIn("test/limits/queue-counts.test.ts");
 const NAMES = inMetadata("has a name of up to 249 characters, and up to 15 others beside it");
 const RANGES = inMetadata("takes each setting up to the ends of its range");
 const LIMITS = inMetadata("take each limit up to the ends of its range");
+const WAITS = proofsIn("packages/queues/src/io/job-waits.test.ts")(
+  "is refused beyond the limits (%i calls)",
+);
 const REQUEST = inWork("has a name of up to 128 bytes, and a delay of up to 366 days");
 
 function row(what: string, bound: number | string, beyond: string, proof: Proof): OtherLimit {
@@ -132,6 +139,21 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
     "the oldest report is dropped",
     inLookup("is kept for the 10,000 jobs that reported last"),
   ),
+  row(
+    "ranges of jobs without success that a partition remembers",
+    OUTCOME_RANGES_MAX,
+    "the outcomes of older jobs become `unknown`",
+    {
+      file: "packages/queues/src/core/outcomes/outcome-table.test.ts",
+      claim: "beyond OUTCOME_RANGES_MAX the oldest outcomes become unknown",
+    },
+  ),
+  row("jobs in one call of `WaitJobs`", WAIT_JOBS_MAX, "INVALID_REQUEST; the SDK makes several", {
+    file: "packages/testing/src/job-outcomes.slow.test.ts",
+    claim: "works as a unary call on every broker, for up to 10,000 jobs",
+  }),
+  row("calls that wait for the jobs of a partition", WAIT_CALLS_MAX, "THROTTLED", WAITS),
+  row("ranges of jobs that those calls wait for", AWAITED_RANGES_MAX, "THROTTLED", WAITS),
   row(
     "aborted jobs of a queue that are still running, per partition",
     ABORTED_JOBS_MAX,

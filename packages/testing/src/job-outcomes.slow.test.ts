@@ -70,6 +70,34 @@ describe("wait", { timeout: 120_000 }, () => {
     await expect(queue.wait("9/0")).rejects.toThrow("partition");
   });
 
+  it("works as a unary call on every broker, for up to 10,000 jobs", async () => {
+    await using queue = await newQueue({ name: "unary" });
+    for (const brokerId of [1, 2, 3]) {
+      const broker = await log.connection({ brokerId });
+      const ask = (request: object) =>
+        broker.call(
+          "QueueService",
+          "waitJobs",
+          { queue: "unary", ...request },
+          { timeoutMs: 100_000 },
+        );
+      const job = await queue.add({ value: 1 });
+      const offset = Number(job.offset);
+      const ranges = [{ offset }, { offset }];
+      // These are more than a broker forwards to the leader as long polls.
+      const polls = Array.from({ length: 110 }, () => ask({ ranges, maxWaitMs: 80_000 }));
+      expect((await ask({ ranges, maxWaitMs: 10 })).ended).toEqual([]);
+      await queue.cancel(job);
+      for (const { ended } of await Promise.all(polls)) {
+        expect(ended).toMatchObject([{ offset, count: 1, outcome: "cancelled" }]);
+      }
+      expect((await ask({ ranges: [{ count: 10_000 }] })).ended).toHaveLength(2);
+      for (const wrong of [[], [{ offset: -1 }], [{ count: 10_001 }]]) {
+        expect(await codeOf(ask({ ranges: wrong }))).toBe("INVALID_REQUEST");
+      }
+    }
+  });
+
   it("answers more waits than fit into one call, across an election", async () => {
     await using queue = await newQueue({ name: "many" });
     const jobs = await queue.addBatch(Array.from({ length: 12_000 }, (_, value) => ({ value })));
