@@ -55,15 +55,13 @@ export async function waitForJobs(
   const leftMs = (): number => Math.max(0, Math.floor(untilMs - clock.monotonicMs()));
   const round = { ...call, timeoutMs: ROUND_TIMEOUT_MS };
   for (;;) {
-    const { ended, isSuperseded, leader } = await new QueuePartitions(
-      options,
-      queue.topic,
-      round,
-    ).ask(image, async (queues, place) => {
+    const partitions = new QueuePartitions(options, queue.topic, round);
+    const asking = partitions.ask(image, async (queues, place) => {
       finder.check(queue, "describeQueue", call.principal);
       const request = { ranges, waiter, maxWaitMs: Math.min(leftMs(), ROUND_WAIT_MS) };
       return { ...(await queues.wait(queue.number, request).catch(asRead)), ...place };
     });
+    const { ended, isSuperseded, leader } = await asking.catch(asRead);
     finder.demand(queue, "describeQueue", call.principal);
     if (ended.length > 0 || isSuperseded === true || leftMs() === 0 || call.signal.aborted) {
       const mayPeek = finder.allows(placed, "handleJobs", call.principal);
@@ -72,10 +70,10 @@ export async function waitForJobs(
   }
 }
 
-/** A wait changes nothing, so one that an election has interrupted can simply be repeated. */
+/** A wait changes nothing, so one that an election or a shutdown has interrupted can be repeated. */
 function asRead(cause: unknown): never {
   const { code, message } = CodedError.from(cause);
-  if (code !== "OUTCOME_UNKNOWN") throw cause;
+  if (code !== "OUTCOME_UNKNOWN" && code !== "ABORTED" && code !== "CLOSED") throw cause;
   throw new CodedError("LEADER_NOT_AVAILABLE", message, { cause });
 }
 
