@@ -166,8 +166,8 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
   {
     id: "jobs that are lost to a deletion are not counted",
     path: "packages/queues/src/core/queue-state.ts",
-    find: "(run) => (this.lostCount += run.count)",
-    replace: "undefined",
+    find: "this.lostCount += run.count;",
+    replace: "",
   },
   {
     id: "a recreated schedule forgets the times that it has fired",
