@@ -1,7 +1,7 @@
-import { fork } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createRequire } from "node:module";
-import { pathToFileURL } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { silentLogger } from "@stratalog/base";
 import type { Queue, Stratalog } from "@stratalog/client";
 import { startTestCluster } from "@stratalog/testing";
@@ -9,8 +9,11 @@ import { expect, onTestFinished, test } from "vitest";
 import { startPublisher } from "../../examples/job-flows.ts";
 
 const tools = createRequire(new URL("../../scripts/package.json", import.meta.url));
-const execArgv = [`--import=${pathToFileURL(tools.resolve("tsx")).href}`];
-const WORKER = new URL("job-flows-worker.ts", import.meta.url);
+const { build } = await import(pathToFileURL(tools.resolve("rolldown")).href);
+const input = fileURLToPath(new URL("job-flows-worker.ts", import.meta.url));
+// The worker is compiled once, because a loader would slow down each of its starts.
+const { output } = await build({ input, external: ["@stratalog/client"], write: false });
+const WORKER = ["--input-type=module", "--eval", output[0].code, input];
 const CHILDREN = ["downloads", "encodings", "announcements"] as const;
 const POINTS = CHILDREN.flatMap((name) =>
   ["before adding", "after adding", "inside", "after awaiting"].map((when) => `${when} ${name}`),
@@ -32,7 +35,10 @@ async function outcomesIn(queue: Queue): Promise<string> {
 test.for([...POINTS, "while adding encodings"])("a flow survives a crash %s", async (point) => {
   await using cluster = await startTestCluster({ clock: "virtual" });
   await using log = cluster.connect({ logger: silentLogger });
-  const worker = fork(WORKER, [point, ...cluster.addresses], { execArgv });
+  const worker = spawn(process.execPath, [...WORKER, point, ...cluster.addresses], {
+    cwd: import.meta.dirname,
+    stdio: ["ignore", "inherit", "inherit", "ipc"],
+  });
   onTestFinished(() => void worker.kill());
   const exited = once(worker, "exit");
   await Promise.race([once(worker, "message"), exited]);
