@@ -70,7 +70,7 @@ export async function waitForJobs(
   }
 }
 
-/** A wait changes nothing, so one that an election or a shutdown has interrupted can be repeated. */
+/** A wait changes nothing, so one that an election or a shutdown interrupts can be repeated. */
 function asRead(cause: unknown): never {
   const { code, message } = CodedError.from(cause);
   if (code !== "OUTCOME_UNKNOWN" && code !== "ABORTED" && code !== "CLOSED") throw cause;

@@ -2,7 +2,7 @@ import { CodedError, type Deferred, deferred, randomUuid } from "@stratalog/base
 import type { AwaitedJobs, EndedJobs, QueueDescription as WireQueue } from "@stratalog/protocol";
 import type { Cluster } from "../cluster.ts";
 import { isOutage, OUTAGE_PAUSE_MS } from "../retry-until.ts";
-import { callQueue } from "./queue-calls.ts";
+import { callQueueWith } from "./queue-calls.ts";
 
 /** A broker's limit for one call. */
 const JOBS_MAX = 10_000;
@@ -84,12 +84,12 @@ export class OutcomePoll {
     const number = ++this.#lastCallNumber;
     const [cluster, { signal }] = [this.#cluster, this.#ended];
     const maxWaitMs = Math.min(POLL_MS, Math.ceil(cluster.options.requestTimeoutMs / 2));
-    const poll = { brokerId: this.#leader, maxWaitMs };
+    const poll = { signal, brokerId: this.#leader, maxWaitMs };
     const asked = { ranges: rangesOf(waits), maxWaitMs, waiter: this.#waiter };
     this.#openCallCount++;
     try {
       const request = { ...this.#target, ...asked };
-      const { ended, leader } = await callQueue(cluster, "waitJobs", request, signal, poll);
+      const { ended, leader } = await callQueueWith(cluster, "waitJobs", request, poll);
       this.#leader = leader;
       resolveEnded(waits, ended);
     } catch (error) {

@@ -8,7 +8,7 @@ import {
 import { isUnknownMethod } from "../../core/access-errors.ts";
 import { LEADER_BACKOFF } from "../../core/backoff.ts";
 import type { MethodRequest, MethodResponse, UnaryName } from "../../ports/transport.ts";
-import type { Cluster } from "../cluster.ts";
+import type { AnyCall, Cluster } from "../cluster.ts";
 import { retryUntil } from "../retry-until.ts";
 import type { QueueCounts, QueueName } from "./queue-types.ts";
 
@@ -45,12 +45,21 @@ const UNKNOWN_QUEUE_MS = 500;
 const READ_TIMEOUT_MS = 5_000;
 
 /** Calls any broker about a queue. */
-export async function callQueue<M extends Method>(
+export function callQueue<M extends Method>(
   cluster: Cluster,
   method: M,
   request: MethodRequest<"QueueService", M>,
   signal: AbortSignal | undefined,
-  poll?: { readonly brokerId: number | undefined; readonly maxWaitMs: number },
+): Promise<MethodResponse<"QueueService", M>> {
+  return callQueueWith(cluster, method, request, { signal });
+}
+
+/** Like `callQueue`, with the options of a long poll. */
+export async function callQueueWith<M extends Method>(
+  cluster: Cluster,
+  method: M,
+  request: MethodRequest<"QueueService", M>,
+  { signal, ...poll }: Pick<AnyCall<"QueueService", M>, "signal" | "brokerId" | "maxWaitMs">,
 ): Promise<MethodResponse<"QueueService", M>> {
   const isPlan = method === "cancelJobs" && Reflect.get(request, "dryRun") === true;
   const effect = REPEATABLE.includes(method) || isPlan ? "read" : "change";

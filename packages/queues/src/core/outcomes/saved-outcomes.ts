@@ -21,7 +21,7 @@ export function saveOutcomes(state: QueueState, end: number): readonly OutcomeRa
   return [...table.within(0, end)].filter(({ outcome }) => outcome !== "unknown");
 }
 
-/** The list may also cover unfinished jobs. They are below `knownFrom`, so their end overwrites it. */
+/** The list may cover unfinished jobs. They are below `knownFrom`, so their end overwrites it. */
 export function restoreOutcomes(saved: readonly OutcomeRange[], scannedTo: number): OutcomeTable {
   const table = new OutcomeTable(scannedTo);
   for (const range of saved) table.add(range, range.outcome);
