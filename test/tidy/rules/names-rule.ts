@@ -19,6 +19,7 @@ export const SHARED_NAMES: Readonly<Record<string, string>> = {
   FrameKind: FITS_BY_STRUCTURE,
   GroupWrite: FITS_BY_STRUCTURE,
   JobFilter: PUBLIC_FORM,
+  JobOutcome: PUBLIC_FORM,
   JobSelection: PUBLIC_FORM,
   JobState: PUBLIC_FORM,
   LogReset: FITS_BY_STRUCTURE,

@@ -133,7 +133,7 @@ export class QueueState {
   }
 
   #done(ranges: readonly JobRange[]): void {
-    // Removing a job also takes it out of `aborted`, so the aborted ones must be told apart first.
+    // Removing a job also takes it out of `aborted`, so the aborted ones leave first.
     if (this.aborted.size > 0) {
       const aborted: JobRange[] = [];
       for (const range of ranges) {

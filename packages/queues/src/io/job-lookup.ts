@@ -3,7 +3,7 @@ import { scanPlainBatch } from "../core/batch-scan.ts";
 import { viewsOf } from "../core/inspection.ts";
 import type { JobView } from "../core/job.ts";
 import { sliceOf } from "../core/job-run.ts";
-import { outcomeOf } from "../core/outcomes/ended-jobs.ts";
+import { outcomeAt } from "../core/outcomes/ended-jobs.ts";
 import type { LookedUpJob } from "../ports/partition-queues.ts";
 import type { LeaderTools, LedQueue } from "./led-queue.ts";
 
@@ -18,7 +18,7 @@ export async function lookUpJob(
 ): Promise<LookedUpJob> {
   const { state } = queue.draft;
   const { log, transactions } = leader.context.state;
-  const outcome = state.outcomes && outcomeOf(state, offset);
+  const outcome = state.outcomes && outcomeAt(state, offset);
   if (offset >= log.nextOffset || outcome === "not-found") return { type: "none" };
   const run = state.jobs.runOf(offset);
   const isGone = run === undefined && (offset < state.scannedTo || state.cancelled.has(offset));

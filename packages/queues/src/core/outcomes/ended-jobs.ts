@@ -27,7 +27,7 @@ export function* endedJobs(state: QueueState, from: number, end: number): Genera
 }
 
 /** Undefined while the job is unfinished. */
-export function outcomeOf(state: QueueState, offset: number): JobOutcome | undefined {
+export function outcomeAt(state: QueueState, offset: number): JobOutcome | undefined {
   const [ended] = endedJobs(state, offset, offset + 1);
   return ended?.outcome;
 }

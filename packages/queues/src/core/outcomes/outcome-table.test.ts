@@ -4,7 +4,7 @@ import { JOB_OUTCOMES } from "../job.ts";
 import { OUTCOME_RANGES_MAX } from "../queue-limits.ts";
 import { QueueSet } from "../queue-set.ts";
 import { restoreQueues, saveQueues } from "../queue-snapshot.ts";
-import { outcomeOf } from "./ended-jobs.ts";
+import { outcomeAt } from "./ended-jobs.ts";
 import { OutcomeTable } from "./outcome-table.ts";
 
 const SIZE = 10_000;
@@ -48,6 +48,6 @@ test("beyond OUTCOME_RANGES_MAX the oldest outcomes become unknown", () => {
 
   const restored = restoreQueues(saveQueues(set)).queues.get(1)!;
   expect(restored.outcomes!.size).toBeLessThanOrEqual(OUTCOME_RANGES_MAX);
-  const outcomes = [0, 1, 2, end - 2, end - 1].map((offset) => outcomeOf(restored, offset));
+  const outcomes = [0, 1, 2, end - 2, end - 1].map((offset) => outcomeAt(restored, offset));
   expect(outcomes).toEqual(["done", "unknown", "unknown", "lost", "done"]);
 });
