@@ -13,7 +13,7 @@ export interface QueueLayout {
   readonly terms: readonly number[];
   /**
    * Jobs that wait in a worker would start in bursts, use up `maxRunning`, or escape replacement.
-   * After a crash, nobody would know whether they have used their only attempt.
+   * After a crash, the leader would not know whether they have used their only attempt.
    */
   readonly forbidsPrefetch: boolean;
   readonly supportsHold: boolean;
