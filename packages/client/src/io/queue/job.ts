@@ -94,8 +94,8 @@ export class Job<
 
   /**
    * Reports how far this attempt has got, for `get` and `peek`. Pass a finite number, or a JSON
-   * value of up to 1,024 bytes; anything else is dropped with a warning. The worker sends the newest
-   * value in the background, up to ten times a second, so you can call this in a tight loop.
+   * value of up to 1,024 bytes; anything else is dropped with a warning. The worker sends the
+   * newest value in the background, up to ten times a second, so you can call this in a tight loop.
    *
    * A handler that computes should await the call between its steps, which lets the worker renew
    * its locks. Other handlers can ignore the result, because it never rejects.

@@ -51,8 +51,8 @@ export class Worker implements AsyncDisposable {
   }
 
   /**
-   * How many jobs are processed at a time. Assign an integer from 1 to 10,000 to change it; anything
-   * else throws INVALID_CONFIG. Lowering it interrupts no running job.
+   * How many jobs are processed at a time. Assign an integer from 1 to 10,000 to change it;
+   * anything else throws INVALID_CONFIG. Lowering it interrupts no running job.
    */
   get concurrency(): number {
     return this.#slots.concurrency;
@@ -72,8 +72,8 @@ export class Worker implements AsyncDisposable {
    * Starts no more jobs until `resume`. Jobs that have not started return to the queue immediately,
    * and running ones go on. Other workers are not affected.
    *
-   * Resolves when the running handlers have ended and the brokers have confirmed their outcomes, for
-   * which they get 10 seconds. It also resolves when the worker is resumed or closed. Inside a
+   * Resolves when the running handlers have ended and the brokers have confirmed their outcomes,
+   * for which they get 10 seconds. It also resolves when the worker is resumed or closed. Inside a
    * handler, pass `wait: false`, or the handler would wait for itself.
    */
   async pause(options: { readonly wait?: boolean } = {}): Promise<void> {
