@@ -89,9 +89,7 @@ function waitOf(job: QueuedJob, queue: QueueSummary, nowMs: number): string {
 }
 
 function progressText(progress: JobProgress): string {
-  const text = JSON.stringify(progress);
-  if (text.length <= PROGRESS_COLUMNS) return text;
-  return `${text.slice(0, PROGRESS_COLUMNS - 3).replace(/\p{Surrogate}$/u, "")}...`;
+  return shortenedText(JSON.stringify(progress), PROGRESS_COLUMNS);
 }
 
 /** What a bound does to a queue, and what helps. */
@@ -142,7 +140,10 @@ export function queueWarnings(queue: QueueDescription): readonly string[] {
 /** A key, a value or a result for one cell of a table. */
 export function shortenedBytes(bytes: Uint8Array | null | undefined, columns: number): string {
   if (bytes === null || bytes === undefined) return "-";
-  const text = shownBytes(bytes).replaceAll(/\s+/g, " ");
+  return shortenedText(shownBytes(bytes).replaceAll(/\s+/g, " "), columns);
+}
+
+export function shortenedText(text: string, columns: number): string {
   if (text.length <= columns) return text;
   // The cut may fall between the halves of a character.
   return `${text.slice(0, columns - 3).replace(/\p{Surrogate}$/u, "")}...`;

@@ -1,4 +1,4 @@
-import { encodeUtf8, machineClock, QUEUE_SETTINGS, type QueueSetting } from "@stratalog/base";
+import { machineClock, QUEUE_SETTINGS, type QueueSetting } from "@stratalog/base";
 import type {
   BusyKey,
   QueueDescription,
@@ -16,7 +16,7 @@ import { durationAsFlag } from "../records/duration-text.ts";
 import { strataCommand } from "../output/strata-command.ts";
 import { formatTable } from "../output/table.ts";
 import { queueAsJson } from "./find-queues.ts";
-import { queueWarnings, shortenedBytes, STATES, stateWaitText } from "./queue-text.ts";
+import { queueWarnings, shortenedText, STATES, stateWaitText } from "./queue-text.ts";
 import { scheduleAsJson, schedulesText } from "./schedule-text.ts";
 import { throttleNote } from "./throttle-text.ts";
 
@@ -145,7 +145,7 @@ function keysTable(keys: readonly BusyKey[]): string {
   return formatTable(
     ["busiest keys", "partition", "waiting", "locked", "at its limit"],
     keys.map(({ key, partition, waiting, locked, isAtLimit }) => [
-      key === null ? "(no key)" : shortenedBytes(encodeUtf8(key), KEY_COLUMNS),
+      key === null ? "(no key)" : shortenedText(key, KEY_COLUMNS),
       partition,
       waiting,
       locked,

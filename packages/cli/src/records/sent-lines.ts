@@ -10,7 +10,7 @@ const BUFFERED_BYTES_MAX = 16 * 1024 * 1024;
 /** Limit on the ranges in a suggested `--lines` option, which must be short enough to copy. */
 const RANGES_MAX = 10;
 
-/** Is told where each acknowledged line is. */
+/** Receives the place of each acknowledged line. */
 export type PlaceListener = (partition: number, offset: number) => void;
 
 /** Sends lines and keeps their outcomes, so that a second run can leave out the stored ones. */
