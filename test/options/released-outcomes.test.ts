@@ -16,8 +16,9 @@ import {
 
 const program = releasedProgram("0.4.0", "the outcomes of options");
 
-/** 0.4.0 chose between two tables by whether a record or job has an id. */
-const MERGED: Record<string, { into: string; id: string | undefined }> = {
+/** 0.4.0 chose between two tables by whether a record or job has an id. One table has a new name. */
+const MERGED: Record<string, { into: string; id?: string | undefined }> = {
+  "QUEUE_SETTINGS (alterQueue)": { into: "ALTER_QUEUE_OPTIONS (alterQueue)" },
   "FIELDS_WITH_ID (a record)": { into: "RECORD_FIELDS (a record)", id: "x" },
   "FIELDS_WITHOUT_ID (a record)": { into: "RECORD_FIELDS (a record)", id: undefined },
   "JOB_FIELDS (a job)": { into: "JOB_FIELDS (a job)", id: "x" },

@@ -103,7 +103,8 @@ it("fairness is fixed at creation, and its limit and the time for results can ch
   const changed = await admin.describeQueue("fair");
   expect(changed).toMatchObject({ fairBy: "key", keepResultsMs: 2 * DAY_MS });
   expect(changed).not.toHaveProperty("maxRunningPerKey");
-  await expect(admin.alterQueue("fair", { fairBy: "none" })).rejects.toThrow("cannot be changed");
+  expect(await admin.alterQueue("fair", { fairBy: "none" })).toMatchObject({ fairBy: "key" });
+  expect(warnings.join()).toContain("cannot be changed");
   await expect(admin.addPartitions("fair", 4)).rejects.toThrow("has a queue with fairBy");
   await admin.createQueue({ name: "unfair" });
   await expect(admin.alterQueue("unfair", { maxRunningPerKey: 1 })).rejects.toThrow("a fair queue");

@@ -109,7 +109,8 @@ export const ALTER_QUEUE_OPTIONS: OptionSetOf<QueueSettings & DryRunOptions> = {
   },
   mistakes: {
     ...SETTING_MISTAKES,
-    ...forbid(mapQueueSettings(FIXED_QUEUE_SETTINGS, "option", () => FIXED)),
+    ...warn(mapQueueSettings(FIXED_QUEUE_SETTINGS, "option", () => FIXED)),
+    ...forbid({ unique: FIXED }),
     ...guard({ orderBy: FIXED, from: FIXED, paused: "call pauseQueue or resumeQueue" }),
   },
 };
