@@ -1,4 +1,5 @@
 import { type MetadataImage, topicByName, type TopicImage } from "./image.ts";
+import { allQueues } from "./placed-queue.ts";
 import type { QueueImage } from "./queue-image.ts";
 
 /** No client can create a topic with this prefix. */
@@ -18,4 +19,10 @@ export function isResultsTopic(name: string): boolean {
 export function resultsTopicOf(image: MetadataImage, queue: QueueImage): TopicImage | undefined {
   if (queue.keepResultsMs === undefined) return undefined;
   return topicByName(image, resultsTopicName(queue));
+}
+
+/** False also for a results topic whose queue a recovery has lost, so that it can be deleted. */
+export function holdsResults(image: MetadataImage, name: string): boolean {
+  if (!isResultsTopic(name)) return false;
+  return allQueues(image).some(({ queue }) => resultsTopicOf(image, queue)?.name === name);
 }
