@@ -15,6 +15,7 @@ import {
   WAIT_JOBS_MAX,
   WORKER_BYTES_MAX,
 } from "@stratalog/queues";
+import { RESULT_BYTES_MAX } from "@stratalog/record-batch";
 import type { OtherLimit, Proof } from "./limit.ts";
 import { SCHEDULE_ROWS } from "./schedule-rows.ts";
 
@@ -132,6 +133,10 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
   row("bytes of a job's progress, as JSON", PROGRESS_BYTES_MAX, "the SDK drops it and warns", {
     file: "packages/testing/src/job-status.slow.test.ts",
     claim: "is a number, or JSON of up to 1,024 bytes",
+  }),
+  row("bytes of a job's result", RESULT_BYTES_MAX, "the job is done; RESULT_NOT_AVAILABLE", {
+    file: "packages/testing/src/job-results.slow.test.ts",
+    claim: "finishes a job once although its value is too large or cannot be serialized",
   }),
   row(
     "jobs of a queue that show their progress, per partition",

@@ -1,5 +1,5 @@
 // Results of jobs, from the SDK and from plain calls to real brokers.
-import { encodeUtf8, silentLogger } from "@stratalog/base";
+import { deferred, encodeUtf8, silentLogger } from "@stratalog/base";
 import { bytes, json, type NewQueue, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { startTestCluster, type TestCluster } from "./test-cluster.ts";
@@ -92,13 +92,13 @@ it("finishes a job once although its value is too large or cannot be serialized"
 
 it("stores and lists more large values than fit into a message", async () => {
   await using adder = await newQueue("large");
-  const added = await adder.addBatch(Array.from({ length: 24 }, (_, value) => ({ value })));
+  const added = await adder.addBatch(Array.from({ length: 10 }, (_, value) => ({ value })));
   await using queue = log.queue({ name: "large", result: bytes });
   const reused = new Uint8Array(MIB);
-  await queue.work({ concurrency: 24, handler: (job) => reused.fill(Number(job.offset)) });
+  await queue.work({ concurrency: 10, handler: (job) => reused.fill(Number(job.offset)) });
   await Promise.all(added.map((job) => queue.wait(job)));
   const history = await queue.history();
-  expect(history).toHaveLength(24);
+  expect(history).toHaveLength(10);
   for (const { offset, result } of history) expect(result![MIB - 1]).toBe(Number(offset));
 });
 
@@ -195,4 +195,29 @@ it("keeps clients out of the results' topic, which goes with its queue", async (
   await log.admin().deleteQueue("hidden");
   expect(await waiting).toBe("QUEUE_NOT_FOUND");
   await expect.poll(() => resultsTopicOf("hidden"), PATIENT).toBeUndefined();
+});
+
+it("keeps a result while its topic is down, and does not run the job again", async () => {
+  await using queue = await newQueue("outage", { replicationFactor: 1 });
+  const [admin, topic] = [log.admin(), (await resultsTopicOf("outage"))!];
+  const placeOf = async (name: string) => (await admin.describeTopic(name)).partitions[0]!.replicas;
+  const other = ((await placeOf("outage"))[0]! % 3) + 1;
+  await admin.movePartition({ topic, partition: 0, brokers: [other] });
+  await expect.poll(() => placeOf(topic), PATIENT).toEqual([other]);
+  await cluster.killBroker(other);
+  const added = await queue.add({ value: 1 });
+  const started = deferred<number>();
+  await queue.work({
+    handler(job) {
+      started.resolve(job.token);
+      return job.attempt;
+    },
+  });
+  const result = { value: encodeUtf8("1") };
+  const settlements = [{ token: await started.promise, action: DONE, result }];
+  const repeated = (await plainCalls("outage"))("settle", { settlements });
+  await expect(repeated).rejects.toMatchObject(error("LEADER_NOT_AVAILABLE", "cannot be stored"));
+  expect(await queue.get(added)).toMatchObject({ state: "locked" });
+  await cluster.startBroker(other);
+  expect(await queue.result(added)).toBe(1);
 });

@@ -333,8 +333,7 @@ export class JobSupply implements Settler {
     if (this.#state === "ended") return;
     const links = this.#links;
     for (const report of this.#progress.take(nowMs)) this.#reports.add(report);
-    const hasMore = this.#reports.send((partition) => links.linkOf(partition), nowMs);
-    if (hasMore) this.flushSoon();
+    this.#reports.send((partition) => links.linkOf(partition), nowMs);
     const isTaking = this.#acceptsJobs && !this.#reports.isFull;
     this.#asks.send(isTaking, this.#pile.size + this.#unreadCount, nowMs);
     let isIdle = this.#reports.outcomeCount === 0;

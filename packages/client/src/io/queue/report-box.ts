@@ -43,11 +43,13 @@ interface Report<Lock> {
   readonly runs: readonly (readonly Reported[])[];
   readonly locks: readonly Lock[];
   readonly sentMs: number;
+  readonly resultBytes: number;
 }
 
 const OUTCOMES_MAX = 50_000;
 const UNANSWERED_RESULT_BYTES = 8 * 1024 * 1024;
-const MESSAGE_RESULT_BYTES = 2 * 1024 * 1024;
+/** For each broker. */
+const SENT_RESULT_BYTES = 2 * 1024 * 1024;
 /** Stands for the facts that a broker stores beside each value, or for the text of a problem. */
 const RESULT_OVERHEAD_BYTES = 500;
 const ITEMS_MAX = 5_000;
@@ -95,29 +97,20 @@ export class ReportBox<Lock extends HeldLock<unknown>> {
     this.#unsentOf(lock.partition).locks.push(lock);
   }
 
-  /** Hands what waits to the links of its leaders. Returns true if results have filled a message. */
-  send(linkOf: (partition: number) => WorkLink | undefined, nowMs: number): boolean {
-    let leftBytes = MESSAGE_RESULT_BYTES;
+  /** Hands what waits to the links of its leaders. */
+  send(linkOf: (partition: number) => WorkLink | undefined, nowMs: number): void {
     for (const [partition, unsent] of this.#unsent) {
       const link = linkOf(partition);
       if (link === undefined || link === unsent.failedAt) continue;
-      if (this.#sent.size >= REPORTS_MAX) return false;
-      const hasResults = this.#resultBytes > 0;
-      const last = hasResults
-        ? unsent.jobs.findIndex((job) => (leftBytes -= resultBytesOf(job)) < 0)
-        : -1;
-      const runs = runsOf(unsent.jobs.splice(0, Math.min(last + 1 || Infinity, ITEMS_MAX)));
-      const locks = unsent.locks.splice(0, ITEMS_MAX);
+      if (this.#sent.size >= REPORTS_MAX) return;
+      if (this.#resultBytes > 0) this.#sendWithResults({ link, partition, sentMs: nowMs }, unsent);
+      else {
+        const runs = runsOf(unsent.jobs.splice(0, ITEMS_MAX));
+        const locks = unsent.locks.splice(0, ITEMS_MAX);
+        this.#post({ link, partition, runs, locks, sentMs: nowMs, resultBytes: 0 });
+      }
       if (unsent.jobs.length + unsent.locks.length === 0) this.#unsent.delete(partition);
-      const report = { link, partition, runs, locks, sentMs: nowMs };
-      if (hasResults && locks.length > 0 && runs.length > 0) {
-        // Results go to another partition, whose election must not hold up the renewals.
-        this.#post({ ...report, runs: [] });
-        this.#post({ ...report, locks: [] });
-      } else this.#post(report);
-      if (leftBytes < 0) return true;
     }
-    return false;
   }
 
   onReceipt({ id, refused, endedTokens, error }: WorkReceipt, nowMs: number): void {
@@ -170,6 +163,26 @@ export class ReportBox<Lock extends HeldLock<unknown>> {
         job.answer = undefined;
       }
     }
+  }
+
+  /** Too many results at once would all time out together, so the rest wait and keep their locks. */
+  #sendWithResults(to: Pick<Report<Lock>, "link" | "partition" | "sentMs">, unsent: Unsent<Lock>) {
+    let roomBytes = SENT_RESULT_BYTES;
+    for (const sent of this.#sent.values())
+      if (sent.link === to.link) roomBytes -= sent.resultBytes;
+    let [count, resultBytes] = [0, 0];
+    for (const job of unsent.jobs) {
+      if (resultBytes < roomBytes && count < ITEMS_MAX) {
+        count++;
+        resultBytes += resultBytesOf(job);
+      } else if (job.lock.keepsResults && job.lock.needsRenewal(to.sentMs)) {
+        this.renew(job.lock as Lock);
+      }
+    }
+    const [jobs, locks] = [unsent.jobs.splice(0, count), unsent.locks.splice(0, ITEMS_MAX)];
+    // Results go to another partition, whose election must not hold up the renewals.
+    if (locks.length > 0) this.#post({ ...to, runs: [], locks, resultBytes: 0 });
+    if (count > 0) this.#post({ ...to, runs: runsOf(jobs), locks: [], resultBytes });
   }
 
   #post(report: Report<Lock>): void {
