@@ -64,6 +64,8 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
   readonly #name: QueueName;
   readonly #serdes: ConsumerSerdes<Key, Value>;
   readonly #keySerde: Serializer<Key> | undefined;
+  /** Waits end when this closes. */
+  readonly #scope: Scope;
   readonly #polls = new Set<OutcomePoll>();
   #finding: Promise<WireQueue> | undefined;
 
@@ -72,17 +74,13 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
     cluster: Cluster,
     name: QueueName,
     serdes: ConsumerSerdes<Key, Value>,
-    keySerde?: Serializer<Key>,
+    { keySerde, scope }: { keySerde?: Serializer<Key> | undefined; scope?: Scope } = {},
   ) {
     this.#cluster = cluster;
     this.#name = name;
     this.#serdes = serdes;
     this.#keySerde = keySerde;
-  }
-
-  /** @internal Waits end when this closes. */
-  protected get waitScope(): Scope {
-    return this.#cluster.scope;
+    this.#scope = scope ?? cluster.scope;
   }
 
   /**
@@ -170,7 +168,7 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
    * pass a `signal`. Rejects with QUEUE_NOT_FOUND if the queue is deleted.
    */
   async wait(job: JobPlace | string, options: AdminCallOptions = {}): Promise<EndedJob> {
-    const [cluster, scope] = [this.#cluster, this.waitScope];
+    const [cluster, scope] = [this.#cluster, this.#scope];
     const { signal } = takeOptions(WAIT_OPTIONS, options, cluster.environment.logger);
     const reference = checkReference(job);
     if (!("place" in reference)) {

@@ -86,7 +86,8 @@ export class Queue<
   /** @internal */
   constructor(cluster: Cluster, options: QueueOptions<Key, Value>) {
     const { name, topic, key, value } = options;
-    super(cluster, { name, topic }, { key, value }, key);
+    const scope = cluster.scope.droppableChild("queue");
+    super(cluster, { name, topic }, { key, value }, { keySerde: key, scope });
     const { logger } = cluster.environment;
     const producer = takeOptions(PRODUCER_OPTIONS, options.producer ?? {}, logger);
     if ((producer as ProducerOptions).transactionalId !== undefined) {
@@ -104,7 +105,7 @@ export class Queue<
     // The client closes only queues that are still in memory, and has to flush their jobs.
     this.#sender.producer.holder = this;
     this.#schedules = new QueueSchedules(cluster, this.#address, this.#sender);
-    this.#scope = cluster.scope.droppableChild("queue");
+    this.#scope = scope;
     this.#resultSerde = options.result;
     this.#results = new QueueResults(cluster, this.#scope, this.#address, options.result ?? json());
   }
@@ -112,11 +113,6 @@ export class Queue<
   /** Resolves when this object has closed, for any reason. */
   get closed(): Promise<void> {
     return this.#sender.producer.closed;
-  }
-
-  /** @internal */
-  protected override get waitScope(): Scope {
-    return this.#scope;
   }
 
   /** Adds a job, and resolves once it is stored. You can pass the result to `get` and `cancel`. */
