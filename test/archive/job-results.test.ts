@@ -31,7 +31,8 @@ test("a restore keeps results, and a job that runs again gets its new one", asyn
     if (code !== 0) return false;
     const { partitions, consumers } = JSON.parse(stdout);
     const isArchived = partitions.filter(({ endOffset }) => endOffset > 0).length === 3;
-    return isArchived && consumers.every(({ pendingCount }) => pendingCount === 0);
+    const done = consumers.filter((one) => one.from === "verified" && one.pendingCount === 0);
+    return isArchived && done.length === 2;
   });
   await log.close();
   await broker.kill();

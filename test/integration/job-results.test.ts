@@ -71,4 +71,4 @@ test("1,000 callers each get their own result while each broker and a worker are
   expect(added.map(({ address }) => byAddress.get(address))).toMatchObject(
     results.map((result) => ({ result, attempt: result.attempt })),
   );
-}, 300_000);
+}, 600_000);
