@@ -5,19 +5,24 @@ import { connect } from "@stratalog/client";
 import { expect, onTestFinished, test } from "vitest";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
-const PATIENT = { timeout: 120_000, interval: 5 };
+const PATIENT = { timeout: 120_000, interval: 20 };
 const [CALLERS, WAVE] = [1_000, 200];
 
 /** It holds each job until its parent has allowed that number, so every kill meets running jobs. */
 const WORKER = `
 const { setTimeout: sleep } = require("node:timers/promises");
 let allowed = 0;
-process.on("message", (count) => (allowed = count)).on("disconnect", () => process.exit());
-require("@stratalog/client").connect({ brokers: process.argv.slice(1) }).queue({ name: "squares" }).work({
+const held = [];
+process.on("disconnect", () => process.exit()).on("message", (count) => {
+  allowed = count;
+  for (const wake of held.splice(0)) wake();
+});
+const log = require("@stratalog/client").connect({ brokers: process.argv.slice(1) });
+log.queue({ name: "squares" }).work({
   concurrency: ${CALLERS * 0.6},
   async handler(job) {
     const n = job.json();
-    while (n >= allowed) await sleep(100);
+    while (n >= allowed) await new Promise((wake) => held.push(wake));
     await sleep(2 * (n % ${WAVE}));
     return { square: n * n, attempt: job.attempt, pid: process.pid };
   },
