@@ -1,15 +1,19 @@
 import type { FinishingJob, JobResult } from "@stratalog/queues";
-import type { JobAddress } from "../queues/job-query.ts";
+
+interface OfJob {
+  readonly partition: number;
+  readonly offset: number;
+}
 
 /** An attempt that has reported success. It counts only if its job has then become done. */
-export interface ResultEntry extends JobAddress, Omit<FinishingJob, "result">, JobResult {
+export interface ResultEntry extends OfJob, Omit<FinishingJob, "result">, JobResult {
   /** The term in which the job's leader got the report. */
   readonly term: number;
   readonly finishedMs: number;
 }
 
 /** Where the log has an entry of a job. */
-export interface ResultPlace extends JobAddress {
+export interface ResultPlace extends OfJob {
   readonly position: number;
   readonly finishedMs: number;
 }
@@ -24,7 +28,7 @@ export interface ResultLog {
   list(page: ResultPage): Promise<readonly ResultPlace[]>;
 }
 
-export interface ResultQuery extends JobAddress {
+export interface ResultQuery extends OfJob {
   /** Finds the entry only if it is here, so that a list has each job once. */
   readonly position?: number | undefined;
 }
