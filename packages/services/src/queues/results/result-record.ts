@@ -38,8 +38,8 @@ export function resultEntryOf({ offset, value, headers }: RecordView): ResultEnt
 
 /**
  * Whether `entry` is of a later attempt than `other`. No attempt follows the one that succeeded,
- * but the entry of an earlier one may reach the log later. Offsets and tokens repeat after a restore
- * or a recovery. Terms do not, so they are compared first.
+ * but the entry of an earlier one may reach the log later. Offsets and tokens repeat after a
+ * restore or a recovery. Terms do not, so they are compared first.
  */
 export function outranks(entry: ResultEntry, other: ResultEntry): boolean {
   return entry.term === other.term ? entry.token > other.token : entry.term > other.term;
