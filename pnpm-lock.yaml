@@ -1139,9 +1139,6 @@ importers:
       '@stratalog/partition':
         specifier: workspace:*
         version: link:../partition
-      '@stratalog/queues':
-        specifier: workspace:*
-        version: link:../queues
       '@stratalog/raft-host':
         specifier: workspace:*
         version: link:../raft-host

@@ -115,7 +115,7 @@ export const SUITES: readonly MutantSuite[] = [
   {
     name: "queues",
     planted: PLANTED_IN_QUEUES,
-    dependsOn: [...packages("partition", "queues", "simulator"), "lab/mutants"],
+    dependsOn: ["packages", "test/kit/simulation", "lab/mutants"],
     checks: [
       ["tsx", "-C", "@stratalog/source", "lab/mutants/queues-check.ts"],
       check("queues/src/io/queue-part"),

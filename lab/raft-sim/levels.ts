@@ -6,7 +6,6 @@ import {
   runArchiveSimulation,
   runCoreSimulation,
   runPartitionSimulation,
-  runQueueSimulation,
   runRaftSimulation,
 } from "@stratalog/simulator";
 
@@ -106,26 +105,6 @@ class CoverageSums {
   }
 }
 
-function queueLevel(): SimulationLevel {
-  const sums = new CoverageSums();
-  const { dependsOn, chunkSeeds } = partitionLevel(false);
-  return {
-    name: "queues",
-    flags: " --level queues",
-    chunkSeeds,
-    dependsOn: [...dependsOn, "packages/queues/src", "packages/simulator/src/queues"],
-    run: async (seed) => {
-      const { covered, eventCount, simulatedMs, digest, faults } = await runQueueSimulation(seed);
-      sums.add(covered);
-      return (
-        `seed ${seed}: ${eventCount} events, ${(simulatedMs / 1000).toFixed(1)} s simulated, ` +
-        `${covered.get("job")} jobs, ${covered.get("done")} done, ${digest} (${faults.join(" ")})`
-      );
-    },
-    covered: () => sums.lines(),
-  };
-}
-
 function archiveLevel(): SimulationLevel {
   const sums = new CoverageSums();
   const { dependsOn, chunkSeeds } = partitionLevel(false);
@@ -150,6 +129,10 @@ function archiveLevel(): SimulationLevel {
 
 /** Whole brokers take a second to load, which the other levels need not pay. */
 const BROKER_LEVELS = {
+  queues: {
+    shown: ["job", "done", "leader elected"],
+    load: async () => (await import("../../test/kit/simulation/queues/queue-run.ts")).runQueues,
+  },
   transactions: {
     shown: ["committed", "aborted", "unknown"],
     load: async () =>
@@ -208,7 +191,6 @@ export function levelOf(options: {
   if (name === "core" && !isLogStore) return core;
   if (name === "partition" && !isLogStore) return partitionLevel(changesMembers);
   if (name === "compaction" && !isLogStore) return compaction;
-  if (name === "queues" && !isLogStore) return queueLevel();
   if (name === "archive" && !isLogStore) return archiveLevel();
   if (name in BROKER_LEVELS && !isLogStore) return brokerLevel(name as keyof typeof BROKER_LEVELS);
   throw new RangeError(

@@ -12,7 +12,6 @@ import {
   runArchiveSimulation,
   runCoreSimulation,
   runPartitionSimulation,
-  runQueueSimulation,
   runRaftSimulation,
 } from "@stratalog/simulator";
 import { describe, expect, it } from "vitest";
@@ -20,6 +19,7 @@ import { runClocks } from "../kit/simulation/clocks/clock-run.ts";
 import { runClusterHistory } from "../kit/simulation/cluster-history.ts";
 import { runFollowers } from "../kit/simulation/followers/follower-run.ts";
 import { MOVE_FAULTS, MOVE_STEPS, runMoveCell } from "../kit/simulation/move-faults.ts";
+import { runQueues } from "../kit/simulation/queues/queue-run.ts";
 import { runRollback } from "../kit/simulation/rollback/rollback-run.ts";
 import { runStreams } from "../kit/simulation/streams/stream-run.ts";
 import { runTransfers } from "../kit/simulation/streams/transfer-run.ts";
@@ -36,7 +36,7 @@ describe(`a simulation keeps its rules (seed ${seed})`, () => {
     ["a partition", () => runPartitionSimulation({ seed })],
     ["a partition that moves", () => runPartitionSimulation({ seed, changesMembers: true })],
     ["a compacted partition", () => runPartitionSimulation({ seed, compacts: true })],
-    ["queues", () => runQueueSimulation(seed)],
+    ["queues", () => runQueues(seed)],
     ["the archive", () => runArchiveSimulation(seed)],
     ["transactions", () => runTransactions(seed)],
     ["streams", () => runStreams(seed)],

@@ -27,6 +27,7 @@ import { type FileSystem, NodeFileSystem, sieveOn, type Sieve } from "@stratalog
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import type { ObjectStore } from "@stratalog/object-store";
 import { type PeerLink, type TcpLimits, TcpPeerLink } from "@stratalog/raft-host";
+import type { partitionOpener } from "@stratalog/replicas";
 import type { Registry } from "@stratalog/schemas";
 import { httpRegistry, type RegistryAccess } from "@stratalog/schemas/http";
 import type { BatchRecoder, TokenIssuer } from "@stratalog/services";
@@ -116,6 +117,10 @@ export interface Environment {
   readTextFile(path: string, what: string): string;
   /** Creates what checks OAuth tokens. Throws INVALID_CONFIG for an unusable file of keys. */
   openTokenIssuer(config: OAuthConfig): TokenIssuer;
+  /** Lets a simulation observe the replicas of partitions, and give them small limits. */
+  readonly wrapPartitions?:
+    | ((opener: typeof partitionOpener) => typeof partitionOpener)
+    | undefined;
   /** Adds metrics of the process. Returns a function that stops measuring. */
   measureProcess(metrics: BrokerMetrics): () => void;
   /**

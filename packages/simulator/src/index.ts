@@ -1,6 +1,6 @@
 export { SimKernel } from "./kernel/sim-kernel.ts";
 export { SimNode } from "./kernel/sim-node.ts";
-export { Dice } from "./queues/dice.ts";
+export { Dice } from "./kernel/dice.ts";
 export { SimNetwork } from "./network/sim-network.ts";
 export { SimPeerLink } from "./network/sim-peer-link.ts";
 export { type RaftSimulationReport, runRaftSimulation } from "./raft/raft-simulation.ts";
@@ -8,7 +8,6 @@ export {
   type PartitionSimulationReport,
   runPartitionSimulation,
 } from "./partition/partition-simulation.ts";
-export { type QueueSimulationReport, runQueueSimulation } from "./queues/queue-simulation.ts";
 export {
   type ArchiveSimulationReport,
   runArchiveSimulation,

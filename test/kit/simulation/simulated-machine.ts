@@ -86,6 +86,7 @@ export class SimulatedMachine {
   hasTinyFiles = true;
   /** When its key indexes write a run, from the next start on. */
   indexLimits: RunMaker["limits"];
+  wrapPartitions: Environment["wrapPartitions"];
   /** The texts of the files that settings name, by path. */
   readonly textFiles = new Map<string, string>();
   /** What its `remote.storage.url` leads to. */
@@ -178,6 +179,7 @@ export class SimulatedMachine {
       fileSystem: disk.fileSystem,
       logger: this.#logger(),
       featureLevels: this.featureLevels,
+      wrapPartitions: this.wrapPartitions,
       openKeyValueStore: () => disk.openKeyValueStore(),
       openPeerLink: () => {
         this.#link = new SimPeerLink(this.#network, node);

@@ -84,7 +84,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const cleaner = openCleaner(parts);
   const queues = hostQueues(parts, census);
   const archive = hostArchive(parts, coordinator, (): ReplicaRegistry => replicas);
-  const clients = partitionOpener({
+  const clients = (environment.wrapPartitions?.(partitionOpener) ?? partitionOpener)({
     clock,
     deadlines,
     keyValue,

@@ -53,6 +53,7 @@ export interface PartitionOpenerOptions {
   readonly keyValue: KeyValueStore;
   readonly logger: Logger;
   readonly defaults: LogDefaults;
+  readonly limits?: PartitionReplicaOptions["limits"];
   /** Whether the disks of these replicas can take more records, or are busy or full. */
   readonly pressure: (replicas: readonly ReplicaIdentity[]) => StoragePressure;
   /** The cluster's feature level now. */
@@ -142,7 +143,7 @@ function fixedOptions(
   options: PartitionOpenerOptions,
   { topic, partition: { group, partition }, log }: Parameters<ReplicaOpener>[0],
 ): Omit<PartitionReplicaOptions, "config"> {
-  const { clock, deadlines, keyValue, logger, featureLevel } = options;
+  const { clock, deadlines, keyValue, logger, featureLevel, limits = {} } = options;
   return {
     topic: topic.name,
     partition,
@@ -150,6 +151,7 @@ function fixedOptions(
     clock,
     deadlines,
     logger,
+    limits,
     compressions: () => (featureLevel() >= LEVEL.kafkaClients ? COMPRESSIONS : FIRST_COMPRESSIONS),
     recordsMax: () =>
       featureLevel() >= LEVEL.largeBatches ? STORED_RECORDS_MAX : BATCH_RECORDS_MAX,

@@ -1,5 +1,5 @@
 import { unreachable } from "@stratalog/base";
-import { Dice } from "../queues/dice.ts";
+import { Dice } from "../kernel/dice.ts";
 import type { ArchiveRun } from "./archive-run.ts";
 import type { Order } from "./archive-shape.ts";
 

@@ -3,7 +3,7 @@ import { MemoryObjectStore } from "@stratalog/object-store";
 import type { SimKernel } from "../kernel/sim-kernel.ts";
 import { PartitionCluster } from "../partition/partition-cluster.ts";
 import type { PartitionMember } from "../partition/partition-process.ts";
-import { Dice } from "../queues/dice.ts";
+import { Dice } from "../kernel/dice.ts";
 import { FaultPlan } from "../raft/fault-plan.ts";
 import { ArchiveReplicas, type Served } from "./archive-replicas.ts";
 import type { ArchiveShape } from "./archive-shape.ts";

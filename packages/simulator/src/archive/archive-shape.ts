@@ -1,6 +1,6 @@
 import type { ArchiveLimits, ArchiveSettings } from "@stratalog/archive";
 import type { RetentionPolicy } from "@stratalog/partition";
-import type { Dice } from "../queues/dice.ts";
+import type { Dice } from "../kernel/dice.ts";
 
 /** What an operator may do during a run. */
 export type Order = "delete" | "switch" | "pause" | "drop index" | "new id" | "take over";

@@ -1,7 +1,7 @@
 import { SimKernel } from "../kernel/sim-kernel.ts";
 import { MemberChanges } from "../members/member-changes.ts";
 import { StoragePressure } from "../partition/storage-pressure.ts";
-import { Dice } from "../queues/dice.ts";
+import { Dice } from "../kernel/dice.ts";
 import { SimulationFailure } from "../raft/simulation-failure.ts";
 import { must } from "../raft/violation.ts";
 import { ArchiveOperator } from "./archive-operator.ts";

@@ -1,7 +1,7 @@
 import { deferred } from "@stratalog/base";
 import { type KeyedRecord, keyedRecords } from "@stratalog/log-store/testing";
 import type { FetchResult } from "@stratalog/partition";
-import { Dice } from "../queues/dice.ts";
+import { Dice } from "../kernel/dice.ts";
 import { must } from "../raft/violation.ts";
 import type { Served } from "./archive-replicas.ts";
 import type { ArchiveRun, Outcome } from "./archive-run.ts";

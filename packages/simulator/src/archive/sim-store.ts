@@ -3,7 +3,7 @@ import { MemoryObjectStore, type ObjectStore } from "@stratalog/object-store";
 import { FlakyObjectStore, STORE_FAULTS } from "@stratalog/object-store/testing";
 import type { SimKernel } from "../kernel/sim-kernel.ts";
 import { SimNode } from "../kernel/sim-node.ts";
-import { Dice } from "../queues/dice.ts";
+import { Dice } from "../kernel/dice.ts";
 
 const TIMES = { latencyMs: 20, slowMs: 500, deadlineMs: 600, lateMs: 2_500, lateListingMs: 1_500 };
 /** So long after its last fault the store may still apply a call. */

@@ -1,7 +1,7 @@
 import { encodeUtf8, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
 import { keyedRecords } from "@stratalog/log-store/testing";
 import { BatchBuilder } from "@stratalog/record-batch";
-import { Dice } from "../queues/dice.ts";
+import { Dice } from "../kernel/dice.ts";
 import type { ArchiveRun } from "./archive-run.ts";
 
 const TIMEOUT_MS = 500;

@@ -60,8 +60,6 @@ export class PartitionCluster implements ChangingCluster<PartitionMember>, Parti
     ["stop", (member: PartitionMember) => this.#stop(member)],
     ["failed-call", (member: PartitionMember) => member.disk.failSoon()],
   ]);
-  /** Called when a replica has won an election, before it has committed its first entry. */
-  onElected: ((member: PartitionMember) => void) | undefined;
   readonly fault: PlantedFault | undefined;
   readonly compaction: SimCompaction | undefined;
   readonly extension: ReplicaExtension | undefined;
@@ -178,7 +176,6 @@ export class PartitionCluster implements ChangingCluster<PartitionMember>, Parti
     this.count("leader elected");
     this.#wire.checkLeader(PARTITION_GROUP, term, self);
     this.#commits.checkLeader(self, term, this.#logOf(member));
-    this.onElected?.(member);
   }
 
   /** Compares the logs of all replicas. */

@@ -49,7 +49,7 @@ interface Exchange {
   readonly hangUp?: () => void;
 }
 
-const STEP_SERVICES = new Set<string>(["TransactionService", "StreamService"]);
+const STEP_SERVICES = ["TransactionService", "StreamService"] as const;
 const LATENCY_MS_MAX = 1.5;
 const IGNORED = { onMessage: () => {}, onEnd: () => {} };
 
@@ -70,8 +70,11 @@ export class ClientNetwork {
   readonly #world: World;
   readonly #lines = new WeakMap<Services, Line>();
   readonly #open = new Set<Exchange>();
+  readonly #stepServices: readonly ServiceName[];
 
-  constructor(world: World) {
+  /** The calls of `stepServices` may arrive late, or lose their answers. */
+  constructor(world: World, stepServices: readonly ServiceName[] = STEP_SERVICES) {
+    this.#stepServices = stepServices;
     this.#world = world;
     this.late = new LateDeliveries(world);
   }
@@ -83,7 +86,7 @@ export class ClientNetwork {
       call: (service, method, request, { timeoutMs, signal }) => {
         const name = String(method);
         const call: Call = {
-          step: STEP_SERVICES.has(service) && !name.startsWith("find") ? name : undefined,
+          step: this.#stepServices.includes(service) && !name.startsWith("find") ? name : undefined,
           countsLateAs: "late call of a client",
           send: (line) => line.connection.call(service, name, request, { timeoutMs }),
           timeoutMs,
@@ -122,6 +125,11 @@ export class ClientNetwork {
 
   loseClient(node: SimNode): void {
     for (const { caller, hangUp } of this.#open) if (caller.node === node) hangUp?.();
+  }
+
+  /** Breaks the streams to a broker that goes on running. */
+  breakStreams(id: number): void {
+    for (const { broker, hangUp } of this.#open) if (broker === id) hangUp?.();
   }
 
   #lineTo(broker: number): Line | undefined {

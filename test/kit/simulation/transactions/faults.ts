@@ -144,10 +144,10 @@ export class Faults {
     return [...kinds.filter((kind) => !OF_TRANSACTIONS.has(kind)), ...own, ...own];
   }
 
-  #last(end: () => void): void {
+  #last(end: () => void, outageMsMax = OUTAGE_MS_MAX): void {
     const cure = (): void => void (this.#cures.delete(cure) && end());
     this.#cures.add(cure);
-    this.#world.kernel.schedule(this.#world.dice.below(OUTAGE_MS_MAX), cure);
+    this.#world.kernel.schedule(this.#world.dice.below(outageMsMax), cure);
   }
 
   #stop(id: number): void {
@@ -156,10 +156,10 @@ export class Faults {
   }
 
   /** Cuts the power of a broker, which starts again after a while. */
-  crash(id: number): void {
+  crash(id: number, outageMsMax?: number): void {
     if (this.#world.cluster.machine(id).node.state === "down") return;
     this.#stop(id);
-    this.#last(() => this.#world.cluster.launch(id));
+    this.#last(() => this.#world.cluster.launch(id), outageMsMax);
   }
 
   #others(id: number): readonly number[] {

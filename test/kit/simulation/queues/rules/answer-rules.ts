@@ -1,10 +1,11 @@
+import type { Job } from "@stratalog/client";
 import type { RefusedRange, Settlement, TakenJobs, TakeRequest } from "@stratalog/queues";
 import { isSparse } from "@stratalog/record-batch";
-import { must } from "../raft/violation.ts";
+import { must } from "@stratalog/simulator";
 import type { JobLedger } from "./job-ledger.ts";
-import { endingOf } from "./ledger-queue.ts";
+import { endingOf, type HandlerStart } from "./ledger-queue.ts";
 import { isHeldBy, offsetsOf } from "./lock-ledger.ts";
-import { jobIdsOf, type SimJob } from "./sim-job.ts";
+import { jobIdsOf, type SimJob } from "../sim-job.ts";
 
 /** Compares each answer of a broker with the committed log, at the moment of the answer. */
 export class AnswerRules {
@@ -17,9 +18,9 @@ export class AnswerRules {
     this.#jobs = jobs;
   }
 
-  onAcknowledged(baseOffset: number, made: readonly SimJob[]): void {
-    for (const [at, job] of made.entries()) this.#acknowledged.set(baseOffset + at, job);
-    this.acknowledgedOffset = Math.max(this.acknowledgedOffset, baseOffset + made.length);
+  onAcknowledged(offset: number, made: SimJob): void {
+    this.#acknowledged.set(offset, made);
+    this.acknowledgedOffset = Math.max(this.acknowledgedOffset, offset + 1);
   }
 
   /** A producer is answered before the batch is applied, so this waits for the run's end. */
@@ -50,6 +51,24 @@ export class AnswerRules {
     const wanted = offsets.toSorted((a, b) => a - b).map((at) => [at, stored[at]?.id]);
     must(sent === wanted.join(" "), `a worker gets the records of its jobs: ${token} has ${sent}`);
     coverage.add("batch cut", taken.batches.filter((batch) => isSparse(batch, 0)).length);
+  }
+
+  /** The SDK has called a handler. */
+  checkStarted(job: Job): HandlerStart {
+    const [{ token }, offset] = [job, Number(job.offset)];
+    const what = `offset ${offset} under ${token}`;
+    const lock = this.#jobs.lockOf(token);
+    must(lock?.attempts.get(offset) === job.attempt, `a handler's job was locked for it: ${what}`);
+    const hasRecord = this.#jobs.stored[offset]?.id === Number(job.text());
+    must(hasRecord, `a handler gets the record of its job: ${what}`);
+    const start = { token, isGivenBack: false };
+    const starts = lock.onlyAttempts.get(offset);
+    if (starts === undefined) return start;
+    const other = starts.find(({ isGivenBack }) => !isGivenBack)?.token;
+    must(other === undefined, `a job with one attempt never starts twice: ${what} and ${other}`);
+    starts.push(start);
+    this.#jobs.coverage.add("only attempt started");
+    return start;
   }
 
   /** `settlement` is of one job; `reason` is undefined when the broker has accepted it. */

@@ -1,7 +1,7 @@
 import type { JobStart, QueueDefinition, Settlement } from "@stratalog/queues";
 import type { RunState } from "@stratalog/queues/testing";
-import { hashGroupOf } from "./options/colliding-keys.ts";
-import type { SimJob } from "./sim-job.ts";
+import { hashGroupOf } from "../colliding-keys.ts";
+import type { SimJob } from "../sim-job.ts";
 
 /** The ledger knows a folded job as a delayed one. */
 type LedgerJobState = Exclude<RunState, "folded">;
@@ -18,6 +18,8 @@ export interface LedgerJob {
   isAlone: boolean;
   /** No worker may get it before this time. */
   dueMs: number;
+  /** Its handlers' runs since it was added or revived. */
+  starts: HandlerStart[];
   isRevived: boolean;
   /** It was replaced while it was locked or dead, and must never wait again. */
   isSuperseded?: boolean;
@@ -25,6 +27,13 @@ export interface LedgerJob {
   isAborted?: boolean;
   /** Its present lock, or its last one. */
   lock: LedgerLock | undefined;
+}
+
+/** One run of a handler. */
+export interface HandlerStart {
+  readonly token: number;
+  /** The application has asked for another run, by releasing the job or closing the worker. */
+  isGivenBack: boolean;
 }
 
 /** One take in the log. */
@@ -36,6 +45,8 @@ export interface LedgerLock {
   readonly start: JobStart | undefined;
   /** The attempt of each job, by offset. */
   readonly attempts: ReadonlyMap<number, number>;
+  /** The `starts` of the jobs that have only one attempt, by offset. */
+  readonly onlyAttempts: ReadonlyMap<number, HandlerStart[]>;
   /** By offset. */
   readonly endings: Map<number, LockEnding>;
 }
@@ -78,7 +89,15 @@ export class LedgerQueue {
   add(offset: number, made: SimJob): void {
     const dueMs = made.hasBadHeader ? 0 : (made.dueMs ?? 0);
     const fresh = { state: "unseen", failedCount: 0, isRevived: false, lock: undefined } as const;
-    this.jobs.set(offset, { offset, made, dueMs, ...fresh, crashCount: 0, isAlone: false });
+    this.jobs.set(offset, {
+      offset,
+      made,
+      dueMs,
+      ...fresh,
+      crashCount: 0,
+      isAlone: false,
+      starts: [],
+    });
   }
 
   /** A job's own settings override the queue's. */

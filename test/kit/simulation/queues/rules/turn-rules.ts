@@ -1,5 +1,5 @@
-import { must } from "../raft/violation.ts";
-import type { Coverage } from "./coverage.ts";
+import { must } from "@stratalog/simulator";
+import type { QueueCoverage } from "../coverage.ts";
 import type { LedgerJob, LedgerQueue } from "./ledger-queue.ts";
 
 /** Jobs that may go ahead of the oldest one before it is that one's turn. */
@@ -7,13 +7,13 @@ const OVERTAKINGS_MAX = 15;
 
 /** Checks whose turn it was in each take of one queue: by key, by priority and by age. */
 export class TurnRules {
-  readonly #coverage: Coverage;
+  readonly #coverage: QueueCoverage;
   #term = 0;
   #overtakingCount = 0;
   /** Jobs that went out since the last one that went before a more urgent one. */
   #urgentCount = 0;
 
-  constructor(coverage: Coverage) {
+  constructor(coverage: QueueCoverage) {
     this.#coverage = coverage;
   }
 

@@ -7,15 +7,15 @@ import {
   readChanges,
 } from "@stratalog/queues/testing";
 import type { Frame } from "@stratalog/raft-host";
-import { must } from "../raft/violation.ts";
+import { must } from "@stratalog/simulator";
 import { type ChangeContext, ChangeRules } from "./change-rules.ts";
-import type { Coverage } from "./coverage.ts";
+import type { QueueCoverage } from "../coverage.ts";
 import type { LeaderClocks } from "./leader-clocks.ts";
 import { type LedgerLock, LedgerQueue } from "./ledger-queue.ts";
 import type { LockLedger } from "./lock-ledger.ts";
-import type { OptionRules } from "./options/option-rules.ts";
+import type { OptionRules } from "./option-rules.ts";
 import type { RequestBook } from "./request-book.ts";
-import { jobIdsOf, type SimJob } from "./sim-job.ts";
+import { jobIdsOf, type SimJob } from "../sim-job.ts";
 import type { TopicHistory } from "./topic-history.ts";
 
 export interface JobLedgerOptions
@@ -32,6 +32,7 @@ export interface JobLedgerOptions
   > {
   readonly topic: TopicHistory;
   readonly hasRetention: boolean;
+  readonly removesDone: boolean;
 }
 
 /** The queues after one of their commands. */
@@ -49,7 +50,7 @@ export class JobLedger implements ChangeContext {
   readonly requests: RequestBook;
   readonly clocks: LeaderClocks;
   readonly locks: LockLedger;
-  readonly coverage: Coverage;
+  readonly coverage: QueueCoverage;
   readonly optionRules: OptionRules;
   readonly hasRoom: boolean;
   readonly lookAheadMax: number;
@@ -98,6 +99,10 @@ export class JobLedger implements ChangeContext {
     return this.#pasts.get(queue)?.locks ?? [];
   }
 
+  lockOf(token: number): LedgerLock | undefined {
+    return [...this.#pasts.values()].flatMap(({ locks }) => locks).find((l) => l.token === token);
+  }
+
   tokensHeldBy(queue: number, worker: string): readonly number[] {
     const locks =
       this.queueOf(queue)
@@ -119,6 +124,7 @@ export class JobLedger implements ChangeContext {
 
   commit(frame: Frame): void {
     if (frame.index <= this.lastIndex) return;
+    must(frame.index === this.lastIndex + 1, `entries commit without a gap: ${frame.index}`);
     this.lastIndex = frame.index;
     this.lastTerm = frame.term;
     if (frame.kind === "data") this.#store(frame.payload, frame.baseOffset);
@@ -195,7 +201,7 @@ export class JobLedger implements ChangeContext {
     const command = decodePartitionCommand(payload);
     must(command.ok, "every command can be read");
     const { offset } = command.value;
-    const { topic, hasRetention } = this.#options;
+    const { topic, hasRetention, removesDone } = this.#options;
     const isDeletion = offset <= this.requests.deletedBelow;
     const goneCount = Math.max(0, offset - this.logStartOffset);
     this.logStartOffset += goneCount;
@@ -210,7 +216,7 @@ export class JobLedger implements ChangeContext {
       );
     }
     must(
-      hasRetention || (topic.newest.removesDone && holders.length > 0),
+      hasRetention || (removesDone && holders.length > 0),
       `records stay unless a queue has done them or retention applies: below ${offset}`,
     );
   }

@@ -1,6 +1,6 @@
 import type { Clock } from "@stratalog/base";
 import type { JobRange, LockHolder, Settlement, TakenJobs } from "@stratalog/queues";
-import { must } from "../raft/violation.ts";
+import { must } from "@stratalog/simulator";
 
 /** A take, at the moment when a broker began to serve it. */
 export interface TakeCall {
@@ -73,7 +73,7 @@ export class LockLedger {
 
   /** A settlement has reached a broker, so its worker has stopped working on these jobs. */
   onSettling(queue: number, settlement: Settlement): void {
-    if (settlement.action === "renew" || settlement.action === "begin") return;
+    if (settlement.action === "begin") return;
     for (const offset of offsetsOf(settlement)) {
       for (const told of this.#locksOf(queue, offset)) {
         if (isHeldBy(settlement.holder, told.token, told.call.worker)) told.offsets.delete(offset);

@@ -1,4 +1,5 @@
 import { decodeUtf8, encodeUtf8, present } from "@stratalog/base";
+import type { ProducerRecord } from "@stratalog/client";
 import {
   ATTEMPTS_HEADER,
   BACKOFF_HEADER,
@@ -7,7 +8,6 @@ import {
   PRIORITY_DEFAULT,
   PRIORITY_HEADER,
   type RecordHeader,
-  type RecordInput,
 } from "@stratalog/record-batch";
 
 /** What a producer meant by a record. The ledgers learn it from here, not from the headers. */
@@ -32,7 +32,7 @@ const BAD_HEADERS: readonly RecordHeader[] = [
 const VALUE_BYTES = 48;
 
 /** The record of a job. */
-export function recordOfJob(job: SimJob, timestampMs: number): RecordInput {
+export function recordOfJob(job: SimJob): Omit<ProducerRecord, "topic"> {
   const { id, key, priority, dueMs, attempts, backoffMs } = job;
   const headers: RecordHeader[] = [];
   if (priority !== PRIORITY_DEFAULT) {
@@ -51,7 +51,7 @@ export function recordOfJob(job: SimJob, timestampMs: number): RecordInput {
   // Of two headers with one name the last counts.
   if (job.hasBadHeader) headers.push(present(BAD_HEADERS[id % BAD_HEADERS.length], "header"));
   const value = encodeUtf8(String(id).padEnd(VALUE_BYTES));
-  return { key: key === undefined ? null : encodeUtf8(key), value, headers, timestampMs };
+  return { key: key === undefined ? null : encodeUtf8(key), value, headers };
 }
 
 /** The offsets of a batch's records, with the ids of their jobs. */

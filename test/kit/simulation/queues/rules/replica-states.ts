@@ -2,7 +2,7 @@ import type { PartitionReplica } from "@stratalog/partition";
 import { decodePartitionSnapshot } from "@stratalog/partition/testing";
 import { QUEUES_PART } from "@stratalog/queues";
 import { type QueueSet, restoreQueues, RUN_STATES } from "@stratalog/queues/testing";
-import { must } from "../raft/violation.ts";
+import { must } from "@stratalog/simulator";
 import type { JobLedger } from "./job-ledger.ts";
 import { digestOfJob } from "./ledger-queue.ts";
 import { offsetsOf } from "./lock-ledger.ts";

@@ -1,5 +1,5 @@
 import type { Clock } from "@stratalog/base";
-import type { PartitionMember } from "../partition/partition-process.ts";
+import { overriding } from "../overriding.ts";
 
 /** Notes what the wall clocks of leaders have shown. */
 export class LeaderClocks {
@@ -9,15 +9,13 @@ export class LeaderClocks {
   isSkewed = false;
 
   /** The clock for a machine's replica. */
-  clockOf(member: PartitionMember): Clock {
-    const { clock } = member.node;
-    return {
-      monotonicMs: () => clock.monotonicMs(),
+  watch(clock: Clock, isLeader: () => boolean): Clock {
+    return overriding(clock, {
       wallMs: () => {
         const nowMs = clock.wallMs();
-        if (member.process?.raft?.role === "leader") this.latestMs = Math.max(this.latestMs, nowMs);
+        if (isLeader()) this.latestMs = Math.max(this.latestMs, nowMs);
         return nowMs;
       },
-    };
+    });
   }
 }

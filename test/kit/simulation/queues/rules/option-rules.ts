@@ -1,10 +1,14 @@
 import { present } from "@stratalog/base";
-import { must } from "../../raft/violation.ts";
-import type { Coverage } from "../coverage.ts";
-import type { LedgerJob, LedgerQueue } from "../ledger-queue.ts";
+import { must } from "@stratalog/simulator";
+import type { LedgerJob, LedgerQueue } from "./ledger-queue.ts";
 import type { SimJob } from "../sim-job.ts";
-import { hashGroupOf } from "./colliding-keys.ts";
-import { type FaultTally, OPTION_FAULTS, type OptionCase } from "./option-coverage.ts";
+import { hashGroupOf } from "../colliding-keys.ts";
+import {
+  type FaultTally,
+  OPTION_FAULTS,
+  type OptionCase,
+  type QueueCoverage,
+} from "../coverage.ts";
 
 /** The rules of unique keys and `maxRunning`. Keys come from the producer, not from the queue. */
 export class OptionRules {
@@ -12,9 +16,9 @@ export class OptionRules {
   readonly #stored: SimJob[] = [];
   readonly #faultsWhenStored: FaultTally[] = [];
   readonly #faults: () => FaultTally;
-  readonly #coverage: Coverage;
+  readonly #coverage: QueueCoverage;
 
-  constructor(faults: () => FaultTally, coverage: Coverage) {
+  constructor(faults: () => FaultTally, coverage: QueueCoverage) {
     this.#faults = faults;
     this.#coverage = coverage;
   }

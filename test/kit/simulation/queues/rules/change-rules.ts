@@ -1,8 +1,8 @@
 import { present } from "@stratalog/base";
 import type { JobRange } from "@stratalog/queues";
 import type { JobChange } from "@stratalog/queues/testing";
-import { must } from "../raft/violation.ts";
-import type { Coverage } from "./coverage.ts";
+import { must } from "@stratalog/simulator";
+import type { QueueCoverage } from "../coverage.ts";
 import type { LeaderClocks } from "./leader-clocks.ts";
 import {
   endingOf,
@@ -12,7 +12,7 @@ import {
   type LockEnding,
 } from "./ledger-queue.ts";
 import { type LockLedger, offsetsOf } from "./lock-ledger.ts";
-import type { OptionRules } from "./options/option-rules.ts";
+import type { OptionRules } from "./option-rules.ts";
 import type { RequestBook, Verdict } from "./request-book.ts";
 import { TurnRules } from "./turn-rules.ts";
 
@@ -21,7 +21,7 @@ export interface ChangeContext {
   readonly requests: RequestBook;
   readonly clocks: LeaderClocks;
   readonly locks: LockLedger;
-  readonly coverage: Coverage;
+  readonly coverage: QueueCoverage;
   readonly optionRules: OptionRules;
   /** At its bound of entries a queue passes over jobs that would need another one. */
   readonly hasRoom: boolean;
@@ -155,6 +155,7 @@ export class ChangeRules {
     if (hasRoom && seesAll) this.#turns.checkPriorities(this.queue, jobs, term);
     else this.#turns.skipTake(jobs.length);
     const attempts = new Map(jobs.map((job) => [job.offset, job.failedCount + 1]));
+    const single = jobs.filter((job) => this.queue.retryOf(job).attempts === 1);
     const lock = {
       token,
       term,
@@ -162,6 +163,7 @@ export class ChangeRules {
       lockMs,
       start,
       attempts,
+      onlyAttempts: new Map(single.map((job) => [job.offset, job.starts])),
       endings: new Map<number, LockEnding>(),
     };
     this.#context.onLocked(this.#number, lock);
@@ -322,6 +324,7 @@ export class ChangeRules {
       failedCount: 0,
       crashCount: 0,
       isRevived: true,
+      starts: [],
       dueMs: 0,
     });
     this.#context.coverage.add("revived");

@@ -1,0 +1,76 @@
+import type { NewQueue } from "@stratalog/client";
+import type { QueueLimits } from "@stratalog/queues";
+import type { Dice } from "@stratalog/simulator";
+
+/** The topic of all queues. It has one partition. */
+export const JOBS_TOPIC = "events";
+
+/** The set-up of one run. */
+export interface QueueShape {
+  readonly names: readonly string[];
+  /** One in so many jobs has a time. */
+  readonly delayRate: number;
+  readonly hasClockJumps: boolean;
+  readonly hasSchedules: boolean;
+  /** Adds unique and colliding keys, `maxRunning`, aborts, and jobs with their own attempts. */
+  readonly hasQueueOptions: boolean;
+  /** The cluster begins at this earlier feature level, and is upgraded during the faults. */
+  readonly firstLevel: number | undefined;
+  readonly limits: Partial<QueueLimits>;
+  /** What the topic keeps of its records. */
+  readonly keeps: "all" | "undone" | "bytes" | "time";
+}
+
+/** Each small limit is in some runs only: all at once would leave a queue little to do. */
+export function drawQueueShape(dice: Dice): QueueShape {
+  const hasFewEntries = dice.oneIn(4);
+  const firstLevel = dice.oneIn(8) ? dice.pick([3, 4]) : undefined;
+  const hasSchedules = firstLevel === undefined && dice.oneIn(3);
+  return {
+    firstLevel,
+    hasSchedules,
+    hasQueueOptions: firstLevel === undefined && !dice.oneIn(3),
+    delayRate: hasFewEntries ? dice.pick([1, 2]) : dice.pick([3, 8, 1000]),
+    names: dice.pick([["a"], ["a"], ["a"], ["a", "b"]]),
+    hasClockJumps: dice.oneIn(hasSchedules ? 2 : 5),
+    keeps: dice.pick(["all", "all", "all", "undone", "undone", "bytes", "time"]),
+    limits: {
+      ...(hasFewEntries && { entriesMax: 3 + dice.below(10) }),
+      ...(dice.oneIn(6) && { locksMax: 1 + dice.below(2) }),
+      ...(dice.oneIn(4) && { lookAheadMax: 1 + dice.below(6) }),
+      ...(dice.oneIn(2) && { stepJobsMax: 1 + dice.below(4) }),
+      // Without a cache, the leader reads every key that it compares from the log.
+      ...(dice.oneIn(2) && { keyCacheBytesMax: 0 }),
+    },
+  };
+}
+
+export function drawTopicConfig(dice: Dice, { keeps }: QueueShape): Record<string, string> {
+  return {
+    ...(keeps === "undone" && { "remove.done": "true" }),
+    ...(keeps === "time" && { "retention.ms": "300" }),
+    ...(keeps === "bytes" && { "retention.bytes": String(1 + dice.below(1500)) }),
+    ...(dice.oneIn(3) && { "hold.max.bytes": String(500 + dice.below(3000)) }),
+  };
+}
+
+export function drawQueue(dice: Dice, { hasQueueOptions }: QueueShape, name: string): NewQueue {
+  const backoffMs = dice.pick([0, 40, 300]);
+  return {
+    name,
+    topic: JOBS_TOPIC,
+    from: dice.oneIn(4) ? "latest" : "earliest",
+    orderBy: dice.pick(["key", "none", "none"]),
+    holdsRecords: !dice.oneIn(4),
+    lockMs: dice.pick([1000, 1000, 1000, 2000]),
+    attempts: dice.pick([1, 1, 2, 3, 5]),
+    backoffMs,
+    maxBackoffMs: backoffMs * dice.pick([1, 4]),
+    ...(hasQueueOptions && drawOptions(dice)),
+  };
+}
+
+function drawOptions(dice: Dice): Partial<NewQueue> {
+  const common = { maxRunning: dice.oneIn(3) ? dice.pick([1, 2, 3]) : undefined };
+  return { ...common, unique: dice.oneIn(2) ? "none" : "key" };
+}
