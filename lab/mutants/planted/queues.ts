@@ -277,4 +277,58 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
     find: "if (!replication.reachesMajority) return;",
     replace: "",
   },
+  {
+    id: "a dead job counts as cancelled once it is removed",
+    path: "packages/queues/src/core/queue-state.ts",
+    find: 'state === "dead" ? "dead" : "cancelled"',
+    replace: '"cancelled"',
+  },
+  {
+    id: "a snapshot forgets which jobs have not succeeded",
+    path: "packages/queues/src/core/queue-snapshot.ts",
+    find: "new OutcomeTable(knownFrom, pages)",
+    replace: "new OutcomeTable(knownFrom)",
+  },
+  {
+    id: "an aborted job counts as done",
+    path: "packages/queues/src/core/queue-state.ts",
+    find: '(run) => this.outcomes?.add(run, "cancelled")',
+    replace: "undefined",
+  },
+  {
+    id: "a wait is forgotten when its long poll ends",
+    path: "packages/client/src/io/queue/outcome-poll.ts",
+    find: "if (number === this.#lastCallNumber) this.#needsCall = true;",
+    replace: "",
+  },
+  {
+    id: "the result of the earliest attempt counts",
+    path: "packages/services/src/queues/results/result-record.ts",
+    find: "entry.token > other.token : entry.term > other.term",
+    replace: "entry.token < other.token : entry.term < other.term",
+  },
+  {
+    id: "a key runs one job more than its limit",
+    path: "packages/queues/src/core/fair/fair-picker.ts",
+    find: "lockedCount < limit",
+    replace: "lockedCount <= limit",
+  },
+  {
+    id: "a crash spares a job that has only one attempt",
+    path: "packages/queues/src/core/crash-blame.ts",
+    find: "if (attempts === 1) return true;",
+    replace: "if (attempts === 1) return false;",
+  },
+  {
+    id: "a worker that reconnects releases the jobs that it is running",
+    path: "packages/client/src/io/queue/job-supply.ts",
+    find: "[...this.locks.jobs(), ...this.#reports.unanswered()]",
+    replace: "[...this.#reports.unanswered()]",
+  },
+  {
+    id: "a paused worker goes on taking jobs",
+    path: "packages/client/src/io/queue/worker.ts",
+    find: "this.#slots.supply.setPaused(true);",
+    replace: "",
+  },
 ];

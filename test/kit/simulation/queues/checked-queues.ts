@@ -56,7 +56,7 @@ class CheckedCalls {
       coverage.add("taken before its record committed", early.length);
       const unique = view.isUniqueByKey === true ? offsets : [];
       for (const offset of unique) jobs.optionRules.checkStarted(offset, acknowledgedOffset);
-      this.#step("take answered");
+      this.#step("take answered", request.worker);
     });
   }
 
@@ -77,7 +77,9 @@ class CheckedCalls {
       locks.onSettling(queue, settlement);
       jobs.requests.onSettling(queue, settlement);
     }
-    this.#step("settle");
+    const done = settlements.find(({ action }) => action === "done");
+    const worker = done && jobs.queueOf(queue)?.jobs.get(done.offset)?.lock?.worker;
+    this.#step(done === undefined ? "settle" : "done", worker);
     return this.#checked(this.#asLeader(this.#at.queues.settle(queue, settlements)), (refused) => {
       for (const { reason, count } of refused) coverage.add(`settlement ${reason}`, count);
       for (const [index, settlement] of settlements.entries()) {
@@ -123,6 +125,7 @@ class CheckedCalls {
     const cancel = () =>
       this.#cancel(queue, job, () => this.#at.queues.cancelJobs(queue, job, options));
     if (options.aborts !== true) return cancel();
+    this.#step("abort", this.#run.jobs.queueOf(queue)?.jobs.get(job)?.lock?.worker);
     const selection = { states: ["locked"], fromOffset: job, endOffset: job + 1 } as const;
     return this.#run.jobs.requests.carryOut({ type: "abort", queue, selection }, cancel);
   }
@@ -201,7 +204,8 @@ class CheckedCalls {
     if (isRenewed) this.#run.locks.onRenewed(token, calledMs);
   }
 
-  #step(name: string): void {
-    this.#run.world.step({ name, brokers: [this.#at.machine.id] });
+  #step(name: string, worker = ""): void {
+    const [client = ""] = worker.split(".");
+    this.#run.world.step({ name, brokers: [this.#at.machine.id], client });
   }
 }

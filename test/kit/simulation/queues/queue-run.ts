@@ -8,6 +8,8 @@ import { ClientSlot } from "../transactions/client-slot.ts";
 import { Ending } from "../transactions/ending.ts";
 import { Faults } from "../transactions/faults.ts";
 import type { TransactionRunReport } from "../transactions/transaction-run.ts";
+import type { Step } from "../transactions/world.ts";
+import { JobCaller } from "./clients/job-caller.ts";
 import { produceJobs } from "./clients/job-producer.ts";
 import { takeOnce } from "./clients/plain-worker.ts";
 import { QueueOperator } from "./clients/queue-operator.ts";
@@ -17,9 +19,11 @@ import { QueueReplicas } from "./queue-replicas.ts";
 import { drawQueue, drawTopicConfig, JOBS_TOPIC } from "./queue-shape.ts";
 import { QueueWorld } from "./queue-world.ts";
 
-const STEPS = ["batch", "take", "take answered", "renew", "settle", "firing"];
+const STEPS = ["batch", "take", "take answered", "renew", "settle", "done", "firing"];
 const TICK_MS = 100;
 const UPGRADE_AT_MS = 1_000;
+/** Once all jobs have ended, every caller has its answer within this time. */
+const LAST_ANSWER_MS = 5_000;
 const LONG_OUTAGE_MS_MAX = 6_000;
 /** Several times as many as the longest run has. */
 const EVENTS_MAX = 300_000;
@@ -68,6 +72,7 @@ class QueueStorm {
         "replaced leader": (machine) => this.#replaceUnnoticed(machine),
       },
     });
+    world.onStep((step) => this.#strikeAtOnce(step));
     world.kernel.onEvent = () => must(world.kernel.eventCount < EVENTS_MAX, "something spins");
   }
 
@@ -88,6 +93,8 @@ class QueueStorm {
     world.spawn(new QueueOperator(run, operator).operate());
     if (dice.oneIn(3)) world.spawn(this.#workPlainly(this.#process("plain")));
     if (shape.firstLevel !== undefined) world.spawn(this.#upgrade(operator));
+    const callers = shape.names.map((name) => new JobCaller(run, this.#process("caller"), name));
+    for (const caller of callers) world.spawn(caller.askDuringFaults());
     this.#faults.aim();
     for (let passedMs = 0; passedMs < world.shape.stormMs; passedMs += TICK_MS) await this.#tick();
     world.isStormy = false;
@@ -100,8 +107,44 @@ class QueueStorm {
     const queues = new QueueEnding(run, this.#replicas, log);
     await ending.reach(() => queues.advance());
     run.answers.checkAcknowledged();
+    await this.#awaitAnswers(callers);
+    for (const caller of callers) caller.askAboutAll();
+    await this.#awaitAnswers(callers);
     // A violation in the last event has only been scheduled so far.
     await cluster.pass(1);
+  }
+
+  async #awaitAnswers(callers: readonly JobCaller[]): Promise<void> {
+    const isAnswered = (): boolean => callers.every(({ open }) => open.size === 0);
+    await this.#run.world.cluster.until(isAnswered, LAST_ANSWER_MS);
+    must(isAnswered(), `every wait ends: ${JSON.stringify(callers.map(({ open }) => [...open]))}`);
+  }
+
+  /** These faults matter only at one moment, which the drawn ones rarely hit. */
+  #strikeAtOnce({ name, brokers: [broker = 0], client }: Step): void {
+    const { world, shape, coverage } = this.#run;
+    if (!world.isStormy) return;
+    const worker = this.#workers.find((each) => each.name === client);
+    const now = (strike: () => void): void => {
+      world.cluster.note(`fault at ${name} (broker ${broker}, ${client})`);
+      world.kernel.schedule(0, strike, { order: "first" });
+    };
+    if (name === "take answered" && world.dice.oneIn(30)) {
+      now(() => this.#network.breakStreams(broker));
+    } else if (name === "take answered" && world.dice.oneIn(25)) {
+      world.kernel.schedule(5, () => worker?.kill());
+    } else if (name === "abort" && world.dice.oneIn(3)) {
+      now(() => worker?.kill());
+    } else if (name === "firing" && world.dice.oneIn(5)) {
+      world.kernel.schedule(world.dice.below(8), () => this.#faults.crash(broker, TICK_MS));
+    } else if (name === "done" && shape.keepsResults && world.dice.oneIn(10)) {
+      // The result is stored, but neither the leader nor the worker can finish its job.
+      coverage.add("crash after a result was stored");
+      now(() => {
+        this.#faults.crash(broker, TICK_MS);
+        worker?.kill();
+      });
+    }
   }
 
   async #startBrokers(): Promise<void> {

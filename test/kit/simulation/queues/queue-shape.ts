@@ -4,6 +4,8 @@ import type { Dice } from "@stratalog/simulator";
 
 /** The topic of all queues. It has one partition. */
 export const JOBS_TOPIC = "events";
+/** Longer than any jump of a clock. */
+const KEEP_RESULTS_MS = 30 * 86_400_000;
 
 /** The set-up of one run. */
 export interface QueueShape {
@@ -12,7 +14,8 @@ export interface QueueShape {
   readonly delayRate: number;
   readonly hasClockJumps: boolean;
   readonly hasSchedules: boolean;
-  /** Adds unique and colliding keys, `maxRunning`, aborts, and jobs with their own attempts. */
+  readonly keepsResults: boolean;
+  /** Adds unique, fair and colliding keys, limits, aborts, and jobs with their own attempts. */
   readonly hasQueueOptions: boolean;
   /** The cluster begins at this earlier feature level, and is upgraded during the faults. */
   readonly firstLevel: number | undefined;
@@ -29,6 +32,7 @@ export function drawQueueShape(dice: Dice): QueueShape {
   return {
     firstLevel,
     hasSchedules,
+    keepsResults: firstLevel === undefined && dice.oneIn(3),
     hasQueueOptions: firstLevel === undefined && !dice.oneIn(3),
     delayRate: hasFewEntries ? dice.pick([1, 2]) : dice.pick([3, 8, 1000]),
     names: dice.pick([["a"], ["a"], ["a"], ["a", "b"]]),
@@ -54,7 +58,7 @@ export function drawTopicConfig(dice: Dice, { keeps }: QueueShape): Record<strin
   };
 }
 
-export function drawQueue(dice: Dice, { hasQueueOptions }: QueueShape, name: string): NewQueue {
+export function drawQueue(dice: Dice, shape: QueueShape, name: string): NewQueue {
   const backoffMs = dice.pick([0, 40, 300]);
   return {
     name,
@@ -66,11 +70,15 @@ export function drawQueue(dice: Dice, { hasQueueOptions }: QueueShape, name: str
     attempts: dice.pick([1, 1, 2, 3, 5]),
     backoffMs,
     maxBackoffMs: backoffMs * dice.pick([1, 4]),
-    ...(hasQueueOptions && drawOptions(dice)),
+    ...(shape.keepsResults && { keepResultsMs: KEEP_RESULTS_MS }),
+    ...(shape.hasQueueOptions && drawOptions(dice)),
   };
 }
 
 function drawOptions(dice: Dice): Partial<NewQueue> {
   const common = { maxRunning: dice.oneIn(3) ? dice.pick([1, 2, 3]) : undefined };
-  return { ...common, unique: dice.oneIn(2) ? "none" : "key" };
+  const kind = dice.pick(["plain", "unique", "unique", "fair", "fair"]);
+  if (kind !== "fair") return { ...common, unique: kind === "unique" ? "key" : "none" };
+  const maxRunningPerKey = dice.pick([undefined, 1, 1, 2]);
+  return { ...common, orderBy: "none", fairBy: "key", maxRunningPerKey };
 }

@@ -9,6 +9,7 @@ import { JobLedger } from "./rules/job-ledger.ts";
 import { LeaderClocks } from "./rules/leader-clocks.ts";
 import { LockLedger } from "./rules/lock-ledger.ts";
 import { OptionRules } from "./rules/option-rules.ts";
+import { OutcomeLedger } from "./rules/outcome-ledger.ts";
 import { RequestBook } from "./rules/request-book.ts";
 import { TopicHistory } from "./rules/topic-history.ts";
 
@@ -23,6 +24,7 @@ export class QueueWorld {
   readonly clocks = new LeaderClocks();
   readonly firings: FiringLedger = new FiringLedger(this);
   readonly locks: LockLedger;
+  readonly outcomes: OutcomeLedger;
   readonly jobs: JobLedger;
   readonly answers: AnswerRules;
   /** The highest feature level that a replica has seen. */
@@ -42,7 +44,9 @@ export class QueueWorld {
     this.shape = drawQueueShape(dice);
     const { limits, keeps } = this.shape;
     this.locks = new LockLedger(kernel);
+    this.outcomes = new OutcomeLedger(kernel, this.coverage);
     this.jobs = new JobLedger({
+      outcomes: this.outcomes,
       topic: this.topic,
       locks: this.locks,
       coverage: this.coverage,

@@ -1,6 +1,5 @@
 import type { Settlement } from "@stratalog/queues";
 import { ANONYMOUS, type Services } from "@stratalog/services";
-import { CALL } from "../../changing-cluster.ts";
 import type { ClientProcess } from "../../transactions/client-process.ts";
 
 /**
@@ -16,7 +15,8 @@ export async function takeOnce(process: ClientProcess, name: string): Promise<vo
     // A name must not cover the locks of an earlier call, whose answer was lost.
     const worker = `plain.${process.world.next()}`;
     const sources = [{ queue: work.resolve({ name }, ANONYMOUS), partitions: [0] }];
-    const request = { sources, worker, ...limits, maxWaitMs: 900, signal: CALL.signal };
+    const { signal } = new AbortController();
+    const request = { sources, worker, ...limits, maxWaitMs: 900, signal };
     const { taken, failures } = await work.take(request, ANONYMOUS);
     if (failures[0] !== undefined) throw failures[0].error;
     return { worker, lock: taken[0] };

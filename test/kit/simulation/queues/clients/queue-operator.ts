@@ -97,9 +97,11 @@ export class QueueOperator {
   async #changeSchedule(queue: Queue): Promise<void> {
     const { world, jobs, coverage } = this.#run;
     const { dice } = world;
-    const name = dice.pick(["x", "y"]);
+    const name = dice.pick(["x", "x", "x", "y"]);
     if (dice.oneIn(2) && (await queue.unschedule(name))) coverage.add("schedule removed");
     if (dice.oneIn(6)) return;
+    // With a clock that goes back, the new definition meets times that have fired.
+    if (dice.oneIn(3)) this.#run.jumpClock(1);
     const plain = { priority: PRIORITY_DEFAULT, dueMs: undefined, hasBadHeader: false };
     const { value } = recordOfJob(jobs.make({ ...plain, key: undefined }));
     await queue.schedule({ name, value, ...dice.pick(TIMINGS) });

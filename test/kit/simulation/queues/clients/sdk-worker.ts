@@ -1,8 +1,9 @@
-import type { Job, Worker } from "@stratalog/client";
+import { type Job, json, type Worker } from "@stratalog/client";
 import { must } from "@stratalog/simulator";
 import { type ClientProcess, expectedCode } from "../../transactions/client-process.ts";
 import type { QueueWorld } from "../queue-world.ts";
 import type { HandlerStart } from "../rules/ledger-queue.ts";
+import type { SimResult } from "../rules/outcome-ledger.ts";
 
 const RETRY_MS = 150;
 const STEER_MS_MAX = 1_000;
@@ -33,7 +34,7 @@ export class SdkWorker {
   /** Never resolves. When the queue is deleted, it waits for another one of that name. */
   async work(name: string): Promise<void> {
     const { dice } = this.#run.world;
-    const queue = this.#process.sdk().queue({ name });
+    const queue = this.#process.sdk().queue({ name, result: json<SimResult>() });
     for (;;) {
       try {
         const worker = await queue.work({
@@ -75,7 +76,7 @@ export class SdkWorker {
     await worker.close({ timeoutMs: 2_000 });
   }
 
-  async #handle(job: Job): Promise<unknown> {
+  async #handle(job: Job): Promise<SimResult> {
     const { world, answers } = this.#run;
     world.cluster.note(`${this.#process.instance} starts ${job.address} under ${job.token}`);
     const start = this.#run.judge(() => {

@@ -1,5 +1,5 @@
 import { present } from "@stratalog/base";
-import type { JobRange } from "@stratalog/queues";
+import type { JobOutcome, JobRange } from "@stratalog/queues";
 import type { JobChange } from "@stratalog/queues/testing";
 import { must } from "@stratalog/simulator";
 import type { QueueCoverage } from "../coverage.ts";
@@ -13,6 +13,7 @@ import {
 } from "./ledger-queue.ts";
 import { type LockLedger, offsetsOf } from "./lock-ledger.ts";
 import type { OptionRules } from "./option-rules.ts";
+import type { OutcomeLedger } from "./outcome-ledger.ts";
 import type { RequestBook, Verdict } from "./request-book.ts";
 import { TurnRules } from "./turn-rules.ts";
 
@@ -23,6 +24,7 @@ export interface ChangeContext {
   readonly locks: LockLedger;
   readonly coverage: QueueCoverage;
   readonly optionRules: OptionRules;
+  readonly outcomes: OutcomeLedger;
   /** At its bound of entries a queue passes over jobs that would need another one. */
   readonly hasRoom: boolean;
   readonly lookAheadMax: number;
@@ -134,7 +136,7 @@ export class ChangeRules {
     if (job === undefined) return;
     this.#context.optionRules.checkReplaced(this.queue, job);
     if (job.state === "locked" || job.state === "dead") job.isSuperseded = true;
-    else this.#finish(job);
+    else this.#finish(job, "replaced");
   }
 
   #take({ ranges, token, worker, lockMs, start }: Change<"take">, term: number): void {
@@ -152,8 +154,9 @@ export class ChangeRules {
     }
     this.#turns.checkKeys(this.queue, jobs);
     const seesAll = this.queue.readyInSight(lookAheadMax).length === this.queue.ready().length;
-    if (hasRoom && seesAll) this.#turns.checkPriorities(this.queue, jobs, term);
-    else this.#turns.skipTake(jobs.length);
+    if (!hasRoom || !seesAll) this.#turns.skipTake(jobs.length);
+    else if (this.queue.definition.isFairByKey === true) this.#turns.checkFair(this.queue, jobs);
+    else this.#turns.checkPriorities(this.queue, jobs, term);
     const attempts = new Map(jobs.map((job) => [job.offset, job.failedCount + 1]));
     const single = jobs.filter((job) => this.queue.retryOf(job).attempts === 1);
     const lock = {
@@ -173,6 +176,7 @@ export class ChangeRules {
       job.lock = lock;
     }
     this.#context.optionRules.checkRunning(this.queue, term);
+    this.#context.optionRules.checkRunningPerKey(this.queue, term);
   }
 
   #begin(job: LedgerJob): void {
@@ -200,7 +204,7 @@ export class ChangeRules {
       coverage.add("aborted job expired");
     }
     endings.set(job.offset, "aborted");
-    this.#finish(job);
+    this.#finish(job, "cancelled");
   }
 
   #done(job: LedgerJob, term: number): void {
@@ -216,7 +220,7 @@ export class ChangeRules {
       must(isPurged, `no job is passed over: ${this.#name(job)} was ${job.state}`);
     }
     coverage.add(job.state === "locked" ? "done" : "purged");
-    this.#finish(job);
+    this.#finish(job, job.state === "locked" ? "done" : "cancelled");
   }
 
   #back(offset: number, change: Change<"back">): void {
@@ -227,7 +231,7 @@ export class ChangeRules {
       const isBad = job.made.hasBadHeader && job.lock === undefined;
       must(isBad && change.state === "dead" && !change.isCounted, `its header is good: ${name}`);
       job.state = "dead";
-      return;
+      return this.#noteOutcome(job, "dead");
     }
     must(job?.state === "locked", `only a locked job comes back: ${name} is ${job?.state}`);
     must(job.isAborted !== true, `an aborted job never comes back: ${name}`);
@@ -260,7 +264,7 @@ export class ChangeRules {
     if (job.state === "dead")
       coverage.add(action === "fail" ? "dead by its worker" : "dead by attempts");
     else coverage.add(isExpired ? "expired" : action === "retry" ? "retried" : "released");
-    this.#dropIfSuperseded(job);
+    this.#endIfDeadOrSuperseded(job);
   }
 
   #countFailure(job: LedgerJob): void {
@@ -269,10 +273,11 @@ export class ChangeRules {
     this.#context.coverage.add("failed under its own retry settings");
   }
 
-  #dropIfSuperseded(job: LedgerJob): void {
-    if (job.isSuperseded !== true || job.state === "dead") return;
+  #endIfDeadOrSuperseded(job: LedgerJob): void {
+    if (job.state === "dead") return this.#noteOutcome(job, "dead");
+    if (job.isSuperseded !== true) return;
     this.#context.coverage.add("replaced job left its lock");
-    this.#finish(job);
+    this.#finish(job, "replaced");
   }
 
   /** An expired lock is a retry for a job that can be blamed, and a release for any other. */
@@ -327,6 +332,7 @@ export class ChangeRules {
       starts: [],
       dueMs: 0,
     });
+    this.#context.outcomes.onVoided(this.#number, job.offset);
     this.#context.coverage.add("revived");
   }
 
@@ -337,11 +343,18 @@ export class ChangeRules {
       if (job.offset >= offset) break;
       this.queue.lostCount++;
       coverage.add("lost to a deletion");
-      this.#finish(job);
+      this.#finish(job, "lost");
     }
   }
 
-  #finish({ offset }: LedgerJob): void {
+  #noteOutcome({ offset, lock }: LedgerJob, outcome: JobOutcome): void {
+    const ending = { offset, outcome, lock: outcome === "done" ? lock : undefined };
+    this.#context.outcomes.onEnded(this.queue.definition, ending);
+  }
+
+  #finish(job: LedgerJob, outcome: JobOutcome): void {
+    const { offset } = job;
+    this.#noteOutcome(job, outcome);
     this.queue.jobs.delete(offset);
     this.#context.onFinished(this.#number, offset);
   }

@@ -14,6 +14,7 @@ import type { LeaderClocks } from "./leader-clocks.ts";
 import { type LedgerLock, LedgerQueue } from "./ledger-queue.ts";
 import type { LockLedger } from "./lock-ledger.ts";
 import type { OptionRules } from "./option-rules.ts";
+import type { OutcomeLedger } from "./outcome-ledger.ts";
 import type { RequestBook } from "./request-book.ts";
 import { jobIdsOf, type SimJob } from "../sim-job.ts";
 import type { TopicHistory } from "./topic-history.ts";
@@ -26,6 +27,7 @@ export interface JobLedgerOptions
     | "locks"
     | "coverage"
     | "optionRules"
+    | "outcomes"
     | "hasRoom"
     | "lookAheadMax"
     | "allowsExtendedFormat"
@@ -52,6 +54,7 @@ export class JobLedger implements ChangeContext {
   readonly locks: LockLedger;
   readonly coverage: QueueCoverage;
   readonly optionRules: OptionRules;
+  readonly outcomes: OutcomeLedger;
   readonly hasRoom: boolean;
   readonly lookAheadMax: number;
   readonly allowsExtendedFormat: () => boolean;
@@ -75,6 +78,7 @@ export class JobLedger implements ChangeContext {
     this.locks = options.locks;
     this.coverage = options.coverage;
     this.optionRules = options.optionRules;
+    this.outcomes = options.outcomes;
     this.hasRoom = options.hasRoom;
     this.lookAheadMax = options.lookAheadMax;
     this.allowsExtendedFormat = options.allowsExtendedFormat;
@@ -162,7 +166,7 @@ export class JobLedger implements ChangeContext {
   #apply(change: QueueChange, term: number): void {
     const { queue } = change;
     if (change.type === "open") return this.#openQueue(queue, change.offset);
-    if (change.type === "outcomes") return;
+    if (change.type === "outcomes") return this.outcomes.onSwitchedOn();
     if (change.type === "clock") {
       for (const each of this.#open.values()) each.shiftBackoffs(change.shiftMs);
       return;
@@ -173,6 +177,7 @@ export class JobLedger implements ChangeContext {
     if (change.type !== "drop") return rules.apply(change, term);
     must(this.#options.topic.isDeleted(queue), `only a deleted queue is dropped: ${queue}`);
     this.#open.delete(queue);
+    this.outcomes.onVoided(queue);
     this.coverage.add("queue deleted");
   }
 
@@ -188,6 +193,10 @@ export class JobLedger implements ChangeContext {
       must(offset <= highest, `a queue begins where it was asked to: ${number} at ${offset}`);
     }
     this.coverage.add(this.#pasts.has(number) ? "queue reset" : "queue opened");
+    this.outcomes.onVoided(number);
+    for (let at = 0; at < offset; at++) {
+      this.outcomes.onEnded(definition, { offset: at, outcome: "unknown" });
+    }
     const queue = new LedgerQueue(definition);
     for (const [at, made] of this.stored.entries()) {
       if (at < offset) past.finished.add(at);

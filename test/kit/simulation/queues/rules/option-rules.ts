@@ -1,4 +1,4 @@
-import { present } from "@stratalog/base";
+import { groupBy, present } from "@stratalog/base";
 import { must } from "@stratalog/simulator";
 import type { LedgerJob, LedgerQueue } from "./ledger-queue.ts";
 import type { SimJob } from "../sim-job.ts";
@@ -10,7 +10,7 @@ import {
   type QueueCoverage,
 } from "../coverage.ts";
 
-/** The rules of unique keys and `maxRunning`. Keys come from the producer, not from the queue. */
+/** The rules of unique keys and of limits. Keys come from the producer, not from the queue. */
 export class OptionRules {
   /** The committed jobs, by offset. */
   readonly #stored: SimJob[] = [];
@@ -77,6 +77,21 @@ export class OptionRules {
     this.#cover("maxRunning reached", present(locked[0], "locked job").offset);
     if (locked.some(({ lock }) => lock?.term !== term)) {
       this.#coverage.add("maxRunning reached with an earlier leader's lock");
+    }
+  }
+
+  /** The same for `maxRunningPerKey`. All jobs without a key share one limit. */
+  checkRunningPerKey(queue: LedgerQueue, term: number): void {
+    const { maxRunningPerKey: limit, number } = queue.definition;
+    if (limit === undefined) return;
+    for (const [key, locked] of groupBy(queue.inState("locked"), ({ made }) => made.key)) {
+      const what = `${key} of queue ${number} runs ${locked.length} of ${limit}`;
+      must(locked.length <= limit, `no key exceeds its limit: ${what}`);
+      if (locked.length < limit || !queue.ready().some(({ made }) => made.key === key)) continue;
+      this.#coverage.add("key at its limit");
+      if (locked.some(({ lock }) => lock?.term !== term)) {
+        this.#coverage.add("key at its limit with an earlier leader's lock");
+      }
     }
   }
 

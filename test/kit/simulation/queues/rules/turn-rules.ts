@@ -1,4 +1,5 @@
 import { must } from "@stratalog/simulator";
+import { hashGroupOf } from "../colliding-keys.ts";
 import type { QueueCoverage } from "../coverage.ts";
 import type { LedgerJob, LedgerQueue } from "./ledger-queue.ts";
 
@@ -25,6 +26,17 @@ export class TurnRules {
     }
     if (ready.length < queue.inState("waiting").length)
       this.#coverage.add("taken ahead of its key");
+  }
+
+  /** Each job goes to a key with the fewest locked jobs. Keys with the same hash count as one. */
+  checkFair(queue: LedgerQueue, taken: readonly LedgerJob[]): void {
+    const locked = [...queue.inState("locked"), ...taken].map(({ made }) => hashGroupOf(made.key));
+    const loadOf = ({ made }: LedgerJob): number =>
+      locked.filter((key) => key === hashGroupOf(made.key)).length;
+    const highest = Math.max(...taken.map(loadOf));
+    for (const job of queue.ready().filter((each) => !taken.includes(each))) {
+      must(loadOf(job) + 1 >= highest, `the least busy key goes first: offset ${job.offset}`);
+    }
   }
 
   /** For a take whose priorities cannot be judged. The counts assume what is best for the leader. */
