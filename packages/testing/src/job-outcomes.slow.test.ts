@@ -98,6 +98,22 @@ describe("wait", { timeout: 120_000 }, () => {
     }
   });
 
+  it("gives no outcome for an invalid job that can still be cancelled", async () => {
+    await using queue = await newQueue({ name: "unscanned", partitions: 1 });
+    await using producer = log.producer();
+    await using holder = log.producer({ transactionalId: "unscanned" });
+    // The queue scans nothing behind an open transaction.
+    await holder.transaction(async (tx) => {
+      await tx.add(queue, { value: 1 });
+      const headers = { "deliver.priority": "high" };
+      const job = await producer.send({ topic: "unscanned", value: 2, headers });
+      const status = await queue.get(job);
+      expect([status?.state, status?.outcome]).toEqual(["dead", undefined]);
+      await queue.cancel(job);
+      expect(await queue.wait(job)).toMatchObject({ outcome: "cancelled" });
+    });
+  });
+
   it("answers more waits than fit into one call, across an election", async () => {
     await using queue = await newQueue({ name: "many" });
     const jobs = await queue.addBatch(Array.from({ length: 12_000 }, (_, value) => ({ value })));

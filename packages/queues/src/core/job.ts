@@ -156,6 +156,8 @@ export interface JobView extends JobRetry {
   readonly progress?: string | undefined;
   /** For a locked job: it is cancelled, and leaves the queue when its worker lets go of it. */
   readonly isAborted?: boolean | undefined;
+  /** The job will be dead once it is scanned. It can still end otherwise, so it has no outcome. */
+  readonly isDeadAheadOfScan?: boolean | undefined;
 }
 
 /**

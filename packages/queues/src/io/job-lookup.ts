@@ -62,6 +62,6 @@ function viewOfRecord(offset: number, batch: Uint8Array | undefined, nowMs: numb
     timeMs: Math.max(dueMs, nowMs),
     failure,
   };
-  if (failure !== undefined) return { ...job, state: "dead" };
+  if (failure !== undefined) return { ...job, state: "dead", isDeadAheadOfScan: true };
   return { ...job, state: dueMs > nowMs ? "delayed" : "waiting" };
 }

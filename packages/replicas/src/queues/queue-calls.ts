@@ -83,6 +83,7 @@ const jobShape = shape.object({
   behindOffset: optionalCount,
   progress: maybe(shape.text),
   isAborted: maybe(shape.flag),
+  isDeadAheadOfScan: maybe(shape.flag),
 });
 
 export const PEEK = declareCall({

@@ -101,7 +101,7 @@ export function jobStatusOf<Key, Value, Null extends null>(
   return publicResult({
     ...location,
     state,
-    ...(state === "dead" && { outcome: state }),
+    ...(outcome === "dead" && { outcome }),
     attempts: failedCount + (state === "locked" ? 1 : 0),
     maxAttempts,
     failedCount,

@@ -125,7 +125,7 @@ function jobMethods({
       if (job === undefined) return {};
       const { topic } = job;
       if (job.state === "finished") return { job, topic, outcome: job.outcome };
-      const outcome = job.state === "dead" ? job.state : undefined;
+      const outcome = job.state === "dead" && job.isDeadAheadOfScan !== true ? "dead" : undefined;
       return { job: { ...job, record: job.record && recordToWire(job.record) }, topic, outcome };
     }),
     waitJobs: unary((request, call) => {
