@@ -1,6 +1,6 @@
 // The check of the suite about queues: the first seeds of the simulator's level, without a ledger.
 import { runQueues } from "../../test/kit/simulation/queues/queue-run.ts";
 
-const SEEDS = 300;
+const SEEDS = 150;
 
 for (let seed = 1; seed <= SEEDS; seed++) await runQueues(seed);

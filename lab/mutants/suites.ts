@@ -7,7 +7,7 @@ import { PLANTED_IN_COMPACTION, PLANTED_IN_REWRITES } from "./planted/compaction
 import { PLANTED_IN_FOLLOWERS } from "./planted/followers.ts";
 import { PLANTED_IN_HANDLERS } from "./planted/handlers.ts";
 import { PLANTED_IN_MEMBERS } from "./planted/members.ts";
-import { PLANTED_IN_QUEUES } from "./planted/queues.ts";
+import { PLANTED_IN_QUEUE_PARTS, PLANTED_IN_QUEUES } from "./planted/queues.ts";
 import { PLANTED_IN_RAFT_HOST } from "./planted/raft-host.ts";
 import { PLANTED_IN_RAFT } from "./planted/raft.ts";
 import { PLANTED_IN_REPAIR } from "./planted/repair.ts";
@@ -35,6 +35,10 @@ function packages(...names: readonly string[]): readonly string[] {
   return names.map((name) => `packages/${name}`);
 }
 
+const QUEUE_PARTS = {
+  name: "the parts' tests",
+  command: check("queues/src/io/queue-part", "queues/src/io/schedules/schedule-part"),
+};
 const TRANSACTIONS_CHECK = ["tsx", "-C", "@stratalog/source", "lab/mutants/transactions-check.ts"];
 
 function withOwnChecks({ seed, test, ...mutant }: TransactionMutant): Mutant {
@@ -114,11 +118,14 @@ export const SUITES: readonly MutantSuite[] = [
   },
   {
     name: "queues",
-    planted: PLANTED_IN_QUEUES,
+    planted: [
+      ...PLANTED_IN_QUEUES,
+      ...PLANTED_IN_QUEUE_PARTS.map((mutant) => ({ ...mutant, checks: [QUEUE_PARTS] })),
+    ],
     dependsOn: ["packages", "test/kit/simulation", "lab/mutants"],
     checks: [
       ["tsx", "-C", "@stratalog/source", "lab/mutants/queues-check.ts"],
-      check("queues/src/io/queue-part"),
+      QUEUE_PARTS.command,
       ["vitest", "run", "test/simulated/queues.test.ts", "-t", "a worker waits"],
     ],
   },

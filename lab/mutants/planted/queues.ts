@@ -1,6 +1,6 @@
 import type { Mutant } from "../mutant.ts";
 
-/** Bugs for the simulator's level and, where they need a rare coincidence, the part's tests. */
+/** Bugs for the simulation of queues. */
 export const PLANTED_IN_QUEUES: readonly Mutant[] = [
   {
     id: "records are sent before their take commits",
@@ -86,18 +86,6 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
     replace: "stamp: change.timeMs,",
   },
   {
-    id: "the number of a deleted queue is used again",
-    path: "packages/queues/src/io/queue-leader.ts",
-    find: "if (number > draft.lastNumber) {",
-    replace: "if (!draft.queues.has(number)) {",
-  },
-  {
-    id: "a leader drops a queue that its metadata does not have yet",
-    path: "packages/queues/src/io/queue-leader.ts",
-    find: " || queue >= topic.nextNumber) continue;",
-    replace: ") continue;",
-  },
-  {
     id: "a job goes out before its time",
     path: "packages/queues/src/core/intake.ts",
     find: "[dueMs > nowMs ? later",
@@ -170,18 +158,6 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
     replace: "",
   },
   {
-    id: "a recreated schedule forgets the times that it has fired",
-    path: "packages/queues/src/core/schedules/schedule-mark.ts",
-    find: "before?.usedTimes ?? []",
-    replace: "isSameSchedule ? before.usedTimes : []",
-  },
-  {
-    id: "a new leader fires a schedule before it has applied the old leader's marks",
-    path: "packages/queues/src/io/schedules/schedule-part.ts",
-    find: " || !state.replication.isLeaderReady",
-    replace: "",
-  },
-  {
     id: "a schedule stays silent after a clock was far ahead",
     path: "packages/queues/src/core/schedules/used-times.ts",
     find: "used.findLast(({ fromMs }) => fromMs <= timeMs)",
@@ -248,34 +224,10 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
     replace: "if (false)",
   },
   {
-    id: "an early scan passes over the records before its batch",
-    path: "packages/queues/src/core/proposed-scan.ts",
-    find: "offset !== state.scannedTo",
-    replace: "offset < state.scannedTo",
-  },
-  {
     id: "an early scan takes a compressed batch for unreadable",
     path: "packages/queues/src/core/proposed-scan.ts",
     find: 'compressionTypeOf(batch, 0) !== "none"',
     replace: "false",
-  },
-  {
-    id: "an early scan replaces no unique job",
-    path: "packages/queues/src/core/proposed-scan.ts",
-    find: "definition.isUniqueByKey === true",
-    replace: "false",
-  },
-  {
-    id: "an early scan makes jobs of an open transaction",
-    path: "packages/queues/src/io/queue-leader.ts",
-    find: "transactions.size > 0",
-    replace: "transactions.open.size > 0",
-  },
-  {
-    id: "a leader without followers locks a job early",
-    path: "packages/queues/src/io/queue-leader.ts",
-    find: "if (!replication.reachesMajority) return;",
-    replace: "",
   },
   {
     id: "a dead job counts as cancelled once it is removed",
@@ -329,6 +281,58 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
     id: "a paused worker goes on taking jobs",
     path: "packages/client/src/io/queue/worker.ts",
     find: "this.#slots.supply.setPaused(true);",
+    replace: "",
+  },
+];
+
+/** Bugs that need a transaction or a rare coincidence, which the parts' tests set up. */
+export const PLANTED_IN_QUEUE_PARTS: readonly Mutant[] = [
+  {
+    id: "the number of a deleted queue is used again",
+    path: "packages/queues/src/io/queue-leader.ts",
+    find: "if (number > draft.lastNumber) {",
+    replace: "if (!draft.queues.has(number)) {",
+  },
+  {
+    id: "a leader drops a queue that its metadata does not have yet",
+    path: "packages/queues/src/io/queue-leader.ts",
+    find: " || queue >= topic.nextNumber) continue;",
+    replace: ") continue;",
+  },
+  {
+    id: "a recreated schedule forgets the times that it has fired",
+    path: "packages/queues/src/core/schedules/schedule-mark.ts",
+    find: "before?.usedTimes ?? []",
+    replace: "isSameSchedule ? before.usedTimes : []",
+  },
+  {
+    id: "a new leader fires a schedule before it has applied the old leader's marks",
+    path: "packages/queues/src/io/schedules/schedule-part.ts",
+    find: " || !state.replication.isLeaderReady",
+    replace: "",
+  },
+  {
+    id: "an early scan passes over the records before its batch",
+    path: "packages/queues/src/core/proposed-scan.ts",
+    find: "offset !== state.scannedTo",
+    replace: "offset < state.scannedTo",
+  },
+  {
+    id: "an early scan replaces no unique job",
+    path: "packages/queues/src/core/proposed-scan.ts",
+    find: "definition.isUniqueByKey === true",
+    replace: "false",
+  },
+  {
+    id: "an early scan makes jobs of an open transaction",
+    path: "packages/queues/src/io/queue-leader.ts",
+    find: "transactions.size > 0",
+    replace: "transactions.open.size > 0",
+  },
+  {
+    id: "a leader without followers locks a job early",
+    path: "packages/queues/src/io/queue-leader.ts",
+    find: "if (!replication.reachesMajority) return;",
     replace: "",
   },
 ];

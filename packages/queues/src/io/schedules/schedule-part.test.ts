@@ -264,6 +264,16 @@ describe("a schedule", () => {
     expect(await tick.status()).toMatchObject({ runCount: 1 });
   });
 
+  it("fires no time again if it changes before a new leader has applied its log", async () => {
+    const tick = await openSchedule();
+    await tick.propose(1);
+    tick.raft.becomeFollower({ leader: 2, truncate: false });
+    tick.raft.becomeLeader();
+    await tick.define(2, { ...tick.definition, timingRevision: 2 });
+    await tick.run(1, 2);
+    expect(tick.fired()).toEqual([1, 2]);
+  });
+
   it("waits for the job of a removed schedule with its name", async () => {
     const tick = await openSchedule();
     await tick.propose(1);
