@@ -94,7 +94,7 @@ export class SdkWorker {
   async #misbehave(job: Job, start: HandlerStart): Promise<void> {
     const { dice } = this.#run.world;
     if (dice.oneIn(20)) this.#block();
-    if (dice.oneIn(10)) void job.progress(1);
+    if (dice.oneIn(10)) job.progress(1);
     await this.#process.sleep(dice.pick(this.#paceMs));
     const delay = dice.oneIn(3) ? { delayMs: dice.pick([0, 50, 900]) } : {};
     const error = Object.assign(new Error("it failed"), { code: dice.pick(["A", "B"]) });

@@ -32,7 +32,7 @@ export class AnswerRules {
 
   checkTaken(queue: number, request: TakeRequest, taken: TakenJobs): void {
     const { token } = taken;
-    const { stored, coverage } = this.#jobs;
+    const { stored, coverage, locks } = this.#jobs;
     const lock = this.#jobs.locksOf(queue).findLast((each) => each.token === token);
     must(lock?.worker === request.worker, `jobs go out after their lock has committed: ${token}`);
     must(lock.lockMs === taken.lockMs, `a worker is told its lock's time: ${token}`);
@@ -41,7 +41,9 @@ export class AnswerRules {
     for (const range of taken.jobs) {
       for (const offset of offsetsOf(range)) {
         const what = `offset ${offset} under ${token}`;
-        const isLocked = lock.attempts.has(offset) && lock.endings.get(offset) !== "released";
+        const isWithheld =
+          lock.endings.get(offset) === "released" && !locks.isGivenUp(token, offset);
+        const isLocked = lock.attempts.has(offset) && !isWithheld;
         must(isLocked, `a worker gets only what is locked for it: ${what}`);
         must(lock.attempts.get(offset) === range.attempt, `attempts are counted: ${what}`);
         must(stored[offset]?.priority === range.priority, `priorities hold: ${what}`);
@@ -59,6 +61,7 @@ export class AnswerRules {
     const what = `offset ${offset} under ${token}`;
     const lock = this.#jobs.lockOf(token);
     must(lock?.attempts.get(offset) === job.attempt, `a handler's job was locked for it: ${what}`);
+    must(!this.#jobs.locks.isGivenUp(token, offset), `no job starts after its release: ${what}`);
     const hasRecord = this.#jobs.stored[offset]?.id === Number(job.text());
     must(hasRecord, `a handler gets the record of its job: ${what}`);
     const start = { token, isGivenBack: false };

@@ -40,6 +40,8 @@ export class LockLedger {
   readonly #revoked = new Set<number>();
   /** When the log ended a lock for its time. */
   readonly #expiredMs = new Map<number, number>();
+  /** The jobs that their holders have settled, by token and offset. */
+  readonly #givenUp = new Set<string>();
   #highestToken = 0;
 
   constructor(clock: Clock) {
@@ -54,7 +56,7 @@ export class LockLedger {
     const isNew = token > call.highestToken && !this.#byToken.has(token);
     must(isNew, `tokens grow: ${token} after ${call.highestToken}`);
     this.#highestToken = Math.max(this.#highestToken, token);
-    const offsets = new Set(jobs.flatMap(offsetsOf));
+    const offsets = new Set(jobs.flatMap(offsetsOf).filter((at) => !this.isGivenUp(token, at)));
     const toldMs = this.#clock.monotonicMs();
     const told = { call, token, lockMs, toldMs, offsets, untilMs: call.calledMs + lockMs };
     this.#byToken.set(token, told);
@@ -75,6 +77,7 @@ export class LockLedger {
   onSettling(queue: number, settlement: Settlement): void {
     if (settlement.action === "begin") return;
     for (const offset of offsetsOf(settlement)) {
+      if ("token" in settlement.holder) this.#givenUp.add(`${settlement.holder.token} ${offset}`);
       for (const told of this.#locksOf(queue, offset)) {
         if (isHeldBy(settlement.holder, told.token, told.call.worker)) told.offsets.delete(offset);
       }
@@ -86,6 +89,11 @@ export class LockLedger {
     for (const told of this.#byToken.values()) {
       if (told.call.worker === worker) told.offsets.clear();
     }
+  }
+
+  /** A worker may release a job at a new leader before the old leader has delivered it. */
+  isGivenUp(token: number, offset: number): boolean {
+    return this.#givenUp.has(`${token} ${offset}`);
   }
 
   isTold(queue: number, offset: number, token: number): boolean {
