@@ -38,6 +38,7 @@ export class ScriptedQueue {
   /** Fails every call about queues. */
   refusal: CodedError | undefined;
   damagesBatches = false;
+  keepsResults = false;
   /** The jobs that a peek finds. */
   peeked: readonly object[] = [];
   featureLevel = 3;
@@ -177,7 +178,7 @@ export class ScriptedQueue {
       this.#takenCount += ranges.length;
       const waitedMs = this.time.monotonicMs() - sinceMs;
       const lock = { token: first + 1, lockMs: LOCK_MS, waitedMs, ranges, batches: [batch] };
-      send({ deliveries: [{ id: ask.id, locks: [lock] }] });
+      send({ deliveries: [{ id: ask.id, locks: [{ ...lock, keepsResults: this.keepsResults }] }] });
     }
   }
 }

@@ -170,19 +170,25 @@ export class ReportBox<Lock extends HeldLock<unknown>> {
     let roomBytes = SENT_RESULT_BYTES;
     for (const sent of this.#sent.values())
       if (sent.link === to.link) roomBytes -= sent.resultBytes;
-    let [count, resultBytes] = [0, 0];
-    for (const job of unsent.jobs) {
-      if (resultBytes < roomBytes && count < ITEMS_MAX) {
-        count++;
+    const done: Reported[] = [];
+    const others: Reported[] = [];
+    let resultBytes = 0;
+    for (const job of unsent.jobs.splice(0)) {
+      const report = job.outcome.action === "done" ? done : others;
+      if (report.length < ITEMS_MAX && (report === others || resultBytes < roomBytes)) {
+        report.push(job);
         resultBytes += resultBytesOf(job);
-      } else if (job.lock.keepsResults && job.lock.needsRenewal(to.sentMs)) {
-        this.renew(job.lock as Lock);
+      } else {
+        unsent.jobs.push(job);
+        if (job.lock.keepsResults && job.lock.needsRenewal(to.sentMs)) this.renew(job.lock as Lock);
       }
     }
-    const [jobs, locks] = [unsent.jobs.splice(0, count), unsent.locks.splice(0, ITEMS_MAX)];
-    // Results go to another partition, whose election must not hold up the renewals.
-    if (locks.length > 0) this.#post({ ...to, runs: [], locks, resultBytes: 0 });
-    if (count > 0) this.#post({ ...to, runs: runsOf(jobs), locks: [], resultBytes });
+    const locks = unsent.locks.splice(0, ITEMS_MAX);
+    // Results go to another partition, whose outage must not hold up renewals and other outcomes.
+    if (others.length + locks.length > 0) {
+      this.#post({ ...to, runs: runsOf(others), locks, resultBytes: 0 });
+    }
+    if (done.length > 0) this.#post({ ...to, runs: runsOf(done), locks: [], resultBytes });
   }
 
   #post(report: Report<Lock>): void {

@@ -42,3 +42,20 @@ it("a prefetched job with one attempt goes back, and the worker asks for free sl
   expect(script.settled()).toContain("100 release");
   expect(script.asks.at(-1)?.start).toBe("JOB_START_AT_ONCE");
 });
+
+it("releases and failures get through while results cannot be stored", async () => {
+  const { script, time } = await start((job) => (job.offset === 1n ? job.fail("no") : "value"));
+  const accepted: string[] = [];
+  script.keepsResults = true;
+  script.receipt = ({ settlements }) => {
+    const actions = settlements.map(({ action }) => action);
+    if (actions.includes("JOB_ACTION_DONE")) return { error: { code: "LEADER_NOT_AVAILABLE" } };
+    accepted.push(...actions);
+    return {};
+  };
+  script.add(2);
+  await time.advanceAsync(10);
+  script.announce({ ownJobs: [{ token: 9, offset: 2, count: 1 }] });
+  await time.advanceAsync(500);
+  expect(accepted).toEqual(["JOB_ACTION_FAIL", "JOB_ACTION_RELEASE"]);
+});
