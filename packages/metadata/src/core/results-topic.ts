@@ -21,8 +21,8 @@ export function resultsTopicOf(image: MetadataImage, queue: QueueImage): TopicIm
   return topicByName(image, resultsTopicName(queue));
 }
 
-/** False also for a results topic whose queue a recovery has lost, so that it can be deleted. */
-export function holdsResults(image: MetadataImage, name: string): boolean {
+/** Whether this is a results topic whose queue a recovery has lost. Users may only delete it. */
+export function isOrphanedResultsTopic(image: MetadataImage, name: string): boolean {
   if (!isResultsTopic(name)) return false;
-  return allQueues(image).some(({ queue }) => resultsTopicOf(image, queue)?.name === name);
+  return !allQueues(image).some(({ queue }) => resultsTopicOf(image, queue)?.name === name);
 }

@@ -1,7 +1,7 @@
 import { type Refusal, refuse } from "@stratalog/base";
 import type { MetadataImage, TopicImage } from "../image.ts";
 import { topicByName } from "../image.ts";
-import { holdsResults } from "../results-topic.ts";
+import { isResultsTopic } from "../results-topic.ts";
 
 /** Finds a topic, internal or not. */
 export function namedTopic(image: MetadataImage, name: string): TopicImage | Refusal {
@@ -16,7 +16,7 @@ export function namedTopic(image: MetadataImage, name: string): TopicImage | Ref
 export function changeableTopic(image: MetadataImage, name: string): TopicImage | Refusal {
   const topic = namedTopic(image, name);
   if ("code" in topic) return topic;
-  if (topic.kind !== "clients" || holdsResults(image, name)) {
+  if (topic.kind !== "clients" || isResultsTopic(name)) {
     return refuse("INVALID_TOPIC", `topic ${name} is internal and cannot be changed`);
   }
   return topic;

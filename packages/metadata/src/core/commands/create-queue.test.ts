@@ -10,7 +10,9 @@ import { emptyImage, topicByName } from "../image.ts";
 import { allQueues, queuesNamed } from "../placed-queue.ts";
 import { metadataRecordShape } from "../records.ts";
 import { replayMetadata } from "../replay.ts";
+import { resultsTopicOf } from "../results-topic.ts";
 import { recordsOf } from "../snapshot.ts";
+import { queuesRecord } from "./change-queue.ts";
 
 type CreateQueue = Extract<ControllerCommand, { type: "create-queue" }>;
 
@@ -252,5 +254,25 @@ describe("the topic of a queue's results", () => {
     }
     expect(cluster.run({ type: "delete-topic", name: "orders" })).toBe("ok");
     expect(retentions()).toEqual([]);
+  });
+});
+
+describe("a results topic", () => {
+  function withResults() {
+    const cluster = controller(LEVEL.jobResults);
+    cluster.create("mail", { changes: { keepResultsMs: 1_000 } });
+    return { cluster, ...resultsTopicOf(cluster.image, cluster.orders().queues![0]!)! };
+  }
+
+  it("overrides both of a broker's retention defaults", () => {
+    expect(withResults().config).toMatchObject({ "retention.ms": "1000", "retention.bytes": "-1" });
+  });
+
+  it("can be deleted once its queue is lost, but not read through a new queue", () => {
+    const { cluster, name } = withResults();
+    expect(cluster.run({ type: "delete-topic", name })).toContain("INVALID_TOPIC");
+    cluster.image = replayMetadata(cluster.image, queuesRecord(cluster.orders(), []));
+    expect(cluster.create("reader", { topic: name })).toContain("INVALID_TOPIC");
+    expect(cluster.run({ type: "delete-topic", name })).toBe("ok");
   });
 });

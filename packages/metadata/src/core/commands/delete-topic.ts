@@ -1,7 +1,8 @@
 import { accept, refuse, shape, type Shaped, type TopicId } from "@stratalog/base";
 import type { MetadataImage } from "../image.ts";
+import { isOrphanedResultsTopic } from "../results-topic.ts";
 import { noteDeletedArchive } from "./change-archive.ts";
-import { changeableTopic } from "./change-topic.ts";
+import { changeableTopic, namedTopic } from "./change-topic.ts";
 import type { CommandResult } from "./command-result.ts";
 
 /** Deletes a topic with all its records. */
@@ -20,7 +21,8 @@ export function handleDeleteTopic(
   image: MetadataImage,
   command: DeleteTopic,
 ): CommandResult<{ readonly topicId: TopicId }> {
-  const topic = changeableTopic(image, command.name);
+  const find = isOrphanedResultsTopic(image, command.name) ? namedTopic : changeableTopic;
+  const topic = find(image, command.name);
   if ("code" in topic) return topic;
   const { name, topicId } = topic;
   if (command.topicId !== undefined && command.topicId !== topicId) {

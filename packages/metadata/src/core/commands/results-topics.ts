@@ -92,6 +92,8 @@ function configOf(jobs: TopicImage, { keepResultsMs = 0 }: QueueImage): TopicCon
   return {
     "index.keys": "true",
     "retention.ms": String(keepResultsMs),
+    // A broker's default would otherwise delete results before their time.
+    "retention.bytes": "-1",
     "segment.ms": String(Math.max(SEGMENT_MS_MIN, Math.ceil(keepResultsMs * SEGMENT_SHARE))),
     "max.message.bytes": String(2 * MIB),
     "remote.storage.enable": "false",
