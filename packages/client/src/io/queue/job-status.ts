@@ -27,7 +27,7 @@ export interface JobLocation {
  * - "done": a worker that held the job's lock completed it.
  * - "dead": it failed for good. Reviving the job lets it end a second time.
  * - "cancelled": it was cancelled, aborted or purged.
- * - "replaced": a newer job took its key, in a queue with `unique: "key"`.
+ * - "replaced": another job with its key took its place, in a queue with `unique: "key"`.
  * - "lost": its record was deleted before it was done.
  * - "unknown": it has ended, but the queue does not remember how.
  * - "not-found": there is no such record, or its transaction was aborted.
