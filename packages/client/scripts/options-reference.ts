@@ -88,7 +88,11 @@ const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly s
     ADMIN_OPTIONS.resetOffsets,
     [`${ADMIN}#OffsetResetOptions`, DRY_RUN],
   ],
-  ["log.admin().createQueue(options)", NEW_QUEUE_OPTIONS, ["io/queue/queue-types.ts", DRY_RUN]],
+  [
+    "log.admin().createQueue(options)",
+    NEW_QUEUE_OPTIONS,
+    ["io/queue/queue-types.ts", "io/admin/topic-change-types.ts", DRY_RUN],
+  ],
   ["log.queue(options)", QUEUE_OPTIONS, ["io/queue/queue-options.ts"]],
   ["queue.work(options)", WORK_OPTIONS, ["io/queue/work-options.ts"]],
   ["queue.peek(options)", PEEK_OPTIONS, [`${FILTER}#PeekOptions`, `${FILTER}#JobFilter`]],
