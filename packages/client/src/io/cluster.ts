@@ -7,7 +7,8 @@ import { joinAddress, type KnownTopic, MetadataCache } from "../core/metadata-ca
 import { meetsNeeds, type TopicNeeds, unmetNeed } from "../core/topic-needs.ts";
 import { brokerWaitText, unreachableError } from "../core/unreachable-error.ts";
 import type { ClientEnvironment } from "../ports/environment.ts";
-import type { Connection, MethodRequest, MethodResponse, UnaryName } from "../ports/transport.ts";
+import type { Connection, MethodResponse, UnaryName } from "../ports/transport.ts";
+import type { AnyCall } from "./any-call.ts";
 import { ConnectionPool } from "./connection-pool.ts";
 import { MetadataRefresher } from "./metadata-refresher.ts";
 import { type Outcome, retryUntil } from "./retry-until.ts";
@@ -24,30 +25,6 @@ export interface ClusterSettings {
   readonly waitsForCluster?: boolean;
   readonly clientId: string;
   readonly rack?: string | undefined;
-}
-
-/** One call that any broker may answer. */
-export interface AnyCall<S extends ServiceName, M extends UnaryName<S>> {
-  readonly service: S;
-  readonly method: M;
-  readonly request: MethodRequest<S, M>;
-  /** A read that got no answer is sent to another broker; a change is not. */
-  readonly effect: "read" | "change";
-  readonly signal?: AbortSignal | undefined;
-  /** Default: the client's request timeout. */
-  readonly timeoutMs?: number | undefined;
-  /** The broker to ask first. */
-  readonly brokerId?: number | undefined;
-  /** Default "last-good": the broker that answered last comes first. */
-  readonly order?: "last-good" | "rotate";
-  /** Timeout for one broker in the first round of a read; doubles with each round. Default 2,000. */
-  readonly attemptTimeoutMs?: number;
-  /** For a long poll: how long the broker may wait on purpose, which is no reason for a warning. */
-  readonly maxWaitMs?: number;
-  /** Brokers answer it from memory, so the default of that timeout follows their recent answers. */
-  readonly isLookUp?: boolean;
-  /** Gets the failure of each round, for a caller that may stop waiting before the call ends. */
-  readonly onFailure?: (error: CodedError) => void;
 }
 
 /** A read that gets no answer within this time goes to another broker. */

@@ -8,7 +8,8 @@ import {
 import { isUnknownMethod } from "../../core/access-errors.ts";
 import { LEADER_BACKOFF } from "../../core/backoff.ts";
 import type { MethodRequest, MethodResponse, UnaryName } from "../../ports/transport.ts";
-import type { AnyCall, Cluster } from "../cluster.ts";
+import type { AnyCall } from "../any-call.ts";
+import type { Cluster } from "../cluster.ts";
 import { retryUntil } from "../retry-until.ts";
 import type { QueueCounts, QueueName } from "./queue-types.ts";
 
