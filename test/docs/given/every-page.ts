@@ -1,11 +1,6 @@
 // Names that the examples of every page may use without declaring them.
 import type { Consumer, Producer, RecordContent, Stratalog } from "@stratalog/client";
 
-interface Change {
-  apply(record: object): Change;
-  setOffset(partition: number, offset: { readonly ifAtMost: bigint; readonly to: bigint }): void;
-}
-
 export interface Order {
   readonly id: string;
 }
@@ -33,10 +28,6 @@ export declare const yesterday: Date;
 export declare const order: Order;
 export declare const user: { readonly id: string };
 export declare const mail: object;
-export declare const db: {
-  offsetOf(partition: object): Promise<bigint>;
-  transaction(change: (transaction: Change) => void): Promise<void>;
-};
 export declare let count: number;
 export declare let state: OrderState | undefined;
 
