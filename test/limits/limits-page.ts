@@ -55,7 +55,8 @@ broker's memory does not grow with it. Only the disk limits how many records can
 
 **Keys and headers in a batch.** \`max.message.bytes\` limits the batch as a whole. A broker stores a
 batch without reading its records, unless the topic is compacted or restricts timestamps, or the
-batch's header lacks the largest timestamp. A queue reads the records after they are stored.
+batch's header lacks the largest timestamp. Queues, key indexes and deduplication read the records
+too.
 
 **The size of a batch after decompression.** Each reader has its own limit. The SDK stops at
 64 MiB with MESSAGE_TOO_LARGE, and \`Fetch\` at 16 MiB. A topic that is compacted or restricts
