@@ -3,7 +3,10 @@
  * group that is behind, a dead letter, and a queue with jobs in every state. It ends at Ctrl-C and
  * leaves nothing.
  *
- *   npm run lab -- console-demo [--minutes 60]
+ *   npm run lab -- console-demo [--minutes 60] [--screenshots]
+ *
+ * With --screenshots, it replaces the pictures in docs/images and ends. That needs a Chromium on
+ * the PATH or in STRATALOG_CHROMIUM.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "@stratalog/client";
@@ -11,8 +14,9 @@ import { toolOptions } from "../../scripts/tool-options.ts";
 import { seedMail } from "../../test/kit/loads/sample-mail.ts";
 import { orderRecord, seedShop } from "../../test/kit/loads/sample-shop.ts";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
+import { takeScreenshots } from "./screenshots.ts";
 
-const options = toolOptions({ minutes: 60 });
+const options = toolOptions({ minutes: 60, screenshots: false });
 let endMs = Date.now() + 60_000 * options.minutes;
 for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => (endMs = 0));
 
@@ -23,8 +27,19 @@ await seedMail(log);
 for (const { plan, pid } of cluster.brokers) {
   console.log(`http://127.0.0.1:${plan.httpPort}/  broker ${plan.id}, process ${pid}`);
 }
-const producer = log.producer();
-while (Date.now() < endMs) {
-  await producer.send(orderRecord(number++)).catch((error: unknown) => console.log(String(error)));
-  await delay(500);
+const ordering = keepOrdering();
+try {
+  if (options.screenshots) await takeScreenshots(cluster).finally(() => (endMs = 0));
+} finally {
+  await ordering;
+}
+
+async function keepOrdering(): Promise<void> {
+  const producer = log.producer();
+  while (Date.now() < endMs) {
+    await producer
+      .send(orderRecord(number++))
+      .catch((error: unknown) => console.log(String(error)));
+    await delay(500);
+  }
 }
