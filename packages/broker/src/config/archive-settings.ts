@@ -74,7 +74,10 @@ export const archiveSettings = {
     .default(256 * MIB)
     .describe("The memory for caching records read from the archive."),
   "remote.storage.ignored.clusters": z
-    .preprocess(parseList, z.array(nonEmptyText()).max(1_000))
+    .preprocess(
+      parseList,
+      z.array(nonEmptyText()).max(1_000).meta({ title: "a list of cluster ids" }),
+    )
     .default([])
     .describe(
       "The ids of other clusters that have a backup in the same store, separated by commas. The " +

@@ -1,4 +1,4 @@
-import { assert } from "@stratalog/base";
+import { assert, present } from "@stratalog/base";
 import { z } from "zod";
 import { brokerSettings, type SettingName } from "./settings.ts";
 
@@ -23,7 +23,7 @@ function allowedText(json: z.core.JSONSchema.JSONSchema): string {
   if (json.enum !== undefined) return `one of ${json.enum.join(", ")}`;
   if (json.type === "integer") return `an integer from ${json.minimum} to ${json.maximum}`;
   if (json.type === "boolean") return "true or false";
-  if (json.type === "array") return "a list of id@host:port";
+  if (json.type === "array") return present(json.title, "the title of a list setting");
   assert(json.type === "string", () => `no wording for settings of type ${String(json.type)}`);
   return "a string";
 }

@@ -52,7 +52,7 @@ export const brokerSettings = z.object({
     "The directory where the broker stores its data. Each broker needs its own.",
   ),
   seeds: z
-    .preprocess(parseList, z.array(seed).max(1_000))
+    .preprocess(parseList, z.array(seed).max(1_000).meta({ title: "a list of id@host:port" }))
     .default([])
     .describe(
       "The brokers to contact to find the cluster, as id@host:port of their peer listeners. " +
