@@ -39,7 +39,19 @@ export class Availability {
     return this.#serving.has(broker);
   }
 
-  replicasOf(partition: PartitionImage): ReplicaConditions {
+  /**
+   * The likely winner of a partition's first election, since replicas campaign in their order of
+   * preference. Undefined when too few of them are online to elect one.
+   */
+  expectedLeaderOf(partition: PartitionImage): BrokerId | undefined {
+    const { replicaIds, offlineIds } = this.replicasOf(partition);
+    const { health } = this.#sources;
+    const online = replicaIds.filter((id) => !offlineIds.includes(id) && health.isConnected(id));
+    return 2 * online.length > replicaIds.length ? online[0] : undefined;
+  }
+
+  /** `expectedLeader` counts as the leader while none is known. */
+  replicasOf(partition: PartitionImage, expectedLeader?: BrokerId): ReplicaConditions {
     const { metadata, leaders, health } = this.#sources;
     const { group } = partition;
     const leader = leaders.leaderOf(group);
@@ -48,7 +60,7 @@ export class Availability {
     const isOffline = (id: BrokerId): boolean => !this.isServing(id) || damaged.includes(id);
     const isInSync = (id: BrokerId): boolean => {
       if (isOffline(id)) return false;
-      if (id === leader?.leader) return true;
+      if (id === (leader?.leader ?? expectedLeader)) return true;
       // Leaders report on voters only, so a new replica counts once its move is complete.
       const isNew = move !== undefined && !move.beforeIds.includes(id);
       return !isNew && !lagging.includes(id) && metadata.image.brokers.get(id)?.isFenced === false;

@@ -81,6 +81,32 @@ describe("the replicas of a partition", () => {
   });
 });
 
+it("a new partition names its expected leader, unless no majority can elect one", async () => {
+  await using port = await startKafkaPort();
+  const { cluster } = port;
+  cluster.elects = "by-hand";
+  await cluster.submit({
+    type: "create-topic",
+    topicId: UNKNOWN_ID,
+    name: "new",
+    partitionCount: 1,
+  });
+  const { group, replicas } = topicByName(cluster.image, "new")!.partitions[0]!;
+  const [first, second, third] = replicas.map((replica) => replica.brokerId);
+  const described = async () =>
+    (await ask(port, null)).topics.find(({ name }) => name === "new")!.partitions[0];
+  cluster.lagging = [1, 2, 3];
+  const expected = { errorCode: KAFKA_ERRORS.NONE, leaderEpoch: -1 };
+  expect(await described()).toMatchObject({ ...expected, leaderId: first, isrNodes: [first] });
+  cluster.disconnected = [first];
+  expect(await described()).toMatchObject({ ...expected, leaderId: second });
+  cluster.disconnected = [first, second];
+  expect(await described()).toMatchObject({ errorCode: KAFKA_ERRORS.LEADER_NOT_AVAILABLE });
+  cluster.disconnected = [];
+  cluster.lead(group, third, 2);
+  expect(await described()).toMatchObject({ leaderId: third, leaderEpoch: 2 });
+});
+
 describe("a fenced broker", () => {
   async function withFenced(id: number) {
     const port = await startKafkaPort();

@@ -173,20 +173,23 @@ function topicToWire(topic: TopicImage, call: MetadataCall): Topic {
 
 function partitionToWire(partition: PartitionImage, call: MetadataCall): Partition {
   const { services, listener, availability } = call;
-  const leader = services.leaders.leaderOf(partition.group);
-  const { replicaIds, inSyncIds, offlineIds } = availability.replicasOf(partition);
+  const known = services.leaders.leaderOf(partition.group);
+  // Kafka names a leader as it creates a partition, and clients rely on it: one partition without
+  // a leader fails kafkajs's request for all topics. A wrong guess only costs a retry.
+  const leader = known?.leader ?? availability.expectedLeaderOf(partition);
+  const { replicaIds, inSyncIds, offlineIds } = availability.replicasOf(partition, leader);
   // Clients fail on a leader that is not among the answer's brokers. A broker of an earlier release
   // has no port for Kafka's clients.
   const isReachable =
     leader !== undefined &&
-    !offlineIds.includes(leader.leader) &&
-    availability.isServing(leader.leader) &&
-    addressOn(services.metadata.image.brokers.get(leader.leader), listener) !== undefined;
+    !offlineIds.includes(leader) &&
+    availability.isServing(leader) &&
+    addressOn(services.metadata.image.brokers.get(leader), listener) !== undefined;
   return {
     errorCode: isReachable ? KAFKA_ERRORS.NONE : KAFKA_ERRORS.LEADER_NOT_AVAILABLE,
     partitionIndex: partition.partition,
-    leaderId: isReachable ? leader.leader : -1,
-    leaderEpoch: leader?.term ?? -1,
+    leaderId: isReachable ? leader : -1,
+    leaderEpoch: known?.term ?? -1,
     replicaNodes: replicaIds,
     isrNodes: inSyncIds,
     offlineReplicas: offlineIds,
