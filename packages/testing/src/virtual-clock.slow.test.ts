@@ -71,17 +71,21 @@ describe("a cluster with a virtual clock", () => {
     expect(await recordsOf(log)).toMatchObject([{ value: "in time" }]);
   });
 
-  it("deletes the offsets of a group that was unused for a week", async () => {
+  it("deletes a group that was unused for a week, unless it has offsets", async () => {
     await using cluster = await startTestCluster({ clock: "virtual" });
     await using log = cluster.connect();
     const admin = log.admin();
     await admin.createTopic({ name: "orders", partitions: 1 });
     await log.producer().send({ topic: "orders", value: "first" });
     await admin.commitOffsets("billing", [{ topic: "orders", partition: 0, offset: 1n }]);
+    await admin.createTopic({ name: "drafts", partitions: 1 });
+    await admin.commitOffsets("trial", [{ topic: "drafts", partition: 0, offset: 0n }]);
+    await admin.deleteTopic("drafts");
+    const groups = async () => (await admin.listGroups()).map(({ groupId }) => groupId).toSorted();
     await cluster.advance(6.9 * DAY_MS);
-    expect((await admin.listGroups()).map(({ groupId }) => groupId)).toEqual(["billing"]);
+    expect(await groups()).toEqual(["billing", "trial"]);
     await cluster.advance(DAY_MS);
-    await expect.poll(() => admin.listGroups()).toEqual([]);
+    await expect.poll(groups).toEqual(["billing"]);
   });
 
   it("does not affect elections, connections or clients", async () => {

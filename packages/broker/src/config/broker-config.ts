@@ -120,7 +120,7 @@ interface GroupsConfig {
    * whose members assign the partitions themselves (Kafka's "classic" protocol).
    */
   readonly initialRebalanceDelayMs: number;
-  /** Time for which a group is kept after its last member or commit. */
+  /** Time for which a group is kept after its last member or commit; -1 keeps its offsets. */
   readonly offsetsRetentionMs: number;
 }
 

@@ -1,4 +1,4 @@
-import { whole } from "./setting-types.ts";
+import { whole, wholeOrUnlimited } from "./setting-types.ts";
 
 const SECOND_MS = 1000;
 const DAY_MS = 86_400 * SECOND_MS;
@@ -54,12 +54,13 @@ export const coordinatorSettings = {
       "How long an empty group waits for more members after the first one joins. It applies " +
         "when the members assign partitions themselves, as most Kafka clients do.",
     ),
-  "offsets.retention.ms": whole(60 * SECOND_MS, SAFE_MAX)
-    .default(7 * DAY_MS)
+  "offsets.retention.ms": wholeOrUnlimited(60 * SECOND_MS, SAFE_MAX)
+    .default(-1)
     .describe(
       "How long a group and its committed offsets are kept after its last member leaves or " +
         "its last commit. It also applies to the offsets of topics that the group no longer " +
-        "reads.",
+        "reads. With -1, offsets stay until their topic or group is deleted, unless a " +
+        "coordinator has more than 10,000 groups. A group without offsets then stays for a week.",
     ),
 
   "transaction.max.timeout.ms": whole(SECOND_MS, 7 * DAY_MS)

@@ -114,8 +114,8 @@ The command commits its progress as the group <topic>.redrive, so an interrupted
 where it stopped. After a crash, at most 100 records are sent twice. Dead letters that arrive while
 the command runs are left for the next redrive.
 
-If no redrive runs for offsets.retention.ms (a week by default), the cluster deletes that group, and
-the next redrive starts again from the oldest dead letter. Check with --dry-run first.
+If the brokers set offsets.retention.ms and no redrive runs for that long, they delete that group,
+and the next redrive starts again from the oldest dead letter. Check with --dry-run first.
 
 A topic with deduplication stores a redriven record although it knows its message id. The command
 warns about this, also in a dry run.

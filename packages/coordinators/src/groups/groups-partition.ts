@@ -39,6 +39,10 @@ import { TransactionalGroups } from "./transactional-groups.ts";
 const TOPICS_BATCH_MS = 200;
 /** Interval of the search for unused groups; shorter when their retention is. */
 const EXPIRY_MS_MAX = 600_000;
+/** Where offsets have no retention time, a group counts as unused after this one. */
+const UNUSED_MS = 7 * 86_400_000;
+/** Such groups stay up to this number, so that programs with random group ids fill no memory. */
+const KEPT_GROUPS_MAX = 10_000;
 /** Pause before the next search when one did not find all unused groups. */
 const EXPIRY_PAUSE_MS = 1_000;
 /** Drift of the wall clock between two searches above which it counts as having jumped. */
@@ -61,7 +65,7 @@ interface GroupRules {
   readonly partitionCount: number;
   /** Interval between a member's pings. */
   readonly pingIntervalMs: number;
-  /** Time for which a group is kept after its last member or commit. */
+  /** Time for which a group is kept after its last member or commit; -1 keeps its offsets. */
   readonly offsetsRetentionMs: number;
   /** Time in which a member must return after its connection was closed. */
   readonly reconnectMs: number;
@@ -323,6 +327,11 @@ export class GroupsPartition implements CoordinatorReplica {
     }
   }
 
+  get #unusedMs(): number {
+    const { offsetsRetentionMs } = this.#context;
+    return offsetsRetentionMs < 0 ? UNUSED_MS : offsetsRetentionMs;
+  }
+
   /** How far the wall clock is ahead of the monotonic one. */
   get #wallAheadMs(): number {
     const { clock } = this.#context;
@@ -334,7 +343,7 @@ export class GroupsPartition implements CoordinatorReplica {
    * since `wallAheadMs` was read: a jump forward would make every group look long unused.
    */
   #scheduleExpiry(
-    delayMs = Math.min(EXPIRY_MS_MAX, this.#context.offsetsRetentionMs),
+    delayMs = Math.min(EXPIRY_MS_MAX, this.#unusedMs),
     wallAheadMs = this.#wallAheadMs,
   ): void {
     const { timers, logger } = this.#context;
@@ -350,12 +359,17 @@ export class GroupsPartition implements CoordinatorReplica {
   async #expireGroups(wallAheadMs: number): Promise<void> {
     const { offsetsRetentionMs, clock, logger } = this.#context;
     // The command counts back from this broker's clock, and a slower one may have dated a group.
-    const slowestMs = slowestWallMs(clock, offsetsRetentionMs);
-    const retentionMs = offsetsRetentionMs + clock.wallMs() - slowestMs;
+    const slowestMs = slowestWallMs(clock, this.#unusedMs);
+    const retentionMs = this.#unusedMs + clock.wallMs() - slowestMs;
+    const keptCount = offsetsRetentionMs < 0 ? KEPT_GROUPS_MAX : undefined;
     try {
-      const answer = await this.machine.submit({ type: "expire-groups", retentionMs });
+      const answer = await this.machine.submit({ type: "expire-groups", retentionMs, keptCount });
       // The answer's type follows from the command's.
-      const { isComplete } = answer as GroupsExpired;
+      const { isComplete, withOffsets: groupIds } = answer as GroupsExpired;
+      if (groupIds.length > 0) {
+        const fields = { groupIds, offsetsRetentionMs, keptCount };
+        logger.warn(fields, "unused offsets have expired: these groups will start as new ones do");
+      }
       if (!isComplete && this.#isLeading) this.#scheduleExpiry(EXPIRY_PAUSE_MS, wallAheadMs);
     } catch (error) {
       logger.debug({ error: CodedError.from(error) }, "expiry of groups failed");

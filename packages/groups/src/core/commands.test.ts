@@ -291,6 +291,21 @@ describe("groups", () => {
     expect(run(expire)).toMatchObject({ deletedCount: 1 });
   });
 
+  it("that have offsets stay up to a number, above which the longest unused expire", () => {
+    const expire = (keptCount) =>
+      run({ type: "expire-groups", retentionMs: RETENTION_MS, keptCount });
+    run(join(A));
+    run({ type: "leave", groupId: GROUP, memberId: A });
+    for (const groupId of ["a", "b", "c", "a"]) {
+      nowMs += RETENTION_MS;
+      run({ ...commit(undefined, 0, 0), groupId });
+    }
+    expect(expire(3)).toMatchObject({ deletedCount: 1, withOffsets: [] });
+    expect(expire(2).withOffsets).toEqual(["b"]);
+    expect(expire(0).withOffsets).toEqual(["c"]);
+    expect([...state.groups.keys()]).toEqual(["a"]);
+  });
+
   it("forget the offsets of deleted topics", () => {
     run(commit(undefined, 0, 0));
     run({ type: "topics-changed", deleted: [ORDERS] });

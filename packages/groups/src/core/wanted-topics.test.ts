@@ -176,6 +176,8 @@ describe("offsets of a topic without subscribers", () => {
     attempt(expire);
     expect(group().offsets.size).toBe(2);
     nowMs += 1;
+    attempt({ ...expire, keptCount: 0 });
+    expect(group().offsets.size).toBe(2);
     attempt(expire);
     expect([...group().offsets.values()].map(({ topic }) => topic)).toEqual(["orders"]);
     expect([...group().begun.keys()]).toEqual([id("orders")]);

@@ -1,4 +1,4 @@
-import { accept, type TopicId } from "@stratalog/base";
+import { accept, type GroupId, type TopicId } from "@stratalog/base";
 import type { Group, GroupsState } from "../group.ts";
 import { parsePartitionKey, partitionsByTopic } from "../partition-key.ts";
 import { pendingKeys } from "../pending-offsets.ts";
@@ -12,11 +12,18 @@ import type { GroupContext, GroupResult } from "./command-result.ts";
 export interface ExpireGroups {
   /** How long a group without members is kept after its last member or commit. */
   readonly retentionMs: number;
+  /**
+   * With this, offsets do not expire by time alone. Unused groups that have some are deleted only
+   * to get down to this number of groups, the longest unused first.
+   */
+  readonly keptCount?: number | undefined;
 }
 
 /** Progress of one run. */
 export interface GroupsExpired {
   readonly deletedCount: number;
+  /** The groups that have lost offsets. */
+  readonly withOffsets: readonly GroupId[];
   /** When false, another run may find more. */
   readonly isComplete: boolean;
 }
@@ -33,14 +40,37 @@ export function handleExpireGroups(
   const records: GroupRecord[] = [];
   // In any order: sorting all groups would take longer than the run itself.
   const beforeMs = context.nowMs - command.retentionMs;
+  const { keptCount } = command;
   for (const group of state.groups.values()) {
     if (records.length >= EXPIRED_PER_RUN_MAX) break;
+    if (keptCount !== undefined && group.offsets.size > 0) continue;
     expireUnsubscribed(records, group, beforeMs);
-    if (!isUnusedSince(group, beforeMs)) continue;
+    if (lastUsedMs(group, beforeMs) > beforeMs) continue;
     records.push({ type: "group-deleted", groupId: group.groupId });
   }
-  const deletedCount = records.filter(({ type }) => type === "group-deleted").length;
-  return accept(records, { deletedCount, isComplete: records.length < EXPIRED_PER_RUN_MAX });
+  const excess = Math.min(state.groups.size - (keptCount ?? Infinity), EXPIRED_PER_RUN_MAX);
+  for (const groupId of longestUnused(state, beforeMs, excess - records.length)) {
+    records.push({ type: "group-deleted", groupId });
+  }
+  return accept(records, {
+    deletedCount: records.filter(({ type }) => type === "group-deleted").length,
+    withOffsets: [...new Set(records.map(({ groupId }) => groupId))].filter(
+      (groupId) => state.groups.get(groupId)?.offsets.size !== 0,
+    ),
+    isComplete: records.length < EXPIRED_PER_RUN_MAX,
+  });
+}
+
+/** At most `count` groups that have offsets and were not used after `beforeMs`. */
+function longestUnused(state: GroupsState, beforeMs: number, count: number): readonly GroupId[] {
+  if (count <= 0) return [];
+  return [...state.groups.values()]
+    .filter(({ offsets }) => offsets.size > 0)
+    .map((group) => ({ groupId: group.groupId, usedMs: lastUsedMs(group, beforeMs) }))
+    .filter(({ usedMs }) => usedMs <= beforeMs)
+    .toSorted((a, b) => a.usedMs - b.usedMs)
+    .slice(0, count)
+    .map(({ groupId }) => groupId);
 }
 
 /**
@@ -66,9 +96,11 @@ function expireUnsubscribed(records: GroupRecord[], group: Group, beforeMs: numb
   records.push({ type: "topics-forgotten", groupId, topicIds: topicIds.toSorted() });
 }
 
-function isUnusedSince({ emptySinceMs, offsets, pending }: Group, ms: number): boolean {
+/** When a group last had a member or a commit. A time after `beforeMs` may come as Infinity. */
+function lastUsedMs({ emptySinceMs, offsets, pending }: Group, beforeMs: number): number {
   // This check alone excludes most groups. Checking the offsets of 100,000 groups takes a second.
-  if (emptySinceMs === undefined || emptySinceMs > ms || pending.length > 0) return false;
-  for (const { committedMs } of offsets.values()) if (committedMs > ms) return false;
-  return true;
+  if (emptySinceMs === undefined || emptySinceMs > beforeMs || pending.length > 0) return Infinity;
+  let usedMs = emptySinceMs;
+  for (const { committedMs } of offsets.values()) usedMs = Math.max(usedMs, committedMs);
+  return usedMs;
 }
