@@ -49,6 +49,12 @@ groups:
         annotations:
           summary: Compaction is failing
           description: "{{ $labels.instance }} cannot compact {{ $value }} partitions. Its log says why."
+      - alert: StratalogCompactionStalled
+        expr: stratalog_compaction_stalled_logs > 0
+        for: 5m
+        annotations:
+          summary: Compaction does not advance
+          description: "{{ $value }} partitions wait on {{ $labels.instance }}. strata cluster health says why."
       - alert: StratalogSlowSyncs
         expr: >-
           rate(stratalog_wal_sync_seconds_total[5m]) / rate(stratalog_wal_syncs_total[5m]) > 0.05

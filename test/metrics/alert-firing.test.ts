@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
@@ -7,11 +7,13 @@ import { canRun, repositoryRoot } from "../kit/skips.ts";
 import { alertRules } from "./alert-rules.ts";
 
 const RULES = join(repositoryRoot, "cluster/alerts.yml");
+const UNPACKED = join(repositoryRoot, "node_modules/.cache/promtool/usr/bin/promtool");
+const PROMTOOL = existsSync(UNPACKED) ? UNPACKED : "promtool";
 const hasPromtool = canRun({
   need: "promtool",
-  isMet: spawnSync("promtool", ["--version"]).status === 0,
+  isMet: spawnSync(PROMTOOL, ["--version"]).status === 0,
   name: "the alert rules in Prometheus",
-  reason: "promtool, which comes with Prometheus, is not installed",
+  reason: "promtool is not installed; run `node scripts/install-promtool.mjs`",
 });
 
 /** An alert, a series, and its values in health and in trouble. "a+b" grows by b each minute. */
@@ -24,6 +26,7 @@ const TROUBLES = [
   ["RepairBlocked", 'repairs state="blocked"', 0, 1],
   ["Disk", "disk_free_bytes", 200, 199],
   ["CompactionFails", "compaction_failing_logs", 0, 1],
+  ["CompactionStalled", "compaction_stalled_logs", 0, 1],
   ["SlowSyncs", "wal_sync_seconds_total", "0+1", "0+6"],
   ["LeadersMove", "raft_leader_changes_total", 5, "5+1"],
   ["NoLeader", "cluster_partitions_leaderless", 0, 1],
@@ -93,7 +96,7 @@ it.skipIf(!hasPromtool)("Prometheus raises each alert for its own trouble only",
     ["check", "rules", RULES],
     ["test", "rules", file],
   ]) {
-    const { status, stdout, stderr } = spawnSync("promtool", args, { encoding: "utf8" });
+    const { status, stdout, stderr } = spawnSync(PROMTOOL, args, { encoding: "utf8" });
     expect({ status, problems: status === 0 ? "" : stdout + stderr }).toEqual({
       status: 0,
       problems: "",

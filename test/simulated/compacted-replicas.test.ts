@@ -117,3 +117,40 @@ test("the end of a transaction waits for an absent replica, and a copy needs non
   }
   expect(cluster.lines.filter((line) => line.includes("copied a replica's"))).not.toEqual([]);
 });
+
+test("a topic whose compaction is held is reported until it advances, and idle ones never", async () => {
+  using cluster = new ChangingCluster({ seed: testSeed(), founders: 1, joiners: 0 });
+  await cluster.start(1);
+  const topics = {
+    held: { ...CONFIG, "message.id.window.ms": "800000" },
+    clean: CONFIG,
+    small: { "cleanup.policy": "compact" },
+  };
+  for (const [name, config] of Object.entries(topics)) {
+    const creation = { name, config, partitionCount: 1, isDryRun: false };
+    await cluster.settled(cluster.services.topics.create(creation, CALL));
+    await cluster.pass(1_000);
+    const builder = new BatchBuilder();
+    builder.append({ key: encodeUtf8("a"), value: null, timestampMs: 1 });
+    const leader = cluster.services.finder.find(
+      { topic: name, partition: 0 },
+      "fetch",
+      CALL.principal,
+    );
+    await cluster.settled(
+      leader.produce({ batch: builder.build(), acks: "all", timeoutMs: 5_000 }),
+    );
+  }
+  const reportAfter = async (durationMs: number) => {
+    await cluster.pass(durationMs);
+    const metrics = await cluster.settled(cluster.machine(1).metricsText!());
+    const count = Number(/^stratalog_compaction_stalled_logs\S* (\d+)/m.exec(metrics)?.[1]);
+    return [count, ...cluster.services.cluster.replication(CALL).warnings];
+  };
+  expect(await reportAfter(500_000)).toEqual([0]);
+  expect(await reportAfter(270_000)).toEqual([
+    1,
+    "compaction of held does not advance on broker 1: message.id.window.ms keeps its records",
+  ]);
+  expect(await reportAfter(250_000)).toEqual([0]);
+});

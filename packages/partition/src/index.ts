@@ -14,6 +14,7 @@ export {
 } from "./core/retention.ts";
 export { checkLeader, offsetOutOfRange } from "./io/partition-errors.ts";
 export type {
+  CompactionHold,
   CloseReason,
   KeyedPart,
   PartContext,
@@ -24,5 +25,5 @@ export type { PartitionReplicaOptions } from "./io/replica-options.ts";
 export { PartitionReplica } from "./io/partition-replica.ts";
 export { PartStore } from "./io/parts/part-store.ts";
 export type { CompactionStatus } from "@stratalog/log-store";
-export { Cleaner } from "./io/cleaner.ts";
+export { type CleanedReplica, Cleaner } from "./io/cleaner.ts";
 export { TransactionSurvey } from "./core/transaction-survey.ts";

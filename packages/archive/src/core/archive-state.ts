@@ -53,7 +53,7 @@ export const archiveStateShape = shape.exact({
   completeOffset: count,
   base: shape.optional(baseShape),
   /**
-   * The end of an archive that was lost with its store. Until `endOffset` is back there, a replica
+   * The end of the archive that `renew` has replaced. Until `endOffset` is back there, a replica
    * may lack records that are not uploaded yet.
    */
   lostEndOffset: shape.optional(count),
@@ -78,7 +78,10 @@ const commandShape = shape.tagged({
   /** Records that all objects of a base have been stored. */
   rebased: shape.exact({ base: baseShape }),
   end: shape.exact({}),
-  /** Replaces a generation whose store is lost with an empty one. It deletes no record. */
+  /**
+   * Replaces a generation with an empty one, because its store is lost or it cannot end yet. It
+   * deletes no record.
+   */
   renew: shape.exact({ turn: count, clusterId: shape.text, nowMs: count }),
 });
 

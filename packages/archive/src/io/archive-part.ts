@@ -4,6 +4,7 @@ import {
   type ArchiveChecks,
   type ArchiveStatus,
   type Chunks,
+  type CompactionHold,
   type KeyedPart,
   type PartContext,
   type PartOwner,
@@ -70,6 +71,14 @@ export class ArchivePart implements KeyedPart, ArchiveChecks {
    */
   get compactableOffset(): number {
     return this.#running?.isRebasing === true ? 0 : (this.firstHeldOffset ?? Infinity);
+  }
+
+  get compactionHold(): CompactionHold {
+    const { isPaused, uploadIntervalMs } = this.#settings;
+    const reason = isPaused
+      ? "it waits for uploads, which remote.log.copy.disable has paused"
+      : "it waits for uploads to the archive (see `strata archive status`)";
+    return { reason, expectedMs: uploadIntervalMs };
   }
 
   get status(): ArchiveStatus | undefined {

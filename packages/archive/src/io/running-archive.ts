@@ -56,11 +56,16 @@ export interface ArchiveOptions {
    * never be older than the id of the bucket's store.
    */
   readonly firstGeneration?: () => number;
+  /** Whether every replica knows the command `renew`. */
+  readonly canRenew?: () => boolean;
 }
 
 interface ArchiveHost {
   settings(): ArchiveSettings;
-  replica(): Pick<PartitionReplica, "proposeLogStart" | "forgetBelow" | "announceRecords">;
+  replica(): Pick<
+    PartitionReplica,
+    "proposedStartOffset" | "proposeLogStart" | "forgetBelow" | "announceRecords"
+  >;
   onDeleted(offset: number): void;
 }
 
@@ -128,7 +133,7 @@ export class RunningArchive implements ArchivedRecords {
   get status(): ArchiveStatus {
     const { state: replica, clock } = this.#context;
     const { endOffset, isWhole, begunMs } = this.state;
-    const { isPaused, uploadIntervalMs } = this.#host.settings();
+    const { isOn, isPaused, uploadIntervalMs } = this.#host.settings();
     const segments = replica.log.segments();
     // The backlog's times are lost at a restart, so also use the creation times of the segments.
     const writtenMs = writtenByMs(segments, endOffset + 1, clock.wallMs());
@@ -138,13 +143,15 @@ export class RunningArchive implements ArchivedRecords {
     const pendingMs = Math.round(Math.max(waitedMs, clock.wallMs() - writtenMs));
     // Records that are older than the archive itself have only been due since it began.
     const dueMs = Math.min(pendingMs, clock.wallMs() - begunMs) - uploadIntervalMs;
+    const isOverdue = isOn && !isPaused && dueMs > OVERDUE_MS;
     return {
       endOffset,
       localStartOffset: replica.log.logStartOffset,
       sizeBytes: this.startOffset >= endOffset ? 0 : this.#leader?.sizeBytes,
       pendingBytes: waitingBytes(segments, replica.log.sizeBytes, endOffset, replica.highWatermark),
       pendingMs,
-      isOverdue: !isPaused && dueMs > OVERDUE_MS,
+      isOverdue,
+      overdueReason: isOverdue ? this.#overdueReason : undefined,
       isPaused,
       isWhole,
       trouble: this.#options.bucket === undefined ? NO_STORE : (own ?? this.#verifier?.trouble),
@@ -189,7 +196,7 @@ export class RunningArchive implements ArchivedRecords {
     if (nowMs > (this.#reader?.usedAtMs ?? nowMs) + READER_IDLE_MS) this.#reader = undefined;
     this.#trimLog();
     if (!replica.isLeader || !replica.replication.isLeaderReady) return;
-    if (this.#isLost) this.#renew();
+    if (this.#isLost) this.#renew(this.#firstGeneration);
     else if (this.#isEnding) this.#end();
     else if (this.reupload !== "lacks-records") this.#lead();
   }
@@ -199,6 +206,20 @@ export class RunningArchive implements ArchivedRecords {
     this.#leading = new AbortController();
     this.#leader = this.#ending = undefined;
     this.#isRenewing = false;
+  }
+
+  get #overdueReason(): string {
+    const { stableOffset, highWatermark } = this.#context.state;
+    if (this.#options.bucket?.isVerified !== true) return "the leader cannot use the store";
+    if (this.#isEnding) {
+      return this.#ending === undefined
+        ? "the archive was turned off before, and message.id.window.ms keeps its records from " +
+            "being deleted; run `strata cluster upgrade finish`, or shorten the window"
+        : "the archive was turned off before, and its objects are still being deleted";
+    }
+    return stableOffset <= this.state.endOffset && stableOffset < highWatermark
+      ? "an open transaction blocks them (see `strata transaction list`)"
+      : "the store does not take the records as fast as they are due";
   }
 
   get #firstGeneration(): number {
@@ -250,27 +271,35 @@ export class RunningArchive implements ArchivedRecords {
     this.#leader.step();
   }
 
-  #renew(): void {
+  #renew(turn: number): void {
     if (this.#isRenewing) return;
     // An upload of this generation must not be recorded in the next one.
     this.stopLeading();
     const { state: replica, clock } = this.#context;
     this.#isRenewing = proposeToArchive(replica, {
       type: "renew",
-      turn: this.#firstGeneration,
+      turn,
       clusterId: this.#options.clusterId,
       nowMs: Math.floor(clock.wallMs()),
     });
   }
 
   #end(): void {
+    if (this.#isRenewing) return;
     if (this.#leader !== undefined) this.stopLeading();
     const { isWhole, startOffset } = this.state;
     const endOffset = replicatedFrom(this.state);
     // Any replica may have dropped archived records from its disk, so delete them all from the
     // partition first.
     if (!isWhole && startOffset < endOffset) {
-      this.#host.replica().proposeLogStart(endOffset);
+      const replica = this.#host.replica();
+      replica.proposeLogStart(endOffset);
+      // A window of message ids may keep records for days, and the next generation must not wait
+      // for that. It uploads them again, and `EndedGenerations` deletes this one's objects.
+      const { isOn, generation } = this.#host.settings();
+      const keptOffset = replica.proposedStartOffset;
+      const isKept = keptOffset < endOffset && keptOffset >= this.#context.state.log.logStartOffset;
+      if (isOn && isKept && this.#options.canRenew?.() === true) this.#renew(generation);
       return;
     }
     const { signal } = this.#leading;

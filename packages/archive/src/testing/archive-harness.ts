@@ -39,6 +39,9 @@ export function valueAt(offset: number): string {
 /** The leader of an archived partition, with a store in memory. Its log has segments of four batches. */
 export class ArchiveHarness {
   isDiskShort = false;
+  canRenew = true;
+  /** Stands in for a window of message ids. */
+  firstNeededOffset: number | undefined;
   readonly time: ManualTime;
   readonly objects: MemoryObjectStore;
   readonly store: FlakyObjectStore;
@@ -76,8 +79,19 @@ export class ArchiveHarness {
         bucket,
         isDiskShort: () => harness.isDiskShort,
         queues: () => [],
+        canRenew: () => harness.canRenew,
       });
-    const partition = await openReplica({ ...options, time }, { archive: { create } });
+    const window = {
+      name: "window",
+      get firstNeededOffset() {
+        return harness.firstNeededOffset;
+      },
+      save: () => undefined,
+      restore: () => {},
+      dropProposed: () => {},
+    };
+    const definitions = { archive: { create }, window: { create: () => window } };
+    const partition = await openReplica({ ...options, time }, definitions);
     const { raft, replica, log, parts } = partition;
     harness.partition = partition;
     harness.part = parts.archive;

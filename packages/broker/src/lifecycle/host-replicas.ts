@@ -81,7 +81,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const { hosts, groups: coordinator, transactions, link } = coordinators;
   // A broker with a full disk is sent the partitions' log starts, so that it can delete records.
   const fullDisks = watchFullDisks(parts, (broker) => logStarts.sendTo(broker));
-  const cleaner = openCleaner(parts);
+  const { cleaner, stalls } = openCleaner(parts);
   const queues = hostQueues(parts, census);
   const archive = hostArchive(parts, coordinator, (): ReplicaRegistry => replicas);
   const clients = (environment.wrapPartitions?.(partitionOpener) ?? partitionOpener)({
@@ -132,6 +132,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
     warnings: () => [
       ...storage.keptFiles.warnings,
       ...archive.warnings,
+      ...stalls.warnings(view.image, brokerId),
       ...sharedAddressWarnings(view.image),
     ],
   });

@@ -1,10 +1,10 @@
-import { type Cleaner, type CompactionStatus } from "@stratalog/partition";
+import type { CompactionStatus } from "@stratalog/partition";
 import { type RunningCleaner, startCleaner } from "@stratalog/replicas";
 import type { BrokerMetrics } from "../telemetry/broker-metrics.ts";
 import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
 
 /** Starts compaction, with its thread and its metrics. */
-export function openCleaner(parts: JoinedParts): Cleaner {
+export function openCleaner(parts: JoinedParts): RunningCleaner {
   const { environment, config, peers, metrics, stops } = parts;
   const { view } = parts.controller.node;
   const sieve = environment.openSieve(environment.fileSystem, config.cleaner.keyBytes);
@@ -21,7 +21,7 @@ export function openCleaner(parts: JoinedParts): Cleaner {
     await sieve.stop?.();
   });
   addMetrics(metrics, running);
-  return running.cleaner;
+  return running;
 }
 
 function addMetrics(metrics: BrokerMetrics, running: RunningCleaner): void {
@@ -39,6 +39,11 @@ function addMetrics(metrics: BrokerMetrics, running: RunningCleaner): void {
     name: "compaction_failing_logs",
     help: "Logs on this broker whose compaction has failed at least twice in a row.",
     read: () => cleaner.failingCount,
+  });
+  metrics.addGauge({
+    name: "compaction_stalled_logs",
+    help: "Logs on this broker whose compaction is long overdue and does not advance.",
+    read: () => running.stalls.stalledCount,
   });
   metrics.addGauge({
     name: "compaction_progress_ratio",

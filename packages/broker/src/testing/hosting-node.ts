@@ -139,6 +139,7 @@ export async function startHostingNode(options: HostingNodeOptions): Promise<Hos
       bucket: undefined,
       isDiskShort: () => false,
       firstGenerationOf: () => 0,
+      canRenew: () => true,
     },
     clock,
     deadlines,

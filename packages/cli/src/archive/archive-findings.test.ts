@@ -59,3 +59,15 @@ it("overdue uploads can count as a warning, and their cause stays a problem", ()
   expect(of(store(1))).toEqual({ problems: [], warnings: [expect.stringContaining("overdue")] });
   expect(of(store(1, { trouble: "no answer" })).problems).toHaveLength(1);
 });
+
+it("overdue uploads are named with their own reasons", () => {
+  const overdue = { partition: 0, pendingBytes: 100, pendingMs: 6e5, isOverdue: true };
+  const topics = ["a", "b"].map((name) => ({
+    name,
+    partitions: [{ ...overdue, overdueReason: `reason ${name}` }],
+  }));
+  expect(archiveFindings({ brokers: [store(1)], topics }, "warnings").warnings).toEqual([
+    expect.stringMatching(/of a\/0 are overdue.*reason a$/),
+    expect.stringMatching(/of b\/0 are overdue.*reason b$/),
+  ]);
+});

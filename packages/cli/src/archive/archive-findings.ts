@@ -7,6 +7,10 @@ import { formatDuration, formatSpan } from "../output/figures.ts";
 /** The store's answer is one small object, which takes milliseconds. */
 const SLOW_MS = 2_000;
 const TROUBLES_MAX = 5;
+/** Brokers before 0.5.0 do not say why uploads are overdue. */
+const LIKELY_REASONS =
+  "the store is slower than the producers, or an open transaction blocks the uploads " +
+  "(see `strata transaction list`)";
 
 type NamedArchive = PartitionArchive & { readonly topic: string; readonly name: string };
 
@@ -75,15 +79,14 @@ function overdueLines(
   isExplained: boolean,
 ): readonly string[] {
   const overdue = partitions.filter(({ isOverdue }) => isOverdue);
-  if (overdue.length === 0) return [];
-  const { pendingBytes, pendingMs } = totalsOf(overdue);
-  const advice =
-    isExplained || overdue.every(({ trouble }) => trouble !== undefined)
-      ? "they stay on the disks"
-      : "the store is slower than the producers, or an open transaction blocks the uploads " +
-        "(see `strata transaction list`)";
-  const waiting = `${formatBytes(pendingBytes)} wait, for up to ${formatSpan(pendingMs)}`;
-  return [`uploads of ${namesOf(overdue)} are overdue: ${waiting}; ${advice}`];
+  const byAdvice = groupBy(overdue, ({ trouble, overdueReason = LIKELY_REASONS }) =>
+    isExplained || trouble !== undefined ? "they stay on the disks" : overdueReason,
+  );
+  return Array.from(byAdvice, ([advice, some]) => {
+    const { pendingBytes, pendingMs } = totalsOf(some);
+    const waiting = `${formatBytes(pendingBytes)} wait, for up to ${formatSpan(pendingMs)}`;
+    return `uploads of ${namesOf(some)} are overdue: ${waiting}; ${advice}`;
+  });
 }
 
 /** The figures of several partitions. Their archived bytes are unknown while those of one are. */

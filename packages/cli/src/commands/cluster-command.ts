@@ -70,7 +70,8 @@ broker is fenced, no replica is damaged or lost, no disk is full and no repair i
 Compaction and tiered storage work. Replica moves that are not repairs do not count as problems.
 
 Warnings do not change the exit code. They report risks, and signs of lost data: another cluster's
-backup in the object store, or files that may be the only copy of acknowledged records.`,
+backup in the object store, or files that may be the only copy of acknowledged records. They also
+name each topic whose uploads or compaction do not advance, and the reason.`,
     )
     .action(async (options: ClusterHealthOptions) => {
       const { checkHealth } = await import("../cluster/cluster-health.ts");

@@ -35,7 +35,7 @@ export interface ClusterPicture {
     /** The cluster's own groups that it leads and that have a replica out of sync. */
     readonly laggingInternalCount: number;
   }[];
-  /** Signs of lost data, in the brokers' words. */
+  /** Signs of lost data and other warnings, in the brokers' words. */
   readonly warnings: readonly string[];
   readonly topics: readonly TopicPicture[];
   /** By `partitionLabel`. */

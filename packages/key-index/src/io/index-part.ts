@@ -1,6 +1,7 @@
 import { CodedError, present } from "@stratalog/base";
 import type {
   CloseReason,
+  CompactionHold,
   KeyedPart,
   PartContext,
   PartOwner,
@@ -61,6 +62,12 @@ export class IndexPart implements KeyedPart, PartitionKeys {
   get compactableOffset(): number {
     if (!isIndexed(this.#settings)) return Infinity;
     return Math.min(this.#index?.store.durableOffset ?? 0, this.firstNeededOffset ?? Infinity);
+  }
+
+  get compactionHold(): CompactionHold {
+    return this.#index !== undefined && this.compactableOffset === this.firstNeededOffset
+      ? { reason: "message.id.window.ms keeps its records", expectedMs: this.#settings.idWindowMs }
+      : { reason: "it waits for the key index, which is behind", expectedMs: 0 };
   }
 
   get status(): IndexStatus | undefined {

@@ -1,6 +1,7 @@
 import {
   type BrokerId,
   type Logger,
+  messageOf,
   replicaIdentity,
   type Time,
   type Timer,
@@ -24,6 +25,8 @@ export interface CleanedReplica {
     PartitionReplica,
     | "stableOffset"
     | "compactableOffset"
+    | "compactionHold"
+    | "highWatermark"
     | "producerOffsets"
     | "isAborted"
     | "abortedRanges"
@@ -53,7 +56,7 @@ export class Cleaner {
   readonly counts = { rounds: 0, failures: 0, removedBytes: 0 };
   readonly #options: CleanerOptions;
   readonly #replicas = new Map<number, CleanedReplica>();
-  readonly #failed = new WeakMap<LogCleaner, { pauses: number; retryMs: number }>();
+  readonly #failed = new WeakMap<LogCleaner, { pauses: number; retryMs: number; reason: string }>();
   #timer: Timer | undefined;
   #sweeping: Promise<void> | undefined;
   #isAsking = false;
@@ -70,9 +73,13 @@ export class Cleaner {
 
   /** Logs whose last two or more sweeps have failed. */
   get failingCount(): number {
-    const isFailing = ({ log }: CleanedReplica): boolean =>
-      (this.#failed.get(log)?.pauses ?? 0) > FAILURE_PAUSES.first;
-    return [...this.#replicas.values()].filter(isFailing).length;
+    return [...this.#replicas.values()].filter((one) => this.failureOf(one) !== undefined).length;
+  }
+
+  /** The last error of such a log. */
+  failureOf({ log }: CleanedReplica): string | undefined {
+    const failed = this.#failed.get(log);
+    return failed !== undefined && failed.pauses > FAILURE_PAUSES.first ? failed.reason : undefined;
   }
 
   /** Adds a replica, or changes its policy. */
@@ -144,7 +151,7 @@ export class Cleaner {
         const { first, max } = FAILURE_PAUSES;
         const pauses = failed === undefined ? first : Math.min(max, 2 * failed.pauses);
         const retryMs = time.clock.monotonicMs() + pauses * backoffMs;
-        this.#failed.set(cleaned.log, { pauses, retryMs });
+        this.#failed.set(cleaned.log, { pauses, retryMs, reason: messageOf(error) });
         this.counts.failures++;
         logger.warn({ group, error }, "a log could not be compacted; retrying later");
       }

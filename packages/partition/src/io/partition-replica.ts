@@ -39,7 +39,13 @@ import type {
 import type { AcceptedLease, LeaseOffer } from "../ports/rack-routes.ts";
 import { Appender } from "./appender.ts";
 import { type ImportContext, importRecords } from "./import-records.ts";
-import type { CloseReason, PartDefinitions, PartOwner, PartsOf } from "./parts/part.ts";
+import type {
+  CloseReason,
+  CompactionHold,
+  PartDefinitions,
+  PartOwner,
+  PartsOf,
+} from "./parts/part.ts";
 import { PartSet } from "./parts/part-set.ts";
 import { PartStore } from "./parts/part-store.ts";
 import { checkLeader } from "./partition-errors.ts";
@@ -184,6 +190,10 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
   /** Compaction leaves the records from this offset on, because a part still needs them. */
   get compactableOffset(): number {
     return this.#parts.compactableOffset;
+  }
+
+  get compactionHold(): CompactionHold | undefined {
+    return this.#parts.compactionHold;
   }
 
   get logEndOffset(): number {

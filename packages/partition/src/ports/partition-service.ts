@@ -270,6 +270,8 @@ export interface ArchiveStatus {
   readonly pendingMs: number;
   /** That is well beyond the topic's interval, and uploads are not paused. */
   readonly isOverdue: boolean;
+  /** What overdue uploads wait for. */
+  readonly overdueReason?: string | undefined;
   readonly isPaused: boolean;
   /** The disks keep all records too. */
   readonly isWhole: boolean;

@@ -525,8 +525,8 @@ export interface DescribeReplicationResponse {
   /** Why it cannot use its object store, as a sentence; otherwise absent. */
   readonly storeTrouble?: string;
   /**
-   * Messages about data that the cluster may have lost, or about misconfigured brokers, which say
-   * what to do. Several brokers may send the same one. Empty before 0.4.0.
+   * Messages about data that the cluster may have lost, misconfigured brokers or stalled
+   * compaction. Several brokers may send the same one. Empty before 0.4.0.
    */
   readonly warnings: readonly string[];
 }

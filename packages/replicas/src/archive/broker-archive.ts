@@ -97,6 +97,8 @@ export class BrokerArchive implements ReplicaArchives {
   readonly firstGenerationOf = (topicId: TopicId): number =>
     this.#local.view.image.topics.get(topicId)?.firstArchiveTurn ?? 0;
 
+  readonly canRenew = (): boolean => this.#local.view.image.featureLevel >= LEVEL.storeReplacement;
+
   /** Aborts when the archive stops. */
   get stopping(): AbortSignal {
     return this.#stopping.signal;

@@ -19,18 +19,19 @@ export interface ReplicaArchives {
   readonly isDiskShort: () => boolean;
   /** See `ArchiveOptions.firstGeneration`. */
   readonly firstGenerationOf: (topicId: TopicId) => number;
+  readonly canRenew: () => boolean;
 }
 
 /** The archive of a replica. `topic` returns the topic's current metadata. */
 export function defineArchivePart(
-  { clusterId, bucket, isDiskShort, firstGenerationOf }: ReplicaArchives,
+  { clusterId, bucket, isDiskShort, firstGenerationOf, canRenew }: ReplicaArchives,
   topic: () => TopicImage,
   queuePart: () => QueuePart,
 ): PartDefinition<ArchivePart> {
   const queues = () => queuePart().doneOffsets;
   const { topicId } = topic();
   const firstGeneration = () => firstGenerationOf(topicId);
-  const options = { clusterId, topicId, firstGeneration, bucket, isDiskShort, queues };
+  const options = { clusterId, topicId, firstGeneration, canRenew, bucket, isDiskShort, queues };
   return {
     create: (context) => new ArchivePart(context, options),
     settings: () => archiveSettingsOf(topic()),

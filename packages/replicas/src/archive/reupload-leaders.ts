@@ -41,7 +41,7 @@ export class ReuploadLeaders {
   start(): void {
     this.#timer = afterPeriod(this.#local.steadyTime.timers, ROUND_MS, () => {
       this.start();
-      if (this.#isBusy || this.#local.view.image.archive?.storeId === undefined) return;
+      if (this.#isBusy || this.#local.view.image.archive === undefined) return;
       this.#isBusy = true;
       void this.#round().finally(() => (this.#isBusy = false));
     });

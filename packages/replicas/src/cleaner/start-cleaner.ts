@@ -5,8 +5,10 @@ import { declareCall, jsonBody } from "@stratalog/raft-host";
 import { LoadWatch } from "../copy/load-watch.ts";
 import type { LocalBroker } from "../local-broker.ts";
 import { CleanerPace, type CleanerPaceOptions } from "./cleaner-pace.ts";
+import { CompactionWatch } from "./compaction-watch.ts";
 
 const ASK_TIMEOUT_MS = 5_000;
+const CHECK_MS = 30_000;
 const count = shape.integer(0);
 
 /** Asks how far a broker has compacted its replicas of some groups. */
@@ -33,6 +35,7 @@ export interface CompactionOptions {
 /** The compaction of this broker's replicas. */
 export interface RunningCleaner {
   readonly cleaner: Cleaner;
+  readonly stalls: CompactionWatch;
   /** Time that compaction has waited for its budget. */
   throttledMs(): number;
   stop(): Promise<void>;
@@ -54,12 +57,20 @@ export function startCleaner(
     ask: (broker, groups) => REPORTS.ask(calls, broker, groups, { timeoutMs: ASK_TIMEOUT_MS }),
   });
   REPORTS.serve(calls, (groups) => cleaner.reports(groups));
+  const stalls = new CompactionWatch(cleaner, options.backoffMs);
+  const check = (): void => {
+    timer = time.timers.after(CHECK_MS, check);
+    stalls.check(time.clock.monotonicMs());
+  };
+  let timer = time.timers.after(CHECK_MS, check);
   return {
     cleaner,
+    stalls,
     throttledMs: () => pace.throttledMs,
     stop: async () => {
       const stopped = cleaner.stop();
       stopping.abort();
+      timer.cancel();
       await stopped;
       watch.stop();
     },

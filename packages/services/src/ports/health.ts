@@ -8,7 +8,7 @@ export interface OwnTroubles {
   readonly failingCompactionCount: number;
   /** Names of the cluster's own groups that are led here and have a replica out of sync. */
   readonly underReplicatedInternal: readonly string[];
-  /** Signs of lost data or of misconfigured brokers, each with what to do. */
+  /** Signs of lost data, misconfigured brokers or stalled compaction, each with what to do. */
   readonly warnings: readonly string[];
 }
 

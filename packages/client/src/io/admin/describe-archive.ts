@@ -106,6 +106,7 @@ function partitionArchive(partition: number, wire: WireArchive): PartitionArchiv
     pendingBytes,
     pendingMs,
     isOverdue: wire.overdue,
+    ...(wire.overdueReason !== undefined && { overdueReason: wire.overdueReason }),
     isPaused: wire.paused,
     isWhole: wire.whole,
     trouble,

@@ -51,7 +51,8 @@ export interface ReplicationDescription {
   readonly underReplicatedInternal?: readonly string[];
   /**
    * Signs of data that the cluster has lost, such as another cluster's backup in its object store,
-   * and addresses that several brokers advertise. Each says what to do. Not reported before 0.4.0.
+   * addresses that several brokers advertise, and topics whose compaction does not advance. Not
+   * reported before 0.4.0.
    */
   readonly warnings?: readonly string[];
   /** The brokers that did not respond, with the reason. */

@@ -114,7 +114,7 @@ function Health({ picture }: { picture: ClusterPicture }) {
       "partition",
       "under-replicated",
     ],
-    ["warn", picture.warnings.length, "sign", "of lost data"],
+    ["warn", picture.warnings.length, "warning", "from brokers"],
   ] as const;
   const badges = troubles
     .filter(([, count]) => count > 0)

@@ -1,5 +1,6 @@
 import { CodedError, slowestWallMs } from "@stratalog/base";
 import type { AbortedRange } from "@stratalog/record-batch";
+import type { SegmentFacts } from "../../core/checkpoint-format.ts";
 import {
   type CleaningState,
   lastAgreedOffset,
@@ -14,6 +15,7 @@ import {
   isDirty,
   isOverdue,
   planRound,
+  type PlanTime,
   type RoundOutcome,
   type RoundPlan,
 } from "../../core/compaction/round-plan.ts";
@@ -128,12 +130,27 @@ export class LogCleaner {
     this.#update(withAgreement(this.#entry.state.cleaning, agreement, deleteRetentionMs, nowMs));
   }
 
+  /** The offset up to which the policy asks for a round now, whether or not one can run. */
+  dueOffset(policy: CompactionPolicy): number | undefined {
+    const { cleaning } = this.#entry.state;
+    const segments = this.#entry.log.segments();
+    // Without a last offset no tombstone is due, since the last record rightly stays for good.
+    const unheld = { stableIndex: Infinity, stableOffset: Infinity, lastOffset: 0 };
+    const plan = planRound({ segments, cleaning, ...unheld }, policy, this.#now());
+    return (plan?.segments.at(-1) ?? this.#overdueActive(policy))?.nextOffset;
+  }
+
   /** Seals the active segment when its records have waited too long. */
   async sealOverdue(policy: CompactionPolicy): Promise<void> {
-    const { segments, state, writer, isDropped } = this.#entry;
+    if (this.#overdueActive(policy) !== undefined) await this.#entry.writer.sealNewest();
+  }
+
+  #overdueActive(policy: CompactionPolicy): SegmentFacts | undefined {
+    const { segments, state, isDropped } = this.#entry;
     const newest = segments.list.at(-1)?.facts;
-    if (isDropped || newest?.isSealed !== false || !isDirty(newest, state.cleaning)) return;
-    if (isOverdue(newest, policy, this.#store.settings.clock.wallMs())) await writer.sealNewest();
+    if (isDropped || newest?.isSealed !== false || !isDirty(newest, state.cleaning))
+      return undefined;
+    return isOverdue(newest, policy, this.#store.settings.clock.wallMs()) ? newest : undefined;
   }
 
   /**
@@ -204,11 +221,12 @@ export class LogCleaner {
     if (segments[0]?.baseIndex !== log.firstIndex) return undefined;
     const stableIndex = Math.min(commitIndex, state.flushedIndex, state.appliedIndex);
     const planned = { segments, stableIndex, stableOffset, lastOffset, cleaning: state.cleaning };
+    return planRound(planned, policy, this.#now());
+  }
+
+  #now(): PlanTime {
     const { clock } = this.#store.settings;
-    return planRound(planned, policy, {
-      wallMs: clock.wallMs(),
-      slowestMs: (windowMs) => slowestWallMs(clock, windowMs),
-    });
+    return { wallMs: clock.wallMs(), slowestMs: (windowMs) => slowestWallMs(clock, windowMs) };
   }
 
   async #run(plan: RoundPlan, request: CleaningRequest): Promise<RoundOutcome | undefined> {

@@ -12,6 +12,7 @@ import type { ReplicaProgress } from "../replica-progress.ts";
 import { FrameHold } from "./frame-hold.ts";
 import { LogStart } from "./log-start.ts";
 import type {
+  CompactionHold,
   CloseReason,
   KeyedPart,
   Part,
@@ -143,6 +144,12 @@ export class PartSet {
   /** Infinity when no part limits compaction. */
   get compactableOffset(): number {
     return Math.min(...this.#all.map((part) => part.compactableOffset ?? Infinity));
+  }
+
+  /** The hold of the part that limits compaction most. */
+  get compactionHold(): CompactionHold | undefined {
+    const { compactableOffset } = this;
+    return this.#all.find((part) => part.compactableOffset === compactableOffset)?.compactionHold;
   }
 
   /** Why a part takes no new batch. */

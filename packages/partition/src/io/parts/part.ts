@@ -51,6 +51,8 @@ export interface Part<State> {
   readonly firstHeldOffset?: number | undefined;
   /** Compaction leaves the records from this offset on. */
   readonly compactableOffset?: number;
+  /** Why compaction stops at `compactableOffset`. */
+  readonly compactionHold?: CompactionHold;
   /** While it is set, new batches are refused with it. */
   readonly refusal?: CodedError | undefined;
 }
@@ -75,6 +77,14 @@ export interface PartContext {
   readonly deadlines: Deadlines;
   readonly limits: PartitionLimits;
   readonly logger: Logger;
+}
+
+/** What compaction waits for. */
+export interface CompactionHold {
+  /** For operators, as a sentence. */
+  readonly reason: string;
+  /** How long the topic's settings let the wait last. */
+  readonly expectedMs: number;
 }
 
 /** What a part may ask of its replica once that is open. */
