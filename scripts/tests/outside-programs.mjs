@@ -56,6 +56,7 @@ const INSTALLERS = {
   },
   s3: { script: "install-seaweedfs.mjs", advice: "install micromamba, or SeaweedFS as `weed`" },
   minio: { script: "install-minio.mjs", advice: "install micromamba, or MinIO as `minio`" },
+  promtool: { script: "install-promtool.mjs", advice: "run `apt-get update`, or install promtool" },
   kubernetes: { script: "install-kubernetes.mjs", advice: "install micromamba" },
   karapace: {
     script: "install-schema-clients.mjs",
