@@ -127,14 +127,11 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const repairs = openRepairs(parts, replicas, (broker) => drains.maintenanceLeftMs(broker));
   const stores = openStoreReplacements(parts, archive, replicas, moves);
   logSharedAddresses(parts);
+  const ofStorage = () => [...storage.keptFiles.warnings, ...archive.warnings];
+  const ofCleaner = () => stalls.warnings(view.image, brokerId);
   const health = new ReplicaHealth(localBrokerOf(parts), replicas, cleaner, {
     ownStore: () => ownStoreOf(archive, config.archive),
-    warnings: () => [
-      ...storage.keptFiles.warnings,
-      ...archive.warnings,
-      ...stalls.warnings(view.image, brokerId),
-      ...sharedAddressWarnings(view.image),
-    ],
+    warnings: () => [...ofStorage(), ...ofCleaner(), ...sharedAddressWarnings(view.image)],
   });
   health.start();
   stops.add("replica reports", () => health.stop());
