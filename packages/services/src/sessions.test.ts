@@ -299,6 +299,7 @@ describe("ProduceSession", () => {
       budget,
       quotas,
       clock: time,
+      timers: time,
       metrics: noServiceMetrics,
     });
     const sent: (readonly AppendOutcome[])[] = [];
