@@ -1,6 +1,6 @@
 export { combinedOutcome } from "./core/cancellation.ts";
 export * from "./core/job.ts";
-export type { QueueDefinition, TopicQueues } from "./core/queue-definition.ts";
+export type { TopicQueues } from "./core/queue-definition.ts";
 export * from "./core/queue-limits.ts";
 export type * from "./ports/partition-queues.ts";
 export { QueuePart } from "./io/queue-part.ts";
