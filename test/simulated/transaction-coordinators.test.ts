@@ -1,5 +1,6 @@
 // The topic of the transactions' coordinators among whole brokers that grow, drain, fail and recover.
 import { CodedError, encodeUtf8 } from "@stratalog/base";
+import { topicByName } from "@stratalog/metadata";
 import { BatchBuilder } from "@stratalog/record-batch";
 import type { Services, WriterRequest } from "@stratalog/services";
 import { describe, expect, it } from "vitest";
@@ -27,10 +28,15 @@ async function at<T>(
   }
 }
 
-function write(cluster: OperatedCluster, writer: WriterRequest, partition: number) {
+function write(
+  cluster: OperatedCluster,
+  writer: WriterRequest,
+  partition: number,
+  baseSequence = 0,
+) {
   const { transactionalId, producerId, epoch: producerEpoch } = writer;
   return cluster.retried(partition, (leader) => {
-    const fields = { producerId, producerEpoch, baseSequence: 0, isTransactional: true };
+    const fields = { producerId, producerEpoch, baseSequence, isTransactional: true };
     const builder = new BatchBuilder(fields);
     builder.append({ key: null, value: encodeUtf8(transactionalId), timestampMs: 1_000 });
     return leader.produce({ batch: builder.build(), acks: "all", timeoutMs: 5_000 });
@@ -66,6 +72,84 @@ async function readBoth(cluster: OperatedCluster): Promise<readonly (readonly st
   );
   return [await cluster.read(0), await cluster.read(1)];
 }
+
+/** Broker 4 joins once the coordinators of transactions are placed, and gets none of them. */
+async function withBrokerForPartitions(): Promise<OperatedCluster> {
+  const settings = ["auto.replica.rebalance.enable=false", `repair.after.ms=${HOUR_MS}`];
+  const cluster = await OperatedCluster.found(3, 1, settings);
+  await at(cluster, "payer", (each) => each.findCoordinator("payer", CALL));
+  await cluster.start(4);
+  const { topics } = cluster.services;
+  await cluster.settled(topics.delete({ name: "orders" }, CALL));
+  const topic = { name: "orders", partitionCount: 2, replicationFactor: 4, config: {} };
+  await cluster.settled(topics.create({ ...topic, isDryRun: false }, CALL));
+  return cluster;
+}
+
+/** Opens the next transaction as Kafka's clients do: in the same epoch, and without a number. */
+async function openNext(cluster: OperatedCluster, last: WriterRequest) {
+  const { number: _, ...writer } = last;
+  const partitions = [{ topic: "orders", partitions: [0, 1] }];
+  await at(cluster, writer.transactionalId, (transactions) =>
+    transactions.add({ ...writer, partitions, groupIds: [] }, CALL),
+  );
+  for (const partition of [0, 1]) await write(cluster, writer, partition, 1);
+  return writer;
+}
+
+function abort(cluster: OperatedCluster, writer: WriterRequest): Promise<void> {
+  return at(cluster, writer.transactionalId, (transactions) =>
+    transactions.end({ ...writer, outcome: "aborted" }, CALL),
+  );
+}
+
+describe("a recovery from copies of different ages", () => {
+  it("aborts an open transaction whose coordinator is still committing the one before", async () => {
+    using cluster = await withBrokerForPartitions();
+    const first = await open(cluster, "payer");
+    await commit(cluster, first);
+    await cluster.pass(10);
+    cluster.crash(3);
+    await openNext(cluster, first);
+    await cluster.pass(200);
+    for (const id of [1, 2, 4]) cluster.crash(id);
+    const report = await recover(cluster, [3, 4]);
+    await cluster.start(3, 4);
+    expect(await readBoth(cluster)).toEqual([["payer"], ["payer"]]);
+    expect(cluster.leaderNow(0)?.describe().abortedTransactionCount).toBe(1);
+    expect(report.mayConfuseTransactions).toBe(false);
+  });
+
+  it.each([
+    { does: "aborts an earlier transaction", isEarlier: true, values: [] },
+    { does: "completes the same transaction", isEarlier: false, values: ["payer"] },
+  ])("$does in partitions that are behind a commit", async ({ isEarlier, values }) => {
+    using cluster = await withBrokerForPartitions();
+    let writer: WriterRequest = await open(cluster, "payer");
+    await cluster.pass(5_000);
+    cluster.crash(4);
+    if (isEarlier) {
+      await abort(cluster, writer);
+      writer = await openNext(cluster, writer);
+    }
+    await cluster.pass(5_000);
+    await commit(cluster, writer);
+    await cluster.pass(10);
+    for (const id of [1, 2, 3]) cluster.crash(id);
+    // Of broker 3, only the coordinators and the controller are left.
+    const { fileSystem } = cluster.diskOf(3);
+    for (const { group } of topicByName(cluster.machine(3).services!.metadata.image, "orders")!
+      .partitions) {
+      const segment = new RegExp(`/${group}-\\d+/\\d+\\.seg$`);
+      for (const path of fileSystem.files().keys()) {
+        if (segment.test(path)) await fileSystem.remove(path);
+      }
+    }
+    await recover(cluster, [3, 4]);
+    await cluster.start(3, 4);
+    expect(await readBoth(cluster)).toEqual([values, values]);
+  });
+});
 
 describe("the coordinator of a transaction", () => {
   it("keeps it open while its topic grows, is drained, repaired and moved away", async () => {
@@ -138,16 +222,7 @@ describe("the coordinator of a transaction", () => {
   });
 
   it("lets its id write again after a recovery has lost the id's last epoch", async () => {
-    const settings = ["auto.replica.rebalance.enable=false", `repair.after.ms=${HOUR_MS}`];
-    using cluster = await OperatedCluster.found(3, 1, settings);
-    // Broker 4 joins once the coordinators are placed, and gets replicas of the topic only.
-    await at(cluster, "payer", (each) => each.findCoordinator("payer", CALL));
-    await cluster.start(4);
-    const { topics } = cluster.services;
-    await cluster.settled(topics.delete({ name: "orders" }, CALL));
-    const topic = { name: "orders", partitionCount: 2, replicationFactor: 4, config: {} };
-    await cluster.settled(topics.create({ ...topic, isDryRun: false }, CALL));
-
+    using cluster = await withBrokerForPartitions();
     // Broker 3 goes down with the decision in its log, but before the transaction has finished.
     const first = await open(cluster, "payer");
     await commit(cluster, first);

@@ -26,7 +26,7 @@ export * from "./core/group.ts";
 export { type GroupCommand, type GroupResponse, handleGroupCommand } from "./core/group-command.ts";
 export * from "./core/limits.ts";
 export * from "./core/partition-key.ts";
-export { pendingEpoch, pendingKeys } from "./core/pending-offsets.ts";
+export { pendingKeys, pendingWriter } from "./core/pending-offsets.ts";
 export { type GroupRecord, groupRecordShape, type OffsetFields } from "./core/records.ts";
 export { replayGroups } from "./core/replay.ts";
 export { groupsFormat, offsetFields, pendingRecordsOf } from "./core/snapshot.ts";

@@ -20,8 +20,8 @@ const SKIPPED_WORK =
   "work may be skipped: groups and queues keep their progress, even if its output is among the " +
   "lost records. Set such groups back with `strata group reset-offsets`, and add such jobs again";
 const UNREQUESTED_COMMITS =
-  "a transaction that its producer never committed may get committed, if the surviving copy of " +
-  "its coordinator is older than that of a partition or group: check each producer's last records";
+  "a transaction that its producer never committed may get committed, because some of this data " +
+  "is from before feature level 5: check the last records of each transactional producer";
 
 /**
  * Runs `strata cluster recover`, which forms a new cluster from the surviving data directories. A
@@ -110,9 +110,6 @@ function notesOf(report: RecoveryReport, isDryRun: boolean): readonly string[] {
     ];
   }
   const damaged = logs.filter((log) => log.damagedCount > 0 && log.left !== "majority");
-  const mayRepeatCommit = logs.some(
-    (log) => coordinatesTransactions(log) && log.left === "minority",
-  );
   const lists = [
     [
       "known only from their logs, without settings and perhaps without their last partitions",
@@ -144,7 +141,7 @@ function notesOf(report: RecoveryReport, isDryRun: boolean): readonly string[] {
     ...logs.flatMap(({ name, fromArchive }) => (fromArchive ? faultsOf(name, fromArchive) : [])),
     ...(report.maySkipWork ? [SKIPPED_WORK] : []),
     ...(report.mayTearTransactions ? [TORN_TRANSACTIONS] : []),
-    ...(mayRepeatCommit ? [UNREQUESTED_COMMITS] : []),
+    ...(report.mayConfuseTransactions ? [UNREQUESTED_COMMITS] : []),
     isDryRun
       ? "nothing was changed: add --execute"
       : "done; when every directory is recovered, start the brokers and restart all clients",

@@ -135,7 +135,8 @@ export class GroupsPartition implements CoordinatorReplica {
     const rules = { initialDelayMs, sessionMs: context.classicSessionMs };
     this.classic = new ClassicGroups({ ...leading, ...rules });
     this.polls = new MemberPolls(this, context);
-    this.transactions = new OffsetTransactions({ ...leading, ask });
+    const storesNumbers = (): boolean => this.featureLevel >= LEVEL.transactionNumbers;
+    this.transactions = new OffsetTransactions({ ...leading, ask, storesNumbers });
     this.transactionalGroups = new TransactionalGroups(machine.state);
     machine.onChange(({ state, records }) => this.transactionalGroups.onChange(state, records));
     machine.onChange(({ records }) => this.#onChange(records));

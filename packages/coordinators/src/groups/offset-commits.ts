@@ -42,8 +42,8 @@ export async function commitAll(replica: GroupsPartition, request: CommitRequest
     return;
   }
   await replica.classic.whenReady(groupId);
-  await replica.transactions.whenAdmitted(transaction, () =>
-    replica.machine.submit({ ...command, transaction }),
+  await replica.transactions.whenAdmitted(transaction, (admitted) =>
+    replica.machine.submit({ ...command, transaction: admitted }),
   );
 }
 
@@ -102,7 +102,7 @@ function pendingStore(
   const { memberId, instanceId, generation } = committer;
   const isAnonymous = generation < 0 && memberId === "" && instanceId === undefined;
   return (offsets) =>
-    replica.transactions.whenAdmitted(transaction, async () => {
+    replica.transactions.whenAdmitted(transaction, async (admitted) => {
       const by: Committer = isAnonymous
         ? { isAnonymous }
         : committerOf(replica, groupId, committer);
@@ -112,7 +112,7 @@ function pendingStore(
         );
         if (!answer.ok) return answer.code;
       }
-      const command = { groupId, ...by, offsets, keepsNegative: true, transaction };
+      const command = { groupId, ...by, offsets, keepsNegative: true, transaction: admitted };
       await replica.machine.submit({ type: "commit-offsets", ...command });
       return undefined;
     });

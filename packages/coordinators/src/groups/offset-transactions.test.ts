@@ -84,6 +84,21 @@ describe("offsets in a transaction", () => {
     expect(replica().machine.state.pendingWriters.size).toBe(0);
   });
 
+  it.each([
+    { level: LEVEL.transactionNumbers, number: 8, offset: -1 },
+    { level: LEVEL.transactionNumbers, number: 9, offset: 5 },
+    { level: LEVEL.transactionNumbers, number: 10, offset: -1 },
+    { level: LEVEL.transactionNumbers - 1, number: 10, offset: 5 },
+  ])("of number 9 end at $offset when $number commits, at level $level", async (row) => {
+    cluster.allowKafkaClients(row.level);
+    await soon(send(5, { transaction: { ...WRITER, number: undefined } }));
+    cluster.failOver(leader().id);
+    await cluster.run(50);
+    answer = async () => ({ ...statusIn("committing"), number: row.number });
+    await settle();
+    expect(await committed()).toBe(row.offset);
+  });
+
   it("are refused outside their transaction, and after its end", async () => {
     const codeOf = (changes: object) =>
       soon(send(5, { transaction: { ...WRITER, ...changes } })).catch(

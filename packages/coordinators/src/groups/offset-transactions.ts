@@ -1,5 +1,5 @@
 import { type Clock, CodedError, type Timer, type Timers } from "@stratalog/base";
-import { pendingEpoch, type TransactionEnded } from "@stratalog/groups";
+import { pendingWriter, type TransactionEnded } from "@stratalog/groups";
 import {
   type AskCoordinator,
   Participant,
@@ -12,11 +12,15 @@ import type { GroupsReplica } from "./groups-machine.ts";
 
 const MAINTAIN_EVERY_MS = 1_000;
 
+/** Stores offsets in the name of the admitted transaction. */
+type Write<T> = (admitted: TransactionWriter) => Promise<T>;
+
 /** One partition of the groups' topic as a participant in transactions. */
 export class OffsetTransactions {
   readonly #machine: GroupsReplica;
   readonly #timers: Timers;
   readonly #participant: Participant;
+  readonly #storesNumbers: () => boolean;
   /** Admitted writes that are not applied or refused yet, by producer. */
   readonly #inFlight = new Map<number, Set<TransactionWriter>>();
   #ledTerm: number | undefined;
@@ -27,16 +31,19 @@ export class OffsetTransactions {
     readonly clock: Clock;
     readonly timers: Timers;
     readonly ask: AskCoordinator;
+    /** Whether the feature level lets pending offsets have the number of their transaction. */
+    readonly storesNumbers: () => boolean;
   }) {
     const { replica: machine, clock, timers, ask } = options;
     this.#machine = machine;
     this.#timers = timers;
+    this.#storesNumbers = options.storesNumbers;
     const host: ParticipantHost = {
       checkReady: () => {
         if (!machine.isLeaderReady) throw notLeader();
       },
       confirmLeadership: () => machine.read(),
-      openEpoch: (producerId) => this.#openEpoch(producerId),
+      opened: (producerId) => this.#opened(producerId),
       openProducers: () => machine.state.pendingWriters.keys(),
       end: (producerId, outcome) => this.#end(producerId, outcome),
     };
@@ -53,10 +60,10 @@ export class OffsetTransactions {
    * Runs `write` once the transaction's coordinator has admitted the writer. `write` must check the
    * member and submit its command without waiting in between, and resolve with that command.
    */
-  whenAdmitted<T>(writer: TransactionWriter, write: () => Promise<T>): Promise<T> {
+  whenAdmitted<T>(writer: TransactionWriter, write: Write<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       this.#participant.enter(writer, (refusal) => {
-        if (refusal === undefined) resolve(this.#track({ ...writer }, write));
+        if (refusal === undefined) resolve(this.#track(this.#toStore(writer), write));
         else reject(refusal);
       });
     });
@@ -76,11 +83,17 @@ export class OffsetTransactions {
     this.#lead(undefined);
   }
 
-  async #track<T>(writer: TransactionWriter, write: () => Promise<T>): Promise<T> {
+  /** The number is the coordinator's, because Kafka's clients send none. */
+  #toStore({ producerId, epoch }: TransactionWriter): TransactionWriter {
+    const status = this.#storesNumbers() ? this.#participant.statusOf(producerId) : undefined;
+    return { producerId, epoch, number: status?.number };
+  }
+
+  async #track<T>(writer: TransactionWriter, write: Write<T>): Promise<T> {
     const writes = this.#inFlight.get(writer.producerId) ?? new Set();
     this.#inFlight.set(writer.producerId, writes.add(writer));
     try {
-      return await write();
+      return await write(writer);
     } finally {
       writes.delete(writer);
       if (writes.size === 0) this.#inFlight.delete(writer.producerId);
@@ -91,9 +104,9 @@ export class OffsetTransactions {
    * Pending offsets count until their removal is applied: a commit that displaces them may be lost
    * with this leader.
    */
-  #openEpoch(producerId: number): number | undefined {
+  #opened(producerId: number): TransactionWriter | undefined {
     const [writer] = this.#inFlight.get(producerId) ?? [];
-    return pendingEpoch(this.#machine.state, producerId) ?? writer?.epoch;
+    return pendingWriter(this.#machine.state, producerId) ?? writer;
   }
 
   async #end(producerId: number, outcome: TransactionOutcome): Promise<void> {

@@ -1,8 +1,9 @@
 import { TRANSACTIONS_TOPIC } from "@stratalog/coordinators";
 import { GROUPS_TOPIC, type PartitionKey } from "@stratalog/groups";
-import { isArchived, staysWhole, topicsByName } from "@stratalog/metadata";
+import { isArchived, LEVEL, staysWhole, topicsByName } from "@stratalog/metadata";
 import { type ArchivedRange, rangeOf } from "../restore/restore-report.ts";
 import { type PlannedGroup, keyOfPartition, type RecoveryPlan } from "./recovery-plan.ts";
+import { lowestFeatureLevel } from "./surviving-metadata.ts";
 
 /** What is left of the controller or of one partition. */
 export interface RecoveredLog {
@@ -50,6 +51,8 @@ export interface RecoveryReport {
   readonly rebuiltTopics: readonly string[];
   /** Whether the cluster has had transactions, of which only a part may be left. */
   readonly mayTearTransactions: boolean;
+  /** Whether an open transaction may lack its number, and so get the outcome of another one. */
+  readonly mayConfuseTransactions: boolean;
   /** Whether groups or queues keep progress whose output may be among the lost records. */
   readonly maySkipWork: boolean;
   /** The controller, then the partitions by topic and number. */
@@ -86,6 +89,8 @@ export function reportOfPlan(plan: RecoveryPlan, isWanted: boolean): RecoveryRep
       .filter(({ topicId }) => !former.topics.has(topicId))
       .map(({ name }) => name),
     mayTearTransactions: hasLoss && hasTransactions,
+    mayConfuseTransactions:
+      hasLoss && hasTransactions && lowestFeatureLevel(surveys) < LEVEL.transactionNumbers,
     maySkipWork:
       hasConsumers &&
       groups.some(({ topic, remains }) => topic?.kind === "clients" && !remains.isComplete),

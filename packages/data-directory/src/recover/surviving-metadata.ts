@@ -38,6 +38,13 @@ export function newestMetadata(surveys: readonly DirectorySurvey[]): IndexedImag
   return counters.every((name) => logged.image[name] >= committed.image[name]) ? logged : committed;
 }
 
+/** The feature level of the surviving directory that is furthest behind. */
+export function lowestFeatureLevel(surveys: readonly DirectorySurvey[]): number {
+  return Math.min(
+    ...surveys.map(({ committed, logged = committed }) => imageOf(logged).image.featureLevel),
+  );
+}
+
 function imageOf({ index, records }: DirectorySurvey["committed"]): IndexedImage {
   return { index, image: records.reduce(replayMetadata, emptyImage()) };
 }

@@ -83,6 +83,8 @@ export interface StoredOffset {
 export interface OffsetsWriter {
   readonly producerId: number;
   readonly epoch: number;
+  /** Which of its transactions. Needs the feature level `transactionNumbers`. */
+  readonly number?: number | undefined;
 }
 
 /** Offsets that count only if their writer's transaction commits. Never empty. */

@@ -4,7 +4,7 @@ import type { CommitOffsets } from "./commands/commit-offsets.ts";
 import { emptyGroups, type GroupsState } from "./group.ts";
 import { type GroupCommand, handleGroupCommand } from "./group-command.ts";
 import { PENDING_WRITERS_MAX } from "./limits.ts";
-import { pendingEpoch } from "./pending-offsets.ts";
+import { pendingWriter } from "./pending-offsets.ts";
 import { replayGroups } from "./replay.ts";
 import { groupsFormat, offsetFields } from "./snapshot.ts";
 
@@ -50,7 +50,11 @@ it("one end commits a producer's offsets in all groups, also after a snapshot", 
   commit(6, { ...WITHIN, groupId: MAIL });
   const loaded = groupsFormat.decodeSnapshot(groupsFormat.encodeSnapshot(state));
   state = loaded.ok ? loaded.value : emptyGroups();
-  expect([committed(), committed(MAIL), pendingEpoch(state, PRODUCER)]).toEqual([[], [], 3]);
+  expect([committed(), committed(MAIL), pendingWriter(state, PRODUCER)?.epoch]).toEqual([
+    [],
+    [],
+    3,
+  ]);
   expect(end("committed")).toEqual({ hadOffsets: true });
   expect([committed(), committed(MAIL)]).toEqual([[5], [6]]);
   expect(end("committed")).toEqual({ hadOffsets: false });

@@ -1,5 +1,5 @@
 import type { GroupId } from "@stratalog/base";
-import type { Group, GroupsState, PendingOffsets } from "./group.ts";
+import type { Group, GroupsState, OffsetsWriter, PendingOffsets } from "./group.ts";
 import type { PartitionKey } from "./partition-key.ts";
 
 // Of all offsets of a partition that get committed, the one that was sent last stays. So an offset
@@ -12,11 +12,16 @@ export function pendingKeys(group: Group | undefined): ReadonlySet<PartitionKey>
   return new Set(group?.pending.flatMap(({ offsets }) => [...offsets.keys()]));
 }
 
-/** The epoch in which a producer has sent its pending offsets; undefined when it has none. */
-export function pendingEpoch(state: GroupsState, producerId: number): number | undefined {
+/** The stored fields of a writer. */
+export function writerFields({ producerId, epoch, number }: OffsetsWriter): OffsetsWriter {
+  return number === undefined ? { producerId, epoch } : { producerId, epoch, number };
+}
+
+/** The transaction in which a producer has sent its pending offsets; undefined when it has none. */
+export function pendingWriter(state: GroupsState, producerId: number): OffsetsWriter | undefined {
   const [groupId] = state.pendingWriters.get(producerId) ?? [];
   const group = groupId === undefined ? undefined : state.groups.get(groupId);
-  return group?.pending.find((one) => one.producerId === producerId)?.epoch;
+  return group?.pending.find((one) => one.producerId === producerId);
 }
 
 /** Adds pending offsets. They replace those of the same producer and partition. */

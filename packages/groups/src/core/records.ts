@@ -106,6 +106,7 @@ export const groupRecordShape = shape.tagged({
     groupId,
     producerId: shape.integer(0),
     epoch,
+    number: shape.optional<number | undefined>(shape.integer(0)),
     offsets: shape.list(offsetShape),
   }),
   /** The transaction of a producer with pending offsets has ended. */

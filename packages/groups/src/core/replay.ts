@@ -3,7 +3,13 @@ import { replayClassic } from "./classic/classic-records.ts";
 import type { Group, GroupsState, Member, StoredOffset } from "./group.ts";
 import { ownedFromList } from "./owned-partitions.ts";
 import { keysOf, type PartitionKey, toPartitionKey } from "./partition-key.ts";
-import { withoutKeys, withPending, withPendingEnded, writersAfter } from "./pending-offsets.ts";
+import {
+  withoutKeys,
+  withPending,
+  withPendingEnded,
+  writerFields,
+  writersAfter,
+} from "./pending-offsets.ts";
 import type { GroupRecord, OffsetFields } from "./records.ts";
 
 type RecordOf<T extends GroupRecord["type"]> = Extract<GroupRecord, { readonly type: T }>;
@@ -101,10 +107,8 @@ function replayOnGroup(
       for (const key of keys) offsets = offsets.without(key);
       return { ...group, offsets, pending: withoutKeys(group.pending, keys) };
     }
-    case "offsets-pending": {
-      const { producerId, epoch } = record;
-      return withPending(group, { producerId, epoch, offsets: byKey(record.offsets) });
-    }
+    case "offsets-pending":
+      return withPending(group, { ...writerFields(record), offsets: byKey(record.offsets) });
     case "pending-ended":
       return withPendingEnded(group, record.producerId, record.outcome === "committed");
     case "classic-generation":

@@ -8,6 +8,7 @@ import {
   membersById,
   type PendingOffsets,
 } from "./group.ts";
+import { writerFields } from "./pending-offsets.ts";
 import { ownedList } from "./owned-partitions.ts";
 import { comparePartitionKeys, parsePartitionKey, partitionsByTopic } from "./partition-key.ts";
 import { type GroupRecord, groupRecordShape, type OffsetFields } from "./records.ts";
@@ -67,9 +68,8 @@ function recordsOfGroup(group: Group): readonly GroupRecord[] {
 /** The records of a group's pending offsets, oldest first. */
 export function pendingRecordsOf({ groupId, pending }: Group) {
   return pending.map((one) => {
-    const { producerId, epoch } = one;
     const offsets = offsetFields(one);
-    return { type: "offsets-pending", groupId, producerId, epoch, offsets } as const;
+    return { type: "offsets-pending", groupId, ...writerFields(one), offsets } as const;
   });
 }
 

@@ -93,6 +93,8 @@ export const LEVEL = {
   jobOutcomes: 5,
   /** The results of jobs: their topics, and the calls that store and read them. */
   jobResults: 5,
+  /** The number of an open transaction, in a partition's log and with a group's pending offsets. */
+  transactionNumbers: 5,
   /** The id of the worker in a queue's locks. */
   workerIds: 5,
   /** The call by which a coordinator asks leaders where partitions end, for the lag metric. */

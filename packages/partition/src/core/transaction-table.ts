@@ -2,6 +2,7 @@ import { laterRelease } from "@stratalog/base";
 import { baseOffsetOf, belongsToTransaction, producerIdOf } from "@stratalog/record-batch";
 import { AbortedRanges } from "./aborted-ranges.ts";
 import type { Chunks } from "./partition-snapshot.ts";
+import type { TransactionBegin } from "./transaction-begin.ts";
 import type { TransactionEnd } from "./transaction-end.ts";
 import { decodeTriples, encodeTriples } from "./triples.ts";
 
@@ -10,9 +11,17 @@ export interface TransactionStart {
   readonly producerId: number;
   readonly epoch: number;
   readonly firstOffset: number;
+  /** Known once the batch is applied, if a begin command came before it. */
+  readonly number?: number;
+}
+
+/** A begin command, and the offset at which it expects its batch. */
+export interface PlacedBegin extends TransactionBegin {
+  readonly firstOffset: number;
 }
 
 const OPEN_CHUNK = "open";
+const NUMBERS_CHUNK = "numbers";
 const PAGE_CHUNK = /^aborted-(\d+)$/;
 
 /**
@@ -25,6 +34,8 @@ export class TransactionTable {
   readonly #open = new Map<number, TransactionStart>();
   readonly #proposed = new Map<number, TransactionStart>();
   #oldest: TransactionStart | undefined;
+  /** The last begin command, until a batch opens a transaction. */
+  #begin: PlacedBegin | undefined;
   #isUsed = false;
 
   /** The transactions whose first batch is applied, by producer. */
@@ -34,6 +45,11 @@ export class TransactionTable {
 
   get oldest(): TransactionStart | undefined {
     return this.#oldest;
+  }
+
+  /** Whether a begin command is applied, and its batch is not. */
+  get awaitsBatch(): boolean {
+    return this.#begin !== undefined;
   }
 
   /** Open transactions, proposed ones included. */
@@ -62,8 +78,18 @@ export class TransactionTable {
     this.#proposed.clear();
   }
 
-  applyBatch(start: TransactionStart): void {
-    if (this.#open.has(start.producerId)) return;
+  applyBegin(begin: PlacedBegin): void {
+    this.#isUsed = true;
+    this.#begin = begin;
+  }
+
+  applyBatch(batch: TransactionStart): void {
+    if (this.#open.has(batch.producerId)) return;
+    const begin = this.#begin;
+    const isBegun =
+      begin?.producerId === batch.producerId && begin.firstOffset === batch.firstOffset;
+    const start = isBegun ? { ...batch, number: begin.number } : batch;
+    this.#begin = undefined;
     this.#isUsed = true;
     this.#proposed.delete(start.producerId);
     this.#open.set(start.producerId, start);
@@ -84,8 +110,12 @@ export class TransactionTable {
     const open = [...this.#open.values()].map(
       ({ producerId, epoch, firstOffset }) => [producerId, epoch, firstOffset] as const,
     );
+    const numbers = [...this.#open.values(), this.#begin].flatMap((one) =>
+      one?.number === undefined ? [] : [[one.producerId, one.number, one.firstOffset] as const],
+    );
     return new Map([
       [OPEN_CHUNK, encodeTriples(open)],
+      ...(numbers.length === 0 ? [] : [[NUMBERS_CHUNK, encodeTriples(numbers)] as const]),
       ...this.aborted.save().map(([number, page]) => [`aborted-${number}`, page] as const),
     ]);
   }
@@ -94,17 +124,26 @@ export class TransactionTable {
     this.#open.clear();
     this.#proposed.clear();
     this.#oldest = undefined;
+    this.#begin = undefined;
     this.#isUsed = chunks !== undefined;
     const pages: [number, Uint8Array][] = [];
     for (const [name, chunk] of chunks ?? []) {
       const [, page] = PAGE_CHUNK.exec(name) ?? [];
       if (page !== undefined) pages.push([Number(page), chunk]);
-      else if (name !== OPEN_CHUNK) throw laterRelease(`the transactions' chunk ${name}`);
+      else if (name !== OPEN_CHUNK && name !== NUMBERS_CHUNK) {
+        throw laterRelease(`the transactions' chunk ${name}`);
+      }
     }
     this.aborted.restore(pages);
     const open = decodeTriples(chunks?.get(OPEN_CHUNK) ?? new Uint8Array(0));
     for (const [producerId, epoch, firstOffset] of open) {
       this.applyBatch({ producerId, epoch, firstOffset });
+    }
+    const numbers = decodeTriples(chunks?.get(NUMBERS_CHUNK) ?? new Uint8Array(0));
+    for (const [producerId, number, firstOffset] of numbers) {
+      const start = this.#open.get(producerId);
+      if (start?.firstOffset === firstOffset) this.#open.set(producerId, { ...start, number });
+      else this.#begin = { producerId, number, firstOffset };
     }
   }
 }

@@ -331,7 +331,8 @@ export class Appender {
     }
     patchBaseOffset(batch, 0, replication.nextOffset);
     patchLeaderEpoch(batch, 0, replication.term);
-    const answer = replication.propose({ kind: "data", payload: batch, span: header.recordCount });
+    const proposal = { kind: "data", payload: batch, span: header.recordCount } as const;
+    const answer = this.#transactions.begin(header) ?? replication.propose(proposal);
     if (!answer.ok) {
       // A refused batch is validated again, and no producer may send the broker's time.
       if (sentHeader !== undefined) batch.set(sentHeader);

@@ -86,7 +86,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     store: PartStore | undefined,
     snapshot: PartitionSnapshot | undefined,
   ) {
-    const { log, clock, deadlines, logger, askCoordinator } = options;
+    const { log, clock, deadlines, logger, askCoordinator, numbersTransactions } = options;
     this.#compaction = options.compaction;
     this.#state = new ReplicaProgress({
       topic: options.topic,
@@ -98,7 +98,13 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     const limits = { ...PARTITION_LIMITS, ...options.limits };
     const shared = { clock, deadlines, limits, logger, state: this.#state };
     const isDiskFull = (): boolean => options.pressure?.() === "full";
-    this.#parts = new PartSet(shared, { definitions, askCoordinator, store, snapshot, isDiskFull });
+    const stored = { store, snapshot, isDiskFull };
+    this.#parts = new PartSet(shared, {
+      definitions,
+      askCoordinator,
+      numbersTransactions,
+      ...stored,
+    });
     const { config, pressure, compressions, recordsMax } = options;
     const producers = this.#parts.producers.table;
     const { transactions } = this.#parts;

@@ -21,6 +21,8 @@ export interface PartitionReplicaOptions {
   readonly limits?: Partial<PartitionLimits>;
   /** Asks about a producer in the name of this partition. Without it transactions are refused. */
   readonly askCoordinator?: AskCoordinator | undefined;
+  /** Whether the feature level lets the log store the numbers of transactions. Default: no. */
+  readonly numbersTransactions?: (() => boolean) | undefined;
   /** Without it the leader serves all readers. */
   readonly racks?: RackRoutes | undefined;
   /** Stores snapshots of the parts. Without it a restart replays the whole log. */

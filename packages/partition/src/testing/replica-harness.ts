@@ -32,6 +32,7 @@ export interface HarnessOptions {
   readonly log?: MemoryLog;
   readonly snapshots?: SnapshotPlace;
   readonly askCoordinator?: AskCoordinator;
+  readonly numbersTransactions?: () => boolean;
   readonly racks?: RackRoutes;
   readonly limits?: Partial<PartitionLimits>;
   readonly config?: Partial<PartitionConfig>;
@@ -57,6 +58,7 @@ export async function openReplica<Definitions extends PartDefinitions>(
     config: { ...PARTITION_CONFIG_DEFAULTS, ...options.config },
     racks: options.racks,
     askCoordinator: options.askCoordinator,
+    numbersTransactions: options.numbersTransactions,
     ...(options.limits === undefined ? {} : { limits: options.limits }),
     ...(options.pressure === undefined ? {} : { pressure: options.pressure }),
     ...(options.compressions === undefined ? {} : { compressions: options.compressions }),

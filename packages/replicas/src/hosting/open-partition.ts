@@ -156,6 +156,7 @@ function fixedOptions(
     recordsMax: () =>
       featureLevel() >= LEVEL.largeBatches ? STORED_RECORDS_MAX : BATCH_RECORDS_MAX,
     askCoordinator: options.askCoordinator?.(group),
+    numbersTransactions: () => featureLevel() >= LEVEL.transactionNumbers,
     racks: options.racks?.(group),
     snapshots: { store: keyValue, key: snapshotKey(group) },
   };

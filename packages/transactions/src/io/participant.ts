@@ -24,14 +24,21 @@ export type AskCoordinator = (
   joiner?: Joiner,
 ) => Promise<TransactionStatus | undefined>;
 
+/** Which of its producer's transactions is open at a participant. */
+export interface OpenedTransaction {
+  readonly epoch: number;
+  /** Unknown if it was opened below the feature level `transactionNumbers`, or is only proposed. */
+  readonly number?: number | undefined;
+}
+
 /** The leader of a Raft group that takes part in transactions. */
 export interface ParticipantHost {
   /** Throws unless it leads and has applied all that earlier leaders committed. */
   checkReady(): void;
   /** Resolves once a quorum has confirmed the leader. */
   confirmLeadership(): Promise<unknown>;
-  /** The epoch of the producer's transaction that is open here, proposals included. */
-  openEpoch(producerId: number): number | undefined;
+  /** The producer's transaction that is open here, proposals included. */
+  opened(producerId: number): OpenedTransaction | undefined;
   openProducers(): Iterable<number>;
   /** Ends the producer's open transaction. Resolves once that is applied. */
   end(producerId: number, outcome: TransactionOutcome): Promise<void>;
@@ -194,7 +201,7 @@ export class Participant {
   }
 
   #isIdle(producerId: number, { isAsking, isAdmitted }: Producer): boolean {
-    return !isAsking && !isAdmitted && this.#host.openEpoch(producerId) === undefined;
+    return !isAsking && !isAdmitted && this.#host.opened(producerId) === undefined;
   }
 
   async #askOnce(producerId: number, producer: Producer, isSettling: boolean): Promise<void> {
@@ -211,9 +218,9 @@ export class Participant {
     this.#checkSameLeadership(producerId, producer);
     producer.status = status;
     const listed = status?.isListed === true ? status : undefined;
-    const openEpoch = host.openEpoch(producerId);
-    const phase = openEpoch === listed?.epoch ? listed?.phase : undefined;
-    const mustEnd = openEpoch !== undefined && phase !== "open";
+    const opened = host.opened(producerId);
+    const phase = opened && listed && isAbout(listed, opened) ? listed.phase : undefined;
+    const mustEnd = opened !== undefined && phase !== "open";
     if (mustEnd || listed?.phase !== "open") producer.isAdmitted = false;
     if (mustEnd) await host.end(producerId, phase === "committing" ? "committed" : "aborted");
     // With nothing to store, only a quorum shows that no successor has opened the transaction.
@@ -235,6 +242,14 @@ export class Participant {
     if (this.#producers.get(producerId) === producer) return;
     throw new CodedError("NOT_LEADER", "leadership ended while the coordinator was asked");
   }
+}
+
+/**
+ * After a recovery, either side's log may be several transactions behind the other's. Transactions
+ * share their epoch, so only the number keeps one from getting the outcome of another.
+ */
+function isAbout(status: TransactionStatus, { epoch, number }: OpenedTransaction): boolean {
+  return epoch === status.epoch && (number ?? status.number) === status.number;
 }
 
 function refuseHeld(producer: Producer, error: CodedError): void {
@@ -275,7 +290,7 @@ function refusalOf(
       { details: { producerId, producerEpoch: status.epoch } },
     );
   }
-  const isOwn = status?.epoch === epoch && (number ?? status.number) === status.number;
+  const isOwn = status !== undefined && isAbout(status, { epoch, number });
   if (isOwn && status.phase === "open" && status.isListed) return undefined;
   return outsideTransaction(producerId);
 }

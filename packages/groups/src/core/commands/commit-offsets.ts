@@ -22,7 +22,7 @@ import {
   PENDING_WRITERS_MAX,
 } from "../limits.ts";
 import { parsePartitionKey, partitionsByTopic, toPartitionKey } from "../partition-key.ts";
-import { pendingKeys } from "../pending-offsets.ts";
+import { pendingKeys, writerFields } from "../pending-offsets.ts";
 import { ownsTarget } from "../reconcile.ts";
 import type { GroupRecord, OffsetFields } from "../records.ts";
 import type { TopicShape } from "../topics-view.ts";
@@ -119,10 +119,7 @@ function recordsOfCommit(
       records.push({ type: "group-created", groupId, assignor: "uniform", atMs: nowMs });
     }
     if (transaction === undefined) records.push({ type: "offsets-committed", groupId, offsets });
-    else {
-      const { producerId, epoch } = transaction;
-      records.push({ type: "offsets-pending", groupId, producerId, epoch, offsets });
-    }
+    else records.push({ type: "offsets-pending", groupId, ...writerFields(transaction), offsets });
   }
   if (group === undefined || offsets.length === resolved.length) return records;
   const pending = pendingKeys(group);

@@ -44,7 +44,7 @@ export interface CompactionStatus {
 
 /** What a replica knows of the transactions in its log. */
 export interface LogTransactions extends Outcomes {
-  /** First byte of the commands that end them. */
+  /** First byte of the commands that begin and end them. */
   readonly endTag: number;
   /** Those of one producer are ascending. */
   abortedRanges(): readonly AbortedRange[];

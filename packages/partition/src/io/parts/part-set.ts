@@ -69,6 +69,7 @@ export class PartSet {
     options: {
       readonly definitions: PartDefinitions;
       readonly askCoordinator: AskCoordinator | undefined;
+      readonly numbersTransactions: (() => boolean) | undefined;
       readonly store: PartStore | undefined;
       /** The stored snapshot, if it is valid for this log. */
       readonly snapshot: PartitionSnapshot | undefined;
@@ -85,7 +86,11 @@ export class PartSet {
         Math.min(...this.#keyed.map(({ part }) => part.firstHeldOffset ?? Infinity)),
       onMoved: () => this.#saveBeforeRemoval(),
     });
-    this.transactions = new Transactions(context, options.askCoordinator);
+    this.transactions = new Transactions(
+      context,
+      options.askCoordinator,
+      options.numbersTransactions,
+    );
     this.#added = Object.entries(options.definitions).map(([key, definition]) => {
       return { key, definition, part: definition.create(context) };
     });

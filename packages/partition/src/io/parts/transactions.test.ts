@@ -2,6 +2,7 @@ import { CodedError, deferred, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/
 import { baseOffsetOf } from "@stratalog/record-batch";
 import type { Joiner, TransactionOutcome, TransactionStatus } from "@stratalog/transactions";
 import { describe, expect, it } from "vitest";
+import { encodeTransactionBegin } from "../../core/transaction-begin.ts";
 import { encodeTransactionEnd } from "../../core/transaction-end.ts";
 import {
   batchEntry,
@@ -320,6 +321,32 @@ describe("the end of a transaction", () => {
   });
 });
 
+function beginEntry(producerId: number, number: number) {
+  const payload = encodeTransactionBegin({ producerId, number });
+  return { kind: "command", payload, span: 0 } as const;
+}
+
+describe("the number of a transaction", () => {
+  it.each([
+    { isNumbered: true, frameCount: 3 },
+    { isNumbered: false, frameCount: 2 },
+  ])("is stored once, if the level allows it: $isNumbered", async ({ isNumbered, frameCount }) => {
+    const { store, log } = await setUp({ numbersTransactions: () => isNumbered });
+    const before = log.lastIndex;
+    expect([await store(from(A, 0)), await store(from(A, 1))]).toEqual([0, 1]);
+    expect(log.lastIndex - before).toBe(frameCount);
+  });
+
+  it("does not pass from a lost batch to the next transaction", async () => {
+    const { raft, commit, store, end, offsets } = await setUp();
+    raft.propose(beginEntry(A, OPEN.number - 1));
+    await commit();
+    await store(from(A, 0));
+    await end(A, "committing");
+    expect(await offsets()).toEqual([0]);
+  });
+});
+
 describe("the transactions as a part", () => {
   const endEntry = (producerId: number, firstOffset: number, outcome: TransactionOutcome) => {
     const payload = encodeTransactionEnd({ producerId, firstOffset, outcome });
@@ -336,6 +363,7 @@ describe("the transactions as a part", () => {
       batchEntry(from(A, 1)),
       batchEntry(from(B, 1)),
       endEntry(A, 3, "committed"),
+      beginEntry(A, 2),
       batchEntry(from(A, 2)),
       endEntry(B, 4, "aborted"),
       batchEntry(),

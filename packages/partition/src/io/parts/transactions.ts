@@ -1,5 +1,5 @@
 import { CodedError, type Deferred, deferred, laterRelease, present } from "@stratalog/base";
-import type { Frame } from "@stratalog/raft-host";
+import type { Frame, ProposalResult } from "@stratalog/raft-host";
 import {
   type BatchHeader,
   belongsToTransaction,
@@ -15,12 +15,13 @@ import {
   type TransactionStatus,
 } from "@stratalog/transactions";
 import type { Chunks } from "../../core/partition-snapshot.ts";
+import { decodeTransactionBegin, encodeTransactionBegin } from "../../core/transaction-begin.ts";
 import {
   decodeTransactionEnd,
   encodeTransactionEnd,
   TRANSACTION_END_TAG,
 } from "../../core/transaction-end.ts";
-import type { TransactionTable } from "../../core/transaction-table.ts";
+import type { PlacedBegin, TransactionTable } from "../../core/transaction-table.ts";
 import type { OpenTransaction, ProduceRequest } from "../../ports/partition-service.ts";
 import { checkReadyLeader, notLeader, replicaClosed } from "../partition-errors.ts";
 import type { KeyedPart, PartContext } from "./part.ts";
@@ -37,16 +38,23 @@ export class Transactions implements KeyedPart {
   readonly #participant: Participant;
   /** Ends that this leader has proposed, by producer. */
   readonly #ending = new Map<number, Deferred<void>>();
+  readonly #storesNumbers: () => boolean;
+  #proposedBegin: PlacedBegin | undefined;
   #oldestOpen: OpenTransaction | undefined;
 
-  constructor(context: PartContext, ask: AskCoordinator = refuseTransactions) {
+  constructor(
+    context: PartContext,
+    ask: AskCoordinator = refuseTransactions,
+    storesNumbers: () => boolean = () => false,
+  ) {
     const { state, clock } = context;
     this.#context = context;
+    this.#storesNumbers = storesNumbers;
     this.#table = state.transactions;
     const host: ParticipantHost = {
       checkReady: () => checkReadyLeader(state, undefined),
       confirmLeadership: () => state.replication.confirmLeadership(),
-      openEpoch: (producerId) => this.#table.find(producerId)?.epoch,
+      opened: (producerId) => this.#table.find(producerId),
       openProducers: () => this.#table.open.keys(),
       end: (producerId, outcome) => this.#end(producerId, outcome),
     };
@@ -122,6 +130,29 @@ export class Transactions implements KeyedPart {
   }
 
   /**
+   * Proposes the begin command, if an admitted batch needs one. Propose the batch in the same turn,
+   * so that both share one write and one round of replication. Returns only a refusal.
+   */
+  begin({ isTransactional, producerId }: BatchHeader): ProposalResult | undefined {
+    if (!isTransactional || this.#table.find(producerId) !== undefined) return undefined;
+    // A former leader's command proves the feature level, and its number must not pass to this batch.
+    if (!this.#storesNumbers() && !this.#table.awaitsBatch) return undefined;
+    const { replication } = this.#context.state;
+    const { number } = present(this.#participant.statusOf(producerId), "the admitted transaction");
+    const firstOffset = replication.nextOffset;
+    // A batch that waits for room is tried many times.
+    const last = this.#proposedBegin;
+    const isSame = last?.producerId === producerId && last.number === number;
+    if (isSame && last.firstOffset === firstOffset) return undefined;
+    const begin = { producerId, number, firstOffset };
+    const payload = encodeTransactionBegin(begin);
+    const answer = replication.propose({ kind: "command", payload, span: 0 });
+    if (!answer.ok) return answer;
+    this.#proposedBegin = begin;
+    return undefined;
+  }
+
+  /**
    * Throws for a plain batch of a producer whose transaction is open here. It would take a
    * sequence, and the transaction's next batch would be acknowledged as its duplicate.
    */
@@ -166,6 +197,11 @@ export class Transactions implements KeyedPart {
   }
 
   applyCommand({ payload, index, baseOffset }: Frame): void {
+    const begin = decodeTransactionBegin(payload);
+    if (begin !== undefined) {
+      this.#table.applyBegin({ ...begin, firstOffset: baseOffset });
+      return;
+    }
     const end = decodeTransactionEnd(payload);
     if (end === undefined) throw laterRelease(`the command at index ${index}`);
     this.#table.applyEnd(end, baseOffset);
@@ -185,6 +221,7 @@ export class Transactions implements KeyedPart {
     const { state } = this.#context;
     const error = state.isClosed ? replicaClosed(state) : notLeader(state);
     this.#table.dropProposed();
+    this.#proposedBegin = undefined;
     for (const ended of this.#ending.values()) ended.reject(error);
     this.#ending.clear();
     this.#participant.reset(error);
