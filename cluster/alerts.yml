@@ -157,6 +157,12 @@ groups:
         annotations:
           summary: A transaction has been open too long
           description: "A transaction has been blocking readers for {{ $value | humanizeDuration }}."
+      - alert: StratalogManyAborts
+        expr: max by (job, topic) (stratalog_transactions_aborted_ranges_max) > 500000
+        for: 5m
+        annotations:
+          summary: A partition is nearing its limit of aborted transactions
+          description: "A partition of {{ $labels.topic }} tracks {{ $value | humanize }} aborted transactions, and refuses transactions at one million."
       - alert: StratalogArchiveFails
         expr: stratalog_archive_store_failing > 0 or stratalog_archive_troubled_partitions > 0
         for: 5m

@@ -42,6 +42,7 @@ const TROUBLES = [
   ["QueueAtBound", "queue_at_bound", 0, 1],
   ["ScheduleFails", "queue_schedules_failing", 0, 1],
   ["TransactionOpen", "transactions_oldest_open_seconds", 300, 301],
+  ["ManyAborts", "transactions_aborted_ranges_max", 500_000, 500_001],
   ["ArchiveFails", "archive_store_failing", 0, 1],
   ["ArchiveFails", "archive_troubled_partitions", 0, 1],
   ["ArchiveBehind", "archive_overdue_partitions", 0, 1],

@@ -1,9 +1,12 @@
 // The topic of the transactions' coordinators among whole brokers that grow, drain, fail and recover.
 import { CodedError, encodeUtf8 } from "@stratalog/base";
+import { testSeed } from "@stratalog/base/testing";
 import { topicByName } from "@stratalog/metadata";
+import { MemoryObjectStore } from "@stratalog/object-store";
+import { PARTITION_LIMITS } from "@stratalog/partition/testing";
 import { BatchBuilder } from "@stratalog/record-batch";
 import type { Services, WriterRequest } from "@stratalog/services";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { CALL } from "../kit/simulation/changing-cluster.ts";
 import { OperatedCluster } from "./operated-cluster.ts";
 import { recover } from "./stopped-directories.ts";
@@ -246,4 +249,45 @@ describe("the coordinator of a transaction", () => {
     await init(5_000);
     await expect(init(5_001)).rejects.toMatchObject({ code: "INVALID_TRANSACTION_TIMEOUT" });
   });
+});
+
+it.each([
+  { way: "tiered storage", values: ["kept", "later"] },
+  { way: "a deletion", values: ["later"] },
+])("a partition shows its aborts, and gets below their limit by $way", async ({ way, values }) => {
+  const limits = { ...PARTITION_LIMITS };
+  onTestFinished(() => void Object.assign(PARTITION_LIMITS, limits));
+  Object.assign(PARTITION_LIMITS, { abortedTransactionsMax: 3 });
+  const settings = ["remote.storage.url=file:///archive"];
+  using cluster = new OperatedCluster({ seed: testSeed(), founders: 1, joiners: 0, settings });
+  cluster.machine(1).store = new MemoryObjectStore();
+  await cluster.start(1);
+  await cluster.createTopic();
+  const metrics = () => cluster.settled(cluster.machine(1).metricsText!());
+  const alter = (set: Record<string, string>) =>
+    cluster.settled(
+      cluster.services.topics.alterConfig(
+        { name: "orders", set, reset: [], isDryRun: false },
+        CALL,
+      ),
+    );
+  await commit(cluster, await open(cluster, "kept"));
+  for (const id of ["a", "b", "c"]) await abort(cluster, await open(cluster, id));
+  await expect(open(cluster, "later")).rejects.toMatchObject({ code: "TRANSACTION_LIMIT" });
+  expect(await metrics()).toContain('aborted_ranges_max{topic="orders"} 3');
+
+  await alter({ "segment.ms": "60000" });
+  await cluster.pass(62_000);
+  if (way === "tiered storage") {
+    await alter({ "remote.storage.enable": "true", "local.retention.ms": "60000" });
+  } else {
+    const deletion = { before: "end", timeoutMs: 5_000 } as const;
+    for (const partition of [0, 1]) {
+      await cluster.retried(partition, (leader) => leader.deleteRecords(deletion));
+    }
+  }
+  await cluster.pass(360_000);
+  expect(await metrics()).not.toContain("aborted_ranges_max{");
+  await commit(cluster, await open(cluster, "later"));
+  expect(await cluster.read(0)).toEqual(values);
 });

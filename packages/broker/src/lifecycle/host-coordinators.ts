@@ -47,6 +47,7 @@ export function hostCoordinators(
     active: () => coordinators.transactions.active(),
     decidedCounts: coordinators.decidedCounts,
     partitions: () => census().partitions,
+    byTopic: () => census().byTopic,
   });
   return coordinators;
 }

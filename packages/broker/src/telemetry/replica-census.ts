@@ -7,6 +7,7 @@ export class ReplicaCensus {
   /** The archives of the partitions that are led here. */
   readonly archives: ArchiveStatus[] = [];
   readonly withQueues: RunningReplica[] = [];
+  readonly byTopic: Map<string, PartitionService[]> = new Map();
   readonly ledCount: number = 0;
   readonly offPreferredCount: number = 0;
   readonly leaderlessCount: number = 0;
@@ -19,6 +20,9 @@ export class ReplicaCensus {
       const { service } = replica;
       if (service === undefined) continue;
       this.partitions.push(service);
+      const ofTopic = this.byTopic.get(wanted.topic.name) ?? [];
+      ofTopic.push(service);
+      this.byTopic.set(wanted.topic.name, ofTopic);
       this.logEndSum += service.logEndOffset;
       this.highWatermarkSum += service.highWatermark;
       if (wanted.topic.queues !== undefined) this.withQueues.push(running);

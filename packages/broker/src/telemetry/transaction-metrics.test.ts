@@ -20,6 +20,7 @@ it("the oldest transaction is seen by its coordinator, and without one by its pa
     active: () => active,
     decidedCounts: new Map([["timeout", 3]]),
     partitions: () => partitions as never,
+    byTopic: () => new Map([["orders", partitions as never]]),
   });
   const scrape = async () =>
     (await metrics.registry.metrics()).match(/(?<=^stratalog_transactions_).*/gm);
@@ -29,6 +30,7 @@ it("the oldest transaction is seen by its coordinator, and without one by its pa
     'decided_total{reason="timeout"} 3',
     "held_partitions 2",
     "aborted_ranges 8",
+    'aborted_ranges_max{topic="orders"} 2',
   ]);
   active.length = 0;
   expect(await scrape()).toContain("oldest_open_seconds 60");

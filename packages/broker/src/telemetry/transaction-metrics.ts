@@ -9,12 +9,19 @@ export interface TransactionSources {
   active(): Iterable<{ readonly sinceMs: number }>;
   readonly decidedCounts: ReadonlyMap<string, number>;
   /** The replicas of partitions on this broker. */
-  partitions(): readonly Pick<PartitionService, "isLeader" | "bounds" | "describe">[];
+  partitions(): readonly Pick<PartitionService, "isLeader" | "bounds">[];
+  byTopic(): ReadonlyMap<string, readonly Pick<PartitionService, "describe">[]>;
 }
 
 export function addTransactionMetrics(metrics: BrokerMetrics, sources: TransactionSources): void {
   const holders = oncePerScrape(() =>
     sources.partitions().flatMap((each) => (each.isLeader && each.bounds.oldestOpen) || []),
+  );
+  const aborted = oncePerScrape(() =>
+    Array.from(sources.byTopic(), ([topic, replicas]) => ({
+      topic,
+      counts: replicas.map((each) => each.describe().abortedTransactionCount),
+    })),
   );
   metrics.addGauge({
     name: "transactions_open",
@@ -58,6 +65,19 @@ export function addTransactionMetrics(metrics: BrokerMetrics, sources: Transacti
       "Aborted transactions that this broker's replicas track in memory until their records " +
       "are deleted.",
     read: () =>
-      sources.partitions().reduce((sum, each) => sum + each.describe().abortedTransactionCount, 0),
+      aborted()
+        .flatMap(({ counts }) => counts)
+        .reduce((sum, count) => sum + count, 0),
+  });
+  metrics.addLabelledGauge({
+    name: "transactions_aborted_ranges_max",
+    help:
+      "The most aborted transactions that one replica of a topic tracks on this broker, for " +
+      "topics that have any. At 1,000,000 a partition refuses transactions.",
+    labels: ["topic"],
+    read: () =>
+      aborted()
+        .map(({ topic, counts }) => ({ labels: { topic }, value: Math.max(...counts) }))
+        .filter(({ value }) => value > 0),
   });
 }

@@ -9,7 +9,7 @@ export {
   type TestBatch,
   testBatch,
 } from "./replica-harness.ts";
-export { PARTITION_CONFIG_DEFAULTS } from "../partition-config.ts";
+export { PARTITION_CONFIG_DEFAULTS, PARTITION_LIMITS } from "../partition-config.ts";
 export { decodePartitionCommand } from "../core/partition-command.ts";
 export { decodePartitionSnapshot } from "../core/partition-snapshot.ts";
 export { encodeTransactionEnd } from "../core/transaction-end.ts";

@@ -125,7 +125,9 @@ export class Transactions implements KeyedPart {
     }
     if (this.#table.aborted.count >= limits.abortedTransactionsMax) {
       const message = `${state.name} holds ${this.#table.aborted.count} aborted transactions`;
-      throw new CodedError("TRANSACTION_LIMIT", `${message}; delete old records, or set retention`);
+      const advice =
+        "archive or delete old records: docs/operations/monitoring.md#stratalogmanyaborts";
+      throw new CodedError("TRANSACTION_LIMIT", `${message}; ${advice}`);
     }
   }
 
