@@ -58,6 +58,14 @@ describe.skipIf(!canRunKubernetes("the Helm chart"))("the Helm chart", () => {
     expect(await podOf({ config: { "num.partitions": 2 } })).not.toEqual(pod);
   });
 
+  it("lists all other pods for the one that restores", async () => {
+    const peersOf = async (replicas: number) => {
+      const { data } = (await render({ ...VALUES.everything, replicas })).one("ConfigMap");
+      return data["peers"]!.match(/(?<=^https:[^.]+-)\d+/gm) ?? [];
+    };
+    expect([await peersOf(1), await peersOf(5)]).toEqual([[], ["2", "3", "4", "5"]]);
+  });
+
   it("passes settings on as they are given", async () => {
     const config = { ...VALUES.everything.config, "listeners.client.host": "::" };
     expect((await render({ config })).settings).toMatchObject(config);

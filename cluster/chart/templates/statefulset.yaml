@@ -56,6 +56,7 @@ spec:
             - /var/lib/stratalog
             - --config=/etc/stratalog/settings/broker.yaml
             - {{ print "--cluster-id=" $restore.clusterId | quote }}
+            - --peers-file=/etc/stratalog/settings/peers
             - --execute
             {{- range $restore.args }}
             - {{ quote . }}

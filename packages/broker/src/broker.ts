@@ -173,6 +173,7 @@ class RunningBroker implements Broker {
       metrics: this.#metrics,
       stops: this.#stops,
     };
+    this.#status.watchMembership(() => storage.directory.identity.clusterId !== undefined);
     const http = await openHttpPort(early, this.#status, this.#webConsole, this.#httpDoor);
     this.#stops.add("exposure warning", warnOfExposure({ listeners, ...steadyTime, logger }));
     const peers = this.#createPeers(storage);

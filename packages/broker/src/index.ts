@@ -10,6 +10,7 @@ export {
 } from "./environment.ts";
 export { exportDataDirectory, inspectDataDirectory } from "./node/inspect-data-directory.ts";
 export { readConsoleFile } from "./node/console-files.ts";
+export { download } from "./node/download.ts";
 export { TlsFiles } from "./node/tls-files.ts";
 export {
   type ArchivedRange,

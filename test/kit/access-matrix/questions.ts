@@ -59,6 +59,7 @@ function pathQuestions(subject: Subject): readonly Question[] {
   const rows: Record<HttpPath, Row<object | undefined>> = {
     "/healthz": page,
     "/readyz": page,
+    "/membership": page,
     "/metrics": ["seeCluster", undefined],
     "/": page,
     "/console.js": page,

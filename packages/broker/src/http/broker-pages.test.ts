@@ -31,9 +31,11 @@ describe("the broker's pages", () => {
       fatalReason: () => health.fatal,
       unreadyReasons: () => health.reasons,
       catchUpReasons: () => ["behind"],
+      isMember: () => false,
     };
     const url = await serve(brokerPages(source, new BrokerMetrics()));
     expect((await fetch(`${url}/healthz`)).status).toBe(200);
+    expect(await (await fetch(`${url}/membership`)).text()).toBe("none\n");
     const unready = await fetch(`${url}/readyz`);
     expect(unready.status).toBe(503);
     expect(await unready.json()).toEqual({ ready: false, reasons: ["no controller"] });
@@ -67,6 +69,7 @@ describe("the broker's pages", () => {
       fatalReason: () => undefined,
       unreadyReasons: () => [],
       catchUpReasons: () => [],
+      isMember: () => true,
     };
     const url = await serve(brokerPages(health, metrics));
     await fetch(`${url}/metrics`);

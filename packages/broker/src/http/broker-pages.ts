@@ -12,9 +12,11 @@ export interface BrokerHealth {
   unreadyReasons(): readonly string[];
   /** Why the next broker must not be stopped yet: those reasons, or replicas that are catching up. */
   catchUpReasons(): readonly string[];
+  /** Whether the data directory belongs to a cluster. It needs no quorum. */
+  isMember(): boolean;
 }
 
-/** /healthz, /readyz and /metrics. */
+/** /healthz, /readyz, /membership and /metrics. */
 export function brokerPages(health: BrokerHealth, metrics: BrokerMetrics): Pages {
   return {
     "/healthz": () => {
@@ -27,6 +29,7 @@ export function brokerPages(health: BrokerHealth, metrics: BrokerMetrics): Pages
       if (replicas === "caught-up") return readiness(health.catchUpReasons());
       return plain(400, "the only value of `replicas` is caught-up");
     },
+    "/membership": () => plain(200, health.isMember() ? "member" : "none"),
     "/metrics": async () => ({
       status: 200,
       contentType: metrics.registry.contentType,

@@ -17,6 +17,7 @@ export class BrokerStatus implements BrokerHealth {
   #moreReasons: () => readonly string[] = () => [];
   #refusals: () => readonly string[] = () => [];
   #catchUp: () => readonly string[] = () => [];
+  #isMember: () => boolean = () => true;
 
   /** Changes the phase. "stopping" is final. */
   enter(phase: BrokerPhase): void {
@@ -39,6 +40,15 @@ export class BrokerStatus implements BrokerHealth {
   /** Sets the source of the reasons why a ready broker has not caught up. */
   watchCatchUp(catchUp: () => readonly string[]): void {
     this.#catchUp = catchUp;
+  }
+
+  /** Sets the source of `isMember`. Until then the directory is not known to be empty. */
+  watchMembership(isMember: () => boolean): void {
+    this.#isMember = isMember;
+  }
+
+  isMember(): boolean {
+    return this.#isMember();
   }
 
   /** Records the first fatal error, which stays. */

@@ -4,6 +4,7 @@ import type { CliContext } from "../commands/cli-context.ts";
 import { useClient } from "../commands/client-command.ts";
 import type { RestoreOnceOptions } from "../commands/restore-command.ts";
 import { runRestore } from "./cluster-restore.ts";
+import { checkPeersEmpty } from "./empty-peers.ts";
 import { useStore } from "./use-store.ts";
 
 /** How long the brokers of a running cluster have to answer. */
@@ -55,7 +56,10 @@ async function whyNotRestore(
     const runningId = await runningClusterId(options, context.signal);
     if (runningId !== undefined) return `cluster ${runningId} is running`;
     const successors = await successorsOf(store, sourceId, seeds);
-    if (successors.length === 0) return undefined;
+    if (successors.length === 0) {
+      await checkPeersEmpty(options, context);
+      return undefined;
+    }
     throw new CodedError(
       "INVALID_REQUEST",
       `cluster ${sourceId} was already restored, as ${successors.join(", ")}, and no broker answers. ` +

@@ -25,7 +25,8 @@ export interface RestoreOptions extends StoreOptions {
 }
 
 /** Options of `strata cluster restore-once`. */
-export type RestoreOnceOptions = RestoreOptions & ConnectionOptions;
+export type RestoreOnceOptions = RestoreOptions &
+  ConnectionOptions & { readonly peersFile?: string };
 
 /** Options of `strata cluster take-over`. */
 export interface TakeOverOptions extends FormatOptions {
@@ -51,7 +52,10 @@ Examples:
 It needs --cluster-id, and --config with the cluster's seeds. It restores only on the seed with the
 lowest id, only into an empty directory, and only if no cluster answers at --brokers.
 It fails if the directory still belongs to the cluster to restore, or if the archive has a successor
-of that cluster.`;
+of that cluster.
+
+The file of --peers-file has the URL of each other broker's HTTP port, one on a line. Without it,
+a broker that has data and does not answer goes unnoticed, and a second cluster is restored.`;
 
 const TAKE_OVER_EXAMPLES = `
 Examples:
@@ -118,6 +122,7 @@ function addRestoreOnce(cluster: Command, restore: Command, context: CliContext)
     .description(
       "Like restore, but safe to run before every start of every broker, as in an init container.",
     )
+    .option("--peers-file <file>", "restore only if the brokers in this file have no data")
     .addHelpText("after", ONCE_EXAMPLES)
     .action(async (directory: string, options: RestoreOnceOptions) => {
       const { runRestoreOnce } = await import("../cluster/cluster-restore-once.ts");

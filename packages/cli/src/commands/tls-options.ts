@@ -43,7 +43,7 @@ export async function readTls(options: TlsOptions): Promise<true | ClientTls | u
   return isAsked === true ? true : undefined;
 }
 
-async function readPem(path: string): Promise<string> {
+export async function readPem(path: string): Promise<string> {
   try {
     return decodeTextFile(await readFile(path));
   } catch (error) {

@@ -4,6 +4,7 @@ import type { Operation } from "@stratalog/access";
 export const PATH_OPERATIONS = {
   "/healthz": "connect",
   "/readyz": "connect",
+  "/membership": "connect",
   "/metrics": "describeCluster",
 
   "/": "connect",
