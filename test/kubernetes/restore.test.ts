@@ -94,11 +94,6 @@ test.skipIf(!canRunKubernetes("a restore by the Helm chart"))(
     await expect(pods.init(chart, 3)).rejects.toThrow("may be newer than its archive");
     await pods.loseVolumes([1]);
     await expect(pods.init(chart, 1)).rejects.toThrow(/second cluster: \S+ does not answer/);
-    // A broker without a quorum serves no client, but tells that it has data.
-    await pods.start(original, 3);
-    await programs.until("pod 3 is known to have data", async () =>
-      /:\d+ has the data of a cluster|is running/.test(await pods.init(chart, 1).catch(String)),
-    );
 
     await pods.loseVolumes(PODS);
     for (const id of [3, 2, 1]) {

@@ -154,6 +154,7 @@ describe("a broker whose disk fails", () => {
     const broker = await startOn(failingFileSystem(disk));
     await broker.ready;
     expect(await page(broker, "/healthz")).toMatchObject({ status: 200 });
+    expect(Object.values(await page(broker, "/membership"))).toContain("member\n");
     disk.isBroken = true;
     expect(await createTopic(broker)).not.toBe("OK");
     expect(fatal).toEqual(["the log store cannot write"]);
