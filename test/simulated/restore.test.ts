@@ -1,8 +1,10 @@
 import { encodeUtf8 } from "@stratalog/base";
 import { testSeed } from "@stratalog/base/testing";
 import { directoryContent, recoverCluster, restoreCluster } from "@stratalog/broker";
+import { KnownMessageIds } from "@stratalog/key-index";
 import { MemoryObjectStore } from "@stratalog/object-store";
-import { BatchBuilder } from "@stratalog/record-batch";
+import { BatchBuilder, MESSAGE_ID_HEADER } from "@stratalog/record-batch";
+import { ANONYMOUS } from "@stratalog/services";
 import { describe, expect, it, onTestFailed } from "vitest";
 import { CALL } from "../kit/simulation/changing-cluster.ts";
 import { OperatedCluster } from "./operated-cluster.ts";
@@ -64,10 +66,28 @@ async function committed(cluster: OperatedCluster): Promise<number | undefined> 
 }
 
 /** A record whose key is the first letter of its value. */
-function keyed(value: string) {
+function keyed(value: string, headers = []) {
   const builder = new BatchBuilder();
-  builder.append({ key: encodeUtf8(value[0]!), value: encodeUtf8(value), timestampMs: 1_000 });
+  builder.append({
+    key: encodeUtf8(value[0]!),
+    value: encodeUtf8(value),
+    headers,
+    timestampMs: 1_000,
+  });
   return { batch: builder.build(), acks: "all", timeoutMs: 5_000 } as const;
+}
+
+/** Sends a record with a message id to a broker that leads `orders/0`. */
+function isDuplicate(cluster: OperatedCluster, broker: number, id: string): Promise<boolean> {
+  return cluster.retried(0, async () => {
+    const { finder } = cluster.machine(broker).services;
+    const { keys } = finder.findParts({ topic: "orders", partition: 0 }, "produce", ANONYMOUS);
+    const request = keyed(id, [{ key: MESSAGE_ID_HEADER, value: encodeUtf8(id) }]);
+    return await keys.produce({ ...request, checksIds: true }).then(
+      () => false,
+      (error) => error instanceof KnownMessageIds || Promise.reject(error),
+    );
+  });
 }
 
 function deleteOrders(cluster: OperatedCluster): Promise<unknown> {
@@ -129,6 +149,39 @@ describe("a restore", () => {
     expect(await committed(cluster)).toBe(1);
     cluster.crash(1);
     await expect(rig.restore()).rejects.toThrow("name an empty directory");
+  });
+
+  it.each([
+    ["a tiered topic", {}],
+    ["a topic that stays on disk", { "cleanup.policy": "compact" }],
+  ])("keeps the last ids of %s days later, also on a broker that joins", async (_, config) => {
+    const window = { "message.id.window.ms": String(60 * MINUTE_MS), "segment.ms": "60000" };
+    using rig = await found(1, 1, { ...config, ...window });
+    const { cluster } = rig;
+    const skip = async (minutes: number) => {
+      for (const machine of cluster.machines) machine.aheadMs += minutes * MINUTE_MS;
+      await cluster.pass(4_000);
+    };
+    for (const [id, minutes] of Object.entries({ old: 5, past: 120, a: 5, b: 5, c: 0 })) {
+      await isDuplicate(cluster, 1, id);
+      await cluster.pass(4_000);
+      await skip(minutes);
+    }
+    rig.wipeAll();
+    await skip(3 * 24 * 60);
+    const directory = directoryOf(cluster, 1);
+    const { node, aheadMs } = cluster.machine(1);
+    directory.environment.clock.wallMs = () => node.clock.wallMs() + aheadMs;
+    await rig.restore({ directory });
+    await cluster.start(1, 2);
+    expect(await isDuplicate(cluster, 1, "a")).toBe(true);
+    const move = { topic: "orders", partition: 0, brokers: [2], isDryRun: false };
+    await cluster.settled(cluster.services.repairs.move(move, CALL));
+    await cluster.reach(() => (cluster.brokersOf("orders/0").join() === "2" ? [] : ["moving"]));
+    expect(await isDuplicate(cluster, 2, "a")).toBe(true);
+    expect(await isDuplicate(cluster, 2, "old")).toBe(false);
+    await skip(70);
+    expect(await isDuplicate(cluster, 2, "a")).toBe(false);
   });
 
   it("downloads a compacted topic from its base, and says when that is incomplete", async () => {

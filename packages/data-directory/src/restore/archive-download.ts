@@ -13,7 +13,7 @@ import {
   type GroupDescriptor,
   type LogStore,
 } from "@stratalog/log-store";
-import { resolveTopicConfig, type TopicImage } from "@stratalog/metadata";
+import { idWindowMsOf, resolveTopicConfig, type TopicImage } from "@stratalog/metadata";
 import { rebuiltSnapshot } from "@stratalog/replicas";
 import { type ArchivedPartition, queueOffsetIn, type SurveyedBackup } from "./archive-survey.ts";
 import type { ArchiveSource } from "./survey-archive.ts";
@@ -58,7 +58,7 @@ export class ArchiveDownload {
         startOffset: localOffset,
         endOffset: state.endOffset,
         sizeBytes: downloadBytes,
-        runs: this.#runs(`${topic.name}/${archived.partition}`, archived),
+        runs: this.#runs(topic, archived),
         segment: { segmentBytes: Math.min(segmentBytes, SEGMENT_BYTES_MAX), segmentMs },
         tombstonesRemovedBelow: Math.min(state.base?.cleanOffset ?? 0, state.endOffset),
         stateAt: (lastIndex) =>
@@ -74,19 +74,24 @@ export class ArchiveDownload {
     );
   }
 
-  async *#runs(name: string, archived: ArchivedPartition): AsyncGenerator<BatchRun> {
+  async *#runs(topic: TopicImage, archived: ArchivedPartition): AsyncGenerator<BatchRun> {
     const { topicId, partition, state, localOffset } = archived;
     let offset = skipGap(state, localOffset);
     if (offset >= state.endOffset) return;
     const { store } = present(this.#source, "the store");
     const stored = new StoredPartition(store, { topicId, partition, generation: state.turn });
+    const objects = () => stored.baseAndChain({ ...state, startOffset: localOffset });
+    const renewedSinceMs = await this.#idWindowStartMs(topic, objects(), state.endOffset);
     const download = async (object: StoredObject, fromOffset: number): Promise<BatchRun> => {
       const { batches } = (await readTwice(() => stored.readAll(object))).read(fromOffset);
       this.#count(object.sizeBytes);
-      return { batches, closedMs: object.closedMs };
+      // The records of the last deduplication window count as stored now, so that every replica
+      // knows their ids while the lost work is repeated.
+      const renewedMs = object.closedMs > renewedSinceMs ? this.#nowMs : 0;
+      return { batches, closedMs: Math.max(object.closedMs, renewedMs) };
     };
     const ahead: Promise<BatchRun>[] = [];
-    for await (const object of stored.baseAndChain({ ...state, startOffset: localOffset })) {
+    for await (const object of objects()) {
       const run = download(object, offset);
       // The failure is reported in its turn.
       run.catch(() => {});
@@ -95,10 +100,22 @@ export class ArchiveDownload {
       if (offset >= state.endOffset) break;
     }
     if (offset !== state.endOffset) {
-      const message = `the archive no longer has offset ${offset} of ${name}`;
+      const message = `the archive no longer has offset ${offset} of ${topic.name}/${partition}`;
       throw new CodedError("STORAGE_DAMAGED", message);
     }
     yield* ahead;
+  }
+
+  /** When the deduplication window that ends with the last restored object began. */
+  async #idWindowStartMs(topic: TopicImage, all: AsyncIterable<StoredObject>, endOffset: number) {
+    const windowMs = idWindowMsOf(topic.config);
+    if (windowMs === 0) return Infinity;
+    let lastMs = 0;
+    for await (const object of all) {
+      lastMs = object.closedMs;
+      if (object.endOffset >= endOffset) break;
+    }
+    return Math.min(lastMs, this.#nowMs) - windowMs;
   }
 
   #count(bytes: number): void {

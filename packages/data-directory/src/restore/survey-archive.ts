@@ -102,8 +102,9 @@ async function surveyPartition(
   stored: StoredPartition,
   topic: TopicImage,
   clusterIds: readonly string[],
-  { nowMs, allowsGaps = false }: SurveyOptions,
+  options: SurveyOptions,
 ): Promise<ArchivedPartition> {
+  const { nowMs, allowsGaps = false } = options;
   const { topicId, partition, generation } = stored.place;
   const isWhole = staysWhole(topic.config);
   // A cluster that still runs may have replaced the mark between the listing and the read.
@@ -114,10 +115,7 @@ async function surveyPartition(
   const guessed =
     written === undefined ? await inferRestorePoint(stored, clusterIds, blank) : undefined;
   const mark = { ...(written ?? guessed ?? blank), isWhole };
-  // A tiered partition needs on its disk only the records whose message ids still count.
-  const windowMs = idWindowMsOf(topic.config);
-  const tieredSinceMs = windowMs === 0 ? Infinity : nowMs - windowMs;
-  const localSinceMs = isWhole ? -Infinity : tieredSinceMs;
+  const localSinceMs = isWhole ? -Infinity : await idWindowStartMs(stored, mark, topic, options);
   const skipped = allowsGaps ? await findLostObjects(stored, mark, localSinceMs) : [];
   const run = await followObjects(stored, withGaps(mark, skipped), localSinceMs);
   const { last, state, isContinued, localOffset, downloadBytes } = run;
@@ -144,6 +142,23 @@ async function surveyPartition(
     ...(guessed && { isGuessed: true }),
     queues: await queuesOf(stored, topic, last),
   };
+}
+
+/**
+ * A tiered partition needs on its disk only the records whose message ids still count. Their window
+ * ends with the last restored object, because the time since the cluster's loss is downtime.
+ */
+async function idWindowStartMs(
+  stored: StoredPartition,
+  mark: ArchiveState,
+  { config }: TopicImage,
+  { nowMs, allowsGaps = false }: SurveyOptions,
+): Promise<number> {
+  const windowMs = idWindowMsOf(config);
+  if (windowMs === 0) return Infinity;
+  const missing = allowsGaps ? await findMissingObjects(stored, mark) : [];
+  const { last } = await followObjects(stored, withGaps(mark, missing), Infinity);
+  return Math.min(nowMs, last?.closedMs ?? nowMs) - windowMs;
 }
 
 async function intactMark(stored: StoredPartition, clusterIds: readonly string[]) {
