@@ -3,6 +3,7 @@ import { decodeSurveys, type DirectorySurvey, encodeSurveys } from "./directory-
 
 const SURVEYS_KEY = "recovery/surveys";
 const DONE_KEY = "recovery/done";
+const RESTORED_KEY = "recovery/restored";
 
 /**
  * Marks a data directory that an offline recovery has begun to change. `surveys` describe the
@@ -22,7 +23,9 @@ export async function loadRecoveryNote(store: KeyValueStore): Promise<RecoveryNo
   const source = "the note of an earlier recovery";
   const surveys = decodeSurveys(bytes, source);
   if (done === undefined) return { surveys, isDone: false };
-  return { surveys: surveys.length > 0 ? surveys : decodeSurveys(done, source), isDone: true };
+  if (surveys.length > 0) return { surveys, isDone: true };
+  // Release 0.4.0 kept the survey of a finished restore in `done`.
+  return { surveys: decodeSurveys((await store.get(RESTORED_KEY)) ?? done, source), isDone: true };
 }
 
 /** The first change of a recovery, durable when it resolves. */
@@ -41,13 +44,14 @@ export function noteDone(store: KeyValueStore): Promise<void> {
 }
 
 /**
- * The last change of a restore. It moves the survey into the value that brokers before 0.4.0 do not
- * decode, because they would refuse its newer fields and not start.
+ * The last change of a restore. It moves the survey to a key that brokers before 0.5.0 do not
+ * read, because they would refuse its newer fields and not start.
  */
 export function noteRestored(store: KeyValueStore, survey: DirectorySurvey): Promise<void> {
   const changes = [
     { type: "put", key: SURVEYS_KEY, value: encodeSurveys([]) },
-    { type: "put", key: DONE_KEY, value: encodeSurveys([survey]) },
+    { type: "put", key: DONE_KEY, value: encodeSurveys([]) },
+    { type: "put", key: RESTORED_KEY, value: encodeSurveys([survey]) },
   ] as const;
   return store.write(changes, { sync: true });
 }
@@ -69,6 +73,9 @@ export async function endRecovery(store: KeyValueStore, path: string): Promise<v
       `the recovery of ${path} was interrupted: run \`strata cluster recover ${path} --execute\``,
     );
   }
-  const changes = [SURVEYS_KEY, DONE_KEY].map((key) => ({ type: "delete" as const, key }));
+  const changes = [SURVEYS_KEY, DONE_KEY, RESTORED_KEY].map((key) => ({
+    type: "delete" as const,
+    key,
+  }));
   await store.write(changes, { sync: true });
 }
