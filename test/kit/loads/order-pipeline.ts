@@ -2,59 +2,106 @@
 //
 //   orders --group billing--> invoices, and jobs in mail --queue mail--> receipts
 //   orders --transform audit--> ledger
+//   orders --transform pricing--> priced --transform booking--> bookings
+//
+// The handler of pricing also appends events to accounts, and adds jobs:
+//
+//   shipping --queue shipping--> parcels
 import type { Stratalog } from "@stratalog/client";
 import { replayAll } from "./acknowledged-load.ts";
 
-export const RESULT_TOPICS = ["invoices", "receipts", "ledger"] as const;
-export const PIPELINE_TOPICS = ["orders", "mail", ...RESULT_TOPICS] as const;
+/** The group or queue that writes each topic of results. */
+export const RESULT_WRITERS: Readonly<Record<string, string>> = {
+  invoices: "billing",
+  receipts: "mail",
+  ledger: "audit",
+  priced: "pricing",
+  accounts: "pricing",
+  parcels: "shipping",
+  bookings: "booking",
+};
+export const PIPELINE_GROUPS = ["billing", "audit", "pricing", "booking"];
+const QUEUES = ["mail", "shipping"];
+const RESULT_TOPICS = Object.keys(RESULT_WRITERS);
+export const PIPELINE_TOPICS = ["orders", ...QUEUES, ...RESULT_TOPICS];
 
-/** Creates the topics with tiered storage, and the queue, which deletes the jobs that are done. */
+/** Creates the topics with tiered storage, and the queues, which delete the jobs that are done. */
 export async function createPipeline(
   log: Stratalog,
   partitions: number,
   uploadIntervalMs: () => number,
+  { hasIds = false } = {},
 ): Promise<void> {
   for (const name of PIPELINE_TOPICS) {
     const config = {
       "remote.storage.enable": "true",
       "remote.upload.interval.ms": String(uploadIntervalMs()),
-      "remove.done": String(name === "mail"),
+      "remove.done": String(QUEUES.includes(name)),
     };
-    await log.admin().createTopic({ name, partitions, config });
+    const keyIndex = name === "accounts";
+    await log.admin().createTopic({ name, partitions, config, keyIndex, deduplication: hasIds });
   }
-  await log.admin().createQueue({ name: "mail" });
+  for (const name of QUEUES) await log.admin().createQueue({ name });
 }
 
 /** Runs the consumers until the client is closed. One that fails shows as missing results. */
-export async function startPipeline(log: Stratalog): Promise<void> {
-  const [producer, mail] = [log.producer(), log.queue({ name: "mail" })];
-  const consumer = (group: string) =>
-    log.consumer({ group, topics: ["orders"], fromBeginning: true });
+export async function startPipeline(log: Stratalog, { hasIds = false } = {}): Promise<void> {
+  const [mail, shipping] = [log.queue({ name: "mail" }), log.queue({ name: "shipping" })];
+  const [producer, accounts] = [log.producer(), log.stream({ topic: "accounts" })];
+  const consumer = (group: string, topic = "orders") =>
+    log.consumer({ group, topics: [topic], fromBeginning: true });
+  const resultOf = (input: { text(): string | null }) => {
+    const order = input.text() ?? "";
+    return { key: order, value: order, ...(hasIds && { id: order }) };
+  };
   void Promise.allSettled([
     consumer("billing").run({
-      handler: ({ key, value }) =>
-        Promise.all([producer.send({ topic: "invoices", key, value }), mail.add({ key, value })]),
+      handler: (order) =>
+        Promise.all([
+          producer.send({ topic: "invoices", ...resultOf(order) }),
+          mail.add(resultOf(order)),
+        ]),
     }),
-    consumer("audit").transform({ handler: ({ key, value }) => [{ topic: "ledger", key, value }] }),
+    consumer("audit").transform({ handler: (order) => ({ topic: "ledger", ...resultOf(order) }) }),
+    consumer("pricing").transform({
+      handler: async (order) => {
+        const { key, value, ...options } = resultOf(order);
+        await Promise.all([accounts.append(key, [value], options), shipping.add(resultOf(order))]);
+        return { topic: "priced", ...resultOf(order) };
+      },
+    }),
+    consumer("booking", "priced").transform({
+      handler: (order) => ({ topic: "bookings", ...resultOf(order) }),
+    }),
   ]);
-  await mail.work({
-    concurrency: 8,
-    handler: ({ key, value }) => producer.send({ topic: "receipts", key, value }),
-  });
+  for (const [queue, topic] of [
+    [mail, "receipts"],
+    [shipping, "parcels"],
+  ] as const) {
+    await queue.work({
+      concurrency: 8,
+      handler: (job) => producer.send({ topic, ...resultOf(job) }),
+    });
+  }
 }
 
 /** Whether the groups have committed every order, and no job is left to run now. */
 export async function isPipelineIdle(log: Stratalog): Promise<boolean> {
-  for (const group of ["billing", "audit"]) {
+  for (const group of PIPELINE_GROUPS) {
     const lags = await log
       .admin()
       .groupLag(group)
       .catch(() => []);
     if (lags.length === 0 || lags.some(({ end, committed }) => (committed ?? 0n) !== end))
       return false;
+    // A transaction's offsets can be committed before its records are readable.
+    if ((await log.admin().listTransactions()).length > 0) return false;
   }
-  const { waiting, locked, retrying } = await log.queue({ name: "mail" }).counts();
-  return waiting + locked + retrying === 0;
+  for (const name of QUEUES) {
+    const { waiting, locked, retrying } = await log.queue({ name }).counts();
+    if (waiting + locked + retrying > 0) return false;
+  }
+  return true;
 }
 
 /** For each topic of results: how many orders have none there, and how many are duplicates. */
@@ -63,7 +110,8 @@ export async function pipelineResults(log: Stratalog) {
   const orders = await valuesOf("orders");
   const results: Record<string, { missing: number; repeated: number }> = {};
   for (const topic of RESULT_TOPICS) {
-    const values = await valuesOf(topic);
+    // A stream stores its events as JSON.
+    const values = (await valuesOf(topic)).map((text) => text.replaceAll('"', ""));
     const distinct = new Set(values);
     const missing = orders.filter((order) => !distinct.has(order)).length;
     results[topic] = { missing, repeated: values.length - distinct.size };

@@ -28,6 +28,11 @@ test.each([
   [{ from: "newest" }, {}, /skipped, as you chose, by group billing/],
   [{ deletedCount: 1 }, {}, /group billing skips 1 record that/],
   [{ isTransactional: true, pendingCount: 3 }, {}, /group billing uses transactions.* twice/],
+  [{ repeatsAfter: ["pricing"] }, {}, /group billing may repeat results, .* group pricing/],
+  [{ repeats: "possible" }, {}, /repeat results too: group billing/],
+  [{ kind: "queue", lostCount: 2 }, {}, /queue billing had finished 2 jobs/],
+  [{ uncommittedCount: 2 }, {}, /no offset for 2 records.* --rewind billing/],
+  [{ unverifiedTopics: ["clicks"] }, {}, /also writes to clicks .* --rewind billing/],
 ])("a plan names the risk of %o with %o", (consumer, report, expected) => {
   expect(notes(consumer, report)).toMatch(expected);
 });

@@ -7,13 +7,23 @@ import { describe, expect, it, vi } from "vitest";
 import { planResumption } from "./plan-resumption.ts";
 
 /** Each topic has one partition, whose Raft group has this number. */
-const GROUP = { orders: 1, invoices: 2, ledger: 3, scratch: 4, [GROUPS_TOPIC]: 5 };
+const GROUP = {
+  orders: 1,
+  invoices: 2,
+  ledger: 3,
+  scratch: 4,
+  events: 5,
+  refunds: 6,
+  [GROUPS_TOPIC]: 7,
+};
+const CONFIG = { events: { "index.keys": "true" }, refunds: { "message.id.window.ms": "1000" } };
 const IMAGE = [
   { type: "feature-level-raised", level: 4 },
   { type: "cluster-formed", clusterId: "shop", voters: [1] },
   ...Object.entries(GROUP).map(([name, group]) => {
     const partitions = [{ partition: 0, group, replicas: [{ brokerId: 1, replicaEpoch: 1 }] }];
-    return { type: "topic-created", topicId: name, name, kind: "clients", config: {}, partitions };
+    const config = CONFIG[name] ?? {};
+    return { type: "topic-created", topicId: name, name, kind: "clients", config, partitions };
   }),
   {
     type: "queues-changed",
@@ -54,12 +64,11 @@ async function plan(backups, { firstNumber = 1, startOffset = 0, coordinator, ..
     store.objects.set(name, content === "damaged" ? new Uint8Array(20) : sealJson(content));
   }
   store.objects.set("own", sealJson(backupOfProgress(coordinator ?? [])));
-  const partitions = Object.entries({ orders: 100, invoices: 20, ledger: 20 }).map(
-    ([topicId, endOffset]) => {
-      const state = { startOffset, endOffset };
-      return { topicId, partition: 0, state, knownEndOffset: endOffset, queues: [] };
-    },
-  );
+  const ends = { orders: 100, invoices: 20, ledger: 20, events: 20, refunds: 20 };
+  const partitions = Object.entries(ends).map(([topicId, endOffset]) => {
+    const state = { startOffset, endOffset };
+    return { topicId, partition: 0, state, knownEndOffset: endOffset, queues: [] };
+  });
   const groups = [{ partition: 0, backup: { name: "own", takenMs: 0 } }];
   const { archive, resumption } = await planResumption(
     IMAGE,
@@ -73,6 +82,7 @@ async function plan(backups, { firstNumber = 1, startOffset = 0, coordinator, ..
     ...group,
     offset: archive.groups[0].backup.groups[0]?.offsets[0]?.offset,
     queue: { ...queue, ...archive.partitions[0].resumedQueues[0].jobs },
+    byName: Object.fromEntries(resumption.consumers.map((one) => [one.name, one])),
     lagging: resumption.laggingTopics,
     damagedCount: archive.damagedBackups.length,
     readCount: reads.mock.calls.length,
@@ -146,6 +156,10 @@ describe("a group", () => {
   it("is also rewound in partitions where it has not committed", async () => {
     const begun = [{ topicId: "orders", partitionCount: 1 }];
     const coordinator = [{ ...billing(0), begun, offsets: [] }];
+    expect(await plan([], { coordinator })).toMatchObject({
+      uncommittedCount: 100,
+      repeats: "expected",
+    });
     expect(await plan([], { coordinator, rewind: ["billing"] })).toMatchObject({
       offset: 0,
       pendingCount: 100,
@@ -174,8 +188,30 @@ describe("a transform", () => {
   const step = (offset, written, transactions = TRANSFORM) =>
     backup(offset, { invoices: 50, ledger: 50 }, { transactions, written });
 
-  it("is not rewound for the lost records of other producers", async () => {
-    expect(await plan([SERIES[0], step(40, { ledger: 20 })])).toMatchObject({ offset: 40 });
+  it("is not rewound for the plain records of other producers, whose topics are named", async () => {
+    const backups = [SERIES[0], step(40, { ledger: 20 })];
+    expect(await plan(backups)).toMatchObject({
+      offset: 40,
+      unverifiedTopics: ["invoices", "ledger"],
+    });
+    expect(await plan(backups, { rewind: ["*"] })).toMatchObject({ unverifiedTopics: [] });
+    expect(await plan([SERIES[0], step(10, {})])).toMatchObject({ unverifiedTopics: [] });
+  });
+
+  it.each([
+    ["jobs", { orders: 101 }],
+    ["events", { events: 21 }],
+    ["messages with ids", { refunds: 21 }],
+    ["records of an unknown topic", { new: 1 }],
+  ])("goes back for lost %s, which its handler may have written", async (_, ends) => {
+    const late = backup(40, ends, { transactions: TRANSFORM });
+    expect(await plan([SERIES[0], step(30, {}), late])).toMatchObject({ offset: 30 });
+  });
+
+  it("does not pass a lost result whose producer the partition has forgotten", async () => {
+    expect(await plan([SERIES[0], step(30, { ledger: 21 }), step(40, {})])).toMatchObject({
+      offset: 10,
+    });
   });
 
   it("goes back to where all partitions have its results", async () => {
@@ -186,6 +222,54 @@ describe("a transform", () => {
   it("does not pass commits whose output is unknown", async () => {
     const mixed = { ...TRANSFORM, since: [{ ...ORDERS, offset: 11 }] };
     expect(await plan([SERIES[0], step(40, { ledger: 20 }, mixed)])).toMatchObject({ offset: 10 });
+  });
+});
+
+describe("a chain", () => {
+  /** Each stage is a group with its input, its offset there, and the output of its transactions. */
+  async function chain(stages, scannedTo = 100) {
+    const groups = stages.map(([groupId, topic, offset], producerId) => ({
+      ...billing(0, { producerIds: [producerId], since: [] }),
+      groupId,
+      offsets: [{ ...billing(offset).offsets[0], topicId: topic, topic }],
+    }));
+    const ends = stages.flatMap(([, , , output], producerId) =>
+      output
+        ? { group: GROUP[output], endOffset: 1, producers: [{ producerId, lastOffset: 0 }] }
+        : [],
+    );
+    return (await plan([{ ...backup(undefined, {}, { jobs: { scannedTo } }), groups, ends }]))
+      .byName;
+  }
+  const cycle = (offset) => [
+    ["c", "invoices", offset, "ledger"],
+    ["b", "ledger", 20, "orders"],
+    ["a", "orders", 100, "invoices"],
+    ["other", "events", 20],
+  ];
+
+  it.each([
+    ["reads again", 19],
+    ["has lost finished input", 21],
+  ])("is followed through groups, queues and a cycle from a stage that %s", async (_, offset) => {
+    expect(await chain(cycle(offset))).toMatchObject({
+      b: { pendingCount: 0, repeats: "expected", repeatsAfter: ["c"] },
+      a: { repeats: "expected", repeatsAfter: ["b"] },
+      mail: { repeats: "expected", repeatsAfter: ["b"] },
+      c: { repeatsAfter: ["a"] },
+      other: { repeats: "possible", repeatsAfter: [] },
+    });
+  });
+
+  it("may continue anywhere after a queue, whose output is unknown", async () => {
+    expect(await chain(cycle(20), 103)).toMatchObject({
+      mail: { lostCount: 3, repeats: "expected" },
+      a: { repeats: "possible" },
+    });
+  });
+
+  it("repeats nothing if all stages are finished", async () => {
+    expect(Object.values(await chain(cycle(20))).filter((one) => one.repeats)).toEqual([]);
   });
 });
 

@@ -5,6 +5,7 @@ import { coordinatorPartition, GROUPS_TOPIC } from "@stratalog/groups";
 import { type MetadataImage, topicByName, topicsByName } from "@stratalog/metadata";
 import type { ObjectStore } from "@stratalog/object-store";
 import { type ArchivedPartition, type ArchiveSurvey, queueOffsetIn } from "../archive-survey.ts";
+import { followChains } from "./follow-chains.ts";
 import {
   type FirstInputOf,
   firstInputsOf,
@@ -49,9 +50,11 @@ export async function planResumption(
     choiceFor(choices, name) ?? (history.isVerified ? "verified" : "unverified");
   const firstInputOf = firstInputsOf(history, restored);
   const evidence: Evidence = { image, archive, restored, history, firstInputOf, fromOf };
-  const { groups, resumedGroups } = planGroups(await newestGroups(store, evidence), evidence);
+  const newest = await newestGroups(store, evidence);
+  const { groups, resumedGroups } = planGroups(newest, evidence);
   const { partitions, resumedQueues } = planQueues(evidence);
-  const consumers = [...resumedGroups, ...resumedQueues];
+  const pipeline = { image, groups: newest, backups: history.backups };
+  const consumers = followChains([...resumedGroups, ...resumedQueues], pipeline);
   checkChoices(choices, consumers);
   const damagedBackups = [...(archive.damagedBackups ?? []), ...history.damaged];
   const laggingTopics = restored.topicsBehind(
@@ -78,15 +81,15 @@ function planGroups(newest: readonly BackedUpGroup[], evidence: Evidence) {
   const { image, archive, history, restored, fromOf } = evidence;
   const coordinators = topicByName(image, GROUPS_TOPIC)?.partitions;
   if (coordinators === undefined) return { groups: [], resumedGroups: [] };
-  const backups = history.backups.map((backup) => groupStepsOf(backup, restored));
+  const backups = groupStepsOf(history.backups, restored);
   const resumedGroups: Resumed[] = [];
   const chosen = newest.map((last) => {
     const [name, from] = [last.groupId, fromOf(last.groupId)];
     const steps = backups.map((backup) => backup.get(name));
     const whole = from === "start" ? withAllPartitions(last, restored) : last;
-    const { group, counts } = resumeGroup(whole, steps, from, evidence);
+    const { group, work } = resumeGroup(whole, steps, from, evidence);
     const transactional = last.transactions && { isTransactional: true };
-    resumedGroups.push({ kind: "group", name, from, ...counts, ...transactional });
+    resumedGroups.push({ kind: "group", name, from, ...work, ...transactional });
     return group;
   });
   const placed = groupBy(chosen, ({ groupId }) =>

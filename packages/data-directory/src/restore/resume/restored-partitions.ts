@@ -1,6 +1,6 @@
 import type { PartitionEnd } from "@stratalog/archive";
 import type { TopicId } from "@stratalog/base";
-import type { MetadataImage } from "@stratalog/metadata";
+import { idWindowMsOf, type MetadataImage, wantsKeyIndex } from "@stratalog/metadata";
 import type { ArchivedPartition } from "../archive-survey.ts";
 
 /** Tells which records a restore brings back. */
@@ -34,6 +34,19 @@ export class RestoredPartitions {
   lacks({ group, endOffset }: Pick<PartitionEnd, "group" | "endOffset">): boolean {
     if (group >= this.#image.nextGroup) return true;
     return endOffset > (this.#byGroup.get(group)?.knownEndOffset ?? Infinity);
+  }
+
+  /**
+   * Whether the records that are lost below an end may be jobs, events or messages with ids. A
+   * handler writes those outside its transaction, and no backup tells which handler did.
+   */
+  lacksSideEffects(end: PartitionEnd): boolean {
+    if (!this.lacks(end)) return false;
+    const archived = this.#byGroup.get(end.group);
+    const topic = archived && this.topicOf(archived);
+    if (topic === undefined) return true;
+    const { config, queues = [] } = topic;
+    return queues.length > 0 || wantsKeyIndex(config) || idWindowMsOf(config) > 0;
   }
 
   /** The names of the topics that lack records below these ends. */

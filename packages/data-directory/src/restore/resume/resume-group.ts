@@ -9,28 +9,38 @@ type Position = Pick<Offset, "topicId" | "partition" | "offset">;
 /** A group in one backup. */
 export interface GroupStep {
   readonly offsets: ReadonlyMap<string, Offset>;
-  /** Present if the results of all its transactions after these offsets are restored. */
+  /** Present if its transactions after these offsets are restored, and so are all side effects. */
   readonly restoredSince: ReadonlyMap<string, Position> | undefined;
+  /** The topics that lack records from before this backup. */
+  readonly laggingTopics: readonly string[];
 }
 
-/** The groups of a backup, by name. */
+/** For each backup, oldest first, its groups by name. */
 export function groupStepsOf(
-  { groups, ends }: ProgressBackup,
+  backups: readonly ProgressBackup[],
   restored: RestoredPartitions,
-): ReadonlyMap<string, GroupStep> {
+): readonly ReadonlyMap<string, GroupStep>[] {
+  // A loss counts for all later backups, which may no longer list the producer or the partition.
   const incomplete = new Set<number>();
-  for (const { group, producers } of ends) {
-    for (const { producerId, lastOffset } of producers) {
-      if (restored.lacks({ group, endOffset: lastOffset + 1 })) incomplete.add(producerId);
+  let lacksSideEffects = false;
+  return backups.map(({ groups, ends }) => {
+    lacksSideEffects ||= ends.some((end) => restored.lacksSideEffects(end));
+    for (const { group, producers } of ends) {
+      for (const { producerId, lastOffset } of producers) {
+        if (restored.lacks({ group, endOffset: lastOffset + 1 })) incomplete.add(producerId);
+      }
     }
-  }
-  return new Map(
-    groups.map(({ groupId, offsets, transactions }) => {
-      const isRestored = transactions?.producerIds.every((id) => !incomplete.has(id)) === true;
-      const restoredSince = isRestored ? byPartition(transactions.since) : undefined;
-      return [groupId, { offsets: byPartition(offsets), restoredSince }];
-    }),
-  );
+    const laggingTopics = restored.topicsBehind(ends);
+    return new Map(
+      groups.map(({ groupId, offsets, transactions }) => {
+        const isRestored =
+          !lacksSideEffects &&
+          transactions?.producerIds.every((id) => !incomplete.has(id)) === true;
+        const restoredSince = isRestored ? byPartition(transactions.since) : undefined;
+        return [groupId, { offsets: byPartition(offsets), restoredSince, laggingTopics }];
+      }),
+    );
+  });
 }
 
 /** Combines two backups of a group whose order is unknown, by the times of their commits. */
@@ -49,9 +59,17 @@ export function withAllPartitions(
   group: BackedUpGroup,
   restored: RestoredPartitions,
 ): BackedUpGroup {
+  return { ...group, offsets: [...group.offsets, ...missingOffsets(group, restored)] };
+}
+
+/** The ids of the topics that a group reads. */
+export function inputsOf({ begun, offsets }: BackedUpGroup): ReadonlySet<string> {
+  return new Set([...begun, ...offsets].map(({ topicId }) => topicId));
+}
+
+function missingOffsets(group: BackedUpGroup, restored: RestoredPartitions): readonly Offset[] {
   const committed = byPartition(group.offsets);
-  const topicIds = new Set([...group.begun, ...group.offsets].map(({ topicId }) => topicId));
-  const added = [...topicIds]
+  return [...inputsOf(group)]
     .flatMap((topicId) => restored.topicOf({ topicId }) ?? [])
     .flatMap(({ topicId, name: topic, partitions }) =>
       partitions.map(({ partition }): Offset => {
@@ -59,7 +77,6 @@ export function withAllPartitions(
       }),
     )
     .filter((one) => !committed.has(keyOf(one)) && restored.boundsOf(one).endOffset > 0);
-  return { ...group, offsets: [...group.offsets, ...added] };
 }
 
 /** Chooses a group's offsets. `steps` has the group in each backup of a `ProgressHistory`. */
@@ -71,7 +88,8 @@ export function resumeGroup(
     restored,
     firstInputOf,
   }: { readonly restored: RestoredPartitions; readonly firstInputOf: FirstInputOf },
-): { readonly group: BackedUpGroup; readonly counts: WorkCounts } {
+) {
+  const unverifiedTopics = new Set<string>();
   const counts: WorkCounts[] = [];
   const offsets = newest.offsets.map((last): Offset => {
     // A negative offset is a Kafka client's mark for "earliest" or "latest".
@@ -79,7 +97,11 @@ export function resumeGroup(
     const { startOffset, endOffset } = restored.boundsOf(last);
     const within = (offset: number) => Math.min(Math.max(offset, startOffset), endOffset);
     const goesBack = from === "verified" || from === "start";
-    const verified = goesBack ? verifiedOffset(last, steps, startOffset) : last;
+    const { verified, passed } = goesBack
+      ? verifiedOffset(last, steps, startOffset)
+      : { verified: last };
+    if (from === "verified")
+      for (const topic of passed?.laggingTopics ?? []) unverifiedTopics.add(topic);
     const doubtfulFrom = verified?.offset ?? firstInputOf(last);
     const chosen = from === "start" ? undefined : verified;
     const offset = within(chosen?.offset ?? 0);
@@ -87,36 +109,51 @@ export function resumeGroup(
       pendingCount: endOffset - offset,
       repeatedCount: within(last.offset) - offset,
       deletedCount: Math.max(0, Math.min(startOffset, last.offset) - doubtfulFrom),
+      lostCount: Math.max(0, last.offset - endOffset),
     });
     if (chosen !== undefined && (chosen === last || chosen.offset >= startOffset)) return chosen;
     const { leaderEpoch: _, ...rest } = last;
     return { ...rest, offset, metadata: "" };
   });
   const { groupId, assignor, begun } = newest;
-  return { group: { groupId, assignor, begun, offsets }, counts: totalWork(counts) };
+  const uncommittedCount = missingOffsets(newest, restored)
+    .map((one) => restored.boundsOf(one))
+    .reduce((sum, { startOffset, endOffset }) => sum + endOffset - startOffset, 0);
+  return {
+    group: { groupId, assignor, begun, offsets },
+    work: {
+      ...totalWork(counts),
+      uncommittedCount,
+      unverifiedTopics: [...unverifiedTopics].toSorted(),
+    },
+  };
 }
 
 /**
  * Begins with the first backup, whose output is restored. Follows the later ones forwards through
- * transactions whose results are restored, and backwards through resets. Returns undefined for the
- * start of the partition: without an offset the group might begin at the end.
+ * transactions whose results are restored, and backwards through resets. `passed` is the last backup
+ * that it went forwards to. Without `verified`, the group resumes at the start of the partition.
  */
 function verifiedOffset(
   last: Offset,
   [first, ...later]: readonly (GroupStep | undefined)[],
   startOffset: number,
-): Offset | undefined {
+): { readonly verified?: Offset; readonly passed?: GroupStep | undefined } {
   const key = keyOf(last);
   let safe = first?.offsets.get(key);
+  let passed: GroupStep | undefined;
   for (const step of later) {
     const next = step?.offsets.get(key);
     const reached = Math.max(safe?.offset ?? 0, startOffset);
     const since = step?.restoredSince;
     const isRestored = since !== undefined && (since.get(key)?.offset ?? 0) <= reached;
-    if (isRestored || next === undefined || next.offset <= (safe?.offset ?? 0)) safe = next;
+    const isAhead = next !== undefined && next.offset > (safe?.offset ?? 0);
+    if (isAhead && !isRestored) continue;
+    if (isAhead) passed = step;
+    safe = next;
   }
-  if (safe === undefined || safe.offset < 0) return undefined;
-  return last.offset <= safe.offset ? last : safe;
+  if (safe === undefined || safe.offset < 0) return {};
+  return { verified: last.offset <= safe.offset ? last : safe, passed };
 }
 
 function byPartition<T extends Position>(positions: readonly T[]): ReadonlyMap<string, T> {

@@ -42,6 +42,7 @@ export function resumeQueue(
       pendingCount: countOf(within(toRun, startOffset, endOffset)),
       repeatedCount: countOf(within(repeated, startOffset, endOffset)),
       deletedCount: countOf(within(repeated, 0, startOffset)),
+      lostCount: countOf(without(openRangesOf(jobsFrom(endOffset)), openRangesOf(newest))),
     },
   };
 }

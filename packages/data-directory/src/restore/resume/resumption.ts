@@ -20,6 +20,19 @@ const resumedShape = shape.exact({
   deletedCount: count,
   /** The group commits its offsets in transactions, as a `transform` does. */
   isTransactional: shape.optional(shape.flag),
+  /** Finished records that are not restored. It processes them again if they are sent again. */
+  lostCount: shape.optional(count),
+  /** The restored records of a group's topics in the partitions where it has no offset. */
+  uncommittedCount: shape.optional(count),
+  /** Topics that may lack what the group sent outside the transactions that it does not repeat. */
+  unverifiedTopics: shape.optional(shape.list(shape.text)),
+  /**
+   * Whether results may exist twice. expected: the fields here give a reason. possible: only if the
+   * repeated work of others writes to its input in a way that no backup shows.
+   */
+  repeats: shape.optional(shape.oneOf(["expected", "possible"])),
+  /** The groups that repeat work, and whose transactions are known to write to its input. */
+  repeatsAfter: shape.optional(shape.list(shape.text)),
 });
 
 /** Where the groups and queues of a restored cluster resume. */
@@ -34,7 +47,9 @@ export const resumptionShape = shape.exact({
 
 export type Resumed = Shaped<typeof resumedShape>;
 export type Resumption = Shaped<typeof resumptionShape>;
-export type WorkCounts = Pick<Resumed, "pendingCount" | "repeatedCount" | "deletedCount">;
+export type WorkCounts = Readonly<
+  Record<"pendingCount" | "repeatedCount" | "deletedCount" | "lostCount", number>
+>;
 
 export function totalWork(counts: readonly WorkCounts[]): WorkCounts {
   const sum = (field: keyof WorkCounts) => counts.reduce((total, one) => total + one[field], 0);
@@ -42,5 +57,6 @@ export function totalWork(counts: readonly WorkCounts[]): WorkCounts {
     pendingCount: sum("pendingCount"),
     repeatedCount: sum("repeatedCount"),
     deletedCount: sum("deletedCount"),
+    lostCount: sum("lostCount"),
   };
 }
