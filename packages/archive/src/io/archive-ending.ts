@@ -1,5 +1,4 @@
 import type { PartContext } from "@stratalog/partition";
-import type { ArchiveState } from "../core/archive-state.ts";
 import { restorePointsPrefix } from "../core/restore-points.ts";
 import { type ArchivePlace, partitionFolder } from "../core/object-name.ts";
 import type { Bucket } from "./bucket.ts";
@@ -34,12 +33,12 @@ export class ArchiveEnding {
   }
 
   /** Called once a second, from the time when no replica needs the objects any more. */
-  step(place: ArchivePlace, { homes }: ArchiveState): void {
+  step(place: ArchivePlace): void {
     const bucket = this.#bucket;
     if (this.#isEmptied) proposeToArchive(this.#replica, { type: "end" });
     if (this.#isEmptied || bucket?.isVerified !== true) return;
     const empty = async (): Promise<void> => {
-      await deleteGeneration(bucket, this.#signal, place, homes);
+      await deleteGeneration(bucket, this.#signal, place);
       this.#isEmptied = true;
     };
     this.#task?.start(() => bucket.upkeep.run(empty));
@@ -51,10 +50,9 @@ export async function deleteGeneration(
   bucket: Bucket,
   signal: AbortSignal,
   place: ArchivePlace,
-  homes: ArchiveState["homes"],
 ): Promise<void> {
-  for (const { clusterId } of homes) {
-    if (!bucket.mayDeleteUnder(clusterId)) continue;
+  // The state names only the cluster ids of its current generation, so it cannot narrow this list.
+  for (const clusterId of bucket.ownedIds) {
     await removeObjects(bucket.store, signal, restorePointsPrefix(clusterId, place));
     await removeObjects(bucket.store, signal, partitionFolder(clusterId, place));
   }

@@ -13,7 +13,7 @@ async function setUp() {
   const store = new MemoryObjectStore();
   const time = new ManualTime();
   const machine = { clock: time, timers: time, random: new SeededRandom(1), logger: silentLogger };
-  const options = { store, clusterId: "c", cacheBytes: 1, hasTakenOver: () => false };
+  const options = { store, clusterId: "c", cacheBytes: 1, takenOverIds: () => [] };
   const bucket = new Bucket({ ...machine, ...options });
   await bucket.claim();
   const leader = (term: number) => {

@@ -26,8 +26,8 @@ export interface BucketOptions {
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
-  /** Whether this cluster may delete under the id of one that it was restored from. */
-  readonly hasTakenOver: (clusterId: string) => boolean;
+  /** The ids of the clusters that this one was restored from, and under which it may delete. */
+  readonly takenOverIds: () => readonly string[];
   /** The id of the store, if it has replaced a lost one. */
   readonly storeId?: () => string | undefined;
   readonly limits?: Partial<ArchiveLimits> | undefined;
@@ -87,8 +87,13 @@ export class Bucket {
     return Math.round(Math.min(endMs, this.options.clock.monotonicMs()) - startMs);
   }
 
+  /** The cluster ids under which this cluster may delete. */
+  get ownedIds(): readonly string[] {
+    return [...this.options.takenOverIds(), this.clusterId];
+  }
+
   mayDeleteUnder(clusterId: string): boolean {
-    return clusterId === this.clusterId || this.options.hasTakenOver(clusterId);
+    return this.ownedIds.includes(clusterId);
   }
 
   /**

@@ -27,23 +27,17 @@ export class EndedGenerations {
   }
 
   /** Called once a second. Generations below `first` were lost, so their objects may be unique. */
-  step({ turn: generation, isOn, homes }: ArchiveState, first = 0): void {
+  step({ turn: generation, isOn }: ArchiveState, first = 0): void {
     const bucket = this.#bucket;
     const nowMs = bucket.options.clock.monotonicMs();
     const endedCount = isOn ? generation : generation + 1;
-    const owned = homes.filter(({ clusterId }) => bucket.mayDeleteUnder(clusterId)).length;
-    const wanted = `${endedCount} ${owned}`;
+    const wanted = `${endedCount} ${bucket.ownedIds.length}`;
     if (wanted !== this.#wanted) this.#dueAtMs = nowMs + bucket.limits.resweepMs;
     this.#wanted = wanted;
     if (nowMs < this.#dueAtMs || !bucket.isVerified) return;
     const sweep = async (): Promise<void> => {
       for (let ended = first; ended < endedCount; ended++) {
-        await deleteGeneration(
-          bucket,
-          this.#leading.signal,
-          { ...this.#place, generation: ended },
-          homes,
-        );
+        await deleteGeneration(bucket, this.#leading.signal, { ...this.#place, generation: ended });
       }
       if (wanted === this.#wanted) this.#dueAtMs = Infinity;
     };

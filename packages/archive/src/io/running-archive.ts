@@ -214,7 +214,7 @@ export class RunningArchive implements ArchivedRecords {
     if (this.#isEnding) {
       return this.#ending === undefined
         ? "the archive was turned off before, and message.id.window.ms keeps its records from " +
-            "being deleted; run `strata cluster upgrade finish`, or shorten the window"
+            "being deleted; shorten the window, or finish the upgrade to feature level 4"
         : "the archive was turned off before, and its objects are still being deleted";
     }
     return stableOffset <= this.state.endOffset && stableOffset < highWatermark
@@ -296,7 +296,9 @@ export class RunningArchive implements ArchivedRecords {
       replica.proposeLogStart(endOffset);
       // A window of message ids may keep records for days, and the next generation must not wait
       // for that. It uploads them again, and `EndedGenerations` deletes this one's objects.
-      const { isOn, generation } = this.#host.settings();
+      const { isOn, generation, keepsLocalCopy } = this.#host.settings();
+      // A renewed archive is still tiered, and would drop what an index or compaction needs.
+      if (keepsLocalCopy) return;
       const keptOffset = replica.proposedStartOffset;
       const isKept = keptOffset < endOffset && keptOffset >= this.#context.state.log.logStartOffset;
       if (isOn && isKept && this.#options.canRenew?.() === true) this.#renew(generation);
@@ -304,7 +306,7 @@ export class RunningArchive implements ArchivedRecords {
     }
     const { signal } = this.#leading;
     this.#ending ??= new ArchiveEnding(this.#context.state, this.#options.bucket, signal);
-    this.#ending.step(this.#place, this.state);
+    this.#ending.step(this.#place);
   }
 
   #openReader(): ArchiveReader {

@@ -63,7 +63,7 @@ export class ArchiveHarness {
       store: this.store,
       clusterId: options.clusterId ?? "cluster",
       cacheBytes: options.cacheBytes ?? 1e6,
-      hasTakenOver: (id) => takenOver.includes(id),
+      takenOverIds: () => takenOver,
       limits: { ...LIMITS, ...options.archiveLimits },
     });
     this.#settings = { ...NO_ARCHIVE, isOn: true, uploadIntervalMs: 10_000, ...options.settings };

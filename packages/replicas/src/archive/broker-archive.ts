@@ -79,12 +79,13 @@ export class BrokerArchive implements ReplicaArchives {
     this.clusterId = options.clusterId;
     this.#metadata = new RetriedTask(options);
     this.#space = new RetriedTask(options);
-    const hasTakenOver = (id: string): boolean =>
-      local.view.image.archive?.earlier.some((one) => one.clusterId === id && one.isTakenOver) ===
-      true;
+    const takenOverIds = (): readonly string[] =>
+      (local.view.image.archive?.earlier ?? [])
+        .filter((one) => one.isTakenOver)
+        .map((one) => one.clusterId);
     const storeId = () => local.view.image.archive?.storeId;
     const { configured } = options;
-    this.bucket = configured && new Bucket({ ...options, ...configured, hasTakenOver, storeId });
+    this.bucket = configured && new Bucket({ ...options, ...configured, takenOverIds, storeId });
     serveProgress(local.calls, options.progress);
     const collector = new ProgressCollector(local, options.progress.groupsTopic);
     this.#others = configured && new OtherClusters({ ...options, ...configured });

@@ -34,7 +34,7 @@ async function setUp(clusterId: string, ignoredClusters: readonly string[] = [])
       ...machine,
       clusterId: id,
       cacheBytes: 1,
-      hasTakenOver: () => false,
+      takenOverIds: () => [],
     });
     await bucket.claim();
     const contentOf = () => ({ records: recordsOf(imageOf(id)) });

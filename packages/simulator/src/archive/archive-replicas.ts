@@ -120,7 +120,7 @@ export class ArchiveReplicas implements ReplicaExtension {
       timers: node.timers,
       random: node.random.fork("archive"),
       logger: silentLogger,
-      hasTakenOver: (earlier) => topic.viewOf(id).takenOver.includes(earlier),
+      takenOverIds: () => topic.viewOf(id).takenOver,
       limits: shape.limits,
     });
     return { bucket, store };
