@@ -60,7 +60,8 @@ export const coordinatorSettings = {
       "How long a group and its committed offsets are kept after its last member leaves or " +
         "its last commit. It also applies to the offsets of topics that the group no longer " +
         "reads. With -1, offsets stay until their topic or group is deleted, unless a " +
-        "coordinator has more than 10,000 groups. A group without offsets then stays for a week.",
+        "coordinator has more than 10,000 unused groups or 100,000 offsets of such groups. " +
+        "A group without offsets then stays for a week.",
     ),
 
   "transaction.max.timeout.ms": whole(SECOND_MS, 7 * DAY_MS)

@@ -41,8 +41,8 @@ const TOPICS_BATCH_MS = 200;
 const EXPIRY_MS_MAX = 600_000;
 /** Where offsets have no retention time, a group counts as unused after this one. */
 const UNUSED_MS = 7 * 86_400_000;
-/** Such groups stay up to this number, so that programs with random group ids fill no memory. */
-const KEPT_GROUPS_MAX = 10_000;
+/** Such groups stay up to these totals, so that a snapshot remains small enough to be sent. */
+const KEPT_MAX = { groupCount: 10_000, offsetCount: 100_000 } as const;
 /** Pause before the next search when one did not find all unused groups. */
 const EXPIRY_PAUSE_MS = 1_000;
 /** Drift of the wall clock between two searches above which it counts as having jumped. */
@@ -362,13 +362,13 @@ export class GroupsPartition implements CoordinatorReplica {
     // The command counts back from this broker's clock, and a slower one may have dated a group.
     const slowestMs = slowestWallMs(clock, this.#unusedMs);
     const retentionMs = this.#unusedMs + clock.wallMs() - slowestMs;
-    const keptCount = offsetsRetentionMs < 0 ? KEPT_GROUPS_MAX : undefined;
+    const kept = offsetsRetentionMs < 0 ? KEPT_MAX : undefined;
     try {
-      const answer = await this.machine.submit({ type: "expire-groups", retentionMs, keptCount });
+      const answer = await this.machine.submit({ type: "expire-groups", retentionMs, kept });
       // The answer's type follows from the command's.
       const { isComplete, withOffsets: groupIds } = answer as GroupsExpired;
       if (groupIds.length > 0) {
-        const fields = { groupIds, offsetsRetentionMs, keptCount };
+        const fields = { groupIds, offsetsRetentionMs, kept };
         logger.warn(fields, "unused offsets have expired: these groups will start as new ones do");
       }
       if (!isComplete && this.#isLeading) this.#scheduleExpiry(EXPIRY_PAUSE_MS, wallAheadMs);

@@ -292,18 +292,37 @@ describe("groups", () => {
   });
 
   it("that have offsets stay up to a number, above which the longest unused expire", () => {
-    const expire = (keptCount) =>
-      run({ type: "expire-groups", retentionMs: RETENTION_MS, keptCount });
+    const expire = (groupCount) =>
+      run({
+        type: "expire-groups",
+        retentionMs: RETENTION_MS,
+        kept: { groupCount, offsetCount: 9 },
+      });
     run(join(A));
     run({ type: "leave", groupId: GROUP, memberId: A });
     for (const groupId of ["a", "b", "c", "a"]) {
       nowMs += RETENTION_MS;
       run({ ...commit(undefined, 0, 0), groupId });
     }
-    expect(expire(3)).toMatchObject({ deletedCount: 1, withOffsets: [] });
-    expect(expire(2).withOffsets).toEqual(["b"]);
+    expect(expire(2)).toMatchObject({ deletedCount: 1, withOffsets: [] });
+    expect(expire(1).withOffsets).toEqual(["b"]);
     expect(expire(0).withOffsets).toEqual(["c"]);
     expect([...state.groups.keys()]).toEqual(["a"]);
+  });
+
+  it("that are unused keep a limited number of offsets, however few they are", () => {
+    const expire = (offsetCount) =>
+      run({
+        type: "expire-groups",
+        retentionMs: RETENTION_MS,
+        kept: { groupCount: 9, offsetCount },
+      });
+    for (const groupId of ["oldest", "old", "in use"]) {
+      nowMs += RETENTION_MS;
+      for (const partition of [0, 1]) run({ ...commit(undefined, 0, partition), groupId });
+    }
+    expect(expire(4).withOffsets).toEqual([]);
+    expect(expire(3).withOffsets).toEqual(["oldest"]);
   });
 
   it("forget the offsets of deleted topics", () => {

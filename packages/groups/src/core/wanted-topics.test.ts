@@ -176,7 +176,7 @@ describe("offsets of a topic without subscribers", () => {
     attempt(expire);
     expect(group().offsets.size).toBe(2);
     nowMs += 1;
-    attempt({ ...expire, keptCount: 0 });
+    attempt({ ...expire, kept: { groupCount: 0, offsetCount: 0 } });
     expect(group().offsets.size).toBe(2);
     attempt(expire);
     expect([...group().offsets.values()].map(({ topic }) => topic)).toEqual(["orders"]);

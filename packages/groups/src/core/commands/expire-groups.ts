@@ -14,9 +14,14 @@ export interface ExpireGroups {
   readonly retentionMs: number;
   /**
    * With this, offsets do not expire by time alone. Unused groups that have some are deleted only
-   * to get down to this number of groups, the longest unused first.
+   * to get within these totals, the longest unused first. Groups in use do not count.
    */
-  readonly keptCount?: number | undefined;
+  readonly kept?: KeptGroups | undefined;
+}
+
+interface KeptGroups {
+  readonly groupCount: number;
+  readonly offsetCount: number;
 }
 
 /** Progress of one run. */
@@ -40,16 +45,16 @@ export function handleExpireGroups(
   const records: GroupRecord[] = [];
   // In any order: sorting all groups would take longer than the run itself.
   const beforeMs = context.nowMs - command.retentionMs;
-  const { keptCount } = command;
+  const { kept } = command;
   for (const group of state.groups.values()) {
     if (records.length >= EXPIRED_PER_RUN_MAX) break;
-    if (keptCount !== undefined && group.offsets.size > 0) continue;
+    if (kept !== undefined && group.offsets.size > 0) continue;
     expireUnsubscribed(records, group, beforeMs);
     if (lastUsedMs(group, beforeMs) > beforeMs) continue;
     records.push({ type: "group-deleted", groupId: group.groupId });
   }
-  const excess = Math.min(state.groups.size - (keptCount ?? Infinity), EXPIRED_PER_RUN_MAX);
-  for (const groupId of longestUnused(state, beforeMs, excess - records.length)) {
+  for (const groupId of kept === undefined ? [] : excessGroups(state, beforeMs, kept)) {
+    if (records.length >= EXPIRED_PER_RUN_MAX) break;
     records.push({ type: "group-deleted", groupId });
   }
   return accept(records, {
@@ -61,16 +66,19 @@ export function handleExpireGroups(
   });
 }
 
-/** At most `count` groups that have offsets and were not used after `beforeMs`. */
-function longestUnused(state: GroupsState, beforeMs: number, count: number): readonly GroupId[] {
-  if (count <= 0) return [];
-  return [...state.groups.values()]
-    .filter(({ offsets }) => offsets.size > 0)
-    .map((group) => ({ groupId: group.groupId, usedMs: lastUsedMs(group, beforeMs) }))
-    .filter(({ usedMs }) => usedMs <= beforeMs)
-    .toSorted((a, b) => a.usedMs - b.usedMs)
-    .slice(0, count)
-    .map(({ groupId }) => groupId);
+/** The groups with offsets that were not used after `beforeMs`, and that `kept` has no room for. */
+function excessGroups(state: GroupsState, beforeMs: number, kept: KeptGroups): readonly GroupId[] {
+  const newestFirst = [...state.groups.values()]
+    .map((group) => ({ group, usedMs: lastUsedMs(group, beforeMs) }))
+    .filter(({ group, usedMs }) => group.offsets.size > 0 && usedMs <= beforeMs)
+    .toSorted((a, b) => b.usedMs - a.usedMs);
+  const excess: GroupId[] = [];
+  let offsetCount = 0;
+  for (const [at, { group }] of newestFirst.entries()) {
+    offsetCount += group.offsets.size;
+    if (at >= kept.groupCount || offsetCount > kept.offsetCount) excess.push(group.groupId);
+  }
+  return excess.toReversed();
 }
 
 /**
