@@ -35,6 +35,23 @@ describe("get", () => {
     expect(found).toEqual(["none", "finished", "none", "none"]);
   });
 
+  it.for([true, false])(
+    "reports a job as lost if its record is deleted during the call (hasRecord: %s)",
+    async (hasRecord) => {
+      const queue = await QueueHarness.open({ holdsRecords: false });
+      await queue.add(plain(1));
+      await queue.take();
+      const finding = queue.queues.get(1, 0, { hasRecord });
+      // The call waits for a command, which commits together with the deletion.
+      const settling = queue.queues.settle(1, [
+        { offset: 0, count: 1, holder: { token: 1 }, action: "release" },
+      ]);
+      const deleting = queue.partition.replica.deleteRecords({ before: 1, timeoutMs: 1_000 });
+      const [found] = await queue.run(Promise.all([finding, settling, deleting]));
+      expect(found).toEqual({ type: "finished", offset: 0, outcome: "lost" });
+    },
+  );
+
   it("finds jobs in and behind an open transaction", async () => {
     const queue = await QueueHarness.open();
     const at = queue.nowMs + 5_000;

@@ -9,13 +9,14 @@ import type { LeaderTools, LedQueue } from "./led-queue.ts";
 
 /**
  * Finds out what has become of the job at an offset. The draft is read before the first await, so
- * the answer is that of the moment of the call.
+ * the answer is that of the moment of the call. It is undefined if the job's record is deleted but
+ * the queue has yet to drop the job, because the job has no outcome until then.
  */
 export async function lookUpJob(
   leader: LeaderTools,
   queue: LedQueue,
   { offset, hasRecord }: { readonly offset: number; readonly hasRecord: boolean },
-): Promise<LookedUpJob> {
+): Promise<LookedUpJob | undefined> {
   const { state } = queue.draft;
   const { log, transactions } = leader.context.state;
   const outcome = state.outcomes && outcomeAt(state, offset);
@@ -30,9 +31,8 @@ export async function lookUpJob(
     : hasRecord || known === undefined;
   const stored = needsBatch ? await batchWith(leader, offset) : undefined;
   if (stored !== undefined && transactions.isAborted(stored)) return { type: "none" };
-  if (isGone || offset < leader.context.state.startOffset) {
-    return { type: "finished", offset, outcome };
-  }
+  if (isGone) return { type: "finished", offset, outcome };
+  if (offset < leader.context.state.startOffset) return undefined;
   const plain = stored && (await leader.records.plain(stored));
   const job = known ?? viewOfRecord(offset, plain, leader.context.clock.wallMs());
   const cutter = hasRecord && plain !== undefined ? BatchCutter.of(plain) : undefined;

@@ -109,10 +109,15 @@ export class Operations {
 
   async get(job: JobSelector, hasRecord: boolean): Promise<LookedUpJob> {
     await this.#catchUp();
-    const found = await this.#withOffsets(job, async ([offset]): Promise<LookedUpJob> => {
-      if (offset === undefined) return { type: "none" };
+    const found = await this.#withOffsets(job, async ([offset]) => {
+      if (offset === undefined) return { type: "none" } as const;
       return await lookUpJob(this.#leader, this.#queue, { offset, hasRecord });
     });
+    if (found === undefined) {
+      this.#checkOpen();
+      // Catching up again lets the queue take a step, which drops the jobs of deleted records.
+      return await this.get(job, hasRecord);
+    }
     if (!this.#leader.commands.isEmpty) await this.#commit();
     return found;
   }
