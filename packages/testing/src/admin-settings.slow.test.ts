@@ -96,7 +96,7 @@ describe("ifNotExists", () => {
     expect(warnings).toEqual([]);
     await admin.createQueue({ ...queue, orderBy: "key", retry: { attempts: 9 } });
     expect(warnings).toEqual([
-      expect.stringMatching(/: orderBy is none, not key; attempts is 5, not 9$/),
+      expect.stringMatching(/: attempts is 5, not 9; orderBy is none, not key$/),
     ]);
     await expect(admin.createQueue({ ...queue, topic: "other" })).rejects.toThrow(
       "on another topic",

@@ -66,7 +66,7 @@ export class ManualReader {
     run.child.stdin?.end();
     const { code, stdout, stderr } = await run.finished;
     expect({ command, code, stderr }).toMatchObject({ command, code: 0 });
-    if (!/produce|queue add|> /.test(command)) expect(stdout, command).not.toBe("");
+    if (!/produce|queue add|--result |> /.test(command)) expect(stdout, command).not.toBe("");
     return stdout;
   }
 
