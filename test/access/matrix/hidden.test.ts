@@ -8,7 +8,7 @@ import { type Answer, Visitor } from "../../kit/access-matrix/visitor.ts";
 const NAME = "payroll";
 /** The count of all changes in the cluster, as JSON and as the last field but one of protobuf. */
 const METADATA_VERSION = /"version":\d+|0.(?=8.$)/s;
-const SERVING_CODE = /(?:services|gateways)\/(?:src|dist)/;
+const SERVING_CODE = /(?:services|gateways)\/(?:src|dist)|group-coordinators/;
 
 /**
  * An answer, and for each look-up of `NAME` on the way whether it found something. Brokers keep
