@@ -6,6 +6,7 @@ import type { BrokerId, FeatureLevels } from "@stratalog/base";
  * LEVEL.name`. Code that reads does not: a build reads everything up to its own highest level.
  *
  * The level of each queue setting is in `QUEUE_SETTING` of the base package, which clients share.
+ * Level 5 has `keepResultsMs`, `fairBy`, `maxRunningPerKey` and `keepFirst`.
  *
  * A released level is closed, because brokers of that release claim it without knowing anything
  * that is added later. Levels 1 to 4 are released, so a new feature belongs to level 5.
