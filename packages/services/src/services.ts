@@ -135,13 +135,13 @@ export function createServices(options: ServicesOptions): Services {
   const queueFinder = new QueueFinder({ access, replicas, metadata });
   const queueOptions = { ...options, ...options.steadyTime, access, finder: queueFinder };
   const queues = new QueueService({ ...queueOptions, topics });
-  const resultOptions = { ...queueOptions, budget, partitionClock: options.clock };
+  const transactionRights = new TransactionRights(access);
+  const produce = new ProduceService({ ...options, finder, transactionRights, quotas, budget });
+  const resultOptions = { ...queueOptions, room: produce.room, partitionClock: options.clock };
   const resultWriter = new ResultWriter(resultOptions);
   const work = new WorkService({ ...queueOptions, quotas, queues, resultWriter });
   const groups = new GroupService({ access, metadata, coordinator: options.coordinator });
   const kafkaGroups = new KafkaGroupService({ access, coordinator: options.coordinator });
-  const transactionRights = new TransactionRights(access);
-  const produce = new ProduceService({ ...options, finder, transactionRights, quotas, budget });
   metrics.watchInflightBytes(() => produce.room.usedBytes);
   return {
     ...accessControl,

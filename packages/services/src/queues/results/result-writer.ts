@@ -1,17 +1,11 @@
-import {
-  type ByteBudget,
-  type Clock,
-  CodedError,
-  present,
-  QUEUE_SETTING,
-  type Timer,
-} from "@stratalog/base";
-import { LEVEL, resultsTopicOf, type TopicImage } from "@stratalog/metadata";
+import { type Clock, CodedError, present, QUEUE_SETTING, type Timer } from "@stratalog/base";
+import { LEVEL, type PartitionImage, resultsTopicOf, type TopicImage } from "@stratalog/metadata";
 import type { JobResult, PartitionQueues, RefusedRange, Settlement } from "@stratalog/queues";
 import { RESULT_BYTES_MAX, resultTooLarge } from "@stratalog/record-batch";
 import type { Principal } from "../../access/principal.ts";
 import type { ClusterMetadata } from "../../ports/cluster.ts";
 import type { ResultEntry } from "../../ports/result-log.ts";
+import type { PartitionShare, ProduceRoom } from "../../produce/produce-room.ts";
 import type { QueueFinder } from "../queue-finder.ts";
 import type { QueueRef } from "../queue-info.ts";
 import { QueuePartitions, type QueuePartitionsOptions } from "../queue-partitions.ts";
@@ -20,6 +14,8 @@ import { resultBytes } from "./result-record.ts";
 
 /** A worker gets an answer well before it would take this broker for dead. */
 const STORE_TIMEOUT_MS = 5_000;
+/** The part of that time that results may wait for room. */
+const ROOM_WAIT_MS = 1_000;
 const RENEW_MS = QUEUE_SETTING.lockMs.range.min / 4;
 const CALL_BYTES = 2 * 1024 * 1024;
 const PROBLEM_LENGTH_MAX = 500;
@@ -28,7 +24,7 @@ const NOT_SENT: JobResult = { problem: "its worker sent none" };
 export interface ResultWriterOptions extends QueuePartitionsOptions {
   readonly finder: QueueFinder;
   readonly metadata: ClusterMetadata;
-  readonly budget: ByteBudget;
+  readonly room: ProduceRoom;
   /** The clock by which partitions date their locks and segments. */
   readonly partitionClock: Clock;
 }
@@ -46,6 +42,7 @@ interface Report {
  */
 export class ResultWriter {
   readonly #options: ResultWriterOptions;
+  readonly #shares = new WeakMap<PartitionImage, PartitionShare>();
 
   constructor(options: ResultWriterOptions) {
     this.#options = options;
@@ -90,15 +87,15 @@ export class ResultWriter {
   }
 
   async #append(topic: TopicImage, entries: readonly ResultEntry[], { queue, principal }: Report) {
-    const { budget } = this.#options;
-    if (budget.isExhausted) {
-      throw new CodedError("THROTTLED", "too many bytes in flight on this broker; retry");
-    }
+    const { room } = this.#options;
     const call = { principal, timeoutMs: STORE_TIMEOUT_MS, signal: new AbortController().signal };
     const partitions = new QueuePartitions(this.#options, topic.name, call);
     const only = present(topic.partitions[0], "the partition of a results topic");
     const bytes = entries.reduce((sum, entry) => sum + resultBytes(entry), 0);
-    budget.take(bytes);
+    const share = this.#shareOf(only);
+    const waiting = room.wait(share, bytes, ROOM_WAIT_MS);
+    if (waiting !== undefined) await waiting;
+    room.take(share, bytes);
     try {
       for (const portion of inPortions(entries, CALL_BYTES)) {
         await partitions.ask(only, ({ results }) => results.append(portion));
@@ -109,8 +106,23 @@ export class ResultWriter {
       const message = `the results of queue ${queue.name} cannot be stored right now: ${why}`;
       throw new CodedError("LEADER_NOT_AVAILABLE", message, { cause });
     } finally {
-      budget.release(bytes);
+      room.release(share, bytes);
     }
+  }
+
+  /** This broker may have no replica of the results, so they count as stuck without a leader. */
+  #shareOf(partition: PartitionImage): PartitionShare {
+    const { room, leaders } = this.#options;
+    let share = this.#shares.get(partition);
+    if (share === undefined) {
+      share = room.shareOf({
+        get isStuck() {
+          return leaders.leaderOf(partition.group) === undefined;
+        },
+      });
+      this.#shares.set(partition, share);
+    }
+    return share;
   }
 
   /** A worker stops renewing with its report, and a slow write must not make the work run again. */

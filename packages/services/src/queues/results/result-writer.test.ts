@@ -1,0 +1,66 @@
+import { ByteBudget, deferred } from "@stratalog/base";
+import { ManualTime } from "@stratalog/base/testing";
+import { expect, it } from "vitest";
+import { ProduceRoom } from "../../produce/produce-room.ts";
+import { ResultWriter } from "./result-writer.ts";
+
+const MIB = 1024 * 1024;
+const result = { value: new Uint8Array(MIB / 2) };
+
+/** A writer for the queues "quick" and "slow". The results of "slow" wait for `slowAppends`. */
+function openWriter() {
+  const time = new ManualTime();
+  const room = new ProduceRoom(new ByteBudget(64 * MIB), time);
+  const slowAppends = deferred();
+  const names = ["quick", "slow"];
+  const image = {
+    topicIds: new Map(names.map((name) => [`__stratalog_results.${name}.id`, name])),
+    topics: new Map(names.map((name) => [name, { name, partitions: [{ group: name }] }])),
+  };
+  const writer = new ResultWriter({
+    room,
+    clock: time,
+    partitionClock: time,
+    timers: time,
+    metadata: { image },
+    finder: { current: ({ name }) => ({ queue: { name, queueId: "id", keepResultsMs: 1_000 } }) },
+    leaders: { leaderOf: () => ({ leader: 1 }) },
+    queueLeaders: {
+      queuesAt: (_, group) => ({
+        results: { append: async () => group === "slow" && (await slowAppends.promise) },
+      }),
+    },
+  });
+  const store = (name: string, length = 1) => {
+    const jobs = Array.from({ length }, (_, offset) => ({ offset, token: 1, worker: "", result }));
+    const queues = { finishing: () => ({ term: 1, jobs }), renew: async () => {} };
+    return writer
+      .store(queues, { queue: { name } }, async () => "settled")
+      .catch(({ code }) => code);
+  };
+  return { time, room, slowAppends, store };
+}
+
+it("leaves room for producers and other queues while one queue's results are slow", async () => {
+  const { time, room, slowAppends, store } = openWriter();
+  const [crowd, late] = [store("slow", 200), store("slow")];
+  expect(room.usedBytes).toBeGreaterThan(100 * MIB);
+  expect(room.budget.isExhausted).toBe(false);
+  expect(await store("quick")).toBe("settled");
+  await time.advanceAsync(1_000);
+  expect(await late).toBe("THROTTLED");
+  slowAppends.resolve();
+  expect(await crowd).toBe("settled");
+  expect([room.usedBytes, room.budget.usedBytes, time.pendingCount]).toEqual([0, 0, 0]);
+});
+
+it("waits in line with the producers that have filled the broker", async () => {
+  const { time, room, store } = openWriter();
+  const shares = Array.from({ length: 4 }, () => room.shareOf({}));
+  for (const share of shares) room.take(share, 16 * MIB);
+  const storing = store("quick");
+  await time.advanceAsync(500);
+  room.release(shares[0], MIB);
+  room.take(shares[0], MIB);
+  expect(await storing).toBe("settled");
+});
