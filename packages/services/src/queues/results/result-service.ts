@@ -90,10 +90,11 @@ export class ResultService {
           const { ended } = await ofJobs.ask(image, (queues) =>
             queues.wait(queue.number, { ranges, maxWaitMs: 0 }),
           );
-          for (const job of asked) {
-            const range = ended.find(({ offset, count }) => job.offset < offset + count);
-            if (range?.outcome === "done" && range.offset <= job.offset) done.add(job);
+          const doneOffsets = new Set<number>();
+          for (const { offset, count, outcome } of ended) {
+            if (outcome === "done") for (let at = 0; at < count; at++) doneOffsets.add(offset + at);
           }
+          for (const job of asked) if (doneOffsets.has(job.offset)) done.add(job);
         });
         return jobs.filter((job) => done.has(job));
       },
