@@ -20,6 +20,7 @@ const WINTER_ZONES: ReadonlyMap<string, string> = new Map([
 ]);
 /** The other IANA names that have three letters. */
 const SHORT_ZONES = new Set("CET EET GMT HST MET PRC ROC ROK UCT UTC WET".split(" "));
+const WEEKDAYS = ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"];
 
 /** Recognizes the patterns of other schedulers, which would run at other times here. */
 export function patternMistake(cron: string): CronMistake | undefined {
@@ -28,8 +29,8 @@ export function patternMistake(cron: string): CronMistake | undefined {
   if (isFromEventBridge(fields)) {
     const message =
       `${subject} seems to end with a year, as in AWS EventBridge, but six fields begin with ` +
-      `the second here; write "${fields.slice(0, 5).join(" ").replace("?", "*")}", with names ` +
-      "such as MON for weekdays, or replace ? with * if you do mean seconds";
+      `the second here; write "${withFiveFields(fields)}", or replace ? with * if you do mean ` +
+      "seconds";
     return { message, isRefused: true };
   }
   if (fields.at(-3) !== "?" || !/(^|,)[1-7]/.test(fields.at(-1) ?? "")) return undefined;
@@ -56,6 +57,15 @@ export function zoneMistake(timeZone: string): CronMistake | undefined {
     `is an abbreviation that is read as ${place}`,
     MISLEADING_ZONES.get(name) ?? place,
   );
+}
+
+/** Translates a pattern from EventBridge, where weekday 1 is Sunday. */
+function withFiveFields(fields: readonly string[]): string {
+  const weekdays = fields[4]?.replaceAll(
+    /(?<=^|[,-])[1-7]/g,
+    (day) => WEEKDAYS[Number(day) - 1] ?? day,
+  );
+  return [...fields.slice(0, 4), weekdays].join(" ").replace("?", "*");
 }
 
 /** EventBridge requires a question mark as either the day of the month or the weekday. */
