@@ -156,6 +156,31 @@ describe("strata queue", () => {
     }
   });
 
+  it("keeps the timeout of result while the broker with the results is down", async () => {
+    await using three = await startTestCluster({ brokers: 3 });
+    await using client = three.connect();
+    const [admin, name] = [client.admin(), "apart"];
+    await admin.createQueue({
+      name,
+      partitions: 3,
+      replicationFactor: 1,
+      keepResultsMs: 3_600_000,
+    });
+    const queue = client.queue({ name });
+    const topics = await admin.listTopics({ includeInternal: true });
+    const results = topics.find((topic) => topic.name.startsWith("__stratalog_results."));
+    const [down] = (await admin.describeTopic(results.name)).partitions[0].replicas;
+    const { partitions } = await admin.describeTopic(name);
+    const { partition } = partitions.find(({ replicas }) => !replicas.includes(down));
+    await client.producer().send({ topic: name, partition, value: "" });
+    const worker = await queue.work({ handler: () => 1 });
+    expect(await queue.result(`${partition}/0`)).toBe(1);
+    await worker.close();
+    const line = `queue result apart ${partition}/0 --brokers ${three.addresses.join(",")}`;
+    await three.stopBroker(down);
+    expect(await run(`${line} --timeout 1s`)).toMatchObject({ code: 8, out: "" });
+  });
+
   it("names a topic's queues, which go with it", async () => {
     await queueOf("b", [], { topic: "of-b" });
     expect((await run("topic describe of-b")).out).toMatch(/^queues: b$/m);

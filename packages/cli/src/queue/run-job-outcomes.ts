@@ -1,4 +1,4 @@
-import { encodeUtf8, machineClock, machineTimers, present } from "@stratalog/base";
+import { encodeUtf8, machineClock, machineTimers } from "@stratalog/base";
 import { bytes, type EndedJob, type Queue } from "@stratalog/client";
 import type { CliContext } from "../commands/cli-context.ts";
 import { printFacts, useClient } from "../commands/client-command.ts";
@@ -18,6 +18,9 @@ interface AwaitedJob extends NamedJob, Pick<EndedJob, "address" | "error"> {
   readonly outcome: EndedJob["outcome"] | null;
 }
 
+/** Makes a call, and resolves to undefined if `--timeout` expires first. */
+type InTime = <T>(call: (signal: AbortSignal) => Promise<T>) => Promise<T | undefined>;
+
 /** Runs `strata queue wait`; resolves to its exit code. */
 export async function runJobWait(
   name: string,
@@ -29,7 +32,9 @@ export async function runJobWait(
     const queue = client.queue({ name, topic: options.topic });
     // A cluster that cannot be reached must not look like a job that takes long.
     await queue.settings({ signal: context.signal });
-    return await awaitJobs(queue, places, options, context);
+    return await withTimeout(options, context, (inTime) =>
+      Promise.all(places.map((place) => awaitJob(queue, place, inTime))),
+    );
   });
   await printFacts(context, options, {
     json: jobs,
@@ -47,13 +52,24 @@ export async function runJobResult(
   context: CliContext,
 ): Promise<number> {
   const { output, signal } = context;
-  const { job, result } = await useClient(options, async (client) => {
+  const { job, read } = await useClient(options, async (client) => {
     const queue = client.queue({ name, topic: options.topic, result: bytes });
     requireKeptResults(await queue.settings({ signal }));
-    const job = present((await awaitJobs(queue, [place], options, context))[0], "one job");
-    const isDone = job.outcome === "done";
-    return { job, result: isDone ? await queue.result(place, { signal }) : undefined };
+    return await withTimeout(options, context, async (inTime) => {
+      const job = await awaitJob(queue, place, inTime);
+      if (job.outcome !== "done") return { job, read: { result: undefined } };
+      // Results are in another partition, and the SDK waits for that through any outage.
+      return {
+        job,
+        read: await inTime(async (signal) => ({ result: await queue.result(place, { signal }) })),
+      };
+    });
   });
+  if (read === undefined) {
+    output.note(`strata: job ${job.address} is done, but --timeout expired before its result came`);
+    return EXIT.jobUnfinished;
+  }
+  const { result } = read;
   if (options.output === "json") {
     const json = { ...job, result: result && jsonOf(result) };
     await printFacts(context, options, { json, headings: [], rows: [] });
@@ -96,28 +112,30 @@ export async function runJobHistory(
   if (found.length > max) output.note("there are more: raise --max to list them");
 }
 
-async function awaitJobs(
-  queue: Pick<Queue, "wait">,
-  places: readonly NamedJob[],
+async function withTimeout<T>(
   { timeout }: JobWaitOptions,
   context: CliContext,
-): Promise<readonly AwaitedJob[]> {
+  action: (inTime: InTime) => Promise<T>,
+): Promise<T> {
   const expiry = new AbortController();
   const timer =
     timeout === undefined ? undefined : machineTimers.after(timeout, () => expiry.abort());
   const signal = AbortSignal.any([context.signal, expiry.signal]);
-  const wait = async (place: NamedJob): Promise<AwaitedJob> => {
-    const ended = await queue.wait(place, { signal }).catch((error: unknown) => {
-      if (!expiry.signal.aborted) throw error;
+  const inTime: InTime = (call) =>
+    call(signal).catch((error: unknown) => {
+      if (expiry.signal.aborted) return undefined;
+      throw error;
     });
-    return {
-      address: addressOf(place),
-      ...place,
-      outcome: ended?.outcome ?? null,
-      error: ended?.error,
-    };
-  };
-  return await Promise.all(places.map(wait)).finally(() => timer?.cancel());
+  return await action(inTime).finally(() => timer?.cancel());
+}
+
+async function awaitJob(
+  queue: Pick<Queue, "wait">,
+  place: NamedJob,
+  inTime: InTime,
+): Promise<AwaitedJob> {
+  const { outcome = null, error } = (await inTime((signal) => queue.wait(place, { signal }))) ?? {};
+  return { address: addressOf(place), ...place, outcome, error };
 }
 
 function exitCodeOfJobs(jobs: readonly AwaitedJob[]): number {
