@@ -171,6 +171,16 @@ describe.skipIf(!canUseBrowser())("a queue in the console", () => {
       .toEqual(["Offset 0"]);
   });
 
+  it("shows the values of completed jobs after older records were deleted", async () => {
+    const queue = await createQueue({ name: "trimmed", holdsRecords: false });
+    for (const number of numbers(3)) await queue.add({ value: `letter ${number}` });
+    await expect.poll(() => queue.peek()).toHaveLength(3);
+    await queue.purge({ max: 3 });
+    await log.admin().deleteRecords("trimmed", { before: { offset: 2n } });
+    await tab.go("queues/trimmed/completed");
+    await tab.sees(/Offset 2[^]*letter 2\s+Offset 1[^]*Offset 0/);
+  });
+
   it("shows the busiest keys of a fair queue, and which are at their limit", async () => {
     const queue = await createQueue({ name: "tenants", fairBy: "key", maxRunningPerKey: 2 });
     await queue.addBatch([...numbers(5).map(() => ({ key: TAG, value: "" })), { value: "" }]);

@@ -79,9 +79,13 @@ export async function loadRows(
     for (const start of offsets) {
       if (start < readEnd) continue;
       const block = await readBlock(topic, { partition, start, end }, ROWS_BLOCK_BYTES).catch(
-        () => undefined,
+        (error: unknown) => CodedError.from(error),
       );
-      if (block === undefined) break;
+      if (block instanceof CodedError) {
+        // The oldest records may have been deleted, while the later ones are still there.
+        readEnd = Number(block.details["logStartOffset"] ?? end);
+        continue;
+      }
       const wanted = block.records.filter(({ offset }) => offsets.includes(offset));
       const decoded = await decodeRecords(topic, wanted);
       rows.push(...decoded.map((record) => recordRow(partition, record)));
