@@ -59,6 +59,21 @@ describe("a call that waits", () => {
   });
 });
 
+it("a client without a reachable broker fails in bounded time", async () => {
+  answer = (address) =>
+    Promise.reject(new CodedError("BROKER_NOT_AVAILABLE", `connect ECONNREFUSED ${address}`));
+  const nowhere = manualCluster(time, { brokers: ["a:1", "b:2"], answer, requestTimeoutMs: 1_000 });
+  let failure: unknown;
+  nowhere.callAny(READ).catch((error: unknown) => (failure = error));
+  await time.advanceAsync(1_000);
+  expect(failure).toMatchObject({
+    code: "BROKER_NOT_AVAILABLE",
+    message:
+      "no broker answered: a:1 (ECONNREFUSED), b:2 (ECONNREFUSED). " +
+      "Is the cluster running, and are these its client addresses?",
+  });
+});
+
 describe("a topic that something asks for again and again", () => {
   const leader = { partition: 0, leaderId: 1, leaderEpoch: 1 };
 

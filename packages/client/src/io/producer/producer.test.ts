@@ -390,13 +390,3 @@ describe("a producer", () => {
     ).rejects.toMatchObject({ code: "ABORTED" });
   });
 });
-
-test("a client without a reachable broker fails in bounded time", async () => {
-  const nowhere = connect({ brokers: ["127.0.0.1:1", "127.0.0.1:2"], requestTimeoutMs: 1_000 });
-  await expect(nowhere.admin().listTopics()).rejects.toMatchObject({
-    code: "BROKER_NOT_AVAILABLE",
-    // On a slow machine, the last round can time out before the connection is refused.
-    message: expect.stringMatching(/(?=.*127\.0\.0\.1:1 \()(?=.*127\.0\.0\.1:2 \()/),
-  });
-  await nowhere.close();
-});
