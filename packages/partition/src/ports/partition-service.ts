@@ -18,7 +18,7 @@ export interface PartitionService {
   readonly logEndOffset: number;
   /** What a read would report now. */
   readonly bounds: PartitionBounds;
-  /** Whether appends stand still for lack of a majority, and not because of this broker's disk. */
+  /** Whether appends are blocked for lack of a majority, and not because of this broker's disk. */
   readonly isStuck: boolean;
   produce(request: ProduceRequest): Promise<ProduceResult>;
   /** Appends batches of another log at their own offsets. A failed call may have stored a prefix. */

@@ -12,7 +12,7 @@ interface Pipeline {
 
 /**
  * Marks the groups and queues that repeated work can reach. A result that is written
- * again is a new record to its readers, so they repeat their results too, whatever their offsets.
+ * again is a new record to its readers, so they repeat their results too, at any offset.
  */
 export function followChains(
   consumers: readonly Resumed[],

@@ -6,7 +6,7 @@ import { OutcomeTable } from "./outcome-table.ts";
 const PAGES_MAX = 2;
 
 /**
- * The known outcomes below `end`, for a backup. Successes are listed too, so whatever a restore
+ * The known outcomes below `end`, for a backup. Successes are listed too, so a job that a restore
  * cuts out of the list becomes unknown and not done.
  */
 export function saveOutcomes(state: QueueState, end: number): readonly OutcomeRange[] | undefined {

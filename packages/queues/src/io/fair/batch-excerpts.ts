@@ -25,7 +25,7 @@ export class BatchExcerpts {
     if (fromOffset >= batchEnd || this.#excerpts.length >= EXCERPTS_MAX) return;
     const rest = { offset: fromOffset, count: batchEnd - fromOffset };
     const { batch, stopOffset: endOffset = batchEnd } = whole.cut([rest], EXCERPT_BYTES_MAX);
-    // A cut includes its first record whatever its size.
+    // A cut always includes its first record, even one that is too large.
     const cutter = batch.length < 2 * EXCERPT_BYTES_MAX ? BatchCutter.of(batch) : undefined;
     if (cutter !== undefined) this.#excerpts.push({ fromOffset, endOffset, batch, cutter });
   }
