@@ -75,6 +75,20 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     test: PART_TEST,
   },
   {
+    id: "an announcement answers the question of a settle",
+    path: PARTICIPANT,
+    find: "if (isSettling || this.#hasTransaction(",
+    replace: "if (this.#hasTransaction(",
+    test: PART_TEST,
+  },
+  {
+    id: "an announcement refuses held writes",
+    path: PARTICIPANT,
+    find: "resolve({ status, coveredCount: 0 })",
+    replace: "resolve({ status, coveredCount })",
+    test: PART_TEST,
+  },
+  {
     id: "an announced transaction keeps the number of the one before",
     path: PARTICIPANT,
     find: "producer.status = opened;",

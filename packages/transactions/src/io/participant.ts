@@ -59,6 +59,15 @@ interface Producer {
   nextSettled: Deferred<void> | undefined;
   /** The decision that the last `settle` brought. It may be that of an earlier transaction. */
   told: TransactionStatus | undefined;
+  /** Set while an announcement may take the place of the answer in flight. */
+  onAnnounced: ((opened: TransactionStatus) => void) | undefined;
+}
+
+/** What the coordinator has said about a producer. */
+interface Answer {
+  readonly status: TransactionStatus | undefined;
+  /** How many of the held writes it was asked about. It can refuse only those. */
+  readonly coveredCount: number;
 }
 
 /** Interval of the questions about a transaction that nothing has ended. */
@@ -76,8 +85,8 @@ const REMEMBERED_MAX = 1_000;
  * has answered `settle`. So its answer is about the transaction that is open here. If another leader
  * has ended that one meanwhile, nothing that this one proposes can commit.
  *
- * Invariants: one question per producer at a time; an answer counts only for calls that came before
- * its question, and only in the leadership in which it was asked.
+ * Invariants: one answer per producer is awaited at a time; an answer counts only for calls that
+ * came before its question, and only in the leadership in which it was asked.
  */
 export class Participant {
   readonly #host: ParticipantHost;
@@ -125,6 +134,10 @@ export class Participant {
   admitTransaction(producerId: number, opened: TransactionStatus): void {
     const producer = this.#producers.get(producerId);
     if (producer?.status === undefined || opened.number <= producer.status.number) return;
+    if (producer.onAnnounced !== undefined) {
+      producer.onAnnounced(opened);
+      return;
+    }
     // An answer in flight may be older than the announcement, and would abort what that admits.
     if (!this.#isIdle(producerId, producer)) return;
     producer.status = opened;
@@ -172,6 +185,7 @@ export class Participant {
       held: [],
       nextSettled: undefined,
       told: undefined,
+      onAnnounced: undefined,
     };
     this.#producers.set(producerId, producer);
     return producer;
@@ -200,21 +214,19 @@ export class Participant {
     }
   }
 
-  #isIdle(producerId: number, { isAsking, isAdmitted }: Producer): boolean {
-    return !isAsking && !isAdmitted && this.#host.opened(producerId) === undefined;
+  #isIdle(producerId: number, producer: Producer): boolean {
+    return !producer.isAsking && !this.#hasTransaction(producerId, producer);
+  }
+
+  #hasTransaction(producerId: number, { isAdmitted }: Producer): boolean {
+    return isAdmitted || this.#host.opened(producerId) !== undefined;
   }
 
   async #askOnce(producerId: number, producer: Producer, isSettling: boolean): Promise<void> {
     const host = this.#host;
     host.checkReady();
-    const decided = isSettling ? decisionOfAdmitted(producer) : undefined;
-    const writers = decided === undefined ? producer.held.map(({ writer }) => writer) : [];
-    // A join fails until the last transaction has finished, which waits for this `settle`.
-    const joiner = isSettling ? undefined : joinerOf(writers);
-    const firstUncovered = writers.findIndex((one) => one.joins === true && !isOf(one, joiner));
-    const coveredCount = firstUncovered === -1 ? writers.length : firstUncovered;
     producer.askedAtMs = this.#clock.monotonicMs();
-    const status = await (decided ?? this.#ask(producerId, joiner));
+    const { status, coveredCount } = await this.#answerAbout(producerId, producer, isSettling);
     this.#checkSameLeadership(producerId, producer);
     producer.status = status;
     const listed = status?.isListed === true ? status : undefined;
@@ -228,6 +240,27 @@ export class Participant {
     this.#checkSameLeadership(producerId, producer);
     producer.isAdmitted = listed?.phase === "open";
     this.#release(producer, coveredCount);
+  }
+
+  async #answerAbout(producerId: number, producer: Producer, isSettling: boolean): Promise<Answer> {
+    const decided = isSettling ? decisionOfAdmitted(producer) : undefined;
+    if (decided !== undefined) return { status: decided, coveredCount: 0 };
+    const writers = producer.held.map(({ writer }) => writer);
+    // A join fails until the last transaction has finished, which waits for this `settle`.
+    const joiner = isSettling ? undefined : joinerOf(writers);
+    const firstUncovered = writers.findIndex((one) => one.joins === true && !isOf(one, joiner));
+    const coveredCount = firstUncovered === -1 ? writers.length : firstUncovered;
+    const asked = this.#ask(producerId, joiner).then((status) => ({ status, coveredCount }));
+    if (isSettling || this.#hasTransaction(producerId, producer)) return await asked;
+    // A first write may have overtaken its announcement, which then arrives before the answer.
+    const announced = new Promise<Answer>((resolve) => {
+      producer.onAnnounced = (status) => resolve({ status, coveredCount: 0 });
+    });
+    try {
+      return await Promise.race([asked, announced]);
+    } finally {
+      producer.onAnnounced = undefined;
+    }
   }
 
   /** Lets held writes pass in order. A refusal holds only for those that the question was for. */

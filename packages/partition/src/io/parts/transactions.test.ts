@@ -506,6 +506,56 @@ describe("an announced transaction", () => {
     expect(await offsets()).toEqual([0, 1]);
   });
 
+  it("releases a batch that came first, and the older answer aborts nothing", async () => {
+    const { replica, send, commit, offsets, delayAnswers } = await setUpCommitted();
+    const gate = delayAnswers();
+    void send(from(A, 1));
+    await commit();
+    replica.admitTransaction(A, NEXT);
+    await commit();
+    expect(await offsets(true)).toEqual([0, 1]);
+    gate.resolve();
+    await commit();
+    await Promise.all([replica.endTransaction(A, { ...NEXT, phase: "committing" }), commit()]);
+    expect(await offsets()).toEqual([0, 1]);
+  });
+
+  it("releases no batch after its end", async () => {
+    const { replica, send, commit, delayAnswers } = await setUpCommitted();
+    const gate = delayAnswers();
+    const sent = send(from(A, 1));
+    await commit();
+    replica.admitTransaction(A, OPEN);
+    await commit();
+    gate.resolve();
+    expect(await sent).toBe("INVALID_TRANSACTION_STATE");
+  });
+
+  it("leaves the refusal of a waiting batch to the coordinator", async () => {
+    const { replica, send, commit, statuses, delayAnswers } = await setUpCommitted();
+    statuses.set(A, { ...NEXT, number: 3, epoch: 1 });
+    const gate = delayAnswers();
+    const sent = send(from(A, 0, 1));
+    await commit();
+    replica.admitTransaction(A, NEXT);
+    await commit();
+    gate.resolve();
+    await commit();
+    expect(await sent).toBe(1);
+  });
+
+  it("is not admitted while it is being settled", async () => {
+    const { replica, store, commit, statuses, delayAnswers } = await setUpCommitted();
+    statuses.set(A, { ...NEXT, phase: "aborting" });
+    const gate = delayAnswers();
+    const settled = replica.endTransaction(A);
+    replica.admitTransaction(A, NEXT);
+    await commit();
+    gate.resolve();
+    await Promise.all([settled, commit()]);
+    expect(await store(from(A, 1))).toBe("INVALID_TRANSACTION_STATE");
+  });
+
   it("is asked about if nothing ends it", async () => {
     const { replica, store, commit, time, offsets } = await setUpCommitted();
     replica.admitTransaction(A, NEXT);
