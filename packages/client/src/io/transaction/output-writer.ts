@@ -35,10 +35,15 @@ export class OutputWriter {
     return this.#open.write((writer) => this.#enqueue(entries, writer));
   }
 
-  /** Resolves when all outputs are stored. Rejects if one was refused. */
-  async finish(): Promise<void> {
-    await this.#open.write((writer) => writer.flush());
-    if (this.#refusal !== undefined) throw this.#open.fail(this.#refusal);
+  /**
+   * Makes the commit wait until all outputs are stored, and fail if one was refused. The caller
+   * does not wait, so that the offsets are replicated at the same time as the last outputs.
+   */
+  finish(): void {
+    void this.#open.write(async (writer) => {
+      await writer.flush();
+      if (this.#refusal !== undefined) throw this.#refusal;
+    });
   }
 
   /** Reports that the outputs have committed: all of them, or those of one input partition. */

@@ -221,7 +221,7 @@ export class Transform implements ResultSink {
       const isIdle = this.#buffer.sizeBytes === 0 && !table.isCaughtUp();
       if (!isLast && isIdle) await this.#changed(leftMs());
     }
-    await outputs.finish();
+    outputs.finish();
   }
 
   #isBusy(): boolean {
