@@ -1,13 +1,7 @@
 import { connect, type Stratalog } from "@stratalog/client";
 import { BUILD_FEATURE_LEVELS, LEVEL } from "@stratalog/metadata";
 import { describe, expect, it } from "vitest";
-import {
-  type Acknowledged,
-  AcknowledgedLoad,
-  doubled,
-  missing,
-  replayAll,
-} from "../kit/loads/acknowledged-load.ts";
+import { replayAll } from "../kit/loads/acknowledged-load.ts";
 import type { BrokerProcess } from "../kit/clusters/broker-process.ts";
 import { figureOf } from "../kit/waits/caught-up.ts";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
@@ -22,8 +16,7 @@ import {
   releasedClient,
   releasedProgram,
 } from "../kit/repository/releases.ts";
-import { SingleCallLoad } from "./single-call-load.ts";
-import { TransactionalLoad } from "./transactional-load.ts";
+import { UpgradeLoad } from "./upgrade-load.ts";
 
 // Brokers of a release and of this build in one cluster, as during an upgrade.
 
@@ -55,17 +48,16 @@ async function controllerOf(client: Stratalog): Promise<number> {
 }
 
 /**
- * Restarts all brokers with another program under load, always the controller first while it runs
- * the one before; every other broker is killed. Gives what was acknowledged.
+ * Restarts all brokers with another program, always the controller first while it runs the one
+ * before; every other broker is killed. Returns the programs that have controlled a mixed cluster.
  */
 async function roll(
   cluster: ProcessCluster,
   client: Stratalog,
-  step: { tag: string; program: string; onMixed: (controllerProgram: string) => Promise<void> },
-): Promise<readonly Acknowledged[]> {
-  const { tag, program, onMixed } = step;
-  const load = new AcknowledgedLoad(client, TOPIC, tag);
-  await load.more(300);
+  step: { program: string; level: number; load: UpgradeLoad },
+): Promise<readonly string[]> {
+  const { program, level, load } = step;
+  const controllers: string[] = [];
   const left = new Set(cluster.brokers);
   while (left.size > 0) {
     const controller = cluster.broker(await controllerOf(client));
@@ -75,11 +67,15 @@ async function roll(
     else await next.stop();
     next.program = program;
     await next.start();
-    if (left.size > 0) await onMixed(cluster.broker(await controllerOf(client)).program);
-    await load.more(300);
+    if (left.size > 0) {
+      controllers.push(cluster.broker(await controllerOf(client)).program);
+      await expect(client.admin().changeUpgrade("finish")).rejects.toThrow(
+        `runs a release that knows level ${level}: start the new`,
+      );
+    }
+    await load.more();
   }
-  await load.stop();
-  return load.acknowledged;
+  return controllers;
 }
 
 /** Runs `strata` of one release against brokers of the other: it answers, or says that it cannot. */
@@ -113,15 +109,33 @@ async function answers(program: string, brokers: readonly string[], tag: string)
   }
 }
 
-/** Ends the way back while producers send. Gives what was acknowledged. */
-async function finishUnderLoad(client: Stratalog): Promise<readonly Acknowledged[]> {
-  const load = new AcknowledgedLoad(client, TOPIC, "finish");
-  await load.more(100);
-  const finished = await client.admin().changeUpgrade("finish");
-  expect(finished.featureLevel).toBe(BUILD_FEATURE_LEVELS.max);
-  await load.more(300);
-  await load.stop();
-  return load.acknowledged;
+/** Runs `step` while each client has two transactions open, of which it then commits only one. */
+async function withinTransactions(clients: readonly Stratalog[], step: () => Promise<void>) {
+  const topic = "long-transactions";
+  await clients[0]!.admin().createTopic({ name: topic, partitions: 2 });
+  const rollback = new Error("rollback");
+  const committed: string[] = [];
+  const writers = clients.flatMap((client) => [client, client]);
+  const nest = async (index: number): Promise<void> => {
+    if (index === writers.length) return await step();
+    await using producer = writers[index]!.producer({ transactionTimeoutMs: TEST_MS_MAX });
+    const [before, after, elsewhere] = [`${index}-before`, `${index}-after`, `${index}-elsewhere`];
+    try {
+      await producer.transaction(async (tx) => {
+        await tx.send({ topic, partition: 0, value: before });
+        await nest(index + 1);
+        await tx.send({ topic, partition: 0, value: after });
+        await tx.send({ topic, partition: 1, value: elsewhere });
+        if (index % 2 === 1) throw rollback;
+      });
+      committed.push(before, after, elsewhere);
+    } catch (error) {
+      if (error !== rollback) throw error;
+    }
+  };
+  await nest(0);
+  const stored = await replayAll(clients[0]!, topic);
+  expect([...stored.values()].toSorted()).toEqual(committed.toSorted());
 }
 
 /** Whether large batches bypass the write-ahead log, which the first release cannot recover. */
@@ -160,58 +174,44 @@ describe.each(OLD)(
   "an upgrade from $version, broker by broker, and the way back",
   ({ old, level, version }) => {
     it.skipIf(old === "")(
-      "lose no acknowledged record, job or transaction, whichever release the controller runs",
+      "lose nothing that either SDK has written, whichever release the controller runs",
       { timeout: TEST_MS_MAX },
       async () => {
         await using cluster = await ProcessCluster.create({ brokers: 3 });
         for (const broker of cluster.brokers) broker.program = old;
         await cluster.startAll();
         const client = connect({ brokers: cluster.addresses });
-        await client.admin().createTopic({ name: TOPIC, partitions: 3, replicationFactor: 3 });
-        const acknowledged: Acknowledged[] = [];
         const hasTransactions = level >= LEVEL.transactions;
         await using released = await releasedClient(old, cluster.addresses);
-        await using work = hasTransactions
-          ? await TransactionalLoad.start([client, released])
-          : undefined;
-        await using calls =
-          level >= LEVEL.queues ? await SingleCallLoad.start([client, released]) : undefined;
-        const controllers = new Set<string>();
-        const rollTo = async (program: string, tag: string): Promise<void> => {
-          const onMixed = async (controller: string): Promise<void> => {
-            controllers.add(controller);
-            const early = client.admin().changeUpgrade("finish");
-            await expect(early).rejects.toThrow(
-              `runs a release that knows level ${level}: start the new`,
-            );
-            await Promise.all([work?.more(), calls?.more()]);
-          };
-          acknowledged.push(...(await roll(cluster, client, { tag, program, onMixed })));
-        };
         await answers(STRATA, cluster.addresses, "forth");
+        const clients = [client, released];
+        await using load = await UpgradeLoad.start(clients, TOPIC, level);
+        const rollTo = (program: string) =>
+          load.atFullSpeed(() => roll(cluster, client, { program, level, load }));
+        const finish = () =>
+          load.atFullSpeed(async () => {
+            const finished = await client.admin().changeUpgrade("finish");
+            expect(finished.featureLevel).toBe(BUILD_FEATURE_LEVELS.max);
+            await load.more();
+          });
         if (!hasTransactions) await refusesTransactions(client);
-        await rollTo(STRATA, "forth");
-        expect(controllers).toContain(old);
+        expect(await rollTo(STRATA)).toContain(old);
         await answers(old, cluster.addresses, "back");
         if (rollsBack(version)) {
-          await rollTo(old, "back");
-          await rollTo(STRATA, "again");
-          expect(controllers).toContain(STRATA);
+          expect([...(await rollTo(old)), ...(await rollTo(STRATA))]).toContain(STRATA);
         }
         const upgraded = await client.admin().describeUpgrade();
         expect(upgraded).toMatchObject({ featureLevel: level, isHeld: false });
         if (!hasTransactions) await refusesTransactions(client);
         expect(await writesOnce(cluster, client, "before")).toBe(level > 1);
-        acknowledged.push(...(await finishUnderLoad(client)));
-        await Promise.all([work?.more(), calls?.more()]);
-        await Promise.all([work?.stopAndVerify(), calls?.stopAndVerify()]);
+        await (hasTransactions ? withinTransactions(clients, finish) : finish());
         expect(await writesOnce(cluster, client, "after")).toBe(true);
         await refuseOld(cluster.broker(2), old);
+        await load.more();
+        await load.stopAndVerify();
         await settled(cluster);
         const records = await replayAll(client, TOPIC);
         await client.close();
-        expect(missing(acknowledged, records)).toEqual([]);
-        expect(doubled(records)).toEqual([]);
         await Promise.all(cluster.brokers.map((broker) => broker.kill()));
         for (const { plan } of cluster.brokers) {
           expect(await storedRecords(plan, TOPIC)).toEqual(records);
