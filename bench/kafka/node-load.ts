@@ -90,4 +90,11 @@ function gathering(
   };
 }
 
-await serveSteps({ sendBatch: produce, send: produce, replay: read, group: read, latency });
+await serveSteps({
+  sendBatch: produce,
+  send: produce,
+  enqueue: produce,
+  replay: read,
+  group: read,
+  latency,
+});

@@ -9,8 +9,8 @@ export type Codec = "none" | "lz4" | "zstd";
  * of the step and its number of records.
  */
 export interface Step {
-  /** "send" has a call for each record. "group" reads as a member of a new consumer group. */
-  readonly phase: "sendBatch" | "send" | "replay" | "group" | "latency";
+  /** "send" and "enqueue" have a call for each record. "group" reads in a new consumer group. */
+  readonly phase: "sendBatch" | "send" | "enqueue" | "replay" | "group" | "latency";
   readonly bootstrap: string;
   readonly topic: string;
   readonly valueBytes: number;

@@ -17,7 +17,7 @@ export interface Pairing {
 
 /** What is sent to a topic, and how it is read afterwards. */
 export interface Work {
-  readonly phase: "sendBatch" | "send";
+  readonly phase: "sendBatch" | "send" | "enqueue";
   readonly valueBytes: number;
   readonly codec: Codec;
   readonly partitionCount: number;

@@ -7,6 +7,7 @@
  *   --rows LIST   with commas between; by default all
  *       batch-1k, batch-100  `sendBatch`, then a replay and a consumer group
  *       send-1k, send-100    `send`
+ *       enqueue-100          `enqueue`, then one `flush`
  *       lz4-1k, zstd-1k      `sendBatch`, compressed
  *       lz4-100, zstd-100    `send`, compressed
  *       partitions           `sendBatch` of 1 KiB to 1,000 partitions, by key

@@ -16,6 +16,7 @@ export const WORKS = {
   "batch-100": { ...SMALL, reads: ["replay", "group"] },
   "send-1k": { ...LARGE, phase: "send" },
   "send-100": { ...SMALL, phase: "send" },
+  "enqueue-100": { ...SMALL, phase: "enqueue" },
   "lz4-1k": { ...LARGE, codec: "lz4" },
   "zstd-1k": { ...LARGE, codec: "zstd" },
   "lz4-100": { ...SMALL, phase: "send", codec: "lz4" },

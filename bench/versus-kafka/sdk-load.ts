@@ -40,6 +40,24 @@ async function send(step: Step): Promise<number[]> {
   });
 }
 
+/** Like Java's producer, this waits only while its buffer is full, and once at the end. */
+async function enqueue({ topic, valueBytes, codec, amount: durationMs }: Step): Promise<number[]> {
+  const { keys, values } = recordPool(valueBytes);
+  await using producer = client.producer({ compression: codec });
+  const startMs = performance.now();
+  let at = 0;
+  do {
+    for (const end = at + CALL_COUNT; at < end; at++) {
+      const key = keys[at % keys.length] ?? "";
+      const value = values[at % values.length] ?? EMPTY;
+      const room = producer.enqueue({ topic, key, value });
+      if (room !== undefined) await room;
+    }
+  } while (performance.now() - startMs < durationMs);
+  await producer.flush();
+  return [performance.now() - startMs, at];
+}
+
 async function replay({ topic, valueBytes, amount: recordCount }: Step): Promise<number[]> {
   const startMs = performance.now();
   let bytes = 0;
@@ -83,4 +101,4 @@ async function latency({ topic, valueBytes, amount: count }: Step): Promise<numb
   return timesMs;
 }
 
-await serveSteps({ sendBatch, send, replay, group, latency });
+await serveSteps({ sendBatch, send, enqueue, replay, group, latency });
