@@ -44,6 +44,8 @@ export {
   MESSAGE_PREFIX_BYTES,
   writeMessage,
 } from "./message-parts.ts";
+export { GrpcMessages } from "./grpc-messages.ts";
+export { reuseReads } from "./reused-reads.ts";
 export {
   fromCallError,
   fromWireError,

@@ -65,6 +65,7 @@ const DOORS: readonly Door[] = [
       /^packages\/schemas\/src\/(?:node|testing)\//,
       /^packages\/gateways\//,
       /^packages\/client\/src\/grpc\//,
+      /^packages\/protocol\/src\/reused-reads\.ts$/,
       /^packages\/kafka-import\/src\/kafka\//,
       /^packages\/cli\//,
     ],

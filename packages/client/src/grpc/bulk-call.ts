@@ -1,12 +1,18 @@
 import { type ClientHttp2Stream, constants, type IncomingHttpHeaders } from "node:http2";
 import { Metadata, status as Status } from "@grpc/grpc-js";
 import { CodedError } from "@stratalog/base";
-import { fromCallError, sizeOfParts, writeMessage } from "@stratalog/protocol";
+import {
+  fromCallError,
+  GrpcMessages,
+  MESSAGE_PREFIX_BYTES,
+  reuseReads,
+  sizeOfParts,
+  writeMessage,
+} from "@stratalog/protocol";
 import { endOfStream } from "../core/end-of-stream.ts";
 import { isOverConnectionLimit } from "../core/unreachable-error.ts";
 import type { OutgoingStream, StreamListener } from "../ports/transport.ts";
 import type { BulkMethod } from "./bulk-methods.ts";
-import { GrpcMessages } from "./grpc-messages.ts";
 
 /** The call's connection and listener. */
 export interface BulkCallOptions<Request, Response> {
@@ -28,6 +34,7 @@ export interface BulkCallOptions<Request, Response> {
  * delay records.
  */
 const CONGESTED_BYTES = 1024 * 1024;
+const RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
 
 /**
  * The gRPC status of an HTTP status ("HTTP to gRPC Status Code Mapping"), for answers without a
@@ -48,8 +55,12 @@ const STATUS_OF_HTTP: Readonly<Record<number, Status>> = {
 export class BulkCall<Request, Response> implements OutgoingStream<Request> {
   readonly #stream: ClientHttp2Stream;
   readonly #options: BulkCallOptions<Request, Response>;
-  readonly #messages = new GrpcMessages((bytes) => {
-    this.#options.listener.onMessage(this.#options.method.decode(bytes));
+  readonly #messages = new GrpcMessages({
+    admit: admitResponse,
+    onMessage: (framed) => {
+      const { listener, method } = this.#options;
+      listener.onMessage(method.decode(framed.subarray(MESSAGE_PREFIX_BYTES)));
+    },
   });
   #pendingBytes = 0;
   #drained: (() => void) | undefined;
@@ -63,6 +74,7 @@ export class BulkCall<Request, Response> implements OutgoingStream<Request> {
     stream.on("response", (headers) => this.#receiveHeaders(headers));
     stream.on("trailers", (headers) => this.#receiveStatus(headers));
     stream.on("data", (chunk: Buffer) => this.#receive(chunk));
+    reuseReads(stream);
     stream.on("error", (error: Error) => {
       this.#failure = error;
     });
@@ -190,6 +202,13 @@ export class BulkCall<Request, Response> implements OutgoingStream<Request> {
       method.isWrite && this.#options.wasConnected() && !isOverConnectionLimit(error);
     listener.onEnd(isInDoubt ? reason.withOutcomeUnknown() : reason);
   }
+}
+
+/** No broker sends a response that this refuses. */
+function admitResponse(sizeBytes: number, isCompressed: boolean): "whole" {
+  if (!isCompressed && sizeBytes <= RESPONSE_BYTES_MAX) return "whole";
+  const message = `a response of ${sizeBytes} bytes is too large, or is compressed`;
+  throw new CodedError("INTERNAL", message);
 }
 
 function percentDecoded(text: string): string {

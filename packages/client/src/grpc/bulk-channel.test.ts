@@ -10,6 +10,8 @@ import { type AddressInfo, createServer as createTcpServer, type Socket } from "
 import { CodedError, machineTimers, present, silentLogger } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import {
+  encodeConsumeParts,
+  GrpcMessages,
   messageCodec,
   type ProduceStreamRequest,
   type ProduceStreamResponse,
@@ -20,7 +22,6 @@ import { ERROR_METADATA_KEY } from "@stratalog/protocol/testing";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { BulkChannel } from "./bulk-channel.ts";
 import { CONSUME, PRODUCE_STREAM } from "./bulk-methods.ts";
-import { GrpcMessages } from "./grpc-messages.ts";
 
 const requests = messageCodec<ProduceStreamRequest>("ProduceStreamRequest");
 const responses = messageCodec<ProduceStreamResponse>("ProduceStreamResponse");
@@ -65,14 +66,15 @@ function append(correlation: number, sizeBytes = 10) {
 /** Answers every request with its correlations. */
 function answering(stream: ServerHttp2Stream): void {
   stream.respond({ ":status": 200, "content-type": "application/grpc" }, { waitForTrailers: true });
-  const messages = new GrpcMessages((bytes) => {
-    const { appends } = requests.decode(bytes);
+  const onMessage = (framed) => {
+    const { appends } = requests.decode(framed.subarray(5));
     const results = appends.map(({ correlation, batch }) => {
       return { correlation, baseOffset: batch.length };
     });
     const answer = responses.encode({ results });
     writeMessage(stream, [answer]);
-  });
+  };
+  const messages = new GrpcMessages({ admit: () => "whole", onMessage });
   stream.on("data", (chunk: Buffer) => messages.push(chunk));
   stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
   stream.on("end", () => stream.end());
@@ -89,6 +91,44 @@ describe("BulkChannel", () => {
     const results = messages.flatMap((message) => message.results);
     expect(results.map(({ correlation }) => correlation)).toEqual([1, 2, 3]);
     expect(results[2]?.baseOffset).toBe(700_000);
+  });
+
+  it("never changes the batches that long streams of one connection have delivered", async () => {
+    // Each stream carries more than its HTTP/2 window.
+    const batches = Array.from({ length: 30 }, (_, at) => Buffer.alloc(300_001, `batch ${at}`));
+    const { port } = await started((stream, headers) => {
+      answering(stream);
+      if (headers[":path"] !== CONSUME.path) return;
+      for (const batch of batches) {
+        writeMessage(stream, encodeConsumeParts({ pushes: [{ batches: [batch] }] }));
+      }
+      stream.end();
+    });
+    const options = { address: `127.0.0.1:${port}`, timers: machineTimers, logger: silentLogger };
+    const channel = new BulkChannel(CONSUME, options);
+    cleanups.push(() => channel.close());
+    const read = () =>
+      new Promise<Uint8Array[]>((resolve) => {
+        const kept = [];
+        channel.open({
+          onMessage: ({ pushes }) => kept.push(...pushes[0].batches),
+          onEnd: () => resolve(kept),
+        });
+      });
+    for (const kept of await Promise.all([read(), read()])) {
+      expect(Buffer.concat(kept).equals(Buffer.concat(batches))).toBe(true);
+    }
+  });
+
+  it.each([
+    ["is compressed", [1, 0, 0, 0, 1]],
+    ["has more than 16 MiB", [0, 1, 0, 0, 1]],
+  ])("ends at the prefix of a response that %s", async (_name, prefix) => {
+    const { ended } = await started((stream) => {
+      answering(stream);
+      stream.write(Buffer.from(prefix));
+    });
+    expect((await ended).message).toContain("is too large, or is compressed");
   });
 
   it("is congested while more than a megabyte waits, and calls back afterwards", async () => {
