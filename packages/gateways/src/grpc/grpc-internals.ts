@@ -1,8 +1,8 @@
 /**
  * Private fields of grpc-js that the client port uses. The library has no option for a server's
  * receive windows, for the memory of incomplete requests, or to end a stream whose client does not
- * read. Every function checks the field first and returns undefined when a version lacks it; a test
- * checks the installed version.
+ * read. Every function checks the field first and reports when a version lacks it; a test checks
+ * the installed version.
  */
 
 /** The part of a Node HTTP/2 stream used here. */
@@ -24,11 +24,8 @@ export interface CallStream {
 
 /** Assembles a call's messages from received bytes. */
 export interface CallDecoder {
-  readonly readMessageSize: number;
-  readonly readMessageRemaining: number;
-  readPartialMessage: readonly Uint8Array[];
-  /** Returns the messages that are complete now. */
-  write(bytes: Uint8Array): readonly Uint8Array[];
+  /** Returns the messages that are complete now, each with its prefix. */
+  write(bytes: Buffer): readonly Buffer[];
 }
 
 /** Reads a field by name, including private ones. */
@@ -48,10 +45,12 @@ export function streamOf(call: object): CallStream | undefined {
   return isStream(stream) ? stream : undefined;
 }
 
-/** The decoder of a call's messages. */
-export function decoderOf(call: object): CallDecoder | undefined {
-  const decoder = privateField(call, "decoder");
-  return isDecoder(decoder) ? decoder : undefined;
+/** Replaces the decoder of a call that has read nothing yet. Returns whether that was possible. */
+export function tryReplaceDecoder(call: object, decoder: CallDecoder): boolean {
+  const own = privateField(call, "decoder");
+  return (
+    isObject(own) && typeof own["write"] === "function" && Reflect.set(call, "decoder", decoder)
+  );
 }
 
 function isStream(value: unknown): value is CallStream {
@@ -61,15 +60,5 @@ function isStream(value: unknown): value is CallStream {
     typeof value["close"] === "function" &&
     typeof value["once"] === "function" &&
     isObject(value["session"])
-  );
-}
-
-function isDecoder(value: unknown): value is CallDecoder {
-  return (
-    isObject(value) &&
-    typeof value["write"] === "function" &&
-    typeof value["readMessageSize"] === "number" &&
-    typeof value["readMessageRemaining"] === "number" &&
-    Array.isArray(value["readPartialMessage"])
   );
 }

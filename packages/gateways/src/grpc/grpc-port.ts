@@ -44,8 +44,13 @@ export interface GrpcPortOptions extends Omit<MethodEnvironment, "listener"> {
 /** Creates a gRPC listener with all services; `start` binds it. */
 export function createGrpcPort(options: GrpcPortOptions): ClientPort {
   const { clock, timers } = options.steadyTime;
-  const { name, logger, metrics, random, host, port, tls, limits, services } = options;
-  const guards = new GuardedCalls({ clock, memory: options.callMemory });
+  const { name, logger, metrics, random, host, port, tls, services } = options;
+  const limits = { ...LISTENER_LIMITS, ...options.limits };
+  const guards = new GuardedCalls({
+    clock,
+    memory: options.callMemory,
+    messageBytes: limits.messageBytes,
+  });
   const calls = new OpenCalls();
   const environment: CallEnvironment = {
     listener: name,
@@ -66,14 +71,14 @@ export function createGrpcPort(options: GrpcPortOptions): ClientPort {
     host,
     port,
     tls,
-    services: bindMethods(environment, methods, { ...LISTENER_LIMITS, ...limits }),
+    services: bindMethods(environment, methods, limits),
     guards,
     calls,
     clock,
     timers,
     random,
     logger,
-    ...(limits === undefined ? {} : { limits }),
+    limits,
   });
   metrics.watchConnections({
     open: () => listener.connectionCount,

@@ -1,14 +1,15 @@
+import { Readable } from "node:stream";
 import { type Metadata, ServerInterceptingCall, type ServerInterceptor } from "@grpc/grpc-js";
-import { type Clock, CodedError } from "@stratalog/base";
+import type { Clock } from "@stratalog/base";
+import { reuseReads } from "@stratalog/protocol";
 import { CallGuard } from "../sockets/call-guard.ts";
 import type { CallMemory } from "../sockets/call-memory.ts";
 import { CONSUME_PATH, tryWriteUncopied } from "./batch-messages.ts";
-import { decoderOf, streamOf, type CallDecoder, type CallStream } from "./grpc-internals.ts";
+import { type CallStream, streamOf, tryReplaceDecoder } from "./grpc-internals.ts";
+import { RequestDecoder } from "./request-decoder.ts";
 
 /** HTTP/2 error code for excessive load. */
 const ENHANCE_YOUR_CALM = 11;
-/** Estimated overhead of each buffered piece of a message: a view and an entry in a list. */
-const PIECE_BYTES = 256;
 
 type Call = Parameters<ServerInterceptor>[1];
 type Responder = ConstructorParameters<typeof ServerInterceptingCall>[1];
@@ -67,11 +68,17 @@ class GuardedCall extends ServerInterceptingCall {
 export class GuardedCalls {
   readonly #clock: Clock;
   readonly #memory: CallMemory;
+  readonly #messageBytes: number;
   readonly #guards = new WeakMap<Metadata, CallGuard>();
 
-  constructor(options: { readonly clock: Clock; readonly memory: CallMemory }) {
+  constructor(options: {
+    readonly clock: Clock;
+    readonly memory: CallMemory;
+    readonly messageBytes: number;
+  }) {
     this.#clock = options.clock;
     this.#memory = options.memory;
+    this.#messageBytes = options.messageBytes;
   }
 
   get memory(): CallMemory {
@@ -79,11 +86,11 @@ export class GuardedCalls {
   }
 
   /** Creates a guard for every call. */
-  readonly interceptor: ServerInterceptor = ({ path }, call) => {
+  readonly interceptor: ServerInterceptor = ({ path, requestStream }, call) => {
     const stream = streamOf(call);
     const guard = this.#createGuard(stream);
-    const decoder = decoderOf(call);
-    if (decoder !== undefined) limitRequests(decoder, guard);
+    const copiesPieces = tryReplaceDecoder(call, new RequestDecoder(guard, this.#messageBytes));
+    if (copiesPieces && requestStream && stream instanceof Readable) reuseReads(stream);
     const responder: Responder = {
       start: (next) => {
         next({
@@ -118,36 +125,4 @@ export class GuardedCalls {
     });
     return guard;
   }
-}
-
-/**
- * Wraps the decoder to count the bytes of incomplete requests, and to throw when the guard has no
- * room for them. grpc-js then answers RESOURCE_EXHAUSTED but keeps feeding the decoder, so the
- * wrapper discards later data.
- */
-function limitRequests(decoder: CallDecoder, guard: CallGuard): void {
-  const write = decoder.write.bind(decoder);
-  let isRefused = false;
-  decoder.write = (bytes) => {
-    if (isRefused) return [];
-    const messages = write(bytes);
-    // grpc-js would keep the pieces of a complete message until the next one begins.
-    if (decoder.readMessageRemaining === 0 && decoder.readPartialMessage.length > 0) {
-      decoder.readPartialMessage = [];
-    }
-    if (guard.setRequestBytes(heldBytes(decoder))) return messages;
-    isRefused = true;
-    decoder.readPartialMessage = [];
-    guard.setRequestBytes(0);
-    throw new CodedError(
-      "THROTTLED",
-      "incomplete requests have used up the buffer; send less at once",
-    );
-  };
-}
-
-function heldBytes(decoder: CallDecoder): number {
-  const { readMessageSize, readMessageRemaining, readPartialMessage } = decoder;
-  if (readMessageRemaining === 0) return 0;
-  return readMessageSize - readMessageRemaining + readPartialMessage.length * PIECE_BYTES;
 }

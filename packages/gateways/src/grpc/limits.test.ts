@@ -173,18 +173,18 @@ describe("the memory of calls", () => {
     session.destroy();
   });
 
-  it("counts a message that comes in small pieces for what it costs", async () => {
+  it("holds only one block for a large message whose first bytes come one by one", async () => {
     const callMemory = memoryOf({ connectionBytes: 32 * 1024 });
     await using api = await startPort({ callMemory });
     const session = await open(api);
     const stream = request(session, PRODUCE);
     const end = ending(stream);
     stream.write(frame(new Uint8Array(0), 900_000));
-    // Far fewer bytes than the bound; with what each piece costs, more.
     for (let count = 0; count < 1_000; count++) {
-      stream.write(Buffer.alloc(1));
-      await new Promise((resolve) => setTimeout(resolve, 0));
+      await new Promise((resolve) => stream.write(Buffer.alloc(1), resolve));
     }
+    await settled(() => callMemory.total.usedBytes === 16 * 1024);
+    stream.write(Buffer.alloc(16 * 1024));
     expect(await end).toBe("status 8");
     await settled(() => callMemory.total.usedBytes === 0);
     session.destroy();

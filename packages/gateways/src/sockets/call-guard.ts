@@ -14,8 +14,11 @@ export interface CallGuardOptions {
   readonly reset: () => void;
 }
 
-/** What a call holds memory for: an incomplete request, unsent answers, or subscriptions. */
-type Hold = "request" | "answers" | "state";
+/** What a call holds memory for: a request and its missing rest, unsent answers, subscriptions. */
+type Hold = "request" | "reserved" | "answers" | "state";
+
+/** Reservations stay within this share of a budget, so that they leave room for real bytes. */
+const RESERVING_SHARE = 1 / 8;
 
 /**
  * Controls one call: when its next message is read, and how much memory it holds.
@@ -27,7 +30,7 @@ export class CallGuard {
     this.#requestSinceMs = this.#options.clock.monotonicMs();
   });
   readonly #options: CallGuardOptions;
-  readonly #held: Record<Hold, number> = { request: 0, answers: 0, state: 0 };
+  readonly #held: Record<Hold, number> = { request: 0, reserved: 0, answers: 0, state: 0 };
   #answerCount = 0;
   /** Time since which answers have waited without any being sent. */
   #waitingSinceMs = 0;
@@ -75,14 +78,26 @@ export class CallGuard {
     this.#cancelRoomWait = (connection.isExhausted ? connection : total).onRoom(callback);
   }
 
-  /** Sets the size of an incomplete request. Returns false when there is no room for it. */
-  setRequestBytes(bytes: number): boolean {
+  /** Whether there is so much room that a request may get its memory before it has arrived. */
+  mayReserve(bytes: number): boolean {
+    const { total, connection } = this.#options;
+    return [total, connection].every(
+      (one) => one.usedBytes + bytes <= one.limitBytes * RESERVING_SHARE,
+    );
+  }
+
+  /**
+   * Sets the received size of an incomplete request, and the memory that is reserved for its rest.
+   * Returns false when there is no room for it.
+   */
+  setRequestBytes(bytes: number, reservedBytes = 0): boolean {
     const isMore = bytes > this.#held.request;
     // The size was 0 or is smaller than before, so another message has begun.
     if (this.#held.request === 0 || !isMore) {
       this.#requestSinceMs = this.#options.clock.monotonicMs();
     }
     this.#set("request", bytes);
+    this.#set("reserved", reservedBytes);
     return !isMore || !this.isCrowded;
   }
 
@@ -118,7 +133,7 @@ export class CallGuard {
   /** Releases everything at the end of the call. */
   close(): void {
     this.#cancelRoomWait();
-    for (const hold of ["request", "answers", "state"] as const) this.#set(hold, 0);
+    for (const hold of ["request", "reserved", "answers", "state"] as const) this.#set(hold, 0);
     this.#answerCount = 0;
     this.#isClosed = true;
   }
