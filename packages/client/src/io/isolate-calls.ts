@@ -1,7 +1,10 @@
-import { AsyncResource } from "node:async_hooks";
+import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
+import process from "node:process";
 
 const RESOURCE_TYPE = "StratalogHandler";
-const CAN_INHERIT = canInherit();
+const IS_BEFORE_NODE_24 = Number.parseInt(process.versions.node, 10) < 24;
+// Before Node 24, the trial in `keepsEntered` would slow down every promise of the process.
+const NEEDS_OWN_RESOURCE = IS_BEFORE_NODE_24 ? canInherit() : keepsEntered();
 
 /**
  * Makes every call of a handler start in the asynchronous context that is current now. What one
@@ -14,7 +17,10 @@ export function isolateCalls<Args extends unknown[], Result>(
   handler: (...args: Args) => Result,
 ): (...args: Args) => Result {
   const origin = new AsyncResource(RESOURCE_TYPE);
-  const resource = CAN_INHERIT ? heirsOf(origin) : () => origin;
+  if (!NEEDS_OWN_RESOURCE) return (...args) => origin.runInAsyncScope(handler, undefined, ...args);
+  const resource = IS_BEFORE_NODE_24
+    ? heirsOf(origin)
+    : () => origin.runInAsyncScope(() => new AsyncResource(RESOURCE_TYPE));
   return (...args) => resource().runInAsyncScope(handler, undefined, ...args);
 }
 
@@ -23,6 +29,16 @@ function heirsOf(resource: AsyncResource): () => AsyncResource {
   class Heir {}
   Object.setPrototypeOf(Heir.prototype, resource);
   return () => new Heir() as AsyncResource;
+}
+
+/** Whether a resource keeps what `enterWith` has set, as with `--no-async-context-frame`. */
+function keepsEntered(): boolean {
+  const storage = new AsyncLocalStorage<boolean>();
+  const resource = new AsyncResource(RESOURCE_TYPE);
+  resource.runInAsyncScope(() => storage.enterWith(true));
+  const isKept = resource.runInAsyncScope(() => storage.getStore() === true);
+  storage.disable();
+  return isKept;
 }
 
 /**

@@ -262,21 +262,21 @@ export class HandlerRun<Key, Value> implements PartitionReader {
    * be entered again.
    */
   proceed(): void {
-    if (this.#isStarting) return;
+    if (!this.#isStarting) this.#startHandlers();
+  }
+
+  /** Separate, because V8 allocates the context of a closure even for a call that returns early. */
+  #startHandlers(): void {
     this.#isStarting = true;
     const { source, results } = this.#options;
-    const { yielder } = source;
     let nowMs: number | undefined;
     while (results?.isFull !== true) {
       const work = this.#scheduler.next();
       if (work === undefined) break;
       this.#calls.call(work, nowMs ?? this.#nowMs());
       nowMs = this.#nowMs();
-      if (!yielder.isDueAt(nowMs)) continue;
-      void yielder.yield().finally(() => {
-        this.#isStarting = false;
-        this.proceed();
-      });
+      if (!source.yielder.isDueAt(nowMs)) continue;
+      void source.yielder.yield().finally(() => this.#startHandlers());
       return;
     }
     this.#isStarting = false;
