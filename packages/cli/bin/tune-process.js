@@ -11,6 +11,7 @@ const BROKER_FLAGS = [
   // run a full collection for every few megabytes of records. V8's limit of 64 MiB between two collections still bounds them.
   "--heap-growing-percent=400",
   // Records wait while young objects are collected. On a busy machine half of that pause would be the wait for helper threads.
-  "--no-parallel-scavenge",
+  // From Node 24 on, the helpers shorten the pause instead.
+  ...(Number.parseInt(process.versions.node, 10) < 24 ? ["--no-parallel-scavenge"] : []),
 ];
 if (process.argv[2] === "broker") for (const flag of BROKER_FLAGS) setFlagsFromString(flag);
