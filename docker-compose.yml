@@ -52,7 +52,7 @@ services:
       network: ${STRATALOG_BUILD_NETWORK:-default}
       args:
         REGISTRY: ${STRATALOG_REGISTRY:-}
-        BASE_IMAGE: ${STRATALOG_BASE_IMAGE:-node:24-bookworm-slim}
+        BASE_IMAGE: ${STRATALOG_BASE_IMAGE:-node:26-bookworm-slim}
         NPM_REGISTRY: ${STRATALOG_NPM_REGISTRY:-}
     environment:
       <<: *environment

@@ -1,7 +1,7 @@
 # One image for the broker and the command line. Build arguments choose the base image, the
 # registry that it comes from, and the npm registry.
 ARG REGISTRY=""
-ARG BASE_IMAGE=node:24-bookworm-slim
+ARG BASE_IMAGE=node:26-bookworm-slim
 
 FROM ${REGISTRY}${BASE_IMAGE} AS build
 # If empty, the package manager uses its default registry.

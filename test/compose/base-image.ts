@@ -22,7 +22,7 @@ export interface BaseImage {
 export async function prepareBaseImage(): Promise<BaseImage> {
   const named = process.env["STRATALOG_BASE_IMAGE"];
   if (named !== undefined) return { reference: named, description: named };
-  const usual = "node:24-bookworm-slim";
+  const usual = "node:26-bookworm-slim";
   if (await hasImage(usual)) return { reference: usual, description: usual };
   const reference = `stratalog-stand-in-base:node-${process.versions.node}`;
   const description = `a Debian ${DEBIAN} root with this machine's Node ${process.versions.node}`;
