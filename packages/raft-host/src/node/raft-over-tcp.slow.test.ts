@@ -78,6 +78,7 @@ describe("RaftHost over TcpPeerLink", () => {
     const payload = new Uint8Array(100_000).fill(7);
     for (let i = 0; i < 50; i++) first.group.propose({ kind: "data", payload, span: 3 });
     await until(() => members.every(({ group }) => group.commitIndex === 51));
+    await until(() => third.listener.frames.at(-1)?.index === 51);
     expect(third.listener.frames.at(-1)).toMatchObject({ baseOffset: 147, payload });
 
     await first.host.stop();
