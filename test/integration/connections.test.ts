@@ -30,10 +30,11 @@ function createAll(log: Stratalog) {
 describe("a client", () => {
   it("waits in every call for a cluster whose name does not resolve yet", async () => {
     await using proxy = await LossyProxy.start();
+    let resolves = false;
     const real = dns.promises.lookup;
     vi.spyOn(dns.promises, "lookup").mockImplementation(async (name, options) => {
       if (name !== "localhost") return await real(name, options);
-      if (proxy.target === undefined) throw new Error("getaddrinfo ENOTFOUND localhost");
+      if (!resolves) throw new Error("getaddrinfo ENOTFOUND localhost");
       return [{ address: "127.0.0.1", family: 4 }];
     });
     const warn = vi.fn();
@@ -46,7 +47,7 @@ describe("a client", () => {
         start({ handler: () => resolve(true) }).catch(reject);
       });
     const calls = Promise.allSettled([
-      createAll(log),
+      log.admin().createQueue({ name: "other" }),
       log.producer().send({ topic: "orders", value: "one" }),
       log.queue({ name: "mail" }).add({ value: "one" }),
       log.stream({ topic: "events" }).append("key", [{ type: "made" }]),
@@ -60,6 +61,10 @@ describe("a client", () => {
     await delay(2_000);
     await using _cluster = await startBehind(proxy);
     await using _log = log;
+    // Calls wait only briefly for a missing queue or topic, so they must not race its creation.
+    await using operator = connect({ brokers: [proxy.address] });
+    await createAll(operator);
+    resolves = true;
     expect((await calls).flatMap(({ reason }) => reason?.message ?? [])).toEqual([]);
     expect(warn).toHaveBeenCalledWith({ cause: "brokers" }, expect.stringContaining("waiting"));
   });
