@@ -7,6 +7,7 @@ interface FrameLimit {
 const LENGTH_BYTES = 4;
 /** Requests up to this size use Node's shared buffer pool, which is cheaper than allocating. */
 const SHARED_BYTES_MAX = 2_048;
+const NO_FRAME = Buffer.alloc(0);
 
 /**
  * Cuts a client's bytes into frames: requests, each behind a length of four bytes. A frame is
@@ -17,7 +18,7 @@ export class FrameSplitter {
   readonly #onFrame: (frame: Uint8Array) => void;
   readonly #length = Buffer.alloc(LENGTH_BYTES);
   #lengthBytes = 0;
-  #frame = Buffer.alloc(0);
+  #frame = NO_FRAME;
   #frameBytes = 0;
 
   constructor(options: {
@@ -29,7 +30,10 @@ export class FrameSplitter {
     this.#onFrame = options.onFrame;
   }
 
-  /** Bytes of the incomplete request. */
+  /**
+   * Received bytes of the incomplete request. Its announced size does not count, or four bytes on
+   * each of a few connections could use up the budget of all clients.
+   */
   get heldBytes(): number {
     return this.#lengthBytes + this.#frameBytes;
   }
@@ -57,6 +61,8 @@ export class FrameSplitter {
       position += copied;
       if (this.#frameBytes < this.#frame.length) return undefined;
       const frame = this.#frame;
+      // An idle connection must not keep its last request in memory, where no limit counts it.
+      this.#frame = NO_FRAME;
       this.#lengthBytes = 0;
       this.#frameBytes = 0;
       this.#onFrame(frame);
