@@ -50,8 +50,7 @@ export interface GrpcListenerOptions {
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
-  /** Overrides {@link LISTENER_LIMITS}. */
-  readonly limits?: Partial<ListenerLimits>;
+  readonly limits: ListenerLimits;
 }
 
 /** Limits of one listener. The limits on memory are shared by all listeners. */
@@ -120,7 +119,7 @@ export class GrpcListener implements ClientPort {
 
   constructor(options: GrpcListenerOptions) {
     this.#options = options;
-    this.#limits = { ...LISTENER_LIMITS, ...options.limits };
+    this.#limits = options.limits;
     const interceptors = [options.guards.interceptor];
     this.#server = new Server({ ...serverOptions(this.#limits), interceptors });
     for (const [name, implementation] of Object.entries(options.services)) {

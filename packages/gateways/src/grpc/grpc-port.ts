@@ -34,6 +34,7 @@ export interface GrpcPortOptions extends Omit<MethodEnvironment, "listener"> {
   readonly metrics: CallMetrics;
   /** Memory of calls, shared by all listeners of a broker. */
   readonly callMemory: CallMemory;
+  /** Overrides {@link LISTENER_LIMITS}. */
   readonly limits?: Partial<ListenerLimits>;
   /** Timeout of a unary call without a deadline. Default 30,000. */
   readonly requestTimeoutMs?: number;
