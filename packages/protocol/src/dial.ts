@@ -22,7 +22,8 @@ interface DialOptions {
 
 /** Interval of keepalive pings to a broker. */
 const KEEPALIVE_MS = 10_000;
-const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
+/** The largest message that a client sends or accepts. */
+export const GRPC_MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 
 /**
  * Channel options for connections to brokers. Each replaces a default of grpc-js that does not fit.
@@ -34,8 +35,8 @@ const CLIENT_CHANNEL_OPTIONS: ChannelOptions = {
   "grpc.enable_channelz": 0,
   // HTTP/2's default of 64 KiB per round trip limits the throughput of a fetch.
   "grpc-node.flow_control_window": 8 * 1024 * 1024,
-  "grpc.max_receive_message_length": MESSAGE_BYTES_MAX,
-  "grpc.max_send_message_length": MESSAGE_BYTES_MAX,
+  "grpc.max_receive_message_length": GRPC_MESSAGE_BYTES_MAX,
+  "grpc.max_send_message_length": GRPC_MESSAGE_BYTES_MAX,
   "grpc.keepalive_time_ms": KEEPALIVE_MS,
   // In effect no timeout: `WatchedCredentials` closes silent connections instead.
   "grpc.keepalive_timeout_ms": 2 ** 31 - 1,

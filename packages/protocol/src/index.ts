@@ -10,7 +10,7 @@ export {
   sharedResponse,
   type WireServiceName,
 } from "./definitions.ts";
-export { createServiceClient } from "./dial.ts";
+export { createServiceClient, GRPC_MESSAGE_BYTES_MAX } from "./dial.ts";
 export type * from "./gen/access.ts";
 export type * from "./gen/admin.ts";
 export type * from "./gen/archive.ts";

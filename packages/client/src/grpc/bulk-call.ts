@@ -4,6 +4,7 @@ import { CodedError } from "@stratalog/base";
 import {
   fromCallError,
   GrpcMessages,
+  GRPC_MESSAGE_BYTES_MAX,
   MESSAGE_PREFIX_BYTES,
   reuseReads,
   sizeOfParts,
@@ -34,7 +35,6 @@ export interface BulkCallOptions<Request, Response> {
  * delay records.
  */
 const CONGESTED_BYTES = 1024 * 1024;
-const RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
 
 /**
  * The gRPC status of an HTTP status ("HTTP to gRPC Status Code Mapping"), for answers without a
@@ -206,7 +206,7 @@ export class BulkCall<Request, Response> implements OutgoingStream<Request> {
 
 /** No broker sends a response that this refuses. */
 function admitResponse(sizeBytes: number, isCompressed: boolean): "whole" {
-  if (!isCompressed && sizeBytes <= RESPONSE_BYTES_MAX) return "whole";
+  if (!isCompressed && sizeBytes <= GRPC_MESSAGE_BYTES_MAX) return "whole";
   const message = `a response of ${sizeBytes} bytes is too large, or is compressed`;
   throw new CodedError("INTERNAL", message);
 }
