@@ -3,6 +3,7 @@ import { BUILD_FEATURE_LEVELS, LEVEL } from "@stratalog/metadata";
 import { describe, expect, it } from "vitest";
 import { replayAll } from "../kit/loads/acknowledged-load.ts";
 import type { BrokerProcess } from "../kit/clusters/broker-process.ts";
+import { parseLogLine } from "../kit/clusters/log-excerpt.ts";
 import { figureOf } from "../kit/waits/caught-up.ts";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 import { settled } from "../kit/waits/settled.ts";
@@ -239,6 +240,11 @@ describe.each(OLD)(
           if (values.length < 4) await broker.stop();
         }
         await client.admin().changeUpgrade("finish");
+        await expect
+          .poll(async () => (await broker.logTail(1_000)).split("\n").map(parseLogLine))
+          .toContainEqual(
+            expect.objectContaining({ level: "warn", text: expect.stringContaining("has risen") }),
+          );
         await refuseOld(broker, old);
         expect([...(await replayAll(client, TOPIC)).values()]).toEqual(values);
         await client.close();

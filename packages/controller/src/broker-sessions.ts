@@ -149,7 +149,7 @@ export class BrokerSessions {
       if (lastHeartbeatMs === undefined) this.#lastHeartbeatMs.set(id, nowMs);
       else if (nowMs - lastHeartbeatMs > sessionTimeoutMs) {
         logger.warn(
-          { broker: id, silentMs: Math.round(nowMs - lastHeartbeatMs) },
+          { peer: id, silentMs: Math.round(nowMs - lastHeartbeatMs) },
           "broker is fenced",
         );
         this.#submit({ type: "fence-broker", brokerId: id, brokerEpoch });

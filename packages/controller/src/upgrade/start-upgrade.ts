@@ -64,6 +64,6 @@ function warnOfRise(view: ClusterView, logger: Logger): void {
     if (previous.clusterId === undefined || image.featureLevel === previous.featureLevel) return;
     const message =
       "the feature level has risen: a downgrade to the previous release is no longer possible";
-    logger.warn({ level: image.featureLevel }, message);
+    logger.warn({ featureLevel: image.featureLevel }, message);
   });
 }

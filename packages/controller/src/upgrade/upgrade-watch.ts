@@ -33,7 +33,10 @@ export class UpgradeWatch {
     const sinceMs = note.readySinceMs(level);
     const nowMs = clock.wallMs();
     if (state === "blocked" && (note.readyLevel ?? 0) >= nextLevel) {
-      logger.info({ level }, "a broker runs the previous release again: the feature level stays");
+      logger.info(
+        { featureLevel: level },
+        "a broker runs the previous release again: the feature level stays",
+      );
       this.#set(undefined);
     }
     // The day begins when all brokers are ready and no start is noted yet. A start in the future is
@@ -41,7 +44,7 @@ export class UpgradeWatch {
     if (state !== "ready" || (sinceMs !== undefined && sinceMs <= nowMs)) return;
     this.#set({ level, sinceMs: nowMs });
     logger.warn(
-      { level, risesAt: new Date(nowMs + WAY_BACK_MS).toISOString() },
+      { featureLevel: level, risesAt: new Date(nowMs + WAY_BACK_MS).toISOString() },
       "every broker supports the next feature level, which takes effect automatically in a " +
         "day; after that a downgrade to the previous release is no longer possible; `strata " +
         "cluster upgrade hold` prevents that",

@@ -233,8 +233,7 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
       const message =
         "the cluster has another data directory for this broker: no replica is opened";
       // No error for a replaced broker whose new directory is only waiting to be registered.
-      if (refuseDirectory(image, broker, directoryId) !== undefined)
-        logger.error({ broker }, message);
+      if (refuseDirectory(image, broker, directoryId) !== undefined) logger.error({}, message);
       return 0;
     }
     // An image with this start's registration also has all that was committed before the start.

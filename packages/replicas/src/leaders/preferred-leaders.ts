@@ -66,8 +66,7 @@ export class PreferredLeaders {
       if (next === undefined) return;
       const { group, preferred } = next;
       const isTaken = await this.#options.transfer(next);
-      if (!isTaken)
-        logger.info({ group, broker: preferred }, "a preferred leader did not take over");
+      if (!isTaken) logger.info({ group, preferred }, "a preferred leader did not take over");
     }
   }
 
