@@ -35,6 +35,8 @@ beforeAll(async () => {
     brokers: 3,
     servesKafka: true,
     hasRacks: true,
+    // The tests place replicas themselves, which is refused while the balancer moves them.
+    settings: { "auto.replica.rebalance.enable": "false" },
   });
   writer = connect({ brokers: cluster.addresses });
 });
