@@ -55,10 +55,11 @@ func produce(bootstrap []string, topic string, codec string) {
 	producer, err := sarama.NewAsyncProducer(bootstrap, config)
 	check(err)
 
-	var reports sync.WaitGroup
+	var reports, unacknowledged sync.WaitGroup
 	reports.Go(func() {
 		for message := range producer.Successes() {
 			fmt.Println(message.Metadata)
+			unacknowledged.Done()
 		}
 	})
 	reports.Go(func() {
@@ -77,8 +78,11 @@ func produce(bootstrap []string, topic string, codec string) {
 		for name, value := range record.Headers {
 			message.Headers = append(message.Headers, sarama.RecordHeader{Key: []byte(name), Value: []byte(value)})
 		}
+		unacknowledged.Add(1)
 		producer.Input() <- message
 	})
+	// A producer that is closing can fail a message instead of sending it.
+	unacknowledged.Wait()
 	producer.AsyncClose()
 	reports.Wait()
 }
