@@ -198,7 +198,7 @@ export class ReplicaAudits {
     }
     for (const [leader, groups] of byLeader) {
       this.#asked.add(leader);
-      void this.#ask(leader, groups.slice(0, QUESTIONS_MAX))
+      void this.#ask(leader, groups)
         .catch((error: unknown) =>
           logger.debug({ leader, error }, "logs could not be compared yet"),
         )
@@ -210,14 +210,16 @@ export class ReplicaAudits {
     const { hub, host, logs } = this.#options;
     const asked = new Map<number, readonly [GroupNumber, OpenAudit]>();
     const questions: AuditQuestion[] = [];
-    for (const group of groups) {
+    const timeoutMs = this.#timeoutsMs.get(leader) ?? CALL_TIMEOUT_MS.first;
+    // A slow leader could never read all logs within the longest timeout, so it gets fewer at once.
+    const count = (QUESTIONS_MAX * CALL_TIMEOUT_MS.first) / timeoutMs;
+    for (const group of groups.slice(0, count)) {
       const [open, replica] = [this.#open.get(group), host.group(group)?.self];
       if (open === undefined || replica === undefined) continue;
       if (this.#isCompacted(group)) await open.audit.measure();
       asked.set(group, [group, open]);
       questions.push({ group, replica, indexes: open.audit.indexes });
     }
-    const timeoutMs = this.#timeoutsMs.get(leader) ?? CALL_TIMEOUT_MS.first;
     this.#timeoutsMs.set(leader, Math.min(2 * timeoutMs, CALL_TIMEOUT_MS.max));
     const answers = await AUDIT.ask(hub.calls, leader, questions, {
       timeoutMs,
