@@ -1,4 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
+import type { CodedError } from "@stratalog/base";
 import type { Stratalog, Worker } from "@stratalog/client";
 import { expect } from "vitest";
 import { type Acknowledged, missing, replayAll } from "../kit/loads/acknowledged-load.ts";
@@ -122,10 +123,15 @@ export class SingleCallLoad implements AsyncDisposable {
       const round = Math.floor(this.#counted.size / JOBS_PER_COUNTER);
       const updates = Array.from({ length: COUNTERS_PER_JOB }, async (_, counter) => {
         const key = `${round}-${counter}`;
-        const { state } = await stream.update(key, {
-          initial: 0,
-          fold: (count) => count + 1,
-          decide: (count) => [{ count, value }],
+        const update = () =>
+          stream.update(key, {
+            initial: 0,
+            fold: (count) => count + 1,
+            decide: (count) => [{ count, value }],
+          });
+        const { state } = await update().catch((error) => {
+          if (isLostCreation(error)) return update();
+          throw error;
         });
         this.#events.set(key, [...(this.#events.get(key) ?? []), { count: state - 1, value }]);
       });
@@ -134,4 +140,14 @@ export class SingleCallLoad implements AsyncDisposable {
       await delay(PAUSE_MS);
     }
   }
+}
+
+/**
+ * Whether another client created the entity while a broker failed. The SDK leaves that conflict to
+ * its caller, because a deletion would let the unanswered request through. This load has none.
+ */
+function isLostCreation({ code, details, outcomeUnknown }: CodedError): boolean {
+  return (
+    code === "WRONG_EXPECTED_REVISION" && details["expectedRevision"] === "none" && outcomeUnknown
+  );
 }
