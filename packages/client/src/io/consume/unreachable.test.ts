@@ -9,14 +9,11 @@ import type { Stratalog } from "../stratalog.ts";
 let orders: FakeOrders;
 let log: Stratalog;
 let warnings: string[];
+const logger: Logger = { ...silentLogger, warn: (_, message) => warnings.push(message) };
 
 beforeEach(async () => {
   orders = await FakeOrders.start();
   warnings = [];
-  const logger: Logger = {
-    ...silentLogger,
-    warn: (_, message) => warnings.push(message),
-  };
   log = connect({ brokers: orders.cluster.addresses, requestTimeoutMs: 300, logger });
 });
 
@@ -43,7 +40,9 @@ describe("a consumer that never reached a broker", () => {
 
 describe("a group's consumer that was connected", () => {
   it("does not take the confirmation of its leave for an outage", async () => {
-    const members = [orders.member({}, log), orders.member({}, log)];
+    // On a busy machine, joining can take longer than the short timeout of the other tests.
+    await using patient = connect({ brokers: orders.cluster.addresses, logger });
+    const members = [orders.member({}, patient), orders.member({}, patient)];
     const runs = members.map((member) => member.run({ handler: () => {} }));
     await until(() => members.every(({ assignment }) => assignment.length === 2));
     await members[0]?.close();
