@@ -15,7 +15,7 @@ import { ADDRESSES, PEERS } from "./entries/peers.ts";
 import { PROTOBUF } from "./entries/protobuf.ts";
 import { isExpected } from "../kit/bad-requests/entry.ts";
 import { HealthyClient } from "./healthy-client.ts";
-import { extraMiB, heldMiB, peakMiB } from "./memory.ts";
+import { extraMiB, heldMiB, peakMiB, usePoolOfBroker } from "./memory.ts";
 import { Target } from "../kit/bad-requests/target.ts";
 
 /** Half of it for the log's write buffers, which the good client needs meanwhile. */
@@ -44,6 +44,7 @@ let lastHeldMiB = 0;
 const faults: unknown[] = [];
 
 beforeAll(async () => {
+  usePoolOfBroker();
   directory = await mkdtemp(join(tmpdir(), "stratalog-catalogue-"));
   const ports = ["client", "peer", "http"].map((port) => `listeners.${port}.port=0`);
   const flags = ["node.id=1", `data.dir=${join(directory, "data")}`, ...ports, ...SETTINGS];

@@ -1,4 +1,6 @@
+import { execFileSync } from "node:child_process";
 import { setTimeout as delay } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
@@ -16,6 +18,13 @@ const collect = ((): (() => void) => {
     gc();
   };
 })();
+
+/** Sizes this process's buffer pool as `strata broker` does, because kept buffers hold its blocks. */
+export function usePoolOfBroker(): void {
+  const tuning = fileURLToPath(new URL("../../packages/cli/bin/tune-process.js", import.meta.url));
+  const args = ["--require", tuning, "--print", "String(Buffer.poolSize)", "strata", "broker"];
+  Buffer.poolSize = Number(execFileSync(process.execPath, args, { encoding: "utf8" }));
+}
 
 /** What this process holds: the heap and the buffers outside it. */
 export function heldMiB(): number {

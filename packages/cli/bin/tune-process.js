@@ -14,4 +14,9 @@ const BROKER_FLAGS = [
   // From Node 24 on, the helpers shorten the pause instead.
   ...(Number.parseInt(process.versions.node, 10) < 24 ? ["--no-parallel-scavenge"] : []),
 ];
-if (process.argv[2] === "broker") for (const flag of BROKER_FLAGS) setFlagsFromString(flag);
+if (process.argv[2] === "broker") {
+  for (const flag of BROKER_FLAGS) setFlagsFromString(flag);
+  // A small record in the cache keeps its whole block of Node's buffer pool in memory, and no limit counts the rest of that block.
+  // Node 26 makes the blocks eight times as large.
+  Buffer.poolSize = 8 * 1024;
+}
