@@ -1,6 +1,7 @@
 """aiokafka as ../README.md asks: create, produce, transact, read and consume."""
 
 import asyncio
+import contextlib
 import json
 import signal
 import sys
@@ -99,7 +100,9 @@ async def show_until_stopped(consumer):
     try:
         await reading
     except asyncio.CancelledError:
-        await consumer.stop()
+        # stop() never returns if the group's coordinator has just moved.
+        with contextlib.suppress(asyncio.TimeoutError):
+            await asyncio.wait_for(consumer.stop(), timeout=10)
 
 
 async def show_all(consumer):
