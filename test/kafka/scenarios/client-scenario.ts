@@ -95,7 +95,9 @@ export function describeClient(client: KafkaClient, serverOf: () => KafkaServer)
       await run(["create", topic, PARTITIONS]);
       const join = () =>
         new ClientProcess(command, "consume", server.bootstrap, topic, group, SESSION_TIMEOUT_MS);
-      const [first, second, third] = [join(), join(), join()];
+      await using first = join();
+      await using second = join();
+      await using third = join();
       const work = new GroupWork(server, topic, group);
 
       await work.settled(3);
@@ -110,7 +112,7 @@ export function describeClient(client: KafkaClient, serverOf: () => KafkaServer)
       await work.round([first]);
       await work.settled(1);
       await first.stop();
-      const next = join();
+      await using next = join();
       await work.round([next]);
       await next.kill();
 
