@@ -14,6 +14,7 @@ const RECENT_POSTINGS_MAX = 256;
 /** One read of a key's records. Its end offset must be committed and indexed. */
 export class KeyReader {
   readonly #state: PartContext["state"];
+  readonly #clock: PartContext["clock"];
   readonly #options: IndexOptions;
   readonly #index: ReplicaIndex;
   readonly #request: KeyReadRequest;
@@ -21,12 +22,13 @@ export class KeyReader {
   readonly #hash: KeyHash;
 
   constructor(
-    { state }: PartContext,
+    { state, clock }: PartContext,
     options: IndexOptions,
     index: ReplicaIndex,
     request: KeyReadRequest & { readonly endOffset: number },
   ) {
     this.#state = state;
+    this.#clock = clock;
     this.#options = options;
     this.#index = index;
     this.#request = request;
@@ -35,7 +37,7 @@ export class KeyReader {
   }
 
   async read(): Promise<KeyReadResult> {
-    const { direction, maxRecords, maxBytes, findsDeletion } = this.#request;
+    const { direction, maxRecords, maxBytes, maxReadMs = Infinity, findsDeletion } = this.#request;
     const { endOffset } = this.#readableSpan;
     const span = this.#requestedSpan();
     const isForwards = direction === "forwards";
@@ -44,9 +46,10 @@ export class KeyReader {
     const [newest] = hasNewest ? recent : await this.#find(this.#readableSpan, 1);
     const postings = isForwards ? await this.#oldestFirst(span, recent) : recent;
     const offsets = postings.slice(0, maxRecords + 1).map(offsetOfPosting);
-    const source = { log: this.#state.log, inflate: this.#options.inflate, endOffset };
+    const { inflate } = this.#options;
+    const source = { log: this.#state.log, clock: this.#clock, inflate, endOffset };
     const picker = new RecordPicker(source, offsets.slice(0, maxRecords));
-    const { batches, count } = await picker.pick(maxBytes);
+    const { batches, count } = await picker.pick(maxBytes, maxReadMs);
     const page = { batches, revision: revisionOf(newest), endOffset, nextOffset: offsets[count] };
     if (findsDeletion !== true) return page;
     const oldestOffset = offsets[isForwards ? 0 : count - 1] ?? endOffset;

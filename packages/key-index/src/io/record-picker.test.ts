@@ -28,9 +28,11 @@ class DiskLog {
     return { kind: "batches", batches: [batch], bytes: batch.length, nextOffset, release };
   }
 
-  async pick(offsets: readonly number[], maxBytes = Infinity): Promise<readonly number[]> {
-    const source = { log: this, endOffset: Infinity, inflate: async (batch: Uint8Array) => batch };
-    const { batches } = await new RecordPicker(source, offsets).pick(maxBytes);
+  /** Each batch that is requested takes a millisecond. */
+  async pick(offsets: readonly number[], maxBytes = Infinity, maxMs = Infinity) {
+    const clock = { monotonicMs: () => this.readCount };
+    const source = { log: this, clock, endOffset: Infinity, inflate: async (batch) => batch };
+    const { batches } = await new RecordPicker(source, offsets).pick(maxBytes, maxMs);
     await new Promise(setImmediate);
     expect(this.heldCount).toBe(0);
     return batches.flatMap((batch) => Array.from(decodeBatch(batch), ({ offset }) => offset));
@@ -56,6 +58,13 @@ it("leaves out records whose batches were compacted away", async () => {
   const log = new DiskLog();
   log.compactedBelow = 8;
   expect(await log.pick([1, 5, 9, 14])).toEqual([9, 14]);
+});
+
+it("stops reading when its time is over, but not before the first batch", async () => {
+  const log = new DiskLog();
+  expect(await log.pick(scattered, Infinity, 20)).toEqual(scattered.slice(0, 8));
+  expect(log.readCount).toBe(20);
+  expect(await log.pick(scattered, Infinity, 0)).toEqual([0]);
 });
 
 it("fails for an unreadable batch only when the page needs it", async () => {

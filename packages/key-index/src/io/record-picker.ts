@@ -1,3 +1,4 @@
+import type { Clock } from "@stratalog/base";
 import type { BatchRead } from "@stratalog/log-store";
 import type { PartContext } from "@stratalog/partition";
 import {
@@ -14,6 +15,7 @@ const READ_AHEAD_BATCHES = 12;
 
 interface RecordSource extends Pick<IndexOptions, "inflate"> {
   readonly log: Pick<PartContext["state"]["log"], "readBatches">;
+  readonly clock: Pick<Clock, "monotonicMs">;
   readonly endOffset: number;
 }
 
@@ -32,10 +34,13 @@ export class RecordPicker {
   }
 
   /**
-   * Reads records until they reach `maxBytes`. `count` is the number of offsets that were covered,
-   * including those whose records have been compacted away or deleted.
+   * Reads records until they reach `maxBytes` or `maxMs` have passed, but at least one batch.
+   * `count` is the number of offsets that were covered, including those whose records have been
+   * compacted away or deleted.
    */
-  async pick(maxBytes: number): Promise<{ batches: Uint8Array[]; count: number }> {
+  async pick(maxBytes: number, maxMs: number): Promise<{ batches: Uint8Array[]; count: number }> {
+    const { clock } = this.#source;
+    const deadlineMs = clock.monotonicMs() + maxMs;
     const offsets = this.#offsets;
     const batches: Uint8Array[] = [];
     let count = 0;
@@ -56,6 +61,7 @@ export class RecordPicker {
         }
       }
       read.release?.();
+      if (clock.monotonicMs() >= deadlineMs) break;
     }
     for (const index of this.#ahead.keys()) this.#discard(index);
     return { batches, count };

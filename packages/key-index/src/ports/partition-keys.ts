@@ -36,6 +36,8 @@ export interface KeyReadRequest {
   readonly maxRecords: number;
   /** No further batch is read once the result has this size. */
   readonly maxBytes: number;
+  /** No further batch is read once reading batches has taken this long. Default: no limit. */
+  readonly maxReadMs?: number | undefined;
   /** Asks for `liveOffset`, which costs a search through all of the key's later postings. */
   readonly findsDeletion?: boolean | undefined;
 }

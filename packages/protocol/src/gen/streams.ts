@@ -74,7 +74,10 @@ export interface ReadStreamResponse {
    * newest is a tombstone.
    */
   readonly revision?: number;
-  /** The from_offset of the next call. Absent when the key has no further record. */
+  /**
+   * The from_offset of the next call. Absent when the key has no further record. A response can end
+   * before its limits: with whole_batches, a broker reads for at most half of the call's timeout.
+   */
   readonly nextOffset?: number;
   /** End of the partition as this read saw it. */
   readonly endOffset: number;

@@ -19,6 +19,12 @@ import { APPEND_TIMEOUT_MS } from "./produce-methods.ts";
 const EVENTS = { name: "events", min: 1, max: 10_000 };
 /** The places of this many failed conditions fit into one detail of an error. */
 const STREAMS = { name: "streams", min: 1, max: 250 };
+/**
+ * The share of its timeout that a read of batches spends on the log. The SDK asks for large pages
+ * with a short timeout, so under load it would repeat the same page and never get it. A read of
+ * records has the whole timeout, because a simple client may expect a short history in one page.
+ */
+const BATCH_READ_SHARE = 0.5;
 
 /** The methods of stratalog.v1.StreamService. */
 export function streamMethods({
@@ -37,6 +43,7 @@ export function streamMethods({
         fromOffset: from === undefined ? undefined : offsetFromWire(from, "from_offset"),
         maxRecords: numberFromWire(request.maxRecords, MAX_RECORDS),
         maxBytes: numberFromWire(request.maxBytes, MAX_BYTES),
+        maxReadMs: call.timeoutMs * (request.wholeBatches ? BATCH_READ_SHARE : 1),
         findsDeletion: request.findDeletion,
       } as const;
       const read = await streams.read(asked, call.principal);
