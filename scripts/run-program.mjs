@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import process from "node:process";
+import { setTimeout as sleep } from "node:timers/promises";
 import { endProcessTree, HAS_PROCESS_GROUPS } from "./process-tree.mjs";
 import { root, toolPath } from "./tools.mjs";
 
@@ -21,6 +22,8 @@ export const FORMAT = {
 export const VITEST = toolPath("vitest/vitest.mjs");
 
 const INTERRUPTIONS = ["SIGINT", "SIGTERM", "SIGHUP"];
+/** An interruption can end a program before this process handles the same signal. */
+const OWN_SIGNAL_WAIT_MS = 1_000;
 /** For each running program that an interruption ends, the function that ends it. */
 const interruptible = new Set();
 let isInterrupted = false;
@@ -77,6 +80,9 @@ export function runProgram(args, { capture, timeoutMs, env = {}, stop }) {
       if (!capture) process.stdout.write(output);
       resolve({ code: code ?? -1, isOverdue, output });
     };
-    child.on("close", (code, signal) => void ending.then(() => finish(code, signal)));
+    child.on("close", (code, signal) => {
+      const waits = INTERRUPTIONS.includes(signal) ? [ending, sleep(OWN_SIGNAL_WAIT_MS)] : [ending];
+      void Promise.all(waits).then(() => finish(code, signal));
+    });
   });
 }

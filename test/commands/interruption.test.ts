@@ -1,4 +1,4 @@
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { runsOn } from "@stratalog/base/testing";
 import { expect, it, onTestFinished } from "vitest";
@@ -33,5 +33,16 @@ it.runIf(runsOn("POSIX", "signals")).each(["SIGTERM", "SIGINT"] as const)(
     await expect.poll(isAlive).toBe(false);
     expect(await closed).toEqual([1, null]);
     expect(output).toBe("");
+  },
+);
+
+it.runIf(runsOn("POSIX", "signals"))(
+  "starts no further step when the signal ends a step before it reaches the run",
+  () => {
+    const interrupt = `process.kill(process.pid, "SIGINT")`;
+    const afterStep = `process.once("SIGCHLD", () => setImmediate(() => ${interrupt}));`;
+    const source = afterStep + asStep(`${interrupt}; setTimeout(() => {}, 120_000);`);
+    const { status, stdout } = spawnSync(process.execPath, argsOf(source), { encoding: "utf8" });
+    expect({ status, stdout }).toEqual({ status: 1, stdout: "" });
   },
 );
