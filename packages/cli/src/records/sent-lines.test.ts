@@ -14,7 +14,7 @@ const UNSURE = new CodedError("REQUEST_TIMED_OUT", "no answer");
 function enqueueTo(errors: Readonly<Record<number, CodedError>>): Enqueue {
   return ({ value }, { waiter } = {}) => {
     const error = errors[Number(value)];
-    if (error === undefined) waiter?.onStored(0, 0, 0);
+    if (error === undefined) waiter?.onStored({ partition: 0 }, 0, 0);
     else waiter?.onFailed(error);
   };
 }
@@ -65,7 +65,7 @@ describe("SentLines", () => {
   it("has room for a second line once the first is stored, while the buffer has room", async () => {
     const stored: (() => void)[] = [];
     const enqueue: Enqueue = (_record, { waiter } = {}) => {
-      stored.push(() => waiter?.onStored(0, 0, 0));
+      stored.push(() => waiter?.onStored({ partition: 0 }, 0, 0));
     };
     const producer = { bufferedBytes: 0, enqueue };
     const lines = new SentLines(producer);

@@ -104,7 +104,7 @@ export class SentLines {
 
   // One function for all lines, of which there may be millions.
   readonly #onStored = (
-    partition: number,
+    { partition }: { readonly partition: number },
     offset: number,
     _tag: number,
     isDuplicate = false,

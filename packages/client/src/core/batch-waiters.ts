@@ -1,4 +1,11 @@
 import type { CodedError } from "@stratalog/base";
+import type { Origin } from "./origin.ts";
+
+/** Where the records of one batch were stored. */
+export interface StoredIn {
+  readonly partition: number;
+  readonly origin: Origin | undefined;
+}
 
 /** Gets the outcome of each record that it was added with. */
 export interface RecordWaiter {
@@ -7,7 +14,7 @@ export interface RecordWaiter {
   /** It stands for several records, some of which have no waiter. */
   readonly isPartial?: boolean;
   /** `isDuplicate`: the record's message id was known, and the place is that of the first. */
-  onStored(partition: number, offset: number, tag: number, isDuplicate?: boolean): void;
+  onStored(where: StoredIn, offset: number, tag: number, isDuplicate?: boolean): void;
   onFailed(error: CodedError, tag: number): void;
 }
 
@@ -52,12 +59,12 @@ export class BatchWaiters {
   }
 
   /** Gives each waiter the place of its record. */
-  reportStored(partition: number, baseOffset: number): void {
+  reportStored(where: StoredIn, baseOffset: number): void {
     const tags = this.#tags;
     let at = 0;
     for (const { waiter, end } of this.#runs) {
       if (waiter === undefined) at = end;
-      else for (; at < end; at++) waiter.onStored(partition, baseOffset + at, tags[at] as number);
+      else for (; at < end; at++) waiter.onStored(where, baseOffset + at, tags[at] as number);
     }
   }
 

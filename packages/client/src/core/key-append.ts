@@ -1,6 +1,6 @@
 import type { CodedError } from "@stratalog/base";
 import { murmur2, type RecordInput } from "@stratalog/record-batch";
-import type { RecordWaiter } from "./batch-waiters.ts";
+import type { RecordWaiter, StoredIn } from "./batch-waiters.ts";
 import { duplicateAt, type SendResult, StoredPlace } from "./send-result.ts";
 
 /** The revision that a key must have before an append. */
@@ -72,11 +72,16 @@ export class KeyAppend implements RecordWaiter {
     }
   }
 
-  onStored(partition: number, offset: number, _tag: number, isDuplicate = false): void {
+  onStored(
+    { partition, origin }: StoredIn,
+    offset: number,
+    _tag: number,
+    isDuplicate = false,
+  ): void {
     const { topic } = this.options;
     const result = isDuplicate
-      ? duplicateAt(topic, partition, offset)
-      : new StoredPlace(topic, partition, offset);
+      ? duplicateAt(topic, partition, offset, origin)
+      : new StoredPlace(topic, partition, offset, origin);
     if (this.#results.push(result) < this.recordCount) return;
     this.onEnd?.();
     this.#outcome.resolve(this.#results);

@@ -67,9 +67,9 @@ function asOneAppend(all: readonly WaitingRecord[], known: KnownIds): SortedReco
 function withRepeats(first: WaitingRecord, repeats: readonly WaitingRecord[]): WaitingRecord {
   if (repeats.length === 0) return first;
   const waiter: RecordWaiter = {
-    onStored: (partition, offset, _tag, isDuplicate) => {
-      first.waiter?.onStored(partition, offset, first.tag, isDuplicate);
-      for (const one of repeats) one.waiter?.onStored(partition, offset, one.tag, true);
+    onStored: (where, offset, _tag, isDuplicate) => {
+      first.waiter?.onStored(where, offset, first.tag, isDuplicate);
+      for (const one of repeats) one.waiter?.onStored(where, offset, one.tag, true);
     },
     onFailed: (error) => {
       for (const one of [first, ...repeats]) one.waiter?.onFailed(error, one.tag);

@@ -1,5 +1,6 @@
 import { CodedError, type ErrorCode, isErrorCode } from "@stratalog/base";
 import type { GetMetadataResponse, TopicMetadata } from "@stratalog/protocol";
+import { type Origin, originOf } from "./origin.ts";
 
 /** The leader of a partition, as far as the client knows. */
 export interface KnownLeader {
@@ -11,6 +12,7 @@ export interface KnownLeader {
 export interface KnownTopic {
   readonly name: string;
   readonly topicId: string;
+  readonly origin: Origin;
   /** By partition number; undefined while the partition has no known leader. */
   readonly leaders: (KnownLeader | undefined)[];
   /**
@@ -74,6 +76,8 @@ export class MetadataCache {
   #racks: readonly string[] = [];
   #hasFollowerReads = false;
   clusterId: string | undefined;
+  /** The highest that a broker has reported. Brokers before 0.6.0 report none, which leaves 0. */
+  featureLevel = 0;
   /** From the last answer, even a stale one. */
   controllerId: number | undefined;
 
@@ -91,6 +95,7 @@ export class MetadataCache {
       this.clusterId = response.clusterId;
     }
     this.controllerId = response.controllerId;
+    if (response.featureLevel > this.featureLevel) this.featureLevel = response.featureLevel;
     // An answer from a broker with older metadata may add brokers and topics, but replaces none.
     const isStale = response.version < this.#version;
     if (!isStale) {
@@ -224,6 +229,7 @@ export class MetadataCache {
     this.#topics.set(topic.name, {
       name: topic.name,
       topicId: topic.topicId,
+      origin: originOf(this.clusterId ?? "", topic.topicId),
       leaders,
       lost,
       keyIndex: KEY_INDEX[topic.keyIndex] ?? "off",

@@ -7,6 +7,7 @@ import {
 } from "@stratalog/record-batch";
 import type { BatchWaiters } from "./batch-waiters.ts";
 import type { KeyAppend, ExpectedKey } from "./key-append.ts";
+import type { Origin } from "./origin.ts";
 
 /** State of a batch: being compressed, ready to send, in flight, or waiting for a retry. */
 type ProducePhase = "preparing" | "ready" | "sent" | "failed";
@@ -51,6 +52,8 @@ export interface ProduceBatch {
   /** How often the batch was sent; `sentMs` is the time of the last send. */
   attempts: number;
   sentMs: number;
+  /** The topic that the last send named. A broker stores the batch in no other. */
+  origin?: Origin | undefined;
   lastError: CodedError | undefined;
 }
 

@@ -145,7 +145,7 @@ class World {
     const { batch } = sent;
     if (typeof error === "number") {
       this.#queue.lane.onStored(batch);
-      batch.waiters.reportStored(0, error);
+      batch.waiters.reportStored({ partition: 0 }, error);
       return;
     }
     const verdict = this.#queue.lane.onRefused(batch, error);

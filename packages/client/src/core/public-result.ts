@@ -1,4 +1,5 @@
 import { showAs } from "./inspect.ts";
+import type { Origin } from "./origin.ts";
 
 /** A result that `JSON.stringify` accepts: it writes bigints, which JSON lacks, as text. */
 export class PublicResult {
@@ -21,4 +22,32 @@ export class PublicResult {
 /** The same fields as a `PublicResult`. */
 export function publicResult<Fields extends object>(fields: Fields): Fields {
   return Object.assign(new PublicResult(), fields);
+}
+
+/** A result with an offset. Its origin is no field, so comparing or copying it does not see that. */
+export class ResultWithOrigin extends PublicResult {
+  readonly #origin: Origin | undefined;
+
+  constructor(origin: Origin | undefined) {
+    super();
+    this.#origin = origin;
+  }
+
+  get origin(): Origin | undefined {
+    // A proxy or a deep clone of a result has this prototype, but no private field.
+    return #origin in this ? this.#origin : undefined;
+  }
+
+  /** @internal JSON has the origin, so that another process can check it. */
+  override toJSON(): object {
+    return { ...super.toJSON(), origin: this.origin };
+  }
+}
+
+/** Like `publicResult`, for fields that include a partition and an offset. */
+export function withOrigin<Fields extends object>(
+  fields: Fields,
+  origin: Origin | undefined,
+): Fields {
+  return Object.assign(new ResultWithOrigin(origin), fields);
 }

@@ -1,5 +1,6 @@
+import type { Origin } from "./origin.ts";
 import { toPublicOffset } from "./public-offset.ts";
-import { PublicResult } from "./public-result.ts";
+import { ResultWithOrigin } from "./public-result.ts";
 
 /** Where a record was stored. */
 export interface SendResult {
@@ -14,16 +15,18 @@ export interface SendResult {
    * partition and offset are those of the original.
    */
   readonly duplicate?: boolean;
+  /** The ids of the cluster and the topic that the offset belongs to. JSON keeps it; `...` does not. */
+  readonly origin?: string | undefined;
 }
 
 /** The result of one record. A class, because its constructor is the cheapest way to make one. */
-export class StoredPlace extends PublicResult implements SendResult {
+export class StoredPlace extends ResultWithOrigin implements SendResult {
   readonly topic: string;
   readonly partition: number;
   readonly offset: bigint;
 
-  constructor(topic: string, partition: number, offset: number) {
-    super();
+  constructor(topic: string, partition: number, offset: number, origin: Origin | undefined) {
+    super(origin);
     this.topic = topic;
     this.partition = partition;
     this.offset = toPublicOffset(offset);
@@ -38,20 +41,33 @@ export class StoredPlace extends PublicResult implements SendResult {
   get address(): string {
     return `${this.partition}/${this.offset}`;
   }
+
+  override toJSON(): object {
+    return { ...super.toJSON(), address: this.address };
+  }
 }
 
 /** The result of a record whose message id was known. */
-export function duplicateAt(topic: string, partition: number, offset: number): SendResult {
+export function duplicateAt(
+  topic: string,
+  partition: number,
+  offset: number,
+  origin: Origin | undefined,
+): SendResult {
   const field = { value: true, enumerable: true, writable: true, configurable: true };
-  return Object.defineProperty(new StoredPlace(topic, partition, offset), "duplicate", field);
+  return Object.defineProperty(
+    new StoredPlace(topic, partition, offset, origin),
+    "duplicate",
+    field,
+  );
 }
 
 /** The place is in getters, so that comparing or copying a result still sees only its fields. */
-class PlacedResult extends PublicResult {
+class PlacedResult extends ResultWithOrigin {
   readonly #place: SendResult;
 
   constructor(place: SendResult) {
-    super();
+    super(place.origin);
     this.#place = place;
   }
 
@@ -70,11 +86,12 @@ class PlacedResult extends PublicResult {
   /** JSON has the place, so that another process can wait for the write. */
   override toJSON(): object {
     const { topic, partition, offset } = this.#place;
-    return { ...super.toJSON(), topic, partition, offset: offset.toString() };
+    const address = `${partition}/${offset}`;
+    return { ...super.toJSON(), topic, partition, offset: offset.toString(), address };
   }
 }
 
-/** The result of a write to a stream, with the place of its last record. */
+/** The result of a write to a stream, with the place and the origin of its last record. */
 export function withPlace<Fields extends object>(
   fields: Fields,
   place: SendResult,

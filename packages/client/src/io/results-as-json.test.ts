@@ -27,6 +27,22 @@ test("whatever has an offset goes into JSON, as text", async () => {
   await orders.stop();
 });
 
+test("a stored record has its origin and address in JSON, and keeps its three fields", async () => {
+  const orders = await FakeOrders.start();
+  const producer = orders.log.producer();
+  const record = { partition: 0, value: "a" };
+  const sent = await producer.send({ topic: "orders", ...record });
+  const batch = await producer.sendBatch({ topic: "orders", records: [record] });
+  const origin = `fake/${orders.cluster.topicIds.get("orders")}`;
+  expect(JSON.parse(JSON.stringify([sent, ...batch]))).toEqual([
+    { topic: "orders", partition: 0, offset: "0", address: "0/0", origin },
+    { topic: "orders", partition: 0, offset: "1", address: "0/1", origin },
+  ]);
+  expect(Object.keys(sent)).toEqual(["topic", "partition", "offset"]);
+  expect(JSON.stringify(new Proxy(sent, {}))).toContain('"offset":"0"');
+  await orders.stop();
+});
+
 test("console.log shows what a record holds, as text where it is text", async () => {
   const show = (value: unknown): string => inspect(value, { breakLength: 1_000, compact: 9 });
   const orders = await FakeOrders.start();

@@ -47,6 +47,8 @@ export interface GetMetadataResponse {
   readonly version: number;
   /** True when the cluster's feature level lets ConsumePartition.rack take effect. Since 0.5.0. */
   readonly hasFollowerReads: boolean;
+  /** The cluster's feature level; 0 from a broker before 0.6.0. */
+  readonly featureLevel: number;
 }
 
 /** One broker, at the address of the listener that the client came through. */

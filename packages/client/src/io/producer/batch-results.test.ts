@@ -5,9 +5,9 @@ import { BatchResults } from "./batch-results.ts";
 describe("BatchResults", () => {
   it("gives the places in the order of the records, whatever order they come in", async () => {
     const results = new BatchResults("orders", 3);
-    results.onStored(1, 70, 2);
-    results.onStored(0, 5, 0);
-    results.onStored(0, 6, 1);
+    results.onStored({ partition: 1 }, 70, 2);
+    results.onStored({ partition: 0 }, 5, 0);
+    results.onStored({ partition: 0 }, 6, 1);
     expect(await results.settled).toEqual([
       { topic: "orders", partition: 0, offset: 5n },
       { topic: "orders", partition: 0, offset: 6n },
@@ -28,7 +28,7 @@ describe("BatchResults", () => {
     results.onFailed(new CodedError("THROTTLED", "busy"), 1);
     await Promise.resolve();
     expect(isSettled).toBe(false);
-    results.onStored(0, 1, 2);
+    results.onStored({ partition: 0 }, 1, 2);
     // One of the records is stored: the call had an effect.
     const failure = { code: "STORAGE_FULL", outcomeUnknown: true };
     await expect(results.settled).rejects.toMatchObject(failure);

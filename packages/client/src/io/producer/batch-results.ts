@@ -1,5 +1,6 @@
 import { CodedError, type Deferred, deferred } from "@stratalog/base";
-import type { RecordWaiter } from "../../core/batch-waiters.ts";
+import type { RecordWaiter, StoredIn } from "../../core/batch-waiters.ts";
+import type { Origin } from "../../core/origin.ts";
 import { PartialBatchError, type SendOutcome } from "../../core/partial-batch-error.ts";
 import { duplicateAt, type SendResult, StoredPlace } from "../../core/send-result.ts";
 import type { AbortableWait } from "./abortable-wait.ts";
@@ -19,6 +20,9 @@ export class BatchResults implements RecordWaiter {
   readonly #done: Deferred<readonly SendResult[]> = deferred();
   /** The indexes of the records whose message ids were known. */
   readonly #duplicates: number[] = [];
+  #origin: Origin | undefined;
+  /** By index, for the records that were stored after the topic had been recreated. */
+  #laterOrigins: Map<number, Origin | undefined> | undefined;
   #restCount: number;
   #failure: CodedError | undefined;
   /** The error of each record that has failed, by its index. */
@@ -47,8 +51,15 @@ export class BatchResults implements RecordWaiter {
     }
   }
 
-  onStored(partition: number, offset: number, tag: number, isDuplicate?: boolean): void {
+  onStored(
+    { partition, origin }: StoredIn,
+    offset: number,
+    tag: number,
+    isDuplicate?: boolean,
+  ): void {
     if (isDuplicate === true) this.#duplicates.push(tag);
+    this.#origin ??= origin;
+    if (origin !== this.#origin) (this.#laterOrigins ??= new Map()).set(tag, origin);
     this.#places[2 * tag] = partition;
     this.#places[2 * tag + 1] = offset;
     if (--this.#restCount === 0) this.#settle();
@@ -100,8 +111,9 @@ export class BatchResults implements RecordWaiter {
   #resultAt(at: number, isDuplicate: boolean): SendResult {
     const partition = (this.#places[2 * at] as number) | 0;
     const offset = this.#places[2 * at + 1] as number;
+    const origin = this.#laterOrigins?.get(at) ?? this.#origin;
     return isDuplicate
-      ? duplicateAt(this.#topic, partition, offset)
-      : new StoredPlace(this.#topic, partition, offset);
+      ? duplicateAt(this.#topic, partition, offset, origin)
+      : new StoredPlace(this.#topic, partition, offset, origin);
   }
 }

@@ -12,11 +12,11 @@ test("each send gets its own outcome, in whatever order the outcomes come", asyn
   };
   const promises = [sends.promise(), forwarded(), sends.promise(), forwarded(), sends.promise()];
   const [full, large] = [new CodedError("STORAGE_FULL", ""), new CodedError("CLOSED", "")];
-  sends.onStored(3, 7, 4, true);
+  sends.onStored({ partition: 3 }, 7, 4, true);
   sends.onFailed(large, 2);
-  sends.onStored(3, 41, 3);
+  sends.onStored({ partition: 3 }, 41, 3);
   sends.onFailed(full, 1);
-  sends.onStored(3, 40, 0);
+  sends.onStored({ partition: 3 }, 40, 0);
   const place = { topic: "orders", partition: 3 };
   expect(await Promise.all(promises.map((one) => one.catch((error: unknown) => error)))).toEqual([
     { ...place, offset: 40n },

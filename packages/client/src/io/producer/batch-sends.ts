@@ -1,5 +1,6 @@
 import { type CodedError, deferred, type Deferred, isError } from "@stratalog/base";
-import type { RecordWaiter } from "../../core/batch-waiters.ts";
+import type { RecordWaiter, StoredIn } from "../../core/batch-waiters.ts";
+import type { Origin } from "../../core/origin.ts";
 import { duplicateAt, type SendResult, StoredPlace } from "../../core/send-result.ts";
 
 /**
@@ -15,8 +16,9 @@ export class BatchSends implements RecordWaiter {
   readonly #topic: string;
   readonly #settled = deferred<void>();
   #partition = 0;
+  #origin: Origin | undefined;
   #offsets: Float64Array | undefined;
-  /** Failures and duplicates, by tag. */
+  /** Failures, duplicates, and records of another origin than the first, by tag. */
   #others: Map<number, CodedError | SendResult> | undefined;
   #settledCount = 0;
   #answeredCount = 0;
@@ -43,9 +45,16 @@ export class BatchSends implements RecordWaiter {
     });
   }
 
-  onStored(partition: number, offset: number, tag: number, isDuplicate?: boolean): void {
-    if (isDuplicate === true) this.#note(tag, duplicateAt(this.#topic, partition, offset));
-    else (this.#offsets ??= new Float64Array(this.tag))[tag] = offset;
+  onStored(
+    { partition, origin }: StoredIn,
+    offset: number,
+    tag: number,
+    isDuplicate?: boolean,
+  ): void {
+    this.#origin ??= origin;
+    if (isDuplicate === true) this.#note(tag, duplicateAt(this.#topic, partition, offset, origin));
+    else if (origin === this.#origin) (this.#offsets ??= new Float64Array(this.tag))[tag] = offset;
+    else this.#note(tag, new StoredPlace(this.#topic, partition, offset, origin));
     this.#partition = partition;
     if (++this.#settledCount === this.tag) this.#settled.resolve();
   }
@@ -63,6 +72,7 @@ export class BatchSends implements RecordWaiter {
     const tag = this.#answeredCount++;
     const other = this.#others?.get(tag);
     if (isError(other)) throw other;
-    return other ?? new StoredPlace(this.#topic, this.#partition, this.#offsets?.[tag] as number);
+    const offset = this.#offsets?.[tag] as number;
+    return other ?? new StoredPlace(this.#topic, this.#partition, offset, this.#origin);
   };
 }

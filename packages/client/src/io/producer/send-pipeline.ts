@@ -136,7 +136,7 @@ export class SendPipeline {
     this.#memory.giveBack(batch.bufferedBytes);
     // The buffer of a retried batch is not reused: an earlier send may still be reading it.
     if (batch.attempts === 1) this.#settings.buffers.giveBack(batch.bytes);
-    batch.waiters.reportStored(queue.partition, baseOffset);
+    batch.waiters.reportStored({ partition: queue.partition, origin: batch.origin }, baseOffset);
     this.#onSettled(batch);
   }
 
@@ -146,8 +146,9 @@ export class SendPipeline {
   }
 
   #onCut(queue: PartitionQueue, batch: ProduceBatch, cut: Cut): void {
+    const where = { partition: queue.partition, origin: batch.origin };
     for (const { waiter, offset, tag } of cut.duplicates)
-      waiter?.onStored(queue.partition, offset, tag, true);
+      waiter?.onStored(where, offset, tag, true);
     for (const { append, error } of cut.failures) {
       // The rest of the batch carries its attempts on, and they are counted once.
       const attempts = append.recordCount === batch.recordCount ? batch.attempts : 1;

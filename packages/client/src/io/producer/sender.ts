@@ -240,14 +240,15 @@ export class Sender {
     const { queue, batch } = sent;
     const { identity } = queue.lane;
     if (identity !== undefined) stampBatch(batch, identity);
-    const { topic, partition } = queue;
+    const known = this.#cluster.cache.topic(queue.topic);
+    batch.origin = known?.origin;
     stream.push(sent, {
-      topic,
-      partition,
+      topic: queue.topic,
+      partition: queue.partition,
       acks: acksToWire(this.#settings.acks),
       checkMessageIds: batch.hasIds || undefined,
       timeoutMs: this.#stalled.timeoutMsOf(sent),
-      topicId: this.#cluster.cache.topic(topic)?.topicId,
+      topicId: known?.topicId,
     });
   }
 

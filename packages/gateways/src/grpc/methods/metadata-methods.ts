@@ -39,6 +39,7 @@ export function metadataMethods(
         ...view,
         brokerId: services.brokerId,
         hasFollowerReads: services.metadata.image.featureLevel >= LEVEL.followerReads,
+        featureLevel: services.metadata.image.featureLevel,
         brokers: brokers.map((broker) => brokerToWire(broker, listener)),
         topics: topics.map((answer) => topicToWire(answer, services)),
       };
