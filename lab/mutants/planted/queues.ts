@@ -278,6 +278,12 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
     replace: "[...this.#reports.unanswered()]",
   },
   {
+    id: "a closing worker gives back a running job that has only one attempt",
+    path: "packages/client/src/io/queue/interruptions.ts",
+    find: "this.#queue.attempts) !== 1",
+    replace: "this.#queue.attempts) !== 0",
+  },
+  {
     id: "a paused worker goes on taking jobs",
     path: "packages/client/src/io/queue/worker.ts",
     find: "this.#slots.supply.setPaused(true);",

@@ -283,6 +283,29 @@ describe.runIf(runsOn("POSIX", "signals"))("strata queue work", () => {
     expect(await queue.peek()).toMatchObject([fresh, fresh, fresh]);
   });
 
+  it("lets no job with a single attempt start again after Ctrl-C", async () => {
+    const queue = await queueOf("once", ["x"], { attempts: 1 });
+    await queue.addBatch([1, 2].map((attempts) => ({ value: "y", attempts })));
+    const work = start("queue work once --concurrency 3 --drain 0", "echo on; exec sleep 600");
+    await expect.poll(() => work.result.out).toBe("on\n".repeat(3));
+    work.interrupt.abort();
+    expect((await work.finished).err).toContain("2 dead");
+    const dead = { state: "dead", error: { code: "CLOSED" } };
+    expect(await queue.peek()).toMatchObject([dead, dead, { state: "waiting", failedCount: 0 }]);
+  });
+
+  it("keeps the only attempt of a job that arrives after Ctrl-C", async () => {
+    const queue = await queueOf("late", ["x"], { attempts: 1 });
+    const work = start("queue work late --concurrency 2 --drain 10m", "echo $$; exec sleep 600");
+    await expect.poll(() => work.result.out).toMatch(/^\d+\n$/);
+    work.interrupt.abort();
+    const job = await queue.add({ value: "y" });
+    await queue.get(job);
+    process.kill(Number(work.result.out));
+    await work.finished;
+    expect(await queue.get(job)).toMatchObject({ state: "waiting", failedCount: 0 });
+  });
+
   it("stores a command's output as the result, which result and history print", async () => {
     const scripts = ["echo [1,2]", "true", "head -c 3000000 /dev/zero", "echo half; exit 65"];
     const queue = await queueOf("sums", scripts, { keepResultsMs: 3_600_000 });

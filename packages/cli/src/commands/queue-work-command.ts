@@ -45,7 +45,8 @@ Print JSON if programs read the results, because the SDK expects that by default
 
 When --timeout expires, your command and its child processes receive SIGTERM, and SIGKILL 5 seconds
 later. The same happens when --drain expires after Ctrl-C, but those jobs return to the queue
-without using up an attempt. It also happens when a job is cancelled with --abort.`;
+without using up an attempt, or become dead if they have only one. It also happens when a job is
+cancelled with --abort.`;
 
 /** Adds `strata queue work`. */
 export function addQueueWork(queue: Command, context: CliContext): void {

@@ -27,7 +27,8 @@ export interface AttemptPlan {
   /** The command's standard output is the job's result. */
   readonly hasResult: boolean;
   readonly output: Output;
-  /** Asks running commands to end, and gives their jobs back. */
+  readonly hasSingleAttempt: (job: Job) => Promise<boolean>;
+  /** Asks running commands to end, and gives back their jobs that may start again. */
   readonly stop: AbortSignal;
   /** Kills them. */
   readonly force: AbortSignal;
@@ -38,6 +39,11 @@ type Verdict =
   | { readonly action: "done"; readonly result: Uint8Array | undefined }
   | { readonly action: "release" | "abort" }
   | { readonly action: "retry" | "fail"; readonly error: JobError };
+
+const INTERRUPTED: Verdict = {
+  action: "fail",
+  error: { code: "CLOSED", message: "the worker was stopped while the command ran" },
+};
 
 /** How an attempt has ended. "lost": the queue has not taken the worker's verdict. */
 export type AttemptEnd = Verdict["action"] | "lost";
@@ -56,6 +62,7 @@ export async function attemptJob(job: Job, plan: AttemptPlan): Promise<AttemptEn
     throw cannotRun(plan.command[0] ?? "", cause);
   }
   const took = formatDuration(machineClock.monotonicMs() - startMs);
+  if (verdict.action === "release" && (await plan.hasSingleAttempt(job))) verdict = INTERRUPTED;
   const refusal = await settle(job, verdict);
   const text =
     refusal === undefined

@@ -1,7 +1,7 @@
 import { setMaxListeners } from "node:events";
 import { hostname } from "node:os";
 import { type Deferred, deferred, machineTimers } from "@stratalog/base";
-import type { Queue } from "@stratalog/client";
+import type { Queue, QueueSummary } from "@stratalog/client";
 import type { CliContext } from "../commands/cli-context.ts";
 import { useClient } from "../commands/client-command.ts";
 import type { QueueWorkOptions } from "../commands/queue-work-command.ts";
@@ -10,6 +10,7 @@ import { EXIT } from "../output/exit-codes.ts";
 import { formatCount } from "../output/figures.ts";
 import { type AttemptEnd, type AttemptPlan, attemptJob } from "./job-attempt.ts";
 import { COMMAND_RESULT, requireKeptResults } from "./kept-results.ts";
+import { singleAttempts } from "./single-attempts.ts";
 
 /** What `strata queue work` was asked. */
 interface WorkCommandLine {
@@ -37,7 +38,7 @@ export async function runQueueWork(request: WorkCommandLine, context: CliContext
     const settings = await queue.settings({ signal });
     if (options.result === true) requireKeptResults(settings);
     output.note(`Waiting for jobs of ${name}${settings.isPaused ? ", which is paused" : ""}.`);
-    const worker = new CommandWorker(queue, request, context);
+    const worker = new CommandWorker(queue, settings, request, context);
     await worker.run();
     output.note(worker.summary());
   });
@@ -61,14 +62,29 @@ class CommandWorker {
   #ending: Promise<void> | undefined;
   #failure: { readonly error: unknown } | undefined;
 
-  constructor(queue: Queue, { name, command, options }: WorkCommandLine, context: CliContext) {
+  constructor(
+    queue: Queue,
+    settings: QueueSummary,
+    { name, command, options }: WorkCommandLine,
+    context: CliContext,
+  ) {
     const { output, signal, force } = context;
     const stop = this.#stop.signal;
     this.#queue = queue;
     this.#options = options;
     this.#signal = signal;
     const { timeout: timeoutMs, result: hasResult = false } = options;
-    this.#plan = { queue: name, command, timeoutMs, hasResult, output, stop, force };
+    const hasSingleAttempt = singleAttempts(queue, settings);
+    this.#plan = {
+      queue: name,
+      command,
+      timeoutMs,
+      hasResult,
+      hasSingleAttempt,
+      output,
+      stop,
+      force,
+    };
     // Each running command listens to both.
     setMaxListeners(0, stop, force);
   }
@@ -98,8 +114,11 @@ class CommandWorker {
       if (this.#ending === undefined) {
         this.#start(attemptJob(job, this.#plan));
         await this.#untilRunning(this.#startedCount === max ? 0 : concurrency - 1);
+      } else {
+        // Closing the queue would count this job as started. The SDK logs a refusal.
+        job.release().catch(() => {});
       }
-      // Leaving the loop ends the renewal of locks. Closing the queue gives back what is left.
+      // Leaving the loop ends the renewal of locks, so the commands have to end first.
       if (this.#ending !== undefined || this.#startedCount === max) return await this.#end(0);
     }
   }

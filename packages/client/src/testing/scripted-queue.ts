@@ -41,6 +41,7 @@ export class ScriptedQueue {
   keepsResults = false;
   /** The jobs that a peek finds. */
   peeked: readonly object[] = [];
+  queueAttempts = 5;
   featureLevel = 3;
   roundTripMs = 1;
   #leader = { leaderId: 1, leaderEpoch: 1 };
@@ -117,7 +118,7 @@ export class ScriptedQueue {
         if (method === "peekJobs") return decoded("PeekJobsResponse", { jobs: this.peeked });
         return decoded("DescribeQueueResponse", {
           featureLevel: this.featureLevel,
-          queue: { name: "mail", topic: "mail", attempts: 5, lockMs: 30_000 },
+          queue: { name: "mail", topic: "mail", attempts: this.queueAttempts, lockMs: 30_000 },
         });
       },
       open: (_service: string, _method: string, listener: StreamListener<WorkResponse>) => {

@@ -12,6 +12,7 @@ import type { Scope } from "../scope.ts";
 import { Tracer } from "../tracing/tracer.ts";
 import { ErrorReports } from "./error-reports.ts";
 import type { HeldJob } from "./held-job.ts";
+import { Interruptions } from "./interruptions.ts";
 import type { Job } from "./job.ts";
 import { JobSupply, type SupplyOptions } from "./job-supply.ts";
 import type { JobTaker } from "./job-taker.ts";
@@ -38,6 +39,7 @@ export class HandlerSlots implements JobTaker {
   readonly supply: JobSupply;
   readonly suspects: SuspectLine;
   readonly errors: ErrorReports | undefined;
+  readonly interruptions: Interruptions;
   readonly #queue: string;
   readonly #environment: ClientEnvironment;
   readonly #scope: Scope;
@@ -72,6 +74,7 @@ export class HandlerSlots implements JobTaker {
     this.errors =
       options.onError &&
       new ErrorReports(supply.cluster, supply.queue, isolateCalls(options.onError));
+    this.interruptions = new Interruptions(supply.cluster, supply.queue);
     this.supply = new JobSupply(supply, this);
     void this.supply.ended.then(() => {
       for (const job of this.#running.keys()) this.#free(job);
@@ -212,7 +215,7 @@ export class HandlerSlots implements JobTaker {
 
   #fail(job: HeldJob, error: unknown, startMs: number): void {
     const { abortReason, isSettled } = job;
-    const outcome = job.isCancelled ? JOB_RELEASED : this.#failureOf(error);
+    const outcome = job.isCancelled ? JOB_RELEASED : this.#failureOf(job, error);
     this.#finish(job, outcome, startMs);
     // A handler that only passes on why its signal aborted has nothing to add to that warning.
     const isAborted = abortReason !== undefined && errorChain(error).includes(abortReason);
@@ -222,10 +225,11 @@ export class HandlerSlots implements JobTaker {
     this.supply.failures.note(job, what, error);
   }
 
-  #failureOf(error: unknown): Outcome {
+  #failureOf(job: HeldJob, error: unknown): Outcome {
     const code = error instanceof CodedError ? error.code : undefined;
     // A client that closes takes its producers from the handlers that are finishing.
-    if (code === "CLOSED" && !this.supply.isRunning) return JOB_RELEASED;
+    if (code === "CLOSED" && !this.supply.isRunning)
+      return this.interruptions.outcomeOf(job, error);
     const mayPass =
       isRetriable(error) || isWrongDelay(error) || (code !== undefined && PASSING.includes(code));
     return { action: mayPass ? "retry" : "fail", failure: jobErrorOf(error), error };

@@ -4,6 +4,7 @@ import { jobErrorOf } from "../../core/queue/job-error.ts";
 import { JOB_RELEASED } from "../../core/queue/settlement.ts";
 import type { Cluster } from "../cluster.ts";
 import type { HeldJob } from "./held-job.ts";
+import { Interruptions } from "./interruptions.ts";
 import type { Job } from "./job.ts";
 import { JobSupply, type SupplyOptions } from "./job-supply.ts";
 import type { JobTaker } from "./job-taker.ts";
@@ -23,6 +24,7 @@ const CANCELLED_MS_MAX = 30_000;
 export class JobLoop implements JobTaker {
   readonly supply: JobSupply;
   readonly #cluster: Cluster;
+  readonly #interruptions: Interruptions;
   readonly #queue: string;
   readonly #timeoutMs: number | undefined;
   /** Resolves when the application has left its loop. */
@@ -39,6 +41,7 @@ export class JobLoop implements JobTaker {
     this.#cluster = options.cluster;
     this.#queue = options.queue.name;
     this.#timeoutMs = timeoutMs;
+    this.#interruptions = new Interruptions(options.cluster, options.queue);
     this.supply = new JobSupply(options, this);
     void this.supply.ended.then((error) => {
       if (!this.#isOver) this.#failure = error;
@@ -131,12 +134,13 @@ export class JobLoop implements JobTaker {
     await this.#cluster.scope.waitFor(finished, drainShareOf(timeoutMs));
   }
 
-  /** Ends the loop, and gives back the jobs that have not been settled. */
-  close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
+  /** Ends the loop, and interrupts the jobs that have not been settled. */
+  async close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     this.#stop();
-    this.#warnOfUnsettledJobs();
-    const reason = new CodedError("CLOSED", "the queue was closed");
-    return this.supply.close(reason, options.timeoutMs ?? CLOSE_TIMEOUT_MS);
+    const leftMs = this.#cluster.timeLeft(options.timeoutMs ?? CLOSE_TIMEOUT_MS);
+    await this.#interruptions.prepare(this.supply.locks.jobs(), leftMs());
+    this.#interruptUnsettledJobs();
+    await this.supply.close(Math.max(0, leftMs()));
   }
 
   /** Resolves when every job of the loop is settled or has lost its lock. */
@@ -146,13 +150,16 @@ export class JobLoop implements JobTaker {
     }
   }
 
-  #warnOfUnsettledJobs(): void {
-    const count = this.#given.filter(({ isSettled }) => !isSettled).length;
+  #interruptUnsettledJobs(): void {
+    const jobs = this.supply.locks.jobs();
+    const count = jobs.length;
     if (count === 0) return;
+    const reason = new CodedError("CLOSED", "the queue was closed");
+    const consequence = this.#interruptions.interrupt(jobs, reason);
     this.#cluster.environment.logger.warn(
       { queue: this.#queue, count },
       `a loop over queue ${this.#queue} closes, and gives back its unsettled jobs (${count}), ` +
-        "so they will run again. To let the loop finish first, close the client with a timeoutMs",
+        `so ${consequence}. To let the loop finish first, close the client with a timeoutMs`,
     );
   }
 

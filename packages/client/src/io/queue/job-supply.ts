@@ -208,12 +208,11 @@ export class JobSupply implements Settler {
     for (const link of this.#links.all) link.stopRenewing();
   }
 
-  /** Gives back all jobs, and waits up to `timeoutMs` for the brokers to answer. */
-  async close(reason: CodedError, timeoutMs: number): Promise<void> {
+  /** Waits up to `timeoutMs` for the brokers to answer. Started jobs must have been settled. */
+  async close(timeoutMs: number): Promise<void> {
     const { cluster, queue } = this.#options;
     this.stop();
     if (this.#state === "stopped") this.#state = "closing";
-    for (const job of this.locks.jobs()) job.takeAway(JOB_RELEASED, reason);
     this.flushSoon();
     await cluster.scope.waitFor(this.ended, timeoutMs);
     const count = this.#reports.outcomeCount - this.#progress.unansweredCount;

@@ -92,8 +92,8 @@ export interface WorkOptions<
   readonly concurrency?: number | undefined;
   /**
    * How long running handlers get to finish when the worker closes, in milliseconds. After that,
-   * their signals abort and their jobs return to the queue. Default: what the `timeoutMs` of
-   * `close` allows, or 1,000 without one.
+   * their signals abort and their jobs return to the queue, or become dead with `attempts: 1`.
+   * Default: what the `timeoutMs` of `close` allows, or 1,000 without one.
    */
   readonly drainTimeoutMs?: number | undefined;
 }

@@ -1,6 +1,6 @@
 // What workers and loops over a queue may still do while their client closes.
-import { sleep } from "@stratalog/base";
-import { expect, it } from "vitest";
+import { CodedError, sleep } from "@stratalog/base";
+import { describe, expect, it } from "vitest";
 import { ScriptedQueue } from "../../testing/scripted-queue.ts";
 import type { Job } from "./job.ts";
 
@@ -52,4 +52,65 @@ it("a client keeps its timeout when a worker is already closing with a longer on
   void Promise.all(closes).then(() => (isClosed = true));
   await script.time.advanceAsync(2_000);
   expect([isClosed, script.settled(), script.warnings.length]).toEqual([true, ["0 release"], 1]);
+});
+
+describe("a running job with a single attempt", () => {
+  /** A worker that runs two jobs. */
+  async function working(script: ScriptedQueue, options = {}) {
+    const handler = () => new Promise(() => {});
+    void script.log.queue({ name: "mail" }).work({ concurrency: 2, handler, ...options });
+    await script.time.advanceAsync(200);
+    script.add(2);
+    await script.time.advanceAsync(10);
+  }
+
+  async function close(script: ScriptedQueue) {
+    await Promise.all([script.log.close(), script.time.advanceAsync(2_000)]);
+    return script.settled();
+  }
+
+  it("fails when its worker closes, and onError hears of it while the client is open", async () => {
+    const script = new ScriptedQueue();
+    script.attempts.set(0, 1);
+    const heard: unknown[] = [];
+    const onError = ({ code }, _job, { isLast }) =>
+      heard.push([code, isLast, script.log.producer().isClosed]);
+    await working(script, { onError });
+    expect(await close(script)).toEqual(["0 retry", "1 release"]);
+    expect(heard).toEqual([["CLOSED", true, false]]);
+    expect(script.warnings).toEqual([expect.stringContaining("single attempt (1) are dead")]);
+  });
+
+  it("fails if its queue got that limit after the worker had started", async () => {
+    const script = new ScriptedQueue();
+    script.attempts.set(1, 2);
+    await working(script, { drainTimeoutMs: 0 });
+    script.queueAttempts = 1;
+    expect(await close(script)).toEqual(["0 retry", "1 release"]);
+  });
+
+  it("fails if the queue's settings can no longer be read", async () => {
+    const script = new ScriptedQueue();
+    script.queueAttempts = 1;
+    await working(script);
+    script.refusal = new CodedError("REQUEST_TIMED_OUT", "no answer");
+    expect(await close(script)).toEqual(["0 retry", "1 retry"]);
+  });
+
+  it("fails when its handler meets a closed producer during the close", async () => {
+    const script = new ScriptedQueue();
+    script.attempts.set(0, 1);
+    const handler = async () => {
+      await sleep(script.time, 500);
+      throw new CodedError("CLOSED", "the producer was closed");
+    };
+    await working(script, { handler });
+    expect(await close(script)).toEqual(["0 retry", "1 release"]);
+  });
+
+  it("fails when its loop is closed", async () => {
+    const script = await looping(() => new Promise(() => {}));
+    script.queueAttempts = 1;
+    expect(await close(script)).toEqual(["0 retry"]);
+  });
 });

@@ -99,7 +99,8 @@ export class Worker implements AsyncDisposable {
    *
    * Running handlers get `drainTimeoutMs` if that is set. Otherwise they get all but the last
    * second of `timeoutMs`, or 1 second without a timeout. After that, their signals abort and their
-   * jobs return to the queue, with a warning. A returned job does not use up an attempt.
+   * jobs return to the queue, with a warning. A returned job does not use up an attempt. A job
+   * with `attempts: 1` becomes dead instead, so that it does not start twice.
    * Every failure so far is passed to `onError`, and each of its calls gets up to 5 seconds.
    *
    * The call takes at most about `timeoutMs`. By default, that is 10 seconds more than the handlers
@@ -134,29 +135,33 @@ export class Worker implements AsyncDisposable {
     const { drainTimeoutMs } = this.#options;
     const { drainMs, totalMs } = closeTimes({ timeoutMs, drainTimeoutMs }, DEFAULT_TIMES);
     const leftMs = this.#cluster.timeLeft(totalMs);
-    const { supply, errors } = this.#slots;
+    const { supply, errors, interruptions } = this.#slots;
     supply.stop();
-    const idle = this.#cluster.scope.waitFor(this.#slots.idle(), drainMs);
+    const idle = Promise.all([
+      this.#cluster.scope.waitFor(this.#slots.idle(), drainMs),
+      interruptions.prepare(supply.locks.jobs(), totalMs),
+    ]).then(() => this.#interruptRunningJobs(drainMs, aborted));
     // `onError` may use the client's producers, which close once the worker has drained.
     const drained = idle.then(() => errors?.flush(leftMs() / 2));
     const closed = idle.then(async () => {
-      this.#warnOfRunningJobs(drainMs);
-      const reason = aborted ?? new CodedError("CLOSED", "the worker was closed");
-      await supply.close(reason, Math.max(0, leftMs()));
+      await supply.close(Math.max(0, leftMs()));
       await errors?.close(leftMs());
     });
     this.#closing = { drained, closed };
     return this.#closing;
   }
 
-  #warnOfRunningJobs(drainMs: number): void {
-    const count = this.#slots.supply.locks.jobs().length;
+  #interruptRunningJobs(drainMs: number, aborted: CodedError | undefined): void {
+    const jobs = this.#slots.supply.locks.jobs();
+    const count = jobs.length;
     if (count === 0) return;
+    const reason = aborted ?? new CodedError("CLOSED", "the worker was closed");
+    const consequence = this.#slots.interruptions.interrupt(jobs, reason);
     const { queue } = this.#options;
     this.#cluster.environment.logger.warn(
       { queue, count },
       `a worker of queue ${queue} closes, and gives back its running jobs (${count}) after ` +
-        `${Math.round(drainMs)} ms, so they will run again. ${MORE_TIME_ADVICE}`,
+        `${Math.round(drainMs)} ms, so ${consequence}. ${MORE_TIME_ADVICE}`,
     );
   }
 }

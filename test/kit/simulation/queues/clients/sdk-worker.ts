@@ -22,7 +22,6 @@ export class SdkWorker {
   readonly #run: QueueWorld;
   readonly #process: ClientProcess;
   readonly #paceMs: readonly number[];
-  readonly #running = new Set<HandlerStart>();
   #worker: Worker | undefined;
 
   constructor(run: QueueWorld, process: ClientProcess) {
@@ -72,7 +71,6 @@ export class SdkWorker {
       }
     }
     coverage.add("worker closed");
-    for (const start of this.#running) start.isGivenBack = true;
     await worker.close({ timeoutMs: 2_000 });
   }
 
@@ -83,10 +81,7 @@ export class SdkWorker {
       must(this.#worker?.isPaused !== true, `a paused worker starts no job: ${job.address}`);
       return answers.checkStarted(job);
     });
-    if (start !== undefined && world.isStormy) {
-      this.#running.add(start);
-      await this.#misbehave(job, start).finally(() => this.#running.delete(start));
-    }
+    if (start !== undefined && world.isStormy) await this.#misbehave(job, start);
     return { offset: Number(job.offset), token: job.token };
   }
 

@@ -32,7 +32,7 @@ export interface LedgerJob {
 /** One run of a handler. */
 export interface HandlerStart {
   readonly token: number;
-  /** The application has asked for another run, by releasing the job or closing the worker. */
+  /** The application has asked for another run, by releasing the job. */
   isGivenBack: boolean;
 }
 
