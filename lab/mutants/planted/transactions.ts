@@ -196,6 +196,13 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     test: PART_TEST,
   },
   {
+    id: "a deposed leader acknowledges a duplicate",
+    path: APPENDER,
+    find: "answer = this.#asConfirmedLeader(reply, request);",
+    replace: ";",
+    test: PART_TEST,
+  },
+  {
     id: "a timeout does not raise the epoch",
     path: "packages/transactions/src/core/replay.ts",
     find: "epoch: epoch + 1, previous, endings",

@@ -22,6 +22,7 @@ import type { BatchIdentity, ProducerBatch } from "../core/producer-history.ts";
 import type { ProducerTable } from "../core/producer-table.ts";
 import type { PartitionConfig, PartitionLimits } from "../partition-config.ts";
 import type { ProduceRequest, ProduceResult } from "../ports/partition-service.ts";
+import { confirmLeader } from "./confirm-leader.ts";
 import { DelayedAppends } from "./delayed-appends.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { checkPressure, type StoragePressure, tooMuchInFlight } from "./overload-errors.ts";
@@ -29,7 +30,10 @@ import { checkReadyLeader, handedOver, notLeader, outcomeUnknown } from "./parti
 import type { Transactions } from "./parts/transactions.ts";
 import type { ReplicaProgress } from "./replica-progress.ts";
 
-/** Refusals that follow from the end of the log, which only the current leader knows. */
+/**
+ * Refusals that follow from the end of the log, which only the current leader knows. The producer
+ * concludes that its batch is not stored, but the successor of a deposed leader may have it.
+ */
 const LOG_VERDICTS: readonly ErrorCode[] = [
   "OUT_OF_ORDER_SEQUENCE",
   "WRONG_EXPECTED_OFFSET",
@@ -42,8 +46,8 @@ const STUCK_AFTER_MS = 500;
 
 /** Settles one produce call. */
 interface Reply {
-  resolve(result: ProduceResult): void;
-  reject(error: CodedError): void;
+  readonly resolve: (result: ProduceResult) => void;
+  readonly reject: (error: CodedError) => void;
 }
 
 /**
@@ -126,7 +130,7 @@ export class Appender {
       const refuse = (error: unknown): void => {
         this.#noteRefused(request.batch);
         const judgesLog = CodedError.is(error) && LOG_VERDICTS.includes(error.code);
-        if (judgesLog) this.#refuseAsLeader(error, request.timeoutMs, reply);
+        if (judgesLog) this.#asConfirmedLeader(reply, request).reject(error);
         else reject(error);
       };
       const { waitsForRoom = false } = request;
@@ -211,25 +215,14 @@ export class Appender {
     this.#propose(request, header, reply);
   }
 
-  /**
-   * Refuses a batch once a majority has confirmed this leader. Its producer concludes that the
-   * batch is not stored, but the successor of a deposed leader may have it.
-   */
-  #refuseAsLeader(error: CodedError, timeoutMs: number, reply: Reply): void {
-    const unconfirmed = (): CodedError =>
-      new CodedError(
-        "LEADER_NOT_AVAILABLE",
-        `no majority confirms the leader of ${this.#state.name}; retry`,
-      );
-    const deadline = this.#deadlines.add(timeoutMs, () => reply.reject(unconfirmed()));
-    const answer = (refusal: CodedError): void => {
-      this.#deadlines.remove(deadline);
-      reply.reject(refusal);
+  /** Holds an answer back until a majority has confirmed that this replica still leads. */
+  #asConfirmedLeader(reply: Reply, { timeoutMs }: ProduceRequest): Reply {
+    const confirmed = confirmLeader(this.#state, this.#deadlines, timeoutMs).catch(reply.reject);
+    // After a failed confirmation the call is settled, so the answer has no effect.
+    return {
+      resolve: (result) => void confirmed.then(() => reply.resolve(result)),
+      reject: (error) => void confirmed.then(() => reply.reject(error)),
     };
-    this.#state.replication.confirmLeadership().then(
-      () => answer(error),
-      () => answer(unconfirmed()),
-    );
   }
 
   /** Keeps a new producer's later batches from overtaking the retry of this refused one. */
@@ -264,12 +257,18 @@ export class Appender {
       case "next":
         return false;
       case "duplicate": {
-        if (isTransactional(request.batch, 0)) this.#checkSameTransaction(identity, verdict.batch);
+        let answer = reply;
+        if (isTransactional(request.batch, 0)) {
+          this.#checkSameTransaction(identity, verdict.batch);
+          // A successor may have aborted the original, and this batch be of the next transaction.
+          // The original's commit does not rule that out: its acknowledgements may arrive late.
+          answer = this.#asConfirmedLeader(reply, request);
+        }
         const pending = this.#queue.find(verdict.batch.baseOffset);
         if (pending === undefined || pending.isAcknowledged) {
-          reply.resolve(this.#result(verdict.batch, this.#state.replication.term, true));
+          answer.resolve(this.#result(verdict.batch, this.#state.replication.term, true));
         } else {
-          this.#wait(pending.append, request, { reply, duplicate: true });
+          this.#wait(pending.append, request, { reply: answer, duplicate: true });
         }
         return true;
       }

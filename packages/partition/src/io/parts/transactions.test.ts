@@ -211,6 +211,25 @@ describe("a transactional batch", () => {
     ]);
   });
 
+  it.each([
+    { original: "committed", quorum: "denies" },
+    { original: "committed", quorum: "silent" },
+    { original: "in flight", quorum: "denies" },
+    { original: "in flight", quorum: "silent" },
+  ] as const)(
+    "is no duplicate for a deposed leader, which may have missed an abort: $original, $quorum",
+    async ({ original, quorum }) => {
+      const { send, commit, raft, time } = await setUp();
+      const first = send(from(A, 0));
+      await (original === "committed" ? commit() : time.advanceAsync(0));
+      raft.quorum = quorum;
+      const second = send(from(A, 0));
+      await commit();
+      await time.advanceAsync(1_100);
+      expect([await first, await second]).toEqual([0, "LEADER_NOT_AVAILABLE"]);
+    },
+  );
+
   it("is still a duplicate when other producers have filled the table", async () => {
     const { store } = await setUp({ limits: { producersMax: 1 } });
     await store(from(A, 0));
