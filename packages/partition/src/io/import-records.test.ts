@@ -43,6 +43,17 @@ test.each([
   expect(entriesOf(log)).toEqual([]);
 });
 
+test.each([
+  ["nothing to add", range(0, [], 0)],
+  ["another end", range(1, [1], 3)],
+])("a deposed leader does not judge an import with %s", async (_, request) => {
+  const { replica, raft } = await openLeader();
+  raft.quorum = "denies";
+  await expect(replica.importRecords(request)).rejects.toMatchObject({
+    code: "LEADER_NOT_AVAILABLE",
+  });
+});
+
 test("of two calls that waited for room, one goes on", async () => {
   const { replica, raft, log, time } = await openLeader();
   raft.refusal = "overloaded";

@@ -2,6 +2,7 @@ import { CodedError } from "@stratalog/base";
 import { patchLeaderEpoch } from "@stratalog/record-batch";
 import { planImport } from "../core/import-plan.ts";
 import type { RecordImport } from "../ports/partition-service.ts";
+import { confirmLeader } from "./confirm-leader.ts";
 import type { StoragePressure } from "./overload-errors.ts";
 import { checkReadyLeader, notLeader } from "./partition-errors.ts";
 import type { PartContext } from "./parts/part.ts";
@@ -41,6 +42,10 @@ export async function importRecords(context: ImportContext, request: RecordImpor
     const details = { expectedOffset, actualOffset };
     throw new CodedError("WRONG_EXPECTED_OFFSET", message, { details });
   };
+  // An answer that stores nothing is about the end of the log, which a successor may have moved.
+  if (entries.length === 0 || replication.nextOffset !== expectedOffset) {
+    await confirmLeader(state, context.deadlines, request.timeoutMs);
+  }
   checkEnd();
   for (const entry of entries) {
     if (entry.kind === "data") patchLeaderEpoch(entry.payload, 0, term);

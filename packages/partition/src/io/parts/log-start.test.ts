@@ -29,14 +29,29 @@ describe("deleting records", () => {
   });
 
   it("can delete everything, and answers at once when that is gone", async () => {
-    const { replica, raft, log } = await leaderWithRecords();
+    const { replica, raft, log, time } = await leaderWithRecords();
     const call = replica.deleteRecords({ before: "end", timeoutMs: 1_000 });
+    await time.advanceAsync(0);
     raft.commit();
     expect(await call).toBe(6);
     const { lastIndex } = log;
     expect(await replica.deleteRecords({ before: 2, timeoutMs: 1_000 })).toBe(6);
     expect(log.lastIndex).toBe(lastIndex);
   });
+
+  it.each(["end", 7] as const)(
+    "before %s fails on a deposed leader, whose successor may have more records",
+    async (before) => {
+      const { replica, raft } = await leaderWithRecords();
+      const emptied = replica.deleteRecords({ before: 6, timeoutMs: 1_000 });
+      raft.commit();
+      await emptied;
+      raft.quorum = "denies";
+      await expect(replica.deleteRecords({ before, timeoutMs: 1_000 })).rejects.toMatchObject({
+        code: "LEADER_NOT_AVAILABLE",
+      });
+    },
+  );
 
   it.each([-1, 7])("refuses offset %d, which is outside the partition", async (before) => {
     const { replica } = await leaderWithRecords();

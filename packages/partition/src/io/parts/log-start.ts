@@ -5,6 +5,7 @@ import { retentionTimeMs } from "../../core/retention.ts";
 import { RetentionWatch } from "../../core/retention-watch.ts";
 import type { PartitionConfig } from "../../partition-config.ts";
 import type { RecordDeletion } from "../../ports/partition-service.ts";
+import { confirmLeader } from "../confirm-leader.ts";
 import type { Deadlines } from "../deadlines.ts";
 import { checkLeader, notLeader, offsetOutOfRange, replicaClosed } from "../partition-errors.ts";
 import type { ReplicaProgress } from "../replica-progress.ts";
@@ -110,12 +111,19 @@ export class LogStart implements Part<number> {
       const message = `the new leader of ${state.name} cannot confirm its start and end offsets yet; retry`;
       throw new CodedError("OFFSET_NOT_AVAILABLE", message);
     }
+    const dueMs = this.#clock.monotonicMs() + timeoutMs;
+    // The end may lack acknowledged records: a successor's, or this leader's own that it has not
+    // applied yet.
+    if (before === "end" || before > state.highWatermark) {
+      await confirmLeader(state, this.#deadlines, timeoutMs);
+      checkLeader(state, undefined);
+    }
     const { highWatermark } = state;
     const offset = before === "end" ? highWatermark : before;
     if (offset < 0 || offset > highWatermark) throw offsetOutOfRange(state, offset);
     if (offset > state.startOffset) {
       this.#proposeOrThrow(offset);
-      await this.#waitUntilMoved(offset, timeoutMs);
+      await this.#waitUntilMoved(offset, Math.max(1, Math.ceil(dueMs - this.#clock.monotonicMs())));
     }
     return state.startOffset;
   }
