@@ -8,7 +8,6 @@ export type { ClassicPhase } from "./core/classic/barrier.ts";
 export * from "./core/classic/classic-requests.ts";
 export type { GroupContext } from "./core/commands/command-result.ts";
 export type { OffsetsDeleted } from "./core/commands/delete-offsets.ts";
-export type { TransactionEnded } from "./core/commands/end-transaction.ts";
 export type { GroupsExpired } from "./core/commands/expire-groups.ts";
 export { isGroupId } from "./core/commands/find-member.ts";
 export { refuseClassicGroup } from "./core/commands/join.ts";

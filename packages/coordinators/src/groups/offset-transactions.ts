@@ -1,5 +1,5 @@
 import { type Clock, CodedError, type Timer, type Timers } from "@stratalog/base";
-import { pendingWriter, type TransactionEnded } from "@stratalog/groups";
+import { pendingWriter } from "@stratalog/groups";
 import {
   type AskCoordinator,
   Participant,
@@ -110,10 +110,7 @@ export class OffsetTransactions {
   }
 
   async #end(producerId: number, outcome: TransactionOutcome): Promise<void> {
-    const answer = await this.#machine.submit({ type: "end-transaction", producerId, outcome });
-    // The answer's type follows from the command's. One without records needed no quorum, and a
-    // successor may have offsets of this transaction.
-    if (!(answer as TransactionEnded).hadOffsets) await this.#machine.read();
+    await this.#machine.submit({ type: "end-transaction", producerId, outcome });
   }
 
   #lead(term: number | undefined): void {

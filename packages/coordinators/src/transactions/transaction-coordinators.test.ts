@@ -273,7 +273,8 @@ describe("a coordinator", () => {
     const rig = await Rig.start();
     const writer = await rig.open();
     await rig.commit(writer);
-    await rig.run(10);
+    // The fake still commits, so `finish` must not be left to share an entry with the first call.
+    await rig.run(100);
     const { transactions, link, hosted } = rig.coordinator;
     for (const { raft } of hosted.values()) {
       raft.confirmLeadership = () => Promise.reject(new CodedError("NOT_LEADER", "deposed"));

@@ -7,11 +7,7 @@ import {
   handleDeleteOffsets,
   type OffsetsDeleted,
 } from "./commands/delete-offsets.ts";
-import {
-  type EndTransaction,
-  handleEndTransaction,
-  type TransactionEnded,
-} from "./commands/end-transaction.ts";
+import { type EndTransaction, handleEndTransaction } from "./commands/end-transaction.ts";
 import {
   type ExpireGroups,
   type GroupsExpired,
@@ -55,7 +51,7 @@ export interface GroupResponses {
   readonly "expire-member": Done;
   readonly "member-batch": MemberOutcomes;
   readonly "commit-offsets": Done;
-  readonly "end-transaction": TransactionEnded;
+  readonly "end-transaction": Done;
   readonly "delete-offsets": OffsetsDeleted;
   readonly "store-classic": Done;
   readonly "delete-group": Done;

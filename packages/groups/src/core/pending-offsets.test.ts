@@ -55,9 +55,11 @@ it("one end commits a producer's offsets in all groups, also after a snapshot", 
     [],
     3,
   ]);
-  expect(end("committed")).toEqual({ hadOffsets: true });
+  end("committed");
   expect([committed(), committed(MAIL)]).toEqual([[5], [6]]);
-  expect(end("committed")).toEqual({ hadOffsets: false });
+  const ended = state;
+  end("committed");
+  expect(state).toBe(ended);
 });
 
 it("an aborted transaction leaves no byte in the snapshot", () => {

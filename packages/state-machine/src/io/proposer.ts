@@ -8,7 +8,7 @@ import {
 } from "@stratalog/base";
 import type { Replication } from "@stratalog/raft-host";
 import { encodeEntry } from "../core/command-entry.ts";
-import { type ParkedAnswer, ParkedAnswers } from "../core/parked-answers.ts";
+import { type ParkedAnswer, ParkedAnswers, type RejectReason } from "../core/parked-answers.ts";
 import { DEFAULT_LIMITS, type StateMachineLimits, type StateMachineOptions } from "./options.ts";
 
 /** A new leader takes commands only once its first entry is applied. It polls at this interval. */
@@ -134,7 +134,7 @@ export class Proposer<State, Command, StateRecord, Response> {
       }
     }
     if (records.length === 0) {
-      this.#answerWithoutRecords(answers);
+      if (answers.length > 0) this.#answerWithoutRecords(group, answers);
       return;
     }
     // `span` is the number of partition offsets that an entry takes: none for commands.
@@ -186,13 +186,25 @@ export class Proposer<State, Command, StateRecord, Response> {
   }
 
   /**
-   * An answer without records may rest on the speculative state, so it waits for the last entry in
-   * flight. With no entry in flight, it is released at once.
+   * Answers that store nothing, such as "already so" or a refusal, wait for two things. They may
+   * rest on the speculative state, so the last entry in flight must be applied. And a successor may
+   * have changed the state, so a majority must confirm this leader.
    */
-  #answerWithoutRecords(answers: readonly ParkedAnswer[]): void {
-    for (const answer of answers) {
-      if (!this.#parked.parkBehindLast(answer)) answer.release();
-    }
+  #answerWithoutRecords(group: Replication, answers: readonly ParkedAnswer[]): void {
+    const applied = deferred<void>();
+    const reject = (reason: RejectReason): void => {
+      for (const answer of answers) answer.reject(reason);
+    };
+    const release = (): void => applied.resolve();
+    if (!this.#parked.parkBehindLast({ release, reject })) release();
+    Promise.all([applied.promise, group.confirmLeadership()]).then(
+      () => {
+        for (const answer of answers) answer.release();
+      },
+      (error: unknown) => {
+        reject(CodedError.from(error).code === "THROTTLED" ? "overloaded" : "not-proposed");
+      },
+    );
   }
 
   #answerOf(answer: Deferred<Response>, decision: Decision<StateRecord, Response>): ParkedAnswer {

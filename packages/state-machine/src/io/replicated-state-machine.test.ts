@@ -146,6 +146,29 @@ describe("ReplicatedStateMachine", () => {
     expect(queued.outcome).toBe("NOT_LEADER");
   });
 
+  it("gives no answer from the state of a deposed leader, although it would store nothing", async () => {
+    const one = await replica(1);
+    const two = await replica(2);
+    elect(one);
+    raft.electBehind(two.group, one.group);
+    const answers = [0, -1].map((add) => watch(one.machine.submit({ add })));
+    await turn();
+    expect(answers.map(({ outcome }) => outcome)).toEqual(["NOT_LEADER", "NOT_LEADER"]);
+  });
+
+  it("does not take the commit of an earlier entry for a confirmation", async () => {
+    const one = await replica(1);
+    elect(one);
+    const add = watch(one.machine.submit({ add: 5 }));
+    await turn();
+    vi.spyOn(one.group, "confirmLeadership").mockReturnValue(new Promise(() => {}));
+    const read = watch(one.machine.submit({ add: 0 }));
+    await turn();
+    raft.commit();
+    await settle();
+    expect([add.outcome, read.outcome]).toEqual(["answered 5", "waiting"]);
+  });
+
   it("knows since when it leads", async () => {
     const one = await replica(1);
     const two = await replica(2);

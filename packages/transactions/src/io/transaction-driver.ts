@@ -27,8 +27,6 @@ const FINISH_WAIT_MS = 5_000;
 /** How long a decision waits for its participants, so that the caller can read what it wrote. */
 const END_WAIT_MS = 1_000;
 
-/** Failures of the machine itself, which claim nothing about a transaction. */
-const NO_REFUSALS: ReadonlySet<string> = new Set(["NOT_LEADER", "THROTTLED", "OUTCOME_UNKNOWN"]);
 /** Refusals of an instance that is not the current one. */
 const OUTDATED: ReadonlySet<string> = new Set([
   "TRANSACTION_NOT_FOUND",
@@ -156,26 +154,10 @@ export class TransactionDriver {
     if (response?.mustWait === true) throw stillEnding(request.transactionalId);
   }
 
-  async #submit(command: Request): Promise<TransactionResponse> {
-    const leading = this.#leading;
+  #submit(command: Request): Promise<TransactionResponse> {
     // The last transaction's `finish` goes ahead of the command, in the same entry.
-    leading?.watch.settlementOf(command.transactionalId)?.finishSoon();
-    let response: TransactionResponse;
-    try {
-      response = await this.#options.machine.submit(command);
-    } catch (error) {
-      if (!NO_REFUSALS.has(CodedError.from(error).code)) await this.#confirm(leading);
-      throw error;
-    }
-    if (!response.isStored && response.mustWait !== true) await this.#confirm(leading);
-    return response;
-  }
-
-  /** Rejects unless a quorum confirms the leadership in which a command was submitted. */
-  async #confirm(leading: object | undefined): Promise<void> {
-    await this.#options.machine.read();
-    if (leading !== undefined && leading === this.#leading) return;
-    throw new CodedError("NOT_LEADER", "the coordinator's leadership changed meanwhile");
+    this.#leading?.watch.settlementOf(command.transactionalId)?.finishSoon();
+    return this.#options.machine.submit(command);
   }
 
   async #awaitParticipants(transactionalId: string): Promise<void> {

@@ -7,7 +7,10 @@ export interface CoordinatorMachine {
   /** The applied state. */
   readonly state: TransactionsState;
   readonly role: { readonly role: string; readonly term: number };
-  /** Resolves, or rejects with the refusal, once all that the command has seen is applied. */
+  /**
+   * Resolves, or rejects with the refusal, once all that the command has seen is applied, and a
+   * quorum has stored its records or confirmed the leader.
+   */
   submit(command: TransactionCommand): Promise<TransactionResponse>;
   /** The state with all that was committed before the call, confirmed by a quorum. */
   read(): Promise<TransactionsState>;

@@ -1,4 +1,4 @@
-import { accept } from "@stratalog/base";
+import { accept, type Done } from "@stratalog/base";
 import type { GroupsState } from "../group.ts";
 import type { GroupRecord } from "../records.ts";
 import type { GroupResult } from "./command-result.ts";
@@ -9,19 +9,13 @@ export interface EndTransaction {
   readonly outcome: "committed" | "aborted";
 }
 
-/** What the end of a transaction found. */
-export interface TransactionEnded {
-  /** When false, nothing is stored. */
-  readonly hadOffsets: boolean;
-}
-
 /** Never refuses. */
 export function handleEndTransaction(
   state: GroupsState,
   { producerId, outcome }: EndTransaction,
-): GroupResult<TransactionEnded> {
+): GroupResult<Done> {
   const records = (state.pendingWriters.get(producerId) ?? []).map(
     (groupId): GroupRecord => ({ type: "pending-ended", groupId, producerId, outcome }),
   );
-  return accept(records, { hadOffsets: records.length > 0 });
+  return accept(records, {});
 }
