@@ -99,7 +99,11 @@ export function startRepairs(local: LocalBroker, options: RepairOptions): Runnin
     }));
     return { ...report, disk, sizes };
   });
-  REPAIR_REQUEST.serve(calls, (request) => repairer.handle(request));
+  REPAIR_REQUEST.serve(calls, async (request) => {
+    // A deposed controller would find nothing to cancel in a move that its successor has begun.
+    if (request.type !== "describe") await controller.group?.confirmLeadership();
+    return await repairer.handle(request);
+  });
   return {
     requests: repairsAtController({ ...shared, leaders }),
     missingCount: () => (repairer.facts === undefined ? 0 : missingReplicaCount(repairer.facts)),
