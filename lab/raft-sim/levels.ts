@@ -179,6 +179,21 @@ function brokerLevel(name: keyof typeof BROKER_LEVELS): SimulationLevel {
   };
 }
 
+/** Every level, with each of its variants. */
+export function allLevels(): readonly SimulationLevel[] {
+  return [
+    core,
+    ...[false, true].flatMap((changesMembers) => [
+      hostLevel("memory", changesMembers),
+      hostLevel("log-store", changesMembers),
+      partitionLevel(changesMembers),
+    ]),
+    compaction,
+    archiveLevel(),
+    ...Object.keys(BROKER_LEVELS).map((name) => levelOf({ level: name })),
+  ];
+}
+
 /** The level that a command line names; throws `RangeError` when it names none. */
 export function levelOf(options: {
   readonly level?: string | undefined;

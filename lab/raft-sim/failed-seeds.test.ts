@@ -1,0 +1,14 @@
+import { expect, test } from "vitest";
+import { allLevels } from "./levels.ts";
+
+// Seeds that once broke a rule. A change of timing gives a seed another history, so each bug also
+// needs a small test of its own.
+const FAILED_SEEDS = [
+  // A deposed leader acknowledged a batch as a duplicate of one that its successor had aborted.
+  { level: "transactions", seed: 730_280 },
+];
+
+test.for(FAILED_SEEDS)("seed $seed of $level breaks no rule", async ({ level, seed }) => {
+  const { run } = allLevels().find(({ name }) => name === level);
+  expect(await run(seed)).toContain(`seed ${seed}:`);
+});
