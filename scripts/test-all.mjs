@@ -1,4 +1,4 @@
-// `npm run test:all`: both tiers, then the tests of outside systems, one stage at a time.
+// `npm run test:all`: both tiers, the tests of outside systems and the lab, one stage at a time.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import process from "node:process";
@@ -27,13 +27,13 @@ ${stages.map(({ name, about }) => `  ${name.padEnd(width)}  ${about}`).join("\n"
 `;
 
 /** Runs a stage. Resolves with "ok", "FAILED" or "skipped", and the words for its line. */
-async function runStage({ name, needs, extras = [], args }, unmet) {
+async function runStage({ name, needs, extras = [], script = "test.mjs", args }, unmet) {
   const engine = needs.includes("docker") ? await startEngine() : undefined;
   if (engine?.problem !== undefined) return { verdict: "skipped", text: engine.problem };
   const startMs = performance.now();
   const met = extras.filter((need) => !unmet.has(need));
   const required = [...needs, ...met, process.env.STRATALOG_REQUIRE].filter(Boolean);
-  const { code, output } = await runProgram([join(root, "scripts", "test.mjs"), ...args], {
+  const { code, output } = await runProgram([join(root, "scripts", script), ...args], {
     capture: true,
     timeoutMs: STAGE_MS_MAX,
     env: {

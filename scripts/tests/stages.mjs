@@ -12,7 +12,8 @@ import { filesThatNeed } from "./tiers.mjs";
  * @property {string} about
  * @property {string[]} needs what must be installed; its tests fail rather than skip without these
  * @property {string[]} [extras] like `needs` where they can be installed; the stage runs without them too
- * @property {string[]} args for scripts/test.mjs
+ * @property {string} [script] the file in scripts that runs it; the default is test.mjs
+ * @property {string[]} args for that script
  */
 
 /** @returns {Stage[]} */
@@ -44,6 +45,14 @@ export function allStages() {
     optIn("helm", "kubernetes", "the Helm chart against a Kubernetes API server"),
     optIn("minio", "minio", "the contract of object stores on a second S3 server"),
     optIn("schemas", "karapace", "a schema registry and its clients"),
+    {
+      name: "lab",
+      about: "the simulator on fresh seeds, and a short run of each other lab program",
+      needs: [],
+      extras: ["s3", "kubernetes"],
+      script: "program.mjs",
+      args: ["lab", "sweep"],
+    },
   ];
 }
 

@@ -16,10 +16,14 @@ const LOG_TAIL_CHARACTERS = 3_000;
 export function canRunKubernetes(name: string): boolean {
   return canRun({
     need: "kubernetes",
-    isMet: isRequired("kubernetes") && existsSync(join(PREFIX, "bin/helm")),
+    isMet: isRequired("kubernetes") && isKubernetesInstalled(),
     name,
     reason: "opt-in: node scripts/install-kubernetes.mjs, then STRATALOG_REQUIRE=kubernetes",
   });
+}
+
+export function isKubernetesInstalled(): boolean {
+  return existsSync(join(PREFIX, "bin/helm"));
 }
 
 /** Runs programs with a home of their own, so that none finds the user's clusters or proxies. */
