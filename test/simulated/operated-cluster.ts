@@ -21,13 +21,6 @@ export class OperatedCluster extends ChangingCluster {
     return cluster;
   }
 
-  /** Sets the seeds of a broker's next start. */
-  setSeeds(id: number, seeds: readonly number[]): void {
-    const machine = this.machine(id);
-    const addresses = seeds.map((seed) => `${seed}@127.0.0.1:${9_099 + seed}`);
-    machine.settings = [...machine.settings, `seeds=${addresses.join()}`];
-  }
-
   /** Waits until every group has its replicas and nothing is left over. */
   healed(): Promise<void> {
     return this.reach(() => leftovers(this));

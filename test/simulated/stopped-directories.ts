@@ -2,12 +2,12 @@ import { type KeyValueStore, silentLogger } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { recoverCluster } from "@stratalog/broker";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
-import type { OperatedCluster } from "./operated-cluster.ts";
+import type { ChangingCluster } from "../kit/simulation/changing-cluster.ts";
 import { DATA_DIRECTORY } from "../kit/simulation/simulated-machine.ts";
 
 /** The directory of a stopped broker. `beforeSync` is called before each sync of files or keys. */
 export function directoryOf(
-  cluster: OperatedCluster,
+  cluster: ChangingCluster,
   id: number,
   beforeSync = (): Promise<void> => Promise.resolve(),
 ) {
@@ -33,7 +33,7 @@ export function directoryOf(
 }
 
 /** Recovers a cluster from the directories of some stopped brokers. */
-export function recover(cluster: OperatedCluster, ids: readonly number[], isDryRun = false) {
+export function recover(cluster: ChangingCluster, ids: readonly number[], isDryRun = false) {
   return recoverCluster({
     directories: ids.map((id) => directoryOf(cluster, id)),
     surveys: [],

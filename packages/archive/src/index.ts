@@ -13,7 +13,7 @@ export { RetriedTask } from "./io/retried-task.ts";
 export { inferRestorePoint } from "./io/infer-restore-point.ts";
 export { removeObjects } from "./io/remove-objects.ts";
 export { restoredState, StoredPartition } from "./io/stored-partition.ts";
-export { type Backup, backupsFolder, keptSinceMs } from "./core/backup-name.ts";
+export { type Backup, type BackupSeries, backupsFolder, keptSinceMs } from "./core/backup-name.ts";
 export { type BackupSource, BackupWriter } from "./io/backup-writer.ts";
 export * from "./core/progress-backup.ts";
 export { isDamage } from "./core/sealed-json.ts";
@@ -21,3 +21,4 @@ export { listBackups, readBackup, readNewestIntact, topFolders } from "./io/stor
 export { type ArchiveGap, currentGaps, skipGap, withGaps } from "./core/archive-gaps.ts";
 export { findDamagedObjects, findMissingObjects, type LostObject } from "./io/lost-objects.ts";
 export { readTwice } from "./io/read-twice.ts";
+export * from "./core/clock-backup.ts";

@@ -1,5 +1,6 @@
 export { BrokerDirectory } from "./directory/broker-directory.ts";
 export { forgetState } from "./directory/forget-state.ts";
+export { clockReportShape, SAVED_CLOCK_KEY, savedClockShape } from "./directory/saved-clock.ts";
 export { countStart } from "./directory/start-count.ts";
 export { decodeSurveys, encodeSurveys } from "./recover/directory-survey.ts";
 export { localDirectory } from "./recover/local-directory.ts";

@@ -196,6 +196,13 @@ export class ChangingCluster extends SimulatedCluster {
     this.#disks.delete(id);
   }
 
+  /** Sets the seeds of a broker's next start. */
+  setSeeds(id: number, seeds: readonly number[]): void {
+    const machine = this.machine(id);
+    const addresses = seeds.map((seed) => `${seed}@127.0.0.1:${9_099 + seed}`);
+    machine.settings = [...machine.settings, `seeds=${addresses.join()}`];
+  }
+
   pass(durationMs: number): Promise<boolean> {
     return this.until(() => false, durationMs);
   }

@@ -4,8 +4,8 @@ const DAY_MS = 86_400_000;
 const KEPT_DAYS = 7;
 const BACKUP_NAME = /^([0-9a-f]{12})-([0-9a-f]{8})-([0-9a-f]{12})$/;
 
-/** What a series of backups holds: the metadata, all progress, or one coordinator's offsets. */
-export type BackupSeries = "metadata" | "progress" | `groups-${number}`;
+/** What a series holds: the metadata, all progress, the clocks, or one coordinator's offsets. */
+export type BackupSeries = "metadata" | "progress" | "clocks" | `groups-${number}`;
 
 /**
  * One backup of a series. Names sort by number, then term, then time. A clock can be wrong, and

@@ -9,26 +9,21 @@ import {
   type Timer,
   type Timers,
 } from "@stratalog/base";
+import { clockReportShape, SAVED_CLOCK_KEY, savedClockShape } from "@stratalog/data-directory";
 import { declareCall, jsonBody, type PeerHub } from "@stratalog/raft-host";
 import type { WatchedClock } from "./watched-clock.ts";
 
-const KEY = "clock-history";
 const ROUND_MS = 10_000;
 /** A peer's clock counts as in use until the next round's answer is overdue. */
 const REPORT_VALID_MS = 2 * ROUND_MS;
 const WARNING_MS_MIN = 5_000;
-
-const ms = shape.integer(Number.MIN_SAFE_INTEGER);
-const pastClocks = shape.list(shape.object({ wallMs: ms, agoMs: ms, spreadMs: ms }));
-const reportFields = { wallMs: ms, own: pastClocks };
-const savedShape = shape.object({ ...reportFields, peers: pastClocks, uptime: pastClocks });
 
 /** Asks for a broker's clock. With `isMutual` that broker asks back at once. */
 const REPORT = declareCall({
   method: "clock.report",
   callers: "members",
   request: jsonBody(shape.object({ isMutual: shape.flag })),
-  answer: jsonBody(shape.object(reportFields)),
+  answer: jsonBody(clockReportShape),
 });
 
 interface ClockKeeperOptions {
@@ -128,9 +123,9 @@ export class ClockKeeper {
 
   async #restore(): Promise<void> {
     const { clock, store, logger } = this.#options;
-    const bytes = await store.get(KEY);
+    const bytes = await store.get(SAVED_CLOCK_KEY);
     if (bytes === undefined) return;
-    const saved = decodeJson(bytes, savedShape);
+    const saved = decodeJson(bytes, savedClockShape);
     if (saved.ok) clock.restore(saved.value);
     else logger.warn({ reason: saved.reason }, "the clock's history is unreadable, and is ignored");
   }
@@ -140,7 +135,8 @@ export class ClockKeeper {
     const { clock, store, logger } = this.#options;
     this.#writeCount++;
     try {
-      await store.write([{ type: "put", key: KEY, value: encodeJson(clock.save()) }], durability);
+      const value = encodeJson(clock.save());
+      await store.write([{ type: "put", key: SAVED_CLOCK_KEY, value }], durability);
     } catch (error) {
       logger.debug({ error }, "the clock's history was not saved");
     } finally {

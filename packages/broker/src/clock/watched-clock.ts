@@ -1,3 +1,4 @@
+import type { ClockBackup } from "@stratalog/archive";
 import type { BrokerId, Clock, Downtime } from "@stratalog/base";
 import { ClockHistory, type PastClock } from "./clock-history.ts";
 
@@ -118,6 +119,26 @@ export class WatchedClock implements Clock {
       if (ownMs - past.wallMs >= SKEW_MS_MIN) this.#remember(this.#peers, past, askedMs);
     }
     return Math.round(ownMs - wallMs);
+  }
+
+  /**
+   * All clocks that this broker knows of. They are measured by the fastest one in use, because a
+   * restore would take the lag of any other for downtime.
+   */
+  knownClocks(): ClockBackup {
+    const [ownMs, nowMs] = [this.wallMs(), this.monotonicMs()];
+    if (this.isSetOnPurpose) return { wallMs: ownMs, clocks: [] };
+    const votes = [...this.#votes.values()].filter(({ untilMs }) => untilMs >= nowMs);
+    const readings = [ownMs, ...votes.map(({ offsetMs }) => Math.floor(nowMs + offsetMs))];
+    const fastestMs = Math.max(...readings);
+    const inUse = readings.map((wallMs) => ({ wallMs, agoMs: 0, spreadMs: 0 }));
+    const all = [...inUse, ...this.#own.list(nowMs), ...this.#peers.list(nowMs)];
+    const clocks = all.map(({ wallMs, agoMs, spreadMs }) => ({
+      behindMs: fastestMs - wallMs,
+      spreadMs,
+      untilMs: fastestMs - agoMs,
+    }));
+    return { wallMs: fastestMs, clocks };
   }
 
   save(): SavedClock {

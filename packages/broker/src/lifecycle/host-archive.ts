@@ -2,6 +2,7 @@ import { present } from "@stratalog/base";
 import type { GroupCoordinators } from "@stratalog/coordinators";
 import { GROUPS_TOPIC } from "@stratalog/groups";
 import { BrokerArchive, type ReplicaRegistry } from "@stratalog/replicas";
+import { WatchedClock } from "../clock/watched-clock.ts";
 import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
 
 /** Watches the broker's object store, if it has one. No request is made before the first second. */
@@ -17,6 +18,7 @@ export function hostArchive(
     configured: config.archive && storage.objects && { ...config.archive, store: storage.objects },
     controller: controller.node.client,
     ledOffsets: () => groups.ledOffsets(),
+    knownClocks: () => (clock instanceof WatchedClock ? clock.knownClocks() : undefined),
     progress: {
       groupsTopic: GROUPS_TOPIC,
       groupsIn: (partition) => groups.progressIn(partition),

@@ -1,3 +1,4 @@
+import type { SlowClock } from "@stratalog/archive";
 import {
   CodedError,
   CONTROLLER_GROUP,
@@ -12,10 +13,11 @@ import {
 } from "@stratalog/controller";
 import { snapshotPrefix } from "@stratalog/coordinators";
 import type { GroupDescriptor, LogStore } from "@stratalog/log-store";
-import { metadataFormat } from "@stratalog/metadata";
+import { LEVEL, metadataFormat } from "@stratalog/metadata";
 import { forceMembership } from "@stratalog/raft-host";
 import { StateSnapshotStore } from "@stratalog/state-machine";
 import { forgetState } from "../directory/forget-state.ts";
+import { inheritClocks } from "../directory/saved-clock.ts";
 import { ArchiveDownload } from "../restore/archive-download.ts";
 import type { ArchiveSource } from "../restore/survey-archive.ts";
 import { rewindCoordinator } from "./coordinator-state.ts";
@@ -40,7 +42,12 @@ export function downloadFor(
       "the plan needs records from the archive: give --from too",
     );
   }
-  return new ArchiveDownload(source, bytes, Math.floor(local[0]?.clock.wallMs() ?? 0));
+  const nowMs = Math.floor(local[0]?.clock.wallMs() ?? 0);
+  return new ArchiveDownload(source, bytes, { nowMs, slowClocks: slowClocksOf(plan) });
+}
+
+function slowClocksOf({ surveys }: RecoveryPlan): readonly SlowClock[] {
+  return surveys.flatMap(({ archive }) => archive?.slowClocks ?? []);
 }
 
 /**
@@ -57,6 +64,9 @@ export async function applyRecovery(
   const { clusterId, formerClusterId, image } = plan;
   const { featureLevel } = image;
   await directory.raiseFeatureLevel(featureLevel);
+  if (featureLevel >= LEVEL.clockHistory) {
+    await inheritClocks(directory.keyValue, slowClocksOf(plan), Math.floor(stopped.clock.wallMs()));
+  }
   await setOthersAside(stopped, plan);
   for (const group of plan.groups) {
     if (group.restart?.replica.brokerId !== directory.identity.brokerId) continue;

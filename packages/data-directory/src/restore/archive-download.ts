@@ -16,6 +16,7 @@ import {
 import { idWindowMsOf, resolveTopicConfig, type TopicImage } from "@stratalog/metadata";
 import { rebuiltSnapshot } from "@stratalog/replicas";
 import { type ArchivedPartition, queueOffsetIn, type SurveyedBackup } from "./archive-survey.ts";
+import { idWindow, type ObjectFilter, type RestoreTime } from "./id-window.ts";
 import type { ArchiveSource } from "./survey-archive.ts";
 
 /** Objects that travel side by side. They bound the memory. */
@@ -26,21 +27,21 @@ const SEGMENT_BYTES_MAX = 64 * 1024 * 1024;
 export class ArchiveDownload {
   readonly #source: ArchiveSource | undefined;
   readonly #totalBytes: number;
-  readonly #nowMs: number;
+  readonly #time: RestoreTime;
   #doneBytes = 0;
 
   /** `source` may be absent when there is nothing to download. */
-  constructor(source: ArchiveSource | undefined, totalBytes: number, nowMs: number) {
+  constructor(source: ArchiveSource | undefined, totalBytes: number, time: RestoreTime) {
     this.#source = source;
     this.#totalBytes = totalBytes;
-    this.#nowMs = nowMs;
+    this.#time = time;
   }
 
   /** The snapshot of a coordinator with the groups of a backup. */
   async groups({ name, groups }: SurveyedBackup): Promise<Uint8Array> {
-    if (groups !== undefined) return snapshotOfBackup(backupOfProgress(groups), this.#nowMs);
+    if (groups !== undefined) return snapshotOfBackup(backupOfProgress(groups), this.#time.nowMs);
     const { store } = present(this.#source, "the store");
-    return snapshotOfBackup(await readBackup(store, name, groupsBackupShape), this.#nowMs);
+    return snapshotOfBackup(await readBackup(store, name, groupsBackupShape), this.#time.nowMs);
   }
 
   /** Makes the log of a new replica with its snapshot, unless an earlier run has done that. */
@@ -81,13 +82,13 @@ export class ArchiveDownload {
     const { store } = present(this.#source, "the store");
     const stored = new StoredPartition(store, { topicId, partition, generation: state.turn });
     const objects = () => stored.baseAndChain({ ...state, startOffset: localOffset });
-    const renewedSinceMs = await this.#idWindowStartMs(topic, objects(), state.endOffset);
+    const isRenewed = await this.#idWindow(topic, objects(), state.endOffset);
     const download = async (object: StoredObject, fromOffset: number): Promise<BatchRun> => {
       const { batches } = (await readTwice(() => stored.readAll(object))).read(fromOffset);
       this.#count(object.sizeBytes);
       // The records of the last deduplication window count as stored now, so that every replica
       // knows their ids while the lost work is repeated.
-      const renewedMs = object.closedMs > renewedSinceMs ? this.#nowMs : 0;
+      const renewedMs = isRenewed(object) ? this.#time.nowMs : 0;
       return { batches, closedMs: Math.max(object.closedMs, renewedMs) };
     };
     const ahead: Promise<BatchRun>[] = [];
@@ -106,16 +107,19 @@ export class ArchiveDownload {
     yield* ahead;
   }
 
-  /** When the deduplication window that ends with the last restored object began. */
-  async #idWindowStartMs(topic: TopicImage, all: AsyncIterable<StoredObject>, endOffset: number) {
+  async #idWindow(
+    topic: TopicImage,
+    all: AsyncIterable<StoredObject>,
+    endOffset: number,
+  ): Promise<ObjectFilter> {
     const windowMs = idWindowMsOf(topic.config);
-    if (windowMs === 0) return Infinity;
-    let lastMs = 0;
+    if (windowMs === 0) return () => false;
+    let last: StoredObject | undefined;
     for await (const object of all) {
-      lastMs = object.closedMs;
+      last = object;
       if (object.endOffset >= endOffset) break;
     }
-    return Math.min(lastMs, this.#nowMs) - windowMs;
+    return idWindow(windowMs, last, this.#time);
   }
 
   #count(bytes: number): void {

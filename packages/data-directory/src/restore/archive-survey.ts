@@ -1,4 +1,9 @@
-import { archiveStateShape, groupProgressShape, savedJobsShape } from "@stratalog/archive";
+import {
+  archiveStateShape,
+  groupProgressShape,
+  savedJobsShape,
+  slowClockShape,
+} from "@stratalog/archive";
 import { shape, type Shaped } from "@stratalog/base";
 import { resumptionShape } from "./resume/resumption.ts";
 
@@ -50,6 +55,8 @@ export const archiveSurveyShape = shape.exact({
   partitions: shape.list(partitionShape),
   /** By partition of the groups' topic. */
   groups: shape.list(shape.exact({ partition: count, backup: backupShape })),
+  /** The wrong clocks that may have made its timestamps. Absent when there are none. */
+  slowClocks: shape.optional(shape.list(slowClockShape)),
   /** The names of newer backups that were passed over. */
   damagedBackups: shape.optional(shape.list(shape.text)),
 });

@@ -1,5 +1,8 @@
 import {
   type ArchiveState,
+  type Backup,
+  type BackupSeries,
+  clockBackupShape,
   currentGaps,
   findDamagedObjects,
   findMissingObjects,
@@ -10,6 +13,7 @@ import {
   readNewestIntact,
   restoredState,
   skipGap,
+  slowClocksAt,
   type StoredObject,
   StoredPartition,
   withGaps,
@@ -30,6 +34,7 @@ import {
 } from "@stratalog/metadata";
 import type { ObjectStore } from "@stratalog/object-store";
 import type { ArchivedPartition, ArchiveSurvey, SurveyedBackup } from "./archive-survey.ts";
+import { idWindow, type ObjectFilter, type RestoreTime } from "./id-window.ts";
 
 const PARALLEL_PARTITIONS = 16;
 
@@ -69,40 +74,60 @@ export async function surveyArchive(
   const places = topicsByName(image)
     .filter(({ config }) => isArchived(config))
     .flatMap((topic) => topic.partitions.map(({ partition }) => ({ topic, partition })));
+  const clockBackups = await latestSeries(store, clusterIds, "clocks");
+  const clocks = await readNewestIntact(store, clockBackups, clockBackupShape);
+  const slowClocks = clocks.intact ? slowClocksAt(clocks.intact.content, options.nowMs) : [];
   const turns = new Semaphore(PARALLEL_PARTITIONS);
   let done = 0;
   const partitions = await Promise.all(
     places.map(async ({ topic, partition }) => {
       const place = { topicId: topic.topicId, partition, generation: topic.archiveTurn ?? 0 };
       const stored = new StoredPartition(store, place);
-      const found = await turns.run(() => surveyPartition(stored, topic, clusterIds, options));
+      const found = await turns.run(() =>
+        surveyPartition(stored, topic, clusterIds, { ...options, slowClocks }),
+      );
       onProgress?.({ unit: "partitions", done: ++done, total: places.length });
       return found;
     }),
   );
   const groups: { partition: number; backup: SurveyedBackup }[] = [];
-  const damagedBackups: string[] = [];
+  const damagedBackups = [...clocks.damaged];
   for (const { partition } of topicByName(image, GROUPS_TOPIC)?.partitions ?? []) {
-    for (const clusterId of clusterIds) {
-      const all = await listBackups(store, clusterId, `groups-${partition}`);
-      const backups = all.filter(({ takenMs }) => takenMs <= backupsAtMs);
-      if (backups.length === 0) continue;
-      const { damaged, intact } = await readNewestIntact(store, backups, groupsBackupShape);
-      damagedBackups.push(...damaged);
-      if (intact === undefined) break;
-      const { name, takenMs } = intact.backup;
-      groups.push({ partition, backup: { name, takenMs } });
-      break;
-    }
+    const backups = await latestSeries(store, clusterIds, `groups-${partition}`, backupsAtMs);
+    const { damaged, intact } = await readNewestIntact(store, backups, groupsBackupShape);
+    damagedBackups.push(...damaged);
+    if (intact === undefined) continue;
+    const { name, takenMs } = intact.backup;
+    groups.push({ partition, backup: { name, takenMs } });
   }
-  return { partitions, groups, ...(damagedBackups.length > 0 && { damagedBackups }) };
+  return {
+    partitions,
+    groups,
+    ...(slowClocks.length > 0 && { slowClocks }),
+    ...(damagedBackups.length > 0 && { damagedBackups }),
+  };
+}
+
+/** The backups up to `atMs`, under the first of the ids that has any. */
+async function latestSeries(
+  store: ObjectStore,
+  clusterIds: readonly string[],
+  series: BackupSeries,
+  atMs = Infinity,
+): Promise<readonly Backup[]> {
+  for (const clusterId of clusterIds) {
+    const all = await listBackups(store, clusterId, series);
+    const backups = all.filter(({ takenMs }) => takenMs <= atMs);
+    if (backups.length > 0) return backups;
+  }
+  return [];
 }
 
 async function surveyPartition(
   stored: StoredPartition,
   topic: TopicImage,
   clusterIds: readonly string[],
-  options: SurveyOptions,
+  options: SurveyOptions & RestoreTime,
 ): Promise<ArchivedPartition> {
   const { nowMs, allowsGaps = false } = options;
   const { topicId, partition, generation } = stored.place;
@@ -115,9 +140,9 @@ async function surveyPartition(
   const guessed =
     written === undefined ? await inferRestorePoint(stored, clusterIds, blank) : undefined;
   const mark = { ...(written ?? guessed ?? blank), isWhole };
-  const localSinceMs = isWhole ? -Infinity : await idWindowStartMs(stored, mark, topic, options);
-  const skipped = allowsGaps ? await findLostObjects(stored, mark, localSinceMs) : [];
-  const run = await followObjects(stored, withGaps(mark, skipped), localSinceMs);
+  const isLocal = isWhole ? () => true : await idWindowOf(stored, mark, topic, options);
+  const skipped = allowsGaps ? await findLostObjects(stored, mark, isLocal) : [];
+  const run = await followObjects(stored, withGaps(mark, skipped), isLocal);
   const { last, state, isContinued, localOffset, downloadBytes } = run;
   const { startOffset, endOffset } = state;
   const knownEndOffset = Math.max(mark.endOffset, await endBehindHole(stored, mark, endOffset));
@@ -144,21 +169,18 @@ async function surveyPartition(
   };
 }
 
-/**
- * A tiered partition needs on its disk only the records whose message ids still count. Their window
- * ends with the last restored object, because the time since the cluster's loss is downtime.
- */
-async function idWindowStartMs(
+/** A tiered partition needs on its disk only the records whose message ids still count. */
+async function idWindowOf(
   stored: StoredPartition,
   mark: ArchiveState,
   { config }: TopicImage,
-  { nowMs, allowsGaps = false }: SurveyOptions,
-): Promise<number> {
+  { allowsGaps = false, ...time }: SurveyOptions & RestoreTime,
+): Promise<ObjectFilter> {
   const windowMs = idWindowMsOf(config);
-  if (windowMs === 0) return Infinity;
+  if (windowMs === 0) return () => false;
   const missing = allowsGaps ? await findMissingObjects(stored, mark) : [];
-  const { last } = await followObjects(stored, withGaps(mark, missing), Infinity);
-  return Math.min(nowMs, last?.closedMs ?? nowMs) - windowMs;
+  const { last } = await followObjects(stored, withGaps(mark, missing), () => false);
+  return idWindow(windowMs, last, time);
 }
 
 async function intactMark(stored: StoredPartition, clusterIds: readonly string[]) {
@@ -178,20 +200,20 @@ function initialRestorePoint(clusterId: string, turn: number, begunMs: number): 
 }
 
 /** Finds all missing objects, and the damaged ones among those that a restore downloads. */
-async function findLostObjects(stored: StoredPartition, mark: ArchiveState, localSinceMs: number) {
+async function findLostObjects(stored: StoredPartition, mark: ArchiveState, isLocal: ObjectFilter) {
   const missing = await findMissingObjects(stored, mark);
-  const { state, localOffset } = await followObjects(stored, withGaps(mark, missing), localSinceMs);
+  const { state, localOffset } = await followObjects(stored, withGaps(mark, missing), isLocal);
   const damaged = await findDamagedObjects(stored, { ...state, startOffset: localOffset });
   return [...missing, ...damaged].toSorted((a, b) => a.fromOffset - b.fromOffset);
 }
 
-/** Follows base and chain to their end. Objects that were closed after `localSinceMs` are local. */
-async function followObjects(stored: StoredPartition, mark: ArchiveState, localSinceMs: number) {
+/** Follows base and chain to their end. All objects from the first that `isLocal` are local. */
+async function followObjects(stored: StoredPartition, mark: ArchiveState, isLocal: ObjectFilter) {
   let last: StoredObject | undefined;
   let [localOffset, downloadBytes] = [mark.startOffset, 0];
   const take = (object: StoredObject): void => {
     last = object;
-    if (downloadBytes > 0 || object.closedMs > localSinceMs) downloadBytes += object.sizeBytes;
+    if (downloadBytes > 0 || isLocal(object)) downloadBytes += object.sizeBytes;
     else localOffset = object.endOffset;
   };
   try {

@@ -104,6 +104,8 @@ export const LEVEL = {
   followerReads: 5,
   /** The use of disks in the reports to the controller, and the mark of a heavy disk. */
   diskUse: 5,
+  /** Backups of the brokers' slow clocks, and those clocks in the surveys of a recovery. */
+  clockBackups: 6,
 } as const;
 
 /** The release that introduced each level, the first one first. */

@@ -14,7 +14,7 @@ import type { ObjectStore } from "@stratalog/object-store";
 import type { Controller } from "@stratalog/services";
 import type { LocalBroker } from "../local-broker.ts";
 import { ArchiveDeletions } from "./archive-deletions.ts";
-import { ClusterBackups, type LedOffsets } from "./cluster-backups.ts";
+import { type BackedUpStates, ClusterBackups } from "./cluster-backups.ts";
 import { type ProgressSources, serveProgress } from "./progress-calls.ts";
 import { ProgressCollector } from "./progress-collector.ts";
 import { OtherClusters } from "./other-clusters.ts";
@@ -36,11 +36,10 @@ export interface ConfiguredStore {
   readonly limits?: Partial<ArchiveLimits> | undefined;
 }
 
-export interface BrokerArchiveOptions {
+export interface BrokerArchiveOptions extends BackedUpStates {
   readonly clusterId: string;
   readonly configured: ConfiguredStore | undefined;
   readonly controller: Pick<Controller, "submit">;
-  readonly ledOffsets: LedOffsets;
   readonly progress: ProgressSources;
   readonly disk: {
     readonly fileSystem: Pick<FileSystem, "space">;
@@ -89,8 +88,7 @@ export class BrokerArchive implements ReplicaArchives {
     serveProgress(local.calls, options.progress);
     const collector = new ProgressCollector(local, options.progress.groupsTopic);
     this.#others = configured && new OtherClusters({ ...options, ...configured });
-    this.#backups =
-      this.bucket && new ClusterBackups(local, this.bucket, options.ledOffsets, collector);
+    this.#backups = this.bucket && new ClusterBackups(local, this.bucket, options, collector);
   }
 
   readonly isDiskShort = (): boolean => this.#isDiskShort;

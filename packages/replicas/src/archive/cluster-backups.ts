@@ -1,4 +1,10 @@
-import { type BackupSource, BackupWriter, type Bucket } from "@stratalog/archive";
+import {
+  type BackupSource,
+  BackupWriter,
+  type Bucket,
+  type ClockBackup,
+  nextClockBackup,
+} from "@stratalog/archive";
 import {
   archiveNumbers,
   isArchived,
@@ -15,17 +21,22 @@ const METADATA_PAUSE_MS_MAX = 30_000;
 /** A restore repeats the work since a backup of progress, so those are taken often. */
 const PROGRESS_BACKUPS_PER_INTERVAL = 10;
 
-/** The committed offsets that this broker coordinates, by partition of the groups' topic. */
-export type LedOffsets = () => ReadonlyMap<number, BackupSource>;
+export interface BackedUpStates {
+  /** The committed offsets that this broker coordinates, by partition of the groups' topic. */
+  ledOffsets(): ReadonlyMap<number, BackupSource>;
+  /** Undefined if the broker's clock keeps no history. */
+  knownClocks(): ClockBackup | undefined;
+}
 
-/** Backs up what this broker leads of the metadata, the groups' offsets and the progress. */
+/** Backs up what this broker leads of the metadata, the offsets, the progress and the clocks. */
 export class ClusterBackups {
   readonly #local: Pick<LocalBroker, "view" | "controller">;
   readonly #bucket: Bucket;
-  readonly #ledOffsets: LedOffsets;
+  readonly #states: BackedUpStates;
   readonly #collector: ProgressCollector;
   #progress: ProgressRecorder | undefined;
   #metadata: BackupWriter<MetadataImage> | undefined;
+  #clocks: BackupWriter<ClockBackup> | undefined;
   #groups = new Map<number, BackupWriter<unknown>>();
   #storeId: string | undefined;
   #interval: { readonly topics: MetadataImage["topics"]; readonly ms: number } | undefined;
@@ -33,12 +44,12 @@ export class ClusterBackups {
   constructor(
     local: Pick<LocalBroker, "view" | "controller">,
     bucket: Bucket,
-    ledOffsets: LedOffsets,
+    states: BackedUpStates,
     collector: ProgressCollector,
   ) {
     this.#local = local;
     this.#bucket = bucket;
-    this.#ledOffsets = ledOffsets;
+    this.#states = states;
     this.#collector = collector;
   }
 
@@ -47,6 +58,8 @@ export class ClusterBackups {
     if (metadata !== undefined) return `the backup of the metadata fails: ${metadata}`;
     const [groups] = [...this.#groups.values()].flatMap(({ task }) => task.trouble ?? []);
     if (groups !== undefined) return `the backup of the groups' offsets fails: ${groups}`;
+    const clocks = this.#clocks?.task.trouble;
+    if (clocks !== undefined) return `the backup of the brokers' clocks fails: ${clocks}`;
     const progress = this.#progress?.trouble;
     return progress && `the backup of the progress of groups and queues fails: ${progress}`;
   }
@@ -60,10 +73,11 @@ export class ClusterBackups {
   step(): void {
     this.#followStore();
     this.#stepMetadata();
+    this.#stepClocks();
     this.#stepProgress();
     const before = this.#groups;
     this.#groups = new Map();
-    for (const [partition, source] of this.#ledOffsets()) {
+    for (const [partition, source] of this.#states.ledOffsets()) {
       let writer = before.get(partition);
       if (writer?.term !== source.term) {
         writer = new BackupWriter(this.#bucket, `groups-${partition}`, source.term);
@@ -80,7 +94,29 @@ export class ClusterBackups {
     this.#storeId = storeId;
     this.#metadata = undefined;
     this.#progress = undefined;
+    this.#clocks = undefined;
     this.#groups.clear();
+  }
+
+  #stepClocks(): void {
+    const { view, controller } = this.#local;
+    const { group } = controller;
+    if (group?.isLeaderReady !== true || view.image.featureLevel < LEVEL.clockBackups) {
+      this.#clocks = undefined;
+      return;
+    }
+    const known = this.#states.knownClocks();
+    if (known === undefined) return;
+    const { term } = group;
+    if (this.#clocks?.term !== term) this.#clocks = new BackupWriter(this.#bucket, "clocks", term);
+    const source: BackupSource<ClockBackup> = {
+      term,
+      state: nextClockBackup(this.#clocks.saved, known),
+      confirm: () => group.confirmLeadership(),
+      contentOf: (backup) => backup,
+    };
+    // Timestamps of a slow clock can reach the store at any moment, so this series has no pause.
+    this.#clocks.step(source, 0);
   }
 
   #stepProgress(): void {
