@@ -25,6 +25,10 @@ const DECLARED = `
   const given = { n: "1" };
   const producer = log.producer({ key: value, value });
   const queue = log.queue({ name, key: value, value });
+  const answers = log.queue({ name, result: value });
+  of(await answers.result("0/0")).toEqualTypeOf<Out>();
+  answers satisfies S.Queue;
+  answers satisfies S.Queue<Uint8Array, Uint8Array, null, Uint8Array, Uint8Array, Out, { n: string }>;
   const stream = log.stream({ topic, value });
   const consumer = log.consumer({ group, topics, value });
   ${[
@@ -35,6 +39,8 @@ const DECLARED = `
     "producer.transaction((tx) => tx.add(queue, { value: X }))",
     "log.producer({ value: perRecord(() => json(schema, { roundTrip: false })) }).send({ topic, value: X })",
     "queue.add({ value: X })",
+    "answers.work({ handler: async () => X })",
+    "for await (const job of answers) job.done({ result: X })",
     "queue.get({ key: X })",
     "queue.schedule({ name, everyMs: 1, value: X })",
     "stream.append(name, [X])",
@@ -94,11 +100,34 @@ const RELEASED = `
   log.consumer({ group, topics, form: "earliest" });
 `;
 
+/** In 0.5.0 a handler had to return the schema's output, which works for these schemas. */
+const RETURNED_OUTPUTS = `
+  import { z } from "zod";
+  const time = z.string().transform((text) => new Date(text));
+  const schema = z.object({
+    times: z.array(time), span: z.tuple([time, time]), id: z.string().brand("id"), rest: z.json(),
+    unit: z.string().default("m"), note: z.string().nullish(), extra: z.unknown(),
+  });
+  type Report = z.output<typeof schema>;
+  declare const report: Report;
+  declare const handler: S.JobHandler<Uint8Array, Uint8Array, null, Report>;
+  const queue = log.queue({ name, result: json(schema, { roundTrip: true }) });
+  queue.work({ handler: () => report });
+  queue.work({ handler });
+  queue satisfies S.Queue<Uint8Array, Uint8Array, null, Uint8Array, Uint8Array, Report>;
+  <R>(result: S.Serde<R>, one: R) => log.queue({ name, result }).work({ handler: () => one });
+  <R>(it: S.StandardSchema<R, R>, one: R) =>
+    log.queue({ name, result: json(it, { roundTrip: true }) }).work({ handler: () => one });
+  <R>(it: z.ZodType<R>, one: R) =>
+    log.queue({ name, result: json(it, { roundTrip: true }) }).work({ handler: () => one });
+`;
+
 it("roundTrip and nonNull change the types of writers and readers, and other serdes keep theirs", async () => {
   await using project = await UserProject.create();
   for (const [library, schema] of Object.entries(SCHEMAS)) {
     await project.write(`${library}-declared.ts`, schema + GIVEN + DECLARED);
     await project.write(`${library}-released.ts`, schema + GIVEN + RELEASED);
   }
+  await project.write("results.ts", GIVEN + RETURNED_OUTPUTS);
   expect((await project.compile({ noEmit: true })).join("\n")).toBe("");
 });

@@ -1,5 +1,11 @@
 import { CodedError, type Logger } from "@stratalog/base";
-import type { InferInputs, InferNull, InputOf } from "../core/serde-types.ts";
+import type {
+  InferInputs,
+  InferNull,
+  InferResultInput,
+  InputOf,
+  ResultInputOf,
+} from "../core/serde-types.ts";
 import type { Uninferred } from "../core/uninferred.ts";
 import { brokerAddresses } from "../core/broker-addresses.ts";
 import { signalOptions } from "../core/options/call-options.ts";
@@ -150,9 +156,21 @@ export class Stratalog implements AsyncDisposable {
     ValueIn = unknown,
     KeyIn = unknown,
     Result = unknown,
+    ResultIn = unknown,
   >(
-    options: QueueOptions<Key, Value, Result> & InferNull<Null> & InferInputs<ValueIn, KeyIn>,
-  ): Queue<Key, Value, Null, InputOf<ValueIn, Value>, InputOf<KeyIn, Key>, Result> {
+    options: QueueOptions<Key, Value, Result> &
+      InferNull<Null> &
+      InferInputs<ValueIn, KeyIn> &
+      InferResultInput<ResultIn>,
+  ): Queue<
+    Key,
+    Value,
+    Null,
+    InputOf<ValueIn, Value>,
+    InputOf<KeyIn, Key>,
+    Result,
+    ResultInputOf<ResultIn, Result>
+  > {
     this.#scope.check();
     return this.#keep(new Queue(this.#cluster, takeOptions(QUEUE_OPTIONS, options, this.#logger)));
   }

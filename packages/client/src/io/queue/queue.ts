@@ -62,9 +62,10 @@ export class Queue<
     ValueInput = Value,
     KeyInput = Key,
     Result = unknown,
+    ResultInput = Result,
   >
   extends QueueJobs<Key, Value, Null, KeyInput>
-  implements AsyncIterable<Job<Key, Value, Null, Result>>, AsyncDisposable
+  implements AsyncIterable<Job<Key, Value, Null, ResultInput>>, AsyncDisposable
 {
   /** The name of the queue. */
   readonly name: string;
@@ -224,7 +225,7 @@ export class Queue<
    * closed. Unlike `consumer.run`, this resolves as soon as the worker has started. Await
    * `worker.finished` to wait until it stops.
    */
-  async work(options: WorkOptions<Key, Value, Null, Result>): Promise<Worker> {
+  async work(options: WorkOptions<Key, Value, Null, ResultInput>): Promise<Worker> {
     const cluster = this.#cluster;
     const { logger, timers } = cluster.environment;
     const taken = takeOptions(WORK_OPTIONS, options, logger);
@@ -256,7 +257,7 @@ export class Queue<
    */
   async *jobs(
     options: JobsOptions = {},
-  ): AsyncGenerator<Job<Key, Value, Null, Result>, void, void> {
+  ): AsyncGenerator<Job<Key, Value, Null, ResultInput>, void, void> {
     const taken = takeOptions(JOBS_OPTIONS, options, this.#cluster.environment.logger);
     const { signal } = taken;
     const supply = await this.#supplyOptions(taken);
@@ -267,7 +268,7 @@ export class Queue<
     void loop.supply.ended.then(forget);
     try {
       for (let job = await loop.next(signal); job !== undefined; job = await loop.next(signal)) {
-        yield job as Job<Key, Value, Null, Result>;
+        yield job as Job<Key, Value, Null, ResultInput>;
       }
     } finally {
       void loop.leave();
@@ -275,7 +276,7 @@ export class Queue<
   }
 
   /** The same as `jobs()` without options. */
-  [Symbol.asyncIterator](): AsyncGenerator<Job<Key, Value, Null, Result>, void, void> {
+  [Symbol.asyncIterator](): AsyncGenerator<Job<Key, Value, Null, ResultInput>, void, void> {
     return this.jobs();
   }
 
