@@ -370,3 +370,31 @@ it("the SDK's bundle does not load the peer, and its adapter fits the test clust
   });
   expect(stdout).toMatch(/^0\n00-\w{32}-\w{16}-01\n$/);
 });
+
+it("exports no key or value that an error of the SDK quotes", async () => {
+  const { log, topic, producer } = await setUp();
+  const secret = "x\n  at SECRET";
+  await log.admin().createTopic({ name: "people", config: { "index.keys": "true" } });
+  await producer.send({ topic, value: secret });
+  const { value: record } = await log.replay({ topic })[Symbol.asyncIterator]().next();
+  const parse = async () => record.json();
+  const wrap = (cause) => Promise.reject(new Error(`no order: ${cause.message}`, { cause }));
+  exporter.reset();
+  for (const call of [
+    () => telemetry.process(record, parse),
+    () => telemetry.process(record, () => parse().catch(wrap)),
+    () => producer.send({ topic, value: { [secret]: Number.NaN } }),
+    () => log.stream({ topic: "people" }).append(secret, [1], { expected: 5n }),
+    () => telemetry.process(record, () => Promise.reject(new Error("the bank is closed"))),
+  ]) {
+    await expect(call()).rejects.toThrow();
+  }
+  expect(spans().map(({ status }) => status.message)).toEqual([
+    ...Array(3).fill("SERDE_FAILED"),
+    "WRONG_EXPECTED_REVISION",
+    "the bank is closed",
+  ]);
+  const exported = JSON.stringify(spans().map(({ attributes, events }) => [attributes, events]));
+  expect(exported).not.toContain("SECRET");
+  expect(exported).toContain("at parseJson");
+});

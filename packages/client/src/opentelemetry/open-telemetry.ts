@@ -13,6 +13,7 @@ import {
   trace,
 } from "@opentelemetry/api";
 import { CodedError, decodeUtf8, isError, messageOf } from "@stratalog/base";
+import { errorChain, errorStack } from "../core/error-chain.ts";
 import { endAfter } from "../io/tracing/end-after.ts";
 import type {
   ClientTelemetry,
@@ -145,12 +146,30 @@ function endSpan(span: Span, { record, failure }: SpanOutcome): void {
   }
   if (failure !== undefined) {
     const { error } = failure;
-    const message = messageOf(error);
+    const exception = exceptionOf(error);
+    const message = typeof exception === "string" ? exception : exception.message;
     span.setAttribute("error.type", errorTypeOf(error));
-    span.recordException(isError(error) ? error : message);
+    span.recordException(exception);
     span.setStatus({ code: SpanStatusCode.ERROR, message });
   }
   span.end();
+}
+
+/**
+ * The messages of the SDK, its serdes and the brokers may quote a key or a value, and so may an
+ * error that wraps one of them. Such an error is exported with the code in place of its message.
+ */
+function exceptionOf(error: unknown): Error | string {
+  const code = errorChain(error).find((each) => CodedError.is(each))?.code;
+  if (!isError(error)) return code ?? messageOf(error);
+  if (code === undefined) return error;
+  // A stack begins with the message, whose lines may look like frames.
+  const frames =
+    errorStack(error)
+      ?.replace(error.message, "")
+      .match(/\n +at .*/g) ?? [];
+  const stack = `${error.name}: ${code}${frames.join("")}`;
+  return { name: errorTypeOf(error), message: code, stack };
 }
 
 function errorTypeOf(error: unknown): string {
