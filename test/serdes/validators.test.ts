@@ -256,6 +256,40 @@ describe("roundTrip", () => {
     expect(json(schema, ROUND_TRIP).serialize([{}])).toMatch(/^\[{"id":\d+}]$/);
   });
 
+  describe("with a default that cannot be stored", () => {
+    let ticks = 0;
+    const id = z.number().default(() => ++ticks);
+    const now = z.date().default(() => new Date(++ticks));
+    const written = (schema, value) => JSON.parse(json(schema, ROUND_TRIP).serialize(value));
+
+    it.for([
+      ["the time", now],
+      ["a Set", z.set(z.string()).default(() => new Set())],
+      ["a bigint", z.bigint().default(1n)],
+      ["a transformed number", z.number().default(1).transform(toCents)],
+      ["an object with a date", z.object({ at: z.date() }).default({ at: new Date(0) })],
+    ])("stores the other defaults and no unknown field beside %s", ([, odd]) => {
+      const schema = z.object({ odd, id });
+      const [given, settled] = [{ password: "secret" }, { id: expect.any(Number) }];
+      expect(written(schema, given)).toEqual(settled);
+      expect(written(z.array(schema), Array(20).fill(given))).toEqual(Array(20).fill(settled));
+      expect(written(z.object({ inner: schema.prefault({}) }), given)).toEqual({ inner: settled });
+    });
+
+    it("keeps a field from which a transform computes a time", () => {
+      const schema = optional.transform(({ a }) => ({ due: new Date(++ticks + a) }));
+      expect(written(schema, { a: 60_000 })).toEqual({ a: 60_000 });
+    });
+
+    it.for([
+      { name: "at", schema: z.object({ id, at: now }) },
+      { name: "id", schema: z.object({ id: id.transform(toCents) }) },
+    ])("warns that readers may get another $name", async ({ name, schema }) => {
+      await RECORD_WRITERS.send(json(schema, ROUND_TRIP), {});
+      expect(warnings).toEqual([expect.stringContaining(`generates (at ${name})`)]);
+    });
+  });
+
   it("refuses wrong options, but not the index that map passes", () => {
     for (const options of [{ roundtrip: true }, { roundTrip: "yes" }, true]) {
       expect(() => json(optional, options)).toThrow("{ roundTrip: true }");

@@ -1,7 +1,8 @@
 import { CodedError } from "@stratalog/base";
 import { jsonForm } from "./json-form.ts";
+import { settledInput } from "./settled-input.ts";
 import { atField, type StandardSchema, validated } from "./standard-schema.ts";
-import { firstDifference, firstTransformed, inShapeOf } from "./value-shape.ts";
+import { firstDifference, firstTransformed } from "./value-shape.ts";
 
 /** Logs a warning. A serde belongs to no client, so its caller brings the logger. */
 export type Warn = (text: string) => void;
@@ -27,10 +28,7 @@ export function schemaWriter(
   schema: StandardSchema,
   roundTrip: boolean | undefined,
 ): Writer<unknown, string> {
-  if (roundTrip === true) {
-    const writeInput = (value: unknown): string => inputText(schema, value);
-    return Object.assign(writeInput, { [ROUND_TRIPS]: true } as const);
-  }
+  if (roundTrip === true) return inputWriter(schema);
   const writeOutput = (value: unknown): string => jsonForm(validated(schema, value), "refused");
   if (roundTrip === false) return writeOutput;
   // Stored output is right for readers without the schema, so a misreading is only a warning.
@@ -69,25 +67,27 @@ export function roundTrips(serde: { readonly serialize: Writer<never, unknown> }
   return serde.serialize[ROUND_TRIPS] === true;
 }
 
-/**
- * Validates the value as a reader will see it, and returns it untransformed. Unknown fields may be
- * secrets and defaults may be random, so the writer settles both. A schema does not say which
- * fields those are, so each guess is used only if a reader gets the same output from it.
- */
-function inputText(schema: StandardSchema, value: unknown): string {
-  const given = jsonForm(value, "refused");
-  const output = outputOf(schema, given, value);
-  for (const addsDefaults of [true, false]) {
-    try {
-      // The text is parsed again, because a validator may change its argument.
-      const text = jsonForm(inShapeOf(JSON.parse(given), output, addsDefaults), "refused");
-      if (text === given) return text;
-      if (firstDifference(validated(schema, JSON.parse(text)), output) === undefined) return text;
-    } catch {
-      // The guess was wrong, as it is when a transform renames fields.
+/** Validates each value as a reader will see it, and returns it untransformed. */
+function inputWriter(schema: StandardSchema): Writer<unknown, string> {
+  let path: string | undefined;
+  const writeInput = (value: unknown): string => {
+    const given = jsonForm(value, "refused");
+    const { text, unsettled } = settledInput(schema, given, outputOf(schema, given, value));
+    path ??= unsettled;
+    return text;
+  };
+  // A field that readers generate may be intended, as a time of arrival is, so it is no error.
+  const withWarnings = (value: unknown, warn: Warn): string => {
+    const text = writeInput(value);
+    if (path !== undefined) {
+      warn(
+        `json(schema) cannot store a value that the schema generates${atField(path)}, so each ` +
+          "reader may get another: set it before you write, and let a date's schema accept a string",
+      );
     }
-  }
-  return given;
+    return text;
+  };
+  return Object.assign(writeInput, { [ROUND_TRIPS]: true, [WITH_WARNINGS]: withWarnings } as const);
 }
 
 function outputOf(schema: StandardSchema, text: string, value: unknown): unknown {

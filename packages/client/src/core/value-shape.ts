@@ -37,23 +37,6 @@ export function firstTransformed(given: unknown, stored: unknown): readonly stri
   return undefined;
 }
 
-/**
- * Returns a schema's input without the fields that its output lacks. With `addsDefaults`, the result
- * also gets the fields that only the output has.
- */
-export function inShapeOf(input: unknown, output: unknown, addsDefaults: boolean): unknown {
-  if (Array.isArray(input) && Array.isArray(output) && input.length === output.length) {
-    return input.map((item, at) => inShapeOf(item, output[at], addsDefaults));
-  }
-  if (!isPlain(input) || !isPlain(output)) return input;
-  return Object.fromEntries(
-    Object.entries(output).map(([key, field]) => {
-      if (Object.hasOwn(input, key)) return [key, inShapeOf(input[key], field, addsDefaults)];
-      return [key, addsDefaults ? field : undefined];
-    }),
-  );
-}
-
 function contentOf(value: unknown): unknown {
   if (!isObject(value) || Array.isArray(value)) return value;
   const { toJSON } = value;
@@ -66,7 +49,7 @@ function isObject(value: unknown): value is Fields {
 }
 
 /** Whether a value is an object literal, of any realm. */
-function isPlain(value: unknown): value is Fields {
+export function isPlain(value: unknown): value is Fields {
   if (!isObject(value)) return false;
   const prototype: unknown = Object.getPrototypeOf(value);
   return prototype === null || Object.getPrototypeOf(prototype) === null;
