@@ -50,6 +50,36 @@ describe.concurrent("a member whose signal has aborted", () => {
     expect(await committed(call)).toBe(1n);
   });
 
+  it.for([
+    { name: "first-note", commit: "after", before: undefined, flushMs: 300 },
+    { name: "next-note", commit: "manual", before: "running", flushMs: 4_500 },
+  ])("can commit metadata $flushMs ms after its records are done", async (given) => {
+    const { name, commit, before, flushMs } = given;
+    const { consumer, end } = await member(name, { from: "earliest", commit });
+    const note = (metadata) =>
+      consumer.commit([{ topic: name, partition: 0, offset: 1, metadata }]);
+    const records = consumer[Symbol.asyncIterator]();
+    await records.next();
+    await note(before);
+    end.abort();
+    await expect(records.next()).rejects.toMatchObject(ABORTED);
+    await delay(flushMs);
+    await note("stopped");
+    await consumer.closed;
+    const { offsets } = await log.admin().describeGroup(name);
+    expect(offsets.find(({ topic }) => topic === name)).toMatchObject({ metadata: "stopped" });
+  });
+
+  it("commits and leaves without any further call", async () => {
+    const { consumer, end } = await member("left", { from: "earliest", commitIntervalMs: 60_000 });
+    const state = async () => [
+      await committed("left"),
+      (await log.admin().describeGroup("left")).members.length,
+    ];
+    await expect(consumer.run({ handler: () => end.abort() })).rejects.toMatchObject(ABORTED);
+    await vi.waitFor(async () => expect(await state()).toEqual([1n, 1]), PATIENT);
+  });
+
   async function idleUntilClosed(name: string, hasCompany: boolean) {
     const { consumer, end } = await member(name, { from: "latest", commit: "manual" }, hasCompany);
     consumer.on("assigned", () => end.abort());

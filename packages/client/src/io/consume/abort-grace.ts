@@ -11,11 +11,17 @@ interface AbortedConsumer {
   readonly table: PartitionTable;
   readonly delivery: CurrentDelivery;
   readonly owner: PartitionOwner;
+  /** Whether the program waits for the close, and so has nothing more to commit. */
+  readonly isAwaited: () => boolean;
 }
 
 const CHECK_MS = 100;
 /** How long a record that is not done may still be finished, when no group waits for that. */
 const UNFINISHED_MS = 3_000;
+/** How long a member whose records are done waits for a last commit, which needs its partitions. */
+const LAST_COMMIT_MS = 3_000;
+/** A program that stores metadata probably does so again, after it has flushed its own output. */
+const LAST_METADATA_MS = 30_000;
 
 /**
  * Waits until a consumer whose signal has aborted may close. Programs finish their record and
@@ -27,6 +33,16 @@ export async function abortGrace(consumer: AbortedConsumer): Promise<void> {
     await consumer.scope.sleep(CHECK_MS);
     waitedMs += CHECK_MS;
   } while (waitedMs < graceMs(consumer));
+  const { scope, settings, owner, isAwaited } = consumer;
+  const { committer } = owner;
+  if (committer?.session === undefined || owner.transform !== undefined || isAwaited()) return;
+  // The process may end during the wait.
+  owner.commitInBackground();
+  const endMs = waitedMs + (committer.hasSentMetadata ? LAST_METADATA_MS : LAST_COMMIT_MS);
+  for (; waitedMs < settings.maxPollIntervalMs; waitedMs += CHECK_MS) {
+    if ((waitedMs >= endMs || isAwaited()) && !committer.isBusy) return;
+    await scope.sleep(CHECK_MS);
+  }
 }
 
 function graceMs({ settings, table, delivery, owner }: AbortedConsumer): number {

@@ -79,9 +79,12 @@ export class AskedCommits {
     try {
       await this.#outsider.commit(offsets, signal ?? cluster.scope.signal);
     } catch (error) {
-      const hasMembers = CodedError.from(error).code === "UNKNOWN_MEMBER";
-      if (hasMembers && offsets.every((each) => this.#passesNoRecord(each))) return;
-      throw error;
+      if (CodedError.from(error).code !== "UNKNOWN_MEMBER") throw error;
+      if (offsets.every((each) => this.#passesNoRecord(each))) return;
+      const message =
+        `the consumer left group ${groupId} after its signal had aborted: commit sooner, ` +
+        "or stop reading with break or with the signal of run, which keep the partitions";
+      throw new CodedError("UNKNOWN_MEMBER", message, { cause: error });
     }
     for (const each of offsets) table.get(each)?.markCommitted(each.offset);
   }

@@ -40,6 +40,7 @@ export class Committer implements OffsetOwner {
   #link: CoordinatorLink | undefined;
   /** The member's session; undefined for a consumer without one. */
   session: GroupSession | undefined;
+  hasSentMetadata = false;
 
   constructor(cluster: Cluster, groupId: string) {
     this.cluster = cluster;
@@ -86,6 +87,7 @@ export class Committer implements OffsetOwner {
 
   /** Commits offsets. Runs one commit at a time, so that an older one never replaces a newer one. */
   commit(offsets: readonly CommitOffset[], signal: AbortSignal): Promise<void> {
+    this.hasSentMetadata ||= offsets.some(({ metadata }) => metadata !== undefined);
     this.#commitCount++;
     const outcome = this.#last
       .then(() => this.#commit(offsets, signal))

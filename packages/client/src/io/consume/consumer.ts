@@ -77,6 +77,8 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
   #closing: Closing | undefined;
   /** Whether its signal has closed the consumer, and the application has not. */
   #isReleased = false;
+  /** Whether the application has asked for `closed` since its signal aborted. */
+  #isAwaited = false;
 
   /** Use {@link Stratalog.consumer} instead of calling this. */
   constructor(cluster: Cluster, options: ConsumerOptions<Key, Value>) {
@@ -148,8 +150,12 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     else if (this.#signal) scope.onClose(onAbort(this.#signal, release));
   }
 
-  /** Resolves when the consumer has closed, for any reason. */
+  /**
+   * Resolves when the consumer has closed, for any reason. Awaiting it after the consumer's signal
+   * has aborted ends the wait for a last commit.
+   */
   get closed(): Promise<void> {
+    this.#isAwaited = this.#signal?.aborted === true;
     return this.#scope.closed;
   }
 
@@ -437,9 +443,12 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     fetching.close();
     await Promise.allSettled([this.#run?.over]);
     const parts = { table: this.#table, delivery: this.#delivery, owner: this.#owner };
-    await abortGrace({ ...parts, scope: this.#scope, settings: this.#settings }).catch(() => {
-      // The application has closed the consumer meanwhile.
-    });
+    const isAwaited = (): boolean => this.#isAwaited;
+    await abortGrace({ ...parts, isAwaited, scope: this.#scope, settings: this.#settings }).catch(
+      () => {
+        // The application has closed the consumer meanwhile.
+      },
+    );
     if (this.#closing !== undefined || this.#scope.isClosed) return;
     this.#isReleased = true;
     this.#closing = this.#close(undefined, false);

@@ -122,6 +122,15 @@ export class PartitionOwner {
     await Promise.all([this.#member?.leave(timeoutMs), this.#leavingAsStuck]);
   }
 
+  /** Starts the periodic commit, unless one is running. */
+  commitInBackground(): void {
+    if (this.isClosing || this.transform !== undefined || this.#isCommitting) return;
+    this.#isCommitting = true;
+    void this.#commitPeriodically().then(() => {
+      this.#isCommitting = false;
+    });
+  }
+
   /** Stops delivering records to the reader. */
   close(): void {
     this.reading.close();
@@ -329,12 +338,7 @@ export class PartitionOwner {
     const { commitIntervalMs, maxPollIntervalMs } = this.#settings;
     this.#tickTimer?.cancel();
     this.#tickTimer = this.#cluster.environment.timers.after(commitIntervalMs, () => this.#tick());
-    if (this.transform === undefined && !this.#isCommitting) {
-      this.#isCommitting = true;
-      void this.#commitPeriodically().then(() => {
-        this.#isCommitting = false;
-      });
-    }
+    this.commitInBackground();
     if (this.#member !== undefined && this.reader.busyMs() >= maxPollIntervalMs)
       this.#leaveAsStuck();
   }
