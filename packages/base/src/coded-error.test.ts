@@ -11,6 +11,16 @@ describe("CodedError", () => {
     expect(invalid.details).toEqual({ name: "a/b" });
   });
 
+  it("says that nothing was stored only if the outcome is known", () => {
+    const refusal = new CodedError("WRONG_EXPECTED_OFFSET", "it ends at 3; nothing was stored");
+    const quoting = new CodedError("REQUEST_TIMED_OUT", `too late: ${refusal.message}`);
+    expect(refusal.message).toContain("nothing was stored");
+    for (const { message, stack } of [refusal.withOutcomeUnknown(), quoting]) {
+      expect(message).toContain("it ends at 3; the write may have been stored");
+      expect(stack).not.toContain("nothing was stored");
+    }
+  });
+
   it("may know more than its code: a call that was on its way may have taken effect", () => {
     const closed = new CodedError("CLOSED", "closed", { details: { topic: "a" }, cause: "x" });
     const cut = closed.withOutcomeUnknown();

@@ -12,6 +12,13 @@ export interface CodedErrorOptions {
   readonly outcomeUnknown?: boolean;
 }
 
+/**
+ * A refusal speaks for one attempt only. If an earlier one got no answer, these words are untrue of
+ * the call. They are replaced as text, because brokers of every release send them.
+ */
+const NOT_STORED = "; nothing was stored";
+const MAYBE_STORED = "; the write may have been stored, or may still be";
+
 /** The error of every failed call. It has a stable `code`, and a message that says what to do. */
 export class CodedError extends Error {
   /** Always "CodedError". */
@@ -23,10 +30,13 @@ export class CodedError extends Error {
   readonly #outcomeUnknown: boolean;
 
   constructor(code: ErrorCode, message: string, options: CodedErrorOptions = {}) {
-    super(message, options.cause === undefined ? undefined : { cause: options.cause });
+    const outcomeUnknown = options.outcomeUnknown ?? ERROR_CODES[code].outcome === "unknown";
+    // JavaScript callers may leave the message out.
+    const text = outcomeUnknown ? message?.replace(NOT_STORED, MAYBE_STORED) : message;
+    super(text, options.cause === undefined ? undefined : { cause: options.cause });
     this.code = code;
     this.details = options.details ?? {};
-    this.#outcomeUnknown = options.outcomeUnknown ?? ERROR_CODES[code].outcome === "unknown";
+    this.#outcomeUnknown = outcomeUnknown;
   }
 
   /** Whether the same call may succeed later or at another broker. */

@@ -136,6 +136,7 @@ describe("a refused batch of appends", () => {
       expect(send()).toBe(batch);
       const { failures } = queues[0].dropRefused(batch, objections([[0, 7]]));
       expect(failures[0].error.outcomeUnknown).toBe(isInDoubt);
+      expect(failures[0].error.message.includes("nothing was stored")).toBe(!isInDoubt);
       expect(send()).toMatchObject({
         recordCount: 1,
         sequence: batch.sequence,

@@ -37,7 +37,7 @@ export function overdueError(
   const limit = isOverConnectionLimit(lastError) && { subcode: SUBCODE.tooManyConnections };
   return new CodedError(
     code,
-    `a batch for ${topic}/${partition} was not stored within ${limitMs} ms${why}${outcome}`,
+    `a batch for ${topic}/${partition} was not ${mayBeStored ? "acknowledged" : "stored"} within ${limitMs} ms${why}${outcome}`,
     { cause: lastError, details: { topic, partition, ...limit }, outcomeUnknown: mayBeStored },
   );
 }

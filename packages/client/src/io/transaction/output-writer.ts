@@ -84,7 +84,8 @@ function namingInput({ position, offset, outputs }: RecordOutputs, cause: CodedE
   if (code === "TRANSACTION_ABORTED" || code === "PRODUCER_FENCED") return cause;
   const input = `${partitionName(position)} at offset ${offset}`;
   const place = { inputTopic: position.topic, inputPartition: position.partition };
-  const error = new CodedError(code, `a result for ${input} was not stored: ${message}`, {
+  const failure = outcomeUnknown ? "was not acknowledged" : "was not stored";
+  const error = new CodedError(code, `a result for ${input} ${failure}: ${message}`, {
     cause,
     details: { ...details, ...place, inputOffset: offset },
     outcomeUnknown,
