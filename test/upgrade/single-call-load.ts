@@ -1,5 +1,4 @@
 import { setTimeout as delay } from "node:timers/promises";
-import type { CodedError } from "@stratalog/base";
 import type { Stratalog, Worker } from "@stratalog/client";
 import { expect } from "vitest";
 import { type Acknowledged, missing, replayAll } from "../kit/loads/acknowledged-load.ts";
@@ -27,6 +26,7 @@ export class SingleCallLoad implements AsyncDisposable {
   readonly #delayed: string[] = [];
   /** The acknowledged events of each entity. */
   readonly #events = new Map<string, { count: number; value: string }[]>();
+  readonly #firstUpdates = new Map<string, Promise<unknown>>();
   readonly #counted = new Set<string>();
   readonly #handled = new Set<string>();
   readonly #errors: unknown[] = [];
@@ -123,16 +123,16 @@ export class SingleCallLoad implements AsyncDisposable {
       const round = Math.floor(this.#counted.size / JOBS_PER_COUNTER);
       const updates = Array.from({ length: COUNTERS_PER_JOB }, async (_, counter) => {
         const key = `${round}-${counter}`;
-        const update = () =>
-          stream.update(key, {
-            initial: 0,
-            fold: (count) => count + 1,
-            decide: (count) => [{ count, value }],
-          });
-        const { state } = await update().catch((error) => {
-          if (isLostCreation(error)) return update();
-          throw error;
+        // A creation that loses to another while a broker fails has an unknown outcome.
+        const first = this.#firstUpdates.get(key);
+        if (first !== undefined) await first;
+        const update = stream.update(key, {
+          initial: 0,
+          fold: (count) => count + 1,
+          decide: (count) => [{ count, value }],
         });
+        if (first === undefined) this.#firstUpdates.set(key, update);
+        const { state } = await update;
         this.#events.set(key, [...(this.#events.get(key) ?? []), { count: state - 1, value }]);
       });
       await Promise.all(updates);
@@ -140,14 +140,4 @@ export class SingleCallLoad implements AsyncDisposable {
       await delay(PAUSE_MS);
     }
   }
-}
-
-/**
- * Whether another client created the entity while a broker failed. The SDK leaves that conflict to
- * its caller, because a deletion would let the unanswered request through. This load has none.
- */
-function isLostCreation({ code, details, outcomeUnknown }: CodedError): boolean {
-  return (
-    code === "WRONG_EXPECTED_REVISION" && details["expectedRevision"] === "none" && outcomeUnknown
-  );
 }
