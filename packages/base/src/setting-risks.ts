@@ -27,6 +27,15 @@ const RISKY_PAIRS: readonly RiskyPair[] = [
       "a key index and compaction: all but the last event of each stream are permanently " +
       "deleted. That suits a key-value table, but not an event store",
   },
+  ...["retention.ms", "retention.bytes"].map(
+    (limit): RiskyPair => ({
+      names: ["index.keys", limit],
+      isMeantTogether: true,
+      warning:
+        `a key index and a retention (${limit}, its own or the brokers' default): old events ` +
+        `are permanently deleted from their streams. For an event store, set ${limit} to -1`,
+    }),
+  ),
   {
     names: ["remote.storage.enable", "remove.done"],
     warning:
@@ -41,8 +50,12 @@ const RISKY_PAIRS: readonly RiskyPair[] = [
  */
 export function settingRisks(settings: readonly Setting[], changes: readonly Setting[]): string[] {
   const isChanged = (name: string): boolean => changes.some((each) => each.name === name);
+  const valueOf = (name: string): string | undefined =>
+    [...changes, ...settings].find((each) => each.name === name)?.value;
+  const hasRetention = valueOf("cleanup.policy")?.includes("delete") ?? true;
   const isOn = (name: string): boolean => {
-    const value = [...changes, ...settings].find((each) => each.name === name)?.value ?? "";
+    const value = valueOf(name) ?? "";
+    if (name.startsWith("retention.")) return hasRetention && Number.parseInt(value, 10) >= 0;
     if (name === "cleanup.policy") return value.includes("compact");
     return value.trim().toLowerCase() === "true";
   };
