@@ -1,4 +1,5 @@
 // Cached states and snapshots make commands cheap, and never change a result.
+import { randomUUID } from "node:crypto";
 import { deserialize, serialize } from "node:v8";
 import { bytes } from "@stratalog/client";
 import { crc32c } from "@stratalog/record-batch";
@@ -121,6 +122,21 @@ describe("a cached state", { timeout: 60_000 }, () => {
     expect(warnings).toContainEqual(expect.stringMatching(/not cached.*Set/));
   });
 
+  it("that JSON would not restore is folded once for each command", async () => {
+    const { open, outsider } = await scene();
+    const folded = [];
+    const stream = open({
+      initial: () => new Set(),
+      fold: (set, n) => (folded.push(n), set.add(n)),
+    });
+    await outsider.append("a", [1, 2]);
+    let seen;
+    const { state } = await stream.update("a", { decide: (set) => ((seen = set), [3]) });
+    expect([seen.size, state.size, folded.splice(0)]).toEqual([2, 3, [1, 2, 3]]);
+    await log.updateStreams((tx) => tx.update(stream, "a", adding(4)));
+    expect(folded).toEqual([1, 2, 3, 4]);
+  });
+
   it("warns once of states that it cannot cache, whatever their fields are called", async () => {
     const { topic, open } = await scene();
     const stream = open({ fold: (_state, event) => ({ [event]: new Date(0) }) });
@@ -131,12 +147,13 @@ describe("a cached state", { timeout: 60_000 }, () => {
   it.each([[[2]], [[]]])("decides again if an uncached entity is deleted (%j)", async (events) => {
     const { open, outsider } = await scene();
     await outsider.append("a", [1]);
-    const stream = open({ initial: () => new Set(), fold: (state, event) => state.add(event) });
+    class Tags extends Set {}
+    const stream = open({ initial: () => new Tags(), fold: (state, event) => state.add(event) });
     const decide = async ({ size }) => {
       if (size > 0) await outsider.delete("a");
       return events;
     };
-    expect((await stream.update("a", { decide })).state).toEqual(new Set(events));
+    expect((await stream.update("a", { decide })).state).toEqual(new Tags(events));
   });
 
   it("folds the events if the serde of its states is asynchronous", async () => {
@@ -189,7 +206,7 @@ describe("a snapshot", { timeout: 60_000 }, () => {
     expect((await loadCold()).state).toEqual([first, 2, 3]);
   });
 
-  it("does not outlive the events that retention has removed", async () => {
+  it("is not used once retention has removed some of its events", async () => {
     const { topic, open, loadCold } = await scene({ deduplication: undefined });
     const stream = open();
     await stream.update("a", adding(1, 2, 3));
@@ -199,6 +216,23 @@ describe("a snapshot", { timeout: 60_000 }, () => {
       [2, 3],
       [2, 3],
     ]);
+  });
+
+  it.each([1, 3])("stays, with a warning, when %i of its events are removed", async (offset) => {
+    const { topic, loadCold, stored, outsider } = await scene({ deduplication: undefined });
+    const isWarned = () => warnings.some((text) => text.includes(`${topic} may be incomplete`));
+    await outsider.append("a", [1, 2, 3]);
+    await loadCold();
+    expect(isWarned()).toBe(false);
+    await other.admin().deleteRecords(topic, { before: { offset } });
+    await loadCold();
+    expect(isWarned()).toBe(true);
+    await outsider.append("a", [4, 5, 6]);
+    await loadCold();
+    expect((await stored.last("a")).revision).toBe(0n);
+    await outsider.delete("a");
+    await loadCold();
+    expect((await stored.last("a")).revision).toBe("none");
   });
 
   it("goes with its entity, whoever deletes that", async () => {
@@ -237,6 +271,60 @@ describe("a snapshot", { timeout: 60_000 }, () => {
     expect((await stream.update("a", adding(1, 2, 3))).state).toEqual([1, 2, 3]);
     await stream.delete("a");
     expect(warnings).toContainEqual(expect.stringContaining("in missing could not be read"));
+  });
+});
+
+it.each([
+  ["load", (stream) => stream.load("a")],
+  ["an update with a fold", (stream) => stream.update("a", { ...list, initial: [], ...adding() })],
+])("%s warns of removed records that it has never seen", { timeout: 60_000 }, async (_, call) => {
+  const { topic, open, outsider } = await scene({ deduplication: undefined });
+  await outsider.append("a", [1, 2]);
+  await other.admin().deleteRecords(topic, { before: { offset: 1 } });
+  await call(open());
+  expect(warnings).toContainEqual(expect.stringContaining(`${topic} may be incomplete`));
+});
+
+describe("the origin of a result", { timeout: 60_000 }, () => {
+  const own = { ...list, initial: [], decide: ([first = 1]) => [first] };
+
+  it("is in the JSON of every call, whether or not that has stored anything", async () => {
+    const stream = (await scene()).open();
+    const transact = (command) => log.updateStreams((tx) => tx.update(stream, "a", command));
+    const calls = [
+      () => stream.update("a", adding()),
+      () => stream.update("a", { ...own, ...adding() }),
+      () => stream.update("a", { id: "cached", ...adding(1) }),
+      () => stream.update("b", { id: "own", ...own, from: { state: [], revision: "none" } }),
+      () => transact(adding()),
+      async () => (await transact({ id: "tx", ...adding(1) })).written[0],
+      () => stream.load("a"),
+      () => stream.delete("a", { id: "delete" }),
+    ];
+    const { origin } = await stream.append("c", [1]);
+    expect(origin).toMatch(/.\/./);
+    for (const call of [...calls, ...calls]) {
+      expect(JSON.parse(JSON.stringify(await call())).origin).toBe(origin);
+    }
+  });
+
+  it("keeps its state out of a recreated topic that has the same revision", async () => {
+    const { topic, open, outsider } = await scene();
+    const from = await open().update("a", own);
+    await recreate(topic);
+    await outsider.append("a", [2]);
+    expect((await open().update("a", { ...own, from })).state).toEqual([2, 2]);
+  });
+
+  it("keeps its state out of a restored cluster, while a bare revision is trusted", async () => {
+    const stream = (await scene()).open();
+    const { revision, origin } = await stream.append("a", [2]);
+    const stateFrom = async (from) =>
+      (await stream.update("a", { ...own, ...adding(), from })).state;
+    expect(
+      await stateFrom({ state: [7], revision, origin: randomUUID() + origin.slice(36) }),
+    ).toEqual([2]);
+    expect(await stateFrom({ state: [7], revision })).toEqual([7]);
   });
 });
 

@@ -140,8 +140,8 @@ export const PLANTED_IN_TRANSFERS: readonly Mutant[] = [
   {
     id: "the events of a duplicate go into the cache",
     path: `${SDK_STREAMS}/update.ts`,
-    find: "this.#isDuplicate ? this.#entity.readOn() : commit(",
-    replace: "commit(",
+    find: "this.#isDuplicate ? this.#entity.readOn() : commitStored(",
+    replace: "commitStored(",
   },
   {
     id: "a transaction is refused on a cached state",

@@ -163,7 +163,7 @@ describe("a fold", { timeout: 60_000 }, () => {
     expect((await next(fifth)).state.items).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8]);
   });
 
-  it.each(KINDS.slice(0, -1))("that throws keeps its event out: %s", async (name, make, add) => {
+  it.each(KINDS.slice(0, 3))("that throws keeps its event out: %s", async (name, make, add) => {
     const stream = await newStream(`throwing-${name}`);
     const strict = (cart, item) => add(cart, item.trim());
     const put = (items, from) =>
@@ -171,6 +171,58 @@ describe("a fold", { timeout: 60_000 }, () => {
     const from = await put(["tea"]);
     await expect(put(["gin", 7], from)).rejects.toThrow("trim");
     expect((await put(["rum"], from)).state.items).toEqual(["tea", "rum"]);
+  });
+
+  it.each(KINDS.slice(3))("that throws says that its event is stored: %s", async (name, make) => {
+    const stream = await newStream(`late-${name}`);
+    const strict = (cart, item) => fold(cart, item.trim());
+    const update = stream.update("a", { initial: make(), fold: strict, decide: () => ["tea", 7] });
+    await expect(update).rejects.toMatchObject({
+      message: expect.stringContaining("the events are stored"),
+      details: { stored: true, revision: 1 },
+      cause: { name: "TypeError" },
+      retriable: false,
+    });
+    expect((await stream.read("a")).events).toEqual(["tea", 7]);
+    expect(warnings.filter((text) => text.includes("not plain data"))).toHaveLength(1);
+  });
+
+  it("gives an instance each stored event once, and no other", async () => {
+    const stream = await newStream("once");
+    const folded = [];
+    await stream.append("a", ["tea"]);
+    await stream.update("a", {
+      initial: new Basket(),
+      fold: (cart, item) => (folded.push(item), fold(cart, item)),
+      async decide({ items }) {
+        if (items.length > 1) return ["rum"];
+        await stream.append("a", ["gin"]);
+        return ["lost"];
+      },
+    });
+    expect(folded).toEqual(["tea", "gin", "rum"]);
+  });
+
+  it.each([
+    ["pure", (order) => ({ ...order, views: order.views + 1 })],
+    ["in-place", (order) => (order.views++, order)],
+  ])("costs one walk of a kept state before it, and one after: %s", async (name, view) => {
+    const stream = await newStream(`walked-${name}`);
+    let walks = 0;
+    const line = new Proxy({ cents: 5 }, { ownKeys: (own) => (walks++, Reflect.ownKeys(own)) });
+    const from = { state: { views: 0, lines: [line] }, revision: "none" };
+    const { state } = await stream.update("a", { fold: view, from, decide: () => [1] });
+    expect([walks, state.views, from.state.views]).toEqual([2, 1, 0]);
+  });
+
+  it("may change the objects that are the keys of a Map", async () => {
+    const stream = await newStream("object-keys");
+    const line = { count: 0 };
+    const from = { state: { line, prices: new Map([[line, 5]]) }, revision: "none" };
+    const add = (order, count) => ((order.line.count += count), order);
+    const { state } = await stream.update("a", { fold: add, from, decide: () => [2] });
+    expect([state.line.count, state.prices.get(state.line)]).toEqual([2, 5]);
+    expect([line.count, from.state.prices.get(line)]).toEqual([0, 5]);
   });
 
   it("may change an instance of a class, which is then refused as `initial`", async () => {

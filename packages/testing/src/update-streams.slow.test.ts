@@ -140,6 +140,40 @@ describe("updateStreams", { timeout: 60_000 }, () => {
     await expect(log.updateStreams(twice)).rejects.toThrow("insufficient");
   });
 
+  it.each([
+    ["cached", null],
+    ["uncached", undefined],
+  ])("folds each event of many updates once: %s", async (_name, closedAt) => {
+    const { topic } = await bank();
+    let folds = 0;
+    const fold = (account, cents) => (folds++, (account.cents += cents), account);
+    const accounts = log.stream({ topic, initial: () => ({ cents: 0, closedAt }), fold });
+    const states = [];
+    await log.updateStreams(async (tx) => {
+      while (states.length < 20) {
+        tx.append(accounts, "ann", [1]);
+        states.push((await tx.update(accounts, "ann", { decide: withdraw(2) })).state);
+      }
+    });
+    expect(states.map(({ cents }) => cents)).toEqual(states.map((_state, at) => 99 - at));
+    expect(folds).toBe(41);
+  });
+
+  it("that stores nothing lets a view wait for what it has read", async () => {
+    const { topic, accounts } = await bank();
+    const view = await log.materialize({ topic, fold: (count = 0) => count + 1 });
+    const reads = [
+      (tx) => tx.update(accounts, "bob", { decide() {} }),
+      (tx) => tx.expect(accounts, "bob", "some"),
+    ];
+    for (const [at, read] of reads.entries()) {
+      await accounts.append("bob", [1]);
+      const result = await log.updateStreams(read);
+      await view.waitFor(at === 0 ? result : JSON.stringify(result));
+      expect([result.written, view.get("bob")]).toEqual([[], at + 1]);
+    }
+  });
+
   it("runs again when an entity that it has only read changes", async () => {
     const { accounts, outsider, balances } = await bank();
     await log.updateStreams(async (tx) => {

@@ -1,10 +1,10 @@
 import { decodeJson, encodeJson, shape } from "@stratalog/base";
 import { crc32c } from "@stratalog/record-batch";
+import type { Origin } from "./origin.ts";
 
 /** The events that a state was folded from, in enough detail to check that the log still has them. */
 export interface FoldedHistory {
-  /** The ids of the cluster and the topic. A restored or recreated topic uses offsets again. */
-  readonly origin: string;
+  readonly origin: Origin;
   readonly firstOffset: number;
   readonly lastOffset: number;
   /** The checksum of the last event's bytes. */

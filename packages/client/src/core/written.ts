@@ -32,7 +32,9 @@ export function goalsOf(written: Written): readonly ReadGoal[] {
     if (typeof value === "string") add(parsed(value), depth + 1);
     else if (typeof value !== "object" || value === null) throw notAWrite();
     else if (Array.isArray(value)) for (const each of value) add(each, depth + 1);
-    else if ("written" in value) add(value.written, depth + 1);
+    // A transaction that wrote nothing names the newest record that it has read instead.
+    else if ("written" in value && !("partition" in value && "offset" in value))
+      add(value.written, depth + 1);
     else {
       const goal = goalOf(value);
       const name = partitionName(goal);

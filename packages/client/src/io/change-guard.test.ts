@@ -60,7 +60,7 @@ describe("a guard against changes in place", () => {
     })();
     const guard = new ChangeGuard(cart);
     cart.items.push(1);
-    expect(guard.moveChanges(cart)).toBeUndefined();
+    expect(guard.moveChanges(cart).changes).toBe("left");
     expect(cart.items).toEqual([1]);
   });
 });

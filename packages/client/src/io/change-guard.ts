@@ -1,70 +1,11 @@
-/** What an object holds directly, as pairs of a key and a value. */
-type Content = readonly (readonly [key: unknown, value: unknown])[];
+import { builtInClassOf } from "../core/json-form.ts";
 
-/** How to read, fill and make one kind of object. */
-interface Kind<T extends object = object> {
-  read(object: T): Content;
-  write(object: T, content: Content): void;
-  /** An object of the same kind and size, for `write`. */
-  blank(object: T): T;
-}
+/** What an object holds directly. For fields and maps, keys and values alternate. */
+type Content = readonly unknown[];
 
-const FIELDS: Kind = {
-  // A getter may make a new object at each call, which would look like a change.
-  read: (object) =>
-    Reflect.ownKeys(object).flatMap((key) => {
-      const field = Reflect.getOwnPropertyDescriptor(object, key);
-      return field?.enumerable === true && "value" in field ? [[key, field.value] as const] : [];
-    }),
-  write(object, content) {
-    for (const [key] of FIELDS.read(object)) Reflect.deleteProperty(object, key as PropertyKey);
-    for (const [key, value] of content) Reflect.set(object, key as PropertyKey, value);
-  },
-  blank: (object) =>
-    Object.create(Reflect.getPrototypeOf(object), configurableFields(object)) as object,
-};
-
-const LIST: Kind<unknown[]> = {
-  read: (list) => [...list.entries()],
-  write(list, content) {
-    list.length = content.length;
-    for (const [at, value] of content) list[at as number] = value;
-  },
-  blank: () => [],
-};
-
-const MAP: Kind<Map<unknown, unknown>> = {
-  read: (map) => [...map],
-  write(map, content) {
-    map.clear();
-    for (const [key, value] of content) map.set(key, value);
-  },
-  blank: () => new Map(),
-};
-
-const SET: Kind<Set<unknown>> = {
-  read: (set) => [...set].map((value) => [undefined, value]),
-  write(set, content) {
-    set.clear();
-    for (const [, value] of content) set.add(value);
-  },
-  blank: () => new Set(),
-};
-
-const DATE: Kind<Date> = {
-  read: (date) => [[undefined, date.getTime()]],
-  write: (date, content) => void date.setTime(content[0]?.[1] as number),
-  blank: () => new Date(0),
-};
-
-/** By the name of the class, because `instanceof` knows the classes of one realm only. */
-const KINDS = new Map<unknown, Kind>([
-  ["Object", FIELDS],
-  ["Array", LIST],
-  ["Map", MAP],
-  ["Set", SET],
-  ["Date", DATE],
-]);
+/** Classes are compared by name, because `instanceof` knows those of one realm only. */
+const PLAIN_CLASSES = new Set(["Object", "Array", "Map", "Set", "Date"]);
+const ORDINARY_FIELD = { enumerable: true, writable: true, configurable: true };
 
 /**
  * Remembers what a value holds, so that changes made in place can be noticed and moved to copies.
@@ -72,134 +13,131 @@ const KINDS = new Map<unknown, Kind>([
  * them, with `===`.
  */
 export class ChangeGuard {
-  readonly #contents: ReadonlyMap<object, Content>;
+  /** Whether the value has no function, no setter, and no object of a class that is not plain. */
+  isPlain = true;
+  /** Whether the value has getters or non-enumerable fields, whose changes go unnoticed. */
+  hasHiddenFields = false;
+  /** Each object in the value, with its content and the objects that hold it. */
+  readonly #parts = new Map<object, { content: Content; readonly holders: object[] }>();
 
   constructor(value: unknown) {
-    this.#contents = contentsFrom(value);
+    const onHidden = (field: PropertyDescriptor): void => {
+      this.hasHiddenFields = true;
+      if (field.set !== undefined) this.isPlain = false;
+    };
+    if (isObject(value)) this.#parts.set(value, { content: [], holders: [] });
+    // A loop over a Map or a Set also visits the entries that it adds.
+    for (const [part, known] of this.#parts) {
+      if (plainClassOf(part) === undefined) this.isPlain = false;
+      known.content = contentOf(part, onHidden);
+      for (const held of known.content) {
+        if (typeof held === "function") this.isPlain = false;
+        if (!isObject(held)) continue;
+        if (this.#parts.has(held)) this.#parts.get(held)?.holders.push(part);
+        else this.#parts.set(held, { content: [], holders: [part] });
+      }
+    }
   }
 
   get isChanged(): boolean {
-    return this.#changed().size > 0;
+    return this.#changed().length > 0;
   }
 
   /**
-   * Restores the value, and returns `result` with a copy in place of each part that was changed.
-   * Returns undefined and does nothing if such a part is an instance of a class, which may have
-   * private fields and so cannot be copied.
+   * Restores the value, and returns `result` with copies of the changed parts and their holders.
+   * Does nothing if one of those is an instance of a class, whose private fields cannot be copied.
    */
-  moveChanges<Result>(result: Result): { readonly result: Result } | undefined {
+  moveChanges<Result>(result: Result): { result: Result; changes: "none" | "moved" | "left" } {
     const changed = this.#changed();
-    if (changed.size === 0) return { result };
+    if (changed.length === 0) return { result, changes: "none" };
     const copies = new Map<unknown, object>();
-    for (const part of this.#withHolders(changed)) {
-      const kind = kindOf(part);
-      if (kind === undefined) return undefined;
-      copies.set(part, kind.blank(part));
+    const affected = new Set(changed);
+    for (const part of affected) {
+      if (plainClassOf(part) === undefined) return { result, changes: "left" };
+      copies.set(part, blankLike(part));
+      for (const holder of this.#parts.get(part)?.holders ?? []) affected.add(holder);
     }
-    for (const [part, content] of contentsFrom(result)) {
-      if (!copies.has(part) && !content.some(([, value]) => copies.has(value))) continue;
-      const moved = content.map(([key, value]) => [key, copies.get(value) ?? value] as const);
-      (kindOf(part) ?? FIELDS).write(copies.get(part) ?? part, moved);
+    const isNewOrCopied = (part: unknown): part is object =>
+      isObject(part) && (copies.has(part) || !this.#parts.has(part));
+    const moved = <Part>(part: Part): Part => (copies.get(part) ?? part) as Part;
+    const reached = new Set<object>(isNewOrCopied(result) ? [result] : []);
+    for (const part of reached) {
+      const content = contentOf(part);
+      for (const held of content.filter(isNewOrCopied)) reached.add(held);
+      if (!copies.has(part) && !content.some((held) => copies.has(held))) continue;
+      fill(moved(part), content.map(moved));
     }
-    for (const part of changed) kindOf(part)?.write(part, this.#contents.get(part) ?? []);
-    return { result: (copies.get(result) ?? result) as Result };
+    for (const part of changed) fill(part, this.#parts.get(part)?.content ?? []);
+    return { result: moved(result), changes: "moved" };
   }
 
-  #changed(): ReadonlySet<object> {
-    const changed = new Set<object>();
-    for (const [part, before] of this.#contents) {
-      if (!isSame(before, contentOf(part))) changed.add(part);
+  #changed(): object[] {
+    const changed: object[] = [];
+    for (const [part, { content }] of this.#parts) {
+      if (!isSame(content, contentOf(part))) changed.push(part);
     }
     return changed;
   }
-
-  /** The parts, and all that hold one of them, directly or not. */
-  #withHolders(parts: ReadonlySet<object>): ReadonlySet<object> {
-    const all = new Set(parts);
-    for (let size = 0; size < all.size; ) {
-      size = all.size;
-      for (const [part, content] of this.#contents) {
-        if (content.some(([, value]) => all.has(value as object))) all.add(part);
-      }
-    }
-    return all;
-  }
 }
 
-/** Whether a guard can see and undo every change to a value. A function can hide state of its own. */
-export function isPlainData(value: unknown): boolean {
-  return [...contentsFrom(value)].every(
-    ([part, content]) => kindOf(part) !== undefined && !hasFunction(part, content),
-  );
-}
-
-/**
- * A deep copy in which instances keep their class, but lack their private fields. Returns undefined
- * if the copy could reach the original through a function, or would lack built-in content.
- */
-export function lookalikeOf<Value>(value: Value): Value | undefined {
-  const contents = contentsFrom(value);
-  const copies = new Map<unknown, object>();
-  for (const [part, content] of contents) {
-    const kind = kindOf(part);
-    const isOrdinary =
-      Object.prototype.toString.call(part) === "[object Object]" &&
-      Reflect.ownKeys(part).length === content.length;
-    if (hasFunction(part, content) || (kind === undefined && !isOrdinary)) return undefined;
-    copies.set(part, (kind ?? FIELDS).blank(part));
-  }
-  for (const [part, content] of contents) {
-    const copied = content.map(([key, field]) => [key, copies.get(field) ?? field] as const);
-    (kindOf(part) ?? FIELDS).write(copies.get(part) as object, copied);
-  }
-  return (copies.get(value) ?? value) as Value;
-}
-
-function hasFunction(part: object, content: Content): boolean {
-  if (content.some(([, field]) => typeof field === "function")) return true;
-  if (Array.isArray(part)) return false;
-  return Object.values(Object.getOwnPropertyDescriptors(part)).some(
-    (field) => field.set !== undefined,
-  );
-}
-
-/** The content of every object that can be reached from a value. */
-function contentsFrom(root: unknown): ReadonlyMap<object, Content> {
-  const contents = new Map<object, Content>();
-  for (const waiting = [root]; waiting.length > 0; ) {
-    const part = waiting.pop();
-    if (typeof part !== "object" || part === null || contents.has(part)) continue;
-    const content = contentOf(part);
-    contents.set(part, content);
-    for (const [, value] of content) waiting.push(value);
-  }
-  return contents;
-}
-
-function contentOf(part: object): Content {
-  return (kindOf(part) ?? FIELDS).read(part);
-}
-
-/** Undefined for an instance of any other class. */
-function kindOf(part: object): Kind | undefined {
+function plainClassOf(part: object): string | undefined {
   const prototype = Reflect.getPrototypeOf(part);
-  if (prototype === null) return FIELDS;
-  const name: unknown = prototype.constructor?.name;
-  // Libraries have classes with these names too.
-  const isBuiltIn = Object.prototype.toString.call(part) === `[object ${String(name)}]`;
-  return isBuiltIn ? KINDS.get(name) : undefined;
+  if (prototype === null || prototype === Object.prototype) return "Object";
+  const name = builtInClassOf(part);
+  return PLAIN_CLASSES.has(name) && prototype.constructor?.name === name ? name : undefined;
 }
 
-function isSame(a: Content, b: Content): boolean {
-  return (
-    a.length === b.length &&
-    a.every(([key, value], at) => Object.is(key, b[at]?.[0]) && Object.is(value, b[at]?.[1]))
-  );
+function contentOf(part: object, onHidden?: (field: PropertyDescriptor) => void): Content {
+  const name = plainClassOf(part);
+  if (name === "Array" || name === "Set") return [...(part as Iterable<unknown>)];
+  if (name === "Map") return [...(part as Map<unknown, unknown>)].flat();
+  if (name === "Date") return [Number(part)];
+  if (ArrayBuffer.isView(part) && "length" in part) return [(part as Uint8Array).join()];
+  const content: unknown[] = [];
+  for (const key of Reflect.ownKeys(part)) {
+    const field = Reflect.getOwnPropertyDescriptor(part, key) ?? {};
+    // A getter may make a new object at each call, which would look like a change.
+    if (field.enumerable === true && "value" in field) content.push(key, field.value);
+    else onHidden?.(field);
+  }
+  return content;
 }
 
-/** An object's fields with its getters, in a form that `write` can replace if it is frozen. */
-function configurableFields(object: object): PropertyDescriptorMap {
-  const fields: PropertyDescriptorMap = Object.getOwnPropertyDescriptors(object);
+/** Replaces an object's content. */
+function fill(part: object, content: Content): void {
+  const name = plainClassOf(part);
+  if (name === "Map" || name === "Set") (part as Set<unknown>).clear();
+  if (name === "Array") Object.assign(part, content, { length: content.length });
+  else if (name === "Date") (part as Date).setTime(content[0] as number);
+  else if (name === "Set") for (const value of content) (part as Set<unknown>).add(value);
+  else if (name === "Map")
+    forPairs(content, (...pair) => (part as Map<unknown, unknown>).set(...pair));
+  else {
+    forPairs(contentOf(part), (key) => Reflect.deleteProperty(part, key));
+    forPairs(content, (key, value) => {
+      // The fields of a sealed object are still there, and take only a new value.
+      const field = Object.hasOwn(part, key) ? { value } : { value, ...ORDINARY_FIELD };
+      Reflect.defineProperty(part, key, field);
+    });
+  }
+}
+
+/** An object of the same plain class for `fill`. It keeps the getters, and is never frozen. */
+function blankLike(part: object): object {
+  if (plainClassOf(part) !== "Object") return new (part.constructor as new () => object)();
+  const fields: PropertyDescriptorMap = Object.getOwnPropertyDescriptors(part);
   for (const field of Object.values(fields)) field.configurable = true;
-  return fields;
+  return Object.create(Reflect.getPrototypeOf(part), fields) as object;
+}
+
+function isSame(one: Content, other: Content): boolean {
+  return one.length === other.length && one.every((held, at) => Object.is(held, other[at]));
+}
+
+function forPairs(content: Content, visit: (key: PropertyKey, value: unknown) => unknown): void {
+  for (let at = 0; at < content.length; at += 2) visit(content[at] as PropertyKey, content[at + 1]);
+}
+
+function isObject(value: unknown): value is object {
+  return typeof value === "object" && value !== null;
 }

@@ -1,10 +1,10 @@
 import { present } from "@stratalog/base";
 import type { EncodedEvents } from "./event-codec.ts";
-import { type Folded, revisionAt, type StreamStates } from "./stream-states.ts";
+import { type Folded, revisionAt, type Step, type StreamStates } from "./stream-states.ts";
 import type { Revision } from "./stream-types.ts";
 import type { Commit, UpdatedEntity } from "./update.ts";
 
-/** An entity during an update that uses its stream's fold. Each state that it gives is a new copy. */
+/** An entity during an update that uses its stream's fold. */
 export class CachedEntity<Event, State> implements UpdatedEntity<Event, State> {
   readonly keptBy: "stream" | undefined;
   /** Which events are read depends on the caches, so their ids must not decide anything. */
@@ -12,9 +12,7 @@ export class CachedEntity<Event, State> implements UpdatedEntity<Event, State> {
   readonly #states: StreamStates<Event, State>;
   readonly #key: Uint8Array;
   readonly #signal: AbortSignal | undefined;
-  #known: Folded | undefined;
-  /** A copy of the state that `state()` has not returned yet. */
-  #spare: { readonly state: State } | undefined;
+  #known: Step<State> | undefined;
 
   constructor(states: StreamStates<Event, State>, key: Uint8Array, signal?: AbortSignal) {
     this.#states = states;
@@ -25,41 +23,36 @@ export class CachedEntity<Event, State> implements UpdatedEntity<Event, State> {
   }
 
   get revision(): Revision {
-    return revisionAt(this.#folded);
+    return revisionAt(this.#step.base);
   }
 
   get offset(): number {
-    return this.#folded.offset;
+    return this.#step.base.offset;
   }
 
-  get topicId(): string {
-    return this.#folded.topicId;
+  get readIn(): Folded {
+    return this.#step.base;
   }
 
   state(): State | Promise<State> {
-    const spare = this.#spare;
-    this.#spare = undefined;
-    return spare ? spare.state : this.#states.stateAfter(this.#key, this.#folded, [], this.#signal);
+    return this.#step.state.take();
   }
 
   async readOn(): Promise<void> {
-    const loaded = await this.#states.load(this.#key, { signal: this.#signal });
-    this.#known = loaded.folded;
-    this.#spare = loaded;
+    this.#known = await this.#states.current(this.#key, this.#signal);
   }
 
   async prepare({ records, stored }: EncodedEvents<Event>): Promise<Commit> {
-    const [states, key, before] = [this.#states, this.#key, this.#folded];
-    const state = await states.stateAfter(key, before, stored, this.#signal);
-    const packed = states.pack(state);
+    const [states, key] = [this.#states, this.#key];
+    const added = { events: stored, sinceBase: () => Promise.resolve(stored) };
+    const { base, packed, state } = await states.next(key, this.#step, added, this.#signal);
     return (offset) => {
-      const firstOffset = offset - records.length + 1;
-      this.#known = states.advance(key, before, { packed, firstOffset, offset, records });
-      this.#spare = { state };
+      const after = { packed, firstOffset: offset - records.length + 1, offset, records };
+      this.#known = { base: states.advance(key, base, after), packed, state };
     };
   }
 
-  get #folded(): Folded {
+  get #step(): Step<State> {
     return present(this.#known, "a state that was kept or read");
   }
 }

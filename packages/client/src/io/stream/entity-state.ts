@@ -1,69 +1,64 @@
-import { CodedError, messageOf } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import { MESSAGE_ID_HEADER } from "@stratalog/record-batch";
 import { isPromiseLike } from "../../core/json-form.ts";
-import { fromPublicOffset, toPublicOffset } from "../../core/public-offset.ts";
-import { ChangeGuard, isPlainData, lookalikeOf } from "../change-guard.ts";
+import { toPublicOffset } from "../../core/public-offset.ts";
+import { ChangeGuard } from "../change-guard.ts";
 import type { EncodedEvents } from "./event-codec.ts";
-import type { ReadOptions, ReadResult, Revision, UpdateOptions } from "./stream-types.ts";
+import { lastOffsetAt } from "./expected-revision.ts";
+import type { TopicIdentity } from "./stream-states.ts";
+import type { ReadResult, Revision, UpdateOptions } from "./stream-types.ts";
 import type { Commit, UpdatedEntity } from "./update.ts";
 
-type Folding<Event, State> = Pick<
-  UpdateOptions<Event, State>,
-  "fold" | "from" | "id" | "signal"
-> & {
+type Folding<Event, State> = Pick<UpdateOptions<Event, State>, "fold" | "from" | "id"> & {
   readonly initial: State;
 };
 
 interface Source<Event> {
   /** Tells the entity from those of other keys and topics. */
   readonly name: string;
-  read(options: ReadOptions): Promise<ReadResult<Event>>;
+  readonly topic: TopicIdentity;
+  readAfter(revision: Revision): Promise<ReadResult<Event> & { readonly topic: TopicIdentity }>;
+  warn(text: string): void;
 }
 
-/** What a fold has done to a state that the program may pass as `from` again. */
-type Fate = { readonly name: string } & (
-  | { readonly kind: "restored" | "moved"; readonly revision: Revision }
-  | { readonly kind: "unknown" }
-);
-
+/**
+ * The true revision of each state that a fold has changed in place, since a program may pass it as
+ * `from` again. It is missing if the state has only some of the changes.
+ */
+const changedStates = new WeakMap<object, { name: string; revision?: Revision }>();
+/** The states that running updates have taken from `from`, with the names of their entities. */
+const inUse = new WeakMap<object, string>();
 /** Values of `initial` that a fold has changed, and that could not be restored. */
 const changedInitials = new WeakSet<object>();
-const fates = new WeakMap<object, Fate>();
 
 /**
- * An entity during an update that brings its own fold, which may change states in place. Changes to
- * plain data are moved to a copy, so that each result keeps the state of its revision. An instance
- * of a class cannot be copied. It moves on, and `fates` remembers how far.
+ * An entity during an update that brings its own fold, which may work in place. Changes to plain
+ * data can be undone, so it gets new events before they are stored. Other states get them after.
  */
 export class EntityState<Event, State> implements UpdatedEntity<Event, State> {
   readonly keptBy: "caller" | undefined;
-  readonly topicId = undefined;
+  readIn: TopicIdentity | undefined;
   revision: Revision = "none";
   offset = -1;
   hasId: boolean | undefined = false;
   #state: State;
   readonly #source: Source<Event>;
   readonly #folding: Folding<Event, State>;
-  /** Whether the state is fit for `revision`. It is not after a fold that cannot be undone. */
-  #isSound = true;
-  /** The state of `from` and its revision, if it has instances of classes. */
-  #borrowed: { readonly state: State; revision: Revision | undefined } | undefined;
 
   /** Throws INVALID_REQUEST for a `from` without a revision. Call `release` at the end. */
   constructor(source: Source<Event>, folding: Folding<Event, State>) {
-    const { initial, from } = folding;
+    const [{ name, topic }, { initial, from }] = [source, folding];
     this.#source = source;
     this.#folding = folding;
     this.#state = initial;
-    const revision = from && trueRevision(from, source.name);
-    if (from === undefined || revision === undefined) return;
+    if (from === undefined || (from.origin ?? topic.origin) !== topic.origin) return;
+    const revision = trueRevision(from.state as object, from.revision, name);
+    if (revision === undefined) return;
     this.keptBy = "caller";
     this.hasId = undefined;
+    if (from.origin === topic.origin) this.readIn = topic;
     this.#moveTo(from.state, revision);
-    if (isPlainData(from.state)) return;
-    this.#borrowed = { state: from.state, revision };
-    // An update through another stream object must not fold into it at the same time.
-    fates.set(from.state as object, { name: source.name, kind: "unknown" });
+    inUse.set(Object(from.state) as object, name);
   }
 
   state(): State {
@@ -71,46 +66,47 @@ export class EntityState<Event, State> implements UpdatedEntity<Event, State> {
   }
 
   async readOn(): Promise<void> {
-    const { id, signal } = this.#folding;
-    if (!this.#isSound) this.#reset();
     const known = this.revision;
-    const from = known === "none" ? undefined : known + 1n;
-    const { records, events, revision } = await this.#source.read({ from, signal });
-    // The kept state is void when the entity was deleted, or its revision is not the log's.
-    if (known !== "none" && records.length === 0 && revision !== known) {
+    const { records, events, revision, topic } = await this.#source.readAfter(known);
+    const isRecreated = (this.readIn ?? topic).origin !== topic.origin;
+    this.readIn = topic;
+    // The state is also void when the entity was deleted, or its revision is not the log's.
+    if (known !== "none" && (isRecreated || (records.length === 0 && revision !== known))) {
       this.#reset();
       return await this.readOn();
     }
     if (known === "none" || events.length < records.length) this.#reset();
-    this.#moveTo(events.length === 0 ? this.#state : await this.#fold(events), revision);
+    this.#moveTo(events.length === 0 ? this.#state : await this.#fold(events, revision), revision);
     this.offset = records.at(-1)?.position ?? this.offset;
+    const { id } = this.#folding;
     if (id === undefined) return;
-    if (records.some((record) => record.header(MESSAGE_ID_HEADER) === String(id)))
-      this.hasId = true;
+    if (records.some((one) => one.header(MESSAGE_ID_HEADER) === String(id))) this.hasId = true;
   }
 
   async prepare({ stored: events }: EncodedEvents<Event>): Promise<Commit> {
-    if (!isPlainData(this.#state) && !(await this.#failsOnLookalike(events))) {
-      return async (offset) => this.#moveTo(await this.#fold(events), toPublicOffset(offset));
+    const guard = new ChangeGuard(this.#state);
+    if (guard.isPlain) {
+      const state = await this.#fold(events, this.revision, guard);
+      return (offset) => this.#moveTo(state, toPublicOffset(offset));
     }
-    // After a failure on a lookalike, the real state decides, since the two may behave differently.
-    const state = await this.#fold(events);
-    return (offset) => this.#moveTo(state, toPublicOffset(offset));
+    this.#source.warn(
+      "update: the state is not plain data, so events are stored before this call's fold sees " +
+        "them; pass initial and fold to log.stream to have them folded first",
+    );
+    return async (offset) => {
+      const revision = toPublicOffset(offset);
+      this.#moveTo(await this.#fold(events, revision, guard), revision);
+    };
   }
 
-  /** Lets later updates start from the state of `from` again. */
   release(): void {
-    const { state, revision } = this.#borrowed ?? {};
-    if (revision === undefined) return;
-    fates.set(state as object, { name: this.#source.name, kind: "moved", revision });
+    if (this.keptBy) inUse.delete(this.#folding.from?.state as object);
   }
 
   #moveTo(state: State, revision: Revision): void {
     this.#state = state;
-    this.#isSound = true;
     this.revision = revision;
     this.offset = revision === "none" ? -1 : Number(revision);
-    if (this.#borrowed && this.#borrowed.state === state) this.#borrowed.revision = revision;
   }
 
   /** Begins again as an entity without events. Throws INVALID_REQUEST if `initial` is not that. */
@@ -125,74 +121,50 @@ export class EntityState<Event, State> implements UpdatedEntity<Event, State> {
     this.#moveTo(initial, "none");
   }
 
-  /** Tries the fold without touching the state, which a conflict would need again. */
-  async #failsOnLookalike(events: readonly Event[]): Promise<boolean> {
-    const trial = lookalikeOf({ state: this.#state, events });
-    if (trial === undefined) return false;
-    const { fold } = this.#folding;
-    try {
-      for (const event of trial.events) trial.state = await fold(trial.state, event);
-      return false;
-    } catch (error) {
-      // A lookalike lacks private fields, so an error about those says nothing of the events.
-      return !/private (member|field|method)|Receiver must be/.test(messageOf(error));
-    }
-  }
-
   /**
    * Returns the state after events. Other entities share `initial`, and earlier results share the
-   * state, so changes to both are undone before any other code runs, unless the fold is
-   * asynchronous.
+   * state, so plain data in both is restored. Any other state moves on to `revision`.
    */
-  async #fold(events: readonly Event[]): Promise<State> {
+  async #fold(events: readonly Event[], revision: Revision, guard = new ChangeGuard(this.#state)) {
     const { initial, fold } = this.#folding;
-    const before = this.#state;
-    const initialGuard = new ChangeGuard(initial);
-    const guard = new ChangeGuard(before);
-    const sparingInitial = (state: State): State => {
-      const moved = initialGuard.moveChanges(state);
-      if (moved === undefined && state === initial) changedInitials.add(initial as object);
-      return moved === undefined ? state : moved.result;
+    const { name } = this.#source;
+    const before = this.#state as State & object;
+    const initialGuard = guard.isPlain && before === initial ? guard : new ChangeGuard(initial);
+    const restoreInitial = (state: State): State => {
+      const { result, changes } = initialGuard.moveChanges(state);
+      if (changes === "left" && state === initial) changedInitials.add(initial as object);
+      return result;
     };
-    const isPlain = isPlainData(before);
-    let state = before;
+    let state: State = before;
     let isInPlace = false;
     try {
       for (const event of events) {
         const next = fold(state, event);
-        state = isPromiseLike(next) ? sparingInitial((await next) as State) : next;
+        state = isPromiseLike(next) ? restoreInitial((await next) as State) : next;
         isInPlace ||= state === before;
       }
     } finally {
-      const { isChanged } = guard;
-      if (isPlain && isChanged) {
-        state = (guard.moveChanges(state) ?? { result: state }).result;
-        const { name } = this.#source;
-        fates.set(before as object, { name, kind: "restored", revision: this.revision });
-      } else if (!isPlain && (isChanged || isInPlace)) {
-        this.#isSound = false;
-        if (this.#borrowed) this.#borrowed.revision = undefined;
-      }
-      state = sparingInitial(state);
+      if (guard.isPlain) {
+        const { result, changes } = guard.moveChanges(state);
+        if (changes === "moved") changedStates.set(before, { name, revision: this.revision });
+        state = result;
+      } else if (isInPlace || guard.isChanged) changedStates.set(before, { name });
+      if (initialGuard !== guard) state = restoreInitial(state);
     }
+    if (!guard.isPlain && state === before) changedStates.set(before, { name, revision });
     return state;
   }
 }
 
 /** The revision that the state of `from` really has; undefined if the events have to tell. */
-function trueRevision(
-  from: { readonly state: unknown; readonly revision: Revision | number },
-  name: string,
-): Revision | undefined {
-  const given =
-    from.revision === "none"
-      ? from.revision
-      : toPublicOffset(fromPublicOffset(from.revision, "from.revision"));
-  const fate = fates.get(from.state as object);
-  if (fate?.name !== name) return given;
-  if (fate.kind === "unknown") return undefined;
-  // A program may pair its old object with a new revision, expecting that the fold has changed it.
-  if (fate.kind === "restored") return given === fate.revision ? given : undefined;
-  if (given === "none" || fate.revision === "none") return given === "none" ? fate.revision : given;
-  return given > fate.revision ? given : fate.revision;
+function trueRevision(state: object, claimed: Revision | number, name: string) {
+  const offset = lastOffsetAt(claimed, "from.revision");
+  const given = offset < 0 ? "none" : toPublicOffset(offset);
+  // Two stream objects must not fold into one instance at the same time.
+  if (inUse.get(state) === name && !new ChangeGuard(state).isPlain) return undefined;
+  const known = changedStates.get(state);
+  if (known?.name !== name) return given;
+  if (known.revision === undefined || offset <= lastOffsetAt(known.revision)) return known.revision;
+  // The program has advanced an instance itself, or wrongly expects that plain data has changed.
+  return new ChangeGuard(state).isPlain ? undefined : given;
 }

@@ -1,9 +1,8 @@
 import { CodedError } from "@stratalog/base";
-import { fromPublicOffset } from "../../core/public-offset.ts";
 import { nullable } from "../../core/non-null.ts";
 import { roundTrips } from "../../core/schema-writer.ts";
 import type { OptionSet } from "../../core/options/option-check.ts";
-import { publicResult } from "../../core/public-result.ts";
+import { publicResult, withOrigin } from "../../core/public-result.ts";
 import { withPlace } from "../../core/send-result.ts";
 import { type Deserializer, json, string } from "../../core/serde.ts";
 import type { Cluster } from "../cluster.ts";
@@ -14,13 +13,16 @@ import type { Scope } from "../scope.ts";
 import { closeChecked } from "../shutdown.ts";
 import { takeOptions } from "../take-options.ts";
 import { newProducer } from "../tracing/traced-producer.ts";
+import { warnOnce } from "../warn-once.ts";
 import { expectedOf } from "./append-request.ts";
 import { CachedEntity } from "./cached-entity.ts";
 import { EntityState } from "./entity-state.ts";
 import { EventAppender } from "./event-appender.ts";
 import { EVENT_WRITERS, type EventWriter } from "./event-codec.ts";
 import { EventReader } from "./event-reader.ts";
+import { lastOffsetAt } from "./expected-revision.ts";
 import { follow } from "./follow.ts";
+import { LogStartWatch } from "./log-start-watch.ts";
 import { Precedence } from "./precedence.ts";
 import { readKey, streamKey } from "./read-key.ts";
 import {
@@ -176,9 +178,10 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
   ): Promise<Stream.LoadResult<State>> {
     const { to, signal } = takeOptions(LOAD_OPTIONS, options, this.#cluster.environment.logger);
     this.#scope.check(signal);
-    const range = { to: to === undefined ? to : lastOffsetAt(to), signal };
+    const range = { to: to === undefined ? to : lastOffsetAt(to, "to"), signal };
     const { state, folded } = await statesOf(this.parts, "load").load(streamKey(key), range);
-    return publicResult({ state, revision: revisionAt(folded), count: folded.history?.count ?? 0 });
+    const count = folded.history?.count ?? 0;
+    return withOrigin({ state, revision: revisionAt(folded), count }, folded.origin);
   }
 
   /**
@@ -282,9 +285,14 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
   async #updateWithOwnFold(command: FullCommand<Event, Input, State>, initial: State) {
     const { key, options } = command;
     await new Precedence(this.#cluster, options.signal).giveWay(this.topic, key);
-    const { topicId } = await this.#cluster.topic(this.topic, options.signal);
+    const topic = await this.#cluster.topic(this.topic, options.signal);
     const entity = new EntityState(
-      { name: `${topicId}/${keyName(key)}`, read: (range) => this.#reader.read(key, range) },
+      {
+        name: `${topic.origin}/${keyName(key)}`,
+        topic,
+        readAfter: (revision) => this.#readAfter(key, revision, options.signal),
+        warn: (text) => warnOnce(this.#cluster.environment.logger, { topic: this.topic }, text),
+      },
       { ...options, initial },
     );
     try {
@@ -294,16 +302,21 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
     }
   }
 
+  async #readAfter(key: Uint8Array, revision: Stream.Revision, signal: AbortSignal | undefined) {
+    const from = revision === "none" ? undefined : revision + 1n;
+    const [read] = await Promise.all([
+      this.#reader.read(key, { from, signal }),
+      from === undefined && new LogStartWatch(this.#cluster, this.topic).check(key, signal),
+    ]);
+    return { ...read, topic: await this.#cluster.topic(this.topic, signal) };
+  }
+
   #takeWrite<Written>(set: OptionSet, options: Stream.AppendOptions<Written>) {
     const taken = takeOptions(set, options, this.#cluster.environment.logger);
     this.#scope.check(taken.signal);
     // The check leaves null out, but a revision that is null must be refused.
     return options.expected === null ? options : taken;
   }
-}
-
-function lastOffsetAt(revision: Stream.Revision | number): number {
-  return revision === "none" ? -1 : fromPublicOffset(revision, "to");
 }
 
 function hasFold<Options extends { readonly fold?: unknown; readonly initial?: unknown }>(

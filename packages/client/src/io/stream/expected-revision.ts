@@ -1,8 +1,14 @@
 import { CodedError, decodeUtf8 } from "@stratalog/base";
+import { fromPublicOffset } from "../../core/public-offset.ts";
 import type { Revision } from "./stream-types.ts";
 
 /** A condition on an entity's revision; undefined for none. */
 export type Expected = number | "none" | "some" | undefined;
+
+/** The offset of the last event at a revision, or -1. Throws INVALID_REQUEST, which names `what`. */
+export function lastOffsetAt(revision: Revision | number, what = "revision"): number {
+  return revision === "none" ? -1 : fromPublicOffset(revision, what);
+}
 
 /** Whether an entity at a revision meets a condition. */
 export function meets(revision: Revision | number, expected: Expected): boolean {

@@ -14,8 +14,13 @@ interface Slot {
   readonly snapshot: EntitySnapshot | undefined;
 }
 
-/** Whether the entity still has the events that a snapshot was folded from. */
-type IsValid = (key: Uint8Array, snapshot: EntitySnapshot) => Promise<boolean>;
+/** Compares a snapshot with its entity's events. */
+interface SnapshotChecks {
+  /** Whether the entity still has the events that the snapshot was folded from. */
+  isValid(key: Uint8Array, snapshot: EntitySnapshot): Promise<boolean>;
+  /** Whether retention or delete-records took some of them, so that it is their last trace. */
+  hasOutlivedEvents(key: Uint8Array, snapshot: EntitySnapshot): Promise<boolean>;
+}
 
 /** A load folds all events rather than wait longer for a snapshot. */
 const LOAD_TIMEOUT_MS = 2_000;
@@ -30,16 +35,16 @@ export class SnapshotTopic {
   readonly #cluster: Cluster;
   readonly #scope: Scope;
   readonly #topic: string;
-  readonly #isValid: IsValid;
+  readonly #checks: SnapshotChecks;
   readonly #producer: Producer<Uint8Array, Uint8Array | null>;
   readonly #writes: KeyTurns;
   #pausedUntilMs = -Infinity;
 
-  constructor(cluster: Cluster, scope: Scope, topic: string, isValid: IsValid) {
+  constructor(cluster: Cluster, scope: Scope, topic: string, checks: SnapshotChecks) {
     this.#cluster = cluster;
     this.#scope = scope;
     this.#topic = topic;
-    this.#isValid = isValid;
+    this.#checks = checks;
     this.#producer = new Producer(cluster, { deliveryTimeoutMs: WRITE_TIMEOUT_MS });
     this.#writes = new KeyTurns(scope);
   }
@@ -71,11 +76,18 @@ export class SnapshotTopic {
   }
 
   /** Removes an entity's snapshot, of whichever version. It never rejects. */
-  remove(key: Uint8Array, isWanted = Promise.resolve(true)): Promise<void> {
+  remove(key: Uint8Array, isWanted: Promise<boolean>): Promise<void> {
     const own = new Uint8Array(key);
     return this.#inTurn(keyName(own), "removed", async () => {
       if (await isWanted) await this.#write(own, null, "some");
     });
+  }
+
+  /** Starts to remove a snapshot that is not valid, unless it has outlived its events. */
+  discard(key: Uint8Array, snapshot: EntitySnapshot): void {
+    const [own, name] = [new Uint8Array(key), keyName(key)];
+    if (this.#writes.has(name)) return;
+    void this.#inTurn(name, "removed", () => this.#discard(own, snapshot));
   }
 
   /** Waits for the writes that have begun. */
@@ -90,10 +102,19 @@ export class SnapshotTopic {
 
   async #save(key: Uint8Array, snapshot: EntitySnapshot): Promise<void> {
     const { revision, snapshot: other } = await this.#read(key);
-    if (other && isNewer(other, snapshot) && (await this.#isValid(key, other))) return;
+    if (other && isNewer(other, snapshot) && (await this.#checks.isValid(key, other))) return;
+    const beginsEarlier =
+      other?.version === snapshot.version &&
+      other.history.firstOffset < snapshot.history.firstOffset;
+    if (beginsEarlier && (await this.#checks.hasOutlivedEvents(key, other))) return;
     await this.#write(key, encodeSnapshot(snapshot), revision);
     // A deletion removes the snapshot after the entity, so it or this check sees the other's write.
-    if (!(await this.#isValid(key, snapshot))) await this.#write(key, null, "some");
+    if (!(await this.#checks.isValid(key, snapshot))) await this.#discard(key, snapshot);
+  }
+
+  async #discard(key: Uint8Array, snapshot: EntitySnapshot): Promise<void> {
+    if (!(await this.#checks.hasOutlivedEvents(key, snapshot)))
+      await this.#write(key, null, "some");
   }
 
   async #read(key: Uint8Array, signal?: AbortSignal): Promise<Slot> {

@@ -3,22 +3,27 @@ import { crc32c } from "@stratalog/record-batch";
 import type { FoldedHistory } from "../../core/entity-snapshot.ts";
 import { isPromiseLike } from "../../core/json-form.ts";
 import type { KnownTopic } from "../../core/metadata-cache.ts";
+import type { Origin } from "../../core/origin.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
 import { RecentValues } from "../../core/recent-values.ts";
 import { bytesOfState, type PackedState, packState, unpackState } from "../../core/state-codec.ts";
 import type { Cluster } from "../cluster.ts";
 import type { Scope } from "../scope.ts";
 import { warnOnce } from "../warn-once.ts";
+import { CommandState } from "./command-state.ts";
 import type { EncodedEvents } from "./event-codec.ts";
 import type { EventReader } from "./event-reader.ts";
 import { deletedMeanwhileError } from "./expected-revision.ts";
+import { LogStartWatch } from "./log-start-watch.ts";
 import { SnapshotTopic } from "./snapshot-topic.ts";
 import type { EventRecord, Revision, StateOptions } from "./stream-types.ts";
 import { keyName } from "./key-turns.ts";
 
+/** Tells a topic from an earlier one of its name, and from its restored copy. */
+export type TopicIdentity = Pick<KnownTopic, "topicId" | "origin">;
+
 /** An entity at one revision. It never changes, so any number of calls can share it. */
-export interface Folded {
-  readonly topicId: string;
+export interface Folded extends TopicIdentity {
   /** Undefined for an entity without events. */
   readonly history: FoldedHistory | undefined;
   /** Undefined without events, and for a state that would not survive its serde. */
@@ -32,9 +37,16 @@ export interface Folded {
 }
 
 /** The result of a load. `state` belongs to the caller. */
-export interface LoadedState<State> {
+interface LoadedState<State> {
   readonly folded: Folded;
   readonly state: State;
+}
+
+/** An entity during a command: its stored events, and its state after those and any new ones. */
+export interface Step<State> {
+  readonly base: Folded;
+  readonly state: CommandState<State>;
+  readonly packed: PackedState | undefined;
 }
 
 interface LoadRange {
@@ -72,6 +84,7 @@ export class StreamStates<Event, State> {
   readonly #scope: Scope;
   readonly #reader: EventReader<Event>;
   readonly #options: Options<Event, State>;
+  readonly #logStart: LogStartWatch;
   readonly #version: number;
   readonly #snapshots: SnapshotTopic | undefined;
   readonly #recent = new RecentValues<Folded>(
@@ -95,19 +108,35 @@ export class StreamStates<Event, State> {
     this.#scope = scope;
     this.#reader = reader;
     this.#options = options;
+    this.#logStart = new LogStartWatch(cluster, topic);
     this.#version = version;
     this.#snapshots =
       snapshots &&
-      new SnapshotTopic(cluster, scope, snapshots.topic, (key, { history }) =>
-        this.#isInLog(key, history),
-      );
+      new SnapshotTopic(cluster, scope, snapshots.topic, {
+        isValid: (key, { history }) => this.#isInLog(key, history),
+        hasOutlivedEvents: (key, { history }) => this.#hasLostStart(key, history),
+      });
   }
 
   /** A state from memory. It may be stale, so only a conditional append can rely on it. */
-  recent(key: Uint8Array): Folded | undefined {
+  recent(key: Uint8Array): Step<State> | undefined {
     const folded = this.#recent.get(keyName(key));
     if (folded === undefined || this.#nowMs() - folded.checkedMs > TRUSTED_MS) return undefined;
-    return folded.topicId === this.#knownTopicId() ? folded : undefined;
+    if (folded.origin !== this.#knownOrigin()) return undefined;
+    const state = new CommandState(() => this.#stateAt(key, folded));
+    return { base: folded, packed: folded.packed, state };
+  }
+
+  /** Like `load`, for a command. */
+  async current(key: Uint8Array, signal: AbortSignal | undefined): Promise<Step<State>> {
+    const { folded, state } = await this.load(key, { signal });
+    const isCostly = folded.history !== undefined && folded.packed === undefined;
+    const remake = () => this.#stateAt(key, folded, signal);
+    return {
+      base: folded,
+      packed: folded.packed,
+      state: new CommandState(remake, { state, isCostly }),
+    };
   }
 
   /** The state after every event that was acknowledged before the call. */
@@ -115,45 +144,36 @@ export class StreamStates<Event, State> {
     const topic = await this.#cluster.topic(this.#options.topic, range.signal);
     const loaded = await this.#loadIn(topic, key, range);
     // The reads have found that the topic was recreated, so they may have seen parts of both.
-    if (this.#knownTopicId() !== topic.topicId) return await this.load(key, range);
+    if (this.#knownOrigin() !== topic.origin) return await this.load(key, range);
     if (range.to !== undefined) return loaded;
     return { state: loaded.state, folded: this.#keep(key, loaded.folded) };
   }
 
-  /** A new copy of a state, with further events folded into it. */
-  async stateAfter(
+  /** Folds events that are not stored yet. `sinceBase` decodes them again, after the earlier ones. */
+  async next(
     key: Uint8Array,
-    { history, packed }: Folded,
-    events: readonly Event[],
+    { base, state: before }: Step<State>,
+    added: { readonly events: readonly Event[]; sinceBase(): Promise<readonly Event[]> },
     signal: AbortSignal | undefined,
-  ): Promise<State> {
-    if (history === undefined) return await this.#fold(this.#initial(), events);
-    if (packed !== undefined) return await this.#fold(this.#unpack(packed), events);
-    // The only way to copy a state that does not survive its serde is to fold it again.
-    const { folded, state } = await this.load(key, { to: history.lastOffset, signal });
-    if (folded.history?.lastOffset === history.lastOffset) return await this.#fold(state, events);
-    throw deletedMeanwhileError();
-  }
-
-  /** Serializes a state. Returns undefined, with a warning, if it would come back changed. */
-  pack(state: State): PackedState | undefined {
-    const { topic, state: serde } = this.#options;
-    const { packed, loss } = packState(state, serde);
-    // The text names fields, which may differ for each entity, so `warnOnce` alone is not enough.
-    if (loss === undefined || this.#hasWarnedOfLoss) return packed;
-    this.#hasWarnedOfLoss = true;
-    const text =
-      `a state of the stream ${topic} is not cached, because ${serde ? "its serde" : "JSON"} ` +
-      `does not restore ${loss}: use plain data, or pass a serde that restores it as "state"`;
-    warnOnce(this.#cluster.environment.logger, { topic }, text);
-    return undefined;
+  ): Promise<Step<State>> {
+    const state = await before.after((old) => this.#fold(old, added.events));
+    const packed = this.#pack(state);
+    const remake = async (): Promise<State> => {
+      if (packed !== undefined) return this.#unpack(packed);
+      return await this.#fold(await this.#stateAt(key, base, signal), await added.sinceBase());
+    };
+    return {
+      base,
+      packed,
+      state: new CommandState(remake, { state, isCostly: packed === undefined }),
+    };
   }
 
   /** Keeps the state after events that were appended to `before`. */
   advance(key: Uint8Array, before: Folded, after: Advance): Folded {
     const { packed, firstOffset, offset, records } = after;
     const history = {
-      origin: before.history?.origin ?? this.#originOf(before.topicId),
+      origin: before.origin,
       firstOffset: before.history?.firstOffset ?? firstOffset,
       lastOffset: offset,
       checksum: crc32c(present(records.at(-1)?.value ?? undefined, "an event")),
@@ -199,11 +219,16 @@ export class StreamStates<Event, State> {
       const fromSnapshot = await this.#foldFrom(start, topic, key, range);
       if (fromSnapshot) return fromSnapshot;
     }
-    const loaded = present(await this.#foldFrom(NO_START, topic, key, range), "a folded state");
+    const isSuspected = range.to === undefined && (recent ?? snapshot) !== undefined;
+    const [fromEvents] = await Promise.all([
+      this.#foldFrom(NO_START, topic, key, range),
+      this.#logStart.check(key, range.signal, isSuspected),
+    ]);
+    const loaded = present(fromEvents, "a folded state");
     const { firstOffset = Infinity } = loaded.folded.history ?? {};
-    // A writer that does not know the snapshots has deleted the entity.
+    // A writer that does not know the snapshots may have deleted the entity.
     if (snapshot && range.to === undefined && snapshot.history.lastOffset < firstOffset) {
-      void snapshots?.remove(key);
+      snapshots?.discard(key, snapshot);
     }
     return loaded;
   }
@@ -211,11 +236,10 @@ export class StreamStates<Event, State> {
   /** Folds the events after a start, page by page. Returns undefined if the start is of no use. */
   async #foldFrom(
     start: Start,
-    { topicId }: KnownTopic,
+    { topicId, origin }: KnownTopic,
     key: Uint8Array,
     { to = Infinity, signal }: LoadRange,
   ): Promise<LoadedState<State> | undefined> {
-    const origin = this.#originOf(topicId);
     const checkedMs = this.#nowMs();
     let { history, packed, savedCount } = start;
     if (history && (history.origin !== origin || history.lastOffset > to)) return undefined;
@@ -243,8 +267,8 @@ export class StreamStates<Event, State> {
       if (page.next === undefined || page.next > to) break;
       page = await this.#reader.read(key, { from: page.next, max: PAGE_RECORDS, signal });
     }
-    if (history !== start.history) packed = history && this.pack(state);
-    return { state, folded: { topicId, history, packed, offset, savedCount, checkedMs } };
+    if (history !== start.history) packed = history && this.#pack(state);
+    return { state, folded: { topicId, origin, history, packed, offset, savedCount, checkedMs } };
   }
 
   /**
@@ -265,7 +289,14 @@ export class StreamStates<Event, State> {
 
   async #isInLog(key: Uint8Array, history: FoldedHistory): Promise<boolean> {
     const page = await this.#readAfter(key, history, 1);
-    return page !== undefined && history.origin === this.#originOf(this.#knownTopicId());
+    return page !== undefined && history.origin === this.#knownOrigin();
+  }
+
+  /** Whether the log has dropped a history's first event, although the entity was not deleted. */
+  async #hasLostStart(key: Uint8Array, history: FoldedHistory): Promise<boolean> {
+    if (history.firstOffset >= (await this.#logStart.offset(key))) return false;
+    const { records, events } = await this.#reader.read(key, { from: history.lastOffset, max: 1 });
+    return events.length === records.length;
   }
 
   /** Caches a state, and stores a snapshot if one is due. */
@@ -305,16 +336,39 @@ export class StreamStates<Event, State> {
     throw new CodedError("INVALID_CONFIG", message);
   }
 
+  /** A new copy of a state. */
+  async #stateAt(
+    key: Uint8Array,
+    { history, packed }: Folded,
+    signal?: AbortSignal,
+  ): Promise<State> {
+    if (history === undefined) return this.#initial();
+    if (packed !== undefined) return this.#unpack(packed);
+    const { folded, state } = await this.load(key, { to: history.lastOffset, signal });
+    if (folded.history?.lastOffset === history.lastOffset) return state;
+    throw deletedMeanwhileError();
+  }
+
+  /** Serializes a state. Returns undefined, with a warning, if it would come back changed. */
+  #pack(state: State): PackedState | undefined {
+    const { topic, state: serde } = this.#options;
+    const { packed, loss } = packState(state, serde);
+    // The text names fields, which may differ for each entity, so `warnOnce` alone is not enough.
+    if (loss === undefined || this.#hasWarnedOfLoss) return packed;
+    this.#hasWarnedOfLoss = true;
+    const text =
+      `a state of the stream ${topic} is not cached, because ${serde ? "its serde" : "JSON"} ` +
+      `does not restore ${loss}: use plain data, or pass a serde that restores it as "state"`;
+    warnOnce(this.#cluster.environment.logger, { topic }, text);
+    return undefined;
+  }
+
   #unpack(packed: PackedState): State {
     return unpackState(packed, this.#options.state);
   }
 
-  #knownTopicId(): string | undefined {
-    return this.#cluster.cache.topic(this.#options.topic)?.topicId;
-  }
-
-  #originOf(topicId: string | undefined): string {
-    return `${this.#cluster.cache.clusterId}/${topicId}`;
+  #knownOrigin(): Origin | undefined {
+    return this.#cluster.cache.topic(this.#options.topic)?.origin;
   }
 
   #nowMs(): number {
@@ -324,7 +378,7 @@ export class StreamStates<Event, State> {
 
 function extended(
   history: FoldedHistory | undefined,
-  origin: string,
+  origin: Origin,
   records: readonly EventRecord<unknown>[],
 ): FoldedHistory | undefined {
   const [first, last] = [records[0], records.at(-1)];

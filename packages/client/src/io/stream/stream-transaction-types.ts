@@ -57,12 +57,14 @@ export interface WrittenEntity {
   readonly partition: number;
   /** The offset of the entity's last event. For a duplicate, it is at or after the original's end. */
   readonly offset: bigint;
+  /** The ids of the cluster and the topic that the offset belongs to. A spread does not copy it. */
+  readonly origin?: string | undefined;
 }
 
 /**
  * The result of {@link Stratalog.updateStreams}. `result` is what your function returned. A
  * duplicate has none, because that run stored nothing, and its `written` has the entities that the
- * run used.
+ * run used. If the function wrote nothing, a wait for the whole result covers what it has read.
  */
 export type UpdateStreamsResult<Result> = { readonly written: readonly WrittenEntity[] } & (
   | { readonly duplicate: false; readonly result: Result }

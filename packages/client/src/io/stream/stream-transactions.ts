@@ -1,6 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import { backoffMs } from "../../core/backoff.ts";
 import { publicResult } from "../../core/public-result.ts";
+import { withPlace } from "../../core/send-result.ts";
 import type { Cluster } from "../cluster.ts";
 import type { ClientPart } from "../shutdown.ts";
 import { takeOptions } from "../take-options.ts";
@@ -72,8 +73,11 @@ export class StreamTransactions implements ClientPart {
       const returned = await scope.race(draft.collect(work), signal);
       const ending = await endTransaction(draft, signal);
       if ("written" in ending) {
-        const result = ending.duplicate ? undefined : returned;
-        return publicResult({ result, ...ending }) as UpdateStreamsResult<Result>;
+        const { written, duplicate, seen } = ending;
+        const fields = { result: duplicate ? undefined : returned, written, duplicate };
+        return (
+          seen ? withPlace(fields, seen) : publicResult(fields)
+        ) as UpdateStreamsResult<Result>;
       }
       // A stale cache must not use up one of the caller's attempts.
       if (!draft.hasUsedCache) attempt++;

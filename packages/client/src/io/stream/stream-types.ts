@@ -166,6 +166,8 @@ export interface WritePlace {
   readonly partition?: number;
   /** The offset of the last record. For a duplicate, it is that of the original. */
   readonly offset?: bigint;
+  /** The ids of the cluster and the topic that the offset and the revision belong to. */
+  readonly origin?: string | undefined;
 }
 
 /** The result of `append` and `delete`. */
@@ -197,6 +199,8 @@ export interface LoadOptions extends WaitOptions {
 export interface LoadResult<State> extends Aggregate<State> {
   /** The number of events in the state. */
   readonly count: number;
+  /** The ids of the cluster and the topic that the revision belongs to. A spread does not copy it. */
+  readonly origin?: string | undefined;
 }
 
 /** What `decide` returns: the events to append, or nothing. */
@@ -230,16 +234,18 @@ export interface UpdateOptions<Event, State, Before = State, Input = Event>
    */
   readonly initial?: Before;
   /**
-   * Returns the state after an event, which it receives as the serde deserializes it. New events
-   * are folded before they are stored, so it must not have side effects. Default: the stream's
-   * fold.
+   * Returns the state after an event, which it receives as the serde deserializes it. If the
+   * state is plain data, new events are folded before they are stored, so it must not have side
+   * effects. Default: the stream's fold.
    */
   readonly fold: (state: Before, event: Event) => State;
   /**
-   * A cached state to start from, such as the result of the previous update. Default: all events
-   * are read.
+   * A cached state to start from, such as the result of the previous update. A result from before
+   * a restore, or from another topic, is ignored. Default: all events are read.
    */
-  readonly from?: { readonly state: Before; readonly revision: Revision | number } | undefined;
+  readonly from?:
+    | { readonly state: Before; readonly revision: Revision | number; readonly origin?: unknown }
+    | undefined;
 }
 
 /**

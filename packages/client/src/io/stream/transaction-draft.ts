@@ -1,5 +1,4 @@
 import { CodedError } from "@stratalog/base";
-import type { PackedState } from "../../core/state-codec.ts";
 import type { Cluster } from "../cluster.ts";
 import { handled } from "../producer/field-encoding.ts";
 import { takeOptions } from "../take-options.ts";
@@ -10,7 +9,7 @@ import type { Precedence } from "./precedence.ts";
 import { streamKey } from "./read-key.ts";
 import { AFTER_TX_UPDATE_OPTIONS, TX_APPEND_OPTIONS, TX_UPDATE_OPTIONS } from "./stream-options.ts";
 import { type StreamParts, statesOf } from "./stream-parts.ts";
-import type { Folded, StreamStates } from "./stream-states.ts";
+import type { Step, StreamStates, TopicIdentity } from "./stream-states.ts";
 import type { StreamTransaction } from "./stream-transaction-types.ts";
 import type { AppendOptions, CommandOptions, StreamKey } from "./stream-types.ts";
 import { keyName, KeyTurns } from "./key-turns.ts";
@@ -18,10 +17,8 @@ import { eventsOf } from "./update.ts";
 
 type Records = EncodedEvents<unknown>["records"];
 
-/** What a stream's fold has made of an entity: `packed` is `base` with `count` of the new events. */
-interface Reading {
-  readonly base: Folded;
-  readonly packed?: PackedState | undefined;
+/** What a stream's fold has made of an entity, with `count` of the new events. */
+interface Reading extends Step<unknown> {
   readonly count: number;
 }
 
@@ -30,9 +27,9 @@ export interface DraftEntity {
   readonly givenKey: StreamKey;
   readonly key: Uint8Array;
   /** All are about the revision before the transaction. */
-  readonly conditions: Expected[];
+  readonly conditions: Set<Expected>;
   readonly readings: Map<StreamStates<unknown, unknown>, Reading>;
-  records: Records;
+  readonly records: Records[number][];
 }
 
 /** One call of `tx`. */
@@ -56,8 +53,8 @@ const NEEDS = { severalKeys: true, keyIndex: true } as const;
 export class TransactionDraft {
   readonly calls: DraftCall[] = [];
   readonly entities = new Map<string, DraftEntity>();
-  /** The id of the topic, once that has proved fit for a transaction. */
-  topicId: string | undefined;
+  /** The topic, once it has proved fit for a transaction. */
+  topic: TopicIdentity | undefined;
   hasUsedCache = false;
   failure: { readonly error: unknown } | undefined;
   readonly #cluster: Cluster;
@@ -139,31 +136,36 @@ export class TransactionDraft {
     const { stream, entity } = call;
     const { key, readings } = entity;
     const states = statesOf(stream, "tx.update");
-    const base = readings.get(states)?.base ?? (await this.#read(states, entity));
+    let reading = readings.get(states) ?? (await this.#read(states, entity));
     requireForWrite(entity, expected);
-    // The earlier events may come from a stream with another serde, and a fold may keep their objects.
-    const stateWith = async (added: readonly unknown[]): Promise<unknown> => {
-      const earlier = await stream.appender.decode(entity.records);
-      return await states.stateAfter(key, base, [...earlier, ...added], this.#options.signal);
+    // Earlier events may come from a stream with another serde, and a fold may keep their objects.
+    const decode = (from: number, to?: number) =>
+      stream.appender.decode(entity.records.slice(from, to));
+    const fold = async (events: readonly unknown[]): Promise<void> => {
+      const count = reading.count + events.length;
+      const added = { events, sinceBase: () => decode(0, count) };
+      reading = { ...(await states.next(key, reading, added, this.#options.signal)), count };
+      readings.set(states, reading);
     };
-    const events = eventsOf(await options.decide(await stateWith([])));
-    if (events.length === 0) return { state: await stateWith([]), events };
-    const { id, headers } = options;
-    const { records, stored } = await stream.appender.encode(key, events, { id, headers });
-    const state = await stateWith(stored);
-    addRecords(call, records);
-    readings.set(states, { base, packed: states.pack(state), count: entity.records.length });
-    return { state, events };
+    if (reading.count < entity.records.length) await fold(await decode(reading.count));
+    const events = eventsOf(await options.decide(await reading.state.take()));
+    if (events.length > 0) {
+      const { id, headers } = options;
+      const { records, stored } = await stream.appender.encode(key, events, { id, headers });
+      await fold(stored);
+      addRecords(call, records);
+    }
+    return { state: await reading.state.take(), events };
   }
 
-  async #read(states: StreamStates<unknown, unknown>, entity: DraftEntity): Promise<Folded> {
+  async #read(states: StreamStates<unknown, unknown>, entity: DraftEntity): Promise<Reading> {
     const { mayUseCache, signal } = this.#options;
     const recent = mayUseCache ? states.recent(entity.key) : undefined;
     this.hasUsedCache ||= recent !== undefined;
-    const base = recent ?? (await states.load(entity.key, { signal })).folded;
-    entity.readings.set(states, { base, count: 0 });
-    addCondition(entity, base.history?.lastOffset ?? "none");
-    return base;
+    const reading = { ...(recent ?? (await states.current(entity.key, signal))), count: 0 };
+    entity.readings.set(states, reading);
+    addCondition(entity, reading.base.history?.lastOffset ?? "none");
+    return reading;
   }
 
   /** Notes a call at once, so that the events are stored in the order of the calls. */
@@ -184,7 +186,7 @@ export class TransactionDraft {
       givenKey,
       // The caller may use the key's buffer again.
       key: Buffer.from(name, "latin1"),
-      conditions: [],
+      conditions: new Set(),
       readings: new Map(),
       records: [],
     };
@@ -198,7 +200,7 @@ export class TransactionDraft {
     return this.#turns.run(keyName(call.entity.key), async () => {
       try {
         const known = await this.#cluster.topicWith(call.stream.topic, NEEDS, this.#options.signal);
-        this.topicId ??= known.topicId;
+        this.topic ??= known;
         await this.#options.precedence.giveWay(known.name, call.entity.key);
         return await step();
       } catch (error) {
@@ -223,7 +225,7 @@ export class TransactionDraft {
 
 function addRecords(call: DraftCall, records: Records): void {
   call.records = records;
-  call.entity.records = [...call.entity.records, ...records];
+  for (const record of records) call.entity.records.push(record);
 }
 
 /** For a write, an entity exists as soon as the transaction has given it an event. */
@@ -235,13 +237,13 @@ function requireForWrite(entity: DraftEntity, expected: Expected): void {
 /** Throws WRONG_EXPECTED_REVISION if no revision could meet all conditions. */
 function addCondition(entity: DraftEntity, expected: Expected): void {
   if (expected === undefined) return;
-  entity.conditions.push(expected);
+  entity.conditions.add(expected);
   conditionOf(entity);
 }
 
 /** The one condition that stands for all of an entity. */
 export function conditionOf({ conditions, key }: DraftEntity): Expected {
-  return conditions.reduce((one, other) => bothOf(one, other, key), undefined);
+  return [...conditions].reduce((one, other) => bothOf(one, other, key), undefined);
 }
 
 function refusal(problem: string): CodedError {

@@ -1,6 +1,7 @@
 import { CodedError, present } from "@stratalog/base";
 import { toPublicOffset } from "../../core/public-offset.ts";
-import { publicResult } from "../../core/public-result.ts";
+import { withOrigin } from "../../core/public-result.ts";
+import type { SendResult } from "../../core/send-result.ts";
 import { bytes } from "../../core/serde.ts";
 import type { EncodedEvents } from "./event-codec.ts";
 import { conflictError, isConflict, meets } from "./expected-revision.ts";
@@ -13,7 +14,12 @@ import { conditionOf, type DraftEntity, type TransactionDraft } from "./transact
 /** How one run of a transaction has ended, unless it failed for good. */
 export type DraftOutcome =
   | { readonly conflict: CodedError; readonly topic: string; readonly keys: readonly Uint8Array[] }
-  | { readonly written: readonly WrittenEntity[]; readonly duplicate: boolean };
+  | {
+      readonly written: readonly WrittenEntity[];
+      readonly duplicate: boolean;
+      /** If nothing was written: the newest record that the run has seen. */
+      readonly seen?: SendResult;
+    };
 
 type Records = EncodedEvents<unknown>["records"];
 
@@ -25,7 +31,7 @@ export async function endTransaction(
   draft: TransactionDraft,
   signal: AbortSignal | undefined,
 ): Promise<DraftOutcome> {
-  const stream = draft.topicId === undefined ? undefined : draft.calls[0]?.stream;
+  const stream = draft.topic === undefined ? undefined : draft.calls[0]?.stream;
   const ending = stream && (await new TransactionEnding(draft, stream, signal).run());
   if (ending === undefined && draft.failure !== undefined) throw draft.failure.error;
   return ending ?? NOTHING;
@@ -36,6 +42,8 @@ class TransactionEnding {
   readonly #stream: StreamParts;
   readonly #signal: AbortSignal | undefined;
   readonly #entities: readonly DraftEntity[];
+  /** The offset of the newest record that the checks have read. */
+  #seenOffset = -1;
 
   constructor(draft: TransactionDraft, stream: StreamParts, signal: AbortSignal | undefined) {
     this.#draft = draft;
@@ -44,7 +52,7 @@ class TransactionEnding {
     this.#entities = [...draft.entities.values()];
   }
 
-  /** Resolves with undefined if the draft's failure, or its decision to write nothing, stands. */
+  /** Resolves with undefined if the draft's failure stands. */
   async run(): Promise<DraftOutcome | undefined> {
     const { calls, failure } = this.#draft;
     if (failure !== undefined || calls.every(({ records }) => records.length === 0)) {
@@ -53,7 +61,8 @@ class TransactionEnding {
       if (await this.#isRepeat()) return await this.#asDuplicate();
       const conflict = conflicts.find((found) => found !== undefined);
       const changed = this.#entities.filter((_entity, at) => conflicts[at] !== undefined);
-      return conflict && this.#lostOn(changed, conflict);
+      if (conflict !== undefined) return this.#lostOn(changed, conflict);
+      return failure === undefined ? await this.#unchanged() : undefined;
     }
     const hasIdleId = calls.some(({ ids, records }) => ids.length > 0 && records.length === 0);
     if (hasIdleId && (await this.#isRepeat())) return await this.#asDuplicate();
@@ -72,6 +81,16 @@ class TransactionEnding {
     }
   }
 
+  async #unchanged(): Promise<DraftOutcome> {
+    const { name: topic, origin } = await this.#currentTopic();
+    const seen = { topic, partition: 0, offset: toPublicOffset(this.#seenOffset), origin };
+    return { written: [], duplicate: false, seen };
+  }
+
+  #currentTopic() {
+    return this.#stream.cluster.topic(this.#stream.topic, this.#signal);
+  }
+
   #lostOn(entities: readonly Pick<DraftEntity, "key">[], conflict: CodedError): DraftOutcome {
     return { conflict, topic: this.#stream.topic, keys: entities.map(({ key }) => key) };
   }
@@ -84,12 +103,12 @@ class TransactionEnding {
   }
 
   async #store(): Promise<DraftOutcome> {
-    const { calls, topicId } = this.#draft;
+    const { calls, topic: readIn } = this.#draft;
     const given = calls.flatMap((call) => call.records);
     const records = withEachIdOnce(given, this.#firstId);
     const conditions = this.#conditions();
     const { appender, topic } = this.#stream;
-    const append = { records, conditions, topicId };
+    const append = { records, conditions, topicId: readIn?.topicId };
     const { duplicate, places } = await appender.appendToKeys(append, { signal: this.#signal });
     if (duplicate) return await this.#asDuplicate();
     const offsets = new Map<unknown, unknown>(given.map((one, at) => [one, places[at]?.offset]));
@@ -104,23 +123,25 @@ class TransactionEnding {
         if (count === own.length) states.advance(key, base, { ...span, packed });
       }
       const offset = toPublicOffset(span.offset);
-      return publicResult({ key: givenKey, revision: offset, topic, partition: 0, offset });
+      const place = { key: givenKey, revision: offset, topic, partition: 0, offset };
+      return withOrigin(place, readIn?.origin);
     });
     return { written, duplicate: false };
   }
 
   /** If no entity has changed since it was read, all reads were true at one moment. */
   async #conflictOf({ key, conditions, readings }: DraftEntity): Promise<CodedError | undefined> {
-    if (conditions.length === 0) return undefined;
+    if (conditions.size === 0) return undefined;
     let revision: bigint | number | "none" | undefined;
     for (const [states, { base }] of readings) {
       const { folded } = await states.load(key, { signal: this.#signal });
       revision = revisionAt(folded);
+      this.#seenOffset = Math.max(this.#seenOffset, folded.offset);
       if (hasSameEvents(base, folded)) continue;
       return conflictError(revision, base.history?.lastOffset ?? "none", key);
     }
     const actual = revision ?? (await this.#newest(key)).revision;
-    const unmet = conditions.find((expected) => !meets(actual, expected));
+    const unmet = [...conditions].find((expected) => !meets(actual, expected));
     return unmet === undefined ? undefined : conflictError(actual, unmet, key);
   }
 
@@ -146,15 +167,18 @@ class TransactionEnding {
       const page = await this.#newest(key);
       const revision = page.revision === "none" ? page.revision : toPublicOffset(page.revision);
       const offset = toPublicOffset(page.endOffset - 1);
-      return publicResult({ key: givenKey, revision, topic, partition: 0, offset });
+      const { origin } = await this.#currentTopic();
+      return withOrigin({ key: givenKey, revision, topic, partition: 0, offset }, origin);
     });
     return { written: await Promise.all(written), duplicate: true };
   }
 
-  #newest(key: Uint8Array) {
+  async #newest(key: Uint8Array) {
     const { cluster, topic } = this.#stream;
     const query = { topic, key, backwards: true, maxRecords: 1, signal: this.#signal };
-    return readKey(cluster, { ...query, serdes: SERDES });
+    const page = await readKey(cluster, { ...query, serdes: SERDES });
+    this.#seenOffset = Math.max(this.#seenOffset, page.records[0]?.position ?? -1);
+    return page;
   }
 
   get #firstId(): string | undefined {

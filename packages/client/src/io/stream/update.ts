@@ -1,8 +1,8 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, messageOf } from "@stratalog/base";
 import { partitionOfKey } from "@stratalog/record-batch";
 import { type BackoffLimits, backoffMs } from "../../core/backoff.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
-import { withPlace } from "../../core/send-result.ts";
+import { type SendResult, withPlace } from "../../core/send-result.ts";
 import {
   conflictError,
   type Expected,
@@ -13,6 +13,7 @@ import {
 import type { EncodedEvents } from "./event-codec.ts";
 import type { Precedence } from "./precedence.ts";
 import type { StreamParts } from "./stream-parts.ts";
+import type { TopicIdentity } from "./stream-states.ts";
 import type * as Stream from "./stream-types.ts";
 
 /** The default of `attempts`. */
@@ -27,14 +28,14 @@ export interface UpdatedEntity<Event, State> {
   readonly revision: Stream.Revision;
   /** The offset of the newest record that was seen, or -1. */
   readonly offset: number;
-  /** The id of the topic that the state was folded from, if it is known. */
-  readonly topicId: string | undefined;
+  /** The topic that the state was folded from, if it is known. */
+  readonly readIn: TopicIdentity | undefined;
   /** Whether a stored event has the command's id; undefined if only the broker can tell. */
   readonly hasId: boolean | undefined;
   state(): State | Promise<State>;
   /** Folds the events after the known revision. */
   readOn(): Promise<void>;
-  /** Folds events that are not stored yet, and returns the function to call once they are. */
+  /** Folds new events now if it can, and returns the function to call once they are stored. */
   prepare(events: EncodedEvents<Event>): Promise<Commit>;
 }
 
@@ -137,27 +138,41 @@ export class Update<Event, Input, State> {
   }
 
   async #append({ events, encoded, commit }: Decided<Event, Input>) {
-    const { revision, topicId } = this.#entity;
+    const { revision, readIn } = this.#entity;
     const condition = { revision: revision === "none" ? revision : Number(revision) };
-    const append = { records: encoded.records, condition, topicId };
+    const append = { records: encoded.records, condition, topicId: readIn?.topicId };
     const { signal } = this.#command.options;
     const stored = await this.#stream.appender.appendEncoded(append, { signal });
     this.#isDuplicate = stored.duplicate === true;
-    await (this.#isDuplicate ? this.#entity.readOn() : commit(Number(stored.offset)));
-    return await this.#result(this.#isDuplicate ? [] : events, stored.partition);
+    await (this.#isDuplicate ? this.#entity.readOn() : commitStored(commit, Number(stored.offset)));
+    return await this.#result(this.#isDuplicate ? [] : events, stored);
   }
 
   async #unchanged(): Promise<Stream.UpdateResult<Input, State>> {
     const { key, options } = this.#command;
     const { leaders } = await this.#stream.cluster.topic(this.#stream.topic, options.signal);
-    return await this.#result([], partitionOfKey(key, leaders.length));
+    return await this.#result([], { partition: partitionOfKey(key, leaders.length) });
   }
 
-  async #result(events: readonly Input[], partition: number) {
-    const { revision, offset } = this.#entity;
+  async #result(events: readonly Input[], place: Pick<SendResult, "partition" | "origin">) {
+    const { revision, offset, readIn } = this.#entity;
+    const [{ partition }, { origin }] = [place, readIn ?? place];
     return withPlace(
       { state: await this.#entity.state(), revision, events, duplicate: this.#isDuplicate },
-      { topic: this.#stream.topic, partition, offset: toPublicOffset(offset) },
+      { topic: this.#stream.topic, partition, offset: toPublicOffset(offset), origin },
     );
+  }
+}
+
+/** A fold's own error would look like a refusal of the command, although its events are stored. */
+async function commitStored(commit: Commit, revision: number): Promise<void> {
+  try {
+    await commit(revision);
+  } catch (cause) {
+    const message =
+      `update: the events are stored, but fold then threw (${messageOf(cause)}); ` +
+      "do not repeat the command, and correct the fold so that it accepts them";
+    const details = { stored: true, revision };
+    throw new CodedError("INVALID_REQUEST", message, { cause, details, outcomeUnknown: true });
   }
 }
