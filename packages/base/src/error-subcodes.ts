@@ -11,6 +11,8 @@ export const SUBCODE = {
   silentBroker: "silent-broker",
   /** A broker has refused a connection because of one of its limits on connections. */
   tooManyConnections: "too-many-connections",
+  /** An address leads to another cluster than the one that the client first reached. */
+  otherCluster: "other-cluster",
   /** A client has as many streams of one kind to a broker as it may open. */
   tooManyStreams: "too-many-streams",
   /** The client refuses to send its token without TLS. */

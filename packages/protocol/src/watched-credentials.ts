@@ -5,9 +5,10 @@ import { type AskedSession, keepAlive } from "./keepalive.ts";
 type ConnectorArguments = Parameters<ChannelCredentials["_createSecureConnector"]>;
 type Connector = ReturnType<ChannelCredentials["_createSecureConnector"]>;
 type Socket = Parameters<Connector["connect"]>[0];
+type Session = AskedSession & { once(event: "goaway", listener: () => void): unknown };
 
 /** Receives each HTTP/2 connection that grpc-js opens. */
-export type SessionListener = (session: AskedSession, socket: Socket) => void;
+export type SessionListener = (session: Session, socket: Socket) => void;
 
 /**
  * Credentials that watch their connections. grpc-js closes a connection whose ping is not answered
@@ -59,7 +60,7 @@ export class WatchedCredentials extends ChannelCredentials {
    */
   #reportSession(socket: Socket): void {
     const session = Reflect.ownKeys(socket)
-      .map((key) => Reflect.get(socket, key) as AskedSession | undefined)
+      .map((key) => Reflect.get(socket, key) as Session | undefined)
       .find((value) => typeof value?.ping === "function");
     if (session !== undefined && !socket.destroyed) this.#onSession?.(session, socket);
   }

@@ -7,7 +7,7 @@ export type { BrokerLoad, TopicAnswer } from "./cluster/cluster-service.ts";
 export type { ConnectedClient } from "./cluster/connected-clients.ts";
 export type { ElectionOutcome } from "./cluster/election-service.ts";
 export type { SettingsOwner, StoredSettingDetails } from "./cluster/settings-service.ts";
-export { waitForChange } from "./cluster/metadata-wait.ts";
+export { checkFormed, waitForChange } from "./cluster/metadata-wait.ts";
 export { type LedPartitionView, underReplicatedCount } from "./cluster/replication-view.ts";
 export type { ConsumeSessionLimits } from "./fetch/consume-limits.ts";
 export {

@@ -1,8 +1,13 @@
 import { CodedError } from "@stratalog/base";
 
-/** Whether the cluster refuses the user or its rights. No retry and no other broker changes that. */
+const ACCESS_CODES = new Set(["ACCESS_DENIED", "AUTHENTICATION_FAILED", "CLUSTER_ID_MISMATCH"]);
+
+/**
+ * Whether the brokers refuse the user or its rights, or belong to another cluster. No retry and no
+ * other broker changes that.
+ */
 export function isAccessError(error: unknown): boolean {
-  return CodedError.is(error) && ["ACCESS_DENIED", "AUTHENTICATION_FAILED"].includes(error.code);
+  return CodedError.is(error) && ACCESS_CODES.has(error.code);
 }
 
 /** Whether a broker lacks the called method. The gRPC library reports that, so it has a cause. */

@@ -1,11 +1,22 @@
 import { CodedError, SUBCODE } from "@stratalog/base";
+import { isForeign } from "./foreign-address.ts";
 
 /** Subcodes that the error of all brokers takes over from one, the more telling first. */
-const TELLING_SUBCODES = [SUBCODE.untrustedCertificate, SUBCODE.tooManyConnections, SUBCODE.hungUp];
+const TELLING_SUBCODES = [
+  SUBCODE.otherCluster,
+  SUBCODE.untrustedCertificate,
+  SUBCODE.tooManyConnections,
+  SUBCODE.hungUp,
+];
 
 /** Shortens an error message to the operating system's error code, where it has one. */
 function brief(message: string): string {
   return /\bE[A-Z]{4,}\b/.exec(message)?.[0] ?? message;
+}
+
+/** Whether a call has not got a response from the client's cluster. */
+export function isUnreachable(error: CodedError): boolean {
+  return ["BROKER_NOT_AVAILABLE", "REQUEST_TIMED_OUT"].includes(error.code) || isForeign(error);
 }
 
 /** Whether a broker has refused a connection because of one of its limits. */
@@ -31,6 +42,7 @@ export function brokerWaitText(
   const broker = `broker ${brokerId} at ${address}`;
   const error = reason === "silence" ? new CodedError("REQUEST_TIMED_OUT", reason) : reason;
   if (isOverConnectionLimit(error)) return `${broker} has ${error.message}. ${adviceFor([error])}`;
+  if (isForeign(error)) return `cannot reach broker ${brokerId}: ${error.message}`;
   const load = error.code === "REQUEST_TIMED_OUT" ? "is it overloaded, and " : "";
   const question = `${load}can this machine reach that address?`;
   return `no response yet from ${broker} (${brief(error.message)}): ${question}`;

@@ -15,12 +15,14 @@ import {
   type Timer,
   type Timers,
 } from "@stratalog/base";
-import { keepAlive } from "@stratalog/protocol";
+import { CLUSTER_HEADER, keepAlive } from "@stratalog/protocol";
+import type { ConnectionGuard } from "../ports/checkable-connection.ts";
 import type { StreamListener } from "../ports/transport.ts";
 import { BulkCall } from "./bulk-call.ts";
 import type { BulkMethod } from "./bulk-methods.ts";
 import { hostOf } from "./client-tls.ts";
 import type { DropWatch } from "./drop-watch.ts";
+import { reportSocket } from "./report-socket.ts";
 
 /** How a channel reaches its broker. */
 export interface BulkChannelOptions {
@@ -30,6 +32,7 @@ export interface BulkChannelOptions {
   readonly logger: Logger;
   /** Default: no encryption. */
   readonly tls?: SecureClientSessionOptions | undefined;
+  readonly guard?: Partial<ConnectionGuard>;
   /** Watches each new connection. Default: only the keepalive does. */
   readonly probe?: { watch(session: ClientHttp2Session, socket: Socket): DropWatch };
 }
@@ -87,7 +90,7 @@ export class BulkChannel<Request, Response> {
 
   /** Throws INVALID_REQUEST when the channel has as many streams as it may open. */
   open(listener: StreamListener<Response>, token?: string): BulkCall<Request, Response> {
-    const { address } = this.#options;
+    const { address, guard } = this.#options;
     const dialled = this.#withRoom();
     dialled.idleTimer?.cancel();
     if (this.#method.isBackground === true) dialled.session.unref();
@@ -99,6 +102,7 @@ export class BulkChannel<Request, Response> {
         ":path": this.#method.path,
         "content-type": "application/grpc",
         te: "trailers",
+        ...(guard?.clusterId !== undefined && { [CLUSTER_HEADER]: guard.clusterId }),
         ...(token !== undefined && { authorization: `Bearer ${token}` }),
       },
       { endStream: false },
@@ -137,7 +141,7 @@ export class BulkChannel<Request, Response> {
   }
 
   #dial(): Dialled {
-    const { address, timers, tls } = this.#options;
+    const { address, timers, tls, guard = {} } = this.#options;
     const socket = dialSocket(address, tls);
     const session = connect(ANY_URL, {
       createConnection: () => socket,
@@ -160,6 +164,7 @@ export class BulkChannel<Request, Response> {
       // Node emits this a tick late, also when the channel was closed meanwhile.
       if (session.destroyed) return;
       dialled.wasConnected = true;
+      reportSocket(guard, session, socket);
       session.setLocalWindowSize(WINDOW_BYTES);
       const watch = { timers: backgroundTimers, silentMs: this.#keepaliveMs };
       const stop = keepAlive(session, socket, watch);

@@ -1,4 +1,4 @@
-import { type Client, connectivityState, Metadata, type MethodDefinition } from "@grpc/grpc-js";
+import { type Client, connectivityState } from "@grpc/grpc-js";
 import {
   type Clock,
   CodedError,
@@ -10,13 +10,15 @@ import {
 import {
   callUnary,
   createServiceClient,
+  type GetMetadataResponse,
   isStreamed,
   type ServiceName,
-  serviceDefinition,
   type UnaryInvoke,
 } from "@stratalog/protocol";
 import { onAbort } from "../io/abort-watch.ts";
+import { askIdentity, useOnce } from "../io/probe-calls.ts";
 import { abortedError, Scope } from "../io/scope.ts";
+import type { CheckableConnection, ConnectionGuard } from "../ports/checkable-connection.ts";
 import type { TokenConnection, TokenTransport } from "../ports/token-connection.ts";
 import type {
   CallLimits,
@@ -34,6 +36,8 @@ import { CallChannel } from "./call-channel.ts";
 import { CallTurns } from "./call-turns.ts";
 import type { ChannelSecurity, SecurityOf } from "./client-tls.ts";
 import type { DropWatch } from "./drop-watch.ts";
+import { reportSocket } from "./report-socket.ts";
+import { definitionOf, metadataOf, transportError } from "./unary-parts.ts";
 
 type CallOptions = CallLimits & { readonly token?: string };
 
@@ -70,10 +74,12 @@ const SOCKET_OF: Partial<Record<ServiceName, ServiceName>> = {
  * A broker over gRPC. Each kind of stream has sockets of its own, apart from those for calls. So
  * heartbeats of a group never queue behind bulk data, and no call waits for a stream to end.
  */
-class GrpcConnection implements TokenConnection {
+class GrpcConnection implements TokenConnection, CheckableConnection {
   readonly address: string;
   readonly #clock: Clock;
   readonly #timers: Timers;
+  readonly #guard: Partial<ConnectionGuard>;
+  readonly #connectAside: () => TokenConnection;
   readonly #security: Partial<ChannelSecurity>;
   readonly #channelOptions: BulkChannelOptions;
   readonly #callChannels = new Map<ServiceName, CallChannel>();
@@ -90,8 +96,16 @@ class GrpcConnection implements TokenConnection {
   /** Cancels the open calls. */
   readonly #cancels = new Set<() => void>();
 
-  constructor(address: string, options: GrpcTransportOptions, watches: Set<DropWatch>) {
+  constructor(
+    address: string,
+    options: GrpcTransportOptions,
+    watches: Set<DropWatch>,
+    guard: Partial<ConnectionGuard> = {},
+  ) {
     this.address = address;
+    this.#guard = guard;
+    this.#connectAside = () =>
+      new GrpcConnection(address, options, watches, { clusterId: guard.clusterId });
     this.#clock = options.clock;
     this.#security = options.security?.(address) ?? {};
     const { tls } = this.#security;
@@ -99,7 +113,7 @@ class GrpcConnection implements TokenConnection {
     this.#timers = timers;
     this.#scope = new Scope(`connection to ${address}`, timers);
     this.#probe = new BrokerProbe({ address, tls, clock: options.clock, watches });
-    const channel = { address, timers, logger, tls, probe: this.#probe };
+    const channel = { address, timers, logger, tls, guard, probe: this.#probe };
     this.#channelOptions = channel;
     this.#bulk = new Map<string, BulkChannel<unknown, unknown>>([
       ["ProduceService.produceStream", new BulkChannel(PRODUCE_STREAM, channel)],
@@ -125,6 +139,10 @@ class GrpcConnection implements TokenConnection {
     );
   }
 
+  probeCluster(limits: CallLimits): Promise<GetMetadataResponse> {
+    return useOnce(this.#connectAside(), this.#scope, (aside) => askIdentity(aside, limits));
+  }
+
   #call<S extends ServiceName, M extends UnaryName<S>>(
     service: S,
     method: M,
@@ -143,8 +161,10 @@ class GrpcConnection implements TokenConnection {
     request: MethodRequest<S, M>,
     options: CallOptions,
   ): Promise<MethodResponse<S, M>> {
-    this.#scope.check();
     const deadlineMs = this.#clock.monotonicMs() + options.timeoutMs;
+    const admitted = this.#readmit(method, options);
+    if (admitted !== undefined) await admitted;
+    this.#scope.check();
     const { path, requestSerialize, responseDeserialize } = definitionOf(service, method);
     const authorization = options.token === undefined ? "" : `Bearer ${options.token}`;
     try {
@@ -170,6 +190,9 @@ class GrpcConnection implements TokenConnection {
     const owner = SOCKET_OF[service] ?? service;
     const checking = this.#checkBeforeChange(owner, options);
     if (checking !== undefined) await checking;
+    const left = { timeoutMs: deadlineMs - this.#clock.wallMs(), signal };
+    const admitted = this.#readmit(method, left, !this.#sockets.get(owner)?.watches.size);
+    if (admitted !== undefined) await admitted;
     this.#scope.check();
     const client = this.#client(owner);
     const sockets = present(this.#sockets.get(owner), "the sockets of a client");
@@ -181,7 +204,7 @@ class GrpcConnection implements TokenConnection {
         requestSerialize,
         responseDeserialize,
         message,
-        metadataOf(options.token),
+        metadataOf(options.token, this.#guard.clusterId),
         ...rest,
       );
       cancel = () => started.cancel();
@@ -202,11 +225,16 @@ class GrpcConnection implements TokenConnection {
       if (isAborted()) throw abortedError(signal).withOutcomeUnknown();
       throw this.#scope.isClosed
         ? this.#scope.closedError().withOutcomeUnknown()
-        : this.#transportError(CodedError.from(error));
+        : transportError(this.address, CodedError.from(error));
     } finally {
       forget?.();
       this.#cancels.delete(cancel);
     }
+  }
+
+  /** The broker may have left its address while a call waited for a login, its turn or a ping. */
+  #readmit(method: PropertyKey, limits: CallLimits, dials = false): Promise<void> | undefined {
+    return method === "getMetadata" ? undefined : this.#guard.admit?.(limits, dials);
   }
 
   /**
@@ -221,9 +249,10 @@ class GrpcConnection implements TokenConnection {
     if (this.#clock.wallMs() - sockets.answeredMs < QUIET_MS) return undefined;
     const checks = [...sockets.watches].map((watch) => watch.check());
     const checked = Promise.all(checks).then((answers) => {
-      // grpc-js learns of the connection's end later, and would still use it for this call.
-      if (answers.includes(false) && this.#sockets.get(service) === sockets)
-        this.#closeClient(service);
+      if (!answers.includes(false)) return;
+      // The guard and grpc-js would learn of the connection's end too late for this call.
+      this.#guard.noteBroken?.();
+      if (this.#sockets.get(service) === sockets) this.#closeClient(service);
     });
     return this.#scope.waitFor(this.#scope.race(checked, signal), timeoutMs / 2);
   }
@@ -271,18 +300,6 @@ class GrpcConnection implements TokenConnection {
     for (const channel of this.#callChannels.values()) channel.close();
   }
 
-  /**
-   * Turns a broken connection into REQUEST_TIMED_OUT, because the call may have taken effect. Only
-   * errors of grpc-js itself have a `cause`; a broker's errors pass unchanged.
-   */
-  #transportError(error: CodedError): CodedError {
-    const isBroken = error.code === "ABORTED" || error.code === "INTERNAL";
-    if (error.cause === undefined || !isBroken) return error;
-    return new CodedError("REQUEST_TIMED_OUT", `${this.address}: ${error.message}`, {
-      cause: error.cause,
-    });
-  }
-
   /** Each service has its own, so that a commit never waits behind a long read. */
   #callChannel(service: ServiceName): CallChannel {
     let channel = this.#callChannels.get(service);
@@ -313,6 +330,7 @@ class GrpcConnection implements TokenConnection {
         address,
         ...security,
         onSession: (session, socket) => {
+          reportSocket(this.#guard, session, socket);
           const watch = this.#probe.watch(session, socket);
           watches.add(watch);
           socket.once("close", () => watches.delete(watch));
@@ -349,21 +367,6 @@ class GrpcConnection implements TokenConnection {
   }
 }
 
-function definitionOf<S extends ServiceName, M extends UnaryName<S>>(
-  service: S,
-  method: M,
-): MethodDefinition<unknown, MethodResponse<S, M>> {
-  // The port's types are generated from this definition, whose names begin with a capital.
-  const name = String(method).replace(/^./, (first) => first.toUpperCase());
-  return present(serviceDefinition(service)[name], "the definition of a method");
-}
-
-function metadataOf(token: string | undefined): Metadata {
-  const metadata = new Metadata();
-  if (token !== undefined) metadata.set("authorization", `Bearer ${token}`);
-  return metadata;
-}
-
 /** Options of the gRPC transport. */
 export interface GrpcTransportOptions {
   readonly clock: Clock;
@@ -376,5 +379,5 @@ export interface GrpcTransportOptions {
 /** The SDK's transport. */
 export function grpcTransport(options: GrpcTransportOptions): TokenTransport {
   const watches = new Set<DropWatch>();
-  return { connect: (address) => new GrpcConnection(address, options, watches) };
+  return { connect: (address, guard) => new GrpcConnection(address, options, watches, guard) };
 }

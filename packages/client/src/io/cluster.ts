@@ -1,11 +1,13 @@
 import { CodedError, type ErrorCode } from "@stratalog/base";
 import type { ServiceName } from "@stratalog/protocol";
+import { AddressOrder } from "../core/address-order.ts";
 import { LEADER_BACKOFF, RETRY_BACKOFF } from "../core/backoff.ts";
 import { FirstContact } from "../core/first-contact.ts";
+import { checkNotReplaced } from "../core/foreign-address.ts";
 import { LookUpTimeout } from "../core/look-up-timeout.ts";
 import { joinAddress, type KnownTopic, MetadataCache } from "../core/metadata-cache.ts";
 import { meetsNeeds, type TopicNeeds, unmetNeed } from "../core/topic-needs.ts";
-import { brokerWaitText, unreachableError } from "../core/unreachable-error.ts";
+import { brokerWaitText, isUnreachable, unreachableError } from "../core/unreachable-error.ts";
 import type { ClientEnvironment } from "../ports/environment.ts";
 import type { Connection, MethodResponse, UnaryName } from "../ports/transport.ts";
 import type { AnyCall } from "./any-call.ts";
@@ -39,12 +41,9 @@ export const UNKNOWN_TOPIC_MS = 5_000;
 /** How often the client refreshes a topic before it reports what the topic lacks. */
 const NEED_REFRESHES_MAX = 3;
 
-/** How long a broker that did not answer stays at the end of the list of brokers to try. */
-const SUSPECT_MS = 5_000;
 /** Greatest age of a topic's metadata. */
 const METADATA_AGE_MS = 60_000;
 
-const UNREACHABLE: readonly ErrorCode[] = ["BROKER_NOT_AVAILABLE", "REQUEST_TIMED_OUT"];
 /** Codes that are marked retriable, but that `callAny` passes to its caller without a retry. */
 const FINAL: readonly ErrorCode[] = ["UNKNOWN_TOPIC_OR_PARTITION"];
 
@@ -69,12 +68,7 @@ export class Cluster {
   readonly #pool: ConnectionPool;
   readonly #refresher: MetadataRefresher;
   readonly #lookUpTimeout = new LookUpTimeout();
-  /** Address of the broker that answered last. */
-  #lastGood: string | undefined;
-  /** Number of calls with the order "rotate"; decides which broker comes first. */
-  #rotation = 0;
-  /** When each address last failed to answer. */
-  readonly #failedMs = new Map<string, number>();
+  readonly #order: AddressOrder;
 
   constructor(environment: ClientEnvironment, options: ClusterSettings, scope: Scope) {
     this.environment = environment;
@@ -82,7 +76,13 @@ export class Cluster {
     this.scope = scope;
     this.firstContact = new FirstContact(environment.clock, options.waitsForCluster === true);
     this.waits = new WaitLog(environment);
-    this.#pool = new ConnectionPool(environment.transport);
+    this.#order = new AddressOrder(options.brokers);
+    this.#pool = new ConnectionPool(environment.transport, {
+      time: environment,
+      requestTimeoutMs: options.requestTimeoutMs,
+      cache: this.cache,
+      refreshBrokers: () => this.refreshBrokers(),
+    });
     this.#refresher = new MetadataRefresher({
       scope,
       clock: environment.clock,
@@ -114,8 +114,7 @@ export class Cluster {
     if (reason !== undefined) {
       this.waits.note(`broker ${brokerId}`, brokerWaitText(brokerId, address, reason));
     }
-    this.#failedMs.set(address, this.environment.clock.monotonicMs());
-    if (this.#lastGood === address) this.#lastGood = undefined;
+    this.#order.noteFailure(address, this.environment.clock.monotonicMs());
   }
 
   /** Stops logging the wait for a suspected broker, because it has answered. */
@@ -235,9 +234,9 @@ export class Cluster {
       // A client that does not wait fails soon, with an error that names the reason.
       if (!this.firstContact.isPatient(error) && error !== undefined) return;
       // Unreachable brokers are one cause, for all methods.
-      const isUnreachable = error?.code === "BROKER_NOT_AVAILABLE";
+      const isOutage = error?.code === "BROKER_NOT_AVAILABLE";
       const what = error?.message ?? `no response to ${String(call.method)} yet`;
-      this.waits.note(isUnreachable ? "brokers" : String(call.method), what, startMs);
+      this.waits.note(isOutage ? "brokers" : String(call.method), what, startMs);
     };
     const noteTimer = timers.after(WAIT_LOGGED_MS + (call.maxWaitMs ?? 0), noteWait);
     const deadlineMs = startMs + budgetMs;
@@ -278,10 +277,7 @@ export class Cluster {
     this.#pool.close();
   }
 
-  /**
-   * Rejects with CLUSTER_ID_MISMATCH only when every broker belongs to another cluster: a single
-   * one may have got the old address of a broker of this cluster.
-   */
+  /** A custom transport has no check of addresses, so this skips another cluster's response. */
   async #fetchMetadata(topics: readonly string[]): Promise<void> {
     for (let others = this.cache.addresses().length - 1; ; others--) {
       // One broker's metadata may be behind, so each request goes to the next broker.
@@ -309,7 +305,13 @@ export class Cluster {
     const firstMs = call.attemptTimeoutMs ?? adaptive?.ms(clock.monotonicMs()) ?? READ_TIMEOUT_MS;
     const attemptMs = Math.min(READ_TIMEOUT_MS_MAX, firstMs * 2 ** (attempt - 1));
     let refusal: CodedError | undefined;
-    for (const address of this.#candidates(call)) {
+    const first = call.brokerId === undefined ? undefined : this.cache.address(call.brokerId);
+    const wish = { first, rotates: call.order === "rotate" };
+    for (const address of this.#order.candidates(
+      this.cache.addresses(),
+      wish,
+      clock.monotonicMs(),
+    )) {
       this.scope.check(call.signal);
       const askedMs = clock.monotonicMs();
       const remainingMs = Math.max(1, deadlineMs - askedMs);
@@ -334,46 +336,23 @@ export class Cluster {
         }
         const error = CodedError.from(thrown);
         if (error.code === "QUEUE_NOT_FOUND") this.firstContact.noteUp();
-        if (!error.retriable || FINAL.includes(error.code)) throw error;
         if (isChange && error.outcomeUnknown) throw error;
-        if (UNREACHABLE.includes(error.code)) {
-          this.#failedMs.set(address, this.environment.clock.monotonicMs());
+        if (isUnreachable(error)) {
+          this.#order.noteFailure(address, this.environment.clock.monotonicMs());
           failures.set(address, error);
-          if (this.#lastGood === address) this.#lastGood = undefined;
         } else {
+          if (!error.retriable || FINAL.includes(error.code)) throw error;
           this.#markGood(address);
           refusal ??= error;
         }
       }
     }
+    if (refusal === undefined) checkNotReplaced([...failures.values()], attempt);
     return { ok: false, error: refusal ?? unreachableError(failures) };
   }
 
   #markGood(address: string): void {
-    this.#failedMs.delete(address);
-    this.#lastGood = address;
+    this.#order.noteAnswer(address);
     this.firstContact.noteReached();
-  }
-
-  /** Addresses to try, in order; brokers that did not answer recently come last. */
-  #candidates(call: {
-    readonly brokerId?: number | undefined;
-    readonly order?: "last-good" | "rotate";
-  }): readonly string[] {
-    const { brokerId, order } = call;
-    const first = brokerId === undefined ? undefined : this.cache.address(brokerId);
-    const known = this.cache.addresses();
-    const shift = order === "rotate" && known.length > 0 ? this.#rotation++ % known.length : 0;
-    const rotated = [...known.slice(shift), ...known.slice(0, shift)];
-    const favourite = order === "rotate" ? undefined : this.#lastGood;
-    const named = [first, favourite, ...rotated, ...this.options.brokers];
-    const addresses = [...new Set(named.filter((address) => address !== undefined))];
-    const nowMs = this.environment.clock.monotonicMs();
-    const isSuspect = (address: string): boolean =>
-      nowMs - (this.#failedMs.get(address) ?? Number.NEGATIVE_INFINITY) < SUSPECT_MS;
-    return [
-      ...addresses.filter((address) => !isSuspect(address)),
-      ...addresses.filter((address) => isSuspect(address)),
-    ];
   }
 }

@@ -1,4 +1,4 @@
-import { CodedError, type Timer, type Timers } from "@stratalog/base";
+import { CodedError, deferred, type Timer, type Timers } from "@stratalog/base";
 import { onAbort, raceAbort } from "./abort-watch.ts";
 import { WeakMembers } from "./weak-members.ts";
 
@@ -105,6 +105,21 @@ export class Scope {
     const signals = signal === undefined ? [this.signal] : [this.signal, signal];
     const reason = (): CodedError => (this.isClosed ? this.closedError() : abortedError(signal));
     return raceAbort(promise, signals, reason);
+  }
+
+  /** Like `race`, but also rejects with `lateError()` after the timeout. */
+  async within<T>(
+    promise: Promise<T>,
+    limits: { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined },
+    lateError: () => CodedError,
+  ): Promise<T> {
+    const late = deferred<never>();
+    const timer = this.#timers.after(limits.timeoutMs, () => late.reject(lateError()));
+    try {
+      return await this.race(Promise.race([promise, late.promise]), limits.signal);
+    } finally {
+      timer.cancel();
+    }
   }
 
   #linkToParent(): void {

@@ -1,4 +1,5 @@
 import type { ServiceName } from "@stratalog/protocol";
+import type { ConnectionGuard } from "./checkable-connection.ts";
 import type {
   CallLimits,
   Connection,
@@ -28,5 +29,5 @@ export interface TokenConnection extends Connection {
 
 /** Makes such connections. No two of them share a socket. */
 export interface TokenTransport {
-  connect(address: string): TokenConnection;
+  connect(address: string, guard?: Partial<ConnectionGuard>): TokenConnection;
 }

@@ -1,5 +1,6 @@
 import type { ErrorCode, Logger } from "@stratalog/base";
 import { CodedError } from "@stratalog/base";
+import { withIdentity } from "./methods/cluster-identity.ts";
 import { localized, type MethodEnvironment } from "./methods/method.ts";
 import type { OpenCalls } from "./open-calls.ts";
 import type { GuardedCalls } from "./guarded-calls.ts";
@@ -36,5 +37,5 @@ export function failure(
   const known = CodedError.is(error);
   if (!known) environment.logger.error({ err: error, method }, "a call failed because of a bug");
   const code = known ? error.code : "INTERNAL";
-  return { reason: localized(environment, error), code };
+  return { reason: localized(environment, withIdentity(environment.services, error)), code };
 }

@@ -1,9 +1,11 @@
 import type { Http2Session } from "node:http2";
 import type { ServerUnaryCall } from "@grpc/grpc-js";
 import { CodedError, type Timers } from "@stratalog/base";
+import { CLUSTER_HEADER } from "@stratalog/protocol";
 import { hasLoggedIn, type Principal, type Services } from "@stratalog/services";
 import { certificatePrincipal } from "../sockets/certificate-principal.ts";
 import type { CallEnvironment } from "./call-environment.ts";
+import { asksForIdentity, checkCluster } from "./methods/cluster-identity.ts";
 
 /** Time for the last answers of a connection that is closed. */
 const CLOSE_GRACE_MS = 1_000;
@@ -12,7 +14,7 @@ const CLOSE_GRACE_MS = 1_000;
 export type IdentifiedCall = Pick<
   ServerUnaryCall<unknown, unknown>,
   "metadata" | "getPeer" | "getAuthContext"
->;
+> & { readonly request?: unknown };
 
 /** Finds the principal of a call. Fails with a CodedError. */
 export type Identify = (call: IdentifiedCall) => Principal | Promise<Principal>;
@@ -31,7 +33,9 @@ export class ConnectionPrincipals {
 
   /** The user of the call's token, or else that of the connection's certificate. */
   readonly withToken: Identify = (call) =>
-    this.withHeader(call, String(call.metadata.get("authorization")[0] ?? ""));
+    asksForIdentity(call.request)
+      ? this.withoutToken(call)
+      : this.withHeader(call, String(call.metadata.get("authorization")[0] ?? ""));
 
   /** The same for an `authorization` header that came in a message of the call. */
   withHeader(call: IdentifiedCall, header: string): Principal | Promise<Principal> {
@@ -40,6 +44,8 @@ export class ConnectionPrincipals {
 
   #connectionOf(call: IdentifiedCall): Connection {
     const { services, listener, guards } = this.#environment;
+    // Every kind of call passes here first, so one for another cluster has no effect at all.
+    for (const id of call.metadata.get(CLUSTER_HEADER)) checkCluster(services, String(id));
     // A guard's key for its connection is the HTTP/2 session.
     const session = guards.of(call.metadata).connection as Http2Session | undefined;
     if (session === undefined || session.destroyed) throw closed();

@@ -23,6 +23,11 @@ export interface GetMetadataRequest {
    * false.
    */
   readonly includeInternal: boolean;
+  /**
+   * Requests only cluster_id, broker_id and feature_level, which needs no authentication. Default
+   * false. Since 0.6.0; earlier brokers respond as they do without it.
+   */
+  readonly identityOnly: boolean;
 }
 
 /** The answering broker's view. */

@@ -1,6 +1,6 @@
-import { CodedError, deferred, type Time } from "@stratalog/base";
+import { CodedError, type Time } from "@stratalog/base";
 import { isUnknownMethod } from "../../core/access-errors.ts";
-import type { TokenTransport } from "../../ports/token-connection.ts";
+import type { TokenConnection } from "../../ports/token-connection.ts";
 import type { CallLimits } from "../../ports/transport.ts";
 import type { Scope } from "../scope.ts";
 import type { LogIn } from "./log-in.ts";
@@ -9,11 +9,12 @@ import type { LogIn } from "./log-in.ts";
 export interface LogInPlace {
   readonly address: string;
   readonly scope: Scope;
+  /** Makes a further connection to the broker, which the caller closes. */
+  connectAside(): TokenConnection;
 }
 
 /** What a keeper uses. */
 export interface SessionKeeperOptions extends Time {
-  readonly transport: TokenTransport;
   readonly logIn: LogIn;
 }
 
@@ -43,6 +44,11 @@ export class SessionKeeper {
     this.#options = options;
   }
 
+  /** The token of the latest login, which may have expired. */
+  get token(): string | undefined {
+    return this.#session?.token;
+  }
+
   /** The valid token, after a log-in if necessary. The log-in outlasts the caller's limits. */
   async obtain(place: LogInPlace, limits: CallLimits): Promise<string> {
     place.scope.check(limits.signal);
@@ -51,7 +57,7 @@ export class SessionKeeper {
     try {
       const refusal = this.#unreported;
       if (refusal && this.#options.clock.monotonicMs() < refusal.untilMs) throw refusal.error;
-      return await this.#within(this.#sharedLogIn(place), place, limits);
+      return await place.scope.within(this.#sharedLogIn(place), limits, lateError);
     } catch (error) {
       if (error === this.#unreported?.error) this.#unreported = undefined;
       throw error;
@@ -98,11 +104,11 @@ export class SessionKeeper {
 
   /** Uses a connection of its own, so that no idle socket is left. */
   async #logIn(place: LogInPlace): Promise<string> {
-    const { transport, logIn, clock } = this.#options;
-    const connection = transport.connect(place.address);
+    const { logIn, clock } = this.#options;
+    const connection = place.connectAside();
     try {
       const limits = { timeoutMs: LOG_IN_MS_MAX };
-      const { token, lifetimeMs } = await this.#within(logIn(connection), place, limits);
+      const { token, lifetimeMs } = await place.scope.within(logIn(connection), limits, lateError);
       this.#offsetMs = -Infinity;
       const nowMs = this.#nowMs();
       const renewalMs = nowMs + lifetimeMs * RENEWAL_SHARE;
@@ -119,18 +125,10 @@ export class SessionKeeper {
       connection.close();
     }
   }
+}
 
-  async #within<T>(work: Promise<T>, { scope }: LogInPlace, limits: CallLimits): Promise<T> {
-    const late = deferred<never>();
-    const timer = this.#options.timers.after(limits.timeoutMs, () => {
-      late.reject(new CodedError("BROKER_NOT_AVAILABLE", "authentication did not finish in time"));
-    });
-    try {
-      return await scope.race(Promise.race([work, late.promise]), limits.signal);
-    } finally {
-      timer.cancel();
-    }
-  }
+function lateError(): CodedError {
+  return new CodedError("BROKER_NOT_AVAILABLE", "authentication did not finish in time");
 }
 
 /** The error for a call that waited for a failed log-in. That call was never sent. */

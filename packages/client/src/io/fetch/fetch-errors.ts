@@ -19,5 +19,5 @@ export function interrupted(error: CodedError): CodedError {
 /** The failure of a metadata refresh if it is permanent; the fetcher retries all others. */
 export function permanentFailure(thrown: unknown): CodedError | undefined {
   const error = CodedError.from(thrown);
-  return error.code === "CLUSTER_ID_MISMATCH" || isAccessError(error) ? error : undefined;
+  return isAccessError(error) ? error : undefined;
 }

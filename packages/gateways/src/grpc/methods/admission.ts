@@ -1,6 +1,7 @@
 import type { Operation } from "@stratalog/access";
 import { CodedError } from "@stratalog/base";
 import type { Services } from "@stratalog/services";
+import { asksForIdentity, identityResponse } from "./cluster-identity.ts";
 import { type Answer, type AnyMethod, type Serve, stream, unary } from "./method.ts";
 
 /**
@@ -18,11 +19,13 @@ export function withAdmission(
 }
 
 function admitCall(
-  { access, quotas }: Services,
+  services: Services,
   operation: Operation,
   answer: Answer<unknown, unknown>,
 ): Answer<unknown, unknown> {
+  const { access, quotas } = services;
   return (request, call) => {
+    if (asksForIdentity(request)) return identityResponse(services);
     access.admit(call.principal, operation);
     return quotas.run(call, operation, (leftMs) => answer(request, { ...call, timeoutMs: leftMs }));
   };

@@ -1,8 +1,8 @@
-import type { OutgoingStream } from "../../ports/transport.ts";
+import type { OutgoingStream } from "../ports/transport.ts";
 
 /**
- * Stands in for a stream that is opened after a log-in. Until then it reports congestion and keeps
- * the caller's actions in order.
+ * Stands in for a stream that is opened after a login or a probe. Until then it reports congestion
+ * and keeps the caller's actions in order.
  */
 export class WaitingStream<Message> implements OutgoingStream<Message> {
   readonly #cancellation = new AbortController();
