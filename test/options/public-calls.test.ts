@@ -3,9 +3,15 @@ import { silentLogger } from "@stratalog/base";
 import * as sdk from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { ADMIN_ROWS } from "./admin-rows.ts";
-import { type CallRow, expectedReaction, type Scene, SHARED_WORDS, type Word } from "./call-row.ts";
-import { CLIENT_ROWS, INTERNAL, WITHOUT_OPTIONS } from "./client-rows.ts";
+import { ADMIN_ROWS } from "../kit/sdk-calls/admin-rows.ts";
+import {
+  type CallRow,
+  expectedReaction,
+  type Scene,
+  SHARED_WORDS,
+  type Word,
+} from "../kit/sdk-calls/call-row.ts";
+import { CLIENT_ROWS, INTERNAL, WITHOUT_OPTIONS } from "../kit/sdk-calls/client-rows.ts";
 
 const ROWS = { ...CLIENT_ROWS, ...ADMIN_ROWS };
 const WORDS = Object.keys(SHARED_WORDS) as Word[];

@@ -34,6 +34,13 @@ export class LossyProxy implements AsyncDisposable {
     this.live.clear();
   }
 
+  /** Ends the current connections, and resolves when their clients have closed them too. */
+  async hangUp(): Promise<void> {
+    const end = (client: Socket) =>
+      new Promise((resolve) => void client.end().once("close", resolve));
+    await Promise.all([...this.live].map(end));
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     for (const socket of this.#sockets) socket.destroy();
     await once(this.#server.close(), "close");
