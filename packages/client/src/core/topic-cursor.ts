@@ -1,5 +1,7 @@
 // A cursor is "c1.TOPIC.OFFSET.OFFSET….CHECKSUM", with numbers in base 36. TOPIC is a hash of the
-// topic's id. Applications store cursors, so every later release must read this form.
+// topic's origin, or below feature level 6 of its id. Applications store cursors, so every later
+// release must read both. They share a prefix so that SDK 0.5.0 takes the newer one for a cursor of
+// another topic, from which programs recover, and not for a malformed one.
 import { CodedError, encodeUtf8, SUBCODE } from "@stratalog/base";
 import { murmur2 } from "@stratalog/record-batch";
 import type { KnownTopic } from "./metadata-cache.ts";
@@ -8,25 +10,30 @@ import type { KnownTopic } from "./metadata-cache.ts";
 export type CursorOffsets = readonly (number | undefined)[];
 
 const VERSION = "c1";
+const ORIGIN_LEVEL = 6;
 /** Enough for 10,000 partitions with the largest offsets. */
 const LENGTH_MAX = 128 * 1024;
 
 /** Writes a position in a topic as a string that needs no escaping in a header, URL or shell. */
-export function formatCursor(topicId: string, offsets: CursorOffsets): string {
-  return joined(hashOf(topicId), offsets);
+export function formatCursor(
+  { topicId, origin }: Pick<KnownTopic, "topicId" | "origin">,
+  offsets: CursorOffsets,
+  featureLevel: number,
+): string {
+  return joined(hashOf(featureLevel >= ORIGIN_LEVEL ? origin : topicId), offsets);
 }
 
 /** The offsets of a cursor, for every partition that the topic has now. Throws if it is unusable. */
 export function offsetsOfCursor(
   cursor: unknown,
-  { name: topic, topicId, leaders }: Pick<KnownTopic, "name" | "topicId" | "leaders">,
+  { name: topic, topicId, origin, leaders }: KnownTopic,
 ): CursorOffsets {
   const { topicHash, offsets } = parseCursor(cursor);
-  if (topicHash !== hashOf(topicId)) {
+  if (topicHash !== hashOf(origin) && topicHash !== hashOf(topicId)) {
     throw new CodedError(
       "OFFSET_OUT_OF_RANGE",
-      `the cursor belongs to another topic, or ${topic} was deleted and created again: ` +
-        "start without the cursor",
+      `the cursor belongs to another topic or cluster, or is from before ${topic} was restored ` +
+        "or created again: start without the cursor",
       { details: { topic, subcode: SUBCODE.cursorOfOtherTopic } },
     );
   }

@@ -106,6 +106,8 @@ export const LEVEL = {
   diskUse: 5,
   /** Backups of the brokers' slow clocks, and those clocks in the surveys of a recovery. */
   clockBackups: 6,
+  /** Cursors that name their cluster as well as their topic. The SDK checks this level. */
+  cursorOrigins: 6,
 } as const;
 
 /** The release that introduced each level, the first one first. */

@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, present } from "@stratalog/base";
 import type { KnownTopic } from "../../core/metadata-cache.ts";
 import type { PartitionRange, ReplayPartition } from "../../core/replay-plan.ts";
 import { type CursorOffsets, formatCursor, offsetsOfCursor } from "../../core/topic-cursor.ts";
@@ -61,7 +61,7 @@ export class TopicReader<Key, Value> {
   readonly #ends = new Map<number, number>();
   #positions: (number | undefined)[] = [];
   #lookedMs = -Infinity;
-  #topicId: string | undefined;
+  #topic: KnownTopic | undefined;
   #starting: Promise<Start<Key, Value>> | undefined;
   #fetchScope: Scope | undefined;
   #stored: BatchQueue<Key, Value> | undefined;
@@ -82,8 +82,8 @@ export class TopicReader<Key, Value> {
 
   /** The positions as a string. Before the start it is the cursor of `from`, if there is one. */
   get cursor(): string | undefined {
-    if (this.#topicId === undefined) return cursorIn(this.#options.from);
-    return formatCursor(this.#topicId, this.#positions);
+    if (this.#topic === undefined) return cursorIn(this.#options.from);
+    return formatCursor(this.#topic, this.#positions, this.#cluster.cache.featureLevel);
   }
 
   get positions(): CursorOffsets {
@@ -97,7 +97,7 @@ export class TopicReader<Key, Value> {
 
   /** Looks up where reading begins, unless that is known, and returns the cursor. */
   start(): Promise<string> {
-    return this.#afterStart(({ known }) => formatCursor(known.topicId, this.#positions));
+    return this.#afterStart(() => present(this.cursor, "the cursor of a started reader"));
   }
 
   /** Moves the cursor within a batch: the caller is done with everything before `position`. */
@@ -178,7 +178,7 @@ export class TopicReader<Key, Value> {
     const { length } = this.#options.partitions === undefined ? ranges : known.leaders;
     this.#positions = Array.from({ length }, (_none, partition) => given[partition]);
     for (const { partition, start } of ranges) this.#positions[partition] = start;
-    this.#topicId = known.topicId;
+    this.#topic = known;
     this.meter.begin(ranges);
     const reading = { serdes: { key, value }, bufferBytes, signal: scope.signal };
     const indexed =
@@ -341,8 +341,8 @@ export class TopicReader<Key, Value> {
 
   /** Throws when the topic was deleted and created again, because the new one has other records. */
   checkRecreated(): void {
-    const topicId = this.#cluster.cache.topic(this.#options.topic)?.topicId ?? this.#topicId;
-    if (topicId !== this.#topicId) throw this.#topicGone("deleted and created again");
+    const known = this.#cluster.cache.topic(this.#options.topic) ?? this.#topic;
+    if (known?.origin !== this.#topic?.origin) throw this.#topicGone("deleted and created again");
   }
 
   /**
