@@ -29,12 +29,14 @@ export const SUBCODE = {
   handlerTimedOut: "handler-timed-out",
   /** A cursor was changed or truncated, or never was one. */
   cursorMalformed: "cursor-malformed",
-  /** A cursor belongs to another topic, or to a deleted topic of the same name. */
+  /** A cursor belongs to another topic or cluster, such as the one before a restore. */
   cursorOfOtherTopic: "cursor-of-other-topic",
   /** Records that come after a cursor have been deleted. */
   cursorExpired: "cursor-expired",
   /** A cursor names an offset or a partition that its topic does not have yet. */
   cursorBeyondEnd: "cursor-beyond-end",
+  /** A write or a job belongs to another topic or cluster, such as the one before a restore. */
+  otherOrigin: "other-origin",
   /** A running job was cancelled with `abort`. */
   jobCancelled: "job-cancelled",
   /** QUEUE_FULL on a produce stream, where SDKs before 0.3.0 would take that code for INTERNAL. */

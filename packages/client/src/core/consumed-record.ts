@@ -3,6 +3,7 @@ import type { RecordCursor, RecordHeader } from "@stratalog/record-batch";
 import { checkNull, isNonNull } from "./non-null.ts";
 import { showAs } from "./inspect.ts";
 import { isPromiseLike } from "./json-form.ts";
+import type { Origin } from "./origin.ts";
 import { toPublicOffset } from "./public-offset.ts";
 import { serdeFor } from "./per-record.ts";
 import { parseJson, type Deserializer, withoutSchemaId } from "./serde.ts";
@@ -18,6 +19,8 @@ export interface RecordOrigin<Key, Value> {
   readonly topic: string;
   readonly partition: number;
   readonly serdes: ConsumerSerdes<Key, Value>;
+  /** Set where the records are jobs. */
+  readonly jobOrigin?: Origin;
 }
 
 /** What a record takes from the cursor of its batch. */

@@ -2,6 +2,7 @@ import { CodedError } from "@stratalog/base";
 import type { JobPlace as WirePlace } from "@stratalog/protocol";
 import { warn } from "../../core/options/mistakes.ts";
 import { flag, orAsGiven, wholeNumberFrom } from "../../core/options/option-kind.ts";
+import { type Origin, originIn } from "../../core/origin.ts";
 import { changeCall, readCall } from "../admin/admin-options.ts";
 import type { AdminCallOptions, AdminChangeOptions } from "../admin/admin-types.ts";
 import { wirePlace } from "./job-filter.ts";
@@ -42,8 +43,11 @@ export const CANCEL_OPTIONS = changeCall(
   warn({ abort: ["force", "running", "kill"] }),
 );
 
-/** A checked reference. `topic` is the one that the reference itself names. */
-export type CheckedReference = { readonly topic: string | undefined } & (
+/** A checked reference. `topic` and `origin` are those that the reference itself names. */
+export type CheckedReference = {
+  readonly topic: string | undefined;
+  readonly origin?: Origin | undefined;
+} & (
   | { readonly place: WirePlace }
   | { readonly key: unknown; readonly partition: number | undefined }
 );
@@ -56,13 +60,15 @@ export function checkReference(job: unknown): CheckedReference {
   if (typeof job === "string") return { topic: undefined, place: parseAddress(job) };
   const fields = (job ?? {}) as Partial<JobPlace & JobByKey & { address: unknown }>;
   const [topic, { partition, offset, address }] = [topicOf(fields), fields];
+  const origin = originIn(fields);
   // A key beside an address may belong to a newer job by now. Other text may be a postal address.
   if (offset === undefined && typeof address === "string" && ADDRESS.test(address)) {
-    return { topic, place: parseAddress(address) };
+    return { topic, origin, place: parseAddress(address) };
   }
   // The key of a job is decoded when it is read, which may throw.
   const key = offset === undefined ? fields.key : undefined;
-  if (key === undefined || key === null) return { topic, place: wirePlace(job as JobPlace) };
+  if (key === undefined || key === null)
+    return { topic, origin, place: wirePlace(job as JobPlace) };
   if (partition === undefined || PARTITION.accepts(partition)) return { topic, key, partition };
   throw new CodedError("INVALID_REQUEST", "partition must be an integer from 0");
 }

@@ -1,4 +1,4 @@
-import { publicResult } from "../../core/public-result.ts";
+import { withOrigin } from "../../core/public-result.ts";
 import type { JobProgress } from "../../core/queue/job-progress.ts";
 import type { SendResult } from "../../core/send-result.ts";
 import type { JobState, QueuedJob } from "./queue-types.ts";
@@ -19,6 +19,8 @@ export interface JobLocation {
   readonly offset: bigint;
   /** The partition and the offset as text, such as "0/17". */
   readonly address: string;
+  /** The ids of the cluster and the topic that the offset belongs to. JSON keeps it; `...` does not. */
+  readonly origin?: string | undefined;
 }
 
 /**
@@ -97,8 +99,8 @@ export function jobStatusOf<Key, Value, Null extends null>(
 ): JobStatus<Key, Value, Null> {
   const { partition, offset, state, failedCount, timeMs } = job;
   const location = { topic, partition, offset, address: `${partition}/${offset}` };
-  if (state === "finished") return publicResult({ ...location, state, outcome });
-  return publicResult({
+  if (state === "finished") return withOrigin({ ...location, state, outcome }, job.origin);
+  const status: UnfinishedJob<Key, Value, Null> = {
     ...location,
     state,
     ...(outcome === "dead" && { outcome }),
@@ -114,5 +116,6 @@ export function jobStatusOf<Key, Value, Null extends null>(
     lock: job.lock,
     behindOffset: job.behindOffset,
     record: job.record,
-  });
+  };
+  return withOrigin(status, job.origin);
 }

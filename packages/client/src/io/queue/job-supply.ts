@@ -25,6 +25,7 @@ import type { OpenAsk } from "./work-link.ts";
 export interface SupplyOptions {
   readonly cluster: Cluster;
   readonly queue: QueueDescription;
+  readonly jobOrigin: string;
   readonly serdes: ConsumerSerdes<unknown, unknown>;
   readonly resultSerde: Serde<unknown>;
   readonly worker: string;
@@ -268,9 +269,9 @@ export class JobSupply implements Settler {
   }
 
   #read(jobs: readonly HeldJob[], { partition, batches }: LockedJobs): void {
-    const { queue, serdes } = this.#options;
+    const { queue, serdes, jobOrigin } = this.#options;
     const { suspects } = this.#taker;
-    const origin = { topic: queue.topic, partition, serdes };
+    const origin = { topic: queue.topic, partition, serdes, jobOrigin };
     const message = readJobs(jobs, batches, origin);
     const unreadable: Outcome = { action: "retry", failure: { code: "UNREADABLE", message } };
     this.#asks.jobBytes = batches.reduce((sum, batch) => sum + batch.length, 1) / jobs.length;

@@ -39,16 +39,28 @@ export class Job<
   Result = unknown,
 > extends ConsumedRecord<Key, Value, Null> {
   readonly #handle: JobHandle;
+  readonly #origin: string | undefined;
 
   /** @internal */
   constructor(origin: RecordOrigin<Key, Value>, cursor: RecordFields, handle: JobHandle) {
     super(origin, cursor);
     this.#handle = handle;
+    this.#origin = origin.jobOrigin;
   }
 
   /** The job's partition and offset as text, such as "0/17". `get` and `cancel` accept it. */
   get address(): string {
     return `${this.partition}/${this.offset}`;
+  }
+
+  /** The ids of the cluster and the topic that the job's address belongs to. */
+  get origin(): string | undefined {
+    return this.#origin;
+  }
+
+  /** Returns the record's JSON with the job's address and origin. `get` and `cancel` accept it. */
+  override toJSON(): object {
+    return { ...super.toJSON(), address: this.address, origin: this.#origin };
   }
 
   /** The number of this attempt, starting at 1. */

@@ -41,7 +41,7 @@ const OF_LEVEL_3: readonly Method[] = [
   "cancelJob",
 ];
 /** Brokers hear of a new queue with a delay. */
-const UNKNOWN_QUEUE_MS = 500;
+export const UNKNOWN_QUEUE_MS = 500;
 /** A broker asks the leaders, and waits for a partition that is between two of them. */
 const READ_TIMEOUT_MS = 5_000;
 

@@ -6,9 +6,10 @@ import type {
 } from "@stratalog/protocol";
 import type { ConsumerSerdes } from "../../core/consumed-record.ts";
 import { isDryRun } from "../../core/options/dry-run.ts";
+import { originIn } from "../../core/origin.ts";
 import { isPerRecord } from "../../core/per-record.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
-import { publicResult } from "../../core/public-result.ts";
+import { withOrigin } from "../../core/public-result.ts";
 import type { JobProgress } from "../../core/queue/job-progress.ts";
 import { consumedRecordOf } from "../../core/queue/peeked-record.ts";
 import type { Serializer } from "../../core/serde.ts";
@@ -28,6 +29,7 @@ import {
   wireFilter,
   wirePlace,
 } from "./job-filter.ts";
+import { type LocatedQueue, locateQueue } from "./job-origin.ts";
 import {
   CANCEL_OPTIONS,
   type CancelJobOptions,
@@ -67,7 +69,7 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
   /** Waits end when this closes. */
   readonly #scope: Scope;
   readonly #polls = new Set<OutcomePoll>();
-  #finding: Promise<WireQueue> | undefined;
+  #finding: Promise<LocatedQueue> | undefined;
 
   /** Use {@link Stratalog.queue} instead of calling this. */
   constructor(
@@ -106,8 +108,13 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
     const asked = { filter: wireFilter(taken), withoutRecords: taken.records === false };
     const last = after === undefined ? undefined : wirePlace(after);
     let start: WirePlace | undefined = last && { ...last, offset: last.offset + 1 };
-    const { name: queue, topic } = await findQueue(cluster, this.#name, signal);
-    if (after !== undefined) refuseForeignJob(topicOf(after), { name: queue, topic });
+    const named = { topic: after && topicOf(after), origin: after && originIn(after) };
+    const located = await this.#queueOf(
+      named,
+      await locateQueue(cluster, this.#name, signal),
+      signal,
+    );
+    const { name: queue, topic } = located;
     const jobs: QueuedJob<Key, Value, Null>[] = [];
     do {
       const maxJobs = Math.min(PAGE_JOBS, max - jobs.length);
@@ -115,7 +122,7 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
       const page = await readAllPartitions(cluster, signal, () =>
         callQueue(cluster, "peekJobs", request, signal),
       );
-      for (const job of page.jobs) jobs.push(this.#jobOf(topic, job));
+      for (const job of page.jobs) jobs.push(this.#jobOf(located, job));
       start = page.next ?? undefined;
     } while (start !== undefined && jobs.length < max);
     return jobs;
@@ -153,13 +160,16 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
       ...(await this.#targetOf(reference, signal)),
       withoutRecord: records === false,
     };
-    const { job: found, ...answer } = await this.#onTopicOf(reference, signal, (name) =>
-      callQueue(cluster, "getJob", { ...name, ...asked }, signal),
+    const [{ job: found, ...answer }, located] = await this.#onTopicOf(reference, signal, (name) =>
+      Promise.all([
+        callQueue(cluster, "getJob", { ...name, ...asked }, signal),
+        locateQueue(cluster, { name: name.queue, topic: name.topic }, signal, reference.origin),
+      ]),
     );
     if (found === null) return undefined;
     const [{ topic }, maxAttempts] = [answer, found.attempts ?? 0];
     const outcome = (answer.outcome || "unknown") as JobOutcome;
-    return jobStatusOf(this.#jobOf(topic, found), { topic, maxAttempts, outcome });
+    return jobStatusOf(this.#jobOf(located, found), { topic, maxAttempts, outcome });
   }
 
   /**
@@ -176,22 +186,22 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
       throw new CodedError("INVALID_REQUEST", message);
     }
     scope.check(signal);
-    this.#finding ??= findQueue(cluster, this.#name, scope.signal).finally(
+    this.#finding ??= locateQueue(cluster, this.#name, scope.signal).finally(
       () => (this.#finding = undefined),
     );
-    const queue = await scope.race(this.#finding, signal);
-    refuseForeignJob(reference.topic, queue);
+    const queue = await this.#queueOf(reference, await scope.race(this.#finding, signal), signal);
     const { partition, offset } = reference.place;
     const poll = this.#pollOf(queue, partition);
     const { outcome, failure } = await poll.wait(offset, (answer) => scope.race(answer, signal));
-    return publicResult({
+    const ended = {
       topic: queue.topic,
       partition,
       offset: toPublicOffset(offset),
       address: `${partition}/${offset}`,
       outcome: outcome as JobOutcome,
       error: failure === null ? undefined : { code: failure.code, message: failure.message },
-    });
+    };
+    return withOrigin(ended, queue.origin);
   }
 
   /**
@@ -205,7 +215,7 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
   /**
    * Removes one job. Resolves with "cancelled", with "locked" if a worker holds the job, or with
    * "not-found" if the job is done or does not exist. Rejects with INVALID_REQUEST if the job
-   * belongs to another topic.
+   * belongs to another topic, or is from before its topic was restored or created again.
    */
   cancel(job: JobReference<KeyInput>, options?: AdminChangeOptions): Promise<CancelOutcome>;
   async cancel(
@@ -224,6 +234,14 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
     const abort = options.abort ?? inline.abort ?? false;
     const target = await this.#targetOf(reference, signal);
     return await this.#onTopicOf(reference, signal, async (name) => {
+      if (reference.origin !== undefined) {
+        await locateQueue(
+          cluster,
+          { name: name.queue, topic: name.topic },
+          signal,
+          reference.origin,
+        );
+      }
       const request = { ...name, ...target };
       if (abort || target.job === undefined) {
         return (await callQueue(cluster, "cancelJobs", { ...request, abort, dryRun }, signal))
@@ -232,6 +250,17 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
       if (dryRun) return await this.#planCancel(name, target.job, signal);
       return (await callQueue(cluster, "cancelJob", request, signal)).outcome;
     });
+  }
+
+  /** The queue that has a job: `found`, unless that is outdated. Throws if the job is foreign. */
+  async #queueOf(
+    { topic, origin }: Pick<CheckedReference, "topic" | "origin">,
+    found: LocatedQueue,
+    signal: AbortSignal | undefined,
+  ): Promise<LocatedQueue> {
+    refuseForeignJob(topic, found);
+    if (origin === undefined || origin === found.origin) return found;
+    return await locateQueue(this.#cluster, this.#name, signal, origin);
   }
 
   #pollOf(queue: WireQueue, partition: number): OutcomePoll {
@@ -316,10 +345,10 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
     });
   }
 
-  #jobOf(topic: string, job: WireJob): QueuedJob<Key, Value, Null> {
+  #jobOf({ topic, origin }: LocatedQueue, job: WireJob): QueuedJob<Key, Value, Null> {
     const { partition, failure, lock, behindOffset, record } = job;
-    const origin = { topic, partition, serdes: this.#serdes };
-    return publicResult({
+    const source = { topic, partition, serdes: this.#serdes };
+    const fields: QueuedJob<Key, Value, Null> = {
       partition,
       offset: toPublicOffset(job.offset),
       state: job.state as JobState,
@@ -333,8 +362,9 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
       behindOffset: behindOffset === undefined ? undefined : toPublicOffset(behindOffset),
       ...(job.progress !== "" && { progress: JSON.parse(job.progress) as JobProgress }),
       ...(job.isAborted && { isAborted: true }),
-      record: record === null ? undefined : consumedRecordOf(origin, record),
-    });
+      record: record === null ? undefined : consumedRecordOf(source, record),
+    };
+    return withOrigin(fields, origin);
   }
 }
 

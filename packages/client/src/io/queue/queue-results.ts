@@ -1,9 +1,9 @@
 import { CodedError, type ErrorCode, messageOf } from "@stratalog/base";
-import type { CompletedJob as WireJob, QueueDescription as WireQueue } from "@stratalog/protocol";
+import type { CompletedJob as WireJob } from "@stratalog/protocol";
 import { warn } from "../../core/options/mistakes.ts";
 import { wholeNumberFrom } from "../../core/options/option-kind.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
-import { publicResult } from "../../core/public-result.ts";
+import { withOrigin } from "../../core/public-result.ts";
 import type { Serde } from "../../core/serde.ts";
 import { readCall } from "../admin/admin-options.ts";
 import type { AdminCallOptions } from "../admin/admin-types.ts";
@@ -11,8 +11,9 @@ import type { Cluster } from "../cluster.ts";
 import { isOutage, OUTAGE_PAUSE_MS } from "../retry-until.ts";
 import type { Scope } from "../scope.ts";
 import { takeOptions } from "../take-options.ts";
+import { type LocatedQueue, locateQueue } from "./job-origin.ts";
 import type { EndedJob, JobLocation } from "./job-status.ts";
-import { callQueue, findQueue, requiredPart } from "./queue-calls.ts";
+import { callQueue, requiredPart } from "./queue-calls.ts";
 import type { QueueName } from "./queue-types.ts";
 import { returnedBy } from "./result-value.ts";
 
@@ -54,7 +55,7 @@ export class QueueResults {
   readonly #serde: Serde<unknown>;
   readonly #scope: Scope;
   /** Calls that begin together share one look at the settings. */
-  #finding: Promise<WireQueue> | undefined;
+  #finding: Promise<LocatedQueue> | undefined;
 
   constructor(cluster: Cluster, scope: Scope, name: QueueName, serde: Serde<unknown>) {
     this.#cluster = cluster;
@@ -100,26 +101,27 @@ export class QueueResults {
       cluster.environment.logger,
     );
     const { max = HISTORY_JOBS, signal } = taken;
-    const { name: queue, topic } = await this.#find(signal);
+    const located = await this.#find(signal);
+    const { name: queue, topic } = located;
     const jobs: CompletedJob[] = [];
     let before: number | undefined;
     do {
       const request = { queue, topic, before, maxJobs: Math.min(PAGE_JOBS, max - jobs.length) };
       const page = await callQueue(cluster, "listJobResults", request, signal);
-      for (const job of page.jobs) jobs.push(this.#completed(topic, job));
+      for (const job of page.jobs) jobs.push(this.#completed(located, job));
       before = page.next;
     } while (before !== undefined && jobs.length < max);
     return jobs;
   }
 
-  async #find(signal: AbortSignal | undefined): Promise<WireQueue> {
-    const queue = await findQueue(this.#cluster, this.#name, signal);
+  async #find(signal: AbortSignal | undefined): Promise<LocatedQueue> {
+    const queue = await locateQueue(this.#cluster, this.#name, signal);
     if (queue.keepResultsMs !== undefined) return queue;
     const advice = "set keepResultsMs with createQueue or alterQueue";
     throw new CodedError("INVALID_REQUEST", `queue ${queue.name} keeps no results: ${advice}`);
   }
 
-  #completed(topic: string, job: WireJob): CompletedJob {
+  #completed({ topic, origin }: LocatedQueue, job: WireJob): CompletedJob {
     const { partition, offset, attempt, worker, startedMs, finishedMs } = job;
     const address = `${partition}/${offset}`;
     const place = { address, topic, partition, offset: toPublicOffset(offset) };
@@ -127,10 +129,10 @@ export class QueueResults {
     const stored = requiredPart(job.result);
     try {
       const result = returnedBy(stored, this.#serde);
-      return publicResult({ ...facts, result, problem: stored.problem || undefined });
+      return withOrigin({ ...facts, result, problem: stored.problem || undefined }, origin);
     } catch (error) {
       // One value in an old format must not hide the rest of the list.
-      return publicResult({ ...facts, result: undefined, problem: messageOf(error) });
+      return withOrigin({ ...facts, result: undefined, problem: messageOf(error) }, origin);
     }
   }
 }

@@ -271,6 +271,8 @@ export interface JobPlace {
   readonly partition: number;
   /** The offset of the job's record. */
   readonly offset: bigint | number;
+  /** The job's `origin`. If it is set, the topic must not have been restored or recreated since. */
+  readonly origin?: string | undefined;
 }
 
 /** An unfinished job, as `peek` returns it. */
@@ -279,6 +281,8 @@ export interface QueuedJob<Key = Uint8Array, Value = Uint8Array, Null extends nu
   readonly partition: number;
   /** The offset of the job's record. */
   readonly offset: bigint;
+  /** The ids of the cluster and the topic that the offset belongs to. JSON keeps it; `...` does not. */
+  readonly origin?: string | undefined;
   /** The job's current state. */
   readonly state: JobState;
   /** The job's priority, from 0 to 9. */

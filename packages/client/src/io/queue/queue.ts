@@ -22,6 +22,7 @@ import {
 import { HandlerSlots } from "./handler-slots.ts";
 import type { Job } from "./job.ts";
 import { JobLoop } from "./job-loop.ts";
+import { originOfJobs } from "./job-origin.ts";
 import { JobSender } from "./job-sender.ts";
 import type { AddedJob } from "./job-status.ts";
 import type { SupplyOptions } from "./job-supply.ts";
@@ -349,7 +350,8 @@ export class Queue<
       warnOnce(cluster.environment.logger, { queue: queue.name }, text);
     }
     const resultSerde = this.#resultSerde ?? json();
-    return { cluster, queue, serdes: this.#serdes, resultSerde, worker, lockMs };
+    const jobOrigin = originOfJobs(cluster, queue);
+    return { cluster, queue, jobOrigin, serdes: this.#serdes, resultSerde, worker, lockMs };
   }
 
   #keep(taker: Worker | JobLoop, ended: Promise<unknown>): void {

@@ -6,15 +6,10 @@ import type { Cluster } from "../../cluster.ts";
 import { encodeHeaders } from "../../producer/producer-record.ts";
 import { takeOptions } from "../../take-options.ts";
 import { warnOnce } from "../../warn-once.ts";
+import { locateQueue } from "../job-origin.ts";
 import type { JobSender } from "../job-sender.ts";
 import { recordOf } from "../new-job.ts";
-import {
-  callQueue,
-  findQueue,
-  nameFields,
-  readAllPartitions,
-  requiredPart,
-} from "../queue-calls.ts";
+import { callQueue, nameFields, readAllPartitions, requiredPart } from "../queue-calls.ts";
 import type { QueueName } from "../queue-types.ts";
 import {
   SCHEDULE_FIELDS,
@@ -57,11 +52,17 @@ export class QueueSchedules {
   ): Promise<readonly Schedule<Key, Value>[]> {
     const cluster = this.#cluster;
     const { signal } = takeRead(cluster, SCHEDULES_OPTIONS, options);
-    const { name: queue, topic } = await findQueue(cluster, this.#queue, signal);
+    const {
+      name: queue,
+      topic,
+      origin: jobOrigin,
+    } = await locateQueue(cluster, this.#queue, signal);
     const { schedules } = await readAllPartitions(cluster, signal, () =>
       callQueue(cluster, "listSchedules", { queue, topic }, signal),
     );
-    return schedules.map((each) => scheduleOf(each, { topic, partition: each.partition, serdes }));
+    return schedules.map((each) =>
+      scheduleOf(each, { topic, partition: each.partition, serdes, jobOrigin }),
+    );
   }
 
   async delete(name: string, options: AdminChangeOptions): Promise<boolean> {

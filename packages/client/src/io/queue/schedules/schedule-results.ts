@@ -1,7 +1,7 @@
 import type { Schedule as WireSchedule, ScheduledJob as WireJob } from "@stratalog/protocol";
 import type { RecordOrigin } from "../../../core/consumed-record.ts";
 import { toPublicOffset } from "../../../core/public-offset.ts";
-import { publicResult } from "../../../core/public-result.ts";
+import { withOrigin } from "../../../core/public-result.ts";
 import { consumedRecordOf } from "../../../core/queue/peeked-record.ts";
 import { requiredPart } from "../queue-calls.ts";
 import type { Schedule, ScheduledJob, ScheduleSummary } from "./schedule-types.ts";
@@ -22,7 +22,7 @@ export function scheduleOf<Key, Value>(
   const run = lastRun && { ...lastRun, topic, partition, offset: toPublicOffset(lastRun.offset) };
   return {
     ...scheduleSummaryOf(wire),
-    lastRun: run === null ? undefined : publicResult(run),
+    lastRun: run === null ? undefined : withOrigin(run, origin.jobOrigin),
     runCount: status.runCount,
     skippedCount: status.skippedCount,
     lastSkippedMs: status.lastSkippedMs,
