@@ -20,6 +20,14 @@ class Folded<State> {
   readonly compactedToAtStart = new Map<number, number>();
 }
 
+/** What the records of one batch have done. */
+interface FoldedBatch<State> {
+  readonly changes: Map<string, State | undefined>;
+  /** The keys that had no state before the batch. */
+  readonly newKeys: readonly string[];
+  readonly count: number;
+}
+
 /** What the states need from their view. */
 export interface StatesOwner {
   readonly scope: Scope;
@@ -79,17 +87,21 @@ export class ViewStates<State, Key, Value> {
     const { follow = false } = this.#options;
     const { states, positions } = this.folded;
     const changes = new Map<string, State | undefined>();
+    const newKeys: string[] = [];
     let position = positions.get(feed.partition);
     let count = 0;
     /** Why the fold was given a state that the application can see. */
     let exposure: string | undefined;
     const copies = follow && this.isPublished && this.#isAsync !== false;
+    // A fold may look up other keys in its view. Without `follow` nothing else runs during a batch.
+    const showsEachRecord = !follow && this.isPublished;
     try {
       for (let record; (record = reader.next()) !== undefined; count++) {
         const key = this.#keyOf(record);
         if (key !== null) {
           const isFirst = !changes.has(key);
           let before = isFirst ? states.get(key) : changes.get(key);
+          if (isFirst && before === undefined) newKeys.push(key);
           if (isFirst && this.isPublished && typeof before === "object" && before !== null) {
             // A fold that waits and works in place would otherwise show its unfinished work.
             const copy = copies && exposure === undefined && (await this.#snapshots.copy(before));
@@ -103,16 +115,18 @@ export class ViewStates<State, Key, Value> {
           else if (next !== undefined) this.#isAsync ??= false;
           if (before === undefined) this.sharing.noteNewKey(next);
           changes.set(key, next);
+          if (showsEachRecord) setState(states, key, next);
         }
         position = record.position + 1;
       }
     } catch (error) {
       // At once, because a fold that works in place has left half of the batch in the states.
       if (follow) this.#owner.fail(error);
-      else if (position !== undefined) this.#store(changes, count, feed.partition, position);
+      else if (position !== undefined)
+        this.#store({ changes, newKeys, count }, feed.partition, position);
       throw error;
     }
-    this.#store(changes, count, feed.partition, end);
+    this.#store({ changes, newKeys, count }, feed.partition, end);
   }
 
   #awaitFold(next: PromiseLike<unknown>, exposure: string | undefined): Promise<State | undefined> {
@@ -124,12 +138,10 @@ export class ViewStates<State, Key, Value> {
     throw new CodedError("INVALID_CONFIG", message);
   }
 
-  #store(changes: Map<string, State | undefined>, count: number, partition: number, end: number) {
+  #store({ changes, newKeys, count }: FoldedBatch<State>, partition: number, end: number) {
     const { states, positions } = this.folded;
-    for (const [key, state] of changes) {
-      if (state !== undefined) states.set(key, state);
-      else if (!states.delete(key)) changes.delete(key);
-    }
+    for (const key of newKeys) if (changes.get(key) === undefined) changes.delete(key);
+    for (const [key, state] of changes) setState(states, key, state);
     positions.set(partition, end);
     this.foldedCount += count;
     this.#snapshots.note(changes.keys(), count);
@@ -150,4 +162,9 @@ export class ViewStates<State, Key, Value> {
       },
     );
   }
+}
+
+function setState<State>(states: Map<string, State>, key: string, state: State | undefined): void {
+  if (state === undefined) states.delete(key);
+  else states.set(key, state);
 }
