@@ -6,7 +6,7 @@ import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { deferred, silentLogger } from "@stratalog/base";
 import { loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
-import { connect, type Stratalog } from "@stratalog/client";
+import { connect, MemorySnapshotStore, type Stratalog } from "@stratalog/client";
 import { expect, onTestFinished, test } from "vitest";
 import { localEnvironment, STRATA } from "../kit/strata/strata-program.ts";
 
@@ -99,6 +99,45 @@ test("a record counts as waiting from its acknowledgement on", async () => {
     expect((await describe())[partition]?.pendingBytes).toBeGreaterThan(0);
   }
 });
+
+test.each(["restore", "recover"])(
+  "positions from before `cluster %s` are not trusted",
+  async (how) => {
+    const [bucket, first, second] = await Promise.all([1, 2, 3].map(temporaryFolder));
+    const url = pathToFileURL(bucket).href;
+    const topic = "mail";
+    const view = { topic, fold: (count = 0) => count + 1, store: new MemorySnapshotStore() };
+    const restore = (...flags) => strata("cluster", "restore", "--from", url, second, ...flags);
+    let job, cursor;
+    {
+      await using lost = await start(first, url);
+      await lost.log.admin().createTopic({ name: topic, partitions: 1, config: ARCHIVED });
+      await lost.log.admin().createQueue({ name: topic });
+      job = await lost.log.queue({ name: topic }).add({ key: "ann", value: "hello" });
+      cursor = await lost.log.replay({ topic, from: "latest" }).start();
+      await lost.log.materialize(view);
+      await archived(lost.log, topic);
+      await expect.poll(async () => (await restore()).stdout).toMatch(/mail\/0\s+0 to 0/);
+    }
+    if (how === "restore") await restore("--execute");
+    else await strata("cluster", "recover", first, "--from", url, "--new-id", "--execute");
+
+    await using broker = await start(how === "restore" ? second : first, url);
+    const { log } = broker;
+    expect(job.origin).toContain((await log.admin().describeTopic(topic)).topicId);
+    expect(job.origin).not.toContain((await log.admin().describeCluster()).clusterId);
+    const rebuilt = await log.materialize(view);
+    expect([rebuilt.resumedKeys, rebuilt.get("ann")]).toEqual([0, 1]);
+    expect((await log.materialize(view)).resumedKeys).toBe(1);
+    const refuses = (call, subcode) => expect(call).rejects.toMatchObject({ details: { subcode } });
+    await refuses(log.replay({ topic, from: { cursor } }).start(), "cursor-of-other-topic");
+    await refuses(rebuilt.waitFor(job), "other-origin");
+    await refuses(log.queue({ name: topic }).cancel(job), "other-origin");
+    expect(await log.queue({ name: topic }).cancel(job.address)).toBe("cancelled");
+    const replay = strata("replay", topic, "--from", cursor, "--brokers", broker.address);
+    await expect(replay).rejects.toThrow("start without the cursor");
+  },
+);
 
 async function fill(log: Stratalog): Promise<void> {
   for (const [name, config] of Object.entries(TOPICS)) {

@@ -77,6 +77,72 @@ describe("a view's snapshot", () => {
     expect((await log.materialize(options)).resumedKeys).toBe(1);
     expect(logged.at(-1)).toContain("no longer has its first records");
   });
+
+  it("is resumed with its shared references and -0", async () => {
+    const count = (cart) => {
+      const item = cart?.last ?? { count: 0 };
+      item.count++;
+      return cart ?? { items: [item], last: item, debt: -0 };
+    };
+    const options = { topic, fold: count, store: new MemorySnapshotStore() };
+    for (const round of [1, 2, 3]) {
+      await send({ ann: 1 });
+      const view = await log.materialize(options);
+      expect(view.get("ann")).toMatchObject({ items: [{ count: round }], debt: -0 });
+      expect([view.foldedCount, logged]).toEqual([1, []]);
+    }
+  });
+});
+
+describe("two views with one name in a store", () => {
+  const times = (factor) => (total, record) => (total ?? 0) + factor * record.json();
+  const tenfold = times(10);
+
+  it.each([
+    ["live views", true, sum],
+    ["views that are not live", false, sum],
+    ["closures of one function", true, times(1)],
+  ])("have their own states at each start: %s", async (_name, follow, fold) => {
+    const shared = { follow, store: new MemorySnapshotStore() };
+    for (const round of [1, 2]) {
+      await send({ ann: 1 });
+      await using first = await live({ ...shared, fold });
+      await using second = await live({ ...shared, fold: tenfold });
+      expect([first.get("ann"), second.get("ann")]).toEqual([round, 10 * round]);
+      expect(first.foldedCount).toBe(1);
+    }
+    expect(logged).toEqual([expect.stringContaining("the option name")]);
+  });
+
+  it("do not mix the states of two versions", async () => {
+    const options = { topic, fold: sum, store: new MemorySnapshotStore() };
+    await send({ ann: 1 });
+    const first = await log.materialize(options);
+    await log.materialize({ ...options, fold: tenfold, version: 2 });
+    await first.waitFor(await send({ bob: 1 }));
+    expect((await log.materialize(options)).get("ann")).toBe(1);
+  });
+
+  it("share the snapshot if the same code runs again", async () => {
+    const store = new MemorySnapshotStore();
+    for (const round of [1, 2, 3]) {
+      await send({ ann: 1 });
+      const view = await log.materialize({ topic, store, fold: times(1) });
+      expect([view.get("ann"), view.foldedCount, logged]).toEqual([round, 1, []]);
+    }
+  });
+});
+
+it("shows a fold the earlier records of its batch, in a view that is not live", async () => {
+  const fold = (_depth, record) =>
+    record.value ? (depths.get(record.text()) ?? 0) + 1 : undefined;
+  const depths = await log.materialize({ topic, fold });
+  await depths.waitFor(await send({ a: "root", b: "a", c: "b" }));
+  expect(Object.fromEntries(depths)).toEqual({ a: 1, b: 2, c: 3 });
+  const changes = [];
+  depths.on("change", ({ key, state }) => changes.push(`${key} ${state}`));
+  await depths.waitFor(await send({ c: null, never: null, d: "c" }));
+  expect(changes).toEqual(["c undefined", "d 1"]);
 });
 
 describe("a live view", () => {

@@ -95,6 +95,7 @@ describe("a recovery", () => {
     expect(await cluster.until(() => cluster.network.isUp(1, 3), 3_000)).toBe(false);
     for (const id of [1, 2]) cluster.wipe(id);
     expect(cluster.image.clusterId).toBe(done.clusterId);
+    expect(done.clusterId).not.toBe(former.clusterId);
     for (const counter of ["nextGroup", "nextEpoch", "nextProducerId"] as const) {
       expect(cluster.image[counter]).toBeGreaterThan(former[counter] + 1_000);
     }

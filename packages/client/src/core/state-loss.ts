@@ -6,6 +6,8 @@ type Fields = Readonly<Record<PropertyKey, unknown>>;
 interface Tolerance {
   /** Counts a field that is undefined as equal to a missing one. */
   readonly ignoresUndefined?: boolean;
+  /** Collects each -0 and second reference as `JsonLinks`, instead of counting it as a loss. */
+  readonly links?: Map<number, number>;
 }
 
 /** What is lost, and the fields that lead to it. */
@@ -17,14 +19,18 @@ const DEPTH_MAX = 500;
 
 /** Describes the first part of a state that plain JSON would not restore; undefined for none. */
 export function lossInJson(state: unknown, tolerance: Tolerance = {}): string | undefined {
-  const seen = new Set<object>();
+  const seen = new Map<unknown, number>();
+  let count = 0;
   const visit = (value: unknown, depth: number): Loss | undefined => {
+    count++;
     if (value === null || typeof value === "string" || typeof value === "boolean") return undefined;
     if (Number.isFinite(value) && !Object.is(value, -0)) return undefined;
+    const target = value === 0 ? 0 : seen.get(value);
+    if (target !== undefined && tolerance.links) return void tolerance.links.set(count, target);
     if (!isObject(value) || !isLiteral(value)) return [describe(value)];
     if (depth > DEPTH_MAX) return ["too deep a nesting"];
-    if (seen.has(value)) return [SHARED];
-    seen.add(value);
+    if (target !== undefined) return [SHARED];
+    seen.set(value, count);
     if (Array.isArray(value)) {
       for (let index = 0; index < value.length; index++) {
         const loss = visit(value[index], depth + 1);
@@ -87,20 +93,11 @@ function contentOf(value: object): unknown {
   if (ArrayBuffer.isView(value)) {
     return new Uint8Array(value.buffer, value.byteOffset, value.byteLength).join();
   }
-  switch (builtInClassOf(value)) {
-    case "Date":
-      return Number(value);
-    case "Map":
-    case "Set":
-      return [...(value as Iterable<unknown>)];
-    case "ArrayBuffer":
-      return new Uint8Array(value as ArrayBuffer);
-    case "RegExp":
-    case "URL":
-      return (value as RegExp).toString();
-    default:
-      return undefined;
-  }
+  const name = builtInClassOf(value);
+  if (name === "Date") return Number(value);
+  if (name === "Map" || name === "Set") return [...(value as Iterable<unknown>)];
+  if (name === "ArrayBuffer") return new Uint8Array(value as ArrayBuffer);
+  return name === "RegExp" || name === "URL" ? (value as RegExp).toString() : undefined;
 }
 
 function hasGetter(value: object, key: PropertyKey): boolean {

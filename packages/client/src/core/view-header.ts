@@ -1,35 +1,44 @@
 import { CodedError, decodeJson, encodeJson, shape } from "@stratalog/base";
+import type { Origin } from "./origin.ts";
 
 /** Header of a snapshot of a view: the state per key that `materialize` builds from a topic. */
 export interface ViewHeader {
   readonly topicId: string;
+  /** Releases before 0.6.0 compare only `topicId`, and save no origin. */
+  readonly origin: Origin | undefined;
   /** Version of the fold: the application's function that builds the view's state from records. */
   readonly foldVersion: number;
   /** Offset of the next record by partition number. */
   readonly positions: ReadonlyMap<number, number>;
   /** Whether the serde has changed a state, so that a resumed view might differ from a new one. */
   readonly isInexact: boolean;
+  /** The states are exact after all for a reader that applies their links (json-links.ts). */
+  readonly isExactWithLinks: boolean;
 }
 
 const LAYOUT_VERSION = 1;
 const headerShape = shape.object({
   version: shape.integer(LAYOUT_VERSION, LAYOUT_VERSION),
   topicId: shape.text,
+  origin: shape.optional(shape.text),
   foldVersion: shape.integer(0),
   positions: shape.list(shape.object({ partition: shape.integer(0), offset: shape.integer(0) })),
   isInexact: shape.optional(shape.flag),
+  isExactWithLinks: shape.optional(shape.flag),
 });
 
 /** Encodes a header. */
 export function encodeViewHeader(header: ViewHeader): Uint8Array {
-  const { topicId, foldVersion, positions, isInexact } = header;
+  const { topicId, origin, foldVersion, positions, isInexact, isExactWithLinks } = header;
   const list = [...positions].map(([partition, offset]) => ({ partition, offset }));
   return encodeJson({
     version: LAYOUT_VERSION,
     topicId,
+    origin,
     foldVersion,
     positions: list,
     ...(isInexact && { isInexact }),
+    ...(isExactWithLinks && { isExactWithLinks }),
   });
 }
 
@@ -44,9 +53,10 @@ export function decodeViewHeader(bytes: Uint8Array, name: string): ViewHeader {
       { details: { name } },
     );
   }
-  const { topicId, foldVersion, positions, isInexact = false } = decoded.value;
+  const { topicId, origin, foldVersion, positions } = decoded.value;
+  const { isInexact = false, isExactWithLinks = false } = decoded.value;
   const byPartition = new Map(positions.map(({ partition, offset }) => [partition, offset]));
-  return { topicId, foldVersion, positions: byPartition, isInexact };
+  return { topicId, origin, foldVersion, positions: byPartition, isInexact, isExactWithLinks };
 }
 
 /**

@@ -1,4 +1,5 @@
 import { CodedError } from "@stratalog/base";
+import { type Origin, originIn } from "./origin.ts";
 import { fromPublicOffset } from "./public-offset.ts";
 import { partitionName, type TopicPartition } from "./topic-partition.ts";
 
@@ -12,6 +13,7 @@ export type Written =
       readonly topic?: string;
       readonly partition?: number;
       readonly offset?: bigint | number | string;
+      readonly origin?: string | undefined;
     }
   | { readonly written: readonly Written[] }
   | readonly Written[]
@@ -20,6 +22,8 @@ export type Written =
 /** A reader has arrived when its next offset in the partition is at least `end`. */
 export interface ReadGoal extends TopicPartition {
   readonly end: number;
+  /** Undefined for a bare offset, which counts in whichever topic has the name. */
+  readonly origin?: Origin | undefined;
 }
 
 const DEPTH_MAX = 8;
@@ -36,8 +40,8 @@ export function goalsOf(written: Written): readonly ReadGoal[] {
     else if ("written" in value && !("partition" in value && "offset" in value))
       add(value.written, depth + 1);
     else {
-      const goal = goalOf(value);
-      const name = partitionName(goal);
+      const goal = { ...goalOf(value), origin: originIn(value) };
+      const name = `${partitionName(goal)} ${goal.origin}`;
       if (goal.end > (goals.get(name)?.end ?? 0)) goals.set(name, goal);
     }
   };

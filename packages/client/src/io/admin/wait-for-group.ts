@@ -2,7 +2,7 @@ import { CodedError } from "@stratalog/base";
 import { partitionName } from "../../core/topic-partition.ts";
 import { goalsOf, type ReadGoal, type Written } from "../../core/written.ts";
 import type { Cluster } from "../cluster.ts";
-import { checkPartitions } from "../replay/newest-topic.ts";
+import { checkGoals } from "../replay/newest-topic.ts";
 import { resolveBounds } from "../replay/replay-ranges.ts";
 import { TopicReader } from "../replay/topic-reader.ts";
 import { isOutage } from "../retry-until.ts";
@@ -22,6 +22,7 @@ export interface WaitForGroupOptions {
 const POLL_INTERVAL_MS = 100;
 /** After this many polls, a partition without a commit is checked for having only aborted records. */
 const POLLS_BEFORE_READ = 20;
+const POLLS_PER_ORIGIN_CHECK = 10;
 
 /** The committed offsets by partition name, or why they are unknown. */
 type Committed = ReadonlyMap<string, bigint> | CodedError;
@@ -47,13 +48,16 @@ export async function waitForGroup(
   cluster.scope.check(options.signal);
   const sinceMs = cluster.environment.clock.monotonicMs();
   let goals = await goalsFor(cluster, options);
+  const writes = goals.filter(({ origin }) => origin !== undefined);
   const polls = pollsByCluster.get(cluster) ?? new Map<string, Poll>();
   const poll = polls.get(groupId) ?? { runs: new SharedRuns(), waiterCount: 0, dueAtMs: 0 };
   pollsByCluster.set(cluster, polls.set(groupId, poll));
   const ask = (signal: AbortSignal) => askWhenDue(cluster, groupId, poll, signal);
   poll.waiterCount += 1;
   try {
-    for (let pollCount = 0; goals.length > 0; ) {
+    for (let pollCount = 0, round = 1; goals.length > 0; round++) {
+      if (round % POLLS_PER_ORIGIN_CHECK === 0)
+        await confirmOrigins(cluster, writes, options.signal);
       const committed = await poll.runs.run(groupId, options.signal, ask);
       if (CodedError.is(committed)) {
         cluster.waits.note(`group ${groupId}`, committed.message, sinceMs);
@@ -70,6 +74,21 @@ export async function waitForGroup(
   } finally {
     if (--poll.waiterCount === 0) polls.delete(groupId);
   }
+  await confirmOrigins(cluster, writes, options.signal);
+}
+
+/** Committed offsets name a topic only by its name, and the cache may not know of a new topic. */
+async function confirmOrigins(
+  cluster: Cluster,
+  writes: readonly ReadGoal[],
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  if (writes.length === 0) return;
+  const topics = writes.map(({ topic }) => topic);
+  await cluster.refresh(topics, signal).catch((error: unknown) => {
+    if (!isOutage(error)) throw error;
+  });
+  await checkGoals(cluster, writes, signal);
 }
 
 async function goalsFor(
@@ -87,7 +106,7 @@ async function goalsFor(
   const goals = goalsOf(to);
   const other = goals.find((goal) => topic !== undefined && goal.topic !== topic);
   if (other !== undefined) throw invalid(`the write went to ${other.topic}, not to ${topic}`);
-  await checkPartitions(cluster, goals, signal);
+  await checkGoals(cluster, goals, signal);
   return goals;
 }
 

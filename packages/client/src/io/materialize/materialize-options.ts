@@ -57,7 +57,10 @@ export interface MaterializeOptions<
    * Default: none.
    */
   readonly store?: SnapshotStore;
-  /** The name of the view's snapshot in the store. Default: the name of the topic. */
+  /**
+   * The name of the view's snapshot. Each view in a store needs its own. Default: the name of the
+   * topic.
+   */
   readonly name?: string;
   /**
    * The version of your `fold`. Increase it when the function changes, so that old snapshots are

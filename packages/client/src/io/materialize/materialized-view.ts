@@ -6,7 +6,7 @@ import { viewKeyOf } from "../../core/view-header.ts";
 import { goalsOf, type ReadGoal, type Written } from "../../core/written.ts";
 import { onAbort } from "../abort-watch.ts";
 import type { Cluster } from "../cluster.ts";
-import { checkPartitions } from "../replay/newest-topic.ts";
+import { checkGoals } from "../replay/newest-topic.ts";
 import type { ReplayEnd } from "../replay/replay-options.ts";
 import { isInterruption } from "../replay/topic-reader.ts";
 import { abortedError, Scope } from "../scope.ts";
@@ -134,7 +134,8 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
   /**
    * Resolves when the view includes a write. A live view waits for it, until `signal` aborts. Any
    * other view refreshes itself if it has to. Rejects with INVALID_REQUEST if the write went to a
-   * topic or partition that the view does not read.
+   * topic or partition that the view does not read, or is from before the topic was restored or
+   * created again.
    */
   async waitFor(
     written: Written,
@@ -149,9 +150,10 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
       throw new CodedError("INVALID_REQUEST", message);
     }
     await this.#whileOpen(signal, async () => {
+      await this.#reader.checkOrigins(goals, signal);
       if (this.#includes(goals)) return;
       const unknown = goals.filter(({ partition }) => !this.#reached.has(partition));
-      await checkPartitions(this.#cluster, unknown, signal);
+      await checkGoals(this.#cluster, unknown, signal);
       await (this.#isLive ? this.#waitUntil(goals, signal) : this.refresh({ signal }));
       if (this.#includes(goals)) return;
       throw new CodedError("OFFSET_OUT_OF_RANGE", `the write lies beyond the end of ${topic}`);

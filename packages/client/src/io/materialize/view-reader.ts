@@ -1,14 +1,15 @@
 import { CodedError, messageOf } from "@stratalog/base";
 import type { ReplayPartition } from "../../core/replay-plan.ts";
+import type { ReadGoal } from "../../core/written.ts";
 import type { Cluster } from "../cluster.ts";
-import { newestTopic } from "../replay/newest-topic.ts";
+import { checkGoals, newestTopic } from "../replay/newest-topic.ts";
 import type { ReplayEnd, ReplayOptions } from "../replay/replay-options.ts";
 import { resolveBounds } from "../replay/replay-ranges.ts";
 import { TopicReader } from "../replay/topic-reader.ts";
 import { isOutage, OUTAGE_PAUSE_MS } from "../retry-until.ts";
 import { warnOnce } from "../warn-once.ts";
 import type { MaterializeOptions } from "./materialize-options.ts";
-import { ViewSnapshots } from "./view-snapshots.ts";
+import { type ViewedTopic, ViewSnapshots } from "./view-snapshots.ts";
 import { type StatesOwner, ViewStates } from "./view-states.ts";
 
 /** How often one refresh begins again from the start. */
@@ -34,7 +35,7 @@ export class ViewReader<State, Key, Value> {
   readonly #options: MaterializeOptions<State, Key, Value>;
   readonly #owner: ReaderOwner;
   readonly #snapshots: ViewSnapshots<State>;
-  #topicId = "";
+  #topic: ViewedTopic = { topicId: "", origin: "" };
   #isFollowing = false;
 
   constructor(
@@ -45,20 +46,30 @@ export class ViewReader<State, Key, Value> {
     this.#cluster = cluster;
     this.#options = options;
     this.#owner = owner;
-    this.#snapshots = new ViewSnapshots(options, cluster.environment);
+    this.#snapshots = new ViewSnapshots(options, cluster.environment, owner.scope);
     this.states = new ViewStates(options, this.#snapshots, owner);
   }
 
-  /** Loads the snapshot, if there is one for this topic and this `version` of the fold. */
+  /** Loads the snapshot, if there is one for this origin and this `version` of the fold. */
   async load(): Promise<void> {
     const { topic, signal } = this.#options;
     const { folded } = this.states;
-    this.#topicId = (await newestTopic(this.#cluster, topic, signal)).topicId;
+    this.#topic = await newestTopic(this.#cluster, topic, signal);
     const hasAllRecords = async (): Promise<boolean> =>
       (await this.bounds({}, signal)).every(({ earliest }) => earliest === 0);
-    const positions = await this.#snapshots.load(this.#topicId, folded.states, hasAllRecords);
+    const positions = await this.#snapshots.load(this.#topic, folded.states, hasAllRecords);
     for (const [partition, offset] of positions) folded.positions.set(partition, offset);
     this.states.resumedKeys = folded.states.size;
+  }
+
+  /** Throws if a write has another origin than the view. Either of them may be the outdated one. */
+  async checkOrigins(goals: readonly ReadGoal[], signal: AbortSignal | undefined): Promise<void> {
+    const others = goals.filter(
+      ({ origin }) => origin !== undefined && origin !== this.#topic.origin,
+    );
+    if (others.length === 0) return;
+    await checkGoals(this.#cluster, others, signal);
+    this.#checkSameTopic();
   }
 
   /** Looks up a range in the view's partitions. */
@@ -117,7 +128,7 @@ export class ViewReader<State, Key, Value> {
   async save(): Promise<void> {
     const { positions, states } = this.states.folded;
     try {
-      await this.#snapshots.save(this.#topicId, positions, states);
+      await this.#snapshots.save(this.#topic, positions, states);
     } catch (error) {
       if (!this.#isFollowing) throw error;
       const { topic } = this.#options;
@@ -269,8 +280,8 @@ export class ViewReader<State, Key, Value> {
 
   #checkSameTopic(): void {
     const { topic } = this.#options;
-    const known = this.#cluster.cache.topic(topic)?.topicId ?? this.#topicId;
-    if (known === this.#topicId) return;
+    const known = this.#cluster.cache.topic(topic) ?? this.#topic;
+    if (known.origin === this.#topic.origin) return;
     throw new CodedError(
       "UNKNOWN_TOPIC_OR_PARTITION",
       `topic ${topic} was deleted and created again: create a new view of it`,

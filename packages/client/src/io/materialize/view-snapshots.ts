@@ -1,12 +1,16 @@
 import { type Clock, CodedError, encodeUtf8, type Logger } from "@stratalog/base";
+import { type JsonLinks, relinked, withLinks } from "../../core/json-links.ts";
+import type { KnownTopic } from "../../core/metadata-cache.ts";
 import { roundTrips } from "../../core/schema-writer.ts";
 import { json, type Serde } from "../../core/serde.ts";
 import { atField } from "../../core/standard-schema.ts";
 import { lossInCopy, lossInJson } from "../../core/state-loss.ts";
 import { firstDifference } from "../../core/value-shape.ts";
 import { decodeViewHeader, encodeViewHeader } from "../../core/view-header.ts";
+import type { Scope } from "../scope.ts";
 import { warnOnce } from "../warn-once.ts";
 import type { LiveViewOptions, MaterializeOptions } from "./materialize-options.ts";
+import { SnapshotClaim, type ViewDefinition } from "./snapshot-claim.ts";
 
 const SNAPSHOT_EVERY = 10_000;
 /** Without it, retention could overtake the snapshot of a live view that gets few records. */
@@ -17,7 +21,11 @@ const TOLERANCE = { ignoresUndefined: true };
 type Options<State> = Pick<
   MaterializeOptions<State>,
   "topic" | "store" | "name" | "version" | "state" | "snapshotEvery" | "follow"
->;
+> &
+  Omit<ViewDefinition, "version">;
+
+/** The topic that a view's positions belong to. */
+export type ViewedTopic = Pick<KnownTopic, "topicId" | "origin">;
 
 /**
  * Saves and loads the snapshots of one view. A snapshot has a state for each key, and a position
@@ -32,13 +40,20 @@ export class ViewSnapshots<State> {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #changed = new Set<string>();
+  /** Undefined without a store, and after another view has taken the snapshot. */
+  #claim: SnapshotClaim | undefined;
   #isSaved = true;
   #isInexact = false;
+  #hasLinks = false;
   /** Records folded or skipped since the last attempt to save. */
   #recordCount = 0;
   #triedAtMs: number;
 
-  constructor(options: Options<State>, { clock, logger }: { clock: Clock; logger: Logger }) {
+  constructor(
+    options: Options<State>,
+    { clock, logger }: { clock: Clock; logger: Logger },
+    scope: Scope,
+  ) {
     this.#options = options;
     this.#name = options.name ?? options.topic;
     this.#foldVersion = options.version ?? 1;
@@ -46,6 +61,10 @@ export class ViewSnapshots<State> {
     this.#clock = clock;
     this.#logger = logger;
     this.#triedAtMs = clock.monotonicMs();
+    const view = { ...options, version: this.#foldVersion };
+    this.#claim = options.store
+      ? new SnapshotClaim(options.store, this.#name, view, scope)
+      : undefined;
   }
 
   get isDue(): boolean {
@@ -60,54 +79,70 @@ export class ViewSnapshots<State> {
    * position could fall behind what retention keeps.
    */
   note(keys: Iterable<string>, recordCount: number): void {
-    if (this.#options.store === undefined) return;
+    if (this.#claim === undefined || this.#claim.rival !== undefined) return;
     this.#isSaved = false;
     this.#recordCount += recordCount;
     for (const key of keys) this.#changed.add(key);
   }
 
   /**
-   * Loads the states and returns the snapshot's positions. A snapshot of another topic, or of
+   * Loads the states and returns the snapshot's positions. A snapshot of another origin, or of
    * another version of the fold function, is deleted. So is an inexact one, unless it is all that
    * is left of some records.
    */
   async load(
-    topicId: string,
+    { topicId, origin }: ViewedTopic,
     into: Map<string, State>,
     hasAllRecords: () => Promise<boolean>,
   ): Promise<ReadonlyMap<number, number>> {
+    this.#claim?.take(origin);
+    const rival = this.#claim?.rival;
+    if (rival !== undefined) {
+      this.#warnOfSharedName();
+      if (rival === "other-code" || (await hasAllRecords())) return new Map();
+    }
     const stored = await this.#options.store?.load(this.#name);
     if (stored === undefined) return new Map();
     const header = decodeViewHeader(stored.header, this.#name);
     const isOther = header.topicId !== topicId || header.foldVersion !== this.#foldVersion;
-    if (isOther || (header.isInexact && (await hasAllRecords()))) {
+    const isRestored = !isOther && (header.origin ?? origin) !== origin;
+    if (isRestored) {
+      this.#warn(
+        `the snapshot of the view ${this.#name} is from before a restore or recovery of the ` +
+          "cluster, so the view is rebuilt from the records that its topic has now",
+      );
+    }
+    this.#hasLinks = header.isExactWithLinks && this.#options.state === undefined;
+    this.#isInexact = header.isInexact && !this.#hasLinks;
+    if (isOther || isRestored || (this.#isInexact && (await hasAllRecords()))) {
       await this.clear();
       return new Map();
     }
-    this.#isInexact = header.isInexact;
-    if (header.isInexact) {
+    if (this.#isInexact) {
       this.#warn(
         `the view ${this.#name} resumes from states that their serde has changed, because the ` +
           "topic no longer has its first records: check the states, and the option state",
       );
     }
     for await (const [key, bytes] of stored.states) {
-      into.set(key, await this.#serde.deserialize(bytes));
+      const state = await this.#serde.deserialize(bytes);
+      into.set(key, this.#hasLinks ? relinked(state, bytes) : state);
     }
     return header.positions;
   }
 
   /** Deletes the snapshot, and forgets the changes since. */
   async clear(): Promise<void> {
-    await this.#options.store?.clear(this.#name);
+    if (this.#claim?.mayWrite === true) await this.#options.store?.clear(this.#name);
     this.#changed.clear();
     this.#recordCount = 0;
     this.#isSaved = true;
     this.#isInexact = false;
+    this.#hasLinks = false;
   }
 
   async save(
-    topicId: string,
+    { topicId, origin }: ViewedTopic,
     positions: ReadonlyMap<number, number>,
     states: ReadonlyMap<string, State>,
   ): Promise<void> {
@@ -121,9 +156,18 @@ export class ViewSnapshots<State> {
       if (state === undefined) gone.push(key);
       else put.push([key, await this.#checkedBytes(key, state)]);
     }
-    const [foldVersion, isInexact] = [this.#foldVersion, this.#isInexact];
-    const header = encodeViewHeader({ topicId, foldVersion, positions, isInexact });
-    await this.#options.store?.save(this.#name, { header, put, delete: gone });
+    const header = encodeViewHeader({
+      topicId,
+      origin,
+      foldVersion: this.#foldVersion,
+      positions,
+      isInexact: this.#isInexact || this.#hasLinks,
+      isExactWithLinks: !this.#isInexact && this.#hasLinks,
+    });
+    if (this.#claim?.mayWrite !== true) {
+      this.#claim = undefined;
+      this.#warnOfSharedName();
+    } else await this.#options.store?.save(this.#name, { header, put, delete: gone });
     // Cleared only now, so that a failed save keeps the changes. The view folds no record during a
     // save, so none is missed.
     this.#changed.clear();
@@ -154,7 +198,8 @@ export class ViewSnapshots<State> {
     }
     const { state: serde } = this.#options;
     if (serde !== undefined && roundTrips(serde)) this.#checkSchema(serde, state, bytes);
-    const loss = this.#isInexact ? undefined : await this.#lossOf(state, bytes);
+    const links: JsonLinks = new Map();
+    const loss = this.#isInexact ? undefined : await this.#lossOf(state, bytes, links);
     if (loss !== undefined) {
       this.#isInexact = true;
       this.#warn(
@@ -162,11 +207,13 @@ export class ViewSnapshots<State> {
           "keep states as plain JSON data, or pass a serde that restores them as the option state",
       );
     }
-    return bytes;
+    if (this.#isInexact || links.size === 0) return bytes;
+    this.#hasLinks = true;
+    return withLinks(bytes, links);
   }
 
-  async #lossOf(state: State, bytes: Uint8Array): Promise<string | undefined> {
-    if (this.#options.state === undefined) return lossInJson(state, TOLERANCE);
+  async #lossOf(state: State, bytes: Uint8Array, links: JsonLinks): Promise<string | undefined> {
+    if (this.#options.state === undefined) return lossInJson(state, { ...TOLERANCE, links });
     try {
       return lossInCopy(state, await this.#serde.deserialize(bytes), TOLERANCE);
     } catch {
@@ -187,6 +234,13 @@ export class ViewSnapshots<State> {
 
   get #changedState(): string {
     return `a state of the view ${this.#name} would not be loaded as it was saved`;
+  }
+
+  #warnOfSharedName(): void {
+    this.#warn(
+      `two views use the snapshot ${this.#name} of one store, so one of them saves no snapshots: ` +
+        "give each of them a new name with the option name",
+    );
   }
 
   #warn(text: string): void {

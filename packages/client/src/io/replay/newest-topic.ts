@@ -1,7 +1,8 @@
 import { CodedError } from "@stratalog/base";
 import { RETRY_BACKOFF } from "../../core/backoff.ts";
 import type { KnownTopic } from "../../core/metadata-cache.ts";
-import type { TopicPartition } from "../../core/topic-partition.ts";
+import { otherOriginError } from "../../core/origin.ts";
+import type { ReadGoal } from "../../core/written.ts";
 import type { CallLimits } from "../../ports/transport.ts";
 import type { Cluster } from "../cluster.ts";
 import { answerTimeoutMs, retryUntil } from "../retry-until.ts";
@@ -28,15 +29,25 @@ export async function newestTopic(
   });
 }
 
-/** Throws UNKNOWN_TOPIC_OR_PARTITION unless all the partitions exist. */
-export async function checkPartitions(
+/**
+ * Throws for a goal that no reader can reach, because it has another origin than its topic or its
+ * partition does not exist. The cache is enough to accept a goal, but not to refuse one.
+ */
+export async function checkGoals(
   cluster: Cluster,
-  partitions: readonly TopicPartition[],
+  goals: readonly ReadGoal[],
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  for (const { topic, partition } of partitions) {
-    if (partition < (await cluster.topic(topic, signal)).leaders.length) continue;
-    if (partition < (await newestTopic(cluster, topic, signal)).leaders.length) continue;
+  for (const { topic, partition, origin } of goals) {
+    const isForeign = (known: KnownTopic): boolean => (origin ?? known.origin) !== known.origin;
+    const cached = await cluster.topic(topic, signal);
+    if (!isForeign(cached) && partition < cached.leaders.length) continue;
+    const newest = await newestTopic(cluster, topic, signal);
+    if (isForeign(newest)) {
+      const advice = "read without waiting for it, and repeat it if it is missing";
+      throw otherOriginError("write", topic, advice);
+    }
+    if (partition < newest.leaders.length) continue;
     const message = `topic ${topic} has no partition ${partition}`;
     throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", message, { details: { topic, partition } });
   }
