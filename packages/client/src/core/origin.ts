@@ -2,8 +2,8 @@ import { CodedError, SUBCODE } from "@stratalog/base";
 
 /**
  * The history that an offset belongs to, as "clusterId/topicId". Offsets are used again by a topic
- * that is recreated, which gets a new id, and by a cluster that is restored or recovered, which gets
- * one too. Snapshots and the JSON of results store this text, so its form must not change.
+ * that is recreated, which gets a new id, and by a cluster that is restored or recovered, which
+ * gets one too. Snapshots and the JSON of results store this text, so its form must not change.
  */
 export type Origin = string;
 
