@@ -325,6 +325,7 @@ describe("the origin of a result", { timeout: 60_000 }, () => {
       await stateFrom({ state: [7], revision, origin: randomUUID() + origin.slice(36) }),
     ).toEqual([2]);
     expect(await stateFrom({ state: [7], revision })).toEqual([7]);
+    expect(await stateFrom({ state: [7], revision, origin: "my cache" })).toEqual([7]);
   });
 });
 

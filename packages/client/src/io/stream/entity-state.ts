@@ -1,6 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import { MESSAGE_ID_HEADER } from "@stratalog/record-batch";
 import { isPromiseLike } from "../../core/json-form.ts";
+import { originIn } from "../../core/origin.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
 import { ChangeGuard } from "../change-guard.ts";
 import type { EncodedEvents } from "./event-codec.ts";
@@ -51,7 +52,7 @@ export class EntityState<Event, State> implements UpdatedEntity<Event, State> {
     this.#source = source;
     this.#folding = folding;
     this.#state = initial;
-    if (from === undefined || (from.origin ?? topic.origin) !== topic.origin) return;
+    if (from === undefined || (originIn(from) ?? topic.origin) !== topic.origin) return;
     const revision = trueRevision(from.state as object, from.revision, name);
     if (revision === undefined) return;
     this.keptBy = "caller";
