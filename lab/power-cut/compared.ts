@@ -5,6 +5,7 @@ import { type Acknowledged, isWhole } from "./lane.ts";
 export type Contents = ReadonlyMap<string, string>;
 
 const PROBLEMS_MAX = 20;
+const LOST = "lost:";
 
 /** Where a record is. */
 export function placeOf(topic: string, partition: number, offset: bigint): string {
@@ -38,7 +39,8 @@ export function problemsOf(
   for (const { topic, partition, offset, value } of acknowledged) {
     const place = placeOf(topic, partition, offset);
     const found = contents.get(place);
-    if (found !== value) problems.push(`lost: ${shown(value)} at ${place}: found ${shown(found)}`);
+    if (found !== value)
+      problems.push(`${LOST} ${shown(value)} at ${place}: found ${shown(found)}`);
   }
   const seen = new Map<string, string>();
   for (const [place, value] of contents) {
@@ -50,6 +52,11 @@ export function problemsOf(
     seen.set(value, place);
   }
   return shortened(problems);
+}
+
+/** Whether an acknowledged record is missing, as opposed to any other problem. */
+export function showsLoss(problems: readonly string[]): boolean {
+  return problems.some((problem) => problem.startsWith(LOST));
 }
 
 function shortened(problems: readonly string[]): readonly string[] {

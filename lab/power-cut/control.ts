@@ -1,4 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 import { ClusterLife, type LifeOutcome } from "./cluster-life.ts";
 
 const PRELOAD = new URL("unsynced.mjs", import.meta.url).href;
@@ -8,6 +9,9 @@ const SETTINGS = {
   "wal.checkpoint.interval.ms": 600_000,
 } as const;
 const LIE_MS = 500;
+/** Far more than can be on their way when the syncs end. */
+const UNSYNCED_RECORDS_MIN = 200;
+const LOAD_MS_MAX = 120_000;
 
 /**
  * The same with brokers whose `fdatasync` does nothing from some time on. Acknowledged records
@@ -26,6 +30,9 @@ export async function controlLife(seed: number): Promise<LifeOutcome> {
   try {
     for (const broker of life.brokers) broker.signal("SIGUSR2");
     await delay(LIE_MS);
+    const wanted = life.acknowledgedCount + UNSYNCED_RECORDS_MIN;
+    const hasEnough = (): boolean => life.acknowledgedCount >= wanted;
+    await eventually("records are acknowledged without a sync", hasEnough, { waitMs: LOAD_MS_MAX });
     await life.cut({
       mode: "all",
       kind: "nothing",
