@@ -38,8 +38,6 @@ const CLIENT_CHANNEL_OPTIONS: ChannelOptions = {
   "grpc.max_receive_message_length": GRPC_MESSAGE_BYTES_MAX,
   "grpc.max_send_message_length": GRPC_MESSAGE_BYTES_MAX,
   "grpc.keepalive_time_ms": KEEPALIVE_MS,
-  // In effect no timeout: `WatchedCredentials` closes silent connections instead.
-  "grpc.keepalive_timeout_ms": 2 ** 31 - 1,
   "grpc.keepalive_permit_without_calls": 1,
   "grpc.initial_reconnect_backoff_ms": 50,
   "grpc.max_reconnect_backoff_ms": 1_000,
@@ -69,9 +67,17 @@ export function createServiceClient<Name extends ServiceName>(
     constructor = makeGenericClientConstructor(serviceDefinition(name), name);
     constructors.set(name, constructor);
   }
-  const channelOptions = { ...CLIENT_CHANNEL_OPTIONS, ...options.channelOptions };
   const plain = options.credentials ?? credentials.createInsecure();
-  const secrets = new WatchedCredentials(plain, KEEPALIVE_MS, options.onSession);
+  const isWatched = WatchedCredentials.canWrap(plain);
+  const secrets = isWatched
+    ? new WatchedCredentials(plain, KEEPALIVE_MS, options.onSession)
+    : plain;
+  const channelOptions = {
+    ...CLIENT_CHANNEL_OPTIONS,
+    // In effect no timeout: `WatchedCredentials` closes silent connections instead.
+    ...(isWatched && { "grpc.keepalive_timeout_ms": 2 ** 31 - 1 }),
+    ...options.channelOptions,
+  };
   const client: Client = new constructor(options.address, secrets, channelOptions);
   // The constructor creates the methods from the definition that the service's type is generated
   // from.

@@ -32,3 +32,10 @@ it("end a connection that is silent, and none on which bytes come", async () => 
   expect([silent.destroyed, slow.destroyed]).toEqual([true, false]);
   slow.destroy();
 });
+
+it("wrap the credentials of this version of grpc-js, and none with other private methods", () => {
+  expect(WatchedCredentials.canWrap(credentials.createInsecure())).toBe(true);
+  expect(WatchedCredentials.canWrap(credentials.createSsl())).toBe(true);
+  const older = Object.create({ _isSecure() {}, _equals() {}, _getConnectionOptions() {} });
+  expect(WatchedCredentials.canWrap(older)).toBe(false);
+});

@@ -29,6 +29,16 @@ export class WatchedCredentials extends ChannelCredentials {
     this.#onSession = onSession;
   }
 
+  /** False with a version of grpc-js whose credentials have other private methods than these. */
+  static canWrap(inner: ChannelCredentials): boolean {
+    const methodsOf = (prototype: unknown): string =>
+      Object.getOwnPropertyNames(prototype)
+        .filter((name) => name.startsWith("_"))
+        .toSorted()
+        .join();
+    return methodsOf(Object.getPrototypeOf(inner)) === methodsOf(WatchedCredentials.prototype);
+  }
+
   override _isSecure(): boolean {
     return this.#inner._isSecure();
   }

@@ -65,7 +65,7 @@ const DOORS: readonly Door[] = [
       /^packages\/schemas\/src\/(?:node|testing)\//,
       /^packages\/gateways\//,
       /^packages\/client\/src\/grpc\//,
-      /^packages\/protocol\/src\/reused-reads\.ts$/,
+      /^packages\/protocol\/src\/(?:reused-reads|read-trial)\.ts$/,
       /^packages\/kafka-import\/src\/kafka\//,
       /^packages\/cli\//,
     ],

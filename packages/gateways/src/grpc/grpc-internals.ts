@@ -1,8 +1,8 @@
 /**
  * Private fields of grpc-js that the client port uses. The library has no option for a server's
  * receive windows, for the memory of incomplete requests, or to end a stream whose client does not
- * read. Every function checks the field first and reports when a version lacks it; a test checks
- * the installed version.
+ * read. Every function checks the field first, and its caller logs what a version lacks. A test
+ * checks the installed version.
  */
 
 /** The part of a Node HTTP/2 stream used here. */
@@ -45,12 +45,10 @@ export function streamOf(call: object): CallStream | undefined {
   return isStream(stream) ? stream : undefined;
 }
 
-/** Replaces the decoder of a call that has read nothing yet. Returns whether that was possible. */
-export function tryReplaceDecoder(call: object, decoder: CallDecoder): boolean {
+/** Replaces the decoder of a call that has read nothing yet. Only its use shows that this worked. */
+export function tryReplaceDecoder(call: object, decoder: CallDecoder): void {
   const own = privateField(call, "decoder");
-  return (
-    isObject(own) && typeof own["write"] === "function" && Reflect.set(call, "decoder", decoder)
-  );
+  if (isObject(own) && typeof own["write"] === "function") Reflect.set(call, "decoder", decoder);
 }
 
 function isStream(value: unknown): value is CallStream {

@@ -179,7 +179,8 @@ export class GrpcListener implements ClientPort {
     if (!hasWindows || !seesSessions) {
       this.#options.logger.warn(
         {},
-        "HTTP/2 windows stay at 64 KiB: this version of grpc-js cannot change them",
+        "with this version of grpc-js, HTTP/2 windows stay at 64 KiB, and connections may get no " +
+          "keepalive and no maximum age: install the version that Stratalog depends on",
       );
     }
     const acceptor = new SocketAcceptor({

@@ -49,6 +49,7 @@ export function createGrpcPort(options: GrpcPortOptions): ClientPort {
   const limits = { ...LISTENER_LIMITS, ...options.limits };
   const guards = new GuardedCalls({
     clock,
+    logger,
     memory: options.callMemory,
     messageBytes: limits.messageBytes,
   });

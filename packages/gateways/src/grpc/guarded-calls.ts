@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import { type Metadata, ServerInterceptingCall, type ServerInterceptor } from "@grpc/grpc-js";
-import type { Clock } from "@stratalog/base";
+import type { Clock, Logger } from "@stratalog/base";
 import { reuseReads } from "@stratalog/protocol";
 import { CallGuard } from "../sockets/call-guard.ts";
 import type { CallMemory } from "../sockets/call-memory.ts";
@@ -18,7 +18,7 @@ type Responder = ConstructorParameters<typeof ServerInterceptingCall>[1];
 class GuardedCall extends ServerInterceptingCall {
   readonly #guard: CallGuard;
   readonly #stream: CallStream | undefined;
-  readonly #isConsume: boolean;
+  #mayWriteUncopied: boolean;
 
   constructor(
     call: Call,
@@ -32,7 +32,7 @@ class GuardedCall extends ServerInterceptingCall {
     super(call, parts.responder);
     this.#guard = parts.guard;
     this.#stream = parts.stream;
-    this.#isConsume = parts.path === CONSUME_PATH;
+    this.#mayWriteUncopied = parts.path === CONSUME_PATH;
   }
 
   override startRead(): void {
@@ -54,9 +54,11 @@ class GuardedCall extends ServerInterceptingCall {
       this.#guard.removeAnswer(bytes);
       callback();
     };
-    const isWritten = this.#isConsume && tryWriteUncopied(stream, message, onWritten);
+    const isWritten = this.#mayWriteUncopied && tryWriteUncopied(stream, message, onWritten);
     if (!isWritten) super.sendMessage(message, onWritten);
     bytes = Math.max(0, stream.writableLength - beforeBytes);
+    // If grpc-js holds a message back, one that is written past it would arrive first.
+    if (bytes === 0) this.#mayWriteUncopied = false;
     this.#guard.addAnswer(bytes);
   }
 }
@@ -67,16 +69,20 @@ class GuardedCall extends ServerInterceptingCall {
  */
 export class GuardedCalls {
   readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #reported = new Set<string>();
   readonly #memory: CallMemory;
   readonly #messageBytes: number;
   readonly #guards = new WeakMap<Metadata, CallGuard>();
 
   constructor(options: {
     readonly clock: Clock;
+    readonly logger: Logger;
     readonly memory: CallMemory;
     readonly messageBytes: number;
   }) {
     this.#clock = options.clock;
+    this.#logger = options.logger;
     this.#memory = options.memory;
     this.#messageBytes = options.messageBytes;
   }
@@ -89,14 +95,23 @@ export class GuardedCalls {
   readonly interceptor: ServerInterceptor = ({ path, requestStream }, call) => {
     const stream = streamOf(call);
     const guard = this.#createGuard(stream);
-    const copiesPieces = tryReplaceDecoder(call, new RequestDecoder(guard, this.#messageBytes));
-    if (copiesPieces && requestStream && stream instanceof Readable) reuseReads(stream);
+    if (stream === undefined) this.#report("hides its streams, so calls fail");
+    const decoder = new RequestDecoder(guard, this.#messageBytes);
+    tryReplaceDecoder(call, decoder);
+    // The decoder of grpc-js keeps the chunks that it gets, and reused reads would overwrite them.
+    if (requestStream && stream instanceof Readable) {
+      reuseReads(stream, (sizeBytes) => decoder.totalBytes === sizeBytes);
+    }
     const responder: Responder = {
       start: (next) => {
         next({
           onReceiveMetadata: (metadata, pass) => {
             this.#guards.set(metadata, guard);
             pass(metadata);
+          },
+          onReceiveMessage: (message, pass) => {
+            if (decoder.totalBytes === 0) this.#report("hides the memory of incomplete requests");
+            pass(message);
           },
         });
       },
@@ -107,6 +122,13 @@ export class GuardedCalls {
   /** The guard of the call with this metadata. An unknown call gets a guard without a stream. */
   of(metadata: Metadata): CallGuard {
     return this.#guards.get(metadata) ?? this.#createGuard(undefined);
+  }
+
+  #report(problem: string): void {
+    if (this.#reported.has(problem)) return;
+    this.#reported.add(problem);
+    const advice = "install the version that Stratalog depends on";
+    this.#logger.warn({}, `this version of grpc-js ${problem}: ${advice}`);
   }
 
   #createGuard(stream: CallStream | undefined): CallGuard {

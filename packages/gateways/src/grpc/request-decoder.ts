@@ -25,6 +25,11 @@ export class RequestDecoder implements CallDecoder {
     this.#messageBytesMax = messageBytesMax;
   }
 
+  /** All bytes that this decoder has been given. */
+  get totalBytes(): number {
+    return this.#totalBytes;
+  }
+
   write(bytes: Buffer): readonly Buffer[] {
     if (this.#messages === undefined) return [];
     this.#totalBytes += bytes.length;

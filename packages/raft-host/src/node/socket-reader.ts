@@ -18,15 +18,19 @@ interface Handle {
  *
  * Node does this for sockets that dial (`onread`), but not for those that a server accepts: these
  * get new memory for each 64 KiB, which must be joined afterwards. So this function moves the
- * connection's handle, a private field, into a new socket. When the field is missing, and with TLS,
+ * connection's handle, a private field, into a new socket. Where that has no effect, and with TLS,
  * the bytes are copied as they arrive.
  */
 export function readSocket(accepted: Socket, reading: SocketReading): Socket {
+  const socket = moveHandle(accepted, reading) ?? accepted;
+  // A socket that honours `onread` emits no data.
+  return socket.on("data", (chunk: Uint8Array) => copyInto(reading, chunk));
+}
+
+/** Returns undefined, and leaves `accepted` as it was, if the connection does not move. */
+function moveHandle(accepted: Socket, reading: SocketReading): Socket | undefined {
   const handle = handleOf(accepted);
-  if (handle === undefined) {
-    accepted.on("data", (chunk: Uint8Array) => copyInto(reading, chunk));
-    return accepted;
-  }
+  if (handle === undefined) return undefined;
   // Node's types lack this option; Node's own cluster module uses it the same way.
   const options = {
     handle,
@@ -38,10 +42,25 @@ export function readSocket(accepted: Socket, reading: SocketReading): Socket {
       },
     },
   } as unknown as ConstructorParameters<typeof Socket>[0];
-  Object.assign(accepted, { _handle: null });
+  Reflect.set(accepted, "_handle", null);
+  // The public `pending` says that a socket has no connection.
+  const moved = accepted.pending ? trySocket(options) : undefined;
+  if (moved === undefined || moved.pending) {
+    Reflect.set(accepted, "_handle", handle);
+    return undefined;
+  }
   // Without its handle this closes no connection; the server counts the socket as gone.
   accepted.destroy();
-  return new Socket(options);
+  return moved;
+}
+
+function trySocket(options: ConstructorParameters<typeof Socket>[0]): Socket | undefined {
+  try {
+    return new Socket(options);
+  } catch {
+    // This version of Node refuses the undocumented option.
+    return undefined;
+  }
 }
 
 function copyInto(reading: SocketReading, chunk: Uint8Array): void {
