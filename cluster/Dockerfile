@@ -21,7 +21,10 @@ RUN groupadd --system --gid 10001 strata \
   && chown strata:strata /var/lib/stratalog
 COPY --from=build /app /app
 RUN ln -s /app/bin/strata.js /usr/local/bin/strata
-ENV NODE_ENV=production STRATALOG_DATA_DIR=/var/lib/stratalog STRATALOG_LISTENERS_HTTP_PORT=9644
+# The broker tells the health check its port through /dev/shm, which a read-only root leaves writable.
+ENV NODE_ENV=production STRATALOG_HEALTH_FILE=/dev/shm/stratalog-health.json
+# The image's defaults. Without IMAGE_ in their names, they would override the user's YAML file.
+ENV STRATALOG_IMAGE_DATA_DIR=/var/lib/stratalog STRATALOG_IMAGE_LISTENERS_HTTP_PORT=9644
 USER strata
 WORKDIR /var/lib/stratalog
 VOLUME /var/lib/stratalog

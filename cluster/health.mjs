@@ -9,10 +9,20 @@ import { get as getTls } from "node:https";
 import process from "node:process";
 
 const LISTENER = "STRATALOG_LISTENERS_HTTP";
-const port = process.env[`${LISTENER}_PORT`] ?? "9644";
+const port = process.env[`${LISTENER}_PORT`] || reportedPort();
 const certificate = process.env[`${LISTENER}_TLS_CERT_FILE`];
 const [path = "/healthz"] = process.argv.slice(2);
 const address = { host: "127.0.0.1", port, path, timeout: 2000 };
+
+/** The port that the broker has opened, wherever it was configured. */
+function reportedPort() {
+  try {
+    return JSON.parse(readFileSync(process.env.STRATALOG_HEALTH_FILE, "utf8")).port;
+  } catch {
+    // The broker has not started yet, or cannot write the file.
+    return process.env.STRATALOG_IMAGE_LISTENERS_HTTP_PORT ?? "9644";
+  }
+}
 
 /** Presents the broker's own certificate, in case the port requires a client certificate. */
 function tls() {

@@ -15,22 +15,28 @@ export class ComposeCluster {
     engine: Engine,
     options: {
       readonly project: string;
-      /** After docker-compose.yml. */
+      /** In place of docker-compose.yml. */
+      readonly file?: string;
+      /** After that file. */
       readonly overlays?: readonly string[];
       readonly environment: Readonly<Record<string, string>>;
     },
   ) {
     this.#engine = engine;
     this.project = options.project;
-    this.#files = ["docker-compose.yml", ...(options.overlays ?? [])];
+    this.#files = [options.file ?? "docker-compose.yml", ...(options.overlays ?? [])];
     this.#environment = options.environment;
+  }
+
+  /** Compose with this cluster's files and project. */
+  get command(): readonly string[] {
+    const files = this.#files.flatMap((file) => ["-f", file]);
+    return [...this.#engine.compose, ...files, "-p", this.project];
   }
 
   /** Runs a command of compose. */
   compose(...args: readonly string[]): Promise<string> {
-    const files = this.#files.flatMap((file) => ["-f", file]);
-    const command = [...this.#engine.compose, ...files, "-p", this.project, ...args];
-    return execute(command, this.#environment);
+    return execute([...this.command, ...args], this.#environment);
   }
 
   /** Builds and starts all; resolves when every broker is healthy. */

@@ -5,7 +5,7 @@ import { loadBrokerConfig } from "@stratalog/broker";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { repositoryRoot } from "../kit/skips.ts";
-import { composeServices } from "./compose-files.ts";
+import { composeServices, imageVariables } from "./compose-files.ts";
 
 const PLAIN = ["docker-compose.yml", "cluster/compose.metrics.yml"];
 const TLS = [
@@ -41,7 +41,7 @@ describe.each([
   it("has brokers whose metrics Prometheus reaches", () => {
     const { job } = scraping(files);
     const targets = BROKERS.map((name) => {
-      const environment = { STRATALOG_DATA_DIR: "/data", ...services[name]?.environment };
+      const environment = { ...imageVariables(), ...services[name]?.environment };
       const { http } = loadBrokerConfig({ environment }).listeners;
       expect([http.host, http.tls?.certFile]).toEqual(["0.0.0.0", certFile]);
       return `${name}:${http.port}`;
@@ -52,7 +52,7 @@ describe.each([
 
   it("publishes the addresses that it names to Kafka's clients, the first on port 9092", () => {
     const addresses = BROKERS.map((name) => {
-      const environment = { STRATALOG_DATA_DIR: "/data", ...services[name]?.environment };
+      const environment = { ...imageVariables(), ...services[name]?.environment };
       const listener = loadBrokerConfig({ environment }).listeners["kafka.external"];
       const address = `${listener?.advertisedHost}:${listener?.advertisedPort}`;
       expect(listener?.host).toBe("0.0.0.0");
@@ -98,11 +98,21 @@ it("compose.archive.yml gives all brokers one bucket and its keys, and publishes
   expect(services["s3"]?.ports).toEqual([]);
   expect(services["s3"]?.healthcheck?.test.join()).toContain("/buckets/stratalog/");
   for (const name of BROKERS) {
-    const environment = { STRATALOG_DATA_DIR: "/data", ...services[name]?.environment };
+    const environment = { ...imageVariables(), ...services[name]?.environment };
     expect(environment).toMatchObject({ ...services["s3"]?.environment });
     expect(loadBrokerConfig({ environment })).toMatchObject({
       archive: { isDefault: true, store: { bucket: "stratalog", endpoint: "http://s3:8333" } },
       warnings: [],
     });
   }
+});
+
+it("no variable of the image overrides a YAML file", () => {
+  const file = { path: "broker.yaml", text: "node.id: 1" };
+  const { explained } = loadBrokerConfig({ file, environment: imageVariables() });
+  const ofImage = explained.filter(({ source }) => source === "environment");
+  expect(ofImage.map(({ name }) => name)).toContain("data.dir");
+  for (const { name, value } of ofImage) file.text += `\n${name}: ${value}`;
+  const again = loadBrokerConfig({ file, environment: imageVariables() });
+  expect(again.explained.filter(({ source }) => source === "environment")).toEqual([]);
 });

@@ -46,3 +46,10 @@ export function composeServices(...paths: readonly string[]): Services {
 function byPlace(mount: string): readonly [place: string, mount: string] {
   return [mount.split(":")[1] ?? "", mount];
 }
+
+/** The variables that the Dockerfile sets. */
+export function imageVariables(): Record<string, string> {
+  const text = readFileSync(join(repositoryRoot, "cluster/Dockerfile"), "utf8");
+  const lines = text.replaceAll("\\\n", " ").match(/(?<=^ENV ).*/gm) ?? [];
+  return Object.fromEntries(lines.flatMap((line) => line.split(/ +/).map((one) => one.split("="))));
+}

@@ -1,8 +1,8 @@
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect, type Stratalog } from "@stratalog/client";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { freePorts } from "../kit/clusters/free-ports.ts";
 import { blocksOf } from "../kit/repository/told-commands.ts";
 import { canRun, repositoryRoot } from "../kit/skips.ts";
@@ -231,3 +231,89 @@ describe.skipIf(!hasEngine || !canMakeCertificates("compose over TLS"))(
     );
   },
 );
+
+describe.skipIf(!hasEngine)("a broker with data.dir and an HTTP port in its YAML file", () => {
+  beforeAll(async () => {
+    await prepare();
+    if (builtImage !== undefined) return;
+    await new ComposeCluster(engine!, { project: "stratalog-test", environment }).compose("build");
+  }, 10 * MINUTES_MS);
+
+  async function deploy() {
+    const folder = await mkdtemp(join(tmpdir(), "stratalog-compose-yaml-"));
+    const [file, settings] = [join(folder, "compose.yml"), join(folder, "broker.yaml")];
+    await writeFile(settings, "node.id: 1\ndata.dir: /data\nlisteners.http.port: 8080\n");
+    const cluster = new ComposeCluster(engine!, { project: "stratalog-yaml", file, environment });
+    onTestFinished(() => cluster.down().then(() => rm(folder, { recursive: true })), MINUTES_MS);
+    const configure = (...flags: string[]) => {
+      const broker = {
+        image: environment["STRATALOG_IMAGE"],
+        command: ["broker", "--config", "/etc/broker.yaml", ...flags],
+        environment: { STRATALOG_BROKERS: "127.0.0.1:9105" },
+        read_only: true,
+        volumes: ["data:/data", `${settings}:/etc/broker.yaml:ro`],
+      };
+      return writeFile(file, JSON.stringify({ services: { broker }, volumes: { data: {} } }));
+    };
+    const shell = async (script: string) => {
+      await cluster.healthy(["broker"]);
+      return await cluster.compose("exec", "-T", "broker", "sh", "-c", script);
+    };
+    return {
+      cluster,
+      configure,
+      health: () => shell("strata cluster health --wait 60 2>&1"),
+      write: () => shell(`strata topic create ${TOPIC} && echo kept | strata produce ${TOPIC}`),
+      async readAfterDownAndUp() {
+        await cluster.compose("down");
+        await cluster.compose("up", "-d");
+        return await shell(`strata replay ${TOPIC}`);
+      },
+    };
+  }
+
+  it(
+    "keeps its records through down and up",
+    async () => {
+      const broker = await deploy();
+      const run = (...args: string[]) => broker.cluster.compose("run", "--rm", "-T", ...args);
+      await broker.configure();
+      await run("--user", "root", "--entrypoint", "chown", "broker", "10001", "/data");
+      await broker.cluster.compose("up", "-d");
+      await broker.write();
+      expect(await broker.readAfterDownAndUp()).toContain("kept");
+      await broker.cluster.compose("stop");
+      await run("broker", "log", "verify", "/data");
+      await run("broker", "cluster", "recover", "/data", "--survey");
+    },
+    10 * MINUTES_MS,
+  );
+
+  it(
+    "keeps the data that an earlier image has misplaced, and warns until it is moved as told",
+    async () => {
+      const broker = await deploy();
+      const { cluster } = broker;
+      await broker.configure("--set", "data.dir=/var/lib/stratalog");
+      await cluster.compose("up", "-d");
+      await broker.write();
+      await broker.configure();
+      await cluster.compose("up", "-d");
+      expect(await broker.health()).toContain("/var/lib/stratalog, which stays in use");
+      expect(await cluster.compose("logs")).toContain("/var/lib/stratalog, which stays in use");
+
+      const page = await readFile(join(repositoryRoot, "docs/operations/containers.md"), "utf8");
+      const [copy, detach] = blocksOf(page).map(({ code }) =>
+        code
+          .replaceAll("docker compose", cluster.command.join(" "))
+          .replace("stratalog:dev", environment["STRATALOG_IMAGE"]!),
+      );
+      await execute(["sh", "-ec", copy!]);
+      expect(await broker.health()).toContain("has data too");
+      await execute(["sh", "-ec", detach!]);
+      expect(await broker.health()).not.toContain("warning");
+      expect(await broker.readAfterDownAndUp()).toContain("kept");
+    },
+    10 * MINUTES_MS,
+  );
+});

@@ -233,6 +233,8 @@ export interface BrokerConfig {
   readonly explained: readonly ExplainedSetting[];
   /** What is valid but may not be meant, one line each. */
   readonly warnings: readonly string[];
+  /** Those of `warnings` that put data at risk. The cluster's health shows them too. */
+  readonly healthWarnings: readonly string[];
   /** Whether a topic is created when a Kafka client asks for it by name. */
   readonly autoCreateTopics: boolean;
 }

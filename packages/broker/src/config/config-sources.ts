@@ -25,6 +25,8 @@ export interface ConfigFile {
 }
 
 const ENV_PREFIX = "STRATALOG_";
+/** Marks the defaults of a container image, which unlike other variables rank below the file. */
+const IMAGE_PREFIX = `${ENV_PREFIX}IMAGE_`;
 
 /**
  * Variables with our prefix that are not broker settings but may be set in the same shell. Any
@@ -38,7 +40,7 @@ const OTHER_VARIABLES = new Set(
     ["SCHEMA_REGISTRY", "SCHEMA_REGISTRY_AUTH", "SCHEMA_REGISTRY_AUTH_FILE", "SCHEMA_REGISTRY_CA"],
     ["FROM", "FROM_USER", "FROM_PASSWORD", "FROM_PASSWORD_FILE", "FROM_MECHANISM"],
     ["FROM_TLS", "FROM_TLS_CA", "FROM_TLS_CERT", "FROM_TLS_KEY", "FROM_TLS_SERVER_NAME"],
-    ["FROM_AUTH_INSECURE", "REQUEST_TIMEOUT"],
+    ["FROM_AUTH_INSECURE", "REQUEST_TIMEOUT", "HEALTH_FILE"],
     // The repository's tests
     ["SKIPS", "REQUIRE", "SOAK_SECONDS", "SOAK_SEED", "RAFT_VECTORS", "CHROMIUM"],
     // docker-compose.yml and its companion files
@@ -161,11 +163,28 @@ function refuseBrokenText({ path, text }: ConfigFile, setting: string): void {
  * empty one counts as unset, unless its setting may be empty.
  */
 export function valuesOfEnvironment(environment: Variables): GivenValue[] {
-  return Object.entries(environment).flatMap(([variable, value]): GivenValue[] => {
-    if (!variable.startsWith(ENV_PREFIX) || value === undefined) return [];
+  const variables = Object.entries(environment).filter(([name]) => !name.startsWith(IMAGE_PREFIX));
+  return valuesOfVariables(variables, ENV_PREFIX);
+}
+
+/** The image's defaults. A setting's own variable hides its default, even if it is empty. */
+export function valuesOfImage(environment: Variables): GivenValue[] {
+  const variables = Object.entries(environment).filter(
+    ([name]) => environment[name.replace(IMAGE_PREFIX, ENV_PREFIX)] !== "",
+  );
+  return valuesOfVariables(variables, IMAGE_PREFIX);
+}
+
+function valuesOfVariables(
+  variables: readonly (readonly [string, string | undefined])[],
+  prefix: string,
+): GivenValue[] {
+  return variables.flatMap(([variable, value]): GivenValue[] => {
+    if (!variable.startsWith(prefix) || value === undefined) return [];
     if (OTHER_VARIABLES.has(variable) || isOfService(variable, value)) return [];
-    const guess = variable.slice(ENV_PREFIX.length).toLowerCase().replaceAll("_", ".");
-    const key = KEY_OF_VARIABLE.get(variable);
+    const name = variable.slice(prefix.length);
+    const guess = name.toLowerCase().replaceAll("_", ".");
+    const key = KEY_OF_VARIABLE.get(ENV_PREFIX + name);
     if (value === "" && key !== undefined && !brokerSettings.shape[key].safeParse("").success) {
       return [];
     }

@@ -10,16 +10,18 @@ import {
   valuesOfEnvironment,
   valuesOfFile,
   valuesOfFlags,
+  valuesOfImage,
   type Variables,
 } from "./config-sources.ts";
 import { consoleConfigOf, consoleProblems, consoleWarnings } from "./console-config.ts";
+import { dataInImageDirectory } from "./image-directory.ts";
 import { kafkaAdvice, kafkaVariableWarnings } from "./kafka-advice.ts";
 import { defaultPort, listenerProblems, listenersOf } from "./listener-config.ts";
 import { readSetting } from "./read-setting.ts";
 import { parseSeed } from "./seed.ts";
 import { brokerSettings, isSettingName, SETTING_NAMES, type SettingValues } from "./settings.ts";
 
-/** Sources of configuration. A later source wins: defaults, file, environment, flags. */
+/** Sources of configuration. A later source wins: defaults, image, file, environment, flags. */
 export interface ConfigSources {
   /** Each is `key=value`, and holds where no other source has the setting. */
   readonly fallbacks?: readonly string[];
@@ -42,8 +44,10 @@ const PORT_MAX = 65_535;
 export function loadBrokerConfig(sources: ConfigSources): BrokerConfig {
   const { file, environment = {}, flags = [], fallbacks = [], exists = existsSync } = sources;
   const ofFile = file === undefined ? [] : valuesOfFile(file);
+  const ofImage = valuesOfImage(environment);
   const given = [
     ...valuesOfFlags(fallbacks),
+    ...ofImage,
     ...ofFile,
     ...valuesOfEnvironment(environment),
     ...valuesOfFlags(flags),
@@ -52,6 +56,9 @@ export function loadBrokerConfig(sources: ConfigSources): BrokerConfig {
   const problems: string[] = given.flatMap((item) => unknownKey(item) ?? []);
   // Only the winning value of a setting is checked.
   const winners = new Map(given.map((item) => [item.key, item]));
+  const imageDirectory = ofImage.find(({ key }) => key === "data.dir");
+  const found = dataInImageDirectory(imageDirectory, winners.get("data.dir"));
+  if (found !== undefined) winners.set("data.dir", found.used);
   const raw: Record<string, unknown> = {};
   for (const key of SETTING_NAMES) {
     const reading = readSetting(key, winners.get(key), exists);
@@ -65,7 +72,8 @@ export function loadBrokerConfig(sources: ConfigSources): BrokerConfig {
   refuse(problems);
   const values = brokerSettings.parse(raw);
   refuse(contradictions(values));
-  warnings.push(...consoleWarnings(values), ...archiveWarnings(values));
+  const healthWarnings = found ? [`broker ${values["node.id"]}: ${found.warning}`] : [];
+  warnings.push(...healthWarnings, ...consoleWarnings(values), ...archiveWarnings(values));
   // Clients may read these. A secret must be the content of a file, never the value of a setting.
   const explained = SETTING_NAMES.map((name) => ({
     name,
@@ -74,7 +82,7 @@ export function loadBrokerConfig(sources: ConfigSources): BrokerConfig {
     source: winners.get(name)?.source ?? ("default" as const),
     meaning: brokerSettings.shape[name].description ?? "",
   }));
-  return { ...toBrokerConfig(values), explained, warnings };
+  return { ...toBrokerConfig(values), explained, warnings, healthWarnings };
 }
 
 function refuse(problems: readonly string[]): void {
@@ -155,7 +163,9 @@ function contradictions(values: SettingValues): string[] {
   return problems;
 }
 
-function toBrokerConfig(values: SettingValues): Omit<BrokerConfig, "explained" | "warnings"> {
+function toBrokerConfig(
+  values: SettingValues,
+): Omit<BrokerConfig, "explained" | "warnings" | "healthWarnings"> {
   return {
     nodeId: values["node.id"],
     dataDir: values["data.dir"],

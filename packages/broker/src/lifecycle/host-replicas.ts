@@ -129,9 +129,10 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   logSharedAddresses(parts);
   const ofStorage = () => [...storage.keptFiles.warnings, ...archive.warnings];
   const ofCleaner = () => stalls.warnings(view.image, brokerId);
+  const ofSettings = () => [...config.healthWarnings, ...sharedAddressWarnings(view.image)];
   const health = new ReplicaHealth(localBrokerOf(parts), replicas, cleaner, {
     ownStore: () => ownStoreOf(archive, config.archive),
-    warnings: () => [...ofStorage(), ...ofCleaner(), ...sharedAddressWarnings(view.image)],
+    warnings: () => [...ofStorage(), ...ofCleaner(), ...ofSettings()],
   });
   health.start();
   stops.add("replica reports", () => health.stop());

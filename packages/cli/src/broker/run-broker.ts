@@ -1,4 +1,12 @@
-import { CodedError, machineTime, machineTimers, sleep } from "@stratalog/base";
+import { writeFile } from "node:fs/promises";
+import {
+  CodedError,
+  type Logger,
+  machineTime,
+  machineTimers,
+  messageOf,
+  sleep,
+} from "@stratalog/base";
 import {
   type Broker,
   type BrokerConfig,
@@ -67,11 +75,23 @@ export async function runBroker(
   }
   // A stop during the start ends the process at once: recovery is the same as after a crash.
   if (broker === undefined) return EXIT.ok;
+  await informHealthCheck(broker, environment.logger);
   // Not part of `startBroker`: a program that embeds a broker manages its own heap.
   const collector = new IdleCollector(machineTimers, nodeProcess);
   await Promise.race([stopAsked, broker.decommissioned]);
   collector.stop();
   return stopWithin(broker, config, context);
+}
+
+/** The image's health check sees neither the file nor the flags, so it reads the port from here. */
+async function informHealthCheck({ ports }: Broker, logger: Logger): Promise<void> {
+  const path = process.env["STRATALOG_HEALTH_FILE"] ?? "";
+  if (path === "") return;
+  await writeFile(path, JSON.stringify({ port: ports.http })).catch((error: unknown) => {
+    const message =
+      "the image's health check may use the wrong port: set STRATALOG_HEALTH_FILE to a writable path";
+    logger.warn({ reason: messageOf(error) }, message);
+  });
 }
 
 /**

@@ -23,7 +23,7 @@ const SETTING_OF_FLAG = [
 ] as const;
 const STORE_VARIABLE = /^STRATALOG_(?:REMOTE_STORAGE_|NODE_ID$)/;
 /** A broker's file may be valid only together with these. */
-const LISTENER_VARIABLE = /^STRATALOG_(?:LISTENERS_|INSECURE$)/;
+const LISTENER_VARIABLE = /^STRATALOG_(?:IMAGE_)?(?:LISTENERS_|INSECURE$)/;
 const BAR_COLUMNS = 30;
 
 /** Whether any option names a store. */
