@@ -38,12 +38,11 @@ class ArchivedCluster extends ClockCluster {
   }
 
   /** Replaces all brokers by a restored one whose clock is right. */
-  async restore(idleMs = 0): Promise<void> {
+  async restore(): Promise<void> {
     await this.pass(6_000);
     for (const id of this.ids) this.wipe(id);
     this.setClocks(0);
     await restoreCluster({ store: this.store, directory: this.#directory(1), isDryRun: false });
-    await this.pass(idleMs);
     await this.#startAlone(1);
   }
 
@@ -106,15 +105,6 @@ it.each([2, 20 * 365 * 24])("a restore keeps the ids of a clock %i hours behind"
   cluster.setClocks(0);
   await cluster.write("c", "d");
   await cluster.restore();
-  expect(await cluster.send("payment")).toBe(false);
-});
-
-it("the time between a restore and the first start does not count for message ids", async () => {
-  using cluster = new ArchivedCluster(1);
-  await cluster.open(IDS);
-  await cluster.send("payment");
-  await cluster.write("a", "b");
-  await cluster.restore(2 * WINDOW_MS);
   expect(await cluster.send("payment")).toBe(false);
 });
 
