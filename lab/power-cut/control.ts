@@ -3,14 +3,18 @@ import { eventually } from "../../test/kit/waits/eventually.ts";
 import { ClusterLife, type LifeOutcome } from "./cluster-life.ts";
 
 const PRELOAD = new URL("unsynced.mjs", import.meta.url).href;
-/** No checkpoint and no second file: what is not synced is then the end of the log, and torn off. */
+/**
+ * With no checkpoint, no second file and no write past the write-ahead log, what is not synced is
+ * the end of that log, and is torn off. Any other loss is damage, and the broker serves nothing.
+ */
 const SETTINGS = {
   "wal.file.bytes": 64 * 1024 * 1024,
+  "wal.bypass.bytes": 0,
   "wal.checkpoint.interval.ms": 600_000,
 } as const;
 const LIE_MS = 500;
 /** Far more than can be on their way when the syncs end. */
-const UNSYNCED_RECORDS_MIN = 200;
+const RECORDS_MIN = 200;
 const LOAD_MS_MAX = 120_000;
 
 /**
@@ -28,11 +32,11 @@ export async function controlLife(seed: number): Promise<LifeOutcome> {
     else process.env["NODE_OPTIONS"] = options;
   }
   try {
+    // The topics and the producers' ids must survive, or the records cannot be compared.
+    await moreAcknowledged(life);
     for (const broker of life.brokers) broker.signal("SIGUSR2");
     await delay(LIE_MS);
-    const wanted = life.acknowledgedCount + UNSYNCED_RECORDS_MIN;
-    const hasEnough = (): boolean => life.acknowledgedCount >= wanted;
-    await eventually("records are acknowledged without a sync", hasEnough, { waitMs: LOAD_MS_MAX });
+    await moreAcknowledged(life);
     await life.cut({
       mode: "all",
       kind: "nothing",
@@ -45,4 +49,10 @@ export async function controlLife(seed: number): Promise<LifeOutcome> {
   } finally {
     await life.end();
   }
+}
+
+async function moreAcknowledged(life: ClusterLife): Promise<void> {
+  const wanted = life.acknowledgedCount + RECORDS_MIN;
+  const hasEnough = (): boolean => life.acknowledgedCount >= wanted;
+  await eventually("more records are acknowledged", hasEnough, { waitMs: LOAD_MS_MAX });
 }
