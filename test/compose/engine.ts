@@ -14,7 +14,7 @@ export interface Engine {
 }
 
 function firstLine(command: string, ...args: readonly string[]): string | undefined {
-  const { status, stdout } = spawnSync(command, args, { encoding: "utf8", timeout: 10_000 });
+  const { status, stdout } = spawnSync(command, args, { encoding: "utf8", timeout: 60_000 });
   return status === 0 ? stdout.split("\n")[0] : undefined;
 }
 
