@@ -6,7 +6,10 @@ import { compileFunction } from "node:vm";
 
 export interface Table {
   readonly owner: string;
-  readonly rules: Record<string, { kind: { accepts(value: unknown): boolean }; isRequired?: true }>;
+  readonly rules: Record<
+    string,
+    { kind: { accepts(value: unknown): boolean }; isRequired?: true; parts?: Table }
+  >;
 }
 
 type Check = (table: Table, given: unknown) => { options: unknown; warnings: unknown[] };
@@ -73,9 +76,11 @@ export function misspell(word: string): string[] {
 
 /** Valid values for the required options of a table, and for all its options. */
 export function validArguments({ rules }: Table): [required: object, all: object] {
-  const all = Object.entries(rules).map(
-    ([name, { kind }]) => [name, VALUES.find((value) => kind.accepts(value))] as const,
-  );
+  const all = Object.entries(rules).map(([name, { kind, parts }]) => {
+    const needed = parts === undefined ? {} : validArguments(parts)[0];
+    const values = Object.keys(needed).length > 0 ? [needed, ...VALUES] : VALUES;
+    return [name, values.find((value) => kind.accepts(value))] as const;
+  });
   const required = all.filter(([name]) => rules[name]?.isRequired);
   return [Object.fromEntries(required), Object.fromEntries(all)];
 }

@@ -1,9 +1,10 @@
-// Compares the option check with that of 0.4.0. An option that has been added since is left out, and
-// so is a value that an option has learnt to accept. Everything else must have the same outcome.
+// Compares the option check with that of each release from 0.4.0 on. An option that has been added
+// since is left out, and so is a value that an option has learnt to accept. Everything else must have
+// the same outcome.
 import { join } from "node:path";
 import { inspect, isDeepStrictEqual } from "node:util";
 import { expect, it } from "vitest";
-import { packagesOf, releasedProgram } from "../kit/repository/releases.ts";
+import { packagesOf, RELEASES, releasedProgram } from "../kit/repository/releases.ts";
 import { repositoryRoot } from "../kit/skips.ts";
 import {
   loadTables,
@@ -14,7 +15,10 @@ import {
   wordsOf,
 } from "./option-tables.ts";
 
-const program = releasedProgram("0.4.0", "the outcomes of options");
+const COMPARED = RELEASES.filter(({ level }) => level >= 4).map(({ version }) => ({
+  version,
+  program: releasedProgram(version, `the outcomes of options in ${version}`),
+}));
 
 /** 0.4.0 chose between two tables by whether a record or job has an id. One table has a new name. */
 const MERGED: Record<string, { into: string; id?: string | undefined }> = {
@@ -42,23 +46,28 @@ function* fieldsToTry(before: Table, now: Table): Generator<object> {
   for (const name of words.flatMap(misspell).filter(isUnknown)) yield { [name]: true };
 }
 
-it.runIf(program)("every call accepts, converts, warns of and refuses what it did in 0.4.0", () => {
-  const released = loadTables(packagesOf(program!));
-  const current = loadTables(join(repositoryRoot, "packages"));
-  expect(released.tables.size).toBeGreaterThan(100);
-  const changes: string[] = [];
-  for (const [name, before] of released.tables) {
-    const { into, ...fixed } = MERGED[name] ?? { into: name };
-    const now = current.tables.get(into);
-    if (now === undefined) throw new Error(`the table ${into} was renamed or removed`);
-    for (const valid of validArguments(before)) {
-      expect(released.outcomeOf(before, valid), name).not.toHaveProperty("refusal");
-      for (const field of fieldsToTry(before, now)) {
-        const given = { ...valid, ...field, ...fixed };
-        const [was, is] = [released.outcomeOf(before, given), current.outcomeOf(now, given)];
-        if (!isDeepStrictEqual(was, is)) changes.push(`${name}: ${inspect({ field, was, is })}`);
+it.for(COMPARED)(
+  "every call treats its options as $version did",
+  ({ version, program }, { skip }) => {
+    skip(program === undefined);
+    const merged = version === "0.4.0" ? MERGED : {};
+    const released = loadTables(packagesOf(program!));
+    const current = loadTables(join(repositoryRoot, "packages"));
+    expect(released.tables.size).toBeGreaterThan(100);
+    const changes: string[] = [];
+    for (const [name, before] of released.tables) {
+      const { into, ...fixed } = merged[name] ?? { into: name };
+      const now = current.tables.get(into);
+      if (now === undefined) throw new Error(`the table ${into} was renamed or removed`);
+      for (const valid of validArguments(before)) {
+        expect(released.outcomeOf(before, valid), name).not.toHaveProperty("refusal");
+        for (const field of fieldsToTry(before, now)) {
+          const given = { ...valid, ...field, ...fixed };
+          const [was, is] = [released.outcomeOf(before, given), current.outcomeOf(now, given)];
+          if (!isDeepStrictEqual(was, is)) changes.push(`${name}: ${inspect({ field, was, is })}`);
+        }
       }
     }
-  }
-  expect(changes.slice(0, 20)).toEqual([]);
-});
+    expect(changes.slice(0, 20)).toEqual([]);
+  },
+);

@@ -94,10 +94,11 @@ describe.for(OLD)("a cluster of release $version", ({ old }) => {
   });
 });
 
-const { old: lastRelease } = OLD.at(-1)!;
+/** The last release whose transactions had no numbers. */
+const unnumbered = releasedProgram("0.4.0", "a recovery of the transactions of 0.4.0") ?? "";
 
-test.skipIf(lastRelease === "")(
-  "a recovery of the last release's transactions warns of their risks, and their id writes again",
+test.skipIf(unnumbered === "")(
+  "a recovery of the transactions of 0.4.0 warns of their risks, and their id writes again",
   async () => {
     await using cluster = await ProcessCluster.create({ brokers: 3 });
     const pay = async (value: string) => {
@@ -107,7 +108,7 @@ test.skipIf(lastRelease === "")(
       await producer.transaction((tx) => tx.send({ topic: TOPIC, value }));
       return (await replayAll(client, TOPIC)).size;
     };
-    for (const broker of cluster.brokers) broker.program = lastRelease;
+    for (const broker of cluster.brokers) broker.program = unnumbered;
     await cluster.startAll();
     await pay("first");
     // Without broker 3, the next transaction needs broker 2 for its majority.

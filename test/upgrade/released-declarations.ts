@@ -21,6 +21,7 @@ export interface Declarations {
 const ENTRY_POINTS = [
   ["@stratalog/client", "client/lib/index.d.cts", "client/dist/index.d.ts"],
   ["@stratalog/client/level", "client/lib/level.d.cts", "client/dist/level/index.d.ts"],
+  ["@stratalog/client/opentelemetry", "client/lib/opentelemetry.d.cts", ""],
   ["@stratalog/client/testing", "client/lib/testing.d.cts", "client/dist/testing/index.d.ts"],
   ["@stratalog/testing", "testing/lib/index.d.cts", "testing/dist/index.d.ts"],
 ] as const;
@@ -34,9 +35,9 @@ export const UNBUNDLED_IMPORTS = ["base", "protocol", "record-batch"];
  */
 const STAND_IN = /^interface (ClaimingConsumer|JobQueue)\b[^]*?^\}/gm;
 
-const CLASS = /^(?:export )?declare class .*\{\n[^]*?^\}/gm;
+const CLASS_OR_OPTIONS = /^(?:export )?(?:declare class|interface \w+Options) .*\{\n[^]*?^\}/gm;
 
-/** A class member whose comment says `@internal`, up to the semicolon that ends it. */
+/** A member whose comment says `@internal`, up to the semicolon that ends it. */
 const INTERNAL_MEMBER =
   /^( +)\/\*\*(?:(?!\*\/)[^])*@internal[^]*?\*\/\n(?:\1 .*\n|\1\S.*\n)*?\1\S.*;\n/gm;
 
@@ -53,13 +54,16 @@ export function readDeclarations(packages: string): Declarations {
       const text = readFileSync(join(packages, folder, name), "utf8");
       files.set(
         join(folder, name),
-        text.replaceAll(CLASS, publicPartOf).replaceAll(STAND_IN, "type $1<_ = unknown> = any;"),
+        text
+          .replaceAll(CLASS_OR_OPTIONS, publicPartOf)
+          .replaceAll(STAND_IN, "type $1<_ = unknown> = any;"),
       );
     }
   }
-  const entryPoints = ENTRY_POINTS.map(([specifier, bundled, unbundled]) => {
+  const entryPoints = ENTRY_POINTS.flatMap(([specifier, bundled, unbundled]) => {
     const path = isBundled ? bundled : unbundled;
-    return { specifier, path, names: exportsOf(files, path) };
+    const isAddedLater = unbundled === "" && !files.has(path);
+    return isAddedLater ? [] : [{ specifier, path, names: exportsOf(files, path) }];
   });
   return { files, entryPoints };
 }

@@ -114,9 +114,7 @@ describe.skipIf(!hasHistory)("the examples and guide programs of all releases", 
   afterAll(() => project[Symbol.asyncDispose]());
 
   it("compile against the shipped types", () => {
-    for (const { version } of RELEASES) {
-      expect(programs.filter(({ path }) => path.startsWith(version)).length).toBeGreaterThan(5);
-    }
+    for (const release of RELEASES) expect(guideProgramsOf(release).length).toBeGreaterThan(5);
     expect(compileErrors).toEqual([]);
   });
 

@@ -60,8 +60,12 @@ function withCurrentClasses(text: string, specifiers: ReadonlyMap<string, string
 
 /** Statements that compile only if this build's export `name` can stand for the released one. */
 function checksOf(name: string, files: Declarations["files"], folder: string): readonly string[] {
+  // The bundler numbers types of the same name, and the number may go to the public one.
+  const isExported = (local: string) =>
+    [...files.values()].some((it) => it.includes(` ${local} as `));
+  const declared = isExported(`${name}$1`) && !isExported(name) ? `${name}\\$1` : name;
   const pattern = new RegExp(
-    `^(?:export )?(?:declare )?(class|interface|type|function|const) ${name}\\b(?!\\$)(?:<([^>]*)>)?`,
+    `^(?:export )?(?:declare )?(class|interface|type|function|const) ${declared}\\b(?!\\$)(?:<([^>]*)>)?`,
     "m",
   );
   const declaring = [...files].filter(([, text]) => pattern.test(text));

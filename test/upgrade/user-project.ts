@@ -15,10 +15,9 @@ const DEPENDENCIES: Readonly<Record<string, string>> = {
   zod: "test/node_modules/zod",
   // The libraries that the manual and the examples use.
   ...Object.fromEntries(
-    ["@nestjs", "@types/pg", "node-sqlite3-wasm", "pg", "reflect-metadata"].map((name) => [
-      name,
-      `examples/node_modules/${name}`,
-    ]),
+    ["@nestjs", "@opentelemetry", "@types/pg", "node-sqlite3-wasm", "pg", "reflect-metadata"].map(
+      (name) => [name, `examples/node_modules/${name}`],
+    ),
   ),
 };
 
