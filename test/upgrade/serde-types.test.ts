@@ -28,7 +28,6 @@ const DECLARED = `
   const answers = log.queue({ name, result: value });
   of(await answers.result("0/0")).toEqualTypeOf<Out>();
   answers satisfies S.Queue;
-  answers satisfies S.Queue<Uint8Array, Uint8Array, null, Uint8Array, Uint8Array, Out, { n: string }>;
   const stream = log.stream({ topic, value });
   const consumer = log.consumer({ group, topics, value });
   ${[

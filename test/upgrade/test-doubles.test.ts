@@ -17,7 +17,8 @@ const PROGRAMS = {
       { follow: (options) => stream.follow(options) },
     ];
     const seen: S.JobProgress[] = [];
-    const jobs: Job[] = [{ progress() {} }, { progress: (it) => seen.push(it) }, { progress: vi.fn() }];
+    const jobs: Job[] =
+      [{ progress() {} }, { progress: (it) => seen.push(it) }, { progress: vi.fn() }];
     class FakeJob implements Job { progress(it: S.JobProgress): void {} }
     const items: AsyncGenerator<S.FollowItem<number>, void, void> = stream.follow();
     const report = (): void => job.progress(1);

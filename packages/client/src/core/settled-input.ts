@@ -6,7 +6,7 @@ import { firstDifference, isPlain } from "./value-shape.ts";
 /** What a writer stores for readers that share its schema. */
 interface SettledInput {
   readonly text: string;
-  /** A field that each reader may generate anew. */
+  /** A field for which each reader may generate another value. */
   readonly unsettled?: string | undefined;
 }
 
@@ -90,8 +90,8 @@ function blamedDefault(added: ReadonlyMap<string, unknown>, wrong: string): stri
 }
 
 /**
- * A date that lies between those of an earlier and a later validation comes from the clock, and says
- * nothing against a guess. Returns `value` with the earlier date in the place of each such date.
+ * A date that lies between those of an earlier and a later validation comes from the clock, and
+ * says nothing against a guess. Returns `value` with the earlier date in place of each such date.
  */
 function withoutElapsedTime(value: unknown, earlier: unknown, later: unknown): unknown {
   if (isDate(value) && isDate(earlier) && isDate(later)) {
@@ -115,6 +115,6 @@ function fieldOf(value: unknown, key: string | number): unknown {
   return Reflect.get(Object(value) as object, key);
 }
 
-function isDate(value: unknown): value is Date {
+function isDate(value: unknown): value is { getTime(): number } {
   return builtInClassOf(value) === "Date";
 }
