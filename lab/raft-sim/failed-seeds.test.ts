@@ -6,6 +6,8 @@ import { allLevels } from "./levels.ts";
 const FAILED_SEEDS = [
   // A deposed leader acknowledged a batch as a duplicate of one that its successor had aborted.
   { level: "transactions", seed: 730_280 },
+  // A voter campaigned before it applied its demotion, and then ignored the leader's earlier term.
+  { level: "core", seed: 1_153_515_604 },
 ];
 
 test.for(FAILED_SEEDS)("seed $seed of $level breaks no rule", async ({ level, seed }) => {

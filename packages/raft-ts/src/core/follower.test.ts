@@ -29,6 +29,14 @@ function answer(raft: RaftNode, message: Message): Message | undefined {
   return ready.messages.at(-1);
 }
 
+it("a replica that is no voter tells a leader of an earlier term about its own", () => {
+  const storage = MemoryStorage.withVoters([2, 3]);
+  storage.setHardState({ term: 5, vote: 0, commit: 0 });
+  const options = { preVote: false, checkQuorum: false };
+  const raft = new RaftNode({ id: 1, storage, random: () => 0, ...options });
+  expect(answer(raft, append({ term: 4 }))).toMatchObject({ to: 2, term: 5, index: 0 });
+});
+
 describe("a follower", () => {
   it("commits only up to where the message proves that the logs are equal", () => {
     const raft = followerOf([1, 1, 2]);

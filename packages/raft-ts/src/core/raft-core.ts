@@ -144,9 +144,11 @@ function handleEarlierTerm(state: ReplicaState, message: Message): void {
     case "append":
     case "heartbeat":
       // With pre-vote or check-quorum the others may ignore this replica's vote requests for ever,
-      // because they follow a leader of an earlier term. This response acknowledges nothing (index
-      // 0), but its later term makes that leader step down.
-      if (state.options.checkQuorum || state.options.preVote) state.acknowledge(message.from, 0);
+      // because they follow a leader of an earlier term, and a learner sends none. This response
+      // acknowledges nothing (index 0), but its later term makes that leader step down.
+      if (state.options.checkQuorum || state.options.preVote || !state.isPromotable) {
+        state.acknowledge(message.from, 0);
+      }
       return;
     case "pre-vote-request":
       refusePreVote(state, message);
