@@ -13,7 +13,7 @@ export type Written =
       readonly topic?: string;
       readonly partition?: number;
       readonly offset?: bigint | number | string;
-      readonly origin?: string | undefined;
+      readonly origin?: unknown;
     }
   | { readonly written: readonly Written[] }
   | readonly Written[]

@@ -272,7 +272,7 @@ export interface JobPlace {
   /** The offset of the job's record. */
   readonly offset: bigint | number;
   /** The job's `origin`. If it is set, the topic must not have been restored or recreated since. */
-  readonly origin?: string | undefined;
+  readonly origin?: unknown;
 }
 
 /** An unfinished job, as `peek` returns it. */
