@@ -251,6 +251,7 @@ describe.skipIf(!hasEngine)("a broker with data.dir and an HTTP port in its YAML
         command: ["broker", "--config", "/etc/broker.yaml", ...flags],
         environment: { STRATALOG_BROKERS: "127.0.0.1:9105" },
         read_only: true,
+        tmpfs: ["/tmp"],
         volumes: ["data:/data", `${settings}:/etc/broker.yaml:ro`],
       };
       return writeFile(file, JSON.stringify({ services: { broker }, volumes: { data: {} } }));
