@@ -4,7 +4,7 @@
  * An interrupted run continues from test-results/mutants.jsonl.
  */
 import { join } from "node:path";
-import { toolOptions } from "../../scripts/tool-options.ts";
+import { refuse, toolOptions } from "../../scripts/tool-options.ts";
 import { RunLedger } from "../run-ledger/run-ledger.ts";
 import { sourcesState } from "../run-ledger/sources-state.ts";
 import { repositoryRoot } from "../../test/kit/skips.ts";
@@ -91,6 +91,7 @@ async function main(): Promise<void> {
   const jobs = suite.planted.filter(({ id }) => {
     return options.only.split("|").some((text) => id.includes(text));
   });
+  if (jobs.length === 0) refuse(`no bug of ${suite.name} has "${options.only}" in its name`);
   const path = join(repositoryRoot, "test-results", "mutants.jsonl");
   const ledger = new RunLedger<LedgerEntry>(path);
   const done = new Map(resultsOf(ledger, commit, suite.name));
