@@ -118,13 +118,22 @@ describe.skipIf(!hasHistory)("the examples and guide programs of all releases", 
     expect(compileErrors).toEqual([]);
   });
 
-  it("pass the tests that came with the examples", async () => {
-    await project.write("vitest.config.mjs", `export default ${JSON.stringify(VITEST_CONFIG)};`);
-    const vitest = join(repositoryRoot, "node_modules/vitest/vitest.mjs");
-    const { code, stdout, stderr } = await project.run(vitest, "run", "--reporter=verbose");
-    expect(code === 0 ? "" : `${stdout}${stderr}`).toBe("");
-    for (const { version } of RELEASES) expect(stdout).toContain(`${version}/examples/orders`);
-  });
+  // One run for all releases would come closer to its time limit with each release.
+  it.for(RELEASES)(
+    "pass the tests that came with the examples of $version",
+    async ({ version }) => {
+      await project.write("vitest.config.mjs", `export default ${JSON.stringify(VITEST_CONFIG)};`);
+      const vitest = join(repositoryRoot, "node_modules/vitest/vitest.mjs");
+      const { code, stdout, stderr } = await project.run(
+        vitest,
+        "run",
+        `${version}/`,
+        "--reporter=verbose",
+      );
+      expect(code === 0 ? "" : `${stdout}${stderr}`).toBe("");
+      expect(stdout).toContain(`${version}/examples/orders`);
+    },
+  );
 
   it("run, and print what the guides say", async () => {
     const runnable = programs.filter(({ code }) => !NOT_RUN.some(([which]) => which.test(code)));
