@@ -29,6 +29,7 @@ export function overdueError(
   const { mayBeStored } = batch;
   const { topic, partition, lane } = queue;
   const lastError = lane.failureOf(batch);
+  const what = mayBeStored ? "was not acknowledged within" : "was not stored within";
   const why = lastError === undefined ? "" : `: ${lastError.message}`;
   const outcome = mayBeStored ? ". It may still have been stored" : "";
   // An earlier batch's unknown outcome is not that of a batch which only waited for it.
@@ -37,7 +38,7 @@ export function overdueError(
   const limit = isOverConnectionLimit(lastError) && { subcode: SUBCODE.tooManyConnections };
   return new CodedError(
     code,
-    `a batch for ${topic}/${partition} was not ${mayBeStored ? "acknowledged" : "stored"} within ${limitMs} ms${why}${outcome}`,
+    `a batch for ${topic}/${partition} ${what} ${limitMs} ms${why}${outcome}`,
     { cause: lastError, details: { topic, partition, ...limit }, outcomeUnknown: mayBeStored },
   );
 }
