@@ -32,6 +32,16 @@ const COMMAND_MS_MAX = 60_000;
 /** Nine restarts under load and twenty commands take minutes on a busy machine. */
 const TEST_MS_MAX = 900_000;
 
+/** Whether three brokers are upgraded from a release under load. One broker is from each. */
+function upgradesUnderLoad(version: string): boolean {
+  return canRun({
+    need: "slow",
+    isMet: [RELEASES[0].version, LAST_RELEASE.version].includes(version) || isRequired("slow"),
+    name: `the upgrade of three brokers from ${version}`,
+    reason: "they start from the first and the last release; STRATALOG_REQUIRE=slow takes all",
+  });
+}
+
 /** Whether three brokers go back to a release and forth again. One broker does so with each. */
 function rollsBack(version: string): boolean {
   return canRun({
@@ -174,7 +184,7 @@ async function refuseOld(broker: BrokerProcess, old: string): Promise<void> {
 describe.each(OLD)(
   "an upgrade from $version, broker by broker, and the way back",
   ({ old, level, version }) => {
-    it.skipIf(old === "")(
+    it.skipIf(old === "" || !upgradesUnderLoad(version))(
       "lose nothing that either SDK has written, whichever release the controller runs",
       { timeout: TEST_MS_MAX },
       async () => {
