@@ -22,7 +22,7 @@ export function briefRuns(seed: number, minutes: number): readonly BriefRun[] {
     ...allLevels().map(({ flags }) => `raft-sim${flags} --from ${seed} --minutes ${minutes}`),
     `explore --minutes ${minutes}`,
     `fuzz --minutes ${minutes} --seed ${seed}`,
-    "mutants raft --only twice",
+    "mutants handlers --only forgotten",
     `crash-matrix --states 300 --from ${seed}`,
     "bit-flips --stride 997",
     `rolled-back-disks --seeds 10 --from ${seed}`,
