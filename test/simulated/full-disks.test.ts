@@ -6,8 +6,11 @@ import { OperatedCluster } from "./operated-cluster.ts";
 const RESERVE_BYTES = 1024 * 1024;
 const BROKERS = [1, 2, 3];
 
-async function found(): Promise<OperatedCluster> {
-  const cluster = await OperatedCluster.found(3, 0, [`disk.reserve.bytes=${RESERVE_BYTES}`]);
+async function found(...settings: string[]): Promise<OperatedCluster> {
+  const cluster = await OperatedCluster.found(3, 0, [
+    `disk.reserve.bytes=${RESERVE_BYTES}`,
+    ...settings,
+  ]);
   await cluster.atCoordinator((groups) => groups.fetchOffsets("billing", "all", CALL));
   for (const id of BROKERS) leaveFree(cluster, id, 4);
   await cluster.pass(10_000);
@@ -47,7 +50,9 @@ it.each([0, 300, 3_000])(
 );
 
 it("no leader moves while the full disks take turns to have a little room", async () => {
-  using cluster = await found();
+  // A partition may move once as the disks fill. It returns if its preferred leader has room for
+  // this delay, so the turns must be shorter.
+  using cluster = await found("leader.rebalance.delay.ms=5000");
   for (const id of BROKERS) leaveFree(cluster, id, 0.9);
   await cluster.pass(3_000);
   const leaders = () => [...leadersOf(cluster, "internal"), ...leadersOf(cluster, "clients")];
