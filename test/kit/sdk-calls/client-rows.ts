@@ -323,7 +323,7 @@ export const WITHOUT_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   CodedError: ["from", "is", "withOutcomeUnknown"],
   ConsumedRecord: ["header", "json", "keyText", "text", "toJSON"],
   Consumer: ["batches", "on", "pause", "resume", "seek", "seekTo", "signalOf"],
-  Job: ["progress"],
+  Job: ["progress", "toJSON"],
   MaterializedView: ["close", "entries", "get", "on"],
   MemorySnapshotStore: ["clear", "load", "save"],
   Replay: ["batches", "start"],
