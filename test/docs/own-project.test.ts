@@ -103,7 +103,7 @@ describe.skipIf(!hasRegistry)("a project with the archives", () => {
     await mkdir(join(home, "stratalog"));
     await symlink(join(repositoryRoot, "archives"), join(home, "stratalog/archives"));
     await run("sh", ["-ec", `${install}npm install jest`], { cwd: join(home, "stratalog") });
-  });
+  }, 600_000);
 
   it("is installed as the installation page says", () => {
     expect(install).toContain(codeOf("docs/getting-started/installation.md", "console")[0]);
