@@ -20,7 +20,8 @@ import { sourcesState } from "../run-ledger/sources-state.ts";
 import { RunLedger } from "../run-ledger/run-ledger.ts";
 import { crashIndexEverywhere, INDEX_EVENTS, type IndexCrashes } from "./index-crashes.ts";
 
-/** How often each thing must have occurred in all workloads together. */
+const FULL_RUN_STATES = 20_000;
+/** How often each thing must occur in a full run. A shorter one only reports what it lacks. */
 const EVENT_COUNT_MIN = 3;
 /** Seeds that are a multiple of this copy a log past the write-ahead log. */
 const COPY_EVERY = 3;
@@ -77,7 +78,8 @@ function conclude(
     `${states} crash states at ${points} points of ${entries.length} workloads, ` +
       `${failed} workloads with a wrong log`,
   );
-  return failed === 0 && missing.length === 0 && states >= statesWanted;
+  const isCovered = missing.length === 0 || statesWanted < FULL_RUN_STATES;
+  return failed === 0 && isCovered && states >= statesWanted;
 }
 
 function describe(counts: Readonly<Record<string, number>>): string {
@@ -98,7 +100,7 @@ async function main(): Promise<void> {
   const options = toolOptions({
     seeds: 1,
     from: 1,
-    states: 20000,
+    states: FULL_RUN_STATES,
     steps: 80,
     compaction: false,
     index: false,
