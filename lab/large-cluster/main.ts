@@ -4,7 +4,7 @@
  *
  * Whole brokers run two on a machine, with the same number of partitions a broker in both clusters:
  *
- *   formation  all start at once; three of them are the seeds
+ *   formation  all start at once; three of them are the seeds; 12 s to calm down
  *   creation   topics of 100 partitions, a record to each, and 12 s to calm down
  *   rest       10 s without clients
  *   writes     50 records to each of four partitions a broker

@@ -41,7 +41,12 @@ function phasesOf(
   const allLed = (): Promise<void> =>
     cluster.whole((placed) => cluster.leaderOf(placed) === undefined && "has no leader");
   return {
-    formation: () => cluster.start(...Array.from({ length: brokerCount }, (_, at) => at + 1)),
+    formation: async () => {
+      await cluster.start(...Array.from({ length: brokerCount }, (_, at) => at + 1));
+      // Right after many brokers have joined, a new topic waits for seconds. The heartbeats of that
+      // time would count as the cost of creating it.
+      await cluster.pass(CALMING_MS);
+    },
     creation: async () => {
       await cluster.createPartitions(partitionCount);
       await cluster.write(cluster.partitions, "first");
