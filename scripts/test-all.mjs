@@ -9,7 +9,7 @@ import { installFor } from "./tests/outside-programs.mjs";
 import { durationText, indented } from "./tests/report.mjs";
 import { allStages, PassedStages } from "./tests/stages.mjs";
 
-const STAGE_MS_MAX = 65 * 60_000;
+const STAGE_MINUTES_MAX = 65;
 const LOGS = join(root, "test-results", "test-all");
 /** JVMs, compilers and containers are slow enough without many of them side by side. */
 const OUTSIDE_WORKERS = "2";
@@ -27,7 +27,10 @@ ${stages.map(({ name, about }) => `  ${name.padEnd(width)}  ${about}`).join("\n"
 `;
 
 /** Runs a stage. Resolves with "ok", "FAILED" or "skipped", and the words for its line. */
-async function runStage({ name, needs, extras = [], script = "test.mjs", args }, unmet) {
+async function runStage(
+  { name, needs, extras = [], script = "test.mjs", args, minutesMax },
+  unmet,
+) {
   const engine = needs.includes("docker") ? await startEngine() : undefined;
   if (engine?.problem !== undefined) return { verdict: "skipped", text: engine.problem };
   const startMs = performance.now();
@@ -35,7 +38,7 @@ async function runStage({ name, needs, extras = [], script = "test.mjs", args },
   const required = [...needs, ...met, process.env.STRATALOG_REQUIRE].filter(Boolean);
   const { code, output } = await runProgram([join(root, "scripts", script), ...args], {
     capture: true,
-    timeoutMs: STAGE_MS_MAX,
+    timeoutMs: (minutesMax ?? STAGE_MINUTES_MAX) * 60_000,
     env: {
       ...engine?.env,
       ...(needs.length > 0 && { VITEST_MAX_WORKERS: OUTSIDE_WORKERS }),

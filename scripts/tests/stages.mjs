@@ -13,6 +13,7 @@ import { filesThatNeed } from "./tiers.mjs";
  * @property {string[]} needs what must be installed; its tests fail rather than skip without these
  * @property {string[]} [extras] like `needs` where they can be installed; the stage runs without them too
  * @property {string} [script] the file in scripts that runs it; the default is test.mjs
+ * @property {number} [minutesMax] its time limit, if the usual one is too short
  * @property {string[]} args for that script
  */
 
@@ -50,6 +51,7 @@ export function allStages() {
       about: "the simulator on fresh seeds, and a short run of each other lab program",
       needs: [],
       extras: ["s3", "kubernetes"],
+      minutesMax: 150,
       script: "program.mjs",
       args: ["lab", "sweep"],
     },
