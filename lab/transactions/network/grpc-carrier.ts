@@ -19,6 +19,8 @@ const KIND_OF_METHOD: Readonly<Record<string, RequestKind>> = {
   EndTransaction: "end",
 };
 
+const UNIMPLEMENTED = { "content-type": "application/grpc", "grpc-status": "12" };
+
 const ignore = (): void => undefined;
 
 /** gRPC, call by call. A held message arrives on its own connection, which stays open for it. */
@@ -30,6 +32,12 @@ export function grpcCarrier(held: HeldRequests): Carrier {
     client.on("close", () => isHolding || session.destroy());
 
     const carryCall = (call: ServerHttp2Stream, headers: IncomingHttpHeaders): void => {
+      call.on("error", ignore);
+      // Without a call stream the SDK makes unary calls, which can be held one by one.
+      if (headers[":path"]?.includes(".CallService/") === true) {
+        call.respond(UNIMPLEMENTED, { endStream: true });
+        return;
+      }
       const kind = KIND_OF_METHOD[headers[":path"]?.split("/").at(-1) ?? ""];
       // The call begins with its first message, so the deadline of a held one has not passed.
       let onward: ClientHttp2Stream | undefined;
@@ -38,7 +46,6 @@ export function grpcCarrier(held: HeldRequests): Carrier {
         onward ??= passOn(call, session, headers);
         return onward.destroyed ? undefined : onward;
       };
-      call.on("error", ignore);
       call.on("end", () => isHolding || opened()?.end());
       call.on("close", () => isHolding || onward?.close(constants.NGHTTP2_CANCEL));
       onMessages(call, PREFIX_BYTES, (message) => {
