@@ -114,7 +114,7 @@ export const SUITES: readonly MutantSuite[] = [
     name: "handlers",
     planted: PLANTED_IN_HANDLERS,
     dependsOn: [...packages("client"), "lab/mutants"],
-    checks: [check("packages/client/src/io/consume/run-chaos")],
+    checks: [check("packages/client/src/groups/run-chaos")],
   },
   {
     name: "queues",

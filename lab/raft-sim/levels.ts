@@ -65,6 +65,7 @@ function partitionLevel(changesMembers: boolean): SimulationLevel {
       "packages/record-batch/src",
       "packages/partition/src",
       "packages/client/src/core",
+      "packages/client/src/produce/core",
       "packages/simulator/src/partition",
     ],
     run: async (seed) => describePartition(await runPartitionSimulation({ seed, changesMembers })),

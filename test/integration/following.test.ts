@@ -2,7 +2,7 @@
 import { getEventListeners } from "node:events";
 import { startTestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { formatCursor } from "../../packages/client/src/core/topic-cursor.ts";
+import { formatCursor } from "../../packages/client/src/replay/core/topic-cursor.ts";
 import { leaveOpen } from "../../packages/testing/src/testing/transaction-rig.ts";
 import { startStrata, strata } from "../kit/strata/strata-process.ts";
 import { watchOpenStreams } from "./open-streams.ts";

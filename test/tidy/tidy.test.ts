@@ -15,6 +15,7 @@ import { checkNames, SHARED_NAMES } from "./rules/names-rule.ts";
 import { checkPortability } from "./rules/portability-rule.ts";
 import { checkReach } from "./rules/reach-rule.ts";
 import { checkRelease } from "./rules/release-rule.ts";
+import { checkSdkLayers } from "./rules/sdk-layers-rule.ts";
 import { checkSeeds } from "./rules/seeds-rule.ts";
 import { checkShape } from "./rules/shape-rule.ts";
 import { checkWords } from "./rules/words-rule.ts";
@@ -37,6 +38,10 @@ describe("the repository", () => {
 
   it("keeps its arrows: manifests, references and imports equal the layer table", () => {
     expect(report(checkLayers(tree, LAYERS))).toBe("");
+  });
+
+  it("keeps the layers of the SDK", () => {
+    expect(report(checkSdkLayers(tree))).toBe("");
   });
 
   it("shares code between tests, lab and benchmarks only through the kit", () => {

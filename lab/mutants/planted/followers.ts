@@ -3,7 +3,7 @@ import type { Mutant } from "../mutant.ts";
 const READER = "packages/partition/src/io/reader.ts";
 const LEASE = "packages/partition/src/io/read-lease.ts";
 const LEASES = "packages/replicas/src/hosting/read-leases.ts";
-const ROUTES = "packages/client/src/io/fetch/follower-routes.ts";
+const ROUTES = "packages/client/src/fetch/follower-routes.ts";
 const FOLLOWER_END = "readEnd(request, this.#state);\n    if (offset >= endOffset)";
 
 /** Bugs in reads from followers, which the simulation alone must find. */

@@ -1,8 +1,8 @@
 import type { Mutant } from "../mutant.ts";
 
 const SOURCES = "packages/key-index/src/io";
-const SDK_STREAMS = "packages/client/src/io/stream";
-const SDK_CORE = "packages/client/src/core";
+const SDK_STREAMS = "packages/client/src/streams";
+const SDK_CORE = "packages/client/src/produce/core";
 
 /** Bugs in the key index and in message ids. */
 export const PLANTED_IN_STREAMS: readonly Mutant[] = [

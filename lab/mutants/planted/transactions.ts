@@ -307,7 +307,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
   },
   {
     id: "transform does not rewind after an abort",
-    path: "packages/client/src/io/transaction/transform.ts",
+    path: "packages/client/src/transactions/transform.ts",
     find: "this.#rewind(handlers);\n    this.#releaseFlushes();",
     replace: "this.#releaseFlushes();",
     test: "packages/testing/src/transform.slow.test.ts",

@@ -2,19 +2,19 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { DRY_RUN_RULES } from "../src/core/options/dry-run.ts";
 import type { OptionSet } from "../src/core/options/option-check.ts";
-import { CONNECT_OPTIONS } from "../src/grpc/connect.ts";
-import { ACCESS_OPTIONS } from "../src/io/access/access-options.ts";
-import { ADMIN_OPTIONS } from "../src/io/admin/admin-options.ts";
-import { NEW_TOPIC_OPTIONS } from "../src/io/admin/new-topic-options.ts";
-import { CONSUMER_OPTIONS } from "../src/io/consume/consumer-options.ts";
-import { RUN_OPTIONS } from "../src/io/consume/run-options.ts";
-import { MATERIALIZE_OPTIONS } from "../src/io/materialize/materialize-options.ts";
-import { PRODUCER_OPTIONS } from "../src/io/producer/producer-options.ts";
-import { PEEK_OPTIONS, SELECTION_RULES } from "../src/io/queue/job-filter.ts";
-import { NEW_QUEUE_OPTIONS } from "../src/io/queue/new-queue-options.ts";
-import { QUEUE_OPTIONS } from "../src/io/queue/queue-options.ts";
-import { WORK_OPTIONS } from "../src/io/queue/work-options.ts";
-import { REPLAY_OPTIONS } from "../src/io/replay/replay-options.ts";
+import { CONNECT_OPTIONS } from "../src/api/connect.ts";
+import { ACCESS_OPTIONS } from "../src/access/access-options.ts";
+import { ADMIN_OPTIONS } from "../src/admin/admin-options.ts";
+import { NEW_TOPIC_OPTIONS } from "../src/admin/new-topic-options.ts";
+import { CONSUMER_OPTIONS } from "../src/groups/consumer-options.ts";
+import { RUN_OPTIONS } from "../src/groups/run-options.ts";
+import { MATERIALIZE_OPTIONS } from "../src/views/materialize-options.ts";
+import { PRODUCER_OPTIONS } from "../src/produce/producer-options.ts";
+import { PEEK_OPTIONS, SELECTION_RULES } from "../src/queues/job-filter.ts";
+import { NEW_QUEUE_OPTIONS } from "../src/queues/new-queue-options.ts";
+import { QUEUE_OPTIONS } from "../src/queues/queue-options.ts";
+import { WORK_OPTIONS } from "../src/queues/work-options.ts";
+import { REPLAY_OPTIONS } from "../src/replay/replay-options.ts";
 import {
   APPEND_OPTIONS,
   FOLLOW_OPTIONS,
@@ -23,16 +23,16 @@ import {
   LOAD_OPTIONS,
   UPDATE_OPTIONS,
   UPDATE_STREAMS_OPTIONS,
-} from "../src/io/stream/stream-options.ts";
-import { TRANSACTION_OPTIONS } from "../src/io/transaction/transaction-options.ts";
-import { TRANSFORM_OPTIONS } from "../src/io/transaction/transform-options.ts";
+} from "../src/streams/stream-options.ts";
+import { TRANSACTION_OPTIONS } from "../src/transactions/transaction-options.ts";
+import { TRANSFORM_OPTIONS } from "../src/transactions/transform-options.ts";
 
-const STREAM = "io/stream/stream-types.ts";
-const WAIT = "io/producer/producer-requests.ts";
+const STREAM = "streams/stream-types.ts";
+const WAIT = "produce/producer-requests.ts";
 const SIGNAL = "core/options/call-options.ts";
-const ADMIN = "io/admin/admin-types.ts";
+const ADMIN = "admin/admin-types.ts";
 const DRY_RUN = "core/options/dry-run.ts";
-const FILTER = "io/queue/job-filter.ts";
+const FILTER = "queues/job-filter.ts";
 
 /** Calls, their options, and the files whose types say what each option means. */
 const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly string[]])[] = [
@@ -40,44 +40,40 @@ const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly s
     "connect(options)",
     CONNECT_OPTIONS,
     [
-      "grpc/connect.ts",
-      "io/stratalog.ts",
-      "io/auth/client-auth.ts",
+      "api/connect.ts",
+      "api/stratalog.ts",
+      "connection/auth/client-auth.ts",
       "grpc/client-tls.ts#ClientTls",
     ],
   ],
-  ["log.producer(options)", PRODUCER_OPTIONS, ["io/producer/producer-options.ts"]],
+  ["log.producer(options)", PRODUCER_OPTIONS, ["produce/producer-options.ts"]],
   [
     "producer.transaction(work, options)",
     TRANSACTION_OPTIONS,
-    ["io/transaction/transaction-options.ts#TransactionOptions"],
+    ["transactions/transaction-options.ts#TransactionOptions"],
   ],
-  ["log.consumer(options)", CONSUMER_OPTIONS, ["io/consume/consumer-options.ts"]],
+  ["log.consumer(options)", CONSUMER_OPTIONS, ["groups/consumer-options.ts"]],
   [
     "consumer.run(options)",
     RUN_OPTIONS,
-    ["io/consume/run-options.ts#RunOptions", "io/consume/run-options.ts"],
+    ["groups/run-options.ts#RunOptions", "groups/run-options.ts"],
   ],
   [
     "consumer.transform(options)",
     TRANSFORM_OPTIONS,
     [
-      "io/transaction/transform-options.ts",
-      "io/consume/run-options.ts#RunOptions",
-      "io/consume/run-options.ts",
+      "transactions/transform-options.ts",
+      "groups/run-options.ts#RunOptions",
+      "groups/run-options.ts",
     ],
   ],
-  ["log.replay(options)", REPLAY_OPTIONS, ["io/replay/replay-options.ts"]],
+  ["log.replay(options)", REPLAY_OPTIONS, ["replay/replay-options.ts"]],
   [
     "log.materialize(options)",
     MATERIALIZE_OPTIONS,
-    ["io/materialize/materialize-options.ts", "io/replay/replay-options.ts"],
+    ["views/materialize-options.ts", "replay/replay-options.ts"],
   ],
-  [
-    "log.admin().createTopic(options)",
-    NEW_TOPIC_OPTIONS,
-    ["io/admin/topic-change-types.ts", DRY_RUN],
-  ],
+  ["log.admin().createTopic(options)", NEW_TOPIC_OPTIONS, ["admin/topic-change-types.ts", DRY_RUN]],
   [
     "log.admin().deleteRecords(topic, options)",
     ADMIN_OPTIONS.deleteRecords,
@@ -91,10 +87,10 @@ const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly s
   [
     "log.admin().createQueue(options)",
     NEW_QUEUE_OPTIONS,
-    ["io/queue/queue-types.ts", "io/admin/topic-change-types.ts", DRY_RUN],
+    ["queues/queue-types.ts", "admin/topic-change-types.ts", DRY_RUN],
   ],
-  ["log.queue(options)", QUEUE_OPTIONS, ["io/queue/queue-options.ts"]],
-  ["queue.work(options)", WORK_OPTIONS, ["io/queue/work-options.ts"]],
+  ["log.queue(options)", QUEUE_OPTIONS, ["queues/queue-options.ts"]],
+  ["queue.work(options)", WORK_OPTIONS, ["queues/work-options.ts"]],
   ["queue.peek(options)", PEEK_OPTIONS, [`${FILTER}#PeekOptions`, `${FILTER}#JobFilter`]],
   [
     "queue.purge(options), queue.revive(options)",
@@ -109,7 +105,7 @@ const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly s
   [
     "log.updateStreams(work, options)",
     UPDATE_STREAMS_OPTIONS,
-    ["io/stream/stream-transaction-types.ts", WAIT],
+    ["streams/stream-transaction-types.ts", WAIT],
   ],
   ["stream.follow(options)", FOLLOW_OPTIONS, [`${STREAM}#FollowOptions`, SIGNAL]],
 ];

@@ -1,8 +1,8 @@
-export type { BatchImport } from "./io/admin/import-batches.ts";
+export type { BatchImport } from "./admin/import-batches.ts";
 export { CodedError, type ErrorCode } from "@stratalog/base";
 export type { Acks } from "@stratalog/base";
 export type { Compression, RecordHeader } from "@stratalog/record-batch";
-export { ConsumedBatch } from "./core/consumed-batch.ts";
+export { ConsumedBatch } from "./fetch/core/consumed-batch.ts";
 export { ConsumedRecord } from "./core/consumed-record.ts";
 export {
   type DeadLetter,
@@ -10,8 +10,8 @@ export {
   originalHeaders,
   readDeadLetter,
   redriveGroupOf,
-} from "./core/dead-letter.ts";
-export { type ResetRule, resetTarget } from "./core/offset-reset.ts";
+} from "./groups/core/dead-letter.ts";
+export { type ResetRule, resetTarget } from "./groups/core/offset-reset.ts";
 export { murmur2, partitionOfKey } from "@stratalog/record-batch";
 export type { TopicPartition } from "./core/topic-partition.ts";
 export {
@@ -23,30 +23,30 @@ export {
   type Serde,
   type Serializer,
   string,
-} from "./core/serde.ts";
-export { nonNull, type NonNullSerde } from "./core/non-null.ts";
-export type { InferInputs, InferNull, InputOf } from "./core/serde-types.ts";
-export type { StandardSchema } from "./core/standard-schema.ts";
-export { perRecord, type SerdeContext } from "./core/per-record.ts";
+} from "./core/serdes/serde.ts";
+export { nonNull, type NonNullSerde } from "./core/serdes/non-null.ts";
+export type { InferInputs, InferNull, InputOf } from "./core/serdes/serde-types.ts";
+export type { StandardSchema } from "./core/serdes/standard-schema.ts";
+export { perRecord, type SerdeContext } from "./core/serdes/per-record.ts";
 export type { ClientTls } from "./grpc/client-tls.ts";
-export { type ConnectOptions, connect } from "./grpc/connect.ts";
-export { AccessAdmin } from "./io/access/access-admin.ts";
-export type * from "./io/access/access-types.ts";
-export type { ClientAuth, PasswordAuth, TokenAuth } from "./io/auth/client-auth.ts";
-export { Admin } from "./io/admin/admin.ts";
-export type * from "./io/admin/admin-types.ts";
-export type * from "./io/admin/archive-types.ts";
-export type { DescribeCompactionOptions, PartitionCompaction } from "./io/admin/compaction.ts";
-export type { KeyIndexDescription } from "./io/admin/key-index.ts";
-export type * from "./io/admin/repair-types.ts";
-export type * from "./io/admin/risk-types.ts";
-export type * from "./io/admin/transaction-types.ts";
+export { type ConnectOptions, connect } from "./api/connect.ts";
+export { AccessAdmin } from "./access/access-admin.ts";
+export type * from "./access/access-types.ts";
+export type { ClientAuth, PasswordAuth, TokenAuth } from "./connection/auth/client-auth.ts";
+export { Admin } from "./api/admin.ts";
+export type * from "./admin/admin-types.ts";
+export type * from "./admin/archive-types.ts";
+export type { DescribeCompactionOptions, PartitionCompaction } from "./admin/compaction.ts";
+export type { KeyIndexDescription } from "./admin/key-index.ts";
+export type * from "./admin/repair-types.ts";
+export type * from "./admin/risk-types.ts";
+export type * from "./admin/transaction-types.ts";
 export type {
   FollowerDescription,
   PartitionReplication,
   ReplicationDescription,
-} from "./io/admin/replication.ts";
-export type { RevokeReason } from "./io/consume/consumer-events.ts";
+} from "./admin/replication.ts";
+export type { RevokeReason } from "./groups/consumer-events.ts";
 export type {
   AssignedConsumerOptions,
   AssignedPartition,
@@ -58,39 +58,39 @@ export type {
   OffsetCommit,
   OffsetReset,
   SeekTime,
-} from "./io/consume/consumer-options.ts";
-export { Consumer } from "./io/consume/consumer.ts";
+} from "./groups/consumer-options.ts";
+export { Consumer } from "./api/consumer.ts";
 export type {
   DeadLetterOptions,
   HandlerContext,
   RecordHandler,
   RetryOptions,
   RunOptions,
-} from "./io/consume/run-options.ts";
-export type { Written } from "./core/written.ts";
-export type { WaitForGroupOptions } from "./io/admin/wait-for-group.ts";
-export type { LiveViewOptions, MaterializeOptions } from "./io/materialize/materialize-options.ts";
-export { MaterializedView, type ViewChange } from "./io/materialize/materialized-view.ts";
+} from "./groups/run-options.ts";
+export type { Written } from "./replay/core/written.ts";
+export type { WaitForGroupOptions } from "./groups/admin/wait-for-group.ts";
+export type { LiveViewOptions, MaterializeOptions } from "./views/materialize-options.ts";
+export { MaterializedView, type ViewChange } from "./views/materialized-view.ts";
 export {
   MemorySnapshotStore,
   type SnapshotChange,
   type SnapshotStore,
   type StoredSnapshot,
-} from "./io/materialize/snapshot-store.ts";
-export { Producer } from "./io/producer/producer.ts";
-export type { AppendRequest, SendBatch, WaitOptions } from "./io/producer/producer-requests.ts";
+} from "./views/snapshot-store.ts";
+export { Producer } from "./api/producer.ts";
+export type { AppendRequest, SendBatch, WaitOptions } from "./produce/producer-requests.ts";
 export type { SendResult } from "./core/send-result.ts";
-export { PartialBatchError, type SendOutcome } from "./core/partial-batch-error.ts";
-export type { ProducerOptions } from "./io/producer/producer-options.ts";
-export type { HeadersInput, ProducerRecord, RecordContent } from "./io/producer/producer-record.ts";
-export type { JobError } from "./core/queue/job-error.ts";
-export type { JobProgress } from "./core/queue/job-progress.ts";
+export { PartialBatchError, type SendOutcome } from "./produce/core/partial-batch-error.ts";
+export type { ProducerOptions } from "./produce/producer-options.ts";
+export type { HeadersInput, ProducerRecord, RecordContent } from "./produce/producer-record.ts";
+export type { JobError } from "./queues/core/job-error.ts";
+export type { JobProgress } from "./queues/core/job-progress.ts";
 export type {
   CancelJobOptions,
   GetJobOptions,
   JobByKey,
   JobReference,
-} from "./io/queue/job-reference.ts";
+} from "./queues/job-reference.ts";
 export type {
   AddedJob,
   EndedJob,
@@ -99,17 +99,17 @@ export type {
   JobLocation,
   JobStatus,
   UnfinishedJob,
-} from "./io/queue/job-status.ts";
-export type { AddJobOptions } from "./io/queue/add-options.ts";
-export type { JobTiming } from "./io/queue/job-timing.ts";
-export type { CompletedJob, JobHistoryOptions } from "./io/queue/queue-results.ts";
-export { Job } from "./io/queue/job.ts";
-export type { JobFilter, JobSelection, PeekOptions } from "./io/queue/job-filter.ts";
-export { jobHeaders, type NewJob } from "./io/queue/new-job.ts";
-export { Queue } from "./io/queue/queue.ts";
-export type { QueueOptions } from "./io/queue/queue-options.ts";
-export type * from "./io/queue/queue-types.ts";
-export type * from "./io/queue/schedules/schedule-types.ts";
+} from "./queues/job-status.ts";
+export type { AddJobOptions } from "./queues/add-options.ts";
+export type { JobTiming } from "./queues/job-timing.ts";
+export type { CompletedJob, JobHistoryOptions } from "./queues/queue-results.ts";
+export { Job } from "./queues/job.ts";
+export type { JobFilter, JobSelection, PeekOptions } from "./queues/job-filter.ts";
+export { jobHeaders, type NewJob } from "./queues/new-job.ts";
+export { Queue } from "./queues/queue.ts";
+export type { QueueOptions } from "./queues/queue-options.ts";
+export type * from "./queues/queue-types.ts";
+export type * from "./queues/schedules/schedule-types.ts";
 export type {
   JobContext,
   JobErrorContext,
@@ -117,14 +117,14 @@ export type {
   JobHandler,
   JobsOptions,
   WorkOptions,
-} from "./io/queue/work-options.ts";
-export { Worker } from "./io/queue/worker.ts";
-export { Replay } from "./io/replay/replay.ts";
-export type { PartitionProgress, ReplayProgress } from "./io/replay/replay-progress.ts";
-export type { ReplayEnd, ReplayOptions, ReplayPoint } from "./io/replay/replay-options.ts";
-export { EventStream } from "./io/stream/event-stream.ts";
-export type * from "./io/stream/stream-transaction-types.ts";
-export type * from "./io/stream/stream-types.ts";
+} from "./queues/work-options.ts";
+export { Worker } from "./queues/worker.ts";
+export { Replay } from "./replay/replay.ts";
+export type { PartitionProgress, ReplayProgress } from "./replay/replay-progress.ts";
+export type { ReplayEnd, ReplayOptions, ReplayPoint } from "./replay/replay-options.ts";
+export { EventStream } from "./streams/event-stream.ts";
+export type * from "./streams/stream-transaction-types.ts";
+export type * from "./streams/stream-types.ts";
 export type {
   ClientMetrics,
   CommittedEvent,
@@ -132,7 +132,7 @@ export type {
   GivenUpEvent,
   RebalanceEvent,
   StoredEvent,
-} from "./io/telemetry.ts";
+} from "./connection/telemetry.ts";
 export type {
   ClientTelemetry,
   SpanOutcome,
@@ -140,13 +140,13 @@ export type {
   TraceCarrier,
   TracedOperation,
 } from "./ports/client-telemetry.ts";
-export { Transaction } from "./io/transaction/transaction.ts";
+export { Transaction } from "./transactions/transaction.ts";
 export type {
   InitTransactionsOptions,
   TransactionOptions,
-} from "./io/transaction/transaction-options.ts";
-export type { TransformOptions, TransformResult } from "./io/transaction/transform-options.ts";
-export type { StartPoint } from "./io/consume/start-point.ts";
-export { type ClientOptions, Stratalog } from "./io/stratalog.ts";
+} from "./transactions/transaction-options.ts";
+export type { TransformOptions, TransformResult } from "./transactions/transform-options.ts";
+export type { StartPoint } from "./groups/start-point.ts";
+export { type ClientOptions, Stratalog } from "./api/stratalog.ts";
 export type { ClientEnvironment } from "./ports/environment.ts";
 export type { Connection, OutgoingStream, StreamListener, Transport } from "./ports/transport.ts";

@@ -6,6 +6,9 @@ import {
   type Violation,
 } from "../../kit/repository/source-tree.ts";
 
+/** A package has one core, but the SDK has one in each feature's folder too. */
+const IN_CORE = /\/src\/(?:[^/]+\/)?core\//;
+
 /** What a pure core may not mention, and what to use instead. */
 const BANNED_IN_CORE: readonly (readonly [RegExp, string])[] = [
   [/\bDate\b/, "time enters as an argument or through the Clock port"],
@@ -26,7 +29,7 @@ export function checkCores(
   tree: SourceTree,
   workspaceNames: ReadonlySet<string>,
 ): readonly Violation[] {
-  const cores = productionFiles(tree).filter(({ path }) => path.includes("/src/core/"));
+  const cores = productionFiles(tree).filter(({ path }) => IN_CORE.test(path));
   return cores.flatMap((file) => {
     const words = codeLines(file).flatMap((text, index) =>
       BANNED_IN_CORE.filter(([pattern]) => pattern.test(text)).map(([pattern, instead]) => ({
@@ -50,5 +53,5 @@ function isAllowedInCore(
 ): boolean {
   if (!specifier.startsWith(".")) return workspaceNames.has(specifier);
   const target = new URL(specifier, `file:///${path}`).pathname;
-  return target.includes("/src/core/") || target.includes("/src/ports/");
+  return IN_CORE.test(target) || target.includes("/src/ports/");
 }

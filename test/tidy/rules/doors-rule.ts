@@ -77,7 +77,7 @@ const DOORS: readonly Door[] = [
     in: "import",
     allowed: [
       /^packages\/protocol\/src\//,
-      /^packages\/client\/src\/(?:io|node|grpc)\//,
+      /^packages\/client\/src\/grpc\//,
       /^packages\/gateways\/src\/grpc\//,
     ],
     instead: "take a service port",

@@ -10,9 +10,9 @@ const TEST_LINES_MAX = 600;
 /** Longer files whose one job needs the length, and why it does. */
 export const LONG_FILES: Readonly<Record<string, string>> = {
   "packages/broker/src/broker.ts": "the order in which a broker starts reads best in one place",
-  "packages/client/src/io/admin/admin.ts":
+  "packages/client/src/api/admin.ts":
     "the documented methods of one public class; the work is in the files that it calls",
-  "packages/client/src/io/consume/consumer.ts":
+  "packages/client/src/api/consumer.ts":
     "the documented methods of one public class; the work is in the parts that it delegates to",
   "packages/partition/src/io/partition-replica.ts":
     "one replica's face to Raft and to the services; the work is in the parts that it delegates to",

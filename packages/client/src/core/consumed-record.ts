@@ -1,12 +1,12 @@
 import { CodedError, decodeUtf8, decodeUtf8Strict, encodeBase64 } from "@stratalog/base";
 import type { RecordCursor, RecordHeader } from "@stratalog/record-batch";
-import { checkNull, isNonNull } from "./non-null.ts";
+import { checkNull, isNonNull } from "./serdes/non-null.ts";
 import { showAs } from "./inspect.ts";
-import { isPromiseLike } from "./json-form.ts";
+import { isPromiseLike } from "./serdes/json-form.ts";
 import type { Origin } from "./origin.ts";
 import { toPublicOffset } from "./public-offset.ts";
-import { serdeFor } from "./per-record.ts";
-import { parseJson, type Deserializer, withoutSchemaId } from "./serde.ts";
+import { serdeFor } from "./serdes/per-record.ts";
+import { parseJson, type Deserializer, withoutSchemaId } from "./serdes/serde.ts";
 
 /** How a consumer turns bytes into keys and values; without a serde they are bytes. */
 export interface ConsumerSerdes<Key, Value> {

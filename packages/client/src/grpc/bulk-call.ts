@@ -10,8 +10,8 @@ import {
   sizeOfParts,
   writeMessage,
 } from "@stratalog/protocol";
-import { endOfStream } from "../core/end-of-stream.ts";
-import { isOverConnectionLimit } from "../core/unreachable-error.ts";
+import { endOfStream } from "../connection/core/end-of-stream.ts";
+import { isOverConnectionLimit } from "../connection/core/unreachable-error.ts";
 import type { OutgoingStream, StreamListener } from "../ports/transport.ts";
 import type { BulkMethod } from "./bulk-methods.ts";
 

@@ -1,6 +1,6 @@
 import { type Clock, CodedError, type Timer, type Timers } from "@stratalog/base";
-import { onAbort } from "../io/abort-watch.ts";
-import { abortedError } from "../io/scope.ts";
+import { onAbort } from "../runtime/abort-watch.ts";
+import { abortedError } from "../runtime/scope.ts";
 import type { CallLimits } from "../ports/transport.ts";
 
 /** Below the 128 streams that a connection to a broker allows by default. */

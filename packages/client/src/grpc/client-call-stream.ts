@@ -6,8 +6,8 @@ import {
   fromWireError,
   type Input,
 } from "@stratalog/protocol";
-import { onAbort } from "../io/abort-watch.ts";
-import { abortedError } from "../io/scope.ts";
+import { onAbort } from "../runtime/abort-watch.ts";
+import { abortedError } from "../runtime/scope.ts";
 import type { CallLimits } from "../ports/transport.ts";
 import type { BulkCall } from "./bulk-call.ts";
 import { type BulkChannel, CONNECT_TIMEOUT_MS } from "./bulk-channel.ts";

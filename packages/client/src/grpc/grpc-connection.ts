@@ -15,9 +15,9 @@ import {
   type ServiceName,
   type UnaryInvoke,
 } from "@stratalog/protocol";
-import { onAbort } from "../io/abort-watch.ts";
-import { askIdentity, useOnce } from "../io/probe-calls.ts";
-import { abortedError, Scope } from "../io/scope.ts";
+import { onAbort } from "../runtime/abort-watch.ts";
+import { askIdentity, useOnce } from "../connection/probe-calls.ts";
+import { abortedError, Scope } from "../runtime/scope.ts";
 import type { CheckableConnection, ConnectionGuard } from "../ports/checkable-connection.ts";
 import type { TokenConnection, TokenTransport } from "../ports/token-connection.ts";
 import type {

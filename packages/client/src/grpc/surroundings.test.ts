@@ -11,7 +11,7 @@ import { machineClock, machineTimers, silentLogger } from "@stratalog/base";
 import { runsOn } from "@stratalog/base/testing";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { FakeCluster } from "../testing/index.ts";
-import { connect } from "./connect.ts";
+import { connect } from "../api/connect.ts";
 import { grpcTransport } from "./grpc-connection.ts";
 import { CONNECT_TIMEOUT_MS } from "./bulk-channel.ts";
 

@@ -1,11 +1,7 @@
 import { CodedError, decodeUtf8, encodeUtf8, isError } from "@stratalog/base";
 import { crc32c } from "@stratalog/record-batch";
 import { Level } from "level";
-import type {
-  SnapshotChange,
-  SnapshotStore,
-  StoredSnapshot,
-} from "../io/materialize/snapshot-store.ts";
+import type { SnapshotChange, SnapshotStore, StoredSnapshot } from "../views/snapshot-store.ts";
 
 type Database = Level<Uint8Array, Uint8Array>;
 

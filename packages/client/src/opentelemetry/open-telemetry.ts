@@ -14,7 +14,7 @@ import {
 } from "@opentelemetry/api";
 import { CodedError, decodeUtf8, isError, messageOf } from "@stratalog/base";
 import { errorChain, errorStack } from "../core/error-chain.ts";
-import { endAfter } from "../io/tracing/end-after.ts";
+import { endAfter } from "../tracing/end-after.ts";
 import type {
   ClientTelemetry,
   SpanOutcome,

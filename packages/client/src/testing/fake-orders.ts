@@ -1,7 +1,7 @@
 import { silentLogger } from "@stratalog/base";
-import { connect } from "../grpc/connect.ts";
-import type { Consumer } from "../io/consume/consumer.ts";
-import type { Stratalog } from "../io/stratalog.ts";
+import { connect } from "../api/connect.ts";
+import type { Consumer } from "../api/consumer.ts";
+import type { Stratalog } from "../api/stratalog.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 import { FakeGroup } from "./fake-group.ts";
 

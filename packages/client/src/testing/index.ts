@@ -1,6 +1,6 @@
-export { BatchWaiters } from "../core/batch-waiters.ts";
-export type { ProduceBatch } from "../core/produce-batch.ts";
-export { ProduceLane } from "../core/produce-lane.ts";
+export { BatchWaiters } from "../produce/core/batch-waiters.ts";
+export type { ProduceBatch } from "../produce/core/produce-batch.ts";
+export { ProduceLane } from "../produce/core/produce-lane.ts";
 export { FakeBroker } from "./fake-broker.ts";
 export { FakeCluster } from "./fake-cluster.ts";
 export type { AppendFate, PendingAppend } from "./fake-broker.ts";

@@ -1,7 +1,7 @@
 import { machineClock, machineTimers, silentLogger, type Timers } from "@stratalog/base";
 import { testRandom } from "@stratalog/base/testing";
 import { grpcTransport } from "../grpc/grpc-connection.ts";
-import { Stratalog } from "../io/stratalog.ts";
+import { Stratalog } from "../api/stratalog.ts";
 import type { Connection, Transport } from "../ports/transport.ts";
 
 /**

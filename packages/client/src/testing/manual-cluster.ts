@@ -1,7 +1,7 @@
 import { CodedError, type Logger, SeededRandom, silentLogger } from "@stratalog/base";
 import type { ManualTime } from "@stratalog/base/testing";
-import { Cluster } from "../io/cluster.ts";
-import { Scope } from "../io/scope.ts";
+import { Cluster } from "../connection/cluster.ts";
+import { Scope } from "../runtime/scope.ts";
 import type { CallLimits, Connection, StreamListener } from "../ports/transport.ts";
 
 /** A broker's answer to a unary call; a promise that never settles stands for a dead machine. */

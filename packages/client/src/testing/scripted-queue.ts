@@ -10,7 +10,7 @@ import {
   type WorkResponse,
 } from "@stratalog/protocol";
 import { BatchBuilder, patchBaseOffset } from "@stratalog/record-batch";
-import { Stratalog } from "../io/stratalog.ts";
+import { Stratalog } from "../api/stratalog.ts";
 import type { Connection, StreamListener } from "../ports/transport.ts";
 
 const LOCK_MS = 10_000;

@@ -1,4 +1,4 @@
-import type { Consumer } from "../io/consume/consumer.ts";
+import type { Consumer } from "../api/consumer.ts";
 
 /**
  * The values of the next records, which are numbers. Leaves the loop before the last record is

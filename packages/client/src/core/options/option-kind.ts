@@ -1,4 +1,4 @@
-import { builtInClassOf } from "../json-form.ts";
+import { builtInClassOf } from "../serdes/json-form.ts";
 
 /** Which values an option accepts. */
 export interface OptionKind {

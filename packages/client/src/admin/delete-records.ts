@@ -1,0 +1,114 @@
+import { CodedError, present } from "@stratalog/base";
+import { placeOf } from "../core/options/option-kind.ts";
+import { fromPublicOffset, toPublicOffset } from "../core/public-offset.ts";
+import { publicResult } from "../core/public-result.ts";
+import { askLeaders, type LeaderQuestion } from "../connection/ask-leaders.ts";
+import type { Cluster } from "../connection/cluster.ts";
+import { listOffsets, offsetSpecOf } from "../connection/list-offsets.ts";
+import type { TakenChange } from "./admin-call.ts";
+import type { DeleteRecordsOptions, PartitionOffset, TopicDescription } from "./admin-types.ts";
+import { askForTopic } from "./topic-changes.ts";
+
+const END = placeOf(["latest"], ["offset", "timestamp"]);
+
+/** Deletes a partition's records below the offset `before`; "latest" deletes all of them. */
+interface Deletion extends LeaderQuestion {
+  readonly before: number | "latest";
+}
+
+/** The first offset that is left in a partition. */
+interface LogStart {
+  readonly partition: number;
+  readonly offset: number;
+}
+
+/** Deletes records at the partitions' leaders. */
+export async function deleteRecords(
+  cluster: Cluster,
+  topic: string,
+  { options, signal, isDryRun }: TakenChange<DeleteRecordsOptions>,
+): Promise<readonly PartitionOffset[]> {
+  const { before, partition: only } = options;
+  if (!END.accepts(before)) {
+    throw new CodedError("INVALID_REQUEST", `before must be ${END.allowed}`);
+  }
+  const known = await cluster.topic(topic, signal);
+  const partitions =
+    options.partitions ?? (only === undefined ? [...known.leaders.keys()] : [only]);
+  const deletions = await deletionsOf(cluster, { topic, partitions }, options);
+  const left = isDryRun
+    ? await planDeletions(cluster, topic, deletions, signal)
+    : await askToDelete(cluster, deletions, signal);
+  return left.map(({ partition, offset }) =>
+    publicResult({ topic, partition, offset: toPublicOffset(offset) }),
+  );
+}
+
+function askToDelete(
+  cluster: Cluster,
+  deletions: readonly Deletion[],
+  signal: AbortSignal | undefined,
+): Promise<readonly LogStart[]> {
+  return askLeaders(cluster, deletions, {
+    signal,
+    ask: async (connection, group, limits) => {
+      const request = {
+        deletions: group.map(({ before: end, ...place }) => {
+          return end === "latest" ? { ...place, latest: {} } : { ...place, offset: end };
+        }),
+      };
+      return (await connection.call("AdminService", "deleteRecords", request, limits)).answers;
+    },
+  });
+}
+
+/** Where the partitions would start after the deletions. It only reads. */
+async function planDeletions(
+  cluster: Cluster,
+  topic: string,
+  deletions: readonly Deletion[],
+  signal: AbortSignal | undefined,
+): Promise<readonly LogStart[]> {
+  refuseCompacted(await askForTopic(cluster, topic, signal));
+  const ask = (at: "earliest" | "latest"): Promise<readonly LogStart[]> => {
+    const questions = deletions.map(({ partition }) => ({ topic, partition, at }));
+    return listOffsets(cluster, questions, signal);
+  };
+  const [starts, ends] = [await ask("earliest"), await ask("latest")];
+  return deletions.map(({ partition, before }, index) => {
+    const start = present(starts[index], "the partition's start").offset;
+    const end = present(ends[index], "the partition's end").offset;
+    const offset = before === "latest" ? end : before;
+    if (offset <= end) return { partition, offset: Math.max(start, offset) };
+    const message = `offset ${offset} is beyond the end of ${topic}/${partition}, which is ${end}`;
+    throw new CodedError("OFFSET_OUT_OF_RANGE", message, { details: { topic, partition } });
+  });
+}
+
+/** Brokers delete by offset only where `cleanup.policy` has "delete", or during an import. */
+function refuseCompacted({ name, config }: TopicDescription): void {
+  const valueOf = (setting: string): string | undefined =>
+    config.find((each) => each.name === setting)?.value;
+  if ((valueOf("cleanup.policy") ?? "delete").includes("delete") || valueOf("import.source"))
+    return;
+  throw new CodedError(
+    "INVALID_REQUEST",
+    `topic ${name} keeps the last record of each key; set cleanup.policy=compact,delete to ` +
+      "delete records by offset",
+  );
+}
+
+async function deletionsOf(
+  cluster: Cluster,
+  { topic, partitions }: { readonly topic: string; readonly partitions: readonly number[] },
+  { before, signal }: DeleteRecordsOptions,
+): Promise<readonly Deletion[]> {
+  if (typeof before === "object" && "timestamp" in before) {
+    const at = offsetSpecOf(before);
+    const questions = partitions.map((partition) => ({ topic, partition, at }));
+    const found = await listOffsets(cluster, questions, signal);
+    return found.map(({ partition, offset }) => ({ topic, partition, before: offset }));
+  }
+  const end = before === "latest" ? before : fromPublicOffset(before.offset);
+  return partitions.map((partition) => ({ topic, partition, before: end }));
+}

@@ -1,0 +1,78 @@
+import { CodedError, SUBCODE } from "@stratalog/base";
+import type { MethodResponse } from "../ports/transport.ts";
+import type { Cluster } from "../connection/cluster.ts";
+import type { TakenChange } from "./admin-call.ts";
+import type { AdminCallOptions, DrainDescription } from "./admin-types.ts";
+
+const DURATION_MS_MAX = 24 * 60 * 60 * 1_000;
+
+/** Asks a broker whether it is drained, and what it still leads. */
+export async function describeDrain(
+  cluster: Cluster,
+  brokerId: number,
+  { signal }: AdminCallOptions,
+): Promise<DrainDescription> {
+  return await callBroker(cluster, { brokerId, signal }, "describeDrain", { brokerId });
+}
+
+/**
+ * Drains a broker: keeps all leaderships away from it for `durationMs`. A duration of 0 ends the
+ * drain. A dry run describes the broker as it is.
+ */
+export async function changeDrain(
+  cluster: Cluster,
+  { brokerId, durationMs }: { readonly brokerId: number; readonly durationMs: number },
+  { signal, isDryRun }: TakenChange<unknown>,
+): Promise<DrainDescription> {
+  const target = { brokerId, signal };
+  const request = { brokerId, durationMs };
+  if (!isDryRun) return await callBroker(cluster, target, "changeDrain", request);
+  if (!(durationMs >= 0 && durationMs <= DURATION_MS_MAX)) {
+    const message = `durationMs must be from 0 to ${DURATION_MS_MAX}`;
+    throw new CodedError("INVALID_REQUEST", message);
+  }
+  return await callBroker(cluster, target, "describeDrain", { brokerId });
+}
+
+async function callBroker(
+  cluster: Cluster,
+  { brokerId, signal }: { readonly brokerId: number; readonly signal: AbortSignal | undefined },
+  method: "describeDrain" | "changeDrain",
+  request: { readonly brokerId: number },
+): Promise<DrainDescription> {
+  await cluster.refresh([], signal);
+  const connection = cluster.broker(brokerId);
+  if (connection === undefined) {
+    const message = `the cluster has no broker ${brokerId} that serves clients`;
+    throw new CodedError("INVALID_REQUEST", message, { details: { isMissing: true } });
+  }
+  const limits = { timeoutMs: cluster.options.requestTimeoutMs, signal };
+  try {
+    const { drain } = await connection.call("AdminService", method, request, limits);
+    return descriptionOf(brokerId, drain);
+  } catch (error) {
+    throw brokerFailure(brokerId, CodedError.from(error));
+  }
+}
+
+function brokerFailure(brokerId: number, cause: CodedError): CodedError {
+  if (cause.code === "UNSUPPORTED_VERSION") {
+    const message =
+      `broker ${brokerId} runs an older release, which cannot be drained; it hands its ` +
+      "leaderships over when it is stopped";
+    return new CodedError(cause.code, message, { cause });
+  }
+  if (cause.code !== "BROKER_NOT_AVAILABLE") return cause;
+  const message = `broker ${brokerId} does not answer: ${cause.message}`;
+  const subcode = cause.details["subcode"] ?? SUBCODE.silentBroker;
+  return new CodedError(cause.code, message, { cause, details: { subcode } });
+}
+
+function descriptionOf(
+  brokerId: number,
+  drain: MethodResponse<"AdminService", "describeDrain">["drain"],
+): DrainDescription {
+  if (drain === null) throw new CodedError("INTERNAL", "the broker's response has no drain");
+  const { untilMs, leaderCount, stuckCount, stuck } = drain;
+  return { brokerId, untilMs, leaderCount, stuckCount, stuck };
+}

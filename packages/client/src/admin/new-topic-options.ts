@@ -1,0 +1,79 @@
+import { DRY_RUN_RULES } from "../core/options/dry-run.ts";
+import { guard, guardSpelling, warn } from "../core/options/mistakes.ts";
+import type { OptionSetOf } from "../core/options/option-check.ts";
+import {
+  aText,
+  either,
+  flag,
+  numberFrom,
+  objectWith,
+  orForms,
+  wholeNumberFrom,
+} from "../core/options/option-kind.ts";
+import type { DeduplicationOptions, NewTopic, TieredStorageOptions } from "./admin-types.ts";
+
+/** NaN is what `Number` makes of an environment variable that is not set. */
+const COUNT = orForms(numberFrom(0), [Number.NaN, null]);
+
+const FLAG_OR_OBJECT = either(flag, objectWith("an object"));
+
+const DEDUPLICATION_OPTIONS: OptionSetOf<DeduplicationOptions> = {
+  owner: "createTopic, deduplication",
+  code: "INVALID_REQUEST",
+  rules: { windowMs: { kind: wholeNumberFrom(1) } },
+  mistakes: guard({
+    windowMs: ["window", "ttl", "ttlMs"],
+    enabled: "write deduplication: true or false",
+  }),
+};
+
+const TIERED_STORAGE_OPTIONS: OptionSetOf<TieredStorageOptions> = {
+  owner: "createTopic, tieredStorage",
+  code: "INVALID_REQUEST",
+  rules: {
+    localRetentionMs: { kind: wholeNumberFrom(-2) },
+    localRetentionBytes: { kind: wholeNumberFrom(-2) },
+    uploadIntervalMs: { kind: wholeNumberFrom(1_000, 86_400_000) },
+  },
+  mistakes: {
+    ...guardSpelling("localRetentionMs", "localRetentionBytes", "uploadIntervalMs"),
+    ...guard({ enabled: "write tieredStorage: true or false" }),
+  },
+};
+
+/** Options of `createTopic`, with the names that other clients use for them. */
+export const NEW_TOPIC_OPTIONS: OptionSetOf<NewTopic> = {
+  owner: "createTopic",
+  code: "INVALID_REQUEST",
+  rules: {
+    name: { kind: aText, isRequired: true },
+    // The broker checks the upper limit.
+    partitions: { kind: COUNT },
+    replicationFactor: { kind: COUNT },
+    config: { kind: objectWith("an object") },
+    keyIndex: { kind: flag },
+    deduplication: { kind: FLAG_OR_OBJECT, parts: DEDUPLICATION_OPTIONS },
+    removeDone: { kind: flag },
+    tieredStorage: { kind: FLAG_OR_OBJECT, parts: TIERED_STORAGE_OPTIONS },
+    ifNotExists: { kind: flag },
+    ...DRY_RUN_RULES,
+  },
+  mistakes: {
+    ...warn({
+      keyIndex: ["indexKeys", "index"],
+      deduplication: ["dedup", "deduplicate", "messageIds", "messageIdWindowMs"],
+      removeDone: ["removeOnComplete"],
+      tieredStorage: ["archive", "remoteStorage"],
+      signal: "pass it in the second argument",
+      retentionMs: 'set "retention.ms" in config',
+    }),
+    ...guardSpelling("ifNotExists", "validateOnly"),
+    ...guard({
+      name: ["topic"],
+      partitions: ["numPartitions", "partitionCount"],
+      replicationFactor: ["replicas"],
+      config: ["configs", "configEntries", "settings"],
+      topics: "call it once for each topic",
+    }),
+  },
+};

@@ -1,0 +1,47 @@
+import { CodedError } from "@stratalog/base";
+import { toPublicOffset } from "../core/public-offset.ts";
+import { publicResult } from "../core/public-result.ts";
+import type { Cluster } from "../connection/cluster.ts";
+import type { ArchiveReplacement } from "./archive-types.ts";
+
+/** The broker waits for every other broker's object store, twice. */
+const ATTEMPT_TIMEOUT_MS = 25_000;
+
+/** Asks any broker to replace the lost store, or only for the plan. */
+export async function replaceArchive(
+  cluster: Cluster,
+  { isDryRun, signal }: { readonly isDryRun: boolean; readonly signal: AbortSignal | undefined },
+): Promise<ArchiveReplacement> {
+  const { url, needed, partitions } = await cluster
+    .callAny({
+      service: "AdminService",
+      method: "replaceArchive",
+      request: { validateOnly: isDryRun },
+      effect: isDryRun ? "read" : "change",
+      attemptTimeoutMs: ATTEMPT_TIMEOUT_MS,
+      signal,
+    })
+    .catch(explainRefusal);
+  return {
+    url,
+    isNeeded: needed,
+    partitions: partitions.map(({ topic, partition, startOffset, firstKeptOffset, endOffset }) =>
+      publicResult({
+        topic,
+        partition,
+        startOffset: toPublicOffset(startOffset),
+        firstKeptOffset: toPublicOffset(firstKeptOffset),
+        endOffset: toPublicOffset(endOffset),
+      }),
+    ),
+  };
+}
+
+/** A broker of an earlier release only says that it lacks the method. */
+function explainRefusal(cause: unknown): never {
+  if (!CodedError.is(cause) || cause.code !== "UNSUPPORTED_VERSION") throw cause;
+  const message =
+    "replacing the object store needs feature level 4: upgrade every broker, then run " +
+    "`strata cluster upgrade finish`";
+  throw new CodedError(cause.code, message, { cause });
+}

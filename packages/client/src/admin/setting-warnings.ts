@@ -1,0 +1,36 @@
+// Warnings about settings that the cluster accepts but the caller may not have meant.
+import { type Logger, settingRisks } from "@stratalog/base";
+import { warnOnce } from "../runtime/warn-once.ts";
+
+type Setting = { readonly name: string; readonly value: string };
+type Value = string | number | boolean | undefined;
+
+/** A setting as it was asked for and as it is. Undefined on either side means nothing to compare. */
+export type ComparedSetting = readonly [name: string, wanted: Value, actual: Value];
+
+/** Warns that `ifNotExists` has found a topic or a queue with other settings, and names each. */
+export function warnOfDifferences(
+  logger: Logger,
+  { kind, name }: { readonly kind: "topic" | "queue"; readonly name: string },
+  settings: readonly ComparedSetting[],
+): void {
+  const differences = settings
+    .filter(
+      ([, wanted, actual]) => wanted !== undefined && actual !== undefined && wanted !== actual,
+    )
+    .map(([setting, wanted, actual]) => `${setting} is ${actual}, not ${wanted}`);
+  if (differences.length === 0) return;
+  const text = `${kind} ${name} exists with other settings, which stay as they are`;
+  warnOnce(logger, { [kind]: name }, `${text}: ${differences.join("; ")}`);
+}
+
+/** Warns when `changes` give a topic two features of which one deletes what the other keeps. */
+export function warnOfRisks(
+  logger: Logger,
+  { name, config }: { readonly name: string; readonly config: readonly Setting[] },
+  changes: readonly Setting[],
+): void {
+  for (const risk of settingRisks(config, changes)) {
+    warnOnce(logger, { topic: name }, `topic ${name} has ${risk}`);
+  }
+}

@@ -1,0 +1,76 @@
+import type { DryRunOptions } from "../core/options/dry-run.ts";
+
+/** A topic to create. The cluster's defaults apply to fields that are left out. */
+export interface NewTopic extends DryRunOptions {
+  /**
+   * The name of the topic: 1 to 249 letters, digits, ".", "_" and "-". Other names fail with
+   * INVALID_TOPIC.
+   */
+  readonly name: string;
+  /** The number of partitions. Default: the cluster's `num.partitions`. */
+  readonly partitions?: number;
+  /**
+   * How many brokers hold each partition. Default: 3, or 1 in a cluster of fewer than three
+   * brokers.
+   */
+  readonly replicationFactor?: number;
+  /**
+   * Topic settings by name, such as `{ "retention.ms": "604800000" }`. Default: the cluster's
+   * defaults.
+   */
+  readonly config?: Readonly<Record<string, string>>;
+  /** Maintains a key index, which event streams need. Sets `index.keys`. Default: false. */
+  readonly keyIndex?: boolean | undefined;
+  /**
+   * Stores a record only once, even if it is sent again with the same `id`. Sets
+   * `message.id.window.ms`. Default: false.
+   */
+  readonly deduplication?: boolean | DeduplicationOptions | undefined;
+  /**
+   * Deletes records once all of the topic's queues have finished them. Sets `remove.done`. Default:
+   * false.
+   */
+  readonly removeDone?: boolean | undefined;
+  /**
+   * Uploads the records to the cluster's object store. Sets `remote.storage.enable`. Default: the
+   * cluster's `remote.storage.default`.
+   */
+  readonly tieredStorage?: boolean | TieredStorageOptions | undefined;
+  /**
+   * Returns an existing topic of this name unchanged, instead of rejecting with
+   * TOPIC_ALREADY_EXISTS. A warning names any settings that differ. Default: false.
+   */
+  readonly ifNotExists?: boolean;
+}
+
+/** How a topic deduplicates records. */
+export interface DeduplicationOptions {
+  /**
+   * How long a message id is remembered, in milliseconds. The topic keeps its records for at least
+   * this long. Default: 86,400,000 (one day).
+   */
+  readonly windowMs?: number | undefined;
+}
+
+/** How a topic uses tiered storage. */
+export interface TieredStorageOptions {
+  /**
+   * How long uploaded records also stay on the brokers' disks, in milliseconds. Default: no limit.
+   */
+  readonly localRetentionMs?: number | undefined;
+  /**
+   * How many bytes of uploaded records also stay on the brokers' disks, for each partition.
+   * Default: no limit.
+   */
+  readonly localRetentionBytes?: number | undefined;
+  /** The longest time until a record is uploaded, in milliseconds. Default: 300,000. */
+  readonly uploadIntervalMs?: number | undefined;
+}
+
+/** A change to a topic's settings. Settings that it does not name stay as they are. */
+export interface ConfigChanges extends DryRunOptions {
+  /** New values by name, for example `{ "retention.ms": "604800000" }`. */
+  readonly set?: Readonly<Record<string, string>>;
+  /** Names of the settings that return to their defaults. */
+  readonly reset?: readonly string[];
+}

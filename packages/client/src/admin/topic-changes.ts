@@ -1,0 +1,142 @@
+// The calls of `Admin` that create, change and delete topics.
+import { CodedError } from "@stratalog/base";
+import { dryRunPartOf } from "../core/options/dry-run.ts";
+import type { MethodRequest, MethodResponse, UnaryName } from "../ports/transport.ts";
+import type { Cluster } from "../connection/cluster.ts";
+import { takeOptions } from "../runtime/take-options.ts";
+import { explainDryRunFailure, gatherSettings, takeChange } from "./admin-call.ts";
+import { ADMIN_OPTIONS, CONFIG_CHANGES } from "./admin-options.ts";
+import type {
+  AdminChangeOptions,
+  ConfigChanges,
+  CreatedTopic,
+  NewTopic,
+  TopicDescription,
+} from "./admin-types.ts";
+import { topicDescription } from "./describe.ts";
+import { NEW_TOPIC_OPTIONS } from "./new-topic-options.ts";
+import { warnOfDifferences, warnOfRisks } from "./setting-warnings.ts";
+import { compareTopic, newTopicSettings, settingEntries } from "./topic-settings.ts";
+
+type Method = UnaryName<"AdminService">;
+
+/** Asks any broker for a topic's description. */
+export async function askForTopic(
+  cluster: Cluster,
+  name: string,
+  signal: AbortSignal | undefined,
+): Promise<TopicDescription> {
+  return topicDescription((await call(cluster, "describeTopic", { name }, signal)).topic);
+}
+
+/** Creates a topic, or finds it with `ifNotExists`. */
+export async function createTopic(
+  cluster: Cluster,
+  topic: NewTopic,
+  given: AdminChangeOptions,
+): Promise<CreatedTopic> {
+  const { logger } = cluster.environment;
+  const [settings, options] = gatherSettings(NEW_TOPIC_OPTIONS, topic, given);
+  const wanted = takeOptions(NEW_TOPIC_OPTIONS, settings, logger);
+  const { signal, isDryRun } = takeChange(cluster, ADMIN_OPTIONS.createTopic, options, wanted);
+  const { name } = wanted;
+  const request = {
+    name,
+    partitionCount: wanted.partitions,
+    replicationFactor: wanted.replicationFactor,
+    config: newTopicSettings(wanted),
+    validateOnly: isDryRun,
+  };
+  try {
+    const response = await call(cluster, "createTopic", request, signal);
+    const created = topicDescription(response.topic);
+    warnOfRisks(logger, created, request.config);
+    return { ...created, isNew: true };
+  } catch (error) {
+    const isThere = CodedError.is(error) && error.code === "TOPIC_ALREADY_EXISTS";
+    if (!isThere || wanted.ifNotExists !== true) throw error;
+    // Another client may have created it just now, so this waits until a broker knows the topic.
+    await cluster.topic(name, signal);
+    const found = await askForTopic(cluster, name, signal);
+    warnOfDifferences(logger, { kind: "topic", name }, compareTopic(wanted, found));
+    return { ...found, isNew: false };
+  }
+}
+
+/** Deletes a topic. */
+export async function deleteTopic(
+  cluster: Cluster,
+  name: string,
+  options: AdminChangeOptions,
+): Promise<void> {
+  const { signal, isDryRun } = takeChange(cluster, ADMIN_OPTIONS.deleteTopic, options);
+  if (isDryRun) await validate(cluster, { deleteTopic: { name } }, signal);
+  else await call(cluster, "deleteTopic", { name }, signal);
+}
+
+/** Grows a topic. */
+export async function addPartitions(
+  cluster: Cluster,
+  request: { readonly name: string; readonly partitionCount: number },
+  options: AdminChangeOptions,
+): Promise<{ readonly topic: TopicDescription; readonly warning: string }> {
+  const { signal, isDryRun } = takeChange(cluster, ADMIN_OPTIONS.addPartitions, options);
+  const { topic, warning } = isDryRun
+    ? await validate(cluster, { addPartitions: request }, signal)
+    : await call(cluster, "addPartitions", request, signal);
+  return { topic: topicDescription(topic), warning };
+}
+
+/** Sets and resets settings of a topic. */
+export async function alterConfig(
+  cluster: Cluster,
+  name: string,
+  given: ConfigChanges,
+  givenOptions: AdminChangeOptions,
+): Promise<TopicDescription> {
+  const { logger } = cluster.environment;
+  const [changes, options] = gatherSettings(CONFIG_CHANGES, given, givenOptions);
+  refuseBareSettings(changes);
+  const { set, reset } = takeOptions(CONFIG_CHANGES, changes, logger);
+  const { signal, isDryRun } = takeChange(cluster, ADMIN_OPTIONS.alterConfig, options, changes);
+  const request = { name, set: settingEntries(set), reset };
+  const response = isDryRun
+    ? await validate(cluster, { alterTopicConfig: request }, signal)
+    : await call(cluster, "alterTopicConfig", request, signal);
+  const topic = topicDescription(response.topic);
+  warnOfRisks(logger, topic, request.set);
+  return topic;
+}
+
+/** `alterConfig(name, { "retention.ms": "1000" })` would succeed and change nothing. */
+function refuseBareSettings(changes: ConfigChanges): void {
+  if (typeof changes !== "object" || changes === null) return;
+  if ((changes.set ?? changes.reset ?? undefined) !== undefined) return;
+  const allowed = { ...CONFIG_CHANGES.rules, ...dryRunPartOf(changes), signal: true };
+  const bare = Object.entries(changes).find(
+    ([name, value]) => value !== undefined && !Object.hasOwn(allowed, name),
+  );
+  if (bare === undefined) return;
+  throw new CodedError(
+    "INVALID_REQUEST",
+    `alterConfig: there is no option "${bare[0]}": write { set: { name: value } } or { reset: [name] }`,
+  );
+}
+
+function validate(
+  cluster: Cluster,
+  change: MethodRequest<"AdminService", "validateTopicChange">,
+  signal: AbortSignal | undefined,
+): Promise<MethodResponse<"AdminService", "validateTopicChange">> {
+  return call(cluster, "validateTopicChange", change, signal).catch(explainDryRunFailure);
+}
+
+function call<M extends Method>(
+  cluster: Cluster,
+  method: M,
+  request: MethodRequest<"AdminService", M>,
+  signal: AbortSignal | undefined,
+): Promise<MethodResponse<"AdminService", M>> {
+  const effect = method === "describeTopic" || method === "validateTopicChange" ? "read" : "change";
+  return cluster.callAny({ service: "AdminService", method, request, effect, signal });
+}

@@ -1,0 +1,186 @@
+import {
+  backgroundTimers,
+  CodedError,
+  type Logger,
+  machineClock,
+  machineRandom,
+  machineTimers,
+  SUBCODE,
+} from "@stratalog/base";
+import { brokerAddresses } from "../connection/core/broker-addresses.ts";
+import { guard, guardSpelling, warn } from "../core/options/mistakes.ts";
+import type { OptionSetOf } from "../core/options/option-check.ts";
+import {
+  aFunction,
+  aName,
+  either,
+  flag,
+  listOf,
+  numberFrom,
+  objectWith,
+  type OptionKind,
+  orLeftOut,
+  aText,
+} from "../core/options/option-kind.ts";
+import { authTransport } from "../connection/auth/auth-transport.ts";
+import { AUTH_OPTIONS, checkAuth, type ClientAuth } from "../connection/auth/client-auth.ts";
+import { logInBy } from "../connection/auth/log-in.ts";
+import { type ClientOptions, Stratalog } from "./stratalog.ts";
+import { takeOptions } from "../runtime/take-options.ts";
+import { warnOnce } from "../runtime/warn-once.ts";
+import type { ClientTelemetry } from "../ports/client-telemetry.ts";
+import type { TokenTransport } from "../ports/token-connection.ts";
+import type { Transport } from "../ports/transport.ts";
+import { channelSecurity, type ClientTls, hostOf, TLS_OPTIONS } from "../grpc/client-tls.ts";
+import { grpcTransport } from "../grpc/grpc-connection.ts";
+import { stderrLogger } from "../grpc/stderr-logger.ts";
+
+/** The options of {@link connect}. */
+export interface ConnectOptions extends ClientOptions {
+  /**
+   * Receives the client's warnings and diagnostic messages. A pino logger works as it is. Default:
+   * warnings go to stderr.
+   */
+  readonly logger?: Logger;
+  /**
+   * Returns the timestamp for records that are sent without one, in milliseconds since 1970.
+   * Default: the system clock.
+   */
+  readonly now?: () => number;
+  /**
+   * Encrypts connections with TLS. `true` trusts the CA certificates that come with Node.js.
+   * Default: no encryption.
+   */
+  readonly tls?: boolean | ClientTls;
+  /**
+   * The credentials to authenticate with. Default: the user named in the client certificate, or
+   * else `anonymous`.
+   */
+  readonly auth?: ClientAuth;
+  /**
+   * Traces writes and handlers, and carries the trace context in the headers of records. Pass
+   * `openTelemetry()` of `@stratalog/client/opentelemetry`. Default: no tracing.
+   */
+  readonly telemetry?: ClientTelemetry | undefined;
+}
+
+const LOOPBACK = /^(?:localhost|::1|127(?:\.\d{1,3}){3})$/i;
+
+const aRack: OptionKind = {
+  ...aName,
+  allowed: "a string of at most 255 characters",
+  accepts: (value) => typeof value === "string" && value.length <= 255,
+};
+
+/** The rules of the options, with the names that other clients use for them. */
+export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
+  owner: "connect",
+  code: "INVALID_CONFIG",
+  refusesDryRun: true,
+  rules: {
+    brokers: { kind: listOf(aText, 'a list of "host:port"'), isRequired: true },
+    clientId: { kind: aName },
+    rack: { kind: orLeftOut(aRack) },
+    requestTimeoutMs: { kind: numberFrom(1, 300_000) },
+    logger: { kind: objectWith("a logger with a warn method", "warn") },
+    now: { kind: aFunction },
+    telemetry: { kind: orLeftOut(objectWith("the result of openTelemetry()", "startSpan")) },
+    tls: {
+      kind: either(flag, objectWith("{ ca, cert, key, serverName }")),
+      isSecret: true,
+      parts: TLS_OPTIONS,
+    },
+    auth: {
+      kind: objectWith("{ user, password } or { token }"),
+      isSecret: true,
+      parts: AUTH_OPTIONS,
+    },
+  },
+  mistakes: {
+    ...warn({ sasl: 'write "auth"', rack: ["rackId", "clientRack"] }),
+    ...guardSpelling("clientId", "requestTimeoutMs", "now", "auth"),
+    ...guard({ brokers: ["bootstrapServers", "servers", "hosts"] }),
+    ...guard({ logger: ["logCreator"], tls: ["ssl"] }, { logCreator: "any", ssl: false }),
+  },
+};
+
+/**
+ * Creates a client for the cluster that the given brokers belong to. Create one per process, and
+ * close it when you are finished.
+ *
+ * This function returns immediately, and the first call on the client opens the connections. If no
+ * broker responds, that call rejects with BROKER_NOT_AVAILABLE. Invalid options throw
+ * INVALID_CONFIG.
+ */
+export function connect(options: ConnectOptions): Stratalog {
+  const logger = wholeLogger((options as Partial<ConnectOptions> | undefined)?.logger);
+  const checked = takeOptions(CONNECT_OPTIONS, options, logger);
+  const { tls, now, auth } = checked;
+  const { addresses, warnings } = brokerAddresses(checked.brokers, { hasTls: Boolean(tls) });
+  for (const text of warnings) warnOnce(logger, { option: "brokers" }, text);
+  const taken = { ...checked, brokers: addresses };
+  const security = tls === undefined || tls === false ? undefined : channelSecurity(tls);
+  const transport = grpcTransport({
+    clock: machineClock,
+    timers: machineTimers,
+    logger,
+    security,
+  });
+  return new Stratalog(
+    {
+      clock: now === undefined ? machineClock : { ...machineClock, wallMs: now },
+      timers: machineTimers,
+      backgroundTimers,
+      random: machineRandom,
+      telemetry: checked.telemetry,
+      transport: auth === undefined ? transport : withAuth(transport, auth, taken),
+      logger,
+    },
+    taken,
+  );
+}
+
+/** A logger may lack the levels that its program does not want to see. */
+function wholeLogger(logger: Logger | undefined): Logger {
+  if (typeof logger?.warn !== "function") return stderrLogger;
+  if (typeof logger.debug === "function" && typeof logger.info === "function") return logger;
+  const log =
+    (level: "debug" | "info" | "warn" | "error"): Logger["warn"] =>
+    (fields, message) =>
+      (logger as Partial<Logger>)[level]?.(fields, message);
+  const whole: Logger = {
+    debug: log("debug"),
+    info: log("info"),
+    warn: log("warn"),
+    error: log("error"),
+    child: () => whole,
+  };
+  return whole;
+}
+
+/** Checks the given addresses at once. Those that the cluster names are checked before each call. */
+function withAuth(
+  transport: TokenTransport,
+  auth: ClientAuth,
+  { brokers, tls }: ConnectOptions,
+): Transport {
+  checkAuth(auth);
+  const allowsAnyHost = Boolean(tls) || auth.insecure === true;
+  const objectionTo = (address: string): string | undefined =>
+    allowsAnyHost || LOOPBACK.test(hostOf(address))
+      ? undefined
+      : `authenticating to ${address} would send the token unencrypted: set tls, or auth.insecure`;
+  const objection = brokers.map(objectionTo).find(Boolean);
+  if (objection !== undefined) {
+    const details = { subcode: SUBCODE.unencryptedLogIn };
+    throw new CodedError("INVALID_CONFIG", objection, { details });
+  }
+  const logIn = logInBy(auth, machineClock);
+  return authTransport({
+    clock: machineClock,
+    timers: machineTimers,
+    transport,
+    logIn,
+    objectionTo,
+  });
+}

@@ -1,0 +1,471 @@
+import { CodedError } from "@stratalog/base";
+import type { InferInputs, InputOf } from "../core/serdes/serde-types.ts";
+import { type CloseTimes, closeTimes } from "../runtime/core/close-times.ts";
+import type { ConsumedBatch } from "../fetch/core/consumed-batch.ts";
+import type { ConsumedRecord } from "../core/consumed-record.ts";
+import { changeOptions } from "../core/options/call-options.ts";
+import { fromPublicOffset, toPublicOffset } from "../core/public-offset.ts";
+import { publicResult } from "../core/public-result.ts";
+import { partitionName, type TopicPartition } from "../core/topic-partition.ts";
+import { onAbort } from "../runtime/abort-watch.ts";
+import type { Cluster } from "../connection/cluster.ts";
+import { BatchQueue } from "../fetch/batch-queue.ts";
+import { listOffsets, offsetSpecOf } from "../connection/list-offsets.ts";
+import { abortedError, Scope } from "../runtime/scope.ts";
+import { type Closing, closeChecked } from "../connection/shutdown.ts";
+import { takeOptions } from "../runtime/take-options.ts";
+import { newTransform, type RunParts } from "../transactions/new-transform.ts";
+import type { OffsetClaim, OffsetsToCommit } from "../groups/transactional-offsets.ts";
+import { TRANSFORM_OPTIONS, type TransformOptions } from "../transactions/transform-options.ts";
+import { abortGrace } from "../groups/abort-grace.ts";
+import { AskedCommits } from "../groups/asked-commits.ts";
+import { BatchSource } from "../groups/batch-source.ts";
+import { ConsumerEvents, type ConsumerListener } from "../groups/consumer-events.ts";
+import {
+  type ConsumerOffset,
+  type OffsetCommit,
+  type ConsumerOptions,
+  type ConsumerPosition,
+  type ConsumerSettings,
+  consumerSettings,
+  type SeekTime,
+} from "../groups/consumer-options.ts";
+import { DeadLetterSink } from "../groups/dead-letter-sink.ts";
+import { CurrentDelivery } from "../groups/current-delivery.ts";
+import { HandlerRun } from "../groups/handler-run.ts";
+import { resetFeed } from "../groups/out-of-range.ts";
+import { PartitionOwner } from "../groups/partition-owner.ts";
+import { PartitionTable } from "../groups/partition-table.ts";
+import { RecordLoop } from "../groups/record-loop.ts";
+import { RUN_OPTIONS, type RunOptions, runSettings } from "../groups/run-options.ts";
+import { startSpecOf } from "../groups/start-offsets.ts";
+
+const DEFAULT_TIMES: CloseTimes = { drainMs: 3_000, totalMs: 5_000 };
+const COMMIT_OPTIONS = changeOptions("commit");
+
+interface Run<Key, Value> {
+  readonly reader: HandlerRun<Key, Value>;
+  readonly over: Promise<void>;
+  readonly isTransform: boolean;
+}
+
+/**
+ * Reads records as a member of a consumer group, or from fixed partitions. Created by
+ * {@link Stratalog.consumer}.
+ *
+ * Read it in one way at a time: with `for await (const record of consumer)`, with `batches()`, or
+ * with a handler that you pass to `run` or `transform`. In a loop, a record is done, and may be
+ * committed, when the loop asks for the next one.
+ */
+export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = null>
+  implements AsyncIterable<ConsumedRecord<Key, Value, Null>>, AsyncDisposable
+{
+  readonly #cluster: Cluster;
+  readonly #scope: Scope;
+  readonly #settings: ConsumerSettings;
+  readonly #signal: AbortSignal | undefined;
+  readonly #queue: BatchQueue<Key, Value>;
+  readonly #table: PartitionTable;
+  readonly #delivery: CurrentDelivery;
+  readonly #events = new ConsumerEvents();
+  readonly #owner: PartitionOwner;
+  readonly #source: BatchSource<Key, Value>;
+  readonly #loop: RecordLoop<Key, Value>;
+  readonly #commits: AskedCommits;
+  #run: Run<Key, Value> | undefined;
+  #closing: Closing | undefined;
+  /** Whether its signal has closed the consumer, and the application has not. */
+  #isReleased = false;
+  /** Whether the application has asked for `closed` since its signal aborted. */
+  #isAwaited = false;
+
+  /** Use {@link Stratalog.consumer} instead of calling this. */
+  constructor(cluster: Cluster, options: ConsumerOptions<Key, Value>) {
+    this.#cluster = cluster;
+    this.#settings = consumerSettings(options, cluster.environment.logger);
+    this.#signal = options.signal;
+    const settings = this.#settings;
+    const scope = new Scope("consumer", cluster.environment.timers, cluster.scope);
+    this.#scope = scope;
+    const fetching = new Scope("consumer", cluster.environment.timers, scope);
+    const queue = new BatchQueue<Key, Value>({
+      cluster,
+      scope,
+      fetching,
+      bufferBytes: settings.bufferBytes,
+      serdes: { key: options.key, value: options.value },
+      endOf: () => Number.POSITIVE_INFINITY,
+      onData: () => {},
+      isUncommitted: settings.isUncommitted,
+      onOutOfRange: (feed, error) => {
+        const moveTo = this.#moveTo.bind(this);
+        void resetFeed(feed, error, { cluster, scope, settings, table, queue, moveTo });
+      },
+    });
+    this.#queue = queue;
+    const table = new PartitionTable(queue.fetcher);
+    this.#table = table;
+    this.#delivery = new CurrentDelivery(cluster.environment.clock);
+    const owner = new PartitionOwner(cluster, {
+      settings,
+      scope,
+      table,
+      events: this.#events,
+      reader: this.#delivery,
+      wake: () => queue.wake(),
+      fail: (error) => queue.fail(error),
+    });
+    this.#owner = owner;
+    const commitsAhead = settings.commit === "before";
+    const { environment } = cluster;
+    this.#source = new BatchSource({ environment, queue, table, owner, commitsAhead });
+    this.#loop = new RecordLoop({
+      source: this.#source,
+      table,
+      delivery: this.#delivery,
+      signal: this.#signal,
+      isClosing: () => owner.isClosing,
+      commitsAhead,
+      isReleased: () => this.#isReleased,
+      check: () => {
+        this.#checkNoRun();
+        owner.transform = undefined;
+      },
+    });
+    this.#commits = new AskedCommits({
+      scope,
+      settings,
+      table,
+      delivery: this.#delivery,
+      committer: owner.committer,
+      checkDone: (offsets) => this.#run?.reader.check(offsets),
+    });
+    scope.onClose(() => {
+      table.abortAll(scope.closedError());
+      queue.wake();
+    });
+    const release = (): void => void this.#release(fetching);
+    if (this.#signal?.aborted === true) release();
+    else if (this.#signal) scope.onClose(onAbort(this.#signal, release));
+  }
+
+  /**
+   * Resolves when the consumer has closed, for any reason. Awaiting it after the consumer's signal
+   * has aborted ends the wait for a last commit.
+   */
+  get closed(): Promise<void> {
+    this.#isAwaited = this.#signal?.aborted === true;
+    return this.#scope.closed;
+  }
+
+  /** The partitions that are currently assigned to this consumer. */
+  get assignment(): readonly TopicPartition[] {
+    return this.#table.partitions();
+  }
+
+  /** The next offset and the lag in each assigned partition. */
+  get positions(): readonly ConsumerPosition[] {
+    return this.#table.positions().map(({ topic, partition, delivered }) => {
+      const lag = this.#table.lagOf({ topic, partition });
+      return publicResult({
+        topic,
+        partition,
+        offset: toPublicOffset(delivered),
+        lag: lag === undefined ? undefined : toPublicOffset(lag),
+      });
+    });
+  }
+
+  /**
+   * Registers a listener for rebalances, and returns a function that removes it. The consumer waits
+   * for the listener's promise.
+   *
+   * For "revoked", the reason is "moved" after an orderly handover, in which all done records were
+   * committed. It is "lost" if another member may already own the partitions.
+   */
+  on(event: "assigned" | "revoked", listener: ConsumerListener): () => void {
+    return this.#events.on(event, listener);
+  }
+
+  /** Iterates over the records one by one, until the consumer closes. */
+  [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord<Key, Value, Null>> {
+    return this.#loop.records() as AsyncIterator<ConsumedRecord<Key, Value, Null>>;
+  }
+
+  /**
+   * Iterates over whole batches, which is the fastest way to read. A batch is done when the loop
+   * asks for the next one.
+   */
+  batches(): AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void> {
+    return this.#loop.batches() as AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void>;
+  }
+
+  /**
+   * Calls a handler for every record, with up to `concurrency` calls at a time, in the order that
+   * `orderBy` requires. An offset is committed only when all records before it are done.
+   *
+   * A handler that throws is retried. After the last attempt, the record is copied to the
+   * dead-letter topic if `deadLetter` is set. Otherwise the run rejects with the handler's error.
+   *
+   * Resolves after the consumer has closed and the running handlers have finished.
+   */
+  run(options: RunOptions<Key, Value, Null>): Promise<void> {
+    const taken = takeOptions(RUN_OPTIONS, options, this.#cluster.environment.logger);
+    this.#checkNoRun();
+    const { handler } = taken as RunOptions<Key, Value>;
+    const parts = this.#runParts(taken);
+    const reader = new HandlerRun<Key, Value>({ ...parts, handler });
+    return this.#start(reader, undefined, async () => {
+      try {
+        await reader.run();
+      } finally {
+        await parts.deadLetters?.close();
+      }
+    });
+  }
+
+  /**
+   * Works like `run`, but also stores the records that the handler returns, exactly once. Results
+   * and dead letters are committed in one transaction with the offsets of their input.
+   *
+   * After a crash or an abort, the handler is called again for uncommitted records, so its other
+   * side effects may repeat. The consumer must be a member of a group.
+   */
+  transform<OutKey = unknown, OutValue = unknown, ValueIn = unknown, KeyIn = unknown>(
+    options: TransformOptions<
+      Key,
+      Value,
+      OutKey,
+      OutValue,
+      Null,
+      InputOf<ValueIn, OutValue>,
+      InputOf<KeyIn, OutKey>
+    > & { readonly producer?: InferInputs<ValueIn, KeyIn> },
+  ): Promise<void> {
+    const taken = takeOptions(TRANSFORM_OPTIONS, options, this.#cluster.environment.logger);
+    this.#checkNoRun();
+    const { reader, transform } = newTransform(taken as TransformOptions<Key, Value>, {
+      run: this.#runParts(taken),
+      consumer: this.#settings,
+      owner: this.#owner,
+      onDoubt: (error) => this.#queue.fail(error),
+    });
+    return this.#start(reader, transform, () => transform.run(reader));
+  }
+
+  /**
+   * Marks the current record as done without committing it yet. Call this before you `break` out of
+   * a loop. In a batch, it marks the records that you have iterated over.
+   */
+  pass(): void {
+    this.#delivery.completeRead();
+  }
+
+  /**
+   * Returns a signal that aborts when the consumer no longer has this partition, or closes. You can
+   * pass a record as the partition.
+   */
+  signalOf(partition: TopicPartition): AbortSignal {
+    return this.#table.signalOf(partition);
+  }
+
+  /**
+   * Commits offsets for the consumer's group.
+   *
+   * Without an argument, it commits every delivered record, including the current one. In a batch,
+   * that means the records you have iterated over, and in a run, the records that are done. With a
+   * record, it commits that record and all earlier ones of its partition. With a list of offsets,
+   * it commits exactly those.
+   *
+   * Rejects with FENCED_MEMBER_EPOCH or UNKNOWN_MEMBER if another member owns the partition, and
+   * with INVALID_REQUEST if a run has earlier records that are not done.
+   */
+  async commit(
+    what?: ConsumedRecord<Key, Value> | readonly OffsetCommit[],
+    options: { readonly signal?: AbortSignal | undefined } = {},
+  ): Promise<void> {
+    const { signal } = takeOptions(COMMIT_OPTIONS, options, this.#cluster.environment.logger);
+    if (this.#isReleased) {
+      await this.#cluster.scope.race(this.closed, signal);
+      return await this.#commits.commitAfterLeaving(what, signal);
+    }
+    this.#scope.check(signal);
+    if (this.#run?.isTransform === true) {
+      throw new CodedError("INVALID_REQUEST", "transform commits by itself, in its transactions");
+    }
+    await this.#commits.commit(what, signal);
+  }
+
+  /** @internal The offsets for `Transaction.commitOffsets`. */
+  claimOffsets(what: OffsetsToCommit | undefined): OffsetClaim {
+    if (!this.#isReleased) this.#scope.check();
+    if (this.#run === undefined) return this.#commits.claim(what);
+    const advice = "use a for await loop, or consumer.transform instead of run";
+    throw new CodedError(
+      "INVALID_REQUEST",
+      `a transaction cannot commit the offsets of consumer.run: ${advice}`,
+    );
+  }
+
+  /** Continues reading an assigned partition at the given offset. */
+  seek(to: ConsumerOffset): void {
+    this.#moveTo(to, fromPublicOffset(to.offset));
+  }
+
+  /**
+   * Continues reading at the oldest record, at the end, or at the first record at or after a time.
+   * It applies to the given partitions, or by default to all assigned ones.
+   */
+  async seekTo(
+    point: "earliest" | "latest" | SeekTime,
+    partitions: readonly TopicPartition[] = this.assignment,
+  ): Promise<void> {
+    const at = startSpecOf(offsetSpecOf(point), this.#settings);
+    const questions = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
+    const found = await listOffsets(this.#cluster, questions, this.#scope.signal);
+    for (const each of found) this.#moveTo(each, each.offset);
+  }
+
+  /**
+   * Stops delivering records of the given partitions, or by default of all assigned ones. A batch
+   * that a loop is reading ends early, and its remaining records are delivered after `resume`.
+   */
+  pause(partitions: readonly TopicPartition[] = this.assignment): void {
+    for (const each of partitions) {
+      this.#owner.reader.pause(partitionName(each));
+      this.#table.pause(each);
+    }
+  }
+
+  /**
+   * Resumes the given partitions, or by default all assigned ones. Partitions that are no longer
+   * assigned are ignored.
+   */
+  resume(partitions: readonly TopicPartition[] = this.assignment): void {
+    for (const each of partitions) {
+      if (this.#table.get(each) === undefined) continue;
+      this.#table.resume(each);
+      this.#owner.reader.resume(partitionName(each));
+    }
+  }
+
+  /**
+   * Ends the loop or the run, commits the records that are done, and leaves the group. Do not await
+   * it inside a handler, because it waits for the handlers.
+   *
+   * Running handlers get `drainTimeoutMs` if that is set. Otherwise they get all but the last
+   * second of `timeoutMs`, or 3 seconds without a timeout. The call takes at most about
+   * `timeoutMs`, even if the brokers are down. By default, that is 2 seconds more than the handlers
+   * get.
+   */
+  close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
+    const { logger } = this.#cluster.environment;
+    this.#isReleased = false;
+    return closeChecked(options, logger, (ms) => (this.#closing ??= this.#close(ms, false)).closed);
+  }
+
+  /**
+   * @internal Begins to close, and resolves when the application works on no record. A loop is
+   * awaited only with a `timeoutMs`, because programs also close their client inside of a loop.
+   */
+  drain(timeoutMs: number | undefined): Promise<void> {
+    this.#closing ??= this.#close(timeoutMs, timeoutMs !== undefined);
+    return this.#closing.drained;
+  }
+
+  /** Calls `close` at the end of an `await using` block. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  #runParts(options: Omit<RunOptions<Key, Value>, "handler">): RunParts<Key, Value> {
+    const cluster = this.#cluster;
+    const { commit, group } = this.#settings;
+    const settings = runSettings(options, commit);
+    const { deadLetter } = settings;
+    const signals = [options.signal, this.#signal].filter((each) => each !== undefined);
+    return {
+      cluster,
+      group,
+      scope: this.#scope,
+      source: this.#source,
+      table: this.#table,
+      settings,
+      deadLetters: deadLetter && new DeadLetterSink(cluster, deadLetter, group),
+      signal: signals.length === 0 ? undefined : AbortSignal.any(signals),
+    };
+  }
+
+  /** Makes `reader` the consumer's reader until `run` has ended. */
+  #start(
+    reader: HandlerRun<Key, Value>,
+    transform: PartitionOwner["transform"],
+    run: () => Promise<void>,
+  ): Promise<void> {
+    if (this.#isReleased) return Promise.reject(abortedError(this.#signal));
+    this.#delivery.clear();
+    this.#loop.release();
+    this.#redeliver();
+    this.#owner.reader = reader;
+    this.#owner.transform = transform;
+    const over = run().finally(() => {
+      this.#owner.reader = this.#delivery;
+      this.#delivery.suspend();
+      this.#run = undefined;
+      this.#redeliver();
+    });
+    this.#run = { reader, over, isTransform: transform !== undefined };
+    return over;
+  }
+
+  /** Delivers records again that an earlier loop or run did not finish. */
+  #redeliver(): void {
+    if (this.#settings.commit === "before") this.#table.passDelivered();
+    this.#table.rewind("all");
+  }
+
+  #moveTo(partition: TopicPartition, offset: number): void {
+    this.#owner.reader.drop(partitionName(partition));
+    this.#table.seek(partition, offset);
+  }
+
+  #checkNoRun(): void {
+    if (this.#run === undefined) return;
+    throw new TypeError(
+      "this consumer is already running a handler: wait until that run ends, " +
+        "or create a second consumer",
+    );
+  }
+
+  /** Closes the consumer because its signal has aborted, after which it can never be read again. */
+  async #release(fetching: Scope): Promise<void> {
+    fetching.close();
+    await Promise.allSettled([this.#run?.over]);
+    const parts = { table: this.#table, delivery: this.#delivery, owner: this.#owner };
+    const isAwaited = (): boolean => this.#isAwaited;
+    await abortGrace({ ...parts, isAwaited, scope: this.#scope, settings: this.#settings }).catch(
+      () => {
+        // The application has closed the consumer meanwhile.
+      },
+    );
+    if (this.#closing !== undefined || this.#scope.isClosed) return;
+    this.#isReleased = true;
+    this.#closing = this.#close(undefined, false);
+    // A later call of `close` reports a failure.
+    await Promise.allSettled([this.#closing.closed]);
+  }
+
+  #close(timeoutMs: number | undefined, awaitsLoop: boolean): Closing {
+    const run = this.#run;
+    const drainTimeoutMs = run?.reader.drainTimeoutMs;
+    const { drainMs, totalMs } = closeTimes({ timeoutMs, drainTimeoutMs }, DEFAULT_TIMES);
+    run?.reader.limitDrain(drainMs);
+    this.#owner.close();
+    const names = new Set(awaitsLoop ? this.assignment.map(partitionName) : []);
+    // The caller of `run` gets its error. A transform commits once more after its last handler.
+    const over = run?.over.catch(() => {}) ?? this.#delivery.drain(names);
+    const drained = this.#scope.waitFor(over, (drainMs + totalMs) / 2);
+    const left = drained.then(() => this.#owner.leave(totalMs));
+    return { drained, closed: this.#scope.waitFor(left, totalMs).then(() => this.#scope.close()) };
+  }
+}

@@ -1,0 +1,185 @@
+// Options as plain JavaScript programs pass them, without a broker.
+import { CodedError, silentLogger } from "@stratalog/base";
+import { describe, expect, test } from "vitest";
+import { checkOptions, type OptionSet } from "../core/options/option-check.ts";
+import { CONNECT_OPTIONS, connect } from "./connect.ts";
+import { NEW_TOPIC_OPTIONS } from "../admin/new-topic-options.ts";
+import { CONSUMER_OPTIONS } from "../groups/consumer-options.ts";
+import { RUN_OPTIONS } from "../groups/run-options.ts";
+import { PRODUCER_OPTIONS } from "../produce/producer-options.ts";
+import { REPLAY_OPTIONS } from "../replay/replay-options.ts";
+import type { Stratalog } from "./stratalog.ts";
+
+const brokers = ["127.0.0.1:1"];
+const group = { group: "billing", topics: ["orders"] };
+const handler = (): void => {};
+
+type Calls = Record<
+  "connect" | "producer" | "consumer" | "run" | "replay" | "materialize" | "createTopic",
+  (options: never) => unknown
+>;
+
+/** Each call that takes options; returns its exception or rejection. */
+function callsOf(log: Stratalog): Calls {
+  return {
+    connect: (options) => connect(options),
+    producer: (options) => log.producer(options),
+    consumer: (options) => log.consumer(options),
+    run: (options) => log.consumer(group).run(options),
+    replay: (options) => log.replay(options),
+    materialize: (options) => log.materialize(options),
+    createTopic: (options) => log.admin().createTopic(options),
+  };
+}
+
+async function refusalOf(call: keyof Calls, options: unknown): Promise<string> {
+  await using log = connect({ brokers, requestTimeoutMs: 100 });
+  try {
+    // As a program without types calls it.
+    await callsOf(log)[call](options as never);
+    return "is taken";
+  } catch (error) {
+    return CodedError.is(error) ? `${error.code}: ${error.message}` : String(error);
+  }
+}
+
+describe("an option that does not exist", () => {
+  test.each<[keyof Calls, object, string]>([
+    ["connect", { broker: brokers }, "brokers"],
+    ["connect", { brokers, ssl: true }, "tls"],
+    ["connect", { brokers, requestTimeout: 1 }, "requestTimeoutMs"],
+    ["producer", { compresion: "gzip" }, "compression"],
+    ["producer", { "linger.ms": 5 }, "lingerMs"],
+    ["producer", { maxInFlightRequests: 1 }, "maxInFlight"],
+    ["consumer", { groupId: "billing", topics: ["orders"] }, "group"],
+    ["consumer", { ...group, fromBegining: true }, "fromBeginning"],
+    ["consumer", { group: "billing", topic: "orders" }, "topics"],
+    ["consumer", { ...group, autoCommit: false }, "commit"],
+    ["run", { eachMessage: handler }, "handler"],
+    ["run", { eachBatch: handler }, "consumer.batches()"],
+    ["run", { handler, orderby: "key" }, "orderBy"],
+    ["run", { handler, retry: { retries: 3 } }, "attempts"],
+    ["replay", { topic: "orders", start: "earliest" }, "from"],
+    ["materialize", { topic: "orders", reduce: handler }, "fold"],
+    ["createTopic", { name: "orders", partition: 3 }, "partitions"],
+    ["createTopic", { topic: "orders" }, "name"],
+  ])("of %s is refused with the right name: %o", async (call, options, name) => {
+    expect(await refusalOf(call, options)).toMatch(
+      new RegExp(`^INVALID_.* there is no option .*${name}`),
+    );
+  });
+
+  test("is ignored with one warning if it resembles no option", () => {
+    const said: string[] = [];
+    const logger = { ...silentLogger, warn: (_: object, text: string) => void said.push(text) };
+    const options = { ...group, partitionsMeaning: 1 };
+    const connecting = { brokers, logger, colour: "red" };
+    const log = connect(connecting);
+    for (let n = 0; n < 3; n++) log.consumer(options);
+    expect(said).toEqual([
+      'connect has no option "colour": it is ignored',
+      'consumer has no option "partitionsMeaning": it is ignored',
+    ]);
+  });
+
+  test("gets a warning with the right name if kafkajs has it", () => {
+    const said: string[] = [];
+    const logger = { ...silentLogger, warn: (_: object, text: string) => void said.push(text) };
+    const connecting = { brokers, logger, tls: true, sasl: {} };
+    const options = { ...group, readUncommitted: true };
+    connect(connecting).consumer(options);
+    expect(said).toEqual([
+      'connect has no option "sasl": it is ignored; write "auth"',
+      'consumer has no option "readUncommitted": it is ignored; write "uncommitted"',
+    ]);
+  });
+
+  test("does no harm beside the right one", async () => {
+    const options = { ...group, groupId: "billing" };
+    expect(await refusalOf("consumer", options)).toBe("is taken");
+  });
+});
+
+describe("an option of the wrong kind", () => {
+  test.each<[keyof Calls, unknown, string]>([
+    ["connect", undefined, "expected an options object"],
+    ["connect", { brokers: "127.0.0.1:1" }, 'it must be a list of "host:port"'],
+    ["connect", { brokers, requestTimeoutMs: "30 s" }, "it must be a number from 1 to 300000"],
+    ["producer", { maxInFlight: "6" }, 'maxInFlight is "6"; it must be a number from 1 to 5'],
+    ["consumer", { ...group, commit: false }, 'it must be "before"'],
+    ["producer", { acks: -1 }, 'it must be "all" or "leader" or "none"'],
+    ["producer", { maxInFlight: 6 }, "it must be a number from 1 to 5"],
+    ["consumer", { ...group, fromBeginning: "yes" }, "it must be true or false"],
+    ["consumer", { group: "billing", topics: "orders" }, "it must be a list of names"],
+    ["consumer", { topics: ["orders"] }, "a consumer needs group and topics, or assign"],
+    ["run", {}, "handler is missing"],
+    [
+      "replay",
+      { topic: "orders", from: "newest" },
+      'it must be "earliest" or "latest" or { offset }',
+    ],
+    ["replay", { topic: "orders", from: 0 }, 'it must be "earliest" or "latest" or { offset }'],
+    ["createTopic", "orders", "expected an options object"],
+    ["createTopic", { name: "orders", config: { "retention.ms": null } }, "has no value"],
+  ])("of %s is refused with what it may be: %o", async (call, options, says) => {
+    const refusal = await refusalOf(call, options);
+    expect(refusal).toMatch(/^INVALID_(?:CONFIG|REQUEST):/);
+    expect(refusal).toContain(says);
+  });
+
+  test("counts as left out when it is null", async () => {
+    expect(await refusalOf("producer", { lingerMs: null, key: null })).toBe("is taken");
+  });
+});
+
+describe("an option in another form with one meaning", () => {
+  const orders = { name: "orders" };
+  test.each<[OptionSet, object, object]>([
+    [CONNECT_OPTIONS, { brokers: new Set(brokers) }, { brokers }],
+    [PRODUCER_OPTIONS, { lingerMs: "5" }, { lingerMs: 5 }],
+    [PRODUCER_OPTIONS, { lingerMs: 5n }, { lingerMs: 5 }],
+    [PRODUCER_OPTIONS, { lingerMs: "" }, {}],
+    [PRODUCER_OPTIONS, { idempotent: "false" }, { idempotent: false }],
+    [CONSUMER_OPTIONS, { instanceId: 3 }, { instanceId: "3" }],
+    [CONSUMER_OPTIONS, { commit: true }, { commit: "after" }],
+    [RUN_OPTIONS, { handler, retry: { attempts: "3" } }, { handler, retry: { attempts: 3 } }],
+    [RUN_OPTIONS, { handler, retry: false }, { handler, retry: { attempts: 1 } }],
+    [CONSUMER_OPTIONS, { from: "committed" }, {}],
+    [CONSUMER_OPTIONS, { from: new Date(5) }, { from: { timestamp: new Date(5) } }],
+    [RUN_OPTIONS, { handler, timeoutMs: 0 }, { handler }],
+    [RUN_OPTIONS, { handler, timeoutMs: Infinity }, { handler }],
+    [RUN_OPTIONS, { handler, deadLetter: 1 }, { handler, deadLetter: true }],
+    [REPLAY_OPTIONS, { topic: "a", partitions: [0, "1"] }, { topic: "a", partitions: [0, 1] }],
+    [NEW_TOPIC_OPTIONS, { ...orders, partitions: "3" }, { ...orders, partitions: 3 }],
+    [NEW_TOPIC_OPTIONS, { ...orders, partitions: Number.NaN }, orders],
+  ])("is converted, with a warning: %$", (set, given, meant) => {
+    const { options, warnings } = checkOptions(set, given);
+    expect(options).toStrictEqual(meant);
+    expect(warnings.map(({ text }) => text)).toEqual([expect.stringMatching(/treated as/)]);
+  });
+
+  test.each<[OptionSet, object]>([
+    [CONNECT_OPTIONS, { brokers, ssl: false }],
+    [PRODUCER_OPTIONS, { clientId: "shop" }],
+    [CONSUMER_OPTIONS, { ...group, autoCommit: true }],
+    [REPLAY_OPTIONS, { topic: "orders", fromBeginning: true }],
+    [NEW_TOPIC_OPTIONS, { ...orders, topic: "orders" }],
+  ])("is ignored with a warning when it asks for what happens anyway: %$", (set, given) => {
+    const { warnings } = checkOptions(set, given);
+    expect(warnings.map(({ text }) => text)).toEqual([expect.stringMatching(/it is ignored/)]);
+  });
+
+  test("may be a function with methods for a serde", async () => {
+    const value = Object.assign(() => {}, { serialize: String });
+    expect(await refusalOf("producer", { value })).toBe("is taken");
+  });
+
+  test("may be a logger that only warns", async () => {
+    const said: string[] = [];
+    const logger = { warn: (_: object, text: string) => void said.push(text) };
+    const options = { brokers: ["ipv4:127.0.0.1:1"], requestTimeoutMs: 50, logger };
+    await using log = connect(options as never);
+    await expect(log.admin().listTopics()).rejects.toMatchObject({ code: "BROKER_NOT_AVAILABLE" });
+    expect(said[0]).toBe('broker ipv4:127.0.0.1:1: write "127.0.0.1:1"');
+  });
+});

@@ -1,0 +1,325 @@
+import { CodedError, type Logger } from "@stratalog/base";
+import type {
+  InferInputs,
+  InferNull,
+  InferResultInput,
+  InputOf,
+  ResultInputOf,
+} from "../core/serdes/serde-types.ts";
+import type { Uninferred } from "../core/uninferred.ts";
+import { brokerAddresses } from "../connection/core/broker-addresses.ts";
+import { signalOptions } from "../core/options/call-options.ts";
+import { warn } from "../core/options/mistakes.ts";
+import { orAsGiven, wholeNumberFrom } from "../core/options/option-kind.ts";
+import type { ClientEnvironment } from "../ports/environment.ts";
+import type { Connection } from "../ports/transport.ts";
+import { AccessAdmin } from "../access/access-admin.ts";
+import { Admin } from "./admin.ts";
+import { Cluster } from "../connection/cluster.ts";
+import { Consumer } from "./consumer.ts";
+import { CONSUMER_OPTIONS, type ConsumerOptions } from "../groups/consumer-options.ts";
+import {
+  type LiveViewOptions,
+  MATERIALIZE_OPTIONS,
+  type MaterializeOptions,
+  STORED_VIEW_OPTIONS,
+} from "../views/materialize-options.ts";
+import { MaterializedView } from "../views/materialized-view.ts";
+import { Producer } from "./producer.ts";
+import { PRODUCER_OPTIONS, type ProducerOptions } from "../produce/producer-options.ts";
+import { Queue } from "../queues/queue.ts";
+import { QUEUE_OPTIONS, type QueueOptions } from "../queues/queue-options.ts";
+import { Replay } from "../replay/replay.ts";
+import { REPLAY_OPTIONS, type ReplayOptions } from "../replay/replay-options.ts";
+import { Scope } from "../runtime/scope.ts";
+import { type ClientPart, closeChecked, closeInOrder } from "../connection/shutdown.ts";
+import { EventStream } from "../streams/event-stream.ts";
+import { FOLDED_STREAM_OPTIONS, STREAM_OPTIONS } from "../streams/stream-options.ts";
+import type {
+  StreamTransaction,
+  UpdateStreamsOptions,
+  UpdateStreamsResult,
+} from "../streams/stream-transaction-types.ts";
+import { StreamTransactions } from "../streams/stream-transactions.ts";
+import type { EventSerde, StateOptions, StreamOptions } from "../streams/stream-types.ts";
+import type { ClientMetrics } from "../connection/telemetry.ts";
+import { takeOptions } from "../runtime/take-options.ts";
+import { watchBrokers } from "../connection/watch-brokers.ts";
+import { WeakMembers } from "../runtime/weak-members.ts";
+
+/** The basic options of a client. */
+export interface ClientOptions {
+  /**
+   * The "host:port" addresses of one or more brokers. The client discovers the other brokers
+   * through them.
+   */
+  readonly brokers: readonly string[];
+  /**
+   * A name for this client, shown in broker logs and in descriptions of consumer groups. Default:
+   * "stratalog-client".
+   */
+  readonly clientId?: string;
+  /**
+   * The rack or availability zone that this client runs in, as in the brokers' setting `rack`.
+   * Consumers and replays then read from an in-sync replica in that rack, if there is one. Default:
+   * they read from the leaders.
+   */
+  readonly rack?: string | undefined;
+  /**
+   * How long a request may take, including retries, in milliseconds. Set it to wait that long for a
+   * cluster that is not up yet. Default: 30,000, but 5,000 until a broker has been reached.
+   */
+  readonly requestTimeoutMs?: number;
+}
+
+const REQUEST_TIMEOUT_MS = 30_000;
+const WITH_SIGNAL = signalOptions("connection", warn({ brokerId: ["broker", "nodeId", "id"] }));
+const CONNECTION_OPTIONS = {
+  ...WITH_SIGNAL,
+  rules: { ...WITH_SIGNAL.rules, brokerId: { kind: orAsGiven(wholeNumberFrom(0)) } },
+};
+
+/**
+ * A client of one cluster, created by {@link connect}. It creates producers, consumers, queues,
+ * event streams, replays and the admin API, which all share its connections.
+ */
+export class Stratalog implements AsyncDisposable {
+  readonly #scope: Scope;
+  readonly #cluster: Cluster;
+  readonly #logger: Logger;
+  /** Weak, because a program may make a part for each request and never close it. */
+  readonly #parts = new WeakMembers<ClientPart>();
+  /** Consumers stay in memory until they are closed. */
+  readonly #consumers = new Set<ClientPart>();
+  #streamTransactions: StreamTransactions | undefined;
+  #closing: Promise<void> | undefined;
+
+  /**
+   * Creates a client with a custom environment, such as a simulated one. Applications use
+   * {@link connect} instead.
+   */
+  constructor(environment: ClientEnvironment, options: ClientOptions) {
+    this.#logger = environment.logger;
+    this.#scope = new Scope("client", environment.timers);
+    this.#cluster = new Cluster(
+      environment,
+      {
+        brokers: brokerAddresses(options.brokers).addresses,
+        clientId: options.clientId ?? "stratalog-client",
+        rack: options.rack === "" ? undefined : options.rack,
+        requestTimeoutMs: options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS,
+        waitsForCluster: options.requestTimeoutMs !== undefined,
+      },
+      this.#scope,
+    );
+    const { backgroundTimers } = environment;
+    if (backgroundTimers !== undefined) watchBrokers(new WeakRef(this.#cluster), backgroundTimers);
+  }
+
+  /**
+   * Creates a producer. Close the producer or the client before your process exits, so that
+   * buffered records are sent. A producer that you drop without closing is garbage-collected once
+   * its records are stored.
+   */
+  producer<Key = unknown, Value = unknown, ValueIn = unknown, KeyIn = unknown>(
+    options: ProducerOptions<Key, Value> & InferInputs<ValueIn, KeyIn> = {},
+  ): Producer<InputOf<KeyIn, Key>, InputOf<ValueIn, Value>> {
+    this.#scope.check();
+    const taken = takeOptions(PRODUCER_OPTIONS, options, this.#logger);
+    return this.#keep(new Producer(this.#cluster, taken as ProducerOptions));
+  }
+
+  /**
+   * Creates a consumer. It connects and joins its group when you start to iterate over it or call
+   * `run`.
+   */
+  consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = null>(
+    options: ConsumerOptions<Key, Value> & InferNull<Null>,
+  ): Consumer<Key, Value, Null> {
+    this.#scope.check();
+    const taken = takeOptions(CONSUMER_OPTIONS, options, this.#logger);
+    const consumer = new Consumer<Key, Value, Null>(this.#cluster, taken);
+    this.#consumers.add(consumer);
+    void consumer.closed.then(() => this.#consumers.delete(consumer));
+    return consumer;
+  }
+
+  /**
+   * Returns an object for adding jobs to an existing queue and for processing them. To create the
+   * queue itself, use `admin().createQueue`.
+   */
+  queue<
+    Key = Uint8Array,
+    Value = Uint8Array,
+    Null extends null = null,
+    ValueIn = unknown,
+    KeyIn = unknown,
+    Result = unknown,
+    ResultIn = unknown,
+  >(
+    options: QueueOptions<Key, Value, Result> &
+      InferNull<Null> &
+      InferInputs<ValueIn, KeyIn> &
+      InferResultInput<ResultIn>,
+  ): Queue<
+    Key,
+    Value,
+    Null,
+    InputOf<ValueIn, Value>,
+    InputOf<KeyIn, Key>,
+    Result,
+    ResultInputOf<ResultIn, Result>
+  > {
+    this.#scope.check();
+    return this.#keep(new Queue(this.#cluster, takeOptions(QUEUE_OPTIONS, options, this.#logger)));
+  }
+
+  /**
+   * Returns an object that uses a topic as an event store, with one stream of events for each key.
+   * With `initial` and `fold`, it computes the entities' states and caches them, so keep the
+   * object.
+   */
+  stream<Event = unknown, State = unknown, EventIn = unknown>(
+    options: StreamOptions<Event, EventSerde<Event>> &
+      StateOptions<Event, State> &
+      Pick<InferInputs<EventIn>, "value">,
+  ): EventStream<Event, InputOf<EventIn, Event>, State>;
+  stream<Event = unknown, EventIn = unknown>(
+    options: StreamOptions<Event, EventSerde<Event>> & Pick<InferInputs<EventIn>, "value">,
+  ): EventStream<Event, InputOf<EventIn, Event>>;
+  stream(
+    options: StreamOptions<unknown, EventSerde<unknown>> & Partial<StateOptions<unknown, unknown>>,
+  ): EventStream {
+    this.#scope.check();
+    const set = typeof options?.fold === "function" ? FOLDED_STREAM_OPTIONS : STREAM_OPTIONS;
+    return this.#keep(new EventStream(this.#cluster, takeOptions(set, options, this.#logger)));
+  }
+
+  /**
+   * Changes several entities atomically. They must be in one topic that has a single partition.
+   *
+   * `work` only collects writes through `tx`, which are stored when it returns. It runs again after
+   * a conflict, so it must not have side effects. If it throws, the call rejects and stores
+   * nothing. If the topic knows the `id` of any write, the whole call is a duplicate.
+   */
+  updateStreams<Result>(
+    work: (tx: StreamTransaction) => Result | PromiseLike<Result>,
+    options?: UpdateStreamsOptions,
+  ): Promise<UpdateStreamsResult<Result>> {
+    this.#streamTransactions ??= this.#keep(new StreamTransactions(this.#cluster));
+    return this.#streamTransactions.run(work, options);
+  }
+
+  /**
+   * Creates a replay, which reads the existing records of a topic and then ends or, with `follow`,
+   * waits for new ones. Reading starts when you iterate over it.
+   */
+  replay<Key = Uint8Array, Value = Uint8Array, Null extends null = null>(
+    options: ReplayOptions<Key, Value> & InferNull<Null>,
+  ): Replay<Key, Value, Null> {
+    this.#scope.check();
+    const taken = takeOptions(REPLAY_OPTIONS, options, this.#logger);
+    return new Replay(this.#cluster, taken);
+  }
+
+  /** Builds a live view, which keeps applying new records until you close it. */
+  materialize<State, Key = Uint8Array, Value = Uint8Array, Null extends null = null>(
+    options: LiveViewOptions<State, Key, Value, Uninferred<Null>> & InferNull<Null>,
+  ): Promise<MaterializedView<State, Key, Value>>;
+  /**
+   * Builds an in-memory view with one state for each key of a topic, starting from a snapshot if
+   * there is one. Resolves when the view includes every record that was acknowledged before the
+   * call.
+   */
+  materialize<State, Key = Uint8Array, Value = Uint8Array, Null extends null = null>(
+    options: MaterializeOptions<State, Key, Value, Uninferred<Null>> & InferNull<Null>,
+  ): Promise<MaterializedView<State, Key, Value>>;
+  async materialize<State, Key, Value>(
+    options: MaterializeOptions<State, Key, Value> | LiveViewOptions<State, Key, Value>,
+  ): Promise<MaterializedView<State, Key, Value>> {
+    const set = options?.store ? STORED_VIEW_OPTIONS : MATERIALIZE_OPTIONS;
+    const taken = takeOptions(set, options, this.#logger);
+    this.#scope.check(taken.signal);
+    const view = new MaterializedView(
+      this.#cluster,
+      taken as MaterializeOptions<State, Key, Value>,
+    );
+    await view.load();
+    return view;
+  }
+
+  /** Returns this client's counters, counted since it was created. */
+  metrics(): ClientMetrics {
+    return this.#cluster.telemetry.metrics();
+  }
+
+  /** Returns the API for managing topics, consumer groups, queues and the cluster. */
+  admin(): Admin {
+    this.#scope.check();
+    return new Admin(this.#cluster);
+  }
+
+  /** Returns the API for managing users, permissions, tokens and quotas. */
+  access(): AccessAdmin {
+    this.#scope.check();
+    return new AccessAdmin(this.#cluster);
+  }
+
+  /**
+   * Returns a low-level connection, for tools that make gRPC calls themselves. Without `brokerId`,
+   * it connects to any broker that responds. The connection closes with the client.
+   */
+  async connection(
+    options: {
+      readonly brokerId?: number | undefined;
+      readonly signal?: AbortSignal | undefined;
+    } = {},
+  ): Promise<Connection> {
+    const { brokerId, signal } = takeOptions(CONNECTION_OPTIONS, options, this.#logger);
+    const cluster = this.#cluster;
+    this.#scope.check(signal);
+    const known = brokerId === undefined ? undefined : cluster.broker(brokerId);
+    if (known !== undefined) return known;
+    const hello = { service: "MetadataService", method: "getMetadata", request: {} } as const;
+    const answer = await cluster.callAny({ ...hello, effect: "read", signal });
+    cluster.cache.apply(answer, cluster.environment.clock.monotonicMs());
+    return cluster.brokerAt(brokerId ?? answer.brokerId, "", 0);
+  }
+
+  /**
+   * Shuts down gracefully. Workers and consumers stop taking new work. Running handlers and
+   * transactions may finish, and can still send records. Then producers flush, and all connections
+   * close.
+   *
+   * With `timeoutMs`, the whole shutdown takes at most about that long, even if the brokers are
+   * down. Handlers may use all but the last second, unless they have a shorter `drainTimeoutMs`.
+   * Without `timeoutMs`, job handlers get 1 second and record handlers get 3. Transactions and
+   * unsent records then get 10 more seconds.
+   *
+   * Rejects with the first failure of a producer or consumer.
+   */
+  close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
+    return closeChecked(options, this.#logger, (ms) => (this.#closing ??= this.#close(ms)));
+  }
+
+  /** Calls `close` at the end of an `await using` block. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #close(timeoutMs: number | undefined): Promise<void> {
+    const openParts = (): ClientPart[] =>
+      [...this.#consumers, ...this.#parts].filter(({ isClosed }) => isClosed !== true);
+    const outcomes = await closeInOrder(this.#cluster, openParts, timeoutMs);
+    this.#consumers.clear();
+    this.#scope.close();
+    this.#cluster.close();
+    const failure = outcomes.find((outcome) => outcome.status === "rejected");
+    if (failure !== undefined) throw CodedError.from(failure.reason);
+  }
+
+  #keep<Part extends ClientPart>(part: Part): Part {
+    this.#parts.add(part);
+    return part;
+  }
+}

@@ -1,0 +1,149 @@
+import { CodedError } from "@stratalog/base";
+import { fromWireError, type OffsetAnswer } from "@stratalog/protocol";
+import { LEADER_BACKOFF } from "./core/backoff.ts";
+import type { Connection } from "../ports/transport.ts";
+import type { Cluster } from "./cluster.ts";
+import { answerTimeoutMs, retryUntil } from "./retry-until.ts";
+
+/** A question about one partition, which only its leader answers. */
+export interface LeaderQuestion {
+  readonly topic: string;
+  readonly partition: number;
+}
+
+/** The offset in an answer; `timestampMs` is that of its record, for lookups by time. */
+export interface FoundOffset
+  extends Pick<
+    OffsetAnswer,
+    | "agreedCleanOffset"
+    | "compaction"
+    | "index"
+    | "archive"
+    | "stableOffset"
+    | "openTransaction"
+    | "abortedTransactionCount"
+  > {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly timestampMs: number | undefined;
+}
+
+/** Time limit and abort signal of one request. */
+interface RequestLimits {
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** Sends questions to the leader of their partitions. One answer per question, in their order. */
+type Ask<Question> = (
+  connection: Connection,
+  questions: readonly Question[],
+  limits: RequestLimits,
+) => Promise<readonly OffsetAnswer[]>;
+
+const QUESTIONS_PER_REQUEST = 1_000;
+
+/**
+ * Asks each partition's leader for an offset. Repeats the questions that fail with a retriable
+ * error, for at most the client's request timeout. The results are in the order of the questions.
+ */
+export async function askLeaders<Question extends LeaderQuestion>(
+  cluster: Cluster,
+  questions: readonly Question[],
+  { ask, signal }: { readonly ask: Ask<Question>; readonly signal: AbortSignal | undefined },
+): Promise<readonly FoundOffset[]> {
+  const leftMs = cluster.timeLeft();
+  const found: FoundOffset[] = [];
+  let unanswered = questions.map((question, index) => ({ question, index }));
+  return await retryUntil(cluster, { backoff: LEADER_BACKOFF, leftMs, signal }, async (attempt) => {
+    // `leader` would fetch unknown topics one by one, with a pause after each.
+    const topics = [...new Set(unanswered.map(({ question }) => question.topic))];
+    const unknown = topics.filter((topic) => cluster.cache.topic(topic) === undefined);
+    if (attempt > 1) await cluster.refresh(topics, signal);
+    else if (unknown.length > 1) await cluster.refresh(unknown, signal);
+    const groups = new Map<Connection, Indexed<Question>[]>();
+    for (const each of unanswered) {
+      cluster.scope.check(signal);
+      const { topic, partition } = each.question;
+      const leader = await cluster.leader(topic, partition, { leftMs, signal });
+      if (!groups.has(leader)) groups.set(leader, []);
+      groups.get(leader)?.push(each);
+    }
+    const failures: Failure<Question>[] = [];
+    await Promise.all(
+      [...groups].map(async ([connection, group]) => {
+        for (let from = 0; from < group.length; from += QUESTIONS_PER_REQUEST) {
+          const some = group.slice(from, from + QUESTIONS_PER_REQUEST);
+          const limits = {
+            timeoutMs: answerTimeoutMs(attempt, leftMs()),
+            totalMs: leftMs(),
+            signal,
+          };
+          const answers = ask(
+            connection,
+            some.map(({ question }) => question),
+            limits,
+          );
+          failures.push(...(await takeAnswers(answers, some, { connection, found })));
+        }
+      }),
+    );
+    unanswered = failures.map(({ asked }) => asked);
+    const first = failures.find(({ error }) => !error.retriable) ?? failures[0];
+    if (first === undefined) return { ok: true, value: found };
+    if (!first.error.retriable) throw first.error;
+    for (const { asked, error } of failures) forgetLeader(cluster, asked.question, error);
+    return { ok: false, error: first.error };
+  });
+}
+
+interface Indexed<Question> {
+  readonly question: Question;
+  readonly index: number;
+}
+
+interface Failure<Question> {
+  readonly asked: Indexed<Question>;
+  readonly error: CodedError;
+}
+
+/** Writes each offset into `work.found` at the index of its question. Returns the failures. */
+async function takeAnswers<Question extends LeaderQuestion>(
+  answering: Promise<readonly OffsetAnswer[]>,
+  group: readonly Indexed<Question>[],
+  work: { readonly connection: Connection; readonly found: FoundOffset[] },
+): Promise<readonly Failure<Question>[]> {
+  let answers: readonly OffsetAnswer[];
+  try {
+    answers = await answering;
+  } catch (thrown) {
+    const error = CodedError.from(thrown);
+    return group.map((asked) => ({ asked, error }));
+  }
+  const failures: Failure<Question>[] = [];
+  for (const [at, asked] of group.entries()) {
+    const answer = answers[at];
+    const { topic, partition } = asked.question;
+    if (answer === undefined || (answer.error === null && !(answer.offset >= 0))) {
+      const error = new CodedError(
+        "INTERNAL",
+        `${work.connection.address} did not respond to every part of the request`,
+      );
+      failures.push({ asked, error });
+    } else if (answer.error !== null) {
+      failures.push({ asked, error: fromWireError(answer.error) });
+    } else {
+      work.found[asked.index] = { ...answer, topic, partition, timestampMs: answer.timestampMs };
+    }
+  }
+  return failures;
+}
+
+/** Replaces the cached leader by the one that the error names, or else forgets it. */
+export function forgetLeader(cluster: Cluster, question: LeaderQuestion, error: CodedError): void {
+  const { topic, partition } = question;
+  if (cluster.cache.applyHint(topic, partition, error.details)) return;
+  const leader = cluster.cache.leader(topic, partition);
+  if (leader !== undefined) cluster.cache.forgetLeader(topic, partition, leader.brokerId);
+}

@@ -1,0 +1,77 @@
+import type { Logger } from "@stratalog/base";
+import { drainShareOf } from "../runtime/core/close-times.ts";
+import { closeOptions } from "../core/options/call-options.ts";
+import type { Cluster } from "./cluster.ts";
+import { takeOptions } from "../runtime/take-options.ts";
+
+/** A producer, consumer, queue or stream, as its client closes it. */
+export interface ClientPart {
+  /** A closed part is left alone, because closing it again would repeat its failure. */
+  readonly isClosed?: boolean;
+  /**
+   * Takes no more records or jobs. Resolves when the running handlers have finished, or have been
+   * given up because their time was over.
+   */
+  drain?(timeoutMs: number | undefined): Promise<void>;
+  /** Resolves when the transactions or updates that have been called so far have ended. */
+  idle?(): Promise<unknown>;
+  close(options?: { readonly timeoutMs?: number }): Promise<void>;
+}
+
+/** The two moments in the close of a worker or a consumer. */
+export interface Closing {
+  /** Its handlers have finished, or have been given up. */
+  readonly drained: Promise<void>;
+  /** The brokers know what is done, or the time is over. */
+  readonly closed: Promise<void>;
+}
+
+/** Without a `timeoutMs`, the time for transactions and unsent records after the last handler. */
+const FLUSH_TIMEOUT_MS = 10_000;
+const CLOSE_OPTIONS = closeOptions("close");
+
+/**
+ * Checks the options of a public `close`, and calls `close` with their timeout. It returns that
+ * very promise, so a program that closes twice has one rejection to handle.
+ */
+export function closeChecked(
+  options: { readonly timeoutMs?: number },
+  logger: Logger,
+  close: (timeoutMs: number | undefined) => Promise<void>,
+): Promise<void> {
+  try {
+    const { timeoutMs } = takeOptions(CLOSE_OPTIONS, options, logger);
+    // A value that is no number has had its warning, and must not become a timer that never fires.
+    return close(Number.isNaN(Number(timeoutMs)) ? undefined : Math.max(0, Number(timeoutMs)));
+  } catch (error) {
+    return Promise.reject(error);
+  }
+}
+
+/**
+ * Closes the parts of a client, so that work which has begun can finish: handlers first, then
+ * transactions and updates, and last what all of those send with. `openParts` is asked before each
+ * step, because running code may make new parts. Resolves with the outcome of each `close`.
+ */
+export async function closeInOrder(
+  cluster: Cluster,
+  openParts: () => readonly ClientPart[],
+  timeoutMs: number | undefined,
+): Promise<readonly PromiseSettledResult<void>[]> {
+  const callerLeftMs = timeoutMs === undefined ? undefined : timeLeft(cluster, timeoutMs);
+  const drained = new Set<ClientPart>();
+  for (let parts = openParts(); parts.length > 0; ) {
+    for (const part of parts) drained.add(part);
+    await Promise.allSettled(parts.map(async (part) => await part.drain?.(callerLeftMs?.())));
+    parts = openParts().filter((part) => !drained.has(part));
+  }
+  const leftMs = callerLeftMs ?? timeLeft(cluster, FLUSH_TIMEOUT_MS);
+  const idle = Promise.allSettled(openParts().map(async (part) => await part.idle?.()));
+  await cluster.scope.waitFor(idle, drainShareOf(leftMs()));
+  return await Promise.allSettled(openParts().map((part) => part.close({ timeoutMs: leftMs() })));
+}
+
+function timeLeft(cluster: Cluster, timeoutMs: number): () => number {
+  const leftMs = cluster.timeLeft(timeoutMs);
+  return () => Math.max(0, leftMs());
+}

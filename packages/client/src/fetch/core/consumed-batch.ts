@@ -1,0 +1,81 @@
+import type { BatchExtent } from "./batch-extent.ts";
+import type { ConsumedRecord } from "../../core/consumed-record.ts";
+import { showAs } from "../../core/inspect.ts";
+import { toPublicOffset } from "../../core/public-offset.ts";
+
+/** What a batch of records is made of. */
+export interface ConsumedBatchSource<Key, Value> extends BatchExtent {
+  readonly topic: string;
+  readonly partition: number;
+  readonly highWatermark: number;
+  /** The next record; undefined at the end, or when the partition was taken away. */
+  next(): ConsumedRecord<Key, Value> | undefined;
+  /** Starts an iteration, and returns the function that it uses in place of `next`. */
+  beginPass?(): () => ConsumedRecord<Key, Value> | undefined;
+}
+
+/**
+ * Records of one partition that arrived together. Iterating over a batch is synchronous, which
+ * makes it the fastest way to read.
+ *
+ * A second iteration continues where the first one stopped. The exception is that records which a
+ * failed transaction has read are delivered again.
+ */
+export class ConsumedBatch<Key = Uint8Array, Value = Uint8Array, Null extends null = null>
+  implements Iterable<ConsumedRecord<Key, Value, Null>>
+{
+  readonly #source: ConsumedBatchSource<Key, Value>;
+
+  /** Batches are created by consumers and replays. Do not call this yourself. */
+  constructor(source: ConsumedBatchSource<Key, Value>) {
+    this.#source = source;
+  }
+
+  /** The name of the batch's topic. */
+  get topic(): string {
+    return this.#source.topic;
+  }
+
+  /** The number of the batch's partition. */
+  get partition(): number {
+    return this.#source.partition;
+  }
+
+  /** The offset of the first record. */
+  get firstOffset(): bigint {
+    return toPublicOffset(this.#source.from);
+  }
+
+  /** The offset after the last record. Commit this offset when the whole batch is done. */
+  get endOffset(): bigint {
+    return toPublicOffset(this.#source.end);
+  }
+
+  /** The end offset of the partition at the time when the batch was fetched. */
+  get highWatermark(): bigint {
+    return toPublicOffset(Math.max(0, this.#source.highWatermark));
+  }
+
+  /** The number of records. In a compacted topic, their offsets may have gaps. */
+  get count(): number {
+    return this.#source.count;
+  }
+
+  static {
+    showAs(ConsumedBatch, ({ topic, partition, firstOffset, endOffset, count }) => {
+      return { topic, partition, firstOffset, endOffset, count };
+    });
+  }
+
+  /** Iterates over the records that have not been read yet. */
+  [Symbol.iterator](): Iterator<ConsumedRecord<Key, Value, Null>> {
+    const source = this.#source;
+    const read = source.beginPass?.() ?? (() => source.next());
+    return {
+      next(): IteratorResult<ConsumedRecord<Key, Value, Null>> {
+        const value = read() as ConsumedRecord<Key, Value, Null> | undefined;
+        return value === undefined ? { done: true, value: undefined } : { done: false, value };
+      },
+    };
+  }
+}

@@ -1,0 +1,395 @@
+import type { CodedError } from "@stratalog/base";
+import { type ConsumePush, fromWireError } from "@stratalog/protocol";
+import { backoffMs, LEADER_BACKOFF, waitAfter } from "../connection/core/backoff.ts";
+import type { Cluster } from "../connection/cluster.ts";
+import type { Scope } from "../runtime/scope.ts";
+import { FetchStream } from "./fetch-stream.ts";
+import {
+  abortedBefore,
+  becomesSuspect,
+  type Feed,
+  type FetchedBatch,
+  isCurrent,
+  newFeed,
+  noteHolder,
+  notePush,
+  subscriptionOf,
+  takePush,
+} from "./feed.ts";
+import { topicRecreated, interrupted, permanentFailure } from "./fetch-errors.ts";
+import { FollowerRoutes } from "./follower-routes.ts";
+import { withHold } from "./held-up-feeds.ts";
+import { SilenceWatch } from "./silence-watch.ts";
+
+/** Receives the fetcher's events. */
+interface FetcherListener {
+  /** Batches were fetched, a position changed, or a broker holds batches back for a quota. */
+  onData(): void;
+  /** The position is outside the partition. The feed is idle until `seek`. */
+  onOutOfRange(feed: Feed, error: CodedError): void;
+  /** The feed cannot continue. */
+  onFailed(feed: Feed, error: CodedError): void;
+}
+
+/** How a fetcher reads. */
+export interface FetcherOptions {
+  readonly cluster: Cluster;
+  readonly scope: Scope;
+  /** Bytes buffered or in flight per broker. */
+  readonly bufferBytes: number;
+  readonly isUncommitted: boolean;
+  /** Offset at which a partition's reading ends. */
+  readonly endOf: (feed: Feed) => number;
+  readonly listener: FetcherListener;
+}
+
+/**
+ * Reads partitions from their leaders into one queue of batches. A feed is the reading state of one
+ * partition; it is "unrouted" until it is subscribed at the leader. A broker pushes only as many
+ * bytes as its stream has credit for. A leader may pass a feed on to a follower in the client's rack.
+ */
+export class Fetcher {
+  readonly #options: FetcherOptions;
+  readonly #cluster: Cluster;
+  readonly #scope: Scope;
+  readonly #feeds = new Set<Feed>();
+  readonly #bySubscription = new Map<number, Feed>();
+  readonly #streams = new Map<number, FetchStream>();
+  #queue: FetchedBatch[] = [];
+  #head = 0;
+  #lastSubscription = 0;
+  #isScheduled = false;
+  readonly #silence: SilenceWatch;
+  readonly #followers: FollowerRoutes | undefined;
+
+  constructor(options: FetcherOptions) {
+    this.#options = options;
+    this.#cluster = options.cluster;
+    this.#scope = options.scope;
+    const onRefreshed = (feeds: readonly Feed[]): void => this.#rerouteIfLeaderMoved(feeds);
+    this.#silence = new SilenceWatch({ ...options, feeds: this.#feeds, onRefreshed });
+    const { rack } = this.#cluster.options;
+    if (rack !== undefined) {
+      const reroute = (feed: Feed): void => this.#reroute(feed);
+      this.#followers = new FollowerRoutes({ ...options, rack, feeds: this.#feeds, reroute });
+    }
+    const stopListening = this.#cluster.cache.onNewLeader((topic, partition) => {
+      for (const feed of this.#feeds) {
+        if (feed.state !== "unrouted" || feed.topic !== topic) continue;
+        if (feed.partition !== partition) continue;
+        feed.wakeAtMs = 0;
+        this.#scheduleRoute();
+      }
+    });
+    options.scope.onClose(() => {
+      stopListening();
+      this.#stop();
+    });
+  }
+
+  /** Begins to read a partition at an offset. */
+  add(topic: string, partition: number, offset: number): Feed {
+    const feed = newFeed(topic, partition, offset);
+    this.#feeds.add(feed);
+    this.#scheduleRoute();
+    this.#silence.start();
+    return feed;
+  }
+
+  remove(feed: Feed): void {
+    this.#detach(feed);
+    feed.state = "removed";
+    this.#feeds.delete(feed);
+  }
+
+  /** Stops fetching a partition; batches that were fetched stay readable. */
+  finish(feed: Feed): void {
+    this.#unsubscribe(feed);
+    feed.state = "removed";
+    this.#feeds.delete(feed);
+  }
+
+  /** Continues at another offset and drops batches that were not read. */
+  seek(feed: Feed, offset: number): void {
+    // The caller has chosen the offset for the current topic, even if that was recreated.
+    if (feed.state === "stopped") feed.isConfirmed = false;
+    this.rewind(feed, offset);
+  }
+
+  /** Goes back to an earlier offset of the same topic. */
+  rewind(feed: Feed, offset: number): void {
+    const isPaused = feed.state === "paused";
+    this.#detach(feed);
+    feed.position = offset;
+    feed.attempts = 0;
+    feed.wakeAtMs = 0;
+    if (isPaused) feed.state = "paused";
+    else this.#scheduleRoute();
+  }
+
+  /** Continues at a later offset; batches that were fetched before stay readable. */
+  skip(feed: Feed, offset: number): void {
+    feed.position = offset;
+    feed.state = "unrouted";
+    this.#scheduleRoute();
+  }
+
+  /** Stops fetching until `resume`, which continues at `offset`. */
+  pause(feed: Feed, offset: number): void {
+    this.#detach(feed);
+    feed.position = offset;
+    feed.state = "paused";
+  }
+
+  resume(feed: Feed): void {
+    if (feed.state !== "paused") return;
+    feed.state = "unrouted";
+    this.#scheduleRoute();
+  }
+
+  /** The next batch, if any. Drops outdated ones: those fetched before a seek, pause or removal. */
+  take(): FetchedBatch | undefined {
+    for (;;) {
+      const batch = this.#queue[this.#head];
+      if (batch === undefined) return undefined;
+      this.#head++;
+      if (this.#head * 2 >= this.#queue.length) {
+        this.#queue = this.#queue.slice(this.#head);
+        this.#head = 0;
+      }
+      if (batch.feed.lastHole === batch) batch.feed.lastHole = undefined;
+      if (isCurrent(batch)) return batch;
+      this.release(batch);
+    }
+  }
+
+  /** Returns the credit of a batch that was read or dropped. */
+  release(batch: FetchedBatch): void {
+    if (batch.creditBytes > 0) batch.stream.release(batch.creditBytes);
+  }
+
+  /** The error of an aborted wait, with the open transaction that it waited for. */
+  withHold(error: unknown): unknown {
+    return withHold(error, this.#feeds);
+  }
+
+  /** Ends a feed's subscription and makes its fetched batches outdated. */
+  #detach(feed: Feed): void {
+    feed.generation++;
+    this.#unsubscribe(feed);
+    this.#dropOutdated();
+  }
+
+  #unsubscribe(feed: Feed): void {
+    if (feed.state === "subscribed") {
+      this.#bySubscription.delete(feed.subscription);
+      feed.stream?.unsubscribe(feed.subscription);
+    }
+    feed.state = "unrouted";
+    feed.stream = feed.follower = undefined;
+  }
+
+  #reroute(feed: Feed, follower?: number): void {
+    this.#unsubscribe(feed);
+    feed.follower = follower;
+    this.#scheduleRoute();
+  }
+
+  /** Frees the credit of outdated batches at once, because the stream's other feeds need it. */
+  #dropOutdated(): void {
+    const waiting = this.#queue.slice(this.#head);
+    this.#head = 0;
+    this.#queue = waiting.filter((batch) => isCurrent(batch));
+    for (const batch of waiting) if (!isCurrent(batch)) this.release(batch);
+  }
+
+  #scheduleRoute(): void {
+    if (this.#isScheduled || this.#scope.isClosed) return;
+    this.#isScheduled = true;
+    this.#cluster.environment.timers.endOfTurn(() => this.#route());
+  }
+
+  /** Subscribes every unrouted feed at its leader or follower, one message per broker. */
+  #route(): void {
+    this.#isScheduled = false;
+    if (this.#scope.isClosed) return;
+    const nowMs = this.#nowMs();
+    const groups = new Map<FetchStream, Feed[]>();
+    const leaderless = new Set<string>();
+    for (const feed of this.#feeds) {
+      if (feed.state !== "unrouted" || feed.wakeAtMs > nowMs) continue;
+      const brokerId =
+        feed.follower ?? this.#cluster.cache.leader(feed.topic, feed.partition)?.brokerId;
+      const stream = brokerId === undefined ? undefined : this.#stream(brokerId);
+      if (brokerId === undefined || stream === undefined) {
+        if (feed.follower !== undefined) this.#followers?.leave(feed);
+        leaderless.add(feed.topic);
+        continue;
+      }
+      const topicId = this.#cluster.cache.topic(feed.topic)?.topicId;
+      if (feed.isConfirmed && feed.topicId !== topicId) {
+        feed.state = "stopped";
+        this.#options.listener.onOutOfRange(feed, topicRecreated(feed));
+        continue;
+      }
+      feed.topicId = topicId;
+      feed.partitionCount = undefined;
+      feed.state = "subscribed";
+      feed.lastPushMs = nowMs;
+      feed.brokerId = brokerId;
+      feed.stream = stream;
+      feed.subscription = ++this.#lastSubscription;
+      this.#bySubscription.set(feed.subscription, feed);
+      if (!groups.has(stream)) groups.set(stream, []);
+      groups.get(stream)?.push(feed);
+    }
+    for (const [stream, feeds] of groups) {
+      stream.subscribe(feeds.map((feed) => subscriptionOf(feed, this.#followers?.rackFor(feed))));
+    }
+    if (leaderless.size > 0) this.#findLeaders([...leaderless]);
+  }
+
+  #findLeaders(topics: readonly string[]): void {
+    const refreshed = this.#cluster.refresh(topics).then(() => undefined, permanentFailure);
+    void refreshed.then((failure) => {
+      for (const feed of this.#feeds) {
+        const error = failure ?? this.#cluster.cache.topicError(feed.topic);
+        if (feed.state === "unrouted" && error !== undefined && !error.retriable) {
+          this.#fail(feed, error);
+        }
+      }
+      this.#wakeAfter(LEADER_BACKOFF.maxMs / 5);
+    });
+  }
+
+  #wakeAfter(delayMs: number): void {
+    if (this.#scope.isClosed) return;
+    this.#cluster.environment.timers.after(delayMs, () => this.#scheduleRoute());
+  }
+
+  #stream(brokerId: number): FetchStream | undefined {
+    const known = this.#streams.get(brokerId);
+    if (known !== undefined) return known;
+    const connection = this.#cluster.broker(brokerId);
+    if (connection === undefined) return undefined;
+    const options = { ...this.#options, clientId: this.#cluster.options.clientId };
+    const stream: FetchStream = new FetchStream(connection, options, {
+      onPush: (push) => this.#onPush(stream, push),
+      onThrottled: () => this.#options.listener.onData(),
+      onEnd: (error) => this.#onStreamEnd(brokerId, stream, error),
+    });
+    this.#streams.set(brokerId, stream);
+    return stream;
+  }
+
+  #onPush(stream: FetchStream, push: ConsumePush): void {
+    const subscribed = this.#bySubscription.get(push.subscription);
+    if (subscribed !== undefined && becomesSuspect(subscribed, push)) this.#reroute(subscribed);
+    const feed = this.#bySubscription.get(push.subscription);
+    if (feed === undefined) {
+      // The feed was moved or removed, or reads these batches again: only the credit is returned.
+      for (const bytes of push.batches) stream.release(bytes.length);
+      return;
+    }
+    if (push.error !== null) {
+      this.#bySubscription.delete(push.subscription);
+      this.#onPushError(feed, fromWireError(push.error));
+      return;
+    }
+    feed.isConfirmed = true;
+    if (feed.attempts > 0) this.#cluster.trust(feed.brokerId);
+    feed.attempts = 0;
+    feed.lastPushMs = this.#nowMs();
+    notePush(feed, push);
+    if (!this.#options.isUncommitted) noteHolder(feed, push);
+    if (push.abortedCount > 0) feed.abortedCount += abortedBefore(this.#options.endOf(feed), push);
+    takePush(feed, push, { stream, queue: this.#queue });
+    if (push.readReplica > 0) {
+      // The leader has ended the subscription, so it needs no message about that.
+      this.#bySubscription.delete(push.subscription);
+      feed.state = "unrouted";
+      this.#reroute(feed, push.readReplica);
+    }
+    this.#options.listener.onData();
+  }
+
+  #onPushError(feed: Feed, error: CodedError): void {
+    feed.state = "unrouted";
+    feed.stream = undefined;
+    if (feed.follower !== undefined) {
+      // Only the leader's errors count, because a follower's log or metadata may be behind.
+      this.#cluster.cache.applyHint(feed.topic, feed.partition, error.details);
+      return this.#followers?.leave(feed);
+    }
+    if (error.code === "OFFSET_OUT_OF_RANGE") {
+      feed.state = "stopped";
+      this.#options.listener.onOutOfRange(feed, error);
+      return;
+    }
+    if (!error.retriable) {
+      this.#fail(feed, error);
+      return;
+    }
+    // An election ends by itself. A missing object of the archive waits for an operator.
+    if (error.code === "STORAGE_DAMAGED") {
+      this.#cluster.waits.note(`records of ${feed.topic}/${feed.partition}`, error.message);
+    }
+    this.#retry(feed, error);
+  }
+
+  #retry(feed: Feed, error: CodedError): void {
+    const { cache, environment } = this.#cluster;
+    const isNewLeader = cache.applyHint(feed.topic, feed.partition, error.details);
+    if (!isNewLeader) {
+      cache.forgetLeader(feed.topic, feed.partition, feed.brokerId);
+      this.#cluster.refresh([feed.topic]).catch(() => {
+        // The next attempt finds no leader and refreshes again.
+      });
+    }
+    feed.attempts++;
+    const isFirstHint = isNewLeader && feed.attempts === 1;
+    const ownMs = isFirstHint ? 0 : backoffMs(LEADER_BACKOFF, feed.attempts, environment.random);
+    const waitMs = waitAfter(error, ownMs);
+    feed.wakeAtMs = this.#nowMs() + waitMs;
+    this.#wakeAfter(waitMs);
+  }
+
+  #fail(feed: Feed, error: CodedError): void {
+    this.remove(feed);
+    this.#options.listener.onFailed(feed, error);
+  }
+
+  #onStreamEnd(brokerId: number, stream: FetchStream, error: CodedError): void {
+    if (this.#streams.get(brokerId) === stream) this.#streams.delete(brokerId);
+    if (this.#scope.isClosed) return;
+    if (interrupted(error).retriable) this.#cluster.suspect(brokerId, error);
+    for (const [subscription, feed] of this.#bySubscription) {
+      if (feed.stream !== stream) continue;
+      this.#bySubscription.delete(subscription);
+      this.#onPushError(feed, interrupted(error));
+    }
+  }
+
+  #rerouteIfLeaderMoved(feeds: readonly Feed[]): void {
+    for (const feed of feeds) {
+      if (feed.state !== "subscribed" || feed.follower !== undefined) continue;
+      const leader = this.#cluster.cache.leader(feed.topic, feed.partition);
+      if (leader?.brokerId === feed.brokerId && feed.stream?.hasAnswered === false) {
+        this.#cluster.suspect(feed.brokerId, "silence");
+      }
+      if (leader !== undefined && leader.brokerId !== feed.brokerId) this.#reroute(feed);
+    }
+  }
+
+  #nowMs(): number {
+    return this.#cluster.environment.clock.monotonicMs();
+  }
+
+  #stop(): void {
+    for (const stream of this.#streams.values()) stream.cancel();
+    this.#streams.clear();
+    this.#bySubscription.clear();
+    this.#queue = [];
+    this.#head = 0;
+  }
+}

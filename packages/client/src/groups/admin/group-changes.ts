@@ -1,0 +1,120 @@
+// The calls of `Admin` that change a group. Their dry runs only read, so any broker can serve them.
+import { CodedError } from "@stratalog/base";
+import type { Cluster } from "../../connection/cluster.ts";
+import { innerOffset } from "../committer.ts";
+import type { OffsetCommit } from "../consumer-options.ts";
+import { callCoordinator } from "../../connection/group-calls.ts";
+import type { TakenChange } from "../../admin/admin-call.ts";
+import type {
+  GroupDescription,
+  OffsetResetOptions,
+  PartitionReset,
+} from "../../admin/admin-types.ts";
+import { groupDescription } from "../../admin/describe.ts";
+import { planReset, refuseMembers } from "./group-offsets.ts";
+
+type Change = Pick<TakenChange<unknown>, "signal" | "isDryRun">;
+
+const COMMITTED_OFFSETS_MAX = 10_000;
+
+/** Asks a group's coordinator for its description. */
+export async function askForGroup(
+  cluster: Cluster,
+  groupId: string,
+  signal: AbortSignal | undefined,
+): Promise<GroupDescription> {
+  const call = { method: "describeGroup", request: { groupId }, signal } as const;
+  return groupDescription(await callCoordinator(cluster, groupId, call));
+}
+
+/** Plans a reset, and commits its offsets unless it is a dry run. */
+export async function resetOffsets(
+  cluster: Cluster,
+  groupId: string,
+  { options, signal, isDryRun }: TakenChange<OffsetResetOptions>,
+): Promise<readonly PartitionReset[]> {
+  const { to, topic, partition } = options;
+  const topics = options.topics ?? (topic === undefined ? undefined : [topic]);
+  const partitions = options.partitions ?? (partition === undefined ? undefined : [partition]);
+  const plan = await planReset(cluster, await groupIfAny(cluster, groupId, signal), {
+    groupId,
+    to,
+    ...(topics && { topics }),
+    ...(partitions && { partitions }),
+    ...(signal && { signal }),
+  });
+  if (isDryRun) return plan;
+  const offsets = plan.map((each) => ({ ...each, offset: each.to }));
+  try {
+    await commitOffsets(cluster, { groupId, offsets }, { signal, isDryRun });
+  } catch (error) {
+    // A member may have joined since the plan was made.
+    refuseMembers(await groupIfAny(cluster, groupId, signal), groupId);
+    throw error;
+  }
+  return plan;
+}
+
+/** Deletes a group without members. */
+export async function deleteEmptyGroup(
+  cluster: Cluster,
+  groupId: string,
+  { signal, isDryRun }: Change,
+): Promise<void> {
+  if (!isDryRun) {
+    await callCoordinator(cluster, groupId, {
+      method: "deleteGroup",
+      request: { groupId },
+      signal,
+    });
+    return;
+  }
+  const { members } = await askForGroup(cluster, groupId, signal);
+  if (members.length > 0) throw hasMembers("GROUP_NOT_EMPTY", groupId);
+}
+
+/** Sets offsets of a group without members. */
+export async function commitOffsets(
+  cluster: Cluster,
+  commit: { readonly groupId: string; readonly offsets: readonly OffsetCommit[] },
+  { signal, isDryRun }: Change,
+): Promise<void> {
+  const { groupId } = commit;
+  const offsets = commit.offsets.map(innerOffset);
+  if (!isDryRun) {
+    const request = { groupId, offsets };
+    await callCoordinator(cluster, groupId, { method: "commitOffsets", request, signal });
+    return;
+  }
+  if (offsets.length === 0 || offsets.length > COMMITTED_OFFSETS_MAX) {
+    throw new CodedError("INVALID_REQUEST", `pass 1 to ${COMMITTED_OFFSETS_MAX} offsets`);
+  }
+  const group = await groupIfAny(cluster, groupId, signal);
+  await cluster.refresh([...new Set(offsets.map(({ topic }) => topic))], signal);
+  for (const { topic, partition } of offsets) {
+    const { leaders } = await cluster.topic(topic, signal);
+    if (partition >= 0 && partition < leaders.length) continue;
+    const message = `topic ${topic} has no partition ${partition}`;
+    throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", message, { details: { topic, partition } });
+  }
+  if (group !== undefined && group.members.length > 0) throw hasMembers("UNKNOWN_MEMBER", groupId);
+}
+
+function hasMembers(code: "GROUP_NOT_EMPTY" | "UNKNOWN_MEMBER", groupId: string): CodedError {
+  return new CodedError(code, `group ${groupId} has members; stop them first`, {
+    details: { groupId },
+  });
+}
+
+async function groupIfAny(
+  cluster: Cluster,
+  groupId: string,
+  signal: AbortSignal | undefined,
+): Promise<GroupDescription | undefined> {
+  try {
+    return await askForGroup(cluster, groupId, signal);
+  } catch (error) {
+    if (CodedError.is(error) && error.code === "GROUP_NOT_FOUND") return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,155 @@
+import { CodedError } from "@stratalog/base";
+import { partitionName } from "../../core/topic-partition.ts";
+import { goalsOf, type ReadGoal, type Written } from "../../replay/core/written.ts";
+import type { Cluster } from "../../connection/cluster.ts";
+import { checkGoals } from "../../replay/newest-topic.ts";
+import { resolveBounds } from "../../replay/replay-ranges.ts";
+import { TopicReader } from "../../replay/topic-reader.ts";
+import { isOutage } from "../../connection/retry-until.ts";
+import { SharedRuns } from "../../runtime/shared-runs.ts";
+import { askForGroup } from "./group-changes.ts";
+
+/** The options of {@link Admin.waitForGroup}. */
+export interface WaitForGroupOptions {
+  /** The write to wait for, or "end" for every record that `topic` has at the time of the call. */
+  readonly to: Written;
+  /** The topic whose end to wait for. A write names its topic itself. */
+  readonly topic?: string | undefined;
+  /** Aborting this signal makes the call reject with ABORTED. Default: it waits without a limit. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+const POLL_INTERVAL_MS = 100;
+/** After this many polls, a partition without a commit is checked for having only aborted records. */
+const POLLS_BEFORE_READ = 20;
+const POLLS_PER_ORIGIN_CHECK = 10;
+
+/** The committed offsets by partition name, or why they are unknown. */
+type Committed = ReadonlyMap<string, bigint> | CodedError;
+
+/** What all waiters for one group share. */
+interface Poll {
+  readonly runs: SharedRuns<Committed>;
+  waiterCount: number;
+  dueAtMs: number;
+}
+
+/** By client, because each call of `log.admin()` returns a new object. */
+const pollsByCluster = new WeakMap<Cluster, Map<string, Poll>>();
+
+/** Resolves when a group's committed offsets have passed a write, or the end of a topic. */
+export async function waitForGroup(
+  cluster: Cluster,
+  groupId: string,
+  options: WaitForGroupOptions,
+): Promise<void> {
+  if (typeof groupId !== "string" || groupId === "")
+    throw invalid("pass the name of a group first");
+  cluster.scope.check(options.signal);
+  const sinceMs = cluster.environment.clock.monotonicMs();
+  let goals = await goalsFor(cluster, options);
+  const writes = goals.filter(({ origin }) => origin !== undefined);
+  const polls = pollsByCluster.get(cluster) ?? new Map<string, Poll>();
+  const poll = polls.get(groupId) ?? { runs: new SharedRuns(), waiterCount: 0, dueAtMs: 0 };
+  pollsByCluster.set(cluster, polls.set(groupId, poll));
+  const ask = (signal: AbortSignal) => askWhenDue(cluster, groupId, poll, signal);
+  poll.waiterCount += 1;
+  try {
+    for (let pollCount = 0, round = 1; goals.length > 0; round++) {
+      if (round % POLLS_PER_ORIGIN_CHECK === 0)
+        await confirmOrigins(cluster, writes, options.signal);
+      const committed = await poll.runs.run(groupId, options.signal, ask);
+      if (CodedError.is(committed)) {
+        cluster.waits.note(`group ${groupId}`, committed.message, sinceMs);
+      } else {
+        goals = goals.filter((goal) => (committed.get(partitionName(goal)) ?? 0n) < goal.end);
+        if (++pollCount !== POLLS_BEFORE_READ || options.to !== "end") continue;
+        for (const goal of goals.filter((each) => !committed.has(partitionName(each)))) {
+          if (await hasNoRecords(cluster, goal, options.signal)) {
+            goals = goals.filter((each) => each !== goal);
+          }
+        }
+      }
+    }
+  } finally {
+    if (--poll.waiterCount === 0) polls.delete(groupId);
+  }
+  await confirmOrigins(cluster, writes, options.signal);
+}
+
+/** Committed offsets name a topic only by its name, and the cache may not know of a new topic. */
+async function confirmOrigins(
+  cluster: Cluster,
+  writes: readonly ReadGoal[],
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  if (writes.length === 0) return;
+  const topics = writes.map(({ topic }) => topic);
+  await cluster.refresh(topics, signal).catch((error: unknown) => {
+    if (!isOutage(error)) throw error;
+  });
+  await checkGoals(cluster, writes, signal);
+}
+
+async function goalsFor(
+  cluster: Cluster,
+  { to, topic, signal }: WaitForGroupOptions,
+): Promise<readonly ReadGoal[]> {
+  if (to === "end") {
+    if (topic === undefined) throw invalid('to: "end" needs the option topic');
+    const bounds = await resolveBounds(cluster, { topic }, signal);
+    // A group may never commit in a partition that has no records.
+    return bounds
+      .filter(({ earliest, latest }) => earliest < latest)
+      .map(({ partition, latest }) => ({ topic, partition, end: latest }));
+  }
+  const goals = goalsOf(to);
+  const other = goals.find((goal) => topic !== undefined && goal.topic !== topic);
+  if (other !== undefined) throw invalid(`the write went to ${other.topic}, not to ${topic}`);
+  await checkGoals(cluster, goals, signal);
+  return goals;
+}
+
+/** A consumer with manual commits gets nothing that it could commit from such a partition. */
+async function hasNoRecords(
+  cluster: Cluster,
+  { topic, partition }: ReadGoal,
+  signal: AbortSignal | undefined,
+): Promise<boolean> {
+  const options = { topic, partitions: [partition], signal };
+  const reader = new TopicReader(cluster, options, { scope: cluster.scope });
+  try {
+    return (await reader.nextStored()) === undefined;
+  } catch {
+    // The caller may lack the permission to read. The next poll reports an abort or a close.
+    return false;
+  } finally {
+    reader.scope.close();
+  }
+}
+
+async function askWhenDue(
+  cluster: Cluster,
+  groupId: string,
+  poll: Poll,
+  signal: AbortSignal,
+): Promise<Committed> {
+  const { clock } = cluster.environment;
+  await cluster.scope.sleep(Math.max(0, poll.dueAtMs - clock.monotonicMs()), signal);
+  try {
+    // Unlike a fetch of the offsets, a description does not wait for the group's transactions.
+    const { offsets } = await askForGroup(cluster, groupId, signal);
+    return new Map(offsets.map((each) => [partitionName(each), each.offset]));
+  } catch (thrown) {
+    const error = CodedError.from(thrown);
+    // A group that has not started is behind.
+    if (error.code === "GROUP_NOT_FOUND" || isOutage(error)) return error;
+    throw error;
+  } finally {
+    poll.dueAtMs = clock.monotonicMs() + POLL_INTERVAL_MS;
+  }
+}
+
+function invalid(reason: string): CodedError {
+  return new CodedError("INVALID_REQUEST", `waitForGroup: ${reason}`);
+}

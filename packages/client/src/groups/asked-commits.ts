@@ -1,0 +1,168 @@
+import { CodedError } from "@stratalog/base";
+import { ConsumedRecord } from "../core/consumed-record.ts";
+import type { Scope } from "../runtime/scope.ts";
+import type { OffsetClaim, OffsetsToCommit } from "./transactional-offsets.ts";
+import { type CommitOffset, Committer, innerOffset, offsetAfter } from "./committer.ts";
+import type { ConsumerSettings } from "./consumer-options.ts";
+import type { CurrentDelivery } from "./current-delivery.ts";
+import { OffsetClaims } from "./offset-claims.ts";
+import { goneError, type PartitionTable } from "./partition-table.ts";
+
+/** The parts of a consumer that commits use. */
+interface CommitParts {
+  readonly scope: Scope;
+  readonly settings: ConsumerSettings;
+  readonly table: PartitionTable;
+  readonly delivery: CurrentDelivery;
+  readonly committer: Committer | undefined;
+  /** Throws for offsets beyond records that a run has not finished. */
+  readonly checkDone: (offsets: readonly CommitOffset[]) => void;
+}
+
+/** The commits that the application asks for: at once, or with a transaction. */
+export class AskedCommits {
+  readonly #parts: CommitParts;
+  #claims: OffsetClaims | undefined;
+  #outsider: Committer | undefined;
+
+  constructor(parts: CommitParts) {
+    this.#parts = parts;
+  }
+
+  async commit(what: OffsetsToCommit | undefined, given: AbortSignal | undefined): Promise<void> {
+    const { scope, table, delivery } = this.#parts;
+    const signal = given ?? scope.signal;
+    const committer = this.#committer();
+    if (what === undefined) {
+      this.#checkDelivery();
+      delivery.completeRead();
+      const positions = table
+        .uncommitted()
+        .filter(
+          ({ topic, partition, passed: offset }) =>
+            !this.#isCommittedAhead({ topic, partition, offset }),
+        );
+      await scope.race(committer.commitPassed(positions, signal), given);
+      return;
+    }
+    const offsets = this.#offsetsOf(what);
+    const isRecord = what instanceof ConsumedRecord;
+    if (isRecord && offsets.some((each) => this.#isCommittedAhead(each))) return;
+    this.#parts.checkDone(offsets);
+    // A periodic commit may be queued behind this one. It commits `passed`, the offset before which
+    // all records are done, so an old value would undo this commit.
+    for (const each of offsets) this.#pass(each);
+    await scope.race(committer.commit(offsets, signal), given);
+    for (const each of offsets) table.get(each)?.markCommitted(each.offset);
+  }
+
+  /**
+   * Commits for a consumer that its signal has closed. Offsets that are committed already need no
+   * request. The coordinator accepts others only while the group has no members, but its
+   * refusal is no failure if they pass no record.
+   */
+  async commitAfterLeaving(
+    what: OffsetsToCommit | undefined,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    const { table } = this.#parts;
+    const { cluster, groupId } = this.#committer();
+    const isList = Array.isArray(what);
+    const asked = what === undefined ? this.#readOffsets() : this.#offsetsOf(what);
+    const offsets = asked.filter((each) => {
+      const { committed = -1 } = table.get(each) ?? {};
+      if (!isList) return each.offset > committed;
+      return each.offset !== committed || each.metadata !== undefined;
+    });
+    this.#outsider ??= new Committer(cluster, groupId);
+    try {
+      await this.#outsider.commit(offsets, signal ?? cluster.scope.signal);
+    } catch (error) {
+      if (CodedError.from(error).code !== "UNKNOWN_MEMBER") throw error;
+      if (offsets.every((each) => this.#passesNoRecord(each))) return;
+      const message =
+        `the consumer left group ${groupId} after its signal had aborted: commit sooner, ` +
+        "or stop reading with break or with the signal of run, which keep the partitions";
+      throw new CodedError("UNKNOWN_MEMBER", message, { cause: error });
+    }
+    for (const each of offsets) table.get(each)?.markCommitted(each.offset);
+  }
+
+  /** Whether an offset is only where reading began, or the end of a hole after the last commit. */
+  #passesNoRecord(next: CommitOffset): boolean {
+    const position = this.#parts.table.get(next);
+    if (next.offset !== position?.passed || next.metadata !== undefined) return false;
+    return (
+      position.isBehindHole || (position.committed < 0 && position.recordsEnd === position.start)
+    );
+  }
+
+  /** The offsets that `commit` would commit now. Their records are done once they are committed. */
+  claim(what: OffsetsToCommit | undefined): OffsetClaim {
+    const { table, delivery, settings } = this.#parts;
+    const committer = this.#committer();
+    if (settings.commit !== "manual") {
+      throw new CodedError(
+        "INVALID_REQUEST",
+        "this consumer also commits by itself, outside of transactions: " +
+          'create it with commit: "manual"',
+      );
+    }
+    const offsets = what === undefined ? this.#readOffsets() : this.#offsetsOf(what);
+    const isCurrentRecord =
+      what instanceof ConsumedRecord &&
+      table.get(what) === delivery.position &&
+      what.position + 1 === delivery.readTo;
+    this.#claims ??= new OffsetClaims({ table, delivery, committer });
+    return this.#claims.claim(offsets, what !== undefined && !isCurrentRecord);
+  }
+
+  /** The offsets after all that was read, where they are not committed. */
+  #readOffsets(): readonly CommitOffset[] {
+    const { table, delivery } = this.#parts;
+    this.#checkDelivery();
+    return table.positions().flatMap((position) => {
+      const { topic, partition, passed, committed } = position;
+      const isCurrent = position === delivery.position;
+      const offset = isCurrent ? delivery.readTo : passed;
+      // The current record's offset always goes along, because it fences a replaced member.
+      return isCurrent || offset !== committed ? [{ topic, partition, offset }] : [];
+    });
+  }
+
+  #offsetsOf(what: OffsetsToCommit): readonly CommitOffset[] {
+    if (!(what instanceof ConsumedRecord)) return what.map(innerOffset);
+    this.#checkDelivery();
+    const isMember = this.#parts.settings.assign === undefined;
+    if (isMember && this.#parts.table.get(what) === undefined) {
+      throw goneError(what, "FENCED_MEMBER_EPOCH");
+    }
+    return [offsetAfter(what)];
+  }
+
+  #pass(next: CommitOffset): void {
+    const position = this.#parts.table.get(next);
+    if (position !== undefined && next.offset <= position.delivered) {
+      position.passAtLeast(next.offset);
+    }
+  }
+
+  #committer(): Committer {
+    const { committer } = this.#parts;
+    if (committer !== undefined) return committer;
+    throw new CodedError("INVALID_REQUEST", "a consumer without a group cannot commit offsets");
+  }
+
+  /** Whether `next` would undo a commit of the mode "before", which commits whole batches ahead. */
+  #isCommittedAhead(next: CommitOffset): boolean {
+    const committed = this.#parts.table.get(next)?.committed ?? -1;
+    return this.#parts.settings.commit === "before" && next.offset < committed;
+  }
+
+  /** Throws when the current record's partition was revoked meanwhile. */
+  #checkDelivery(): void {
+    const { table, delivery } = this.#parts;
+    const { position } = delivery;
+    if (position !== undefined) table.checkOwned([position]);
+  }
+}

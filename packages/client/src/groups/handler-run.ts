@@ -1,0 +1,400 @@
+import { CodedError, deferred, type Deferred, type Timer } from "@stratalog/base";
+import { retryDelayMs } from "../handlers/core/retry-policy.ts";
+import { partitionName } from "../core/topic-partition.ts";
+import { WorkScheduler } from "./core/work-scheduler.ts";
+import type { Cluster } from "../connection/cluster.ts";
+import { FailureLog } from "../handlers/failure-log.ts";
+import type { Scope } from "../runtime/scope.ts";
+import type { BatchSource, OwnedBatch } from "./batch-source.ts";
+import type { CommitOffset } from "./committer.ts";
+import type { DeadLetterSender } from "./dead-letter-sink.ts";
+import { HandlerCalls, type RecordWork } from "./handler-calls.ts";
+import type { PartitionReader } from "./partition-reader.ts";
+import type { PartitionTable } from "./partition-table.ts";
+import type { ResultSink } from "./result-sink.ts";
+import { type FillLevel, type HandledRecord, recordWording, RunLane } from "./run-lane.ts";
+import type { RecordHandler, RunSettings } from "./run-options.ts";
+import {
+  pauseStuckLanes,
+  resumeIfUnstuck,
+  STUCK_MS,
+  warnOfRunningHandlers,
+} from "./stuck-lanes.ts";
+
+/** The parts that a run uses. */
+export interface HandlerRunOptions<Key, Value> {
+  readonly cluster: Cluster;
+  readonly group: string | undefined;
+  readonly scope: Scope;
+  readonly source: BatchSource<Key, Value>;
+  readonly table: PartitionTable;
+  readonly settings: RunSettings;
+  readonly handler: RecordHandler<Key, Value>;
+  /** What its `send` resolves with is the record's result. */
+  readonly deadLetters: DeadLetterSender | undefined;
+  readonly results?: ResultSink;
+  /** Ends the run. */
+  readonly signal: AbortSignal | undefined;
+}
+
+const DRAIN_TIMEOUT_MS = 10_000;
+
+/**
+ * Calls a handler for every record of a consumer's partitions, several at a time, in the configured
+ * order. Each partition has a lane, which holds its fetched batches and a window of the records
+ * being handled; a "work" is one such record. Invariant: every record before a partition's `passed`
+ * offset is done, so that offset may be committed.
+ */
+export class HandlerRun<Key, Value> implements PartitionReader {
+  readonly #cluster: Cluster;
+  readonly #options: HandlerRunOptions<Key, Value>;
+  readonly #scheduler: WorkScheduler<HandledRecord<Key, Value>>;
+  readonly #calls: HandlerCalls<Key, Value>;
+  /** Logs the errors that end up neither in a dead letter nor in the rejection of the run. */
+  readonly #failures: FailureLog<HandledRecord<Key, Value>>;
+  readonly #lanes = new Map<string, RunLane<Key, Value>>();
+  /** Timers of the records that wait for a retry. */
+  readonly #backoffs = new Map<RecordWork<Key, Value>, Timer>();
+  /** Aborts when the run starts no more handlers. */
+  readonly #stop = new AbortController();
+  /** Milliseconds that running handlers get when they must end. */
+  #drainMs: number;
+  #failure: unknown;
+  /** Repeats `#stop.signal.aborted`, whose getter is too slow to call for each record. */
+  #isStopped = false;
+  #isStarting = false;
+  #idle: Deferred<void> | undefined;
+  #stuckTimer: Timer | undefined;
+
+  constructor(options: HandlerRunOptions<Key, Value>) {
+    this.#cluster = options.cluster;
+    this.#options = options;
+    this.#stop.signal.addEventListener("abort", () => (this.#isStopped = true));
+    this.#drainMs = options.settings.drainTimeoutMs ?? DRAIN_TIMEOUT_MS;
+    this.#scheduler = new WorkScheduler(options.settings.concurrency);
+    this.#failures = new FailureLog(recordWording(), options.cluster.environment);
+    this.#calls = new HandlerCalls({
+      cluster: options.cluster,
+      group: options.group,
+      handler: options.handler,
+      timeoutMs: options.settings.timeoutMs,
+      onDone: (work, result) => this.#onDone(work, result),
+      onFailed: (work, error) => this.#onFailed(work, error),
+    });
+  }
+
+  /** The run's option of that name, if it was set. */
+  get drainTimeoutMs(): number | undefined {
+    return this.#options.settings.drainTimeoutMs;
+  }
+
+  /** Sets the time that handlers get from now on, because the consumer closes. */
+  limitDrain(drainMs: number): void {
+    this.#drainMs = drainMs;
+  }
+
+  /** Runs until the consumer closes, the signal aborts, or a record fails permanently. */
+  async run(): Promise<void> {
+    const { source, signal } = this.#options;
+    this.#watchStuck();
+    const onAbort = (): void => this.#stop.abort();
+    signal?.addEventListener("abort", onAbort, { once: true });
+    try {
+      if (signal?.aborted === true) onAbort();
+      for (;;) {
+        const taken = await source.next(this.#stop.signal);
+        if (taken === undefined) break;
+        this.#addBatch(taken);
+      }
+    } catch (error) {
+      // After a stop this error is only its consequence; `#failure` or the signal has the cause.
+      if (!this.#isStopped) this.fail(error);
+    } finally {
+      signal?.removeEventListener("abort", onAbort);
+    }
+    await this.finish();
+    if (this.#failure !== undefined) throw this.#failure;
+    if (signal?.aborted === true) this.#options.scope.check(signal);
+  }
+
+  /** Starts no more handlers. Resolves when the running ones have finished or were aborted. */
+  async finish(): Promise<void> {
+    this.#stop.abort();
+    this.#stuckTimer?.cancel();
+    await this.drain(new Set(this.#lanes.keys()), this.#failure === undefined ? "all" : "running");
+    for (const timer of this.#backoffs.values()) timer.cancel();
+    this.#backoffs.clear();
+    this.#calls.stop();
+    this.#failures.close();
+  }
+
+  /**
+   * Ends the work on partitions that the consumer gives up. "all" still runs records before the
+   * last started one, and pending retries; "running" only waits for handlers that run. Handlers
+   * that take longer than `drainTimeoutMs` are aborted.
+   */
+  async drain(keys: ReadonlySet<string>, which: "all" | "running" = "all"): Promise<void> {
+    const lanes = [...keys].flatMap((key) => this.#lanes.get(key) ?? []);
+    for (const lane of lanes) {
+      lane.dropWaiting();
+      lane.isLeaving = true;
+      if (which === "all") lane.window.close();
+      else lane.window.abandon();
+      this.#scheduler.unpause(lane.window);
+      lane.passDoneRecords();
+    }
+    // Pending retries run at once, as this consumer's last attempt.
+    for (const work of this.#backoffs.keys()) if (work.item.lane.isLeaving) this.#retryNow(work);
+    this.proceed();
+    const idle = Promise.all(lanes.map((lane) => lane.whenIdle()));
+    const drainMs = this.#drainMs;
+    await this.#options.scope.waitFor(idle, drainMs);
+    warnOfRunningHandlers(this.#cluster.environment.logger, lanes, drainMs);
+    for (const lane of lanes.filter(({ isDiscarded }) => !isDiscarded)) {
+      lane.abort(
+        new CodedError("ABORTED", `the consumer is giving up ${partitionName(lane.position)}`),
+      );
+      lane.window.abandon();
+      lane.passDoneRecords();
+    }
+    // A run's end does not wait for handlers that ignore their signal. A revocation does, because a
+    // partition must have one owner at a time.
+    if (!this.#isStopped) await idle;
+    for (const lane of lanes) this.#removeLane(lane, () => !lane.isDiscarded && lane.retire());
+  }
+
+  drop(key: string): void {
+    const lane = this.#lanes.get(key);
+    if (lane !== undefined) this.#removeLane(lane, () => lane.discard());
+  }
+
+  lose(key: string): void {
+    const lane = this.#lanes.get(key);
+    lane?.abort(new CodedError("ABORTED", `${key} is no longer assigned to this consumer`));
+    this.drop(key);
+  }
+
+  pause(key: string): void {
+    const lane = this.#lanes.get(key);
+    if (lane === undefined) return;
+    // Records in the window need no second fetch after the pause.
+    this.#fill(lane, "full");
+    this.#scheduler.pause(lane.window);
+    lane.dropWaiting();
+  }
+
+  resume(key: string): void {
+    const lane = this.#lanes.get(key);
+    if (lane === undefined) return;
+    this.#scheduler.unpause(lane.window);
+    // The records in work may have finished during the pause, so that no event would continue the
+    // lane.
+    this.#fill(lane);
+    this.proceed();
+  }
+
+  /** How long the oldest running handler has run; 0 without one. */
+  busyMs(): number {
+    const nowMs = this.#nowMs();
+    let oldestMs = nowMs;
+    for (const { item } of this.#scheduler.running) {
+      if (!item.lane.isDiscarded) oldestMs = Math.min(oldestMs, item.startedMs);
+    }
+    return nowMs - oldestMs;
+  }
+
+  async idle(): Promise<void> {
+    while (this.#scheduler.running.length > 0) {
+      this.#idle ??= deferred<void>();
+      await this.#idle.promise;
+    }
+  }
+
+  /** Throws INVALID_REQUEST for a commit past a record that is not done. */
+  check(offsets: readonly CommitOffset[]): void {
+    for (const { topic, partition, offset } of offsets) {
+      const lane = this.#lanes.get(partitionName({ topic, partition }));
+      if (lane === undefined || lane.window.isDoneUpTo(offset - 1)) continue;
+      throw new CodedError(
+        "INVALID_REQUEST",
+        `${topic}/${partition} is done up to ${lane.window.doneTo}; offset ${offset} would skip ` +
+          "records whose handlers have not finished",
+      );
+    }
+  }
+
+  #addBatch(taken: OwnedBatch<Key, Value>): void {
+    const lane = this.#laneOf(taken);
+    lane.addBatch(taken.batch);
+    this.#fill(lane);
+    this.proceed();
+  }
+
+  #laneOf({ position }: OwnedBatch<Key, Value>): RunLane<Key, Value> {
+    const key = partitionName(position);
+    const known = this.#lanes.get(key);
+    if (known?.position === position) return known;
+    const { settings, table, results } = this.#options;
+    const { orderBy: order, readAhead } = settings;
+    const owned = table.signalOf(position);
+    const lane = new RunLane<Key, Value>({ position, order, readAhead, owned, results });
+    this.#lanes.set(key, lane);
+    return lane;
+  }
+
+  /** Fills the lane's window with records. A record that cannot be read ends the run. */
+  #fill(lane: RunLane<Key, Value>, level: FillLevel = "needed"): void {
+    if (this.#isStopped || lane.window.isPaused) return;
+    try {
+      for (let work = lane.admitNext(level); work !== undefined; work = lane.admitNext(level)) {
+        this.#scheduler.offer(work);
+      }
+    } catch (error) {
+      this.fail(error);
+      return;
+    }
+    lane.passDoneRecords();
+    resumeIfUnstuck(lane, this.#options.table);
+  }
+
+  /**
+   * Starts every handler that may run. Synchronous handlers finish inside this loop, so it must not
+   * be entered again.
+   */
+  proceed(): void {
+    if (!this.#isStarting) this.#startHandlers();
+  }
+
+  /** Separate, because V8 allocates the context of a closure even for a call that returns early. */
+  #startHandlers(): void {
+    this.#isStarting = true;
+    const { source, results } = this.#options;
+    let nowMs: number | undefined;
+    while (results?.isFull !== true) {
+      const work = this.#scheduler.next();
+      if (work === undefined) break;
+      this.#calls.call(work, nowMs ?? this.#nowMs());
+      nowMs = this.#nowMs();
+      if (!source.yielder.isDueAt(nowMs)) continue;
+      void source.yielder.yield().finally(() => this.#startHandlers());
+      return;
+    }
+    this.#isStarting = false;
+  }
+
+  #onDone(work: RecordWork<Key, Value>, result: unknown): void {
+    const { lane } = work.item;
+    // The handler's signal has aborted, so the handler may have stopped early.
+    if (lane.isOver) {
+      this.#leaveUndone(work);
+      return;
+    }
+    if (this.#options.results !== undefined) work.item.result = result;
+    this.#scheduler.finish(work);
+    lane.finishRecord(work.item.batch);
+    this.#afterWork(lane);
+  }
+
+  #onFailed(work: RecordWork<Key, Value>, error: unknown): void {
+    const { lane, record, attempts } = work.item;
+    const { settings, deadLetters } = this.#options;
+    // The outcome does not count any more.
+    if (lane.isOver || this.#failure !== undefined) {
+      if (!lane.isOver) this.#failures.note(work.item, "has failed", error);
+      this.#leaveUndone(work);
+      return;
+    }
+    const { random } = this.#cluster.environment;
+    let delayMs: number | undefined;
+    try {
+      delayMs = retryDelayMs(settings.retry, { attempt: attempts, error }, random);
+    } catch (thrown) {
+      // The application's `retriable` threw, so the record's fate is unknown and the run ends.
+      this.#failures.note(work.item, "has failed", error);
+      this.#giveUp(work, thrown);
+      return;
+    }
+    if (delayMs !== undefined) {
+      this.#failures.note(work.item, "has failed", error);
+      if (lane.isLeaving) this.#leaveUndone(work);
+      else this.#retryAfter(work, delayMs);
+      return;
+    }
+    if (deadLetters === undefined) {
+      this.#giveUp(work, error);
+      return;
+    }
+    // Storing the dead letter does not count as the handler's time.
+    work.item.startedMs = Number.POSITIVE_INFINITY;
+    deadLetters.send(record, { error, attempts }).then(
+      (result) => this.#onDone(work, result),
+      (failure: unknown) => this.#giveUp(work, failure),
+    );
+  }
+
+  #retryAfter(work: RecordWork<Key, Value>, delayMs: number): void {
+    this.#scheduler.suspend(work);
+    const again = (): void => {
+      this.#retryNow(work);
+      this.proceed();
+    };
+    this.#backoffs.set(work, this.#cluster.environment.timers.after(delayMs, again));
+    this.proceed();
+  }
+
+  #retryNow(work: RecordWork<Key, Value>): void {
+    this.#backoffs.get(work)?.cancel();
+    this.#backoffs.delete(work);
+    this.#scheduler.resume(work);
+  }
+
+  /** Leaves a record for the partition's next owner. */
+  #leaveUndone(work: RecordWork<Key, Value>): void {
+    this.#scheduler.discard(work);
+    this.#afterWork(work.item.lane);
+  }
+
+  /** The record failed permanently, so the run ends and no commit passes it. */
+  #giveUp(work: RecordWork<Key, Value>, error: unknown): void {
+    if (!work.item.lane.isOver) this.fail(error ?? new Error("a handler failed without an error"));
+    this.#leaveUndone(work);
+  }
+
+  /** Ends the run with an error. */
+  fail(error: unknown): void {
+    this.#failure ??= error;
+    this.#stop.abort();
+    for (const lane of this.#lanes.values()) lane.window.abandon();
+  }
+
+  /** Refills the lane and starts further handlers after one has ended. */
+  #afterWork(lane: RunLane<Key, Value>): void {
+    if (!lane.isDiscarded) {
+      lane.passDoneRecords();
+      this.#fill(lane);
+    }
+    if (this.#scheduler.running.length === 0) {
+      this.#idle?.resolve();
+      this.#idle = undefined;
+    }
+    this.proceed();
+  }
+
+  #removeLane(lane: RunLane<Key, Value>, end: () => unknown): void {
+    const key = partitionName(lane.position);
+    if (this.#lanes.get(key) === lane) this.#lanes.delete(key);
+    const { table } = this.#options;
+    const isOurs = table.get(lane.position) === lane.position;
+    if (lane.isStuck && isOurs) table.resume(lane.position, "run");
+    end();
+  }
+
+  #watchStuck(): void {
+    this.#stuckTimer = this.#cluster.environment.timers.after(STUCK_MS, () => this.#watchStuck());
+    pauseStuckLanes(this.#lanes.values(), this.#options.table, (lane) => this.#fill(lane, "full"));
+  }
+
+  #nowMs(): number {
+    return this.#cluster.environment.clock.monotonicMs();
+  }
+}

@@ -1,0 +1,71 @@
+// A consumer whose next records retention deletes while it reads.
+import { CodedError } from "@stratalog/base";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { connect } from "../api/connect.ts";
+import { delay, FakeOrders, take } from "../testing/index.ts";
+
+let orders: FakeOrders;
+
+const assign = [{ topic: "orders", partition: 0, offset: 0 }];
+
+beforeEach(async () => {
+  orders = await FakeOrders.start();
+  await fill();
+});
+
+afterEach(() => orders.stop());
+
+async function fill(): Promise<void> {
+  const producer = orders.log.producer({ maxBatchBytes: 2_000 });
+  for (let n = 0; n < 200; n++) {
+    await producer.enqueue({ topic: "orders", partition: 0, value: String(n).padStart(500, "0") });
+  }
+  await producer.close();
+}
+
+test("still delivers the records that it had fetched", async () => {
+  const consumer = orders.log.consumer({ assign, bufferBytes: 10_000 });
+  const seen: number[] = [];
+  for await (const record of consumer) {
+    if (seen.push(record.position) === 1) {
+      // Its buffer is full; the broker then reports that the next records are deleted.
+      await delay(50);
+      orders.cluster.partition("orders", 0).start = 150;
+      orders.cluster.onAppended();
+      await delay(50);
+    }
+    if (record.position === 150) break;
+  }
+  expect(seen.length).toBeGreaterThan(10);
+  expect(seen).toEqual([...seen.slice(0, -1).keys(), 150]);
+});
+
+test("continues after an outage during the offset reset", async () => {
+  await using log = connect({ brokers: orders.cluster.addresses, requestTimeoutMs: 200 });
+  orders.cluster.partition("orders", 0).start = 150;
+  const listOffsets = (): never => {
+    throw new CodedError("LEADER_NOT_AVAILABLE", "there is an election");
+  };
+  const { brokers } = orders.cluster;
+  for (const broker of brokers) broker.extra.set("FetchService", { listOffsets });
+  const reading = take(log.consumer({ assign }), 1);
+  await delay(500);
+  for (const broker of brokers) broker.extra.delete("FetchService");
+  expect(await reading).toEqual([150]);
+});
+
+test("continues in a recreated topic whose first records are deleted", async () => {
+  const consumer = orders.log.consumer({
+    assign,
+    bufferBytes: 10_000,
+    autoOffsetReset: "earliest",
+  });
+  const seen: number[] = [];
+  for await (const record of consumer) {
+    if (seen.push(record.position) > 1) break;
+    orders.cluster.createTopic("orders", 4);
+    orders.cluster.partition("orders", 0).start = 150;
+    await fill();
+  }
+  expect(seen).toEqual([0, 150]);
+});

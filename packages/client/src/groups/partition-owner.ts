@@ -1,0 +1,362 @@
+import { CodedError, type Timer } from "@stratalog/base";
+import type { PartitionPosition } from "./core/positions.ts";
+import { fromPublicOffset } from "../core/public-offset.ts";
+import { partitionName, type TopicPartition } from "../core/topic-partition.ts";
+import type { Cluster } from "../connection/cluster.ts";
+import { listOffsets, offsetSpecOf, type OffsetQuestion } from "../connection/list-offsets.ts";
+import { Scope } from "../runtime/scope.ts";
+import { Committer } from "./committer.ts";
+import type { ConsumerEvents, RevokeReason } from "./consumer-events.ts";
+import type { AssignedPartition, ConsumerSettings } from "./consumer-options.ts";
+import { GroupMembership } from "./group-membership.ts";
+import { commitPastHoles } from "./hole-commits.ts";
+import type { PartitionReader } from "./partition-reader.ts";
+import type { PartitionTable } from "./partition-table.ts";
+import { findStartOffsets, type StartOffset, startSpecOf } from "./start-offsets.ts";
+
+/** The parts that an owner uses. */
+export interface PartitionOwnerOptions {
+  readonly settings: ConsumerSettings;
+  readonly scope: Scope;
+  readonly table: PartitionTable;
+  readonly events: ConsumerEvents;
+  /** Reads the partitions until another reader is set. */
+  readonly reader: PartitionReader;
+  /** Wakes the reader after a change of its partitions. */
+  readonly wake: () => void;
+  /** Makes the reader throw. */
+  readonly fail: (error: CodedError) => void;
+}
+
+const LEAVE_TIMEOUT_MS = 5_000;
+
+/**
+ * Manages a consumer's partitions: applies the group's assignments and commits the progress of the
+ * reader, which is a `for await` loop or `Consumer.run`. Leaves the group when the reader is stuck,
+ * that is, has spent `maxPollIntervalMs` on one record.
+ */
+export class PartitionOwner {
+  readonly #cluster: Cluster;
+  readonly #options: PartitionOwnerOptions;
+  readonly #settings: ConsumerSettings;
+  readonly #scope: Scope;
+  readonly #table: PartitionTable;
+  /** Closes when the consumer begins to close, which ends every wait of its reader. */
+  readonly reading: Scope;
+  readonly committer: Committer | undefined;
+  /** The current reader: a loop or a run. */
+  reader: PartitionReader;
+  /**
+   * The transform that alone commits. It stays after its end, until the application reads in
+   * another way, because a successor may have committed since.
+   */
+  transform: { flush(): Promise<void> } | undefined;
+  #member: GroupMembership | undefined;
+  #starting: Promise<void> | undefined;
+  /**
+   * Whether the consumer left the group because its reader was stuck; it joins again when the
+   * reader requests records.
+   */
+  #isStuck = false;
+  /** The leave of the last member that was stuck. */
+  #leavingAsStuck: Promise<void> | undefined;
+  #tickTimer: Timer | undefined;
+  #isCommitting = false;
+
+  constructor(cluster: Cluster, options: PartitionOwnerOptions) {
+    this.#cluster = cluster;
+    this.#options = options;
+    this.#settings = options.settings;
+    this.#scope = options.scope;
+    this.reading = new Scope("consumer", cluster.environment.timers, options.scope);
+    this.#table = options.table;
+    this.reader = options.reader;
+    const { group } = options.settings;
+    this.committer = group === undefined ? undefined : new Committer(cluster, group);
+    this.#scope.onClose(() => this.#tickTimer?.cancel());
+  }
+
+  /** Whether the consumer is closing, so that its reader gets no more records. */
+  get isClosing(): boolean {
+    return this.reading.isClosed;
+  }
+
+  /**
+   * Called when the reader requests records: joins the group on the first call, and after the
+   * reader was stuck.
+   */
+  async begin(signal: AbortSignal | undefined): Promise<void> {
+    if (this.#isStuck) {
+      await this.reading.race(this.reader.idle(), signal);
+      this.#isStuck = false;
+    }
+    this.#starting ??= this.#start().catch((error: unknown) => {
+      // The next call tries again.
+      this.#starting = undefined;
+      throw error;
+    });
+    await this.reading.race(this.#starting, signal);
+  }
+
+  /** Waits for the coordinator's next answer if the event loop was blocked for long. */
+  async caughtUp(): Promise<void> {
+    await this.#member?.session.caughtUp();
+  }
+
+  /**
+   * Commits `end` before the records up to it are delivered, so that they are never delivered
+   * twice.
+   */
+  async commitAhead(position: PartitionPosition, end: number): Promise<void> {
+    const { topic, partition } = position;
+    // Set before the commit: if the partition is revoked meanwhile, its last commit must undo this
+    // one.
+    position.markCommitted(end);
+    await this.committer?.commit([{ topic, partition, offset: end }], this.#scope.signal);
+  }
+
+  /** Ends reading, commits the records that are done, and leaves the group. */
+  async leave(timeoutMs: number): Promise<void> {
+    this.close();
+    if (this.#starting !== undefined) await this.#commitLast(this.#table.positions());
+    await Promise.all([this.#member?.leave(timeoutMs), this.#leavingAsStuck]);
+  }
+
+  /** Starts the periodic commit, unless one is running. */
+  commitInBackground(): void {
+    if (this.isClosing || this.transform !== undefined || this.#isCommitting) return;
+    this.#isCommitting = true;
+    void this.#commitPeriodically().then(() => {
+      this.#isCommitting = false;
+    });
+  }
+
+  /** Stops delivering records to the reader. */
+  close(): void {
+    this.reading.close();
+  }
+
+  async #start(): Promise<void> {
+    const { assign, group } = this.#settings;
+    // After the first contact the consumer waits for brokers, so that a rolling restart does not
+    // end its loop.
+    await this.#cluster.contact(this.#scope.signal);
+    if (this.isClosing) return;
+    this.#tick();
+    if (assign === undefined && group !== undefined) this.#join(group);
+    else await this.#addFixed(assign ?? []);
+  }
+
+  /** Adds the partitions of the `assign` setting, which no group manages. */
+  async #addFixed(wanted: readonly AssignedPartition[]): Promise<void> {
+    const questions = wanted.flatMap(({ topic, partition, offset: at }): OffsetQuestion[] => {
+      if (typeof at === "bigint" || typeof at === "number") return [];
+      return [{ topic, partition, at: startSpecOf(offsetSpecOf(at), this.#settings) }];
+    });
+    const found = await listOffsets(this.#cluster, questions, this.reading.signal);
+    const offsets = new Map(found.map((each) => [partitionName(each), each.offset]));
+    for (const { topic, partition, offset: at } of wanted) {
+      if (this.#table.get({ topic, partition }) !== undefined) continue;
+      const isNumeric = typeof at === "bigint" || typeof at === "number";
+      const offset = isNumeric
+        ? fromPublicOffset(at)
+        : (offsets.get(partitionName({ topic, partition })) ?? 0);
+      this.#table.add({ topic, partition, offset, committed: -1 });
+    }
+    await this.#announce(this.#table.partitions());
+  }
+
+  /**
+   * Emits "assigned" for new partitions. New partitions stay paused until all listeners have
+   * finished, because a listener may seek.
+   */
+  async #announce(partitions: readonly TopicPartition[]): Promise<void> {
+    for (const each of partitions) this.#table.pause(each, "assigning");
+    this.#publish("assigned", partitions, "moved");
+    await this.#options.events.emit("assigned", partitions, "moved");
+    for (const each of partitions) {
+      if (this.#table.get(each) !== undefined) this.#table.resume(each, "assigning");
+    }
+  }
+
+  #join(groupId: string): void {
+    const member = new GroupMembership(this.#cluster, {
+      groupId,
+      settings: this.#settings,
+      scope: this.#scope,
+      busyMs: () => this.reader.busyMs(),
+      host: {
+        owned: () => this.#table.partitions(),
+        revoke: (partitions) => this.#revoke(partitions),
+        assign: (partitions, isWanted) => this.#takeOver(partitions, isWanted),
+        lose: (error) => this.#onLost(error.message),
+        fail: (error) => this.#options.fail(error),
+      },
+    });
+    this.#member = member;
+    if (this.committer !== undefined) this.committer.session = member.session;
+  }
+
+  async #takeOver(partitions: readonly TopicPartition[], isWanted: () => boolean): Promise<void> {
+    const { group, from, isUncommitted, commit } = this.#settings;
+    const rules = { group, from, isUncommitted, signal: this.#scope.signal };
+    const found = await findStartOffsets(this.#cluster, partitions, rules);
+    if (!isWanted()) return;
+    // A program with manual commits may never commit, so as to begin at the end each time.
+    const commitsItself = commit !== "manual" || this.transform !== undefined;
+    const starts = commitsItself && from !== "earliest" ? await this.#commitStarts(found) : found;
+    if (!isWanted()) return;
+    const positions = starts.map((start) => this.#table.add(start));
+    try {
+      await this.#announce(partitions);
+    } catch (error) {
+      // The partitions stay paused after a listener's failure; removing them lets the next attempt
+      // add them again.
+      for (const each of positions) if (this.#table.get(each) === each) this.#table.remove(each);
+      throw error;
+    }
+  }
+
+  /**
+   * Commits the start offsets of a new group before the first record. Otherwise a restart would
+   * begin at a later end, and skip the records that were not committed.
+   */
+  async #commitStarts(starts: readonly StartOffset[]): Promise<readonly StartOffset[]> {
+    const fresh = starts.filter(({ committed }) => committed < 0);
+    if (fresh.length === 0) return starts;
+    const offsets = fresh.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
+    const isStored = await this.#logFailure(this.committer?.commit(offsets, this.#scope.signal));
+    return isStored ? starts.map((each) => ({ ...each, committed: each.offset })) : starts;
+  }
+
+  async #revoke(partitions: readonly TopicPartition[]): Promise<void> {
+    for (const each of partitions) this.#table.stopFetching(each);
+    this.#options.wake();
+    await this.#scope.race(this.reader.drain(new Set(partitions.map(partitionName))));
+    const going = partitions.flatMap((each) => this.#table.get(each) ?? []);
+    await this.#commitLast(going);
+    await this.#remove(partitions, "moved");
+  }
+
+  /** The group has removed the member. It joins again, unless its reader is stuck. */
+  #onLost(why: string): void {
+    if (this.reader.busyMs() >= this.#settings.maxPollIntervalMs) this.#leaveAsStuck();
+    else this.#lose(why);
+  }
+
+  #lose(why: string): void {
+    const partitions = this.#table.partitions();
+    if (partitions.length === 0) return;
+    this.#cluster.environment.logger.warn({ why }, `the consumer lost its partitions: ${why}`);
+    this.#remove(partitions, "lost").catch((error: unknown) => {
+      this.#options.fail(CodedError.from(error));
+    });
+  }
+
+  /**
+   * Removes partitions and emits "revoked" once for each: one may be lost while it is being
+   * revoked.
+   */
+  async #remove(partitions: readonly TopicPartition[], reason: RevokeReason): Promise<void> {
+    const ours = partitions.filter((each) => this.#table.get(each) !== undefined);
+    const { moves } = this.#table;
+    const how = { isLeaving: reason === "moved", isKnown: this.#options.events.hasListeners };
+    for (const each of ours) {
+      if (reason === "lost") this.reader.lose(partitionName(each));
+      const position = this.#table.get(each);
+      if (position !== undefined && this.#settings.commit === "manual")
+        moves.onRemoved(position, how);
+      this.#table.remove(each);
+    }
+    if (ours.length === 0) return;
+    this.#publish("revoked", ours, reason);
+    try {
+      await this.#options.events.emit("revoked", ours, reason);
+    } finally {
+      for (const each of ours) moves.onLeft(each);
+    }
+  }
+
+  #publish(
+    event: "assigned" | "revoked",
+    partitions: readonly TopicPartition[],
+    reason: RevokeReason,
+  ): void {
+    const { group } = this.#settings;
+    // Fixed partitions of a consumer are no rebalance.
+    if (group === undefined || this.#member === undefined) return;
+    this.#cluster.telemetry.rebalanced(event, { group, partitions, reason });
+  }
+
+  /**
+   * The last commit for partitions that the consumer gives up. The commit mode "before" commits
+   * ahead of delivery, so there this moves the offset back to the first undelivered record.
+   */
+  async #commitLast(going: readonly PartitionPosition[]): Promise<void> {
+    const { commit } = this.#settings;
+    if (this.transform !== undefined) return await this.transform.flush();
+    if (this.committer?.isHeld === true) await this.committer.idle();
+    if (commit === "before") for (const each of going) each.pass(each.delivered);
+    if (commit === "manual") return;
+    const last = new Set(going);
+    const positions = this.#table.uncommitted().filter((each) => last.has(each));
+    await this.#tryCommit(positions);
+  }
+
+  /** Commits the records that are done. A failure is only logged: the next commit covers them. */
+  async #tryCommit(positions: readonly PartitionPosition[]): Promise<void> {
+    if (positions.length === 0) return;
+    await this.#logFailure(this.committer?.commitPassed(positions, this.#scope.signal));
+  }
+
+  /** Resolves with whether the commit has succeeded. */
+  async #logFailure(committing: Promise<void> | undefined): Promise<boolean> {
+    try {
+      await committing;
+      return true;
+    } catch (thrown) {
+      const error = CodedError.from(thrown).message;
+      this.#cluster.environment.logger.warn({ error }, `offsets were not committed: ${error}`);
+      return false;
+    }
+  }
+
+  async #commitPeriodically(): Promise<void> {
+    const { committer } = this;
+    if (this.#settings.commit === "after") await this.#tryCommit(this.#table.uncommitted());
+    if (this.#settings.commit !== "manual" || committer === undefined) return;
+    await commitPastHoles(this.#table, committer, this.#scope.signal).catch((thrown: unknown) => {
+      // The application did not ask for this commit, and only the group's lag depends on it.
+      const error = CodedError.from(thrown).message;
+      this.#cluster.environment.logger.debug({ error }, "offset gaps were not committed");
+    });
+  }
+
+  /** Commits periodically, and detects a stuck reader. */
+  #tick(): void {
+    if (this.isClosing) return;
+    const { commitIntervalMs, maxPollIntervalMs } = this.#settings;
+    this.#tickTimer?.cancel();
+    this.#tickTimer = this.#cluster.environment.timers.after(commitIntervalMs, () => this.#tick());
+    this.commitInBackground();
+    if (this.#member !== undefined && this.reader.busyMs() >= maxPollIntervalMs)
+      this.#leaveAsStuck();
+  }
+
+  /**
+   * The reader is stuck: the consumer leaves the group, so that others get its partitions. It joins
+   * again when the reader requests a record.
+   */
+  #leaveAsStuck(): void {
+    const member = this.#member;
+    this.#isStuck = true;
+    this.#member = undefined;
+    this.#starting = undefined;
+    this.#tickTimer?.cancel();
+    this.#lose(
+      `one record took longer than maxPollIntervalMs, ${this.#settings.maxPollIntervalMs} ms`,
+    );
+    this.#options.wake();
+    this.#leavingAsStuck = member?.leave(LEAVE_TIMEOUT_MS);
+  }
+}

@@ -1,0 +1,95 @@
+import { expect, test, vi } from "vitest";
+import type { ConsumedRecord } from "../core/consumed-record.ts";
+import { PartitionPosition } from "./core/positions.ts";
+import { WorkScheduler } from "./core/work-scheduler.ts";
+import type { WorkOrder } from "./core/work-window.ts";
+import type { OpenedFeedBatch } from "../fetch/batch-queue.ts";
+import type { PartitionTable } from "./partition-table.ts";
+import { type FillLevel, type HandledRecord, RunLane } from "./run-lane.ts";
+import { pauseStuckLanes } from "./stuck-lanes.ts";
+
+/** A lane with a window of four records and batches of three; counts the releases of each batch. */
+function laneOf(batchCount: number, order: WorkOrder = "key") {
+  const position = new PartitionPosition({ topic: "t", partition: 0 }, 0, -1);
+  const owned = new AbortController().signal;
+  const lane = new RunLane<string, string>({ position, order, readAhead: 4, owned });
+  const scheduler = new WorkScheduler<HandledRecord<string, string>>(2);
+  const released = Array.from({ length: batchCount }, () => 0);
+  for (let at = 0; at < batchCount; at++) {
+    const from = at * 3;
+    let next = from;
+    const read = (): ConsumedRecord<string, string> | undefined => {
+      if (next === from + 3) return undefined;
+      const record = { position: next, keyText: () => `k${next % 2}` };
+      next++;
+      // A lane only uses these two fields of a record.
+      return record as unknown as ConsumedRecord<string, string>;
+    };
+    const batch = {
+      from,
+      end: from + 3,
+      reader: { next: read },
+      isCurrent: () => true,
+      release: () => {
+        released[at] = (released[at] ?? 0) + 1;
+      },
+    };
+    // A lane only uses these fields of a batch.
+    lane.addBatch(batch as unknown as OpenedFeedBatch<string, string>);
+  }
+  const fill = (level: FillLevel): void => {
+    for (let work = lane.admitNext(level); work !== undefined; work = lane.admitNext(level))
+      scheduler.offer(work);
+  };
+  fill("needed");
+  return { lane, scheduler, released, fill };
+}
+
+test.each([
+  { batchCount: 1, size: 3, isStuck: false },
+  { batchCount: 3, size: 4, isStuck: true },
+])(
+  "a lane that makes no progress is stuck only if its $batchCount batches overflow the window",
+  ({ batchCount, size, isStuck }) => {
+    const { lane, fill } = laneOf(batchCount, "partition");
+    const { position } = lane;
+    const table = { positions: () => [position, position], get: () => position, pause: vi.fn() };
+    const check = () =>
+      pauseStuckLanes([lane], table as unknown as PartitionTable, () => fill("full"));
+    check();
+    expect(lane.window.size).toBe(2);
+    check();
+    expect([lane.window.size, lane.isStuck]).toEqual([size, isStuck]);
+  },
+);
+
+test("a batch is released once, after its last record", () => {
+  const { lane, scheduler, released } = laneOf(1);
+  for (let work = scheduler.next(); work !== undefined; work = scheduler.next()) {
+    expect(released).toEqual([0]);
+    scheduler.finish(work);
+    lane.finishRecord(work.item.batch);
+  }
+  expect(released).toEqual([1]);
+  lane.retire();
+  expect(released).toEqual([1]);
+});
+
+test.each(["drain", "end"])(
+  "a partition that goes gives all bytes back, of records that never ran too (%s)",
+  (how) => {
+    const { lane, scheduler, released } = laneOf(3);
+    const running = [scheduler.next(), scheduler.next()];
+    lane.dropWaiting();
+    if (how === "drain") lane.window.close();
+    else lane.window.abandon();
+    expect(released).toEqual([0, 1, 1]);
+    const [first, second] = running;
+    if (first === undefined || second === undefined) throw new Error("two records run");
+    scheduler.finish(first);
+    lane.finishRecord(first.item.batch);
+    scheduler.discard(second);
+    lane.retire();
+    expect(released).toEqual([1, 1, 1]);
+  },
+);

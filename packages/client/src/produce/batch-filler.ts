@@ -1,0 +1,208 @@
+import { present } from "@stratalog/base";
+import { MESSAGE_ID_HEADER } from "@stratalog/record-batch";
+import type { RecordWaiter } from "./core/batch-waiters.ts";
+import { type AppendListener, KeyAppend } from "./core/key-append.ts";
+import type { KnownTopic } from "../connection/core/metadata-cache.ts";
+import type { OpenBatch, Recipient } from "./core/open-batch.ts";
+import type { PartitionQueue } from "./core/partition-queue.ts";
+import type { Cluster } from "../connection/cluster.ts";
+import { warnOnce } from "../runtime/warn-once.ts";
+import { BatchResults } from "./batch-results.ts";
+import type { BatchSends } from "./batch-sends.ts";
+import type { BufferMemory } from "./buffer-memory.ts";
+import type { ProducerSettings } from "./producer-options.ts";
+import type { EncodedRecord } from "./producer-record.ts";
+import type { AtomicAppend } from "./producer-requests.ts";
+import { ProducerTopic } from "./producer-topic.ts";
+import type { Sender } from "./sender.ts";
+import type { TurnClock } from "./turn-clock.ts";
+
+/** The parts of a producer that filling batches needs. */
+export interface FillerOptions {
+  readonly cluster: Cluster;
+  readonly settings: ProducerSettings;
+  readonly memory: BufferMemory;
+  readonly sender: Pick<Sender, "prepare" | "markDirty">;
+}
+
+type AtomicCall = Omit<AtomicAppend<unknown, unknown>, "records">;
+
+/** Writes records that need not wait any more into the open batches of their partitions. */
+export class BatchFiller {
+  readonly #cluster: Cluster;
+  readonly #settings: ProducerSettings;
+  readonly #memory: BufferMemory;
+  readonly #sender: FillerOptions["sender"];
+  readonly #time: TurnClock;
+  readonly #topics = new Map<string, ProducerTopic>();
+  readonly #withCopies = new WeakSet<OpenBatch>();
+
+  constructor(options: FillerOptions, time: TurnClock) {
+    this.#cluster = options.cluster;
+    this.#settings = options.settings;
+    this.#memory = options.memory;
+    this.#sender = options.sender;
+    this.#time = time;
+  }
+
+  moveOn(queue: PartitionQueue): void {
+    this.#topics.get(queue.topic)?.moveOn(queue.partition);
+  }
+
+  /** Adds a record to the queue that its key or partition chooses. */
+  append(
+    known: KnownTopic,
+    input: EncodedRecord,
+    partition: number | undefined,
+    waiter: RecordWaiter | undefined,
+  ): void {
+    const queue = this.topic(known).queueFor(known, input.key ?? input.id, partition);
+    this.appendTo(queue, known, input, waiter);
+  }
+
+  /** The same for the record of a `send`, whose promise the caller must take from the result. */
+  appendSend(known: KnownTopic, input: EncodedRecord, partition: number | undefined): BatchSends {
+    const topic = this.topic(known);
+    const queue = topic.queueFor(known, input.key ?? input.id, partition);
+    this.appendTo(queue, known, input, topic.newSends);
+    // No other function is a recipient.
+    return queue.open?.sharedWaiter as BatchSends;
+  }
+
+  appendTo(
+    queue: PartitionQueue,
+    known: KnownTopic,
+    input: EncodedRecord,
+    recipient: Recipient,
+  ): void {
+    if (known.hasIdWindow) return this.#appendInWindow(queue, known, input, recipient);
+    this.#append(queue, known, input, recipient);
+  }
+
+  /** Adds records that must stay in one batch. */
+  appendAtomic(
+    known: KnownTopic,
+    inputs: readonly EncodedRecord[],
+    call: AtomicCall,
+    outcome: AppendListener,
+  ): void {
+    const records = inputs.map((input) => this.#withoutForwardedId(known, input));
+    if (call.condition.offset === undefined)
+      return this.#appendToKeys(known, records, call, outcome);
+    const queue = this.topic(known).offsetQueue(known, call.partition);
+    const results = new BatchResults(known.name, records.length, true);
+    for (const record of records) {
+      this.#memory.take(queue.append(record, this.#time.monotonicMs, results).grownBytes);
+      if (record.id !== null) queue.noteId();
+      results.tag++;
+    }
+    this.#sender.prepare(queue, present(queue.closeOpen(call.condition), "the batch of an append"));
+    this.#sender.markDirty(queue);
+    results.settled.then(
+      (places) => outcome.resolve(places),
+      (error: unknown) => outcome.reject(error),
+    );
+  }
+
+  #appendToKeys(
+    known: KnownTopic,
+    records: readonly EncodedRecord[],
+    call: AtomicCall,
+    outcome: AppendListener,
+  ): void {
+    const { keys, revision: expected } = call.condition;
+    const key = present(records[0]?.key, "the key of an append");
+    const options = {
+      topic: known.name,
+      topicId: call.topicId,
+      conditions: keys ?? (expected === undefined ? [] : [{ key, expected }]),
+      hasSeveralKeys: keys !== undefined,
+    };
+    const append = new KeyAppend(records, options, outcome);
+    const { monotonicMs: nowMs } = this.#time;
+    // A producer that only appends must learn of a higher feature level too.
+    this.#cluster.refreshIfOld(known, nowMs);
+    // Without a ready index, one append's wait for it or for a transaction would hold up the others.
+    const mayShare =
+      known.takesConditionLists && known.keyIndex === "ready" && call.isProbe !== true;
+    const lanes = this.topic(known).keyLanes(known, key);
+    const { queue, grownBytes } = lanes.add({ append, records }, mayShare, nowMs);
+    this.#memory.take(grownBytes);
+    this.#sender.markDirty(queue);
+  }
+
+  /**
+   * The record without an id that came with forwarded headers. It is another record's id, and would
+   * make this record or a later one look like a duplicate.
+   */
+  #withoutForwardedId({ name, hasIdWindow }: KnownTopic, input: EncodedRecord): EncodedRecord {
+    if (!hasIdWindow || input.keepsIdHeader || !hasOnlyIdHeader(input)) return input;
+    const text =
+      `a record for ${name} has the header ${MESSAGE_ID_HEADER} but no id, so the header is left ` +
+      'out: set "id" to deduplicate the record, or keepIdHeader: true if it is a copy';
+    warnOnce(this.#cluster.environment.logger, { topic: name }, text);
+    return {
+      ...input,
+      headers: input.headers?.filter(({ key }) => key !== MESSAGE_ID_HEADER) ?? [],
+    };
+  }
+
+  /** Brokers check all id headers of a batch or none, so copies and records with ids share none. */
+  #appendInWindow(
+    queue: PartitionQueue,
+    known: KnownTopic,
+    given: EncodedRecord,
+    recipient: Recipient,
+  ): void {
+    const input = this.#withoutForwardedId(known, given);
+    const isCopy = hasOnlyIdHeader(input);
+    const { open } = queue;
+    if (open && (isCopy ? open.hasIds : input.id !== null && this.#withCopies.has(open))) {
+      this.#sender.prepare(queue, present(queue.closeOpen(), "the open batch"));
+    }
+    this.#append(queue, known, input, recipient);
+    if (isCopy) this.#withCopies.add(present(queue.open, "the open batch"));
+  }
+
+  #append(
+    queue: PartitionQueue,
+    known: KnownTopic,
+    input: EncodedRecord,
+    recipient: Recipient,
+  ): void {
+    this.#memory.take(
+      queue.tryExtend(input, recipient) ?? this.#openBatch(queue, known, input, recipient),
+    );
+    if (input.id !== null) queue.noteId();
+    this.#sender.markDirty(queue);
+  }
+
+  /** Adds a record to a new batch. Returns the bytes that it takes. */
+  #openBatch(
+    queue: PartitionQueue,
+    known: KnownTopic,
+    input: EncodedRecord,
+    recipient: Recipient,
+  ): number {
+    const { monotonicMs: nowMs } = this.#time;
+    this.#cluster.refreshIfOld(known, nowMs);
+    const { grownBytes, closed, wasFull } = queue.append(input, nowMs, recipient);
+    if (closed !== undefined) this.#sender.prepare(queue, closed);
+    if (wasFull) this.moveOn(queue);
+    return grownBytes;
+  }
+
+  topic({ name }: KnownTopic): ProducerTopic {
+    let topic = this.#topics.get(name);
+    if (topic === undefined) {
+      topic = new ProducerTopic(name, this.#cluster, this.#settings);
+      this.#topics.set(name, topic);
+    }
+    return topic;
+  }
+}
+
+/** Whether a record has the header of a message id, but no id of its own. */
+function hasOnlyIdHeader({ id, headers }: EncodedRecord): boolean {
+  return id === null && headers?.some(({ key }) => key === MESSAGE_ID_HEADER) === true;
+}

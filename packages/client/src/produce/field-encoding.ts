@@ -1,0 +1,106 @@
+import { CodedError, encodeUtf8 } from "@stratalog/base";
+import { checkNull } from "../core/serdes/non-null.ts";
+import { serializeWith, type Warn } from "../core/serdes/schema-writer.ts";
+import { bufferBytes } from "../core/serdes/buffer-source.ts";
+import { isPromiseLike } from "../core/serdes/json-form.ts";
+import { type Serializer, serializePlain } from "../core/serdes/serde.ts";
+
+/** The bytes of a key or value, or their promise. Promised bytes are in memory of their own. */
+export type EncodedField = Uint8Array | null | Promise<Uint8Array | null>;
+
+/** Short strings go into Buffer's pool, which is many times cheaper than memory of their own. */
+export function pooledUtf8(text: string): Uint8Array {
+  return Buffer.from(text);
+}
+
+/** Turns a key or value into bytes; `text` encodes a text. Fails with SERDE_FAILED. */
+export function encodeField<T>(
+  field: T | null | undefined,
+  serde: Serializer<T> | undefined,
+  text: (text: string) => Uint8Array,
+  warn?: Warn,
+): EncodedField {
+  if (field === null || field === undefined)
+    return serde === undefined ? null : checkNull(null, serde);
+  // The common cases stand apart, so that this function is small enough to be inlined.
+  if (serde === undefined) {
+    if (typeof field === "string") return text(field);
+    if (field instanceof Uint8Array && field.length > 0) return field;
+  }
+  return serializeField(field, serde, text, warn);
+}
+
+/** Like `encodeField`, but the bytes are always in memory of their own. */
+export async function encodeFieldCopy<T>(
+  field: T | null | undefined,
+  serde: Serializer<T> | undefined,
+  warn?: Warn,
+): Promise<Uint8Array | null> {
+  const encoded = encodeField(field, serde, encodeUtf8, warn);
+  return encoded instanceof Promise ? await encoded : encoded && new Uint8Array(encoded);
+}
+
+function serializeField<T>(
+  field: T,
+  serde: Serializer<T> | undefined,
+  text: (text: string) => Uint8Array,
+  warn?: Warn,
+): EncodedField {
+  const serialized = serde === undefined ? serializePlain(field) : serialize(field, serde, warn);
+  if (typeof serialized === "string") return text(serialized);
+  const bytes = bytesOrNull(serialized);
+  if (bytes !== undefined) return checkNull(bytes, serde);
+  if (isPromiseLike(serialized)) return handled(awaitBytes(serialized, serde));
+  throw noBytes();
+}
+
+/**
+ * The value as bytes or null; undefined for other values, which JavaScript programs and casts
+ * allow.
+ */
+export function bytesOrNull(value: unknown): Uint8Array | null | undefined {
+  // The common cases first, because `bufferBytes` costs more than the rest of the encoding.
+  if (value === null || (value instanceof Uint8Array && value.length > 0)) return value;
+  return bufferBytes(value);
+}
+
+/** A promise that is awaited later, or never: its rejection must not end the process meanwhile. */
+export function handled<T>(promise: Promise<T>): Promise<T> {
+  promise.catch(() => {});
+  return promise;
+}
+
+function serialize<T>(
+  field: T,
+  serde: Serializer<T>,
+  warn: Warn | undefined,
+): ReturnType<Serializer<T>["serialize"]> {
+  try {
+    return serializeWith(serde, field, warn);
+  } catch (error) {
+    throw serdeFailure(error);
+  }
+}
+
+async function awaitBytes(
+  promised: PromiseLike<unknown>,
+  serde: object | undefined,
+): Promise<Uint8Array | null> {
+  const serialized = await Promise.resolve(promised).catch((error: unknown) => {
+    throw serdeFailure(error);
+  });
+  if (typeof serialized === "string") return encodeUtf8(serialized);
+  const bytes = bytesOrNull(serialized);
+  if (bytes === undefined) throw noBytes();
+  // The serde may use its buffer again while the record waits for its turn.
+  return bytes === null ? checkNull(null, serde) : new Uint8Array(bytes);
+}
+
+function serdeFailure(error: unknown): CodedError {
+  if (CodedError.is(error)) return error;
+  return new CodedError("SERDE_FAILED", `the serializer threw: ${String(error)}`, { cause: error });
+}
+
+function noBytes(): CodedError {
+  return new CodedError("SERDE_FAILED", "the serializer must return bytes, a string or null");
+}

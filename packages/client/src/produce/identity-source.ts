@@ -1,0 +1,70 @@
+import { CodedError } from "@stratalog/base";
+import type { PartitionQueue } from "./core/partition-queue.ts";
+import type { ProducerIdentity } from "./core/produce-batch.ts";
+import type { Cluster } from "../connection/cluster.ts";
+
+/**
+ * Requests producer ids. A lane is a send queue of one partition. Lanes of the same kind share one
+ * id. A lane that has to restart its sequence numbers gets an id of its own.
+ */
+export class IdentitySource {
+  /** Why the latest attempt got no id. A batch may time out before the request does. */
+  failure: CodedError | undefined;
+  readonly #cluster: Cluster;
+  readonly #shared = new Map<string, Promise<ProducerIdentity>>();
+  readonly #awaiting = new Set<PartitionQueue>();
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+  }
+
+  /**
+   * Gives a queue's lane the identity that it needs, and then calls `onEnd`. Does nothing while an
+   * earlier request for the queue runs.
+   */
+  supply(queue: PartitionQueue, onEnd: (failure?: CodedError) => void): void {
+    if (this.#awaiting.has(queue)) return;
+    this.#awaiting.add(queue);
+    const { lane } = queue;
+    const request = lane.identity === undefined ? this.#first(queue.kind) : this.#fresh();
+    request.then(
+      (identity) => {
+        this.#awaiting.delete(queue);
+        if (lane.needsIdentity) lane.setIdentity(identity);
+        onEnd();
+      },
+      (error: unknown) => {
+        this.#awaiting.delete(queue);
+        onEnd(CodedError.from(error));
+      },
+    );
+  }
+
+  /** The first identity of all lanes of a kind. */
+  #first(kind: string): Promise<ProducerIdentity> {
+    let identity = this.#shared.get(kind);
+    if (identity === undefined) {
+      identity = this.#fresh();
+      this.#shared.set(kind, identity);
+      // After a failed request the next caller tries again.
+      identity.catch(() => this.#shared.delete(kind));
+    }
+    return identity;
+  }
+
+  /** A new identity. */
+  async #fresh(): Promise<ProducerIdentity> {
+    const { producerId, producerEpoch } = await this.#cluster.callAny({
+      service: "AdminService",
+      method: "initProducerId",
+      request: {},
+      // An id whose answer was lost is never used, so the request may be repeated.
+      effect: "read",
+      onFailure: (error) => {
+        this.failure = error;
+      },
+    });
+    this.failure = undefined;
+    return { producerId, producerEpoch };
+  }
+}

@@ -1,0 +1,44 @@
+import { CodedError, SUBCODE } from "@stratalog/base";
+import type { PartitionQueue } from "./core/partition-queue.ts";
+import type { ProduceBatch } from "./core/produce-batch.ts";
+import { isOverConnectionLimit } from "../connection/core/unreachable-error.ts";
+
+/** An attempt that ends sooner without an answer does not show that the broker has admitted it. */
+const REFUSAL_MS = 1_000;
+
+/**
+ * Why a batch got no answer. A limit on connections stays the reason if the broker closes the next
+ * connection without one, or if the delivery timeout cuts the last attempt short.
+ */
+export function unansweredReason(
+  { lastError, sentMs }: ProduceBatch,
+  error: CodedError,
+  nowMs: number,
+): CodedError {
+  if (lastError === undefined || !isOverConnectionLimit(lastError)) return error;
+  const saysNothing = error.code === "REQUEST_TIMED_OUT" && nowMs - sentMs < REFUSAL_MS;
+  return saysNothing ? lastError.withOutcomeUnknown() : error;
+}
+
+/** The error of a batch that was not stored in time, with the last failure as its reason. */
+export function overdueError(
+  queue: PartitionQueue,
+  batch: ProduceBatch,
+  limitMs: number,
+): CodedError {
+  const { mayBeStored } = batch;
+  const { topic, partition, lane } = queue;
+  const lastError = lane.failureOf(batch);
+  const what = mayBeStored ? "was not acknowledged within" : "was not stored within";
+  const why = lastError === undefined ? "" : `: ${lastError.message}`;
+  const outcome = mayBeStored ? ". It may still have been stored" : "";
+  // An earlier batch's unknown outcome is not that of a batch which only waited for it.
+  const isRefused = !mayBeStored && lastError !== undefined && lastError.code !== "OUTCOME_UNKNOWN";
+  const code = isRefused ? lastError.code : "REQUEST_TIMED_OUT";
+  const limit = isOverConnectionLimit(lastError) && { subcode: SUBCODE.tooManyConnections };
+  return new CodedError(
+    code,
+    `a batch for ${topic}/${partition} ${what} ${limitMs} ms${why}${outcome}`,
+    { cause: lastError, details: { topic, partition, ...limit }, outcomeUnknown: mayBeStored },
+  );
+}

@@ -1,0 +1,33 @@
+import {
+  type AppendResult,
+  type BatchAppend,
+  expectedToWire,
+  type Input,
+} from "@stratalog/protocol";
+import type { Objections } from "./core/append-verdicts.ts";
+import type { AppendCondition } from "./core/produce-batch.ts";
+
+/** The fields of a request that carry a batch's condition. */
+export function conditionToWire({ offset, revision, keys }: AppendCondition): Input<BatchAppend> {
+  return {
+    expectedOffset: offset,
+    expectedRevision: keys === undefined ? expectedToWire(revision) : { listed: true },
+    conditions: keys?.map(({ key, expected }) => ({ key, expected: expectedToWire(expected) })),
+  };
+}
+
+/** The message ids and conditions that a refusal names. Undefined if it is about neither. */
+export function objectionsOf({
+  error,
+  knownIds,
+  failedConditions,
+}: AppendResult): Objections | undefined {
+  if (error?.code !== "MESSAGE_ID_CONFLICT" && failedConditions.length === 0) return undefined;
+  return {
+    known: new Map(knownIds.map((one) => [one.recordIndex, one.offset])),
+    ofOtherKeys: new Set(knownIds.filter((one) => one.hasOtherKey).map((one) => one.recordIndex)),
+    failed: new Map(
+      failedConditions.map((one) => [one.conditionIndex, one.actualRevision ?? "none"]),
+    ),
+  };
+}

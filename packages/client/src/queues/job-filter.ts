@@ -1,0 +1,152 @@
+import { CodedError, type Logger } from "@stratalog/base";
+import type { Input, JobFilter as WireFilter, JobPlace as WirePlace } from "@stratalog/protocol";
+import { DRY_RUN_RULES } from "../core/options/dry-run.ts";
+import { guard, guardSpelling } from "../core/options/mistakes.ts";
+import { checkOptions, type OptionSet, type OptionSetOf } from "../core/options/option-check.ts";
+import {
+  aText,
+  checkedLater,
+  either,
+  flag,
+  listOf,
+  oneOf,
+  signal,
+  wholeNumberFrom,
+} from "../core/options/option-kind.ts";
+import { fromPublicOffset } from "../core/public-offset.ts";
+import { fromPublicTime } from "../core/public-time.ts";
+import { takeOptions } from "../runtime/take-options.ts";
+import type { JobPlace, JobState } from "./queue-types.ts";
+
+/** Selects jobs. A job must match every field that is set. */
+export interface JobFilter {
+  /** Selects jobs in this state, or in one of these states. */
+  readonly state?: JobState | readonly JobState[] | undefined;
+  /** Selects jobs in this partition. */
+  readonly partition?: number | undefined;
+  /** The lowest offset to select. Requires `partition`. */
+  readonly fromOffset?: bigint | number | undefined;
+  /** The offset after the last one to select. Requires `partition`. */
+  readonly endOffset?: bigint | number | undefined;
+  /** Selects jobs whose last error has this code. */
+  readonly code?: string | undefined;
+  /** Selects jobs whose `timeMs` is at or after this time. */
+  readonly since?: Date | number | undefined;
+  /** Selects jobs whose `timeMs` is before this time. */
+  readonly until?: Date | number | undefined;
+  /** Aborting this signal makes the call reject with ABORTED. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Options of `queue.peek`. */
+export interface PeekOptions extends JobFilter {
+  /** The maximum number of jobs to return. Default: 100. */
+  readonly max?: number | undefined;
+  /** Also reads each job's record, with its key and value. Default: true. */
+  readonly records?: boolean | undefined;
+  /** Returns the jobs after this one. Pass the last job of a page to get the next page. */
+  readonly after?: JobPlace | undefined;
+}
+
+/** Options of `queue.purge` and `queue.revive`. */
+export interface JobSelection extends JobFilter {
+  /** The maximum number of jobs to change. It may be Infinity. Default: all matching jobs. */
+  readonly max?: number | undefined;
+  /** Counts the matching jobs without changing them. Default: false. */
+  readonly dryRun?: boolean | undefined;
+  /** An alias of `dryRun`. Default: false. */
+  readonly validateOnly?: boolean | undefined;
+}
+
+const STATE = oneOf("waiting", "delayed", "locked", "retrying", "dead");
+const PARTITION = wholeNumberFrom(0, 2 ** 31);
+const COUNT = wholeNumberFrom(1);
+const MAX = {
+  kind: { ...COUNT, accepts: (value: unknown) => COUNT.accepts(value) || value === Infinity },
+};
+
+const FILTER_RULES: OptionSetOf<JobFilter>["rules"] = {
+  state: { kind: either(STATE, listOf(STATE, "a list of these")) },
+  partition: { kind: PARTITION },
+  fromOffset: { kind: checkedLater("an offset") },
+  endOffset: { kind: checkedLater("an offset") },
+  code: { kind: aText },
+  since: { kind: checkedLater("a time") },
+  until: { kind: checkedLater("a time") },
+  signal: { kind: signal },
+};
+
+const FILTER_MISTAKES = {
+  ...guardSpelling("partition", "endOffset", "signal"),
+  ...guard({ state: ["states", "status"], fromOffset: ["offset"], code: ["error", "errorCode"] }),
+  ...guard({ since: ["sinceMs"], until: ["untilMs"], max: ["count", "limit", "maxJobs"] }),
+};
+
+/** The rules of the options of `peek`. */
+export const PEEK_OPTIONS: OptionSetOf<PeekOptions> = {
+  owner: "peek",
+  code: "INVALID_REQUEST",
+  rules: {
+    ...FILTER_RULES,
+    max: MAX,
+    records: { kind: flag },
+    after: { kind: checkedLater("a job") },
+  },
+  mistakes: { ...FILTER_MISTAKES, ...guardSpelling("records", "after") },
+};
+
+/** The rules of the options of `purge` and `revive`. */
+export const SELECTION_RULES: OptionSetOf<JobSelection>["rules"] = {
+  ...FILTER_RULES,
+  max: MAX,
+  ...DRY_RUN_RULES,
+};
+
+/** Checks a selection. An unknown field is refused, because without it more jobs would be hit. */
+export function takeSelection(owner: string, given: JobSelection, logger: Logger): JobSelection {
+  const set: OptionSet = {
+    owner,
+    code: "INVALID_REQUEST",
+    rules: SELECTION_RULES,
+    mistakes: FILTER_MISTAKES,
+  };
+  const unknown = checkOptions(set, given).warnings.find(({ option }) => !(option in set.rules));
+  if (unknown === undefined) return takeOptions(set, given, logger);
+  const known = Object.keys(set.rules).join(", ");
+  throw invalid(`${owner}: there is no option "${unknown.option}"; it takes ${known}`);
+}
+
+/** A checked filter for the wire. */
+export function wireFilter(filter: JobFilter): Input<WireFilter> {
+  const { state, partition, fromOffset, endOffset, code } = filter;
+  const states = typeof state === "string" ? [state] : state;
+  if (states?.length === 0) throw invalid("state is an empty list: name a state, or leave it out");
+  return {
+    states,
+    partition,
+    fromOffset: fromOffset === undefined ? undefined : fromPublicOffset(fromOffset, "fromOffset"),
+    endOffset: endOffset === undefined ? undefined : fromPublicOffset(endOffset, "endOffset"),
+    code,
+    sinceMs: timeOf("since", filter.since),
+    untilMs: timeOf("until", filter.until),
+  };
+}
+
+/** A job's place for the wire. Throws INVALID_REQUEST. */
+export function wirePlace(place: JobPlace): WirePlace {
+  if (typeof place !== "object" || place === null || !PARTITION.accepts(place.partition)) {
+    throw invalid("identify the job by { partition, offset }, as add returns it");
+  }
+  return { partition: place.partition, offset: fromPublicOffset(place.offset) };
+}
+
+function timeOf(name: string, time: Date | number | undefined): number | undefined {
+  if (time === undefined) return undefined;
+  const timeMs = Math.ceil(fromPublicTime(time));
+  if (Number.isSafeInteger(timeMs) && timeMs >= 0) return timeMs;
+  throw invalid(`${name} is ${String(time)}; it must be a Date, or milliseconds since 1970`);
+}
+
+function invalid(message: string): CodedError {
+  return new CodedError("INVALID_REQUEST", message);
+}

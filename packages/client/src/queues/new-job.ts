@@ -1,0 +1,142 @@
+import { CodedError, type Logger, machineClock } from "@stratalog/base";
+import { ATTEMPTS_HEADER, BACKOFF_HEADER } from "@stratalog/record-batch";
+import { forbid, guard, guardSpelling, warn } from "../core/options/mistakes.ts";
+import type { OptionSetOf } from "../core/options/option-check.ts";
+import { checkedLater } from "../core/options/option-kind.ts";
+import { conditionWords, ID_WORDS } from "../core/options/write-words.ts";
+import { stderrLogger } from "../grpc/stderr-logger.ts";
+import { checkTimingHeader, type JobTiming, RETRY_HINTS, timingHeaders } from "./job-timing.ts";
+import { headerList, placed, type ProducerRecord } from "../produce/producer-record.ts";
+import type { CallPartition } from "../produce/send-options.ts";
+import { takeOptions } from "../runtime/take-options.ts";
+import { REPEAT_HINTS } from "./add-options.ts";
+
+/** A job to add: the content of a record, with an optional delay, priority and retry settings. */
+export interface NewJob<Key = unknown, Value = unknown>
+  extends Omit<ProducerRecord<Key, Value>, "topic">,
+    JobTiming {}
+
+/** The producer checks these values. */
+const ANY = { kind: checkedLater("anything") };
+
+const TIMING_FIELDS: OptionSetOf<JobTiming> = {
+  owner: "jobHeaders",
+  code: "INVALID_REQUEST",
+  rules: { delayMs: ANY, at: ANY, priority: ANY, attempts: ANY, backoffMs: ANY },
+  mistakes: {
+    ...warn(RETRY_HINTS),
+    ...guardSpelling("priority"),
+    ...guard({ delayMs: ["delay", "delaySeconds"], at: ["runAt", "deliverAt", "startAfter"] }),
+  },
+};
+
+const JOB_FIELDS: OptionSetOf<NewJob> = {
+  owner: "a job",
+  code: "INVALID_REQUEST",
+  refusesDryRun: true,
+  rules: {
+    key: ANY,
+    value: ANY,
+    headers: ANY,
+    timestamp: ANY,
+    id: ANY,
+    partition: ANY,
+    keepIdHeader: ANY,
+    ...TIMING_FIELDS.rules,
+  },
+  mistakes: {
+    ...TIMING_FIELDS.mistakes,
+    ...warn(REPEAT_HINTS),
+    ...forbid({ id: ID_WORDS }),
+    ...forbid(
+      conditionWords("jobs cannot be added conditionally; give the job an id to deduplicate it"),
+    ),
+    ...guardSpelling("key", "headers", "timestamp", "partition", "keepIdHeader"),
+    ...guard({
+      value: ["payload", "data", "body"],
+      id: ["jobId", "deduplicationId", "singletonKey"],
+      attempts: 'write "attempts"',
+      backoff: RETRY_HINTS.backoff,
+      topic: "a job goes to the topic of its queue",
+    }),
+  },
+};
+
+/**
+ * Returns the headers that give a record a delay, a priority or retry settings in the queues of its
+ * topic. Use it to add jobs with an ordinary producer. `delayMs` counts from `nowMs`. Invalid values
+ * throw INVALID_REQUEST, and unknown options cause a warning on stderr.
+ */
+export function jobHeaders(
+  timing: JobTiming,
+  nowMs: number = machineClock.wallMs(),
+): Record<string, string> {
+  return timingHeaders(takeOptions(TIMING_FIELDS, timing, stderrLogger), nowMs);
+}
+
+/**
+ * The record of a job, without a topic yet. `defaults` apply where the job has no value of its
+ * own. Throws INVALID_REQUEST.
+ */
+export function recordOf<Key, Value>(
+  given: NewJob<Key, Value>,
+  nowMs: number,
+  logger: Logger,
+  defaults: JobTiming & CallPartition = {},
+): Omit<ProducerRecord<Key, Value>, "topic"> {
+  // The whole check costs more than sending, so it runs only for a job with a strange field.
+  const known = hasKnownFields(given) ? given : withKnownFields(given, logger);
+  const job = placed(known, defaults.partition);
+  if (job.value === undefined) {
+    throw new CodedError("INVALID_REQUEST", "a job has no value: write add({ value })");
+  }
+  if (job.headers === undefined && !hasTiming(job) && !hasTiming(defaults)) return job;
+  const { delayMs, at, priority, attempts, backoffMs, ...record } = job;
+  const own = job.headers ? headerList(job.headers) : [];
+  for (const { key, value } of own) checkTimingHeader(key, value);
+  const time = (delayMs ?? at ?? null) === null ? defaults : { delayMs, at };
+  const timing = timingHeaders(
+    {
+      delayMs: time.delayMs,
+      at: time.at,
+      priority: priority ?? defaults.priority,
+      attempts: attempts ?? defaults.attempts,
+      backoffMs: backoffMs ?? defaults.backoffMs,
+    },
+    nowMs,
+  );
+  // A job that is added again from a record has that record's headers.
+  const kept = own.filter(({ key }) => !Object.hasOwn(timing, key));
+  return { ...record, headers: [...kept, ...headerList(timing)] };
+}
+
+/** Whether a job's record has its own attempts or backoff, which need feature level 4. */
+export function hasOwnRetry({ headers }: Pick<ProducerRecord, "headers">): boolean {
+  if (headers === undefined) return false;
+  return headerList(headers).some(({ key }) => key === ATTEMPTS_HEADER || key === BACKOFF_HEADER);
+}
+
+function hasTiming(timing: JobTiming): boolean {
+  return (
+    "delayMs" in timing ||
+    "at" in timing ||
+    "priority" in timing ||
+    "attempts" in timing ||
+    "backoffMs" in timing
+  );
+}
+
+/** Leaves out the fields that the check has warned of, or the producer would warn of them again. */
+function withKnownFields<Key, Value>(job: NewJob<Key, Value>, logger: Logger): NewJob<Key, Value> {
+  takeOptions(JOB_FIELDS, job, logger);
+  const names = Object.keys(JOB_FIELDS.rules).filter((name) => name in job);
+  return Object.fromEntries(names.map((name) => [name, Reflect.get(job, name)]));
+}
+
+function hasKnownFields(job: object): boolean {
+  if (typeof job !== "object" || job === null) return false;
+  // The fields of a class may be getters, which a spread would lose.
+  if (Object.getPrototypeOf(job) !== Object.prototype) return false;
+  for (const name in job) if (!(name in JOB_FIELDS.rules)) return false;
+  return true;
+}

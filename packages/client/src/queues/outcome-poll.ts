@@ -1,0 +1,123 @@
+import { CodedError, type Deferred, deferred, randomUuid } from "@stratalog/base";
+import type { AwaitedJobs, EndedJobs, QueueDescription as WireQueue } from "@stratalog/protocol";
+import type { Cluster } from "../connection/cluster.ts";
+import { isOutage, OUTAGE_PAUSE_MS } from "../connection/retry-until.ts";
+import { callQueueWith } from "./queue-calls.ts";
+
+/** A broker's limit for one call. */
+const JOBS_MAX = 10_000;
+/** This is below the timeout of a read, so a broker that hangs is noticed as in any other call. */
+const POLL_MS = 3_000;
+/** Each call names all jobs, so a poll pauses a millisecond for this many before it calls again. */
+const JOBS_PER_PAUSE_MS = 200;
+
+interface Wait {
+  readonly offset: number;
+  readonly answer: Deferred<EndedJobs>;
+}
+
+/**
+ * The long poll that the waits for one partition's jobs share. A new wait sends a new call, which
+ * makes the leader answer the previous one. Cancelling that one instead would run into the limit
+ * that HTTP/2 servers put on resets.
+ */
+export class OutcomePoll {
+  readonly #cluster: Cluster;
+  readonly #target: { queue: string; topic: string; queueId: string; partition: number };
+  readonly #waiter: string;
+  readonly #onEnd: () => void;
+  readonly #waits = new Set<Wait>();
+  readonly #ended = new AbortController();
+  #leader: number | undefined;
+  #openCallCount = 0;
+  #lastCallNumber = 0;
+  /** The newest call has been answered, or lacks a wait. */
+  #needsCall = false;
+  #isScheduled = false;
+
+  /** `onEnd` is called when the last wait has left. The poll cannot be used after that. */
+  constructor(cluster: Cluster, queue: WireQueue, partition: number, onEnd: () => void) {
+    this.#cluster = cluster;
+    this.#target = { queue: queue.name, topic: queue.topic, queueId: queue.queueId, partition };
+    this.#waiter = randomUuid(cluster.environment.random);
+    this.#onEnd = onEnd;
+    this.#leader = cluster.cache.topic(queue.topic)?.leaders[partition]?.brokerId;
+  }
+
+  accepts({ queueId }: WireQueue, partition: number): boolean {
+    const isSame = this.#target.queueId === queueId && this.#target.partition === partition;
+    return isSame && this.#waits.size < JOBS_MAX;
+  }
+
+  /** `race` rejects when the caller stops waiting. */
+  async wait(offset: number, race: <T>(answer: Promise<T>) => Promise<T>): Promise<EndedJobs> {
+    const wait = { offset, answer: deferred<EndedJobs>() };
+    this.#waits.add(wait);
+    this.#needsCall = true;
+    this.#schedule();
+    try {
+      return await race(wait.answer.promise);
+    } finally {
+      this.#waits.delete(wait);
+      if (this.#waits.size === 0) {
+        this.#ended.abort();
+        this.#onEnd();
+      }
+    }
+  }
+
+  /** At most two calls are open, the newest and the one that it ends, so none pile up. */
+  #schedule(): void {
+    if (!this.#needsCall || this.#isScheduled || this.#openCallCount > 1) return;
+    this.#isScheduled = true;
+    const { timers } = this.#cluster.environment;
+    const pauseMs = Math.floor(this.#waits.size / JOBS_PER_PAUSE_MS);
+    if (pauseMs === 0) timers.endOfTurn(() => void this.#call());
+    else timers.after(pauseMs, () => void this.#call());
+  }
+
+  async #call(): Promise<void> {
+    this.#isScheduled = this.#needsCall = false;
+    if (this.#waits.size === 0) return;
+    // A later wait must not get this call's answer: its job may have been revived in between.
+    const waits = [...this.#waits].toSorted((a, b) => a.offset - b.offset);
+    const number = ++this.#lastCallNumber;
+    const [cluster, { signal }] = [this.#cluster, this.#ended];
+    const maxWaitMs = Math.min(POLL_MS, Math.ceil(cluster.options.requestTimeoutMs / 2));
+    const poll = { signal, brokerId: this.#leader, maxWaitMs };
+    const asked = { ranges: rangesOf(waits), maxWaitMs, waiter: this.#waiter };
+    this.#openCallCount++;
+    try {
+      const request = { ...this.#target, ...asked };
+      const { ended, leader } = await callQueueWith(cluster, "waitJobs", request, poll);
+      this.#leader = leader;
+      resolveEnded(waits, ended);
+    } catch (error) {
+      // The pause fails only when the waits have ended.
+      if (isOutage(error)) await cluster.scope.sleep(OUTAGE_PAUSE_MS, signal).catch(() => {});
+      else for (const { answer } of waits) answer.reject(CodedError.from(error));
+    }
+    this.#openCallCount--;
+    if (number === this.#lastCallNumber) this.#needsCall = true;
+    this.#schedule();
+  }
+}
+
+function rangesOf(ascending: readonly Wait[]): readonly AwaitedJobs[] {
+  const ranges: { offset: number; count: number }[] = [];
+  for (const { offset } of ascending) {
+    const last = ranges.at(-1);
+    if (last === undefined || last.offset + last.count < offset) ranges.push({ offset, count: 1 });
+    else last.count = offset + 1 - last.offset;
+  }
+  return ranges;
+}
+
+function resolveEnded(ascending: readonly Wait[], ended: readonly EndedJobs[]): void {
+  let at = 0;
+  for (const { offset, answer } of ascending) {
+    let range = ended[at];
+    while (range !== undefined && range.offset + range.count <= offset) range = ended[++at];
+    if (range !== undefined && range.offset <= offset) answer.resolve(range);
+  }
+}

@@ -1,0 +1,59 @@
+import { guard, guardSpelling, warn } from "../core/options/mistakes.ts";
+import type { OptionSetOf } from "../core/options/option-check.ts";
+import { aText, objectWith } from "../core/options/option-kind.ts";
+import type { Serde } from "../core/serdes/serde.ts";
+import { outsideProducer, type ProducerOptions } from "../produce/producer-options.ts";
+import { SETTING_ADVICE } from "./new-queue-options.ts";
+
+/** The options of {@link Stratalog.queue}. */
+export interface QueueOptions<Key = Uint8Array, Value = Uint8Array, Result = unknown> {
+  /** The name of a queue that was created with `createQueue`. */
+  readonly name: string;
+  /**
+   * The queue's topic. You only need it if Kafka share groups use the same name on several topics.
+   */
+  readonly topic?: string | undefined;
+  /** The serde for keys. Default: keys are written as a producer writes them, and read as bytes. */
+  readonly key?: Serde<Key> | undefined;
+  /** The serde for values. Default: the same as for keys. */
+  readonly value?: Serde<Value> | undefined;
+  /** The serde for the results of jobs, in a queue with `keepResultsMs`. Default: JSON. */
+  readonly result?: Serde<Result> | undefined;
+  /** The options of the producer that sends the jobs, without serdes. */
+  readonly producer?: Omit<ProducerOptions, (typeof NOT_FOR_JOBS)[number]> | undefined;
+}
+
+const NOT_FOR_JOBS = ["key", "value", "transactionalId", "transactionTimeoutMs"] as const;
+const SERDE = objectWith("a serde", "serialize", "deserialize");
+const OF_THE_QUEUE = "it is a setting of the queue: pass it to createQueue or alterQueue";
+
+/** The rules of the options. */
+export const QUEUE_OPTIONS: OptionSetOf<QueueOptions> = {
+  owner: "queue",
+  code: "INVALID_CONFIG",
+  refusesDryRun: true,
+  rules: {
+    name: { kind: aText, isRequired: true },
+    topic: { kind: aText },
+    key: { kind: SERDE },
+    value: { kind: SERDE },
+    result: { kind: SERDE },
+    producer: { kind: objectWith("an object") },
+  },
+  mistakes: {
+    ...outsideProducer(NOT_FOR_JOBS),
+    ...warn({
+      retry: OF_THE_QUEUE,
+      ...SETTING_ADVICE,
+      limiter: "pass rate to createQueue or alterQueue",
+      defaultJobOptions: "pass delayMs, at and priority to queue.add",
+    }),
+    ...guardSpelling("topic", "key", "value", "producer"),
+    ...guard({
+      name: ["queue"],
+      attempts: OF_THE_QUEUE,
+      lockMs: OF_THE_QUEUE,
+      concurrency: "pass it to queue.work",
+    }),
+  },
+};

@@ -1,0 +1,361 @@
+import { CodedError } from "@stratalog/base";
+import type { ConsumerSerdes } from "../core/consumed-record.ts";
+import { signalOptions } from "../core/options/call-options.ts";
+import { json, type Serde } from "../core/serdes/serde.ts";
+import type { AdminCallOptions, AdminChangeOptions } from "../admin/admin-types.ts";
+import { onAbort } from "../runtime/abort-watch.ts";
+import type { Cluster } from "../connection/cluster.ts";
+import { PRODUCER_OPTIONS, type ProducerOptions } from "../produce/producer-options.ts";
+import type { ProducerRecord } from "../produce/producer-record.ts";
+import { abortedError, type Scope } from "../runtime/scope.ts";
+import { closeChecked } from "../connection/shutdown.ts";
+import { takeOptions } from "../runtime/take-options.ts";
+import { warnOnce } from "../runtime/warn-once.ts";
+import {
+  ADD_BATCH_OPTIONS,
+  ADD_OPTIONS,
+  type AddJobOptions,
+  takeAddOptions,
+  TRANSACTION_ADD_OPTIONS,
+  waitOf,
+} from "./add-options.ts";
+import { HandlerSlots } from "./handler-slots.ts";
+import type { Job } from "./job.ts";
+import { JobLoop } from "./job-loop.ts";
+import { originOfJobs } from "./job-origin.ts";
+import { JobSender } from "./job-sender.ts";
+import type { AddedJob } from "./job-status.ts";
+import type { SupplyOptions } from "./job-supply.ts";
+import type { JobTiming } from "./job-timing.ts";
+import { hasOwnRetry, type NewJob, recordOf } from "./new-job.ts";
+import { QueueAdmin, summaryOf } from "./queue-admin.ts";
+import { findQueue } from "./queue-calls.ts";
+import { QueueJobs } from "./queue-jobs.ts";
+import type { QueueOptions } from "./queue-options.ts";
+import { type CompletedJob, type JobHistoryOptions, QueueResults } from "./queue-results.ts";
+import type { JobPlace, QueueSummary } from "./queue-types.ts";
+import { QueueSchedules } from "./schedules/queue-schedules.ts";
+import type { NewSchedule, Schedule, ScheduleSummary } from "./schedules/schedule-types.ts";
+import {
+  JOBS_OPTIONS,
+  type JobErrorHandler,
+  type JobHandler,
+  type JobsOptions,
+  WORK_OPTIONS,
+  type WorkOptions,
+} from "./work-options.ts";
+import { CLOSE_TIMEOUT_MS, Worker } from "./worker.ts";
+
+/** The type that you can add to a queue. Without a serde, it is anything. */
+type Written<Read> = [Read] extends [Uint8Array] ? unknown : Read;
+
+/** `work` waits this long for a leader to accept the worker, which then goes on trying. */
+const ACCEPT_MS = 2_000;
+/** A name has at most 128 bytes. */
+const CLIENT_ID_CHARACTERS = 40;
+const SETTINGS_OPTIONS = signalOptions("settings");
+
+/** Adds jobs to a queue, processes them and inspects them. Created by {@link Stratalog.queue}. */
+export class Queue<
+    Key = Uint8Array,
+    Value = Uint8Array,
+    Null extends null = null,
+    ValueInput = Value,
+    KeyInput = Key,
+    Result = unknown,
+    ResultInput = Result,
+  >
+  extends QueueJobs<Key, Value, Null, KeyInput>
+  implements AsyncIterable<Job<Key, Value, Null, ResultInput>>, AsyncDisposable
+{
+  /** The name of the queue. */
+  readonly name: string;
+  readonly #cluster: Cluster;
+  readonly #scope: Scope;
+  readonly #address: { readonly name: string; readonly topic: string | undefined };
+  readonly #serdes: ConsumerSerdes<Key, Value>;
+  readonly #sender: JobSender<unknown, unknown>;
+  readonly #schedules: QueueSchedules;
+  readonly #resultSerde: Serde<unknown> | undefined;
+  readonly #results: QueueResults;
+  readonly #takers = new Set<Worker | JobLoop>();
+  /** `work` has resolved in this turn. */
+  #hasNewWorker = false;
+  /** The queue or its client is closing, so no worker or loop may start. */
+  #isDraining = false;
+  #closing: Promise<void> | undefined;
+
+  /** @internal */
+  constructor(cluster: Cluster, options: QueueOptions<Key, Value>) {
+    const { name, topic, key, value } = options;
+    const scope = cluster.scope.droppableChild("queue");
+    super(cluster, { name, topic }, { key, value }, { keySerde: key, scope });
+    const { logger } = cluster.environment;
+    const producer = takeOptions(PRODUCER_OPTIONS, options.producer ?? {}, logger);
+    if ((producer as ProducerOptions).transactionalId !== undefined) {
+      const text =
+        "a queue's producer has no transactionalId: it is ignored; use tx.add(queue, job)";
+      warnOnce(logger, { option: "transactionalId" }, text);
+    }
+    this.name = name;
+    this.#cluster = cluster;
+    this.#address = { name, topic };
+    this.#serdes = { key, value };
+    // `add` has the types of the serdes.
+    const sending = { key, value, ...producer } as ProducerOptions;
+    this.#sender = new JobSender(cluster, this.#address, sending);
+    // The client closes only queues that are still in memory, and has to flush their jobs.
+    this.#sender.producer.holder = this;
+    this.#schedules = new QueueSchedules(cluster, this.#address, this.#sender);
+    this.#scope = scope;
+    this.#resultSerde = options.result;
+    this.#results = new QueueResults(cluster, this.#scope, this.#address, options.result ?? json());
+  }
+
+  /** Resolves when this object has closed, for any reason. */
+  get closed(): Promise<void> {
+    return this.#sender.producer.scope.closed;
+  }
+
+  /** Adds a job, and resolves once it is stored. You can pass the result to `get` and `cancel`. */
+  add(
+    job: NewJob<Written<KeyInput>, Written<ValueInput>>,
+    options: AddJobOptions = {},
+  ): Promise<AddedJob> {
+    try {
+      this.#scope.check();
+      const { clock, logger } = this.#cluster.environment;
+      const taken = takeAddOptions(ADD_OPTIONS, options, job, logger);
+      const record = recordOf(job, clock.wallMs(), logger, taken);
+      const wait = waitOf(taken);
+      const sender = this.#sender;
+      return sender.withTopic(
+        (topic) => sender.producer.send({ topic, ...record }, wait) as Promise<AddedJob>,
+        wait.signal,
+        hasOwnRetry(record),
+      );
+    } catch (error) {
+      return Promise.reject(CodedError.from(error));
+    }
+  }
+
+  /**
+   * Adds several jobs, and resolves once all are stored. If any job has an invalid option, none
+   * is sent.
+   *
+   * The call is not atomic. If it fails after some jobs were sent, it rejects with a
+   * {@link PartialBatchError} that has the outcome of each. To add all or none, use a transaction.
+   */
+  async addBatch(
+    jobs: readonly NewJob<Written<KeyInput>, Written<ValueInput>>[],
+    options: AddJobOptions = {},
+  ): Promise<readonly AddedJob[]> {
+    this.#scope.check();
+    if (!Array.isArray(jobs)) throw new CodedError("INVALID_REQUEST", "pass a list of jobs");
+    const { clock, logger } = this.#cluster.environment;
+    const nowMs = clock.wallMs();
+    const taken = takeAddOptions(ADD_BATCH_OPTIONS, options, jobs, logger);
+    const records = jobs.map((job: NewJob) => recordOf(job, nowMs, logger, taken));
+    const wait = waitOf(taken);
+    const sender = this.#sender;
+    return await sender.withTopic(
+      (topic) =>
+        sender.producer.sendBatch({ topic, records }, wait) as Promise<readonly AddedJob[]>,
+      wait.signal,
+      records.some(hasOwnRetry),
+    );
+  }
+
+  /**
+   * Waits until a job has ended, and resolves with what its handler returned. The queue needs
+   * `keepResultsMs`. Rejects with JOB_FAILED if the job did not succeed, and with
+   * RESULT_NOT_AVAILABLE if its result has expired or could not be kept.
+   */
+  result(job: JobPlace | string, options: AdminCallOptions = {}): Promise<Result> {
+    return this.#results.get((signal) => this.wait(job, { signal }), options) as Promise<Result>;
+  }
+
+  /** Lists the jobs that were done within `keepResultsMs`, newest first, with their results. */
+  history(options: JobHistoryOptions = {}): Promise<readonly CompletedJob<Result>[]> {
+    return this.#results.history(options) as Promise<readonly CompletedJob<Result>[]>;
+  }
+
+  /** @internal Rejects unless jobs may have their own retry settings, for other producers. */
+  checkOwnRetry(signal?: AbortSignal): Promise<void> {
+    return this.#sender.checkLevel(signal);
+  }
+
+  /** @internal The record that a transaction sends for a job. */
+  async recordFor(
+    job: NewJob<Written<KeyInput>, Written<ValueInput>>,
+    options: JobTiming = {},
+  ): Promise<ProducerRecord> {
+    const { clock, logger } = this.#cluster.environment;
+    const taken = takeAddOptions(TRANSACTION_ADD_OPTIONS, options, job, logger);
+    return await this.#sender.serialized(recordOf(job, clock.wallMs(), logger, taken));
+  }
+
+  /**
+   * Creates or replaces a schedule, which adds a job at regular times. The cluster runs it, even
+   * while your application is down. An unchanged definition changes nothing, so every instance of a
+   * service can call this at start-up. A time is skipped while the previous job is unfinished.
+   */
+  async schedule(
+    schedule: NewSchedule<Written<KeyInput>, Written<ValueInput>>,
+    options: AdminChangeOptions = {},
+  ): Promise<ScheduleSummary> {
+    this.#scope.check();
+    return await this.#schedules.set(schedule, options);
+  }
+
+  /** Lists the queue's schedules by name, each with its next and last run. */
+  schedules(options: AdminCallOptions = {}): Promise<readonly Schedule<Key, Value>[]> {
+    return this.#schedules.list(this.#serdes, options);
+  }
+
+  /**
+   * Deletes a schedule, and resolves with whether it existed. The jobs that it has already added
+   * stay in the queue.
+   */
+  unschedule(name: string, options: AdminChangeOptions = {}): Promise<boolean> {
+    return this.#schedules.delete(name, options);
+  }
+
+  /**
+   * Starts a worker, which calls a handler for each job until the worker or this queue object is
+   * closed. Unlike `consumer.run`, this resolves as soon as the worker has started. Await
+   * `worker.finished` to wait until it stops.
+   */
+  async work(options: WorkOptions<Key, Value, Null, ResultInput>): Promise<Worker> {
+    const cluster = this.#cluster;
+    const { logger, timers } = cluster.environment;
+    const taken = takeOptions(WORK_OPTIONS, options, logger);
+    const { concurrency = 1, timeoutMs, drainTimeoutMs, signal } = taken;
+    // The supply reads the jobs with this queue's serdes.
+    const handler = taken.handler as JobHandler<unknown, unknown>;
+    const onError = taken.onError as JobErrorHandler<unknown, unknown> | undefined;
+    const supply = await this.#supplyOptions(taken);
+    this.#scope.check(signal);
+    if (this.#isDraining) throw this.#scope.closedError();
+    const slots = new HandlerSlots(supply, { handler, onError, concurrency, timeoutMs });
+    const worker = new Worker(cluster, slots, { queue: this.name, drainTimeoutMs, signal });
+    this.#keep(worker, Promise.allSettled([worker.finished]));
+    await cluster.scope.waitFor(slots.supply.accepted, ACCEPT_MS);
+    if (slots.supply.hasEnded) await worker.finished;
+    worker.finished.catch((error: CodedError) => {
+      const fields = { queue: this.name, code: error.code };
+      logger.error(fields, `a worker of queue ${this.name} has stopped: ${error.message}`);
+    });
+    this.#hasNewWorker = true;
+    timers.endOfTurn(() => (this.#hasNewWorker = false));
+    return worker;
+  }
+
+  /**
+   * Iterates over jobs, locking one for each iteration. You must settle each job yourself, in that
+   * iteration or later. Locks are renewed for as long as the loop runs. The loop ends when this
+   * queue object is closed.
+   */
+  async *jobs(
+    options: JobsOptions = {},
+  ): AsyncGenerator<Job<Key, Value, Null, ResultInput>, void, void> {
+    const taken = takeOptions(JOBS_OPTIONS, options, this.#cluster.environment.logger);
+    const { signal } = taken;
+    const supply = await this.#supplyOptions(taken);
+    if (this.#isDraining) return;
+    const loop = new JobLoop(supply, taken.timeoutMs);
+    this.#keep(loop, loop.supply.ended);
+    const forget = signal && onAbort(signal, () => void loop.abort(abortedError(signal)));
+    void loop.supply.ended.then(forget);
+    try {
+      for (let job = await loop.next(signal); job !== undefined; job = await loop.next(signal)) {
+        yield job as Job<Key, Value, Null, ResultInput>;
+      }
+    } finally {
+      void loop.leave();
+    }
+  }
+
+  /** The same as `jobs()` without options. */
+  [Symbol.asyncIterator](): AsyncGenerator<Job<Key, Value, Null, ResultInput>, void, void> {
+    return this.jobs();
+  }
+
+  /**
+   * Returns the queue's topic and settings. It does not contact the partition leaders, and only
+   * needs permission to add jobs.
+   */
+  async settings(options: AdminCallOptions = {}): Promise<QueueSummary> {
+    const { signal } = takeOptions(SETTINGS_OPTIONS, options, this.#cluster.environment.logger);
+    return summaryOf(await findQueue(this.#cluster, this.#address, signal));
+  }
+
+  /** Stops the queue from delivering jobs to any worker, in any process. */
+  async pause(options: AdminCallOptions = {}): Promise<void> {
+    await new QueueAdmin(this.#cluster).pauseQueue(this.#address, options);
+  }
+
+  /** Lets the queue deliver jobs again. */
+  async resume(options: AdminCallOptions = {}): Promise<void> {
+    await new QueueAdmin(this.#cluster).resumeQueue(this.#address, options);
+  }
+
+  /**
+   * Closes the workers and loops that this object started, and waits until the jobs that it added
+   * are stored. The queue itself continues to exist.
+   */
+  close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
+    const { logger } = this.#cluster.environment;
+    return closeChecked(options, logger, (timeoutMs) => (this.#closing ??= this.#close(timeoutMs)));
+  }
+
+  /** @internal Closes the workers and loops, while jobs can still be added. */
+  async drain(timeoutMs: number | undefined): Promise<void> {
+    this.#isDraining = true;
+    await Promise.all([...this.#takers].map((taker) => taker.drain(timeoutMs)));
+  }
+
+  /** Calls `close` at the end of an `await using` block. */
+  [Symbol.asyncDispose](): Promise<void> {
+    if (this.#hasNewWorker && !this.#isDraining) {
+      const text =
+        "a queue is disposed of right after work(), which resolves when the worker has started: " +
+        "await worker.finished to keep it running";
+      warnOnce(this.#cluster.environment.logger, { queue: this.name }, text);
+    }
+    return this.close();
+  }
+
+  async #close(timeoutMs: number | undefined): Promise<void> {
+    const leftMs = this.#cluster.timeLeft(timeoutMs);
+    const options = timeoutMs === undefined ? {} : { timeoutMs };
+    this.#isDraining = true;
+    // Handlers that are finishing may still add jobs, so the producer closes last.
+    await Promise.all([...this.#takers].map((taker) => taker.close(options)));
+    this.#scope.close();
+    await this.#sender.close(timeoutMs === undefined ? CLOSE_TIMEOUT_MS : leftMs());
+  }
+
+  async #supplyOptions({ name, lockMs, signal }: JobsOptions): Promise<SupplyOptions> {
+    const cluster = this.#cluster;
+    this.#scope.check(signal);
+    const queue = await findQueue(cluster, this.#address, signal);
+    // The cache may know an earlier topic of that name.
+    await cluster.refresh([queue.topic], signal);
+    await cluster.topic(queue.topic, signal);
+    const suffix = Math.floor(cluster.environment.random.fraction() * 36 ** 6).toString(36);
+    const worker = name ?? `${cluster.options.clientId.slice(0, CLIENT_ID_CHARACTERS)}-${suffix}`;
+    if (this.#resultSerde !== undefined && queue.keepResultsMs === undefined) {
+      const text = `queue ${queue.name} drops its results: set keepResultsMs with alterQueue`;
+      warnOnce(cluster.environment.logger, { queue: queue.name }, text);
+    }
+    const resultSerde = this.#resultSerde ?? json();
+    const jobOrigin = originOfJobs(cluster, queue);
+    return { cluster, queue, jobOrigin, serdes: this.#serdes, resultSerde, worker, lockMs };
+  }
+
+  #keep(taker: Worker | JobLoop, ended: Promise<unknown>): void {
+    this.#takers.add(taker);
+    void ended.then(() => this.#takers.delete(taker));
+  }
+}

@@ -1,0 +1,41 @@
+import { CodedError, encodeUtf8, messageOf } from "@stratalog/base";
+import type { JobResult } from "@stratalog/protocol";
+import { RESULT_BYTES_MAX, resultTooLarge } from "@stratalog/record-batch";
+import { checkNull } from "../core/serdes/non-null.ts";
+import type { Outcome } from "./core/settlement.ts";
+import type { Serde } from "../core/serdes/serde.ts";
+import { encodeField } from "../produce/field-encoding.ts";
+
+const DONE_WITH_NOTHING: Outcome = { action: "done", result: {} };
+const PROBLEM_LENGTH_MAX = 400;
+
+/** The outcome of a job that has returned a value. A bad value must not make the work run again. */
+export function doneWith(returned: unknown, serde: Serde<unknown>): Outcome {
+  if (returned === undefined) return DONE_WITH_NOTHING;
+  return { action: "done", result: resultOf(returned, serde) };
+}
+
+function resultOf(returned: unknown, serde: Serde<unknown>): Partial<JobResult> {
+  try {
+    const bytes = encodeField(returned, serde, encodeUtf8);
+    if (bytes === null) return { isNull: true };
+    if (bytes instanceof Promise) return { problem: "the serde of results must be synchronous" };
+    if (bytes.length > RESULT_BYTES_MAX) return { problem: resultTooLarge(bytes.length) };
+    // The application may use its buffer again before the report is sent.
+    return { value: new Uint8Array(bytes) };
+  } catch (error) {
+    const why = messageOf(error).slice(0, PROBLEM_LENGTH_MAX);
+    return { problem: `the value could not be serialized: ${why}` };
+  }
+}
+
+/** What the job has returned. Throws SERDE_FAILED. */
+export function returnedBy({ value, isNull }: JobResult, serde: Serde<unknown>): unknown {
+  if (value === undefined) return isNull ? checkNull(null, serde) : undefined;
+  try {
+    return serde.deserialize(value);
+  } catch (cause) {
+    const message = `the value could not be deserialized: ${messageOf(cause)}`;
+    throw new CodedError("SERDE_FAILED", message, { cause });
+  }
+}

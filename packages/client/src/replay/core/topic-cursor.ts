@@ -1,0 +1,88 @@
+// A cursor is "c1.TOPIC.OFFSET.OFFSET….CHECKSUM", with numbers in base 36. TOPIC is a hash of the
+// topic's origin, or below feature level 6 of its id. Applications store cursors, so every later
+// release must read both. They share a prefix so that SDK 0.5.0 takes the newer one for a cursor of
+// another topic, from which programs recover, and not for a malformed one.
+import { CodedError, encodeUtf8, SUBCODE } from "@stratalog/base";
+import { murmur2 } from "@stratalog/record-batch";
+import type { KnownTopic } from "../../connection/core/metadata-cache.ts";
+
+/** The next offset to read, by partition number; undefined for a partition that was left out. */
+export type CursorOffsets = readonly (number | undefined)[];
+
+const VERSION = "c1";
+const ORIGIN_LEVEL = 6;
+/** Enough for 10,000 partitions with the largest offsets. */
+const LENGTH_MAX = 128 * 1024;
+
+/** Writes a position in a topic as a string that needs no escaping in a header, URL or shell. */
+export function formatCursor(
+  { topicId, origin }: Pick<KnownTopic, "topicId" | "origin">,
+  offsets: CursorOffsets,
+  featureLevel: number,
+): string {
+  return joined(hashOf(featureLevel >= ORIGIN_LEVEL ? origin : topicId), offsets);
+}
+
+/** The offsets of a cursor, for every partition that the topic has now. Throws if it is unusable. */
+export function offsetsOfCursor(
+  cursor: unknown,
+  { name: topic, topicId, origin, leaders }: KnownTopic,
+): CursorOffsets {
+  const { topicHash, offsets } = parseCursor(cursor);
+  if (topicHash !== hashOf(origin) && topicHash !== hashOf(topicId)) {
+    throw new CodedError(
+      "OFFSET_OUT_OF_RANGE",
+      `the cursor belongs to another topic or cluster, or is from before ${topic} was restored ` +
+        "or created again: start without the cursor",
+      { details: { topic, subcode: SUBCODE.cursorOfOtherTopic } },
+    );
+  }
+  // A partition of which nothing was read may be so new that no running broker knows it yet.
+  if (offsets.slice(leaders.length).some((offset = 0) => offset > 0)) {
+    const reason = `it has ${offsets.length} partitions, and ${topic} has ${leaders.length}`;
+    throw cursorOutOfRange("beyond-end", reason, { topic });
+  }
+  // All records of a partition that was added later come after the cursor.
+  return leaders.map((_leader, partition) => (partition < offsets.length ? offsets[partition] : 0));
+}
+
+/** The error for a cursor that names records which its topic does not have. */
+export function cursorOutOfRange(
+  where: "expired" | "beyond-end",
+  reason: string,
+  details: CodedError["details"],
+): CodedError {
+  const [what, subcode] =
+    where === "expired"
+      ? ["records after the cursor have been deleted", SUBCODE.cursorExpired]
+      : ["the cursor is beyond the end of its topic", SUBCODE.cursorBeyondEnd];
+  return new CodedError("OFFSET_OUT_OF_RANGE", `${what} (${reason}): start without the cursor`, {
+    details: { ...details, subcode },
+  });
+}
+
+/** Throws INVALID_REQUEST for anything that `formatCursor` cannot have written. */
+export function parseCursor(cursor: unknown): { topicHash: string; offsets: CursorOffsets } {
+  if (typeof cursor === "string" && cursor.length <= LENGTH_MAX) {
+    const [, topicHash = "", ...fields] = cursor.split(".").slice(0, -1);
+    const offsets = fields.map((field) => (field === "" ? undefined : Number.parseInt(field, 36)));
+    const areValid = offsets.every((offset = 0) => Number.isSafeInteger(offset) && offset >= 0);
+    if (areValid && joined(topicHash, offsets) === cursor) return { topicHash, offsets };
+  }
+  // The message leaves the cursor out, because it may be any text that a browser has sent.
+  throw new CodedError(
+    "INVALID_REQUEST",
+    "the cursor is malformed: pass the cursor of an earlier replay or follow, whole and unchanged",
+    { details: { subcode: SUBCODE.cursorMalformed } },
+  );
+}
+
+/** Without the checksum, a truncated cursor would be a valid one that repeats records. */
+function joined(topicHash: string, offsets: CursorOffsets): string {
+  const body = [VERSION, topicHash, ...offsets.map((offset) => offset?.toString(36))].join(".");
+  return `${body}.${hashOf(body)}`;
+}
+
+function hashOf(text: string): string {
+  return (murmur2(encodeUtf8(text)) >>> 0).toString(36);
+}

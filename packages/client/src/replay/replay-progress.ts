@@ -1,0 +1,105 @@
+import type { Clock } from "@stratalog/base";
+import { publicResult } from "../core/public-result.ts";
+import type { PartitionRange } from "./core/replay-plan.ts";
+
+/** The progress of a replay in one partition. */
+export interface PartitionProgress {
+  /** The number of the partition, counted from 0. */
+  readonly partition: number;
+  /** The offset at which the replay started. */
+  readonly start: bigint;
+  /** Every record before this offset has been read. It advances after each finished batch. */
+  readonly position: bigint;
+  /** The offset at which the replay stops. */
+  readonly end: bigint;
+}
+
+/** The progress of a replay. */
+export interface ReplayProgress {
+  /**
+   * How many offsets are finished, including records that `keys` filtered out or compaction
+   * removed.
+   */
+  readonly done: bigint;
+  /** How many offsets the replay covers. This is fixed when the replay starts. */
+  readonly total: bigint;
+  /** The finished share, from 0 to 1. It is 1 for an empty replay. */
+  readonly fraction: number;
+  /** The progress in each partition. */
+  readonly partitions: readonly PartitionProgress[];
+}
+
+const INTERVAL_MS = 1_000;
+
+/** Tracks the progress of a replay and reports it at intervals. */
+export class ProgressMeter {
+  readonly #clock: Clock;
+  readonly #intervalMs: number;
+  readonly #onProgress: ((progress: ReplayProgress) => void) | undefined;
+  readonly #ranges = new Map<number, PartitionRange>();
+  readonly #positions = new Map<number, number>();
+  /** The partitions that have not been read to their end. */
+  readonly #unfinished = new Set<number>();
+  #isFinished = false;
+  #reportedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: {
+    readonly clock: Clock;
+    readonly intervalMs: number | undefined;
+    readonly onProgress: ((progress: ReplayProgress) => void) | undefined;
+  }) {
+    this.#clock = options.clock;
+    this.#intervalMs = options.intervalMs ?? INTERVAL_MS;
+    this.#onProgress = options.onProgress;
+  }
+
+  begin(ranges: readonly PartitionRange[]): void {
+    for (const range of ranges) {
+      this.#ranges.set(range.partition, range);
+      if (range.start < range.end) this.#unfinished.add(range.partition);
+    }
+    this.#report();
+  }
+
+  /** Notes that every record before `position` was read. */
+  pass(partition: number, position: number): void {
+    if (!this.#unfinished.has(partition)) return;
+    this.#positions.set(partition, position);
+    if (position >= (this.#ranges.get(partition)?.end ?? 0)) this.#unfinished.delete(partition);
+    if (this.#onProgress === undefined) return;
+    if (this.#unfinished.size === 0) this.finish();
+    else if (this.#clock.monotonicMs() - this.#reportedMs >= this.#intervalMs) this.#report();
+  }
+
+  /** Notes that every partition was read to its end. */
+  finish(): void {
+    if (this.#isFinished) return;
+    this.#isFinished = true;
+    this.#unfinished.clear();
+    for (const { partition, end } of this.#ranges.values()) this.#positions.set(partition, end);
+    this.#report();
+  }
+
+  progress(): ReplayProgress {
+    let [done, total] = [0, 0];
+    const partitions = [...this.#ranges.values()].map(({ partition, start, end }) => {
+      const position = Math.min(this.#positions.get(partition) ?? start, end);
+      done += position - start;
+      total += end - start;
+      return publicResult({
+        partition,
+        start: BigInt(start),
+        position: BigInt(position),
+        end: BigInt(end),
+      });
+    });
+    const fraction = total === 0 ? 1 : done / total;
+    return publicResult({ done: BigInt(done), total: BigInt(total), fraction, partitions });
+  }
+
+  #report(): void {
+    if (this.#onProgress === undefined) return;
+    this.#reportedMs = this.#clock.monotonicMs();
+    this.#onProgress(this.progress());
+  }
+}

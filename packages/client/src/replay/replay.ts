@@ -1,0 +1,134 @@
+import { CodedError } from "@stratalog/base";
+import { ConsumedBatch } from "../fetch/core/consumed-batch.ts";
+import type { ConsumedRecord } from "../core/consumed-record.ts";
+import { KeyFilter } from "./core/key-filter.ts";
+import type { Cluster } from "../connection/cluster.ts";
+import { warnOnce } from "../runtime/warn-once.ts";
+import type { ReplayOptions } from "./replay-options.ts";
+import type { ReplayProgress } from "./replay-progress.ts";
+import { type TopicBatch, TopicReader } from "./topic-reader.ts";
+
+/**
+ * Reads the existing records of a topic, and then ends or, with `follow`, waits for new ones.
+ * Created by {@link Stratalog.replay}.
+ * Iterate over it once, either directly or with `batches()`.
+ *
+ * The end of each partition is fixed when the replay starts. Records are in order within
+ * a partition. The replay waits for transactions that are open before its end, and skips aborted
+ * records.
+ *
+ * In a compacted topic, a key can be missing completely if a record after the replay's end has
+ * replaced its last record. `materialize` handles that case by reading further.
+ */
+export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = null>
+  implements AsyncIterable<ConsumedRecord<Key, Value, Null>>
+{
+  readonly #reader: TopicReader<Key, Value>;
+  readonly #filter: KeyFilter | undefined;
+  readonly #follows: boolean;
+
+  /** @internal Use `Stratalog.replay`. */
+  constructor(cluster: Cluster, options: ReplayOptions<Key, Value>) {
+    const { keys, follow = false, to } = options;
+    this.#reader = new TopicReader(cluster, options, { scope: cluster.scope });
+    this.#filter = keys === undefined ? undefined : new KeyFilter(keys);
+    this.#follows = follow && to === undefined;
+    if (follow && !this.#follows) {
+      const text = "replay: follow is ignored, because the option to sets an end";
+      warnOnce(cluster.environment.logger, { option: "follow" }, text);
+    }
+  }
+
+  /** The progress through the records that existed at the start. It is empty before the start. */
+  get progress(): ReplayProgress {
+    return this.#reader.meter.progress();
+  }
+
+  /**
+   * The position after the last record that you received, in all partitions. Pass it as
+   * `from: { cursor }` to continue with the next record. It is safe in an HTTP header or a URL.
+   * Until the replay has started, it is the cursor of `from`, or undefined.
+   */
+  get cursor(): string | undefined {
+    return this.#reader.cursor;
+  }
+
+  /**
+   * Fixes where the replay starts, and returns its cursor. Iterating does this too. Call it first
+   * to get a cursor, or to learn that `from` is unusable, without waiting for a record.
+   */
+  start(): Promise<string> {
+    return this.#reader.start();
+  }
+
+  /**
+   * Iterates over whole batches, which is the fastest way to read. With `keys`, a batch's `count`
+   * includes records that do not match, but iterating over the batch skips them.
+   */
+  async *batches(): AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void> {
+    try {
+      for (let batch = await this.#next(); batch !== undefined; batch = await this.#next()) {
+        const { feed, from, end, count } = batch;
+        const { topic, partition, highWatermark } = feed;
+        const next = (): ConsumedRecord<Key, Value> | undefined => this.#nextOf(batch);
+        yield new ConsumedBatch({ topic, partition, from, end, count, highWatermark, next });
+      }
+    } finally {
+      this.#reader.scope.close();
+    }
+  }
+
+  /** Iterates over the records one by one. */
+  [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord<Key, Value, Null>> {
+    let current: TopicBatch<Key, Value> | undefined;
+    let isDone = false;
+    const finish = (): IteratorResult<ConsumedRecord<Key, Value, Null>> => {
+      isDone = true;
+      this.#reader.scope.close();
+      return { done: true, value: undefined };
+    };
+    const nextBatch = async (): Promise<IteratorResult<ConsumedRecord<Key, Value, Null>>> => {
+      for (;;) {
+        current = await this.#next();
+        if (current === undefined || isDone) return finish();
+        const value = this.#nextOf(current);
+        if (value !== undefined) return { done: false, value };
+      }
+    };
+    return {
+      next: () => {
+        if (isDone) return Promise.resolve({ done: true, value: undefined });
+        try {
+          // Checked for each record, because a batch may have thousands.
+          this.#reader.check();
+          const value = current === undefined ? undefined : this.#nextOf(current);
+          if (value !== undefined) return Promise.resolve({ done: false, value });
+        } catch (error) {
+          finish();
+          return Promise.reject(CodedError.from(error));
+        }
+        return nextBatch().catch((error: unknown) => {
+          // `return` was called during the wait, as a Node stream does when it is destroyed.
+          if (isDone) return finish();
+          finish();
+          throw error;
+        });
+      },
+      return: () => Promise.resolve(finish()),
+    };
+  }
+
+  #next(): Promise<TopicBatch<Key, Value> | undefined> {
+    return this.#follows ? this.#reader.nextLive() : this.#reader.nextStored();
+  }
+
+  #nextOf({ feed, reader }: TopicBatch<Key, Value>): ConsumedRecord<Key, Value, Null> | undefined {
+    for (let record = reader.next(); record !== undefined; record = reader.next()) {
+      this.#reader.pass(feed.partition, record.position + 1);
+      if (this.#filter === undefined || this.#filter.accepts(record)) {
+        return record as ConsumedRecord<Key, Value, Null>;
+      }
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,395 @@
+import { CodedError, present } from "@stratalog/base";
+import type { KnownTopic } from "../connection/core/metadata-cache.ts";
+import type { PartitionRange, ReplayPartition } from "./core/replay-plan.ts";
+import { type CursorOffsets, formatCursor, offsetsOfCursor } from "./core/topic-cursor.ts";
+import { onAbort } from "../runtime/abort-watch.ts";
+import type { Cluster } from "../connection/cluster.ts";
+import { BatchQueue, type OpenedFeedBatch } from "../fetch/batch-queue.ts";
+import { BUFFER_BYTES_DEFAULT } from "../fetch/buffer-bytes.ts";
+import type { Feed } from "../fetch/feed.ts";
+import { isHeldUp, withHold } from "../fetch/held-up-feeds.ts";
+import { abortedError, Scope } from "../runtime/scope.ts";
+import { canUseIndex, type IndexedRecords, replayByIndex } from "./indexed-replay.ts";
+import { cursorIn, type ReplayOptions } from "./replay-options.ts";
+import { ProgressMeter } from "./replay-progress.ts";
+import { homesOf, rangesOf, resolveBounds } from "./replay-ranges.ts";
+
+/** How often a reader that waits for stored records checks that its topic still exists. */
+const STORED_CHECK_MS = 500;
+/** How often a reader of new records looks whether its topic has more partitions, or is gone. */
+const LIVE_CHECK_MS = 2_000;
+/** A look for more partitions visits every feed, so a busy reader does not look at each batch. */
+const LOOK_PAUSE_MS = 100;
+
+/** Records of one partition: fetched, or found by the key index. */
+export interface TopicBatch<Key, Value>
+  extends Omit<OpenedFeedBatch<Key, Value>, "feed" | "isCurrent" | "readerFrom"> {
+  readonly feed: Pick<Feed, "topic" | "partition" | "highWatermark">;
+}
+
+interface ReaderOwner {
+  readonly scope: Scope;
+  /** Where the stored records begin and end, when the owner knows that already. */
+  readonly fixed?: readonly ReplayPartition[];
+  /** Whether `nextLive` returns offsets without records too, as batches with a `count` of 0. */
+  readonly wantsHoles?: boolean;
+}
+
+/** What a reader has found out at its start. */
+interface Start<Key, Value> {
+  readonly known: KnownTopic;
+  readonly ranges: readonly PartitionRange[];
+  readonly indexed: AsyncIterator<IndexedRecords<Key, Value>, undefined> | undefined;
+}
+
+/**
+ * Reads a topic without a group, and keeps the position in each partition. `nextStored` reads up to
+ * the ends that were fixed at the start. `nextLive` continues at the positions and has no end. Both
+ * count the previous batch as read. Positions also pass offsets without a record for the caller,
+ * such as aborted ones.
+ */
+export class TopicReader<Key, Value> {
+  /** Closing it releases everything. It closes when the signal aborts or reading fails. */
+  readonly scope: Scope;
+  readonly meter: ProgressMeter;
+  /** The fetcher's reading state, by partition. */
+  readonly feeds = new Map<number, Feed>();
+  readonly #cluster: Cluster;
+  readonly #options: ReplayOptions<Key, Value>;
+  readonly #owner: ReaderOwner;
+  /** Where fetching ends, by partition. It is empty while new records are read. */
+  readonly #ends = new Map<number, number>();
+  #positions: (number | undefined)[] = [];
+  #lookedMs = -Infinity;
+  #topic: KnownTopic | undefined;
+  #starting: Promise<Start<Key, Value>> | undefined;
+  #fetchScope: Scope | undefined;
+  #stored: BatchQueue<Key, Value> | undefined;
+  #live: BatchQueue<Key, Value> | undefined;
+  #current: TopicBatch<Key, Value> | undefined;
+
+  constructor(cluster: Cluster, options: ReplayOptions<Key, Value>, owner: ReaderOwner) {
+    this.#cluster = cluster;
+    this.#options = options;
+    this.#owner = owner;
+    this.scope = owner.scope.droppableChild("replay");
+    this.meter = new ProgressMeter({
+      clock: cluster.environment.clock,
+      intervalMs: options.progressIntervalMs,
+      onProgress: options.onProgress,
+    });
+  }
+
+  /** The positions as a string. Before the start it is the cursor of `from`, if there is one. */
+  get cursor(): string | undefined {
+    if (this.#topic === undefined) return cursorIn(this.#options.from);
+    return formatCursor(this.#topic, this.#positions, this.#cluster.cache.featureLevel);
+  }
+
+  get positions(): CursorOffsets {
+    return this.#positions;
+  }
+
+  /** Ends the streams to the brokers, for an owner that gets further records elsewhere. */
+  stopFetching(): void {
+    this.#fetchScope?.close();
+  }
+
+  /** Looks up where reading begins, unless that is known, and returns the cursor. */
+  start(): Promise<string> {
+    return this.#afterStart(() => present(this.cursor, "the cursor of a started reader"));
+  }
+
+  /** Moves the cursor within a batch: the caller is done with everything before `position`. */
+  pass(partition: number, position: number): void {
+    while (this.#positions.length <= partition) this.#positions.push(0);
+    if (position > (this.#positions[partition] ?? 0)) this.#positions[partition] = position;
+  }
+
+  /** Throws ABORTED when the signal has aborted, and otherwise CLOSED after the end. */
+  check(): void {
+    const { signal } = this.#options;
+    if (signal?.aborted === true) throw withHold(abortedError(signal), this.feeds.values());
+    this.scope.check();
+  }
+
+  /** The next batch of the range that was fixed at the start; undefined after the last one. */
+  nextStored(): Promise<TopicBatch<Key, Value> | undefined> {
+    return this.#afterStart(async ({ ranges, indexed }) => {
+      this.#finishBatch();
+      if (indexed === undefined) {
+        this.#current = await this.#takeStored((this.#stored ??= this.#fetchStored(ranges)));
+      } else {
+        const { value } = await indexed.next();
+        this.checkRecreated();
+        this.#current = value && batchOf(value);
+      }
+      if (this.#current !== undefined) return this.#current;
+      for (const { partition, end } of ranges) this.pass(partition, end);
+      this.meter.finish();
+      return undefined;
+    });
+  }
+
+  /** The next batch after the positions. Waits for it, however long the brokers are down. */
+  nextLive(): Promise<TopicBatch<Key, Value>> {
+    return this.#afterStart(async (start) => {
+      // The key index finds old records much faster than a fetch of everything.
+      const found = start.indexed && !this.#live ? await this.nextStored() : undefined;
+      if (found !== undefined) return found;
+      this.#finishBatch();
+      const queue = (this.#live ??= this.#fetchLive(start));
+      for (;;) {
+        this.#addNewPartitions(queue);
+        const changed = queue.changed();
+        this.#current = await this.#take(queue);
+        if (this.#current !== undefined) return this.#current;
+        if (await this.#staysSilent(queue, changed, LIVE_CHECK_MS)) this.#checkDeleted();
+      }
+    });
+  }
+
+  async #afterStart<T>(work: (start: Start<Key, Value>) => T | Promise<T>): Promise<T> {
+    try {
+      const start = await (this.#starting ??= this.#start());
+      this.check();
+      return await work(start);
+    } catch (error) {
+      // The signal closes the scope and the scope aborts calls, so either code may hide the other.
+      if (this.scope.isClosed && isInterruption(error)) this.check();
+      this.scope.close();
+      throw error;
+    }
+  }
+
+  async #start(): Promise<Start<Key, Value>> {
+    const { topic, from, keys, key, value, uncommitted = false, signal } = this.#options;
+    const { bufferBytes = BUFFER_BYTES_DEFAULT } = this.#options;
+    const { scope } = this;
+    this.check();
+    if (signal !== undefined) scope.onClose(onAbort(signal, () => scope.close()));
+    const bounds =
+      this.#owner.fixed ?? (await resolveBounds(this.#cluster, this.#options, scope.signal));
+    const known = await this.#cluster.topic(topic, scope.signal);
+    const ranges = rangesOf(bounds, from);
+    const cursor = cursorIn(from);
+    const given = cursor === undefined ? [] : offsetsOfCursor(cursor, known);
+    // A partition that was added since the bounds were looked up must count as a new one.
+    const { length } = this.#options.partitions === undefined ? ranges : known.leaders;
+    this.#positions = Array.from({ length }, (_none, partition) => given[partition]);
+    for (const { partition, start } of ranges) this.#positions[partition] = start;
+    this.#topic = known;
+    this.meter.begin(ranges);
+    const reading = { serdes: { key, value }, bufferBytes, signal: scope.signal };
+    const indexed =
+      keys !== undefined && !uncommitted && canUseIndex(known, keys.length)
+        ? replayByIndex(this.#cluster, known, ranges, { ...reading, keys })
+        : undefined;
+    return { known, ranges, indexed };
+  }
+
+  #fetchStored(ranges: readonly PartitionRange[]): BatchQueue<Key, Value> {
+    const queue = this.#newQueue();
+    for (const { partition, start, end } of ranges) {
+      if (start === end) continue;
+      this.#ends.set(partition, end);
+      this.#addFeed(queue, partition);
+    }
+    return queue;
+  }
+
+  #fetchLive({ known, ranges }: Start<Key, Value>): BatchQueue<Key, Value> {
+    const queue = this.#newQueue();
+    const homes = known.keyIndex === "ready" ? homesOf(known, this.#options.keys) : undefined;
+    for (const { partition, end } of ranges) {
+      if (homes?.has(partition) === false) this.#passBatch(partition, end);
+      else this.#addFeed(queue, partition);
+    }
+    return queue;
+  }
+
+  #addNewPartitions(queue: BatchQueue<Key, Value>): void {
+    const known = this.#cluster.cache.topic(this.#options.topic);
+    if (known === undefined || this.#options.partitions !== undefined) return;
+    this.checkRecreated();
+    while (this.#positions.length < known.leaders.length) {
+      this.#addFeed(queue, this.#positions.push(0) - 1);
+    }
+    this.#lookForPartitions(known);
+  }
+
+  /** Polls the metadata, but rarely while the brokers confirm the number of partitions. */
+  #lookForPartitions(known: KnownTopic): void {
+    const nowMs = this.#cluster.environment.clock.monotonicMs();
+    if (nowMs - this.#lookedMs < LOOK_PAUSE_MS) return;
+    this.#lookedMs = nowMs;
+    const confirms = ({ state, partitionCount }: Feed): boolean =>
+      state === "subscribed" && partitionCount === known.leaders.length;
+    const isConfirmed = this.feeds.size > 0 && [...this.feeds.values()].every(confirms);
+    this.#cluster.refreshIfOld(known, nowMs, isConfirmed ? undefined : LIVE_CHECK_MS);
+  }
+
+  #addFeed({ fetcher }: BatchQueue<Key, Value>, partition: number): void {
+    const position = this.#positions[partition] ?? 0;
+    this.feeds.set(partition, fetcher.add(this.#options.topic, partition, position));
+  }
+
+  /** Replaces the previous queue, so that a reader never has two streams to one broker. */
+  #newQueue(): BatchQueue<Key, Value> {
+    const { key, value, uncommitted = false, bufferBytes = BUFFER_BYTES_DEFAULT } = this.#options;
+    this.check();
+    this.#fetchScope?.close();
+    this.feeds.clear();
+    this.#ends.clear();
+    this.#fetchScope = new Scope("replay", this.#cluster.environment.timers, this.scope);
+    const queue: BatchQueue<Key, Value> = new BatchQueue({
+      cluster: this.#cluster,
+      scope: this.#fetchScope,
+      bufferBytes,
+      serdes: { key, value },
+      isUncommitted: uncommitted,
+      endOf: ({ partition }) => this.#endOf(partition),
+      onData: () => this.#finishFeeds(queue),
+      // Retention deleted records before they were read, which a reader must report.
+      onOutOfRange: (_feed, error) => queue.fail(error),
+    });
+    this.#fetchScope.onClose(() => queue.wake());
+    return queue;
+  }
+
+  /**
+   * The records exist, so a long silence means that no broker serves them, unless an open
+   * transaction explains it.
+   */
+  async #takeStored(queue: BatchQueue<Key, Value>): Promise<TopicBatch<Key, Value> | undefined> {
+    for (let leftMs = this.#cluster.timeLeft(); ; ) {
+      const changed = queue.changed();
+      // Must be read before `take`: a batch that arrives during it would count as fetched and be
+      // missed.
+      const unfinished = [...this.feeds.values()].filter(({ state }) => state !== "removed");
+      const batch = await this.#take(queue);
+      if (batch !== undefined || unfinished.length === 0) return batch;
+      const waitMs = Math.max(1, Math.min(STORED_CHECK_MS, leftMs()));
+      if (await this.#staysSilent(queue, changed, waitMs)) {
+        this.#checkDeleted();
+        if (leftMs() > 0) continue;
+        if (!unfinished.every(isHeldUp)) throw this.#timedOut();
+      }
+      leftMs = this.#cluster.timeLeft();
+    }
+  }
+
+  /** The next fetched batch that has records. Passes the offsets that have none. */
+  async #take(queue: BatchQueue<Key, Value>): Promise<TopicBatch<Key, Value> | undefined> {
+    const changed = queue.changed();
+    this.checkRecreated();
+    const wantsHoles = this.#owner.wantsHoles === true && queue === this.#live;
+    for (let batch; (batch = await queue.take()) !== undefined; ) {
+      if (batch.count > 0 || wantsHoles) return batch;
+      this.#passBatch(batch.feed.partition, batch.end);
+    }
+    // If nothing has arrived meanwhile, all that was fetched is read. That includes the offsets
+    // that compaction has left empty at the end of a batch.
+    if (queue.changed() === changed) {
+      for (const { topic, partition, position: end } of this.feeds.values()) {
+        const start = this.#positions[partition] ?? 0;
+        if (end === start) continue;
+        if (wantsHoles)
+          return batchOf({ range: { topic, partition, start, end }, records: [], end });
+        this.#passBatch(partition, end);
+      }
+    }
+    return undefined;
+  }
+
+  /** Waits for `changed`. The timer resolves it too, so that an idle reader collects no callbacks. */
+  async #staysSilent(queue: BatchQueue<Key, Value>, changed: Promise<void>, forMs: number) {
+    let isSilent = false;
+    const timer = this.#cluster.environment.timers.after(forMs, () => {
+      isSilent = true;
+      queue.wake();
+    });
+    await changed;
+    timer.cancel();
+    return isSilent;
+  }
+
+  #finishBatch(): void {
+    const batch = this.#current;
+    if (batch === undefined) return;
+    this.#current = undefined;
+    batch.release();
+    this.#passBatch(batch.feed.partition, batch.end);
+  }
+
+  #passBatch(partition: number, end: number): void {
+    const position = Math.min(end, this.#endOf(partition));
+    this.pass(partition, position);
+    this.meter.pass(partition, position);
+  }
+
+  #endOf(partition: number): number {
+    return this.#ends.get(partition) ?? Infinity;
+  }
+
+  #finishFeeds({ fetcher }: BatchQueue<Key, Value>): void {
+    for (const [partition, end] of this.#ends) {
+      const feed = this.feeds.get(partition);
+      if (feed && feed.position >= end && feed.state !== "removed") fetcher.finish(feed);
+    }
+  }
+
+  /** Throws when the topic was deleted and created again, because the new one has other records. */
+  checkRecreated(): void {
+    const known = this.#cluster.cache.topic(this.#options.topic) ?? this.#topic;
+    if (known?.origin !== this.#topic?.origin) throw this.#topicGone("deleted and created again");
+  }
+
+  /**
+   * Throws when the topic was deleted. Called only while waiting for data, because the batches that
+   * are already fetched may be enough to finish a replay.
+   */
+  #checkDeleted(): void {
+    this.checkRecreated();
+    const { cache } = this.#cluster;
+    const { topic } = this.#options;
+    // The cache keeps a topic when a broker with older metadata does not know it.
+    const isGone = cache.topic(topic) === undefined;
+    if (!isGone || cache.topicError(topic)?.code !== "UNKNOWN_TOPIC_OR_PARTITION") return;
+    throw this.#topicGone("deleted");
+  }
+
+  #topicGone(how: string): CodedError {
+    const { topic } = this.#options;
+    const message = `topic ${topic} was ${how} while it was ${this.#live ? "followed" : "replayed"}`;
+    return new CodedError("UNKNOWN_TOPIC_OR_PARTITION", message, { details: { topic } });
+  }
+
+  #timedOut(): CodedError {
+    const { topic } = this.#options;
+    return new CodedError(
+      "REQUEST_TIMED_OUT",
+      `the replay of ${topic} received nothing for ${this.#cluster.options.requestTimeoutMs} ms: ` +
+        "are its brokers running?",
+      { details: { topic } },
+    );
+  }
+}
+
+/** Whether an error says only that a signal has aborted or that a scope has closed. */
+export function isInterruption(error: unknown): boolean {
+  return CodedError.is(error) && (error.code === "ABORTED" || error.code === "CLOSED");
+}
+
+function batchOf<Key, Value>(found: IndexedRecords<Key, Value>): TopicBatch<Key, Value> {
+  const { range, records, end } = found;
+  const rest = records.values();
+  return {
+    feed: { topic: range.topic, partition: range.partition, highWatermark: range.end },
+    reader: { next: () => rest.next().value },
+    from: records[0]?.position ?? end,
+    end,
+    count: records.length,
+    release: () => {},
+  };
+}

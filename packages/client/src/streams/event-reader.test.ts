@@ -1,0 +1,37 @@
+import { ManualTime } from "@stratalog/base/testing";
+import { describe, expect, it } from "vitest";
+import { Scope } from "../runtime/scope.ts";
+import { EventReader } from "./event-reader.ts";
+
+/** A reader of one key at a broker that, like 0.3.0, does not name deletions. */
+function readerOf(values: readonly (string | null)[]) {
+  const all = values.map((value, position) => ({ position, value, valueBytes: value }));
+  const requests = [];
+  const readPage = async (query) => {
+    requests.push(query);
+    const { backwards, fromOffset = backwards ? Infinity : 0, maxRecords = 3 } = query;
+    const wanted = backwards
+      ? all.filter(({ position }) => position <= fromOffset).toReversed()
+      : all.slice(fromOffset);
+    const nextOffset = wanted[maxRecords]?.position;
+    return { records: wanted.slice(0, maxRecords), revision: values.length - 1, nextOffset };
+  };
+  return { reader: new EventReader(readPage, new Scope("stream", new ManualTime())), requests };
+}
+
+describe("pages of a broker that does not name deletions", () => {
+  it.each(["forwards", "backwards"] as const)("have no deleted events: %s", async (direction) => {
+    const live = ["e", "f", "g", "h", "i", "j"];
+    const { reader, requests } = readerOf(["a", "b", "c", null, "d", null, ...live]);
+    const found = [];
+    let from;
+    do {
+      const page = await reader.read(Uint8Array.of(1), { direction, from, max: 1 });
+      found.push(...page.events);
+      from = page.next;
+    } while (from !== undefined);
+    expect(found).toEqual(direction === "forwards" ? live : live.toReversed());
+    // Twelve pages, and one search of three requests for all of them.
+    expect(requests).toHaveLength(15);
+  });
+});

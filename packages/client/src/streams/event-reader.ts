@@ -1,0 +1,103 @@
+import { fromPublicOffset, toPublicOffset } from "../core/public-offset.ts";
+import { publicResult } from "../core/public-result.ts";
+import type { Scope } from "../runtime/scope.ts";
+import { decodeEvents } from "./event-codec.ts";
+import type { KeyPage, KeyQuery } from "../fetch/read-key.ts";
+import type { EventRecord, ReadOptions, ReadResult } from "./stream-types.ts";
+
+/** Makes one request for the records of a key, in the stream's topic and with its serdes. */
+export type ReadPage<Event> = (
+  query: Omit<KeyQuery<string, Event>, "topic" | "serdes">,
+) => Promise<KeyPage<string, Event>>;
+
+/** A backward search for the newest tombstone of a key at one revision. */
+interface TombstoneSearch {
+  readonly name: string;
+  /** Where it goes on; undefined when it has ended. */
+  readonly nextOffset: number | undefined;
+  readonly liveOffset: number;
+}
+
+/** Reads the events of entities, without those that a deletion has ended. */
+export class EventReader<Event> {
+  readonly #readPage: ReadPage<Event>;
+  readonly #scope: Scope;
+  /** Kept so that a reader of many pages does not repeat the search for each. */
+  #lastSearch: TombstoneSearch | undefined;
+
+  constructor(readPage: ReadPage<Event>, scope: Scope) {
+    this.#readPage = readPage;
+    this.#scope = scope;
+  }
+
+  async read(key: Uint8Array, options: ReadOptions): Promise<ReadResult<Event>> {
+    const { direction, from, max = Infinity, signal } = options;
+    const backwards = direction === "backwards";
+    // Only a read that leaves the newest records out can miss the deletion of its events.
+    const findsDeletion = backwards ? from !== undefined : max < Infinity;
+    let fromOffset = from === undefined ? undefined : fromPublicOffset(from, "from");
+    const records: EventRecord<Event>[] = [];
+    let newest: KeyPage<string, Event> | undefined;
+    do {
+      this.#scope.check(signal);
+      const maxRecords = max - records.length;
+      const query = { key, backwards, fromOffset, maxRecords, findsDeletion, signal };
+      const page = await this.#readPage(query);
+      for (const record of page.records) records.push(record);
+      if (!backwards || newest === undefined) newest = page;
+      fromOffset = page.nextOffset;
+    } while (fromOffset !== undefined && records.length < max);
+    const { revision } = newest;
+    const ascending = backwards ? records.toReversed() : records;
+    const liveOffset = await this.#liveOffset(key, newest, ascending.at(-1), signal);
+    const live = ascending
+      .slice(ascending.findLastIndex(isTombstone) + 1)
+      .filter(({ position }) => position >= liveOffset);
+    const decoding = decodeEvents(backwards ? live.toReversed() : live);
+    return publicResult({
+      events: await this.#scope.race(decoding, signal),
+      records,
+      revision: revision === "none" ? revision : toPublicOffset(revision),
+      next: fromOffset === undefined ? undefined : toPublicOffset(fromOffset),
+    });
+  }
+
+  /** Whether the log has a record of a key at an offset. */
+  async has(key: Uint8Array, offset: number, signal: AbortSignal | undefined): Promise<boolean> {
+    // The index lists the newest records first, so a forward read would go through all later ones.
+    const query = { key, backwards: true, fromOffset: offset, maxRecords: 1, signal };
+    const { records } = await this.#readPage(query);
+    return records[0]?.position === offset;
+  }
+
+  /** Records below this offset are deleted by a tombstone that may lie after `last`. */
+  async #liveOffset(
+    key: Uint8Array,
+    { revision, liveOffset }: KeyPage<string, Event>,
+    last: EventRecord<Event> | undefined,
+    signal: AbortSignal | undefined,
+  ): Promise<number> {
+    if (revision === "none") return Infinity;
+    if (last === undefined || last.position >= revision) return 0;
+    if (liveOffset !== undefined) return liveOffset;
+    // Brokers before 0.4.0 do not name the deletion, so the later records have to be read.
+    const name = `${key.join()}@${revision}`;
+    let search: TombstoneSearch = { name, nextOffset: revision, liveOffset: 0 };
+    if (this.#lastSearch?.name === name) search = this.#lastSearch;
+    while (search.nextOffset !== undefined && search.nextOffset > last.position) {
+      this.#scope.check(signal);
+      const query = { key, backwards: true, fromOffset: search.nextOffset, signal };
+      const { records, nextOffset } = await this.#readPage(query);
+      const tombstone = records.find(isTombstone);
+      search = tombstone
+        ? { name, nextOffset: undefined, liveOffset: tombstone.position + 1 }
+        : { name, nextOffset, liveOffset: 0 };
+    }
+    this.#lastSearch = search;
+    return search.liveOffset;
+  }
+}
+
+function isTombstone({ valueBytes }: EventRecord<unknown>): boolean {
+  return valueBytes === null;
+}

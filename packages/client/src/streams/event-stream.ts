@@ -1,0 +1,326 @@
+import { CodedError } from "@stratalog/base";
+import { nullable } from "../core/serdes/non-null.ts";
+import { roundTrips } from "../core/serdes/schema-writer.ts";
+import type { OptionSet } from "../core/options/option-check.ts";
+import { publicResult, withOrigin } from "../core/public-result.ts";
+import { withPlace } from "../core/send-result.ts";
+import { type Deserializer, json, string } from "../core/serdes/serde.ts";
+import type { Cluster } from "../connection/cluster.ts";
+import type { RecordProducer } from "../produce/record-producer.ts";
+import { PRODUCER_OPTIONS } from "../produce/producer-options.ts";
+import type { WaitOptions } from "../produce/producer-requests.ts";
+import type { Scope } from "../runtime/scope.ts";
+import { closeChecked } from "../connection/shutdown.ts";
+import { takeOptions } from "../runtime/take-options.ts";
+import { newProducer } from "../tracing/traced-producer.ts";
+import { warnOnce } from "../runtime/warn-once.ts";
+import { expectedOf } from "./append-request.ts";
+import { CachedEntity } from "./cached-entity.ts";
+import { EntityState } from "./entity-state.ts";
+import { EventAppender } from "./event-appender.ts";
+import { EVENT_WRITERS, type EventWriter } from "./event-codec.ts";
+import { EventReader } from "./event-reader.ts";
+import { lastOffsetAt } from "./expected-revision.ts";
+import { follow } from "./follow.ts";
+import { LogStartWatch } from "./log-start-watch.ts";
+import { Precedence } from "./precedence.ts";
+import { readKey, streamKey } from "../fetch/read-key.ts";
+import {
+  AFTER_UPDATE_OPTIONS,
+  APPEND_OPTIONS,
+  DELETE_OPTIONS,
+  FOLLOW_OPTIONS,
+  LAST_OPTIONS,
+  LOAD_OPTIONS,
+  READ_OPTIONS,
+  UPDATE_OPTIONS,
+} from "./stream-options.ts";
+import { type StreamParts, statesOf } from "./stream-parts.ts";
+import { revisionAt, StreamStates } from "./stream-states.ts";
+import type * as Stream from "./stream-types.ts";
+import { keyName, KeyTurns } from "./key-turns.ts";
+import { type Command, Update } from "./update.ts";
+
+/** A command with all that `update` accepts. */
+type FullCommand<Event, Input, State> = Command<Input, State> & {
+  readonly options: Stream.UpdateOptions<Event, State, State, Input>;
+};
+
+/**
+ * Uses a topic as an event store, in which each key is an entity with its own stream of events and
+ * a revision. Created by {@link Stratalog.stream}.
+ */
+export class EventStream<Event = unknown, Input = Event, State = unknown>
+  implements AsyncDisposable
+{
+  /** The name of the topic. */
+  readonly topic: string;
+  /** @internal */
+  readonly parts: StreamParts<Event, Input, State>;
+  readonly #cluster: Cluster;
+  readonly #scope: Scope;
+  readonly #serdes: { readonly key: Deserializer<string>; readonly value: Deserializer<Event> };
+  readonly #producer: RecordProducer<Uint8Array, EventWriter | null>;
+  readonly #reader: EventReader<Event>;
+  readonly #appender: EventAppender<Event, Input>;
+  readonly #updates: KeyTurns;
+
+  /** @internal Use `Stratalog.stream`. */
+  constructor(
+    cluster: Cluster,
+    options: Stream.StreamOptions<Event, Stream.EventSerde<Event>> &
+      Partial<Stream.StateOptions<Event, State>>,
+  ) {
+    const { environment } = cluster;
+    const { topic, value = json<Event>(), readBack = true } = options;
+    const sending = takeOptions(PRODUCER_OPTIONS, options.producer ?? {}, environment.logger);
+    this.topic = topic;
+    this.#cluster = cluster;
+    this.#scope = cluster.scope.droppableChild("stream");
+    // The value of a record may be a promise, which `read` and `follow` await for their events.
+    // Null is a deletion here and never an event, so `nonNull` must not refuse it.
+    this.#serdes = { key: string, value: nullable(value) as Deserializer<Event> };
+    this.#producer = newProducer(cluster, {
+      ...sending,
+      // Retries rely on idempotence, so a JavaScript caller cannot turn it off.
+      idempotent: true,
+      value: EVENT_WRITERS,
+    });
+    this.#reader = new EventReader(
+      (query) => readKey(cluster, { topic, serdes: this.#serdes, ...query }),
+      this.#scope,
+    );
+    this.#appender = new EventAppender({
+      topic,
+      serde: value,
+      // `update` folds what was read back, and must not get the input of a schema instead.
+      readsBack: readBack || roundTrips(value) || hasFold(options),
+      producer: this.#producer,
+      logger: environment.logger,
+    });
+    this.#updates = new KeyTurns(this.#scope);
+    const [scope, reader] = [this.#scope, this.#reader];
+    const states = hasFold(options) ? new StreamStates(cluster, scope, reader, options) : undefined;
+    this.parts = { cluster, scope, topic, appender: this.#appender, states };
+  }
+
+  /** Resolves when this object or its client has closed. */
+  get closed(): Promise<void> {
+    return this.#scope.closed;
+  }
+
+  /**
+   * Reads an entity's events. The result includes every event that was acknowledged before the
+   * call.
+   */
+  async read(
+    key: Stream.StreamKey,
+    options: Stream.ReadOptions = {},
+  ): Promise<Stream.ReadResult<Event>> {
+    const taken = takeOptions(READ_OPTIONS, options, this.#cluster.environment.logger);
+    return await this.#reader.read(streamKey(key), taken);
+  }
+
+  /** Returns an entity's newest event and its current revision. */
+  async last(key: Stream.StreamKey, options: WaitOptions = {}): Promise<Stream.LastResult<Event>> {
+    // The copy turns what is no object, such as the index that `Array.map` passes, into no options.
+    const taken = takeOptions(LAST_OPTIONS, { ...options }, this.#cluster.environment.logger);
+    const newest = { ...taken, direction: "backwards", max: 1 } as const;
+    const { events, records, revision } = await this.#reader.read(streamKey(key), newest);
+    const record = events.length === 0 ? undefined : records[0];
+    return publicResult({ event: events[0], record, revision });
+  }
+
+  /**
+   * Appends events to an entity atomically. Retries never store the events twice.
+   *
+   * Pass `expected` for optimistic concurrency. If the entity is at another revision, the call
+   * rejects with WRONG_EXPECTED_REVISION, and `details.actualRevision` has the current one. The
+   * call rejects with SERDE_FAILED if the serde cannot read back an event that it has serialized.
+   */
+  async append(
+    key: Stream.StreamKey,
+    events: readonly Input[],
+    options: Stream.AppendOptions<Input> = {},
+  ): Promise<Stream.AppendResult> {
+    const taken = this.#takeWrite(APPEND_OPTIONS, options);
+    this.parts.states?.distrust(streamKey(key));
+    const { revision, duplicate, place } = await this.#appender.append(
+      streamKey(key),
+      events,
+      taken,
+    );
+    return withPlace({ revision, duplicate }, place);
+  }
+
+  /**
+   * Deletes an entity by appending a tombstone. Its revision becomes "none", and later reads return
+   * no events. The records themselves stay until retention or compaction removes them.
+   */
+  async delete(
+    key: Stream.StreamKey,
+    options: Omit<Stream.AppendOptions<null>, "ids"> = {},
+  ): Promise<Stream.AppendResult> {
+    const taken = this.#takeWrite(DELETE_OPTIONS, options);
+    const deletion = this.#appender.delete(streamKey(key), taken);
+    const forgotten = this.parts.states?.forget(streamKey(key), deletion);
+    const [{ duplicate, place }] = await Promise.all([deletion, forgotten]);
+    return withPlace({ revision: "none", duplicate } as const, place);
+  }
+
+  /**
+   * Returns an entity's state after every event that was acknowledged before the call. It reads
+   * only the events after a cached state or a snapshot. The stream needs a `fold`.
+   */
+  async load(
+    key: Stream.StreamKey,
+    options?: Stream.LoadOptions,
+  ): Promise<Stream.LoadResult<State>> {
+    const { to, signal } = takeOptions(LOAD_OPTIONS, options, this.#cluster.environment.logger);
+    this.#scope.check(signal);
+    const range = { to: to === undefined ? to : lastOffsetAt(to, "to"), signal };
+    const { state, folded } = await statesOf(this.parts, "load").load(streamKey(key), range);
+    const count = folded.history?.count ?? 0;
+    return withOrigin({ state, revision: revisionAt(folded), count }, folded.origin);
+  }
+
+  /**
+   * Runs a command with optimistic concurrency. It calls `decide` with the entity's state to get
+   * new events, and appends them only if the entity has not changed in the meantime. After a
+   * conflict, it reads the newer events and calls `decide` again.
+   *
+   * Updates of the same key through this object run one after the other.
+   */
+  update(
+    key: Stream.StreamKey,
+    options: Stream.CommandOptions<Input, State> & { readonly fold?: undefined },
+  ): Promise<Stream.UpdateResult<Input, State>>;
+  update<Own>(
+    key: Stream.StreamKey,
+    options: Stream.UpdateOptions<Event, Own, Own, Input> & { readonly initial: Own },
+  ): Promise<Stream.UpdateResult<Input, Own>>;
+  update<Own>(
+    key: Stream.StreamKey,
+    options: Stream.UpdateOptions<Event, Own, Own | undefined, Input>,
+  ): Promise<Stream.UpdateResult<Input, Own | undefined>>;
+  async update(
+    key: Stream.StreamKey,
+    given: object,
+    further?: object,
+  ): Promise<Stream.UpdateResult<Input, unknown>> {
+    const { logger } = this.#cluster.environment;
+    takeOptions(AFTER_UPDATE_OPTIONS, further, logger);
+    const raw = given as Stream.UpdateOptions<Event, State, State, Input>;
+    const options = takeOptions(UPDATE_OPTIONS, raw, logger);
+    const { signal } = options;
+    this.#scope.check(signal);
+    const hasOwnFold = options.fold !== undefined;
+    // Released programs may pass `expected: undefined` beside their own fold.
+    const expected = hasOwnFold && raw.expected === undefined ? undefined : expectedOf(raw);
+    const command = { key: streamKey(key), expected, options: { ...options } };
+    // The check leaves null out, which is a state like any other.
+    const initial = raw.initial as State;
+    const start = hasOwnFold
+      ? () => this.#updateWithOwnFold(command, initial)
+      : () => this.#updateCached(command);
+    return await this.#updates.run(keyName(command.key), start, signal);
+  }
+
+  /**
+   * Yields the stored events, then `{ kind: "caughtUp" }`, and then new events as they arrive. The
+   * events of each entity are in order. It ends when you leave the loop, the signal aborts, or this
+   * object closes.
+   */
+  follow<Items extends Stream.Following<Event>>(options?: undefined): Items;
+  /** Follows only some entities, or starts at a given position. */
+  follow<Items extends Stream.Following<Event>>(options?: Stream.FollowOptions): Items;
+  follow(options: Stream.FollowOptions = {}): Stream.Following<Event> {
+    // Test doubles for 0.4.0 return a plain generator. They still fit, because the compiler does
+    // not compare generic results of overloads.
+    const taken = takeOptions(FOLLOW_OPTIONS, options, this.#cluster.environment.logger);
+    this.#scope.check();
+    const source = { topic: this.topic, serdes: this.#serdes, parent: this.#scope };
+    return follow(this.#cluster, source, taken);
+  }
+
+  /** Waits up to `timeoutMs` (default 10,000) for pending appends, and fails any that remain. */
+  close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
+    return closeChecked(options, this.#cluster.environment.logger, (timeoutMs) => {
+      const closed = this.#producer.close(timeoutMs === undefined ? {} : { timeoutMs });
+      const saved = this.parts.states?.close(timeoutMs);
+      return Promise.allSettled([closed, saved])
+        .then(() => closed)
+        .finally(() => this.#scope.close());
+    });
+  }
+
+  /** @internal Resolves when the updates that have been called so far have ended. */
+  idle(): Promise<void> {
+    return this.#updates.idle();
+  }
+
+  /** Calls `close` at the end of an `await using` block. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #updateCached(command: FullCommand<Event, Input, State>) {
+    const states = statesOf(this.parts, "update");
+    const { initial, from, signal } = command.options;
+    if (initial !== undefined || from !== undefined) {
+      const message =
+        "update: initial and from need a fold beside them; leave them out to use the stream's";
+      throw new CodedError("INVALID_REQUEST", message);
+    }
+    const precedence = new Precedence(this.#cluster, signal);
+    await precedence.giveWay(this.topic, command.key);
+    const entity = new CachedEntity(states, command.key, signal);
+    try {
+      return await new Update(this.parts, command, entity).run(precedence);
+    } finally {
+      precedence.release();
+    }
+  }
+
+  async #updateWithOwnFold(command: FullCommand<Event, Input, State>, initial: State) {
+    const { key, options } = command;
+    await new Precedence(this.#cluster, options.signal).giveWay(this.topic, key);
+    const topic = await this.#cluster.topic(this.topic, options.signal);
+    const entity = new EntityState(
+      {
+        name: `${topic.origin}/${keyName(key)}`,
+        topic,
+        readAfter: (revision) => this.#readAfter(key, revision, options.signal),
+        warn: (text) => warnOnce(this.#cluster.environment.logger, { topic: this.topic }, text),
+      },
+      { ...options, initial },
+    );
+    try {
+      return await new Update(this.parts, command, entity).run();
+    } finally {
+      entity.release();
+    }
+  }
+
+  async #readAfter(key: Uint8Array, revision: Stream.Revision, signal: AbortSignal | undefined) {
+    const from = revision === "none" ? undefined : revision + 1n;
+    const [read] = await Promise.all([
+      this.#reader.read(key, { from, signal }),
+      from === undefined && new LogStartWatch(this.#cluster, this.topic).check(key, signal),
+    ]);
+    return { ...read, topic: await this.#cluster.topic(this.topic, signal) };
+  }
+
+  #takeWrite<Written>(set: OptionSet, options: Stream.AppendOptions<Written>) {
+    const taken = takeOptions(set, options, this.#cluster.environment.logger);
+    this.#scope.check(taken.signal);
+    // The check leaves null out, but a revision that is null must be refused.
+    return options.expected === null ? options : taken;
+  }
+}
+
+function hasFold<Options extends { readonly fold?: unknown; readonly initial?: unknown }>(
+  options: Options,
+): options is Options & Required<Pick<Options, "fold" | "initial">> {
+  return typeof options.fold === "function";
+}

@@ -1,0 +1,102 @@
+import { encodeUtf8 } from "@stratalog/base";
+import { isPromiseLike } from "../core/serdes/json-form.ts";
+import { KeyFilter } from "../replay/core/key-filter.ts";
+import { publicResult } from "../core/public-result.ts";
+import type { Deserializer } from "../core/serdes/serde.ts";
+import type { CursorOffsets } from "../replay/core/topic-cursor.ts";
+import type { Cluster } from "../connection/cluster.ts";
+import { KeyFollower } from "../replay/key-follower.ts";
+import { isInterruption, TopicReader } from "../replay/topic-reader.ts";
+import type { Scope } from "../runtime/scope.ts";
+import { streamKey } from "../fetch/read-key.ts";
+import type { EventRecord, Following, FollowItem, FollowOptions } from "./stream-types.ts";
+
+/** The stream that is followed. */
+interface Source<Event> {
+  readonly topic: string;
+  readonly serdes: { readonly key: Deserializer<string>; readonly value: Deserializer<Event> };
+  readonly parent: Scope;
+}
+
+/** The stored events, the word that they are over, and then the new events. */
+export function follow<Event>(
+  cluster: Cluster,
+  { topic, serdes, parent }: Source<Event>,
+  options: FollowOptions,
+): Following<Event> {
+  const { keys, from = "earliest", signal } = options;
+  const reading = { topic, ...serdes, ...(keys && { keys }), from, signal };
+  const reader = new TopicReader(cluster, reading, { scope: parent });
+  const [key] = keys?.length === 1 ? keys.map(streamKey) : [];
+  const shared = key && new KeyFollower(cluster, reading, key, reader);
+  const cursor = (): string | undefined => {
+    shared?.updatePositions();
+    return reader.cursor;
+  };
+  return Object.defineProperties(itemsOf(reader, shared ?? reader, filterOf(options)), {
+    cursor: { get: cursor },
+    start: { value: () => reader.start() },
+  }) as Following<Event>;
+}
+
+async function* itemsOf<Event>(
+  reader: TopicReader<string, Event>,
+  live: Pick<KeyFollower<string, Event>, "nextLive">,
+  accepts: (record: EventRecord<Event>) => boolean,
+): AsyncGenerator<FollowItem<Event>, void, void> {
+  const { scope } = reader;
+  try {
+    for (let isLive = false; ; ) {
+      const batch = await (isLive ? live.nextLive() : reader.nextStored());
+      if (batch === undefined) {
+        isLive = true;
+        yield caughtUpAt(reader.positions);
+        continue;
+      }
+      for (let record; (record = batch.reader.next()) !== undefined; ) {
+        if (scope.isClosed) return;
+        if (!accepts(record)) continue;
+        const decoded = itemOf(record);
+        const item = decoded instanceof Promise ? await scope.race(decoded) : decoded;
+        // The cursor stays before an event that could not be decoded.
+        reader.pass(record.partition, record.position + 1);
+        yield item;
+      }
+    }
+  } catch (error) {
+    if (!isInterruption(error)) throw error;
+  } finally {
+    scope.close();
+  }
+}
+
+function caughtUpAt(positions: CursorOffsets): FollowItem<never> {
+  const entries = positions.map((at, partition) => [partition, BigInt(at ?? 0)] as const);
+  const item = { kind: "caughtUp", offsets: publicResult(Object.fromEntries(entries)) } as const;
+  // Programs written against 0.4.0 compare the item with `{ kind: "caughtUp" }`.
+  return Object.defineProperty(item, "offsets", { enumerable: false });
+}
+
+function itemOf<Event>(record: EventRecord<Event>): FollowItem<Event> | Promise<FollowItem<Event>> {
+  const key = record.keyText() ?? "";
+  if (record.valueBytes === null) return { kind: "deleted", key, record };
+  const withEvent = (event: unknown): FollowItem<Event> => {
+    return { kind: "event", key, event: event as Event, record };
+  };
+  const { value } = record;
+  return isPromiseLike(value) ? Promise.resolve(value).then(withEvent) : withEvent(value);
+}
+
+/** A record without a key belongs to no entity. */
+function filterOf({ keys, prefix = "" }: FollowOptions): (record: EventRecord<unknown>) => boolean {
+  const filter = keys && new KeyFilter(keys);
+  const start = encodeUtf8(prefix);
+  return (record) => {
+    const key = record.keyBytes;
+    return (
+      key !== null &&
+      start.every((byte, at) => key[at] === byte) &&
+      filter?.accepts(record) !== false
+    );
+  };
+}

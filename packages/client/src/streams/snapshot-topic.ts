@@ -1,0 +1,169 @@
+import { CodedError, messageOf } from "@stratalog/base";
+import { decodeSnapshot, type EntitySnapshot, encodeSnapshot } from "./core/entity-snapshot.ts";
+import { bytes } from "../core/serdes/serde.ts";
+import type { Cluster } from "../connection/cluster.ts";
+import { RecordProducer } from "../produce/record-producer.ts";
+import type { Scope } from "../runtime/scope.ts";
+import { warnOnce } from "../runtime/warn-once.ts";
+import { readKey } from "../fetch/read-key.ts";
+import { keyName, KeyTurns } from "./key-turns.ts";
+
+/** The newest record of a key in the topic. It has no snapshot if it is missing or damaged. */
+interface Slot {
+  readonly revision: number | "none";
+  readonly snapshot: EntitySnapshot | undefined;
+}
+
+/** Compares a snapshot with its entity's events. */
+interface SnapshotChecks {
+  /** Whether the entity still has the events that the snapshot was folded from. */
+  isValid(key: Uint8Array, snapshot: EntitySnapshot): Promise<boolean>;
+  /** Whether retention or delete-records took some of them, so that it is their last trace. */
+  hasOutlivedEvents(key: Uint8Array, snapshot: EntitySnapshot): Promise<boolean>;
+}
+
+/** A load folds all events rather than wait longer for a snapshot. */
+const LOAD_TIMEOUT_MS = 2_000;
+const WRITE_TIMEOUT_MS = 10_000;
+/** After a failed load, the topic is left alone for this long, so that it slows no further calls. */
+const PAUSE_MS = 10_000;
+const SAVES_MAX = 64;
+const SERDES = { key: bytes, value: bytes };
+
+/** One snapshot for each entity, under the entity's key. It is a cache, so failures are only logged. */
+export class SnapshotTopic {
+  readonly #cluster: Cluster;
+  readonly #scope: Scope;
+  readonly #topic: string;
+  readonly #checks: SnapshotChecks;
+  readonly #producer: RecordProducer<Uint8Array, Uint8Array | null>;
+  readonly #writes: KeyTurns;
+  #pausedUntilMs = -Infinity;
+
+  constructor(cluster: Cluster, scope: Scope, topic: string, checks: SnapshotChecks) {
+    this.#cluster = cluster;
+    this.#scope = scope;
+    this.#topic = topic;
+    this.#checks = checks;
+    this.#producer = new RecordProducer(cluster, { deliveryTimeoutMs: WRITE_TIMEOUT_MS });
+    this.#writes = new KeyTurns(scope);
+  }
+
+  /** The caller has to check the snapshot against the entity's events. It never rejects. */
+  async load(key: Uint8Array): Promise<EntitySnapshot | undefined> {
+    const { clock, timers } = this.#cluster.environment;
+    if (this.#isPaused) return undefined;
+    const timeout = new AbortController();
+    const timer = timers.after(LOAD_TIMEOUT_MS, () => timeout.abort());
+    try {
+      return (await this.#read(key, timeout.signal)).snapshot;
+    } catch (error) {
+      this.#pausedUntilMs = clock.monotonicMs() + PAUSE_MS;
+      this.#warn("read", timeout.signal.aborted ? "the topic did not respond in time" : error);
+      return undefined;
+    } finally {
+      timer.cancel();
+    }
+  }
+
+  /** Starts to store a snapshot. Returns false if that has to wait for another occasion. */
+  save(key: Uint8Array, make: () => EntitySnapshot): boolean {
+    const name = keyName(key);
+    if (this.#isPaused || this.#writes.has(name) || this.#writes.count >= SAVES_MAX) return false;
+    // The caller may use the key's buffer again.
+    void this.#inTurn(name, "stored", () => this.#save(new Uint8Array(key), make()));
+    return true;
+  }
+
+  /** Removes an entity's snapshot, of whichever version. It never rejects. */
+  remove(key: Uint8Array, isWanted: Promise<boolean>): Promise<void> {
+    const own = new Uint8Array(key);
+    return this.#inTurn(keyName(own), "removed", async () => {
+      if (await isWanted) await this.#write(own, null, "some");
+    });
+  }
+
+  /** Starts to remove a snapshot that is not valid, unless it has outlived its events. */
+  discard(key: Uint8Array, snapshot: EntitySnapshot): void {
+    const [own, name] = [new Uint8Array(key), keyName(key)];
+    if (this.#writes.has(name)) return;
+    void this.#inTurn(name, "removed", () => this.#discard(own, snapshot));
+  }
+
+  /** Waits for the writes that have begun. */
+  async close(timeoutMs = WRITE_TIMEOUT_MS): Promise<void> {
+    await this.#scope.waitFor(this.#writes.idle(), timeoutMs);
+    await this.#producer.close({ timeoutMs: 0 });
+  }
+
+  get #isPaused(): boolean {
+    return this.#cluster.environment.clock.monotonicMs() < this.#pausedUntilMs;
+  }
+
+  async #save(key: Uint8Array, snapshot: EntitySnapshot): Promise<void> {
+    const { revision, snapshot: other } = await this.#read(key);
+    if (other && isNewer(other, snapshot) && (await this.#checks.isValid(key, other))) return;
+    const beginsEarlier =
+      other?.version === snapshot.version &&
+      other.history.firstOffset < snapshot.history.firstOffset;
+    if (beginsEarlier && (await this.#checks.hasOutlivedEvents(key, other))) return;
+    await this.#write(key, encodeSnapshot(snapshot), revision);
+    // A deletion removes the snapshot after the entity, so it or this check sees the other's write.
+    if (!(await this.#checks.isValid(key, snapshot))) await this.#discard(key, snapshot);
+  }
+
+  async #discard(key: Uint8Array, snapshot: EntitySnapshot): Promise<void> {
+    if (!(await this.#checks.hasOutlivedEvents(key, snapshot)))
+      await this.#write(key, null, "some");
+  }
+
+  async #read(key: Uint8Array, signal?: AbortSignal): Promise<Slot> {
+    await this.#checkExists(signal);
+    const newest = { topic: this.#topic, key, backwards: true, maxRecords: 1, signal };
+    const { records, revision } = await readKey(this.#cluster, { ...newest, serdes: SERDES });
+    const value = records[0]?.valueBytes;
+    const snapshot = value ? decodeSnapshot(value) : undefined;
+    if (value && !snapshot) this.#warn("read", "it is damaged, and will be replaced");
+    return { revision, snapshot };
+  }
+
+  async #write(
+    key: Uint8Array,
+    value: Uint8Array | null,
+    revision: number | "none" | "some",
+  ): Promise<void> {
+    await this.#checkExists();
+    const append = { topic: this.#topic, records: [{ key, value }], condition: { revision } };
+    await this.#producer.appendAtomically(append, {});
+  }
+
+  /** Reads and writes would wait several seconds for an unknown topic to appear. */
+  async #checkExists(signal?: AbortSignal): Promise<void> {
+    const { cache } = this.#cluster;
+    if (!cache.topic(this.#topic)) await this.#cluster.refresh([this.#topic], signal);
+    if (cache.topic(this.#topic)) return;
+    throw (
+      cache.topicError(this.#topic) ??
+      new CodedError("UNKNOWN_TOPIC_OR_PARTITION", "the topic does not exist")
+    );
+  }
+
+  #inTurn(name: string, verb: string, write: () => Promise<void>): Promise<void> {
+    return this.#writes.run(name, write).catch((error: unknown) => {
+      // A conflict means that another process was faster, or that there is nothing to remove.
+      if (CodedError.from(error).code !== "WRONG_EXPECTED_REVISION") this.#warn(verb, error);
+    });
+  }
+
+  #warn(verb: string, error: unknown): void {
+    if (this.#scope.isClosed) return;
+    const topic = this.#topic;
+    const text = `a snapshot in ${topic} could not be ${verb}: ${messageOf(error)}`;
+    warnOnce(this.#cluster.environment.logger, { topic }, text);
+  }
+}
+
+function isNewer(one: EntitySnapshot, other: EntitySnapshot): boolean {
+  if (one.version !== other.version) return one.version > other.version;
+  return one.history.lastOffset > other.history.lastOffset;
+}

@@ -1,0 +1,397 @@
+import { CodedError, present } from "@stratalog/base";
+import { crc32c } from "@stratalog/record-batch";
+import type { FoldedHistory } from "./core/entity-snapshot.ts";
+import { isPromiseLike } from "../core/serdes/json-form.ts";
+import type { KnownTopic } from "../connection/core/metadata-cache.ts";
+import type { Origin } from "../core/origin.ts";
+import { toPublicOffset } from "../core/public-offset.ts";
+import { RecentValues } from "./core/recent-values.ts";
+import { bytesOfState, type PackedState, packState, unpackState } from "./core/state-codec.ts";
+import type { Cluster } from "../connection/cluster.ts";
+import type { Scope } from "../runtime/scope.ts";
+import { warnOnce } from "../runtime/warn-once.ts";
+import { CommandState } from "./command-state.ts";
+import type { EncodedEvents } from "./event-codec.ts";
+import type { EventReader } from "./event-reader.ts";
+import { deletedMeanwhileError } from "./expected-revision.ts";
+import { LogStartWatch } from "./log-start-watch.ts";
+import { SnapshotTopic } from "./snapshot-topic.ts";
+import type { EventRecord, Revision, StateOptions } from "./stream-types.ts";
+import { keyName } from "./key-turns.ts";
+
+/** Tells a topic from an earlier one of its name, and from its restored copy. */
+export type TopicIdentity = Pick<KnownTopic, "topicId" | "origin">;
+
+/** An entity at one revision. It never changes, so any number of calls can share it. */
+export interface Folded extends TopicIdentity {
+  /** Undefined for an entity without events. */
+  readonly history: FoldedHistory | undefined;
+  /** Undefined without events, and for a state that would not survive its serde. */
+  readonly packed: PackedState | undefined;
+  /** The offset of the newest record that was seen, which may be a deletion; -1 for none. */
+  readonly offset: number;
+  /** The number of events in the newest snapshot that is known. */
+  readonly savedCount: number;
+  /** When the history was last compared with the log, on the monotonic clock. */
+  readonly checkedMs: number;
+}
+
+/** The result of a load. `state` belongs to the caller. */
+interface LoadedState<State> {
+  readonly folded: Folded;
+  readonly state: State;
+}
+
+/** An entity during a command: its stored events, and its state after those and any new ones. */
+export interface Step<State> {
+  readonly base: Folded;
+  readonly state: CommandState<State>;
+  readonly packed: PackedState | undefined;
+}
+
+interface LoadRange {
+  /** The last offset to fold. */
+  readonly to?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Appended events, the offsets of the first and the last, and the state after them. */
+interface Advance extends Pick<Folded, "packed" | "offset"> {
+  readonly records: EncodedEvents<unknown>["records"];
+  readonly firstOffset: number;
+}
+
+type Start = Pick<Folded, "history" | "packed" | "savedCount">;
+type Options<Event, State> = StateOptions<Event, State> & { readonly topic: string };
+
+const CACHE_BYTES = 64 * 1024 * 1024;
+/** An estimate of the objects around a cached state. */
+const ENTRY_BYTES = 300;
+const PAGE_RECORDS = 5_000;
+const SNAPSHOT_EVERY = 200;
+/** An append checks only the newest event, so this limits how long the loss of old ones goes unseen. */
+const TRUSTED_MS = 60_000;
+const NO_START: Start = { history: undefined, packed: undefined, savedCount: 0 };
+
+/** The revision of a folded entity. */
+export function revisionAt({ history }: Folded): Revision {
+  return history === undefined ? "none" : toPublicOffset(history.lastOffset);
+}
+
+/** Computes the states of a stream that has a fold, from memory, snapshots and events. */
+export class StreamStates<Event, State> {
+  readonly #cluster: Cluster;
+  readonly #scope: Scope;
+  readonly #reader: EventReader<Event>;
+  readonly #options: Options<Event, State>;
+  readonly #logStart: LogStartWatch;
+  readonly #version: number;
+  readonly #snapshots: SnapshotTopic | undefined;
+  readonly #recent = new RecentValues<Folded>(
+    CACHE_BYTES,
+    // A character of a string can take two bytes.
+    (name, { packed = "" }) => ENTRY_BYTES + name.length + 2 * packed.length,
+  );
+  #hasWarnedOfLoss = false;
+
+  constructor(
+    cluster: Cluster,
+    scope: Scope,
+    reader: EventReader<Event>,
+    options: Options<Event, State>,
+  ) {
+    const { topic, snapshots, version = 1 } = options;
+    if (snapshots?.topic === topic) {
+      throw new CodedError("INVALID_CONFIG", "stream: snapshots need a topic of their own");
+    }
+    this.#cluster = cluster;
+    this.#scope = scope;
+    this.#reader = reader;
+    this.#options = options;
+    this.#logStart = new LogStartWatch(cluster, topic);
+    this.#version = version;
+    this.#snapshots =
+      snapshots &&
+      new SnapshotTopic(cluster, scope, snapshots.topic, {
+        isValid: (key, { history }) => this.#isInLog(key, history),
+        hasOutlivedEvents: (key, { history }) => this.#hasLostStart(key, history),
+      });
+  }
+
+  /** A state from memory. It may be stale, so only a conditional append can rely on it. */
+  recent(key: Uint8Array): Step<State> | undefined {
+    const folded = this.#recent.get(keyName(key));
+    if (folded === undefined || this.#nowMs() - folded.checkedMs > TRUSTED_MS) return undefined;
+    if (folded.origin !== this.#knownOrigin()) return undefined;
+    const state = new CommandState(() => this.#stateAt(key, folded));
+    return { base: folded, packed: folded.packed, state };
+  }
+
+  /** Like `load`, for a command. */
+  async current(key: Uint8Array, signal: AbortSignal | undefined): Promise<Step<State>> {
+    const { folded, state } = await this.load(key, { signal });
+    const isCostly = folded.history !== undefined && folded.packed === undefined;
+    const remake = () => this.#stateAt(key, folded, signal);
+    return {
+      base: folded,
+      packed: folded.packed,
+      state: new CommandState(remake, { state, isCostly }),
+    };
+  }
+
+  /** The state after every event that was acknowledged before the call. */
+  async load(key: Uint8Array, range: LoadRange): Promise<LoadedState<State>> {
+    const topic = await this.#cluster.topic(this.#options.topic, range.signal);
+    const loaded = await this.#loadIn(topic, key, range);
+    // The reads have found that the topic was recreated, so they may have seen parts of both.
+    if (this.#knownOrigin() !== topic.origin) return await this.load(key, range);
+    if (range.to !== undefined) return loaded;
+    return { state: loaded.state, folded: this.#keep(key, loaded.folded) };
+  }
+
+  /** Folds events that are not stored yet. `sinceBase` decodes them again, after the earlier ones. */
+  async next(
+    key: Uint8Array,
+    { base, state: before }: Step<State>,
+    added: { readonly events: readonly Event[]; sinceBase(): Promise<readonly Event[]> },
+    signal: AbortSignal | undefined,
+  ): Promise<Step<State>> {
+    const state = await before.after((old) => this.#fold(old, added.events));
+    const packed = this.#pack(state);
+    const remake = async (): Promise<State> => {
+      if (packed !== undefined) return this.#unpack(packed);
+      return await this.#fold(await this.#stateAt(key, base, signal), await added.sinceBase());
+    };
+    return {
+      base,
+      packed,
+      state: new CommandState(remake, { state, isCostly: packed === undefined }),
+    };
+  }
+
+  /** Keeps the state after events that were appended to `before`. */
+  advance(key: Uint8Array, before: Folded, after: Advance): Folded {
+    const { packed, firstOffset, offset, records } = after;
+    const history = {
+      origin: before.origin,
+      firstOffset: before.history?.firstOffset ?? firstOffset,
+      lastOffset: offset,
+      checksum: crc32c(present(records.at(-1)?.value ?? undefined, "an event")),
+      count: (before.history?.count ?? 0) + records.length,
+    };
+    return this.#keep(key, { ...before, history, packed, offset });
+  }
+
+  /** Makes the next command read first, because the entity has probably changed. */
+  distrust(key: Uint8Array): void {
+    const name = keyName(key);
+    const folded = this.#recent.get(name);
+    if (folded !== undefined) this.#recent.set(name, { ...folded, checkedMs: -Infinity });
+  }
+
+  /** Drops an entity's state and snapshot after its deletion, unless that has certainly failed. */
+  async forget(key: Uint8Array, deletion: Promise<unknown>): Promise<void> {
+    const name = keyName(key);
+    const mayBeDeleted = deletion.then(
+      () => true,
+      (error: unknown) => CodedError.from(error).outcomeUnknown,
+    );
+    // The removal is queued at once, so that `close` waits for it.
+    const removed = this.#snapshots?.remove(key, mayBeDeleted);
+    if (await mayBeDeleted) this.#recent.delete(name);
+    await removed;
+  }
+
+  /** Waits for the snapshots that are being written. */
+  async close(timeoutMs: number | undefined): Promise<void> {
+    await this.#snapshots?.close(timeoutMs);
+  }
+
+  async #loadIn(topic: KnownTopic, key: Uint8Array, range: LoadRange): Promise<LoadedState<State>> {
+    const recent = this.#recent.get(keyName(key));
+    const fromMemory = recent && (await this.#foldFrom(recent, topic, key, range));
+    if (fromMemory) return fromMemory;
+    const snapshots = this.#snapshots;
+    const snapshot = snapshots && (await this.#scope.race(snapshots.load(key), range.signal));
+    if (snapshot?.version === this.#version) {
+      const { history, state: packed } = snapshot;
+      const start = { history, packed, savedCount: history.count };
+      const fromSnapshot = await this.#foldFrom(start, topic, key, range);
+      if (fromSnapshot) return fromSnapshot;
+    }
+    const isSuspected = range.to === undefined && (recent ?? snapshot) !== undefined;
+    const [fromEvents] = await Promise.all([
+      this.#foldFrom(NO_START, topic, key, range),
+      this.#logStart.check(key, range.signal, isSuspected),
+    ]);
+    const loaded = present(fromEvents, "a folded state");
+    const { firstOffset = Infinity } = loaded.folded.history ?? {};
+    // A writer that does not know the snapshots may have deleted the entity.
+    if (snapshot && range.to === undefined && snapshot.history.lastOffset < firstOffset) {
+      snapshots?.discard(key, snapshot);
+    }
+    return loaded;
+  }
+
+  /** Folds the events after a start, page by page. Returns undefined if the start is of no use. */
+  async #foldFrom(
+    start: Start,
+    { topicId, origin }: KnownTopic,
+    key: Uint8Array,
+    { to = Infinity, signal }: LoadRange,
+  ): Promise<LoadedState<State> | undefined> {
+    const checkedMs = this.#nowMs();
+    let { history, packed, savedCount } = start;
+    if (history && (history.origin !== origin || history.lastOffset > to)) return undefined;
+    let state: State;
+    try {
+      state = packed === undefined ? this.#initial() : this.#unpack(packed);
+    } catch (error) {
+      if (packed === undefined) throw error;
+      // The snapshot was written with another serde.
+      return undefined;
+    }
+    let page = await (history
+      ? this.#readAfter(key, history, PAGE_RECORDS, signal)
+      : this.#reader.read(key, { max: PAGE_RECORDS, signal }));
+    if (page === undefined) return undefined;
+    let offset = history?.lastOffset ?? -1;
+    for (;;) {
+      const { records, events } = page;
+      const deletedCount = records.length - events.length;
+      if (deletedCount > 0) [state, history, savedCount] = [this.#initial(), undefined, 0];
+      const live = records.slice(deletedCount).filter(({ position }) => position <= to);
+      state = await this.#fold(state, events.slice(0, live.length));
+      history = extended(history, origin, live);
+      offset = records.at(-1)?.position ?? offset;
+      if (page.next === undefined || page.next > to) break;
+      page = await this.#reader.read(key, { from: page.next, max: PAGE_RECORDS, signal });
+    }
+    if (history !== start.history) packed = history && this.#pack(state);
+    return { state, folded: { topicId, origin, history, packed, offset, savedCount, checkedMs } };
+  }
+
+  /**
+   * Reads the page after a history. Returns undefined unless the log still has both of its ends:
+   * retention takes the first event, and a deletion or a loss of data the last.
+   */
+  async #readAfter(key: Uint8Array, history: FoldedHistory, max: number, signal?: AbortSignal) {
+    const { firstOffset, lastOffset, checksum } = history;
+    const [{ records, events, next }, hasFirst] = await Promise.all([
+      this.#reader.read(key, { from: lastOffset, max, signal }),
+      firstOffset === lastOffset || this.#reader.has(key, firstOffset, signal),
+    ]);
+    const [last] = records;
+    const hasLast = events.length === records.length && last?.position === lastOffset;
+    if (!hasFirst || !hasLast || checksumOf(last) !== checksum) return undefined;
+    return { records: records.slice(1), events: events.slice(1), next };
+  }
+
+  async #isInLog(key: Uint8Array, history: FoldedHistory): Promise<boolean> {
+    const page = await this.#readAfter(key, history, 1);
+    return page !== undefined && history.origin === this.#knownOrigin();
+  }
+
+  /** Whether the log has dropped a history's first event, although the entity was not deleted. */
+  async #hasLostStart(key: Uint8Array, history: FoldedHistory): Promise<boolean> {
+    if (history.firstOffset >= (await this.#logStart.offset(key))) return false;
+    const { records, events } = await this.#reader.read(key, { from: history.lastOffset, max: 1 });
+    return events.length === records.length;
+  }
+
+  /** Caches a state, and stores a snapshot if one is due. */
+  #keep(key: Uint8Array, folded: Folded): Folded {
+    const { history, packed, savedCount } = folded;
+    if (history === undefined || packed === undefined) {
+      this.#recent.delete(keyName(key));
+      return folded;
+    }
+    const isDue = history.count - savedCount >= (this.#options.snapshotEvery ?? SNAPSHOT_EVERY);
+    const snapshot = () => ({ version: this.#version, history, state: bytesOfState(packed) });
+    const isSaved = isDue && this.#snapshots?.save(key, snapshot) === true;
+    const kept = isSaved ? { ...folded, savedCount: history.count } : folded;
+    this.#recent.set(keyName(key), kept);
+    return kept;
+  }
+
+  async #fold(before: State, events: readonly Event[]): Promise<State> {
+    let state = before;
+    for (const event of events) {
+      const next = this.#options.fold(state, event);
+      state = (isPromiseLike(next) ? await next : next) as State;
+    }
+    return state;
+  }
+
+  /** Copies the initial state where it can, because `initial` may give one object to all entities. */
+  #initial(): State {
+    const { initial, state: serde } = this.#options;
+    const isFunction = typeof initial === "function";
+    const state = isFunction ? initial() : (initial as State);
+    if (typeof state !== "object" || state === null) return state;
+    const { packed } = packState<State>(state, serde);
+    if (packed !== undefined) return this.#unpack(packed);
+    if (isFunction && !isPromiseLike(state)) return state;
+    const message = "stream: initial must be a synchronous function that returns a new state";
+    throw new CodedError("INVALID_CONFIG", message);
+  }
+
+  /** A new copy of a state. */
+  async #stateAt(
+    key: Uint8Array,
+    { history, packed }: Folded,
+    signal?: AbortSignal,
+  ): Promise<State> {
+    if (history === undefined) return this.#initial();
+    if (packed !== undefined) return this.#unpack(packed);
+    const { folded, state } = await this.load(key, { to: history.lastOffset, signal });
+    if (folded.history?.lastOffset === history.lastOffset) return state;
+    throw deletedMeanwhileError();
+  }
+
+  /** Serializes a state. Returns undefined, with a warning, if it would come back changed. */
+  #pack(state: State): PackedState | undefined {
+    const { topic, state: serde } = this.#options;
+    const { packed, loss } = packState(state, serde);
+    // The text names fields, which may differ for each entity, so `warnOnce` alone is not enough.
+    if (loss === undefined || this.#hasWarnedOfLoss) return packed;
+    this.#hasWarnedOfLoss = true;
+    const text =
+      `a state of the stream ${topic} is not cached, because ${serde ? "its serde" : "JSON"} ` +
+      `does not restore ${loss}: use plain data, or pass a serde that restores it as "state"`;
+    warnOnce(this.#cluster.environment.logger, { topic }, text);
+    return undefined;
+  }
+
+  #unpack(packed: PackedState): State {
+    return unpackState(packed, this.#options.state);
+  }
+
+  #knownOrigin(): Origin | undefined {
+    return this.#cluster.cache.topic(this.#options.topic)?.origin;
+  }
+
+  #nowMs(): number {
+    return this.#cluster.environment.clock.monotonicMs();
+  }
+}
+
+function extended(
+  history: FoldedHistory | undefined,
+  origin: Origin,
+  records: readonly EventRecord<unknown>[],
+): FoldedHistory | undefined {
+  const [first, last] = [records[0], records.at(-1)];
+  if (first === undefined || last === undefined) return history;
+  return {
+    origin,
+    firstOffset: history?.firstOffset ?? first.position,
+    lastOffset: last.position,
+    checksum: checksumOf(last),
+    count: (history?.count ?? 0) + records.length,
+  };
+}
+
+function checksumOf({ valueBytes }: EventRecord<unknown>): number {
+  return crc32c(valueBytes ?? new Uint8Array());
+}

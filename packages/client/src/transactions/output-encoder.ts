@@ -1,0 +1,96 @@
+import { CodedError, type Logger } from "@stratalog/base";
+import type { RecordInput } from "@stratalog/record-batch";
+import { handled } from "../produce/field-encoding.ts";
+import type { ProducerOptions } from "../produce/producer-options.ts";
+import {
+  emptyInput,
+  encodeRecord,
+  type ProducerRecord,
+  RECORDS_CHECKED,
+  type RecordEncoding,
+} from "../produce/producer-record.ts";
+import type { Tracer } from "../tracing/tracer.ts";
+import { warnOnce } from "../runtime/warn-once.ts";
+
+/** A record to send whose key and value are bytes of its own. */
+export type EncodedOutput = ProducerRecord<Uint8Array, Uint8Array>;
+
+const NO_OUTPUTS: readonly EncodedOutput[] = [];
+
+/**
+ * Serializes the result of a handler as part of its attempt, so that a result that cannot be sent
+ * is a failure of that handler and not of the transaction.
+ */
+export class OutputEncoder {
+  readonly #encoding: RecordEncoding<unknown, unknown>;
+  readonly #input = emptyInput();
+  readonly #tracer: Tracer | undefined;
+
+  constructor({ key, value }: ProducerOptions, logger: Logger, tracer?: Tracer) {
+    this.#tracer = tracer;
+    this.#encoding = {
+      checksLeft: RECORDS_CHECKED,
+      key,
+      value,
+      text: (text) => Buffer.from(text, "utf8"),
+      warn: (text) => warnOnce(logger, {}, text),
+      // A record without a timestamp gets one when it is sent.
+      time: { wallMs: 0 },
+    };
+  }
+
+  /** A promise only where a serde answers with one. Fails as `Producer.send` would. */
+  encode(result: unknown): readonly EncodedOutput[] | Promise<readonly EncodedOutput[]> {
+    if (result === undefined || result === null) return NO_OUTPUTS;
+    const records: readonly unknown[] = Array.isArray(result) ? result : [result];
+    const outputs = records.map((record) => this.#encodeTraced(checked(record)));
+    if (!outputs.some((each) => each instanceof Promise)) return outputs as EncodedOutput[];
+    return Promise.all(outputs.map(async (each) => await each));
+  }
+
+  /** An output gets its trace context here, because it is sent outside its handler's span. */
+  #encodeTraced(record: ProducerRecord): EncodedOutput | Promise<EncodedOutput> {
+    if (this.#tracer === undefined) return this.#encodeOne(record);
+    return this.#tracer.create(record, (traced) => this.#encodeOne(traced));
+  }
+
+  #encodeOne(record: ProducerRecord): EncodedOutput | Promise<EncodedOutput> {
+    const input = this.#input;
+    const promised = encodeRecord(record, this.#encoding, input, record.topic);
+    if (promised !== undefined) return handled(promised.then((each) => outputOf(record, each)));
+    // The handler or a serde may use its buffers again.
+    if (typeof record.key !== "string" || this.#encoding.key) input.key = copy(input.key);
+    if (typeof record.value !== "string" || this.#encoding.value) input.value = copy(input.value);
+    return outputOf(record, input);
+  }
+}
+
+function checked(record: unknown): ProducerRecord {
+  if (typeof (record as Partial<ProducerRecord> | undefined)?.topic === "string") {
+    return record as ProducerRecord;
+  }
+  const message = "a handler of transform must return records with a topic, or nothing";
+  throw new CodedError("INVALID_REQUEST", message);
+}
+
+function outputOf(record: ProducerRecord, input: RecordInput): EncodedOutput {
+  const { key, value, headers, timestampMs } = input;
+  const output: { -readonly [Field in keyof EncodedOutput]: EncodedOutput[Field] } = {
+    topic: record.topic,
+    key,
+    value,
+  };
+  if (record.partition !== undefined) output.partition = record.partition;
+  if (record.id !== undefined) output.id = record.id;
+  if (record.keepIdHeader !== undefined) output.keepIdHeader = record.keepIdHeader;
+  if (record.timestamp !== undefined && timestampMs !== undefined) output.timestamp = timestampMs;
+  if (headers !== undefined && headers.length > 0) {
+    output.headers = headers.map((header) => ({ key: header.key, value: copy(header.value) }));
+  }
+  return output;
+}
+
+/** Small copies come from Buffer's pool, which is cheaper than memory of their own. */
+function copy(bytes: Uint8Array | null): Uint8Array | null {
+  return bytes === null ? null : Buffer.from(bytes);
+}

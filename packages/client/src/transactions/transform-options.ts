@@ -1,0 +1,89 @@
+import { CodedError } from "@stratalog/base";
+import type { ConsumedRecord } from "../core/consumed-record.ts";
+import { guardSpelling } from "../core/options/mistakes.ts";
+import type { OptionSetOf } from "../core/options/option-check.ts";
+import { numberFrom, objectWith } from "../core/options/option-kind.ts";
+import type { Uninferred } from "../core/uninferred.ts";
+import type { ConsumerSettings } from "../groups/consumer-options.ts";
+import {
+  type HandlerContext,
+  HANDLER_MISTAKES,
+  RUN_OPTIONS,
+  type RunOptions,
+} from "../groups/run-options.ts";
+import { outsideProducer, type ProducerOptions } from "../produce/producer-options.ts";
+import type { ProducerRecord } from "../produce/producer-record.ts";
+import { TRANSACTION_TIMEOUT_MS } from "./transaction-runner.ts";
+
+/** What a `transform` handler returns: a list of records, one record, or nothing. */
+export type TransformResult<Key = unknown, Value = unknown> =
+  | readonly ProducerRecord<Key, Value>[]
+  | ProducerRecord<Key, Value>
+  | null
+  | undefined
+  | void;
+
+/** Options of `consumer.transform`. */
+export interface TransformOptions<
+  Key = Uint8Array,
+  Value = Uint8Array,
+  OutKey = unknown,
+  OutValue = unknown,
+  Null extends null = null,
+  ValueInput = OutValue,
+  KeyInput = OutKey,
+> extends Omit<RunOptions<Key, Value>, "handler"> {
+  /**
+   * Returns the records to send for one input record. It may be called more than once for the same
+   * record, but only one result is committed.
+   */
+  readonly handler: (
+    record: ConsumedRecord<Key, Value, Null>,
+    context: HandlerContext,
+  ) =>
+    | TransformResult<Uninferred<KeyInput>, Uninferred<ValueInput>>
+    | PromiseLike<TransformResult<Uninferred<KeyInput>, Uninferred<ValueInput>>>;
+  /**
+   * The time between commits while there are more records to read, in milliseconds. Default: 100.
+   */
+  readonly commitIntervalMs?: number;
+  /** The options of the producer that sends the results, such as serdes and `transactionalId`. */
+  readonly producer?: ProducerOptions<OutKey, OutValue>;
+}
+
+const COMMIT_INTERVAL_MS = 100;
+
+/** The rules of the options. */
+export const TRANSFORM_OPTIONS: OptionSetOf<TransformOptions> = {
+  owner: "transform",
+  code: "INVALID_CONFIG",
+  refusesDryRun: true,
+  rules: {
+    ...RUN_OPTIONS.rules,
+    commitIntervalMs: { kind: numberFrom(0, 3_600_000) },
+    producer: { kind: objectWith("an object") },
+  },
+  mistakes: {
+    ...outsideProducer(),
+    ...HANDLER_MISTAKES,
+    ...guardSpelling("commitIntervalMs", "producer"),
+  },
+};
+
+/** The interval of commits. Throws INVALID_CONFIG for options that contradict exactly once. */
+export function checkTransform(
+  options: { readonly commitIntervalMs?: number; readonly producer: ProducerOptions },
+  consumer: ConsumerSettings,
+): number {
+  const timeoutMs = options.producer.transactionTimeoutMs ?? TRANSACTION_TIMEOUT_MS;
+  const { commitIntervalMs = Math.min(COMMIT_INTERVAL_MS, timeoutMs / 2) } = options;
+  const refuse = (problem: string): never => {
+    throw new CodedError("INVALID_CONFIG", `transform: ${problem}`);
+  };
+  if (consumer.assign !== undefined) refuse("the consumer needs group and topics, not assign");
+  if (consumer.commit === "before") refuse('the consumer must not have commit: "before"');
+  if (commitIntervalMs > timeoutMs / 2) {
+    refuse(`commitIntervalMs must be at most half of transactionTimeoutMs, ${timeoutMs}`);
+  }
+  return commitIntervalMs;
+}

@@ -1,0 +1,380 @@
+import { CodedError, deferred, type Deferred, type ErrorCode } from "@stratalog/base";
+import { backoffMs, RETRY_BACKOFF } from "../connection/core/backoff.ts";
+import type { PartitionPosition } from "../groups/core/positions.ts";
+import { partitionName } from "../core/topic-partition.ts";
+import type { Cluster } from "../connection/cluster.ts";
+import type { Committer } from "../groups/committer.ts";
+import type { PartitionTable } from "../groups/partition-table.ts";
+import type { ResultSink } from "../groups/result-sink.ts";
+import { fetchStored } from "../groups/start-offsets.ts";
+import { RecordProducer } from "../produce/record-producer.ts";
+import type { ProducerOptions } from "../produce/producer-options.ts";
+import type { Scope } from "../runtime/scope.ts";
+import { BlockWatch } from "./block-watch.ts";
+import { OutputBuffer, type Outputs } from "./output-buffer.ts";
+import { type Blame, OutputWriter } from "./output-writer.ts";
+import type { RunningTransaction } from "./running-transaction.ts";
+import { TransactionRunner } from "./transaction-runner.ts";
+
+/** The run of handlers whose results a transform sends. */
+interface Handlers {
+  run(): Promise<void>;
+  /** Starts the handlers that a full buffer has held back. */
+  proceed(): void;
+  /** Zero while no handler runs. */
+  busyMs(): number;
+  lose(name: string): void;
+  fail(error: unknown): void;
+}
+
+/** The parts that a transform uses. */
+export interface TransformParts {
+  readonly scope: Scope;
+  /** Closes when the consumer begins to close. */
+  readonly reading: Scope;
+  readonly signal: AbortSignal | undefined;
+  readonly table: PartitionTable;
+  readonly committer: Committer;
+  /** Without serdes: outputs are bytes. */
+  readonly producer: Omit<ProducerOptions, "key" | "value">;
+  readonly commitIntervalMs: number;
+  readonly blame: Blame;
+  /** The offsets of the consumer are in doubt, so it must not be read again. */
+  readonly onDoubt: (error: CodedError) => void;
+}
+
+/** The end of one transaction's input. */
+interface Cut {
+  readonly offsets: ReadonlyMap<PartitionPosition, number>;
+  /** By partition, the first record that has outputs in the transaction. */
+  readonly firstOffsets: Map<PartitionPosition, number>;
+}
+
+/** Most bytes of one transaction. The limit falls after an abort, so that a slow link progresses. */
+const TRANSACTION_BYTES = { min: 16 * 1024, max: 16 * 1024 * 1024 };
+/** Interval of the look for progress that no handler made: a new partition, a hole, a seek. */
+const LOOK_MS = 1_000;
+/** Interval of the check whether handlers still run. */
+const BUSY_LOOK_MS = 20;
+const CLOSE_MS = 2_000;
+/** Causes of an abort that are not retriable, and yet do not stop the next transaction. */
+const PASSING: readonly ErrorCode[] = [
+  "TRANSACTION_ABORTED",
+  "TRANSACTION_NOT_FOUND",
+  "INVALID_TRANSACTION_STATE",
+  "INVALID_PRODUCER_EPOCH",
+  "OUT_OF_ORDER_SEQUENCE",
+  "FENCED_MEMBER_EPOCH",
+  "UNKNOWN_MEMBER",
+  "INTERNAL",
+  "QUEUE_FULL",
+];
+/** A queue may stay full for hours, and each try calls handlers and may leave aborted records. */
+const FULL_QUEUE_BACKOFF = { ...RETRY_BACKOFF, maxMs: 5_000 };
+
+/**
+ * Sends the results of handlers, and commits them with the offsets of their records, in one
+ * transaction after the other. Handlers go on during a commit: their results wait in the buffer.
+ * After a failure the buffer is dropped, and each partition is read again from its first record
+ * whose outputs are not committed.
+ *
+ * A transaction needs many turns of the event loop, and would time out among handlers that block
+ * it. So after such a block no handler starts until the results so far are committed.
+ */
+export class Transform implements ResultSink {
+  readonly #cluster: Cluster;
+  readonly #parts: TransformParts;
+  readonly #runner: TransactionRunner;
+  readonly #buffer = new OutputBuffer();
+  readonly blocks: BlockWatch;
+  #handlers: Handlers | undefined;
+  /** Of the latest transaction. */
+  #outputs: OutputWriter | undefined;
+  #limitBytes = TRANSACTION_BYTES.max;
+  /** Of the transaction that is ending. */
+  #cut: Cut | undefined;
+  /** Callers of `flush` that wait for the next cut. */
+  #flushed: Deferred<void> | undefined;
+  /** Those that wait for the transaction that is ending. */
+  #flushing: Deferred<void> | undefined;
+  #wake: (() => void) | undefined;
+  /** Commits that handlers wait for because they have blocked the event loop. */
+  #holdCount = 0;
+  /** Whether the event loop was blocked since the last commit. */
+  #wasBlocked = false;
+  /** Whether transactions wait for running handlers, because a blocked one has failed. */
+  #commitsAlone = false;
+  #isEnding = false;
+  #hasEnded = false;
+
+  constructor(cluster: Cluster, parts: TransformParts) {
+    this.#cluster = cluster;
+    this.#parts = parts;
+    this.#runner = new TransactionRunner(cluster, {
+      options: parts.producer,
+      scope: parts.scope,
+      newWriter: (...settings) => new RecordProducer(cluster, ...settings),
+    });
+    this.blocks = new BlockWatch(cluster.environment, {
+      isBusy: () => this.#isBusy(),
+      onBlocked: () => {
+        this.#wasBlocked = true;
+        if (this.#holdCount === 0) this.#holdHandlers(this.flush());
+      },
+    });
+  }
+
+  get isFull(): boolean {
+    return this.#holdCount > 0 || this.#buffer.isFull(this.#limitBytes);
+  }
+
+  add(position: PartitionPosition, offset: number, result: unknown): void {
+    const outputs = result as Outputs;
+    if (outputs.length > 0) this.#buffer.add({ position, offset, outputs });
+    this.#wake?.();
+  }
+
+  /** Resolves when all that is done now has been committed or taken back. */
+  flush(): Promise<void> {
+    if (this.#hasEnded) return Promise.resolve();
+    this.#flushed ??= deferred<void>();
+    this.#wake?.();
+    return this.#flushed.promise;
+  }
+
+  /** Runs the handlers to their end, and commits what they have finished. */
+  async run(handlers: Handlers): Promise<void> {
+    const { reading, signal, committer } = this.#parts;
+    this.#handlers = handlers;
+    try {
+      await this.#cluster.contact(signal);
+      await committer.idle();
+      // Before the first record, so that a predecessor's transaction does not hold up the start.
+      await this.#persist(() => reading.race(this.#runner.ready(reading.signal), signal));
+      const committing = this.#commitAll(handlers);
+      committing.catch((error: unknown) => handlers.fail(error));
+      const [outcome] = await Promise.allSettled([handlers.run()]);
+      this.#isEnding = true;
+      this.#wake?.();
+      await committing;
+      if (outcome.status === "rejected") throw outcome.reason;
+    } catch (error) {
+      // After a close the next owner of the partitions finds out what was committed.
+      const { code } = CodedError.from(error);
+      if (!reading.isClosed || (code !== "CLOSED" && code !== "OUTCOME_UNKNOWN")) throw error;
+    } finally {
+      this.blocks.stop();
+      this.#rewind(handlers);
+      this.#endFlushes();
+      await this.#runner.close(CLOSE_MS);
+    }
+  }
+
+  async #commitAll(handlers: Handlers): Promise<void> {
+    const { table } = this.#parts;
+    try {
+      for (let failureCount = 0; ; ) {
+        if (this.#buffer.sizeBytes === 0 && table.uncommitted().length === 0) {
+          this.#releaseFlushes();
+          if (this.#isEnding) return;
+          await this.#changed(LOOK_MS);
+          continue;
+        }
+        try {
+          this.#outputs = undefined;
+          if (this.#commitsAlone) await this.#stopHandlers();
+          await this.#runner.run((open) => this.#fill(open, handlers));
+          this.#onCommitted();
+          failureCount = 0;
+        } catch (error) {
+          // Finding bad results is progress, so it causes no backoff.
+          failureCount = this.#outputs?.refusal === undefined ? failureCount + 1 : 1;
+          await this.#recover(CodedError.from(error), handlers, failureCount);
+          if (this.#isEnding) return;
+        }
+      }
+    } finally {
+      this.#endFlushes();
+    }
+  }
+
+  /** Writes results as they come, until the input is idle, the time is over or a limit is met. */
+  async #fill(open: RunningTransaction, handlers: Handlers): Promise<void> {
+    const { table, committer, commitIntervalMs } = this.#parts;
+    const { timers } = this.#cluster.environment;
+    const leftMs = this.#cluster.timeLeft(commitIntervalMs);
+    const outputs = new OutputWriter(open, this.#parts.blame);
+    this.#outputs = outputs;
+    for (let sizeBytes = 0, isLast = false; !isLast; ) {
+      await new Promise<void>((resolve) => timers.endOfTurn(resolve));
+      if (open.failure !== undefined) throw open.failure;
+      sizeBytes += this.#buffer.sizeBytes;
+      const isAsked =
+        this.#flushed !== undefined || this.#isEnding || outputs.refusal !== undefined;
+      isLast = isAsked || leftMs() <= 0 || sizeBytes >= this.#limitBytes || table.isCaughtUp();
+      const writing = outputs.write(this.#buffer.take());
+      open.listGroup(committer.groupId);
+      if (isLast) this.#claimOffsets(open);
+      // After the sender's turn, so that the handlers work while the brokers do.
+      timers.endOfTurn(() => handlers.proceed());
+      await writing;
+      const isIdle = this.#buffer.sizeBytes === 0 && !table.isCaughtUp();
+      if (!isLast && isIdle) await this.#changed(leftMs());
+    }
+    outputs.finish();
+  }
+
+  #isBusy(): boolean {
+    return (this.#handlers?.busyMs() ?? 0) > 0;
+  }
+
+  #holdHandlers(until: Promise<void>): void {
+    this.#holdCount++;
+    void until.then(() => {
+      this.#holdCount--;
+      this.#handlers?.proceed();
+    });
+  }
+
+  /** Waits for the running handlers, and starts no others until the next transaction has ended. */
+  async #stopHandlers(): Promise<void> {
+    this.#holdHandlers(this.flush());
+    while (this.#isBusy() && !this.#isEnding) await this.#parts.scope.sleep(BUSY_LOOK_MS);
+  }
+
+  /** Must run in the same step as the last `take`, so that offsets and outputs match. */
+  #claimOffsets(open: RunningTransaction): void {
+    const { table, committer } = this.#parts;
+    const firstOffsets = this.#buffer.cut();
+    const positions = [...new Set([...firstOffsets.keys(), ...table.uncommitted()])];
+    this.#cut = { firstOffsets, offsets: new Map(positions.map((each) => [each, each.passed])) };
+    this.#flushing = this.#flushed;
+    this.#flushed = undefined;
+    const offsets = positions.map(({ topic, partition, passed: offset }) => {
+      return { topic, partition, offset };
+    });
+    const claim = committer.claim(offsets, { check: () => table.checkOwned(positions) });
+    void open.write(() => open.claim(claim));
+  }
+
+  #onCommitted(): void {
+    for (const [position, offset] of this.#cut?.offsets ?? []) position.markCommitted(offset);
+    this.#cut = undefined;
+    this.#outputs?.onCommitted();
+    this.#commitsAlone &&= this.#wasBlocked;
+    this.#wasBlocked = false;
+    this.#flushing?.resolve();
+    this.#limitBytes = Math.min(TRANSACTION_BYTES.max, this.#limitBytes * 2);
+  }
+
+  /** Goes back to what is committed. Throws a failure that the next transaction would repeat. */
+  async #recover(error: CodedError, handlers: Handlers, failureCount: number): Promise<void> {
+    const { logger, random } = this.#cluster.environment;
+    const { scope, onDoubt } = this.#parts;
+    scope.check();
+    if (error.code === "OUTCOME_UNKNOWN") {
+      await this.#persist(() => this.#learnOutcome()).catch(() => {
+        onDoubt(error);
+        throw error;
+      });
+    } else if (this.#outputs?.refusal === undefined && !passes(error)) {
+      throw error;
+    }
+    logger.warn({ code: error.code }, `transform is reprocessing records: ${error.message}`);
+    this.#commitsAlone ||= this.#wasBlocked;
+    this.#limitBytes = Math.max(TRANSACTION_BYTES.min, this.#limitBytes / 4);
+    this.#rewind(handlers);
+    this.#releaseFlushes();
+    handlers.proceed();
+    if (failureCount === 1 || this.#isEnding) return;
+    await scope.sleep(backoffMs(RETRY_BACKOFF, failureCount, random));
+    if (causeOf(error).code === "QUEUE_FULL") {
+      await this.#pause(backoffMs(FULL_QUEUE_BACKOFF, failureCount, random));
+    }
+  }
+
+  /** Waits, but holds up neither a rebalance nor the end. */
+  async #pause(durationMs: number): Promise<void> {
+    const leftMs = this.#cluster.timeLeft(durationMs);
+    while (leftMs() > 0 && this.#flushed === undefined && !this.#isEnding) {
+      await this.#changed(leftMs());
+    }
+  }
+
+  /** Once the transaction has ended, the group's offsets tell whether it committed. */
+  async #learnOutcome(): Promise<void> {
+    const { committer, reading } = this.#parts;
+    const { signal } = reading;
+    await this.#runner.ready(signal);
+    const offsets = [...(this.#cut?.offsets ?? [])];
+    const partitions = offsets.map(([position]) => position);
+    const stored = await fetchStored(this.#cluster, committer.groupId, { partitions, signal });
+    for (const [position, offset] of offsets) {
+      if (stored.committed.get(partitionName(position)) !== offset) continue;
+      position.markCommitted(offset);
+      this.#cut?.firstOffsets.delete(position);
+      this.#outputs?.onCommitted(position);
+    }
+  }
+
+  /** Drops every output that is not committed, and reads its record again. */
+  #rewind(handlers: Handlers): void {
+    const { table } = this.#parts;
+    this.#buffer.take();
+    const firstOffsets = new Map([...this.#buffer.cut(), ...(this.#cut?.firstOffsets ?? [])]);
+    this.#cut = undefined;
+    for (const [position, offset] of firstOffsets) {
+      if (table.get(position) !== position) continue;
+      handlers.lose(partitionName(position));
+      table.rewindTo(position, Math.min(offset, position.passed));
+    }
+  }
+
+  /** Repeats a step through an outage, until the transform ends. */
+  async #persist(step: () => Promise<void>): Promise<void> {
+    const { reading, signal } = this.#parts;
+    for (;;) {
+      try {
+        return await step();
+      } catch (thrown) {
+        reading.check(signal);
+        if (!CodedError.from(thrown).retriable || this.#isEnding) throw thrown;
+        await reading.sleep(RETRY_BACKOFF.firstMs, signal);
+      }
+    }
+  }
+
+  #changed(timeoutMs: number): Promise<void> {
+    if (this.#flushed !== undefined || this.#isEnding) return Promise.resolve();
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        timer.cancel();
+        if (this.#wake === wake) this.#wake = undefined;
+        resolve();
+      };
+      const timer = this.#cluster.environment.timers.after(Math.max(0, timeoutMs), wake);
+      this.#wake = wake;
+    });
+  }
+
+  #releaseFlushes(): void {
+    this.#flushing?.resolve();
+    this.#flushed?.resolve();
+    this.#flushed = undefined;
+  }
+
+  #endFlushes(): void {
+    this.#hasEnded = true;
+    this.#releaseFlushes();
+  }
+}
+
+function causeOf(error: CodedError): CodedError {
+  const isWrapped = error.code === "TRANSACTION_ABORTED" && CodedError.is(error.cause);
+  return isWrapped ? CodedError.from(error.cause) : error;
+}
+
+function passes(error: CodedError): boolean {
+  const { code, retriable } = causeOf(error);
+  return retriable ? code !== "UNKNOWN_TOPIC_OR_PARTITION" : PASSING.includes(code);
+}

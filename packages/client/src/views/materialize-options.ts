@@ -1,0 +1,161 @@
+import type { ConsumedRecord } from "../core/consumed-record.ts";
+import { changeOptions, signalOptions } from "../core/options/call-options.ts";
+import { guard, guardSpelling, warn } from "../core/options/mistakes.ts";
+import type { OptionSet, OptionSetOf } from "../core/options/option-check.ts";
+import {
+  aFunction,
+  aText,
+  flag,
+  numberFrom,
+  objectWith,
+  orAsGiven,
+} from "../core/options/option-kind.ts";
+import type { Deserializer, Serde, Serializer } from "../core/serdes/serde.ts";
+import {
+  REPLAY_END,
+  REPLAY_OPTIONS,
+  SOURCE_MISTAKES,
+  type ReplayOptions,
+  type ReplayEnd,
+} from "../replay/replay-options.ts";
+import type { SnapshotStore } from "./snapshot-store.ts";
+
+/** The options of {@link Stratalog.materialize}. */
+export interface MaterializeOptions<
+  State,
+  Key = Uint8Array,
+  Value = Uint8Array,
+  Null extends null = null,
+> extends Pick<ReplayOptions<Key, Value>, "topic" | "partitions" | "bufferBytes" | "onProgress"> {
+  /**
+   * Returns the next state of a record's key, or undefined to remove the key. `state` is undefined
+   * for a new key. It is called in the order of each partition. Only a live view awaits its result.
+   * If it throws, the call rejects and the record is not applied, although changes made in place
+   * remain. If you modify states in place, create a new object for each key.
+   */
+  readonly fold: (
+    state: State | undefined,
+    record: ConsumedRecord<Key, Value, Null>,
+  ) => State | undefined;
+  /**
+   * Returns the view's key for a record, or null to skip the record. Default: the record's own key;
+   * a record without one fails with INVALID_REQUEST.
+   */
+  readonly keyOf?: (record: ConsumedRecord<Key, Value, Null>) => string | null;
+  /**
+   * Where to stop reading, exclusive. "end" is the current end of each partition. "stable" does not
+   * wait for open transactions. Default: "end".
+   */
+  readonly to?: ReplayEnd;
+  /**
+   * Makes a live view, which keeps applying new records until you close it. It does not stop at
+   * "end" or "stable", which then only say how far the call itself reads. Default: false.
+   */
+  readonly follow?: boolean;
+  /**
+   * Where to save snapshots. Without a store, the view is always built from the start of the topic.
+   * Default: none.
+   */
+  readonly store?: SnapshotStore;
+  /**
+   * The name of the view's snapshot. Each view in a store needs its own. Default: the name of the
+   * topic.
+   */
+  readonly name?: string;
+  /**
+   * The version of your `fold`. Increase it when the function changes, so that old snapshots are
+   * discarded. Default: 1.
+   */
+  readonly version?: number;
+  /** The serde for saving states in snapshots. Default: JSON. */
+  readonly state?: Serde<State>;
+  /**
+   * The number of records between two snapshots. One more snapshot is saved at the end. Default:
+   * 10,000.
+   */
+  readonly snapshotEvery?: number;
+  /** The deserializer for keys. Default: keys are bytes. */
+  readonly key?: Deserializer<Key>;
+  /** The deserializer for values. Default: values are bytes. */
+  readonly value?: Deserializer<Value>;
+  /**
+   * Aborting this signal stops reading with ABORTED. The view keeps the records that it has
+   * applied.
+   */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The options of a live view, whose `fold` and `state` may be asynchronous. */
+export interface LiveViewOptions<
+  State,
+  Key = Uint8Array,
+  Value = Uint8Array,
+  Null extends null = null,
+> extends Omit<MaterializeOptions<State, Key, Value, Null>, "fold" | "state"> {
+  /** Keeps applying new records until you close the view. */
+  readonly follow: true;
+  /** Returns the next state of a record's key, or undefined to remove it. An error ends the view. */
+  readonly fold: (
+    state: State | undefined,
+    record: ConsumedRecord<Key, Value, Null>,
+  ) => State | undefined | PromiseLike<State | undefined>;
+  /** The serde for saving states, and for copying them for an asynchronous `fold`. */
+  readonly state?: Required<Serializer<State>>;
+}
+
+const { topic, partitions, bufferBytes, onProgress, key, value, signal } = REPLAY_OPTIONS.rules;
+
+/** The rules of the options, with the names that other clients use for them. */
+export const MATERIALIZE_OPTIONS: OptionSetOf<MaterializeOptions<unknown>> = {
+  owner: "materialize",
+  code: "INVALID_CONFIG",
+  rules: {
+    topic,
+    partitions,
+    bufferBytes,
+    onProgress,
+    key,
+    value,
+    signal,
+    fold: { kind: aFunction, isRequired: true },
+    keyOf: { kind: aFunction },
+    to: { kind: REPLAY_END },
+    follow: { kind: flag },
+    store: { kind: objectWith("a snapshot store", "load", "save") },
+    name: { kind: aText },
+    version: { kind: numberFrom(0) },
+    state: { kind: objectWith("a serde", "serialize", "deserialize") },
+    snapshotEvery: { kind: numberFrom(1) },
+  },
+  mistakes: {
+    ...SOURCE_MISTAKES,
+    ...warn({
+      initial: "fold gets undefined for a new key, so give its parameter a default",
+      from: "a view begins at its snapshot, or else at the earliest record",
+    }),
+    ...guardSpelling("keyOf", "to", "name", "version", "state", "snapshotEvery"),
+    ...guard({ fold: ["reduce", "reducer"], store: ["snapshots"] }),
+  },
+};
+
+/** The same with a `store`, where the call writes snapshots. */
+export const STORED_VIEW_OPTIONS: OptionSet = { ...MATERIALIZE_OPTIONS, refusesDryRun: true };
+
+/** The options of {@link MaterializedView.refresh}. */
+export interface RefreshOptions {
+  /** Where to stop reading, as in `materialize`. Default: "end". */
+  readonly to?: ReplayEnd;
+  /** Aborting this signal stops reading with ABORTED. Default: the view's signal. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The rules of `waitFor`. */
+export const WAIT_FOR_OPTIONS: OptionSet = signalOptions("waitFor");
+
+const WAITING = changeOptions("refresh", warn({ to: ["end", "until", "toOffset"] }));
+
+/** The rules of `refresh`, which changes the view and its snapshots. */
+export const REFRESH_OPTIONS: OptionSetOf<RefreshOptions> = {
+  ...WAITING,
+  rules: { ...WAITING.rules, to: { kind: orAsGiven(REPLAY_END) } },
+};

@@ -1,0 +1,311 @@
+import { CodedError, messageOf } from "@stratalog/base";
+import type { ReplayPartition } from "../replay/core/replay-plan.ts";
+import type { ReadGoal } from "../replay/core/written.ts";
+import type { Cluster } from "../connection/cluster.ts";
+import { checkGoals, newestTopic } from "../replay/newest-topic.ts";
+import type { ReplayEnd, ReplayOptions } from "../replay/replay-options.ts";
+import { resolveBounds } from "../replay/replay-ranges.ts";
+import { TopicReader } from "../replay/topic-reader.ts";
+import { isOutage, OUTAGE_PAUSE_MS } from "../connection/retry-until.ts";
+import { warnOnce } from "../runtime/warn-once.ts";
+import type { MaterializeOptions } from "./materialize-options.ts";
+import { type ViewedTopic, ViewSnapshots } from "./view-snapshots.ts";
+import { type StatesOwner, ViewStates } from "./view-states.ts";
+
+/** How often one refresh begins again from the start. */
+const REBUILDS_MAX = 3;
+/** How often one refresh moves its end, because compaction has overtaken it. */
+const PASSES_MAX = 20;
+
+/**
+ * The end of one pass over the new records. "dense": each offset had its record, or was aborted. "compacted": some
+ * were removed. "missed-tombstones": a deletion may be among those, so a deleted key may remain.
+ */
+type PassOutcome = "dense" | "compacted" | "missed-tombstones";
+
+interface ReaderOwner extends StatesOwner {
+  /** The published states now include every record of the partition below `end`. */
+  onReached(partition: number, end: number): void;
+}
+
+/** Brings the states of a view up to date from its snapshot and its topic. One call at a time. */
+export class ViewReader<State, Key, Value> {
+  readonly states: ViewStates<State, Key, Value>;
+  readonly #cluster: Cluster;
+  readonly #options: MaterializeOptions<State, Key, Value>;
+  readonly #owner: ReaderOwner;
+  readonly #snapshots: ViewSnapshots<State>;
+  #topic: ViewedTopic = { topicId: "", origin: "" };
+  #isFollowing = false;
+
+  constructor(
+    cluster: Cluster,
+    options: MaterializeOptions<State, Key, Value>,
+    owner: ReaderOwner,
+  ) {
+    this.#cluster = cluster;
+    this.#options = options;
+    this.#owner = owner;
+    this.#snapshots = new ViewSnapshots(options, cluster.environment, owner.scope);
+    this.states = new ViewStates(options, this.#snapshots, owner);
+  }
+
+  /** Loads the snapshot, if there is one for this origin and this `version` of the fold. */
+  async load(): Promise<void> {
+    const { topic, signal } = this.#options;
+    const { folded } = this.states;
+    this.#topic = await newestTopic(this.#cluster, topic, signal);
+    const hasAllRecords = async (): Promise<boolean> =>
+      (await this.bounds({}, signal)).every(({ earliest }) => earliest === 0);
+    const positions = await this.#snapshots.load(this.#topic, folded.states, hasAllRecords);
+    for (const [partition, offset] of positions) folded.positions.set(partition, offset);
+    this.states.resumedKeys = folded.states.size;
+  }
+
+  /** Throws if a write has another origin than the view. Either of them may be the outdated one. */
+  async checkOrigins(goals: readonly ReadGoal[], signal: AbortSignal | undefined): Promise<void> {
+    const others = goals.filter(
+      ({ origin }) => origin !== undefined && origin !== this.#topic.origin,
+    );
+    if (others.length === 0) return;
+    await checkGoals(this.#cluster, others, signal);
+    this.#checkSameTopic();
+  }
+
+  /** Looks up a range in the view's partitions. */
+  async bounds(
+    range: Pick<ReplayOptions, "from" | "to">,
+    signal: AbortSignal | undefined,
+  ): Promise<readonly ReplayPartition[]> {
+    const { topic, partitions } = this.#options;
+    const options = { topic, ...(partitions && { partitions }), ...range };
+    const bounds = await this.#owner.scope.race(resolveBounds(this.#cluster, options, signal));
+    this.#checkSameTopic();
+    return bounds;
+  }
+
+  /** Applies the records up to `to`. */
+  async catchUp(to: ReplayEnd, signal: AbortSignal | undefined): Promise<void> {
+    const { topic } = this.#options;
+    for (let rebuildCount = 0, passCount = 1; ; passCount++) {
+      const outcome = await this.#foldPass(await this.#boundsUpTo(to, signal), signal);
+      if (outcome === "missed-tombstones") {
+        if (rebuildCount++ === REBUILDS_MAX) throw outrunByCompaction(topic, "delete.retention.ms");
+        await this.#beginRebuild("expired tombstones");
+        continue;
+      }
+      // Compaction may have removed a key's record in favour of one beyond the end of the pass.
+      // So the view is complete only after a pass that lacked no record.
+      if (outcome === "dense" || typeof to === "object") break;
+      if (passCount >= PASSES_MAX) throw outrunByCompaction(topic, "min.compaction.lag.ms");
+    }
+    this.#warnOfSharing();
+    this.states.publish();
+    for (const [partition, end] of this.states.folded.positions) {
+      this.#owner.onReached(partition, end);
+    }
+    await this.save();
+  }
+
+  /** Applies new records until the view closes or fails, however long the brokers are down. */
+  async follow(): Promise<never> {
+    const { scope } = this.#owner;
+    this.#isFollowing = true;
+    for (;;) {
+      try {
+        if (!this.states.isPublished) await this.catchUp("end", scope.signal);
+        await this.#followUntilOvertaken();
+        // What is left of a batch may be half of it, so the old states stay until all is read.
+        await this.#beginRebuild("compacted records");
+      } catch (error) {
+        if (!isOutage(error)) throw error;
+        await scope.sleep(OUTAGE_PAUSE_MS);
+      }
+    }
+  }
+
+  /** Saves a snapshot if anything has changed. It is only a cache, so a live view outlasts a failure. */
+  async save(): Promise<void> {
+    const { positions, states } = this.states.folded;
+    try {
+      await this.#snapshots.save(this.#topic, positions, states);
+    } catch (error) {
+      if (!this.#isFollowing) throw error;
+      const { topic } = this.#options;
+      const message = `a snapshot of the view of ${topic} was not saved: ${messageOf(error)}`;
+      this.#cluster.environment.logger.warn({ topic }, message);
+    }
+  }
+
+  /** Returns when compaction has removed records before the view could read them. */
+  async #followUntilOvertaken(): Promise<void> {
+    const { signal } = this.#owner.scope;
+    const { topic } = this.#options;
+    const { positions } = this.states.folded;
+    const reader = this.#open(this.#boundsAtPositions(topic), {});
+    /** By partition: the offsets without a record, except those known not to be compaction's. */
+    const holeCounts = new Map<number, number>();
+    try {
+      this.#checkSameTopic();
+      for (let batchCount = 1; ; batchCount++) {
+        const batch = await reader.nextLive();
+        const { partition } = batch.feed;
+        if (this.#hasMissedTombstones(reader, partition)) return;
+        const position = positions.get(partition) ?? 0;
+        const holeCount = (holeCounts.get(partition) ?? 0) + batch.end - position - batch.count;
+        const abortedCount = reader.feeds.get(partition)?.abortedCount ?? 0;
+        if (holeCount > abortedCount) {
+          const bounds = await this.bounds({}, signal);
+          if (bounds.some(({ isCompacted }) => isCompacted)) return;
+        }
+        holeCounts.set(partition, Math.min(holeCount, abortedCount));
+        await this.states.apply(batch);
+        this.#owner.onReached(partition, batch.end);
+        // The check walks a state, so it runs ever more rarely.
+        if (Number.isInteger(Math.log2(batchCount))) this.#warnOfSharing();
+        if (this.#snapshots.isDue) await this.save();
+      }
+    } finally {
+      reader.scope.close();
+    }
+  }
+
+  /** Empty ranges, so that following starts without a request. */
+  #boundsAtPositions(topic: string): readonly ReplayPartition[] {
+    const { positions } = this.states.folded;
+    const { partitions } = this.#options;
+    const all = Array.from({ length: Math.max(...positions.keys()) + 1 }, (_none, at) => at);
+    return [...new Set(partitions ?? all)].map((partition) => {
+      const at = positions.get(partition) ?? 0;
+      return { topic, partition, wantedStart: at, wantedEnd: at, earliest: at, latest: at };
+    });
+  }
+
+  async #beginRebuild(missed: string): Promise<void> {
+    const { topic } = this.#options;
+    const message = `the view has missed ${missed} of ${topic}, so it is being rebuilt`;
+    this.#cluster.environment.logger.warn({ topic }, message);
+    await this.#snapshots.clear();
+    this.states.beginRebuild();
+  }
+
+  async #boundsUpTo(
+    to: ReplayEnd,
+    signal: AbortSignal | undefined,
+  ): Promise<readonly ReplayPartition[]> {
+    const { positions } = this.states.folded;
+    const bounds = await this.bounds(
+      { from: { offsets: Object.fromEntries(positions) }, to },
+      signal,
+    );
+    for (const { topic, partition, wantedStart, wantedEnd } of bounds) {
+      if (wantedStart > wantedEnd && positions.has(partition)) {
+        throw new CodedError(
+          "OFFSET_OUT_OF_RANGE",
+          `the view has ${topic}/${partition} up to ${wantedStart} and cannot go back to ` +
+            `${wantedEnd}: use a different name for the view of the earlier state`,
+          { details: { topic, partition, offset: wantedStart, endOffset: wantedEnd } },
+        );
+      }
+    }
+    if (typeof to === "object") for (const each of bounds) checkUncompacted(each);
+    return bounds;
+  }
+
+  #open(
+    fixed: readonly ReplayPartition[],
+    further: Pick<ReplayOptions, "signal" | "onProgress">,
+  ): TopicReader<Key, Value> {
+    const { topic, partitions, key, value, bufferBytes } = this.#options;
+    const options = {
+      topic,
+      ...(partitions && { partitions }),
+      ...(key && { key }),
+      ...(value && { value }),
+      ...(bufferBytes !== undefined && { bufferBytes }),
+      ...further,
+    };
+    const { scope } = this.#owner;
+    return new TopicReader(this.#cluster, options, { scope, fixed, wantsHoles: true });
+  }
+
+  async #foldPass(
+    bounds: readonly ReplayPartition[],
+    signal: AbortSignal | undefined,
+  ): Promise<PassOutcome> {
+    const { onProgress } = this.#options;
+    const { positions, compactedToAtStart } = this.states.folded;
+    for (const { partition, agreedCleanOffset = 0 } of bounds) {
+      if (!positions.has(partition)) compactedToAtStart.set(partition, agreedCleanOffset);
+    }
+    const reader = this.#open(bounds, { signal, ...(onProgress && { onProgress }) });
+    let knownCount = 0;
+    try {
+      for (let batch; (batch = await reader.nextStored()) !== undefined; ) {
+        // Checked first, so that no snapshot has a position beyond a missed tombstone.
+        if (this.#hasMissedTombstones(reader, batch.feed.partition)) return "missed-tombstones";
+        knownCount += batch.count;
+        await this.states.apply(batch);
+        if (this.#snapshots.isDue) await this.save();
+      }
+    } finally {
+      reader.scope.close();
+    }
+    for (const { partition, abortedCount } of reader.feeds.values()) {
+      if (this.#hasMissedTombstones(reader, partition)) return "missed-tombstones";
+      knownCount += abortedCount;
+    }
+    // A range may end with offsets that have no record.
+    for (const { partition, wantedStart, wantedEnd, latest } of bounds) {
+      const end = Math.max(wantedStart, Math.min(wantedEnd, latest));
+      positions.set(partition, Math.max(end, positions.get(partition) ?? 0));
+    }
+    const hasHoles = knownCount < reader.meter.progress().total;
+    return hasHoles && bounds.some(({ isCompacted }) => isCompacted) ? "compacted" : "dense";
+  }
+
+  #hasMissedTombstones({ feeds }: TopicReader<Key, Value>, partition: number): boolean {
+    const harmlessBelow = this.states.folded.compactedToAtStart.get(partition) ?? 0;
+    return (feeds.get(partition)?.missedTombstonesBelow ?? 0) > harmlessBelow;
+  }
+
+  #warnOfSharing(): void {
+    if (!this.states.sharing.isSharedAndChanged) return;
+    const { topic } = this.#options;
+    const text =
+      `the fold of ${topic} changes one object in place that is the state of several keys: ` +
+      "make a new state for each key, as in (state = { items: [] }, record) => ...";
+    warnOnce(this.#cluster.environment.logger, { topic }, text);
+  }
+
+  #checkSameTopic(): void {
+    const { topic } = this.#options;
+    const known = this.#cluster.cache.topic(topic) ?? this.#topic;
+    if (known.origin === this.#topic.origin) return;
+    throw new CodedError(
+      "UNKNOWN_TOPIC_OR_PARTITION",
+      `topic ${topic} was deleted and created again: create a new view of it`,
+      { details: { topic } },
+    );
+  }
+}
+
+/** The state at an offset is lost once later records have replaced earlier ones. */
+function checkUncompacted(bounds: ReplayPartition): void {
+  const { topic, partition, wantedStart, wantedEnd, agreedCleanOffset = 0 } = bounds;
+  if (wantedEnd <= wantedStart || wantedEnd >= agreedCleanOffset) return;
+  throw new CodedError(
+    "OFFSET_OUT_OF_RANGE",
+    `${topic}/${partition} is compacted up to ${agreedCleanOffset}, so its state at ${wantedEnd} ` +
+      "is gone: read to the end instead",
+    { details: { topic, partition, offset: wantedEnd } },
+  );
+}
+
+function outrunByCompaction(topic: string, setting: string): CodedError {
+  return new CodedError(
+    "OFFSET_OUT_OF_RANGE",
+    `${topic} is compacted faster than the view reads it: raise ${setting}`,
+    { details: { topic } },
+  );
+}

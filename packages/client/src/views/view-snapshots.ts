@@ -1,0 +1,249 @@
+import { type Clock, CodedError, encodeUtf8, type Logger } from "@stratalog/base";
+import { type JsonLinks, relinked, withLinks } from "./core/json-links.ts";
+import type { KnownTopic } from "../connection/core/metadata-cache.ts";
+import { roundTrips } from "../core/serdes/schema-writer.ts";
+import { json, type Serde } from "../core/serdes/serde.ts";
+import { atField } from "../core/serdes/standard-schema.ts";
+import { lossInCopy, lossInJson } from "../states/core/state-loss.ts";
+import { firstDifference } from "../core/serdes/value-shape.ts";
+import { decodeViewHeader, encodeViewHeader } from "./core/view-header.ts";
+import type { Scope } from "../runtime/scope.ts";
+import { warnOnce } from "../runtime/warn-once.ts";
+import type { LiveViewOptions, MaterializeOptions } from "./materialize-options.ts";
+import { SnapshotClaim, type ViewDefinition } from "./snapshot-claim.ts";
+
+const SNAPSHOT_EVERY = 10_000;
+/** Without it, retention could overtake the snapshot of a live view that gets few records. */
+const LIVE_INTERVAL_MS = 60_000;
+/** Optional fields are too common to cost a view its snapshots. */
+const TOLERANCE = { ignoresUndefined: true };
+
+type Options<State> = Pick<
+  MaterializeOptions<State>,
+  "topic" | "store" | "name" | "version" | "state" | "snapshotEvery" | "follow"
+> &
+  Omit<ViewDefinition, "version">;
+
+/** The topic that a view's positions belong to. */
+export type ViewedTopic = Pick<KnownTopic, "topicId" | "origin">;
+
+/**
+ * Saves and loads the snapshots of one view. A snapshot has a state for each key, and a position
+ * (the next offset) for each partition. A save writes only the changed keys, together with the
+ * positions.
+ */
+export class ViewSnapshots<State> {
+  readonly #options: Options<State>;
+  readonly #name: string;
+  readonly #foldVersion: number;
+  readonly #serde: NonNullable<LiveViewOptions<State>["state"]>;
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #changed = new Set<string>();
+  /** Undefined without a store, and after another view has taken the snapshot. */
+  #claim: SnapshotClaim | undefined;
+  #isSaved = true;
+  #isInexact = false;
+  #hasLinks = false;
+  /** Records folded or skipped since the last attempt to save. */
+  #recordCount = 0;
+  #triedAtMs: number;
+
+  constructor(
+    options: Options<State>,
+    { clock, logger }: { clock: Clock; logger: Logger },
+    scope: Scope,
+  ) {
+    this.#options = options;
+    this.#name = options.name ?? options.topic;
+    this.#foldVersion = options.version ?? 1;
+    this.#serde = options.state ?? json<State>();
+    this.#clock = clock;
+    this.#logger = logger;
+    this.#triedAtMs = clock.monotonicMs();
+    const view = { ...options, version: this.#foldVersion };
+    this.#claim = options.store
+      ? new SnapshotClaim(options.store, this.#name, view, scope)
+      : undefined;
+  }
+
+  get isDue(): boolean {
+    const { snapshotEvery = SNAPSHOT_EVERY, follow = false } = this.#options;
+    if (this.#isSaved) return false;
+    const isOld = follow && this.#clock.monotonicMs() - this.#triedAtMs >= LIVE_INTERVAL_MS;
+    return isOld || this.#recordCount >= snapshotEvery;
+  }
+
+  /**
+   * Notes the keys that some records have changed. Skipped records also count, or the saved
+   * position could fall behind what retention keeps.
+   */
+  note(keys: Iterable<string>, recordCount: number): void {
+    if (this.#claim === undefined || this.#claim.rival !== undefined) return;
+    this.#isSaved = false;
+    this.#recordCount += recordCount;
+    for (const key of keys) this.#changed.add(key);
+  }
+
+  /**
+   * Loads the states and returns the snapshot's positions. A snapshot of another origin, or of
+   * another version of the fold function, is deleted. So is an inexact one, unless it is all that
+   * is left of some records.
+   */
+  async load(
+    { topicId, origin }: ViewedTopic,
+    into: Map<string, State>,
+    hasAllRecords: () => Promise<boolean>,
+  ): Promise<ReadonlyMap<number, number>> {
+    this.#claim?.take(origin);
+    const rival = this.#claim?.rival;
+    if (rival !== undefined) {
+      this.#warnOfSharedName();
+      if (rival === "other-code" || (await hasAllRecords())) return new Map();
+    }
+    const stored = await this.#options.store?.load(this.#name);
+    if (stored === undefined) return new Map();
+    const header = decodeViewHeader(stored.header, this.#name);
+    const isOther = header.topicId !== topicId || header.foldVersion !== this.#foldVersion;
+    const isRestored = !isOther && (header.origin ?? origin) !== origin;
+    if (isRestored) {
+      this.#warn(
+        `the snapshot of the view ${this.#name} is from before a restore or recovery of the ` +
+          "cluster, so the view is rebuilt from the records that its topic has now",
+      );
+    }
+    this.#hasLinks = header.isExactWithLinks && this.#options.state === undefined;
+    this.#isInexact = header.isInexact && !this.#hasLinks;
+    if (isOther || isRestored || (this.#isInexact && (await hasAllRecords()))) {
+      await this.clear();
+      return new Map();
+    }
+    if (this.#isInexact) {
+      this.#warn(
+        `the view ${this.#name} resumes from states that their serde has changed, because the ` +
+          "topic no longer has its first records: check the states, and the option state",
+      );
+    }
+    for await (const [key, bytes] of stored.states) {
+      const state = await this.#serde.deserialize(bytes);
+      into.set(key, this.#hasLinks ? relinked(state, bytes) : state);
+    }
+    return header.positions;
+  }
+
+  /** Deletes the snapshot, and forgets the changes since. */
+  async clear(): Promise<void> {
+    if (this.#claim?.mayWrite === true) await this.#options.store?.clear(this.#name);
+    this.#changed.clear();
+    this.#recordCount = 0;
+    this.#isSaved = true;
+    this.#isInexact = false;
+    this.#hasLinks = false;
+  }
+
+  async save(
+    { topicId, origin }: ViewedTopic,
+    positions: ReadonlyMap<number, number>,
+    states: ReadonlyMap<string, State>,
+  ): Promise<void> {
+    if (this.#isSaved) return;
+    this.#recordCount = 0;
+    this.#triedAtMs = this.#clock.monotonicMs();
+    const put: (readonly [string, Uint8Array])[] = [];
+    const gone: string[] = [];
+    for (const key of this.#changed) {
+      const state = states.get(key);
+      if (state === undefined) gone.push(key);
+      else put.push([key, await this.#checkedBytes(key, state)]);
+    }
+    const header = encodeViewHeader({
+      topicId,
+      origin,
+      foldVersion: this.#foldVersion,
+      positions,
+      isInexact: this.#isInexact || this.#hasLinks,
+      isExactWithLinks: !this.#isInexact && this.#hasLinks,
+    });
+    if (this.#claim?.mayWrite !== true) {
+      this.#claim = undefined;
+      this.#warnOfSharedName();
+    } else await this.#options.store?.save(this.#name, { header, put, delete: gone });
+    // Cleared only now, so that a failed save keeps the changes. The view folds no record during a
+    // save, so none is missed.
+    this.#changed.clear();
+    this.#isSaved = true;
+  }
+
+  /** Copies a state, through its serde if it has one. `loss` says why the copy is of no use. */
+  async copy(state: State): Promise<{ state?: State; loss: string | undefined }> {
+    try {
+      const bytes = this.#options.state && (await this.#bytesOf(state));
+      const copy = bytes ? await this.#serde.deserialize(bytes) : structuredClone(state);
+      return { state: copy, loss: lossInCopy(state, copy, TOLERANCE) };
+    } catch {
+      return { loss: lossInJson(state, TOLERANCE) ?? "the state" };
+    }
+  }
+
+  async #bytesOf(state: State): Promise<Uint8Array | null> {
+    const bytes = await this.#serde.serialize(state);
+    return typeof bytes === "string" ? encodeUtf8(bytes) : bytes;
+  }
+
+  async #checkedBytes(key: string, state: State): Promise<Uint8Array> {
+    const bytes = await this.#bytesOf(state);
+    if (bytes === null) {
+      const message = `the state of ${key} was serialized as null, so it cannot be saved`;
+      throw new CodedError("SERDE_FAILED", message);
+    }
+    const { state: serde } = this.#options;
+    if (serde !== undefined && roundTrips(serde)) this.#checkSchema(serde, state, bytes);
+    const links: JsonLinks = new Map();
+    const loss = this.#isInexact ? undefined : await this.#lossOf(state, bytes, links);
+    if (loss !== undefined) {
+      this.#isInexact = true;
+      this.#warn(
+        `${this.#changedState} (${loss}), so the next start reads the whole topic again: ` +
+          "keep states as plain JSON data, or pass a serde that restores them as the option state",
+      );
+    }
+    if (this.#isInexact || links.size === 0) return bytes;
+    this.#hasLinks = true;
+    return withLinks(bytes, links);
+  }
+
+  async #lossOf(state: State, bytes: Uint8Array, links: JsonLinks): Promise<string | undefined> {
+    if (this.#options.state === undefined) return lossInJson(state, { ...TOLERANCE, links });
+    try {
+      return lossInCopy(state, await this.#serde.deserialize(bytes), TOLERANCE);
+    } catch {
+      return "its serde cannot read it";
+    }
+  }
+
+  /** A state is not a schema's input, so even one transform would change it at every restart. */
+  #checkSchema(serde: Serde<State>, state: State, bytes: Uint8Array): void {
+    const path = firstDifference(serde.deserialize(bytes), state);
+    if (path === undefined) return;
+    throw new CodedError(
+      "SERDE_FAILED",
+      `${this.#changedState}${atField(path.join("."))}: ` +
+        "the schema of the option state must accept a state's JSON, and return the same state",
+    );
+  }
+
+  get #changedState(): string {
+    return `a state of the view ${this.#name} would not be loaded as it was saved`;
+  }
+
+  #warnOfSharedName(): void {
+    this.#warn(
+      `two views use the snapshot ${this.#name} of one store, so one of them saves no snapshots: ` +
+        "give each of them a new name with the option name",
+    );
+  }
+
+  #warn(text: string): void {
+    warnOnce(this.#logger, { topic: this.#options.topic }, text);
+  }
+}
