@@ -80,6 +80,12 @@ export interface ConsumeOpen {
   readonly sparseBatches: boolean;
   /** Also reads the records of open and aborted transactions. Default false. */
   readonly uncommitted: boolean;
+  /**
+   * Whether an element of ConsumePush.batches may hold several whole batches, one after the other.
+   * That is faster for a log of small batches. Each batch has its length in its header. Default
+   * false. Since 0.6.0; brokers use it from feature level 6 on.
+   */
+  readonly joinedBatches: boolean;
 }
 
 /** Codecs of record batches, by their numbers in the batch's attributes. */
@@ -135,6 +141,12 @@ export interface ConsumePartition {
    * after any error there. Empty: the leader serves the subscription. Since 0.5.0.
    */
   readonly rack: string;
+  /**
+   * Credit of this subscription alone, which keeps it from using up that of the stream. Its pushes
+   * then need both, and spend both: see ConsumeCredit. 0: it needs only the stream's credit. Since
+   * 0.6.0.
+   */
+  readonly creditBytes: number;
 }
 
 /** Moves one subscription. */
@@ -179,6 +191,16 @@ export interface ConsumeCredit {
    * passes. Unspent credit is at most 67,108,864.
    */
   readonly bytes: number;
+  /** Changes to the credit of subscriptions that have their own. At most 10,000. Since 0.6.0. */
+  readonly subscriptions: readonly SubscriptionCredit[];
+}
+
+/** A change to the credit of one subscription. */
+export interface SubscriptionCredit {
+  /** The subscription. An unknown one, or one without credit of its own, is ignored. */
+  readonly subscription: number;
+  /** Bytes to add. A negative number takes credit back. */
+  readonly bytes: number;
 }
 
 /** Pushes of one or more subscriptions. */
@@ -202,11 +224,11 @@ export interface ConsumePush {
   /** The generation of its last seek, 0 before the first. */
   readonly generation: number;
   /**
-   * Whole RecordBatch v2 batches in order of offset. Empty once after a subscribe or seek without
-   * records to send, so that the client learns the partition's end, and with an error. In a
-   * compacted topic, and where a transaction was aborted, offsets are missing, and a push without
-   * batches may advance next_offset. Also empty when only open_transaction or partition_count is
-   * new.
+   * Whole RecordBatch v2 batches in order of offset: one in each element, or one or more with
+   * ConsumeOpen.joined_batches. Empty once after a subscribe or seek without records to send, so
+   * that the client learns the partition's end, and with an error. In a compacted topic, and where
+   * a transaction was aborted, offsets are missing, and a push without batches may advance
+   * next_offset. Also empty when only open_transaction or partition_count is new.
    */
   readonly batches: readonly Uint8Array[];
   /** Offset at which the next push continues; also set without batches. */
