@@ -172,6 +172,49 @@ describe("ConsumeSession", () => {
     expect(session.creditBytes).toBe(970);
   });
 
+  it("reads a subscription with credit of its own only while that lasts", () => {
+    const partitions = [new HeldPartition(), new HeldPartition()];
+    for (const partition of partitions) partition.end = 10;
+    const { session, time, offsets } = consume(partitions);
+    session.subscribe({ id: 1, topic: "t", partition: 0, offset: 0, creditBytes: 25 });
+    session.subscribe({ id: 2, topic: "t", partition: 1, offset: 0 });
+    session.grantTo(2, -1_000);
+    session.grantTo(3, 1_000);
+    session.grant(1_000);
+    time.advance(0);
+    // The second read has 5 bytes of credit, and overdraws it by one batch.
+    expect([offsets(1), offsets(2), session.creditBytes]).toEqual([[2, 3], [10], 870]);
+    partitions[0]?.grow(1);
+    session.grantTo(1, 5);
+    time.advance(0);
+    session.grantTo(1, 50);
+    session.grantTo(1, -50);
+    time.advance(0);
+    expect(offsets(1)).toEqual([2, 3]);
+    session.grantTo(1, 40);
+    time.advance(0);
+    expect(offsets(1)).toEqual([2, 3, 7]);
+  });
+
+  it("caps the credit of a subscription, which also needs that of the stream", () => {
+    const partition = new HeldPartition();
+    partition.end = 100;
+    const { session, time, offsets } = consume([partition], { creditBytes: 50 });
+    const grantOften = (): void => {
+      for (let count = 0; count < 3; count++) {
+        session.grant(50);
+        time.advance(0);
+      }
+    };
+    session.subscribe({ id: 1, topic: "t", partition: 0, offset: 0, creditBytes: 1_000 });
+    time.advance(0);
+    expect(offsets(1)).toEqual([]);
+    grantOften();
+    session.grantTo(1, 1_000);
+    grantOften();
+    expect(offsets(1)).toEqual([5, 10]);
+  });
+
   it("gives every subscription its turn", () => {
     const partitions = [new HeldPartition(), new HeldPartition(), new HeldPartition()];
     for (const partition of partitions) partition.end = 100;

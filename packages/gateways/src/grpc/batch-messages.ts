@@ -37,3 +37,18 @@ function hasLargeBatches({ pushes = [] }: Input<ConsumeResponse>): boolean {
   }
   return surplusBytes > 0;
 }
+
+/** Copies each run of small batches into one element. Large batches stay in their own memory. */
+export function joinSmallBatches(batches: readonly Uint8Array[]): readonly Uint8Array[] {
+  const elements: Uint8Array[] = [];
+  for (let start = 0; start < batches.length; ) {
+    let end = start;
+    while ((batches[end]?.length ?? Infinity) < UNCOPIED_BYTES_MIN) end++;
+    const isRun = end > start + 1;
+    elements.push(
+      isRun ? Buffer.concat(batches.slice(start, end)) : (batches[start] as Uint8Array),
+    );
+    start = isRun ? end : start + 1;
+  }
+  return elements;
+}

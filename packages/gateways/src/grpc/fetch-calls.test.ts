@@ -16,10 +16,17 @@ import {
   compressionTypeOf,
   crc32c,
   decodeBatch,
+  totalBytesOf,
 } from "@stratalog/record-batch";
 import { FOREIGN_BATCHES } from "@stratalog/record-batch/testing";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { type RunningPort, startPort } from "../testing/running-port.ts";
+
+function batchesIn(element: Uint8Array): Uint8Array[] {
+  if (element.length === 0) return [];
+  const sizeBytes = totalBytesOf(element, 0);
+  return [element.subarray(0, sizeBytes), ...batchesIn(element.subarray(sizeBytes))];
+}
 
 /** A consume stream and what came of it. */
 class Consumer {
@@ -53,6 +60,7 @@ class Consumer {
     return this.pushes
       .filter((push) => push.subscription === subscription)
       .flatMap((push) => push.batches)
+      .flatMap(batchesIn)
       .flatMap((batch) => [...decodeBatch(batch)])
       .map((record) => decodeUtf8(record.value ?? new Uint8Array(0)));
   }
@@ -108,6 +116,46 @@ describe("consume", () => {
     expect(before).toBeLessThan(5);
     consumer.stream.cancel();
   });
+
+  it("keeps a subscription within its own credit, and serves the others", async () => {
+    await using api = await startPort();
+    for (const value of ["a", "b", "c"]) await append(api, 0, value);
+    await append(api, 1, "other");
+    const partitions = [{ subscription: 1, topic: "orders", creditBytes: 1 }];
+    const consumer = new Consumer(api).send({ subscribe: { partitions } });
+    consumer.send({ credit: { bytes: MIB } });
+    await until(() => consumer.pushes.length > 0);
+    const grant = (bytes: number) => ({ credit: { subscriptions: [{ subscription: 1, bytes }] } });
+    consumer.send(grant(-MIB)).send(grant(MIB)).subscribe(2, 1);
+    await until(() => consumer.values(2).length === 1);
+    expect(consumer.values(1)).toEqual(["a"]);
+    consumer.send(grant(MIB));
+    await until(() => consumer.values(1).length === 3);
+    consumer.stream.cancel();
+  });
+
+  it.each([
+    { joinedBatches: true, featureLevel: 6, counts: [3, 1, 1, 1, 2] },
+    { joinedBatches: true, featureLevel: 5, counts: [1, 1, 1, 1, 1, 1, 1, 1] },
+    { joinedBatches: false, featureLevel: 6, counts: [1, 1, 1, 1, 1, 1, 1, 1] },
+  ])(
+    "pushes elements of $counts batches at level $featureLevel with joined_batches $joinedBatches",
+    async ({ joinedBatches, featureLevel, counts }) => {
+      await using api = await startPort();
+      vi.spyOn(api.services.finder, "featureLevel", "get").mockReturnValue(featureLevel);
+      const fetched = vi.spyOn(api.metrics, "fetched");
+      const large = "x".repeat(20_000);
+      const values = ["a", "b", "c", large, "d", large, "e", "f"];
+      for (const value of values) await append(api, 0, value);
+      const consumer = new Consumer(api).send({ open: { joinedBatches } });
+      consumer.subscribe(1, 0).send({ credit: { bytes: MIB } });
+      await until(() => consumer.pushes.length === 1);
+      expect(consumer.values(1)).toEqual(values);
+      expect(consumer.pushes[0]?.batches.map((each) => batchesIn(each).length)).toEqual(counts);
+      expect(fetched.mock.calls).toEqual([[values.length, consumer.bytes]]);
+      consumer.stream.cancel();
+    },
+  );
 
   it("pauses, resumes, seeks and unsubscribes", async () => {
     await using api = await startPort();
@@ -209,6 +257,8 @@ describe("consume", () => {
     ["a number in use", { subscribe: { partitions: [{ subscription: 1, topic: "orders" }] } }],
     ["no partitions", { subscribe: { partitions: [] } }],
     ["a negative offset", { seek: { subscription: 1, offset: -1 } }],
+    ["a huge change of credit", { credit: { subscriptions: [{ bytes: -(2 ** 32) }] } }],
+    ["too many credits", { credit: { subscriptions: Array(10_001).fill({ bytes: 1 }) } }],
   ])("ends the stream at %s", async (_name, request: Input<ConsumeRequest>) => {
     await using api = await startPort();
     const consumer = new Consumer(api).subscribe(1, 0).send(request);

@@ -108,6 +108,8 @@ export const LEVEL = {
   clockBackups: 6,
   /** Cursors that name their cluster as well as their topic. The SDK checks this level. */
   cursorOrigins: 6,
+  /** Several batches in one element of a consume stream's push. */
+  joinedBatches: 6,
 } as const;
 
 /** The release that introduced each level, the first one first. */

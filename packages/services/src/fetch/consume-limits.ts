@@ -5,7 +5,7 @@ export interface ConsumeSessionLimits {
   /** Soft limit for the batches of one partition in one message. */
   readonly partitionBytes: number;
   readonly subscriptionCount: number;
-  /** Largest unused credit; more is discarded. */
+  /** Largest unused credit of the stream, and of each subscription; more is discarded. */
   readonly creditBytes: number;
   /** Concurrent reads from disk. */
   readonly readCount: number;

@@ -11,6 +11,7 @@ import { CONSUME_SESSION_LIMITS, type ConsumeSessionLimits } from "./consume-lim
 import {
   type ConsumePush,
   hasOtherHolder,
+  isHeldBack,
   newSubscription,
   type PartitionSubscription,
   type SubscribeRequest,
@@ -34,9 +35,9 @@ export type ReadPartition = (
 /**
  * Pushes the records of a client's subscribed partitions over one stream. Subscriptions that may
  * have records take turns in a queue, so that a busy partition does not starve the others. The
- * client grants credit: the bytes that it is ready to receive. Batches are read only while there is
- * credit and the stream is writable. A push is the batches or the error of one subscription; a
- * message carries several pushes.
+ * client grants credit, the bytes that it is ready to receive, to the stream and optionally to each
+ * subscription. Batches are read only while both have credit and the stream is writable. A push is
+ * the batches or the error of one subscription; a message carries several pushes.
  *
  * Invariants: each subscription has at most one read at a time, so its pushes are in order of
  * offset. The bytes read but not sent are at most `readCount` reads and one message.
@@ -136,7 +137,8 @@ export class ConsumeSession {
     }
     try {
       const replica = this.#finder.find(request, "fetch", this.#principal);
-      const subscription = newSubscription(request, replica, this.#mayRecode);
+      const rules = { mayRecode: this.#mayRecode, creditBytesMax: this.#limits.creditBytes };
+      const subscription = newSubscription(request, replica, rules);
       this.#subscriptions.set(id, subscription);
       subscription.stopListening = replica.onAvailable(() => this.#enqueue(subscription));
       this.#enqueue(subscription);
@@ -182,6 +184,15 @@ export class ConsumeSession {
   grant(bytes: number): void {
     this.#creditBytes = Math.min(this.#creditBytes + bytes, this.#limits.creditBytes);
     this.#pumpSoon();
+  }
+
+  /** Changes the credit of a subscription that has its own. `bytes` may be negative. */
+  grantTo(id: number, bytes: number): void {
+    const subscription = this.#subscriptions.get(id);
+    if (subscription === undefined || subscription.creditBytes === Infinity) return;
+    const hadCredit = subscription.creditBytes > 0;
+    subscription.creditBytes = Math.min(subscription.creditBytes + bytes, this.#limits.creditBytes);
+    if (!hadCredit) this.#enqueue(subscription);
   }
 
   /** Called when the stream can take a message. */
@@ -230,7 +241,7 @@ export class ConsumeSession {
 
   /** Queues a subscription for a read, after a subscribe, seek or resume, or for new records. */
   #enqueue(subscription: PartitionSubscription): void {
-    if (subscription.isQueued || subscription.isPaused || !this.#isLive(subscription)) return;
+    if (subscription.isQueued || isHeldBack(subscription) || !this.#isLive(subscription)) return;
     if (subscription.isReading) {
       // The running read may miss the new records or offset, so `#endRead` queues another one.
       subscription.hasChanged = true;
@@ -272,7 +283,7 @@ export class ConsumeSession {
     for (; index < turns.length && this.#mayRead(); index++) {
       const subscription = turns[index] as PartitionSubscription;
       subscription.isQueued = false;
-      if (subscription.isPaused || !this.#isLive(subscription)) continue;
+      if (isHeldBack(subscription) || !this.#isLive(subscription)) continue;
       this.#read(subscription);
     }
     // Subscriptions that got no turn stay ahead of those that were read and queued again.
@@ -291,7 +302,8 @@ export class ConsumeSession {
   #read(subscription: PartitionSubscription): void {
     const { offset, generation, leaderEpoch, replica, readerChecks, rack } = subscription;
     const roomBytes = this.#limits.messageBytes - this.#pushedBytes;
-    const maxBytes = Math.min(this.#limits.partitionBytes, roomBytes, this.#creditBytes);
+    const creditBytes = Math.min(this.#creditBytes, subscription.creditBytes);
+    const maxBytes = Math.min(this.#limits.partitionBytes, roomBytes, creditBytes);
     const epoch = leaderEpoch === undefined ? {} : { leaderEpoch };
     const isUncommitted = this.#isUncommitted;
     try {
@@ -325,7 +337,7 @@ export class ConsumeSession {
     this.#pumpSoon();
   }
 
-  /** Adds the result of a read to the next message, and charges its bytes to the credit. */
+  /** Adds the result of a read to the next message, and charges its bytes to both credits. */
   #take(subscription: PartitionSubscription, generation: number, result: FetchResult): void {
     if (!this.#isLive(subscription)) return;
     // The client moved the subscription during the read, so the result is for an old offset.
@@ -353,6 +365,7 @@ export class ConsumeSession {
       return;
     }
     this.#creditBytes -= bytes;
+    subscription.creditBytes -= bytes;
     this.#pushedBytes += bytes;
     this.#quotas.charge(this.#principal, "fetch", bytes);
     if (bytes > 0) this.#quotaPause.beginIfDue();

@@ -13,6 +13,8 @@ export interface PartitionSubscription {
   offset: number;
   /** Number of the client's last seek. Results of reads from before it are dropped. */
   generation: number;
+  /** Bytes that this subscription may still be sent; infinite if it has no credit of its own. */
+  creditBytes: number;
   isPaused: boolean;
   /** At most one read runs at a time, so that pushes stay in order. */
   isReading: boolean;
@@ -33,6 +35,11 @@ export function hasOtherHolder(announced: PartitionBounds, bounds: PartitionBoun
   return bounds.oldestOpen !== undefined && bounds.stableOffset !== announced.stableOffset;
 }
 
+/** Whether the client wants no batches of a subscription for now. */
+export function isHeldBack({ isPaused, creditBytes }: PartitionSubscription): boolean {
+  return isPaused || creditBytes <= 0;
+}
+
 /** A partition that the client subscribes to. */
 export interface SubscribeRequest {
   readonly id: number;
@@ -45,14 +52,17 @@ export interface SubscribeRequest {
   readonly readerChecks?: boolean;
   /** The client's rack, if it can continue at a follower there. */
   readonly rack?: string | undefined;
+  /** Credit of this subscription alone. Default: it needs only the stream's credit. */
+  readonly creditBytes?: number | undefined;
 }
 
 /** A subscription that has not been read yet. */
 export function newSubscription(
   request: SubscribeRequest,
   replica: PartitionService,
-  mayRecode: boolean,
+  { mayRecode, creditBytesMax }: { readonly mayRecode: boolean; readonly creditBytesMax: number },
 ): PartitionSubscription {
+  const { creditBytes } = request;
   return {
     id: request.id,
     topic: request.topic,
@@ -63,6 +73,7 @@ export function newSubscription(
     rack: request.rack,
     offset: request.offset,
     generation: 0,
+    creditBytes: creditBytes === undefined ? Infinity : Math.min(creditBytes, creditBytesMax),
     isPaused: false,
     isReading: false,
     hasChanged: false,

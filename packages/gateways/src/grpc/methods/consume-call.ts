@@ -1,5 +1,7 @@
 import { afterPeriod, CodedError, type Timer } from "@stratalog/base";
+import { LEVEL } from "@stratalog/metadata";
 import {
+  type ConsumeCredit,
   type ConsumeOpen,
   type ConsumePush as WirePush,
   type ConsumeRequest,
@@ -14,6 +16,7 @@ import {
   toWireError,
 } from "@stratalog/protocol";
 import { type ConsumePush, ConsumeSession, type ConsumeSessionLimits } from "@stratalog/services";
+import { joinSmallBatches } from "../batch-messages.ts";
 import {
   localized,
   type MethodEnvironment,
@@ -29,6 +32,9 @@ const RACK_CHARACTERS_MAX = 255;
 const BYTES = { absent: 512 * 1024, min: 1_024, max: 8 * 1024 * 1024 };
 const PARTITIONS = { name: "partitions", min: 1, max: 1_000 };
 const SUBSCRIPTIONS = { name: "subscriptions", min: 1, max: 10_000 };
+const CREDITS = { ...SUBSCRIPTIONS, min: 0 };
+/** A subscription's credit changes by at most as much as the stream's, which is a uint32. */
+const CREDIT_CHANGE_MAX = 2 ** 32 - 1;
 
 /**
  * One consume stream: the client sends commands and receives pushes, each with the batches or the
@@ -63,7 +69,7 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
     else if (unsubscribe !== undefined) {
       session.unsubscribe(checked(unsubscribe.subscriptions));
       this.#hold(session);
-    } else if (credit !== undefined) session.grant(credit.bytes);
+    } else if (credit !== undefined) grantAll(session, credit);
     else throw invalidRequest("a command of a consume stream is empty");
   }
 
@@ -129,7 +135,9 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
           return stream.isWritable;
         },
         send: (pushes) => {
-          const message = { pushes: pushes.map((push) => this.#encode(push)) };
+          const joins =
+            open.joinedBatches === true && services.finder.featureLevel >= LEVEL.joinedBatches;
+          const message = { pushes: pushes.map((push) => this.#encode(push, joins)) };
           stream.write(message, () => releaseAll(pushes));
           const session = this.#session;
           // An ended subscription stops counting once its last push is sent.
@@ -139,7 +147,7 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
     });
   }
 
-  #encode(push: ConsumePush): Input<WirePush> {
+  #encode(push: ConsumePush, joins: boolean): Input<WirePush> {
     const { id: subscription, generation } = push;
     if ("error" in push) {
       const error = toWireError(localized(this.#environment, push.error));
@@ -150,7 +158,7 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
     return {
       subscription,
       generation,
-      batches,
+      batches: joins ? joinSmallBatches(batches) : batches,
       nextOffset,
       abortedCount,
       openTransaction,
@@ -190,10 +198,25 @@ function subscribeAll(session: ConsumeSession, { partitions }: ConsumeSubscribe)
       topicId: wire.topicId,
       readerChecks: wire.readerChecks,
       rack: rackFromWire(wire.rack),
+      creditBytes: wire.creditBytes === 0 ? undefined : wire.creditBytes,
       offset: offsetFromWire(wire.offset, "offset"),
       ...(leaderEpoch === undefined ? {} : { leaderEpoch }),
     });
   }
+}
+
+function grantAll(session: ConsumeSession, credit: ConsumeCredit): void {
+  checkCount(credit.subscriptions, CREDITS);
+  for (const { subscription, bytes } of credit.subscriptions) {
+    if (Math.abs(bytes) > CREDIT_CHANGE_MAX) {
+      throw invalidRequest(
+        `the credit of subscription ${subscription} changes by ${bytes} bytes; ` +
+          `it may change by -${CREDIT_CHANGE_MAX} to ${CREDIT_CHANGE_MAX}`,
+      );
+    }
+    session.grantTo(subscription, bytes);
+  }
+  session.grant(credit.bytes);
 }
 
 function rackFromWire(rack: string): string | undefined {
