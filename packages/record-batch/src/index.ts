@@ -37,6 +37,7 @@ export {
   recordCountOf,
   totalBytesOf,
 } from "./core/header.ts";
+export { JoinedBatches } from "./core/joined-batches.ts";
 export { readUint32, writeInt16, writeInt32, writeInt64 } from "./core/integers.ts";
 export {
   ATTEMPTS_HEADER,

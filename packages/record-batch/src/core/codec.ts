@@ -13,7 +13,7 @@ import {
 } from "./header.ts";
 import { writeInt16, writeInt32 } from "./integers.ts";
 import { type BatchFailure, batchFailure } from "./record.ts";
-import { RecordCursor, recordSection, recordsStart } from "./record-cursor.ts";
+import { plainSection, RecordCursor, recordSection, recordsStart } from "./record-cursor.ts";
 
 /** Decompresses the records of a batch synchronously. Loading it may be asynchronous. */
 export interface Decoder {
@@ -96,8 +96,7 @@ export function openBatchWith(bytes: Uint8Array, options: BatchReadOptions): Ope
   }
   const compression = compressionTypeOf(bytes, position);
   if (compression === "none") {
-    const section = recordSection(bytes, position, { bytes, start, end });
-    return { ok: true, cursor: new RecordCursor(section) };
+    return { ok: true, cursor: new RecordCursor(plainSection(bytes, position)) };
   }
   const decoder = compression === undefined ? undefined : options.codecs(compression);
   if (decoder === undefined) {

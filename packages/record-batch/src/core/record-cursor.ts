@@ -7,6 +7,7 @@ import {
   isLogAppendTime,
   maxTimestampOf,
   recordCountOf,
+  totalBytesOf,
 } from "./header.ts";
 import type { RecordHeader, RecordView } from "./record.ts";
 
@@ -52,6 +53,12 @@ export function recordsStart(position: number): number {
   return position + BATCH_HEADER_BYTES;
 }
 
+/** The records of the uncompressed batch at a position. */
+export function plainSection(bytes: Uint8Array, position: number): RecordSection {
+  const end = position + totalBytesOf(bytes, position);
+  return recordSection(bytes, position, { bytes, start: recordsStart(position), end });
+}
+
 /**
  * Reads the records of a batch in place, without an object or a view per record until requested.
  * After `next` returned true, the public fields describe the current record; a length of −1 means
@@ -70,17 +77,31 @@ export class RecordCursor {
 
   #bytes: Uint8Array;
   #views: ByteViews | undefined;
+  readonly #firstSection: RecordSection;
+  readonly #joinedEnd: number;
   #section: RecordSection;
   #position: number;
   #headersStart = 0;
   #recordEnd = 0;
   #remaining: number;
 
-  constructor(section: RecordSection) {
+  /**
+   * With `joinedEnd`, the cursor goes on through the batches that follow up to that position. They
+   * must be whole and uncompressed. `views` are those of the section's bytes.
+   */
+  constructor(section: RecordSection, joinedEnd: number = section.end, views?: ByteViews) {
+    this.#firstSection = section;
+    this.#joinedEnd = joinedEnd;
+    this.#views = views;
     this.#section = section;
     this.#bytes = section.bytes;
     this.#position = section.start;
     this.#remaining = section.recordCount;
+  }
+
+  /** The base offset of the batch that is being read. */
+  get baseOffset(): number {
+    return this.#section.baseOffset;
   }
 
   /** The bytes that the positions refer to. */
@@ -95,9 +116,10 @@ export class RecordCursor {
 
   /** Moves to the next record; false at the end and at damage. */
   next(): boolean {
-    if (this.#remaining === 0 || this.isCorrupt) {
-      if (this.#position !== this.#section.end) this.isCorrupt = true;
-      return false;
+    while (this.#remaining === 0 || this.isCorrupt) {
+      if (this.isCorrupt || this.#position !== this.#section.end) return this.#becomeCorrupt();
+      if (this.#position >= this.#joinedEnd) return false;
+      this.#begin(plainSection(this.#bytes, this.#position));
     }
     const section = this.#section;
     const bodyBytes = this.#readVarint();
@@ -128,7 +150,10 @@ export class RecordCursor {
     return true;
   }
 
-  /** Passes over records by their lengths alone. Only `recordEnd` describes the last of them. */
+  /**
+   * Passes over records of the current batch by their lengths alone. Only `recordEnd` describes the
+   * last of them.
+   */
   skip(count: number): void {
     for (let left = Math.min(count, this.#remaining); left > 0 && !this.isCorrupt; left--) {
       const bodyBytes = this.#readVarint();
@@ -141,9 +166,18 @@ export class RecordCursor {
 
   /** Moves back before the first record. */
   rewind(): void {
-    this.#position = this.#section.start;
-    this.#remaining = this.#section.recordCount;
+    this.#begin(this.#firstSection);
     this.isCorrupt = false;
+  }
+
+  /** An independent cursor, whose `next` moves to the same record as that of this one. */
+  fork(): RecordCursor {
+    const fork = new RecordCursor(this.#firstSection, this.#joinedEnd, this.views);
+    fork.#section = this.#section;
+    fork.#position = this.#position;
+    fork.#remaining = this.#remaining;
+    fork.isCorrupt = this.isCorrupt;
+    return fork;
   }
 
   /** The key, as a view. */
@@ -232,6 +266,12 @@ export class RecordCursor {
   /** Position after the current record. */
   get recordEnd(): number {
     return this.#recordEnd;
+  }
+
+  #begin(section: RecordSection): void {
+    this.#section = section;
+    this.#position = section.start;
+    this.#remaining = section.recordCount;
   }
 
   #view(start: number, length: number): Uint8Array | null {
