@@ -33,7 +33,7 @@ export const API_SUBJECTS: readonly ApiSubject[] = [
     summary: "Consumers, consumer groups, record handlers and dead-letter queues.",
     guide: "guides/consuming.md",
     declarations:
-      /\/groups\/[\w-]+\.ts|#Consumer$|\/core\/(?:consumed-|dead-letter|topic-partition)/,
+      /\/groups\/[\w-]+\.ts|#(?:Consumer|BatchOptions)$|\/core\/(?:consumed-|dead-letter|topic-partition)/,
   },
   {
     name: "replaying",

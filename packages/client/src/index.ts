@@ -2,6 +2,7 @@ export type { BatchImport } from "./admin/import-batches.ts";
 export { CodedError, type ErrorCode } from "@stratalog/base";
 export type { Acks } from "@stratalog/base";
 export type { Compression, RecordHeader } from "@stratalog/record-batch";
+export type { BatchOptions } from "./fetch/core/batch-size.ts";
 export { ConsumedBatch } from "./fetch/core/consumed-batch.ts";
 export { ConsumedRecord } from "./core/consumed-record.ts";
 export {

@@ -10,6 +10,7 @@ import { partitionName, type TopicPartition } from "../core/topic-partition.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { BatchQueue } from "../fetch/batch-queue.ts";
+import { BATCH_OPTIONS, type BatchOptions, batchSizeOf } from "../fetch/core/batch-size.ts";
 import { listOffsets, offsetSpecOf } from "../connection/list-offsets.ts";
 import { abortedError, Scope } from "../runtime/scope.ts";
 import { type Closing, closeChecked } from "../connection/shutdown.ts";
@@ -93,6 +94,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
       scope,
       fetching,
       bufferBytes: settings.bufferBytes,
+      isShared: true,
       serdes: { key: options.key, value: options.value },
       endOf: () => Number.POSITIVE_INFINITY,
       onData: () => {},
@@ -193,11 +195,13 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
   }
 
   /**
-   * Iterates over whole batches, which is the fastest way to read. A batch is done when the loop
-   * asks for the next one.
+   * Iterates over batches, each with records of one partition. This is the fastest way to read.
+   * Pass `max` to get batches of that size, however the records were written. A batch is done when
+   * the loop asks for the next one.
    */
-  batches(): AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void> {
-    return this.#loop.batches() as AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void>;
+  batches(options?: BatchOptions): AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void> {
+    const size = batchSizeOf(takeOptions(BATCH_OPTIONS, options, this.#cluster.environment.logger));
+    return this.#loop.batches(size) as AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void>;
   }
 
   /**

@@ -155,20 +155,25 @@ export class Telemetry {
     });
   }
 
-  fetched(at: TopicPartition, sizeBytes: number, range: { from: number; count: number }): void {
+  /** Whether a listener wants an event for each fetched batch. */
+  get watchesFetches(): boolean {
+    return CHANNELS.fetched.hasSubscribers;
+  }
+
+  fetched(
+    at: TopicPartition,
+    sizeBytes: number,
+    range: { from: number; count: number },
+    batchCount: number,
+  ): void {
     const recordCount = range.count;
     this.#counts.recordsFetched += recordCount;
-    this.#counts.batchesFetched += 1;
+    this.#counts.batchesFetched += batchCount;
     this.#counts.bytesFetched += sizeBytes;
-    publish(CHANNELS.fetched, (): FetchedEvent => {
-      return {
-        topic: at.topic,
-        partition: at.partition,
-        recordCount,
-        sizeBytes,
-        offset: range.from,
-      };
-    });
+    if (!this.watchesFetches) return;
+    const { topic, partition } = at;
+    const event: FetchedEvent = { topic, partition, recordCount, sizeBytes, offset: range.from };
+    CHANNELS.fetched.publish(event);
   }
 
   committed(group: string, offsets: CommittedEvent["offsets"]): void {

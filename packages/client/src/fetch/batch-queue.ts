@@ -1,32 +1,12 @@
-import { CodedError, deferred, type Deferred } from "@stratalog/base";
-import {
-  compressionTypeOf,
-  endOffsetOf,
-  isCodecLoaded,
-  isControl,
-  loadCodec,
-  openBatch,
-} from "@stratalog/record-batch";
-import { type BatchExtent, batchExtent } from "./core/batch-extent.ts";
-import { BatchReader } from "./core/batch-reader.ts";
-import type { ConsumerSerdes } from "../core/consumed-record.ts";
+import { CodedError, deferred, type Deferred, type Timer } from "@stratalog/base";
+import { isCodecLoaded, loadCodec } from "@stratalog/record-batch";
 import type { Cluster } from "../connection/cluster.ts";
+import type { ConsumerSerdes, RecordOrigin } from "../core/consumed-record.ts";
 import type { Scope } from "../runtime/scope.ts";
-import { checkFetched, type Feed, type FetchedBatch, isCurrent } from "./feed.ts";
+import { ANY_SIZE, type BatchSize } from "./core/batch-size.ts";
+import { type Feed, lacksRoom } from "./feed.ts";
+import { FeedBatch } from "./feed-batch.ts";
 import { Fetcher } from "./fetcher.ts";
-
-/** A fetched batch that is open for reading. */
-export interface OpenedFeedBatch<Key, Value> extends BatchExtent {
-  /** The fetcher's state of the batch's partition. */
-  readonly feed: Feed;
-  readonly reader: Pick<BatchReader<Key, Value>, "next">;
-  /** A new reader that begins at an offset, for records that are read a second time. */
-  readerFrom(offset: number): Pick<BatchReader<Key, Value>, "next">;
-  /** False after a seek, pause or removal of its feed. */
-  isCurrent(): boolean;
-  /** Frees its share of the fetch buffer, so that the broker may send more. Must be called once. */
-  release(): void;
-}
 
 /** How batches are read. */
 export interface BatchQueueOptions<Key, Value> {
@@ -35,43 +15,65 @@ export interface BatchQueueOptions<Key, Value> {
   /** Ends the streams to the brokers when it closes. Default: `scope`. */
   readonly fetching?: Scope;
   readonly bufferBytes: number;
+  /** Whether partitions are read at their own pace, so that each needs its share of the buffer. */
+  readonly isShared: boolean;
   readonly serdes: ConsumerSerdes<Key, Value>;
   readonly isUncommitted: boolean;
   /** Offset at which a partition's reading ends. */
   readonly endOf: (feed: Feed) => number;
   readonly onOutOfRange: (feed: Feed, error: CodedError) => void;
-  /** Called after each push from a broker. */
-  readonly onData: () => void;
+  /** Called after each message from a broker, with the feed that it was for. */
+  readonly onData: (feed: Feed | undefined) => void;
 }
 
-const NO_RECORDS = { next: () => undefined };
+/** The partition that is being read, until it has delivered a few hundred records. */
+interface Round<Key, Value> {
+  readonly feed: Feed;
+  readonly origin: RecordOrigin<Key, Value>;
+  recordCount: number;
+}
 
-/** The fetched batches of all partitions, checked and decompressed, one after the other. */
+/** Hands out the fetched records of all partitions in batches, round-robin and without waiting. */
 export class BatchQueue<Key, Value> {
   readonly fetcher: Fetcher;
   readonly #options: BatchQueueOptions<Key, Value>;
+  /** The feeds whose inbox may have something, with the one that has waited longest first. */
+  readonly #ready = new Set<Feed>();
+  readonly #stopped = new Map<Feed, CodedError>();
+  #round: Round<Key, Value> | undefined;
   #wake: Deferred<void> | undefined;
   #failure: CodedError | undefined;
-  readonly #stopped = new Map<Feed, CodedError>();
+  /** Fires when records have waited long enough for their batch to fill. */
+  #fillTimer: Timer | undefined;
+  /** Older versions of Node lack zstd, and its replacement loads asynchronously. */
+  #zstd: "unasked" | "loading" | "asked" = isCodecLoaded("zstd") ? "asked" : "unasked";
 
   constructor(options: BatchQueueOptions<Key, Value>) {
     this.#options = options;
-    const { cluster, scope, bufferBytes, isUncommitted, endOf } = options;
+    const scope = options.fetching ?? options.scope;
     this.fetcher = new Fetcher({
-      cluster,
-      scope: options.fetching ?? scope,
-      bufferBytes,
-      isUncommitted,
-      endOf,
+      ...options,
+      scope,
       listener: {
-        onData: () => {
-          options.onData();
+        onData: (feed) => {
+          if (feed?.inbox.isEmpty === false) this.#ready.add(feed);
+          options.onData(feed);
           this.wake();
         },
         onOutOfRange: (feed, error) => options.onOutOfRange(feed, error),
         onFailed: (_feed, error) => this.fail(error),
       },
     });
+    scope.onClose(() => {
+      this.#fillTimer?.cancel();
+      for (const { inbox } of this.#ready) inbox.clear();
+    });
+  }
+
+  /** Whether everything that was fetched has been taken. */
+  get isEmpty(): boolean {
+    for (const { inbox } of this.#ready) if (!inbox.isEmpty) return false;
+    return true;
   }
 
   /** Resolves the promise of `changed`. */
@@ -92,21 +94,25 @@ export class BatchQueue<Key, Value> {
     this.wake();
   }
 
-  /** The next fetched batch; undefined for none. Throws a failure of the fetcher. */
-  async take(): Promise<OpenedFeedBatch<Key, Value> | undefined> {
-    for (;;) {
-      this.#options.scope.check();
-      if (this.#failure !== undefined) throw this.#failure;
-      for (const [feed, error] of this.#stopped) {
-        if (feed.state === "stopped") throw error;
-        this.#stopped.delete(feed);
+  /** The next batch, if one is ready. Throws a failure of the fetcher, and at a damaged batch. */
+  take(size: BatchSize): FeedBatch<Key, Value> | undefined {
+    this.#check();
+    if (this.#zstd === "loading") return undefined;
+    try {
+      for (let round; (round = this.#roundFor(size)) !== undefined; ) {
+        const { feed, origin } = round;
+        const runs = feed.inbox.take(size, this.#options.endOf(feed));
+        if (runs === undefined) continue;
+        const batch = new FeedBatch(feed, origin, runs);
+        round.recordCount += batch.count;
+        return batch;
       }
-      const fetched = this.fetcher.take();
-      if (fetched === undefined) return undefined;
-      const opened = await this.#open(fetched);
-      if (opened !== undefined) return opened;
-      this.fetcher.release(fetched);
+    } catch (error) {
+      const lacksCodec = CodedError.from(error).code === "UNSUPPORTED_COMPRESSION";
+      if (!lacksCodec || this.#zstd === "asked") throw error;
+      void this.#loadZstd();
     }
+    return undefined;
   }
 
   /** Resolves when there may be a new batch. */
@@ -115,65 +121,56 @@ export class BatchQueue<Key, Value> {
     return this.#wake.promise;
   }
 
-  /** Undefined when the batch has nothing to read, or became outdated while its codec loaded. */
-  async #open(fetched: FetchedBatch): Promise<OpenedFeedBatch<Key, Value> | undefined> {
-    const { feed, bytes, from, holeEnd } = fetched;
-    if (holeEnd !== undefined) {
-      // Offsets without records come as a batch with a `count` of 0, so that positions pass them.
-      const hole = {
-        feed,
-        reader: NO_RECORDS,
-        readerFrom: () => NO_RECORDS,
-        from,
-        end: holeEnd,
-        count: 0,
-      };
-      return { ...hole, isCurrent: () => isCurrent(fetched), release: () => {} };
+  #check(): void {
+    this.#options.scope.check();
+    if (this.#failure !== undefined) throw this.#failure;
+    if (this.#stopped.size === 0) return;
+    for (const [feed, error] of this.#stopped) {
+      if (feed.state === "stopped") throw error;
+      this.#stopped.delete(feed);
     }
-    const validation = fetched.isChecked === true ? undefined : checkFetched(bytes);
-    if (validation?.ok === false) throw damaged(feed, from, validation);
-    const compression = compressionTypeOf(bytes, 0);
-    if (compression !== undefined && !isCodecLoaded(compression)) {
-      await loadCodec(compression);
-      if (!isCurrent(fetched)) return undefined;
-    }
-    const to = this.#options.endOf(feed);
-    const end = Math.min(to, endOffsetOf(bytes, 0));
-    // Control batches have no records for applications; a batch may also end before the range.
-    if (isControl(bytes, 0) || end <= from) return undefined;
-    const opened = openBatch(bytes);
-    if (!opened.ok) throw damaged(feed, from, opened);
-    const extent = batchExtent(bytes, opened.cursor, { from, end });
-    if (extent.count === 0) return undefined;
-    this.#options.cluster.telemetry.fetched(feed, bytes.length, extent);
-    const { topic, partition } = feed;
-    const origin = { topic, partition, serdes: this.#options.serdes };
-    return {
-      feed,
-      reader: new BatchReader(origin, opened.cursor, { from, to }),
-      readerFrom: (offset) => {
-        const again = openBatch(bytes);
-        if (!again.ok) throw damaged(feed, offset, again);
-        return new BatchReader(origin, again.cursor, { from: offset, to });
-      },
-      from: extent.from,
-      end: extent.end,
-      count: extent.count,
-      isCurrent: () => isCurrent(fetched),
-      release: () => this.fetcher.release(fetched),
-    };
   }
-}
 
-function damaged(
-  feed: Feed,
-  offset: number,
-  failure: { readonly code: CodedError["code"]; readonly message: string },
-): CodedError {
-  const { topic, partition } = feed;
-  return new CodedError(
-    failure.code,
-    `a batch of ${topic}/${partition} after offset ${offset} cannot be read: ${failure.message}`,
-    { details: { topic, partition, offset } },
-  );
+  /** The partition to read now. If all still wait for more records, `changed` resolves in time. */
+  #roundFor(size: BatchSize): Round<Key, Value> | undefined {
+    const round = this.#round;
+    if (round !== undefined) {
+      const { feed, recordCount } = round;
+      const goesOn = !size.isExact && recordCount < ANY_SIZE.max;
+      if (goesOn && !feed.inbox.isEmpty) return round;
+      this.#round = undefined;
+      this.#ready.delete(feed);
+      if (!feed.inbox.isEmpty) this.#ready.add(feed);
+    }
+    this.#fillTimer?.cancel();
+    let waitMs = Number.POSITIVE_INFINITY;
+    for (const feed of this.#ready) {
+      if (feed.inbox.isEmpty) this.#ready.delete(feed);
+      else if ((waitMs = Math.min(waitMs, this.#waitMsOf(feed, size))) <= 0) {
+        const { topic, partition } = feed;
+        const origin = { topic, partition, serdes: this.#options.serdes };
+        return (this.#round = { feed, origin, recordCount: 0 });
+      }
+    }
+    const { timers } = this.#options.cluster.environment;
+    const isWaiting = Number.isFinite(waitMs);
+    this.#fillTimer = isWaiting ? timers.after(Math.ceil(waitMs), () => this.wake()) : undefined;
+    return undefined;
+  }
+
+  /** How much longer a feed's records wait for more. They do not wait if no more can come. */
+  #waitMsOf(feed: Feed, { max, maxWaitMs }: BatchSize): number {
+    const { recordCount, oldestMs } = feed.inbox;
+    if (maxWaitMs === 0 || recordCount === 0 || recordCount >= max) return 0;
+    if (feed.state === "removed" || feed.state === "stopped" || lacksRoom(feed)) return 0;
+    return oldestMs + maxWaitMs - this.#options.cluster.environment.clock.monotonicMs();
+  }
+
+  async #loadZstd(): Promise<void> {
+    this.#zstd = "loading";
+    // Without the codec, the next `take` reports the batch that needs it.
+    await Promise.allSettled([loadCodec("zstd")]);
+    this.#zstd = "asked";
+    this.wake();
+  }
 }

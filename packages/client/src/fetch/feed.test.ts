@@ -1,11 +1,10 @@
-import type { ConsumePush } from "@stratalog/protocol";
-import { BatchBuilder, patchBaseOffset } from "@stratalog/record-batch";
+import { BatchBuilder, JoinedBatches, patchBaseOffset } from "@stratalog/record-batch";
 import { expect, test } from "vitest";
-import { abortedBefore, type FetchedBatch, newFeed, takePush } from "./feed.ts";
-import type { FetchStream } from "./fetch-stream.ts";
+import { AS_STORED } from "./core/batch-size.ts";
+import { abortedBefore, newFeed, takePush } from "./feed.ts";
 
-/** A push with a batch of one record at each of the offsets. */
-function pushOf(offsets: readonly number[], nextOffset: number, abortedCount = 0): ConsumePush {
+/** A batch of one record at each of the offsets. */
+function batchesAt(offsets: readonly number[]): JoinedBatches[] {
   const batches = offsets.map((offset) => {
     const builder = new BatchBuilder();
     builder.tryAppend({ key: null, value: null, timestampMs: 0 }, 1_024);
@@ -13,25 +12,30 @@ function pushOf(offsets: readonly number[], nextOffset: number, abortedCount = 0
     patchBaseOffset(bytes, 0, offset);
     return bytes;
   });
-  return { batches, nextOffset, abortedCount } as unknown as ConsumePush;
+  return batches.length === 0 ? [] : [new JoinedBatches(Buffer.concat(batches))];
 }
 
-test("holes that follow each other take one place in the queue, and pass no batch", () => {
-  const feed = newFeed("orders", 0, 0);
-  const into = { stream: {} as FetchStream, queue: [] as FetchedBatch[] };
-  for (const push of [pushOf([], 2), pushOf([], 4), pushOf([4], 7), pushOf([], 9)]) {
-    takePush(feed, push, into);
-  }
-  expect(into.queue.map(({ from, holeEnd }) => [from, holeEnd])).toEqual([
-    [0, 4],
-    [4, undefined],
-    [5, 9],
+test("holes that follow each other take one place in the inbox, and pass no batch", () => {
+  const feed = newFeed("orders", 0, 0, { watchesFetches: false, fetched() {} });
+  const push = (offsets: number[], nextOffset: number) =>
+    takePush(feed, batchesAt(offsets), { nextOffset, share: { release() {} } });
+  push([], 2);
+  push([], 4);
+  push([4], 7);
+  push([], 9);
+  const taken = Array.from({ length: 4 }, () => feed.inbox.take(AS_STORED, Infinity));
+  expect(taken.map((run) => run && [run.from, run.end, run.count])).toEqual([
+    [0, 4, 0],
+    [4, 5, 1],
+    [5, 9, 0],
+    undefined,
   ]);
 });
 
 test("aborted offsets beyond a replay's end do not explain holes before it", () => {
   // 1 and 2 are compacted or aborted, and 5 is aborted.
-  expect(abortedBefore(4, pushOf([0, 3, 4, 6], 7, 1))).toBe(0);
-  expect(abortedBefore(4, pushOf([0, 3, 4, 6], 7, 3))).toBe(2);
-  expect(abortedBefore(7, pushOf([0, 3, 4, 6], 7, 3))).toBe(3);
+  const batches = batchesAt([0, 3, 4, 6]);
+  expect(abortedBefore(4, { nextOffset: 7, abortedCount: 1 }, batches)).toBe(0);
+  expect(abortedBefore(4, { nextOffset: 7, abortedCount: 3 }, batches)).toBe(2);
+  expect(abortedBefore(7, { nextOffset: 7, abortedCount: 3 }, batches)).toBe(3);
 });

@@ -1,6 +1,8 @@
-import type { ConsumePartition, ConsumePush, Input } from "@stratalog/protocol";
-import { baseOffsetOf, endOffsetOf, validateBatch } from "@stratalog/record-batch";
-import type { FetchStream } from "./fetch-stream.ts";
+import type { ConsumePush } from "@stratalog/protocol";
+import { baseOffsetOf, endOffsetOf, JoinedBatches, totalBytesOf } from "@stratalog/record-batch";
+import { type BatchCounter, Inbox } from "./core/inbox.ts";
+import type { BufferShare } from "./core/record-run.ts";
+import type { FetchStream, Subscription } from "./fetch-stream.ts";
 
 /**
  * One partition that is being read. `Fetcher` subscribes to it on a stream to its leader, which
@@ -20,7 +22,7 @@ export interface Feed {
   isSuspect: boolean;
   /** Offset at which the next push begins. */
   position: number;
-  /** End of the committed records at the last push; −1 before the first. */
+  /** End of the committed records, as last reported; −1 before that. */
   highWatermark: number;
   /** End of what a reader of committed records may read; −1 before the first push, and for others. */
   stableOffset: number;
@@ -30,8 +32,7 @@ export interface Feed {
   openTransaction: ConsumePush["openTransaction"];
   /** How many of the offsets that it has passed were aborted, at least. */
   abortedCount: number;
-  /** Its newest hole, until that is taken from the queue. */
-  lastHole: FetchedBatch | undefined;
+  readonly inbox: Inbox;
   /** Of the topic, as the latest subscription reports it. Brokers before 0.5.0 do not. */
   partitionCount: number | undefined;
   logStartOffset: number;
@@ -61,10 +62,15 @@ export interface Feed {
   lastPushMs: number;
 }
 
-const NO_BYTES = new Uint8Array();
+const NO_BATCHES = new JoinedBatches(new Uint8Array());
 
 /** A feed that is not subscribed yet. */
-export function newFeed(topic: string, partition: number, offset: number): Feed {
+export function newFeed(
+  topic: string,
+  partition: number,
+  offset: number,
+  counter: BatchCounter,
+): Feed {
   return {
     topic,
     partition,
@@ -77,7 +83,7 @@ export function newFeed(topic: string, partition: number, offset: number): Feed 
     stableSinceMs: 0,
     openTransaction: null,
     abortedCount: 0,
-    lastHole: undefined,
+    inbox: new Inbox({ topic, partition }, counter),
     partitionCount: undefined,
     logStartOffset: 0,
     leaderEpoch: 0,
@@ -96,7 +102,7 @@ export function newFeed(topic: string, partition: number, offset: number): Feed 
 }
 
 /** The request for a feed's current subscription. */
-export function subscriptionOf(feed: Feed, rack: string | undefined): Input<ConsumePartition> {
+export function subscriptionOf(feed: Feed, rack: string | undefined): Subscription {
   const { subscription, topic, partition, position: offset, topicId } = feed;
   return { subscription, topic, partition, offset, topicId, readerChecks: !feed.isSuspect, rack };
 }
@@ -130,76 +136,43 @@ export function noteHolder(feed: Feed, push: ConsumePush): void {
  * How many aborted offsets of a push lie before `end`, at least: the broker does not say which of
  * its holes they are.
  */
-export function abortedBefore(end: number, push: ConsumePush): number {
+export function abortedBefore(
+  end: number,
+  push: Pick<ConsumePush, "nextOffset" | "abortedCount">,
+  fetched: readonly JoinedBatches[],
+): number {
   let holesBeyond = Math.max(0, push.nextOffset - end);
-  for (const bytes of holesBeyond > 0 ? push.batches : []) {
-    holesBeyond -= Math.max(0, endOffsetOf(bytes, 0) - Math.max(end, baseOffsetOf(bytes, 0)));
+  for (const { bytes, intactBytes } of holesBeyond > 0 ? fetched : []) {
+    for (let at = 0; at < intactBytes; at += totalBytesOf(bytes, at)) {
+      holesBeyond -= Math.max(0, endOffsetOf(bytes, at) - Math.max(end, baseOffsetOf(bytes, at)));
+    }
   }
   return Math.max(0, push.abortedCount - holesBeyond);
 }
 
-/** A fetched batch, or a hole, with the feed's generation at that time. */
-export interface FetchedBatch {
-  readonly feed: Feed;
-  readonly generation: number;
-  readonly bytes: Uint8Array;
-  /** False when `checkFetched` is still to be called. */
-  readonly isChecked?: boolean;
-  /** First offset to read. */
-  readonly from: number;
-  /** For offsets without records, at the end of a push: where they end. `bytes` is empty then. */
-  holeEnd?: number;
-  readonly stream: FetchStream;
-  /** What the batch uses of the stream's credit: the bytes that the broker may send ahead. */
-  readonly creditBytes: number;
-}
-
-const FETCHED_RULES = {
-  maxBytes: Number.MAX_SAFE_INTEGER,
-  controlBatches: "accept",
-  sparseBatches: "accept",
-} as const;
-
-/** Verifies a batch's header and checksum. */
-export function checkFetched(bytes: Uint8Array): ReturnType<typeof validateBatch> {
-  return validateBatch(bytes, FETCHED_RULES);
-}
-
-/** Verifies a push. True for a feed's first damaged one, which must be fetched again. */
-export function becomesSuspect(feed: Feed, { batches }: ConsumePush): boolean {
+/** True at a feed's first damaged push, which must be fetched again. */
+export function becomesSuspect(feed: Feed, fetched: readonly JoinedBatches[]): boolean {
   if (feed.isSuspect) return false;
-  feed.isSuspect = !batches.every((bytes) => checkFetched(bytes).ok);
+  feed.isSuspect = fetched.some(({ isDamaged }) => isDamaged);
   return feed.isSuspect;
 }
 
-/** Moves a feed past a push, and adds its batches to `queue`, then the hole after them. */
+/** Moves a feed past a push, and adds its batches to the inbox, then the hole after them. */
 export function takePush(
   feed: Feed,
-  push: ConsumePush,
-  { stream, queue }: { readonly stream: FetchStream; readonly queue: FetchedBatch[] },
+  fetched: readonly JoinedBatches[],
+  { nextOffset, share }: { readonly nextOffset: number; readonly share: BufferShare },
 ): void {
-  const { generation } = feed;
-  const isChecked = !feed.isSuspect;
-  for (const bytes of push.batches) {
-    const from = feed.position;
-    queue.push({ feed, generation, bytes, isChecked, from, stream, creditBytes: bytes.length });
-    if (bytes.length > 0) feed.position = Math.max(from, endOffsetOf(bytes, 0));
-  }
-  const { position: from } = feed;
-  const { nextOffset: holeEnd } = push;
-  if (holeEnd <= from) return;
-  feed.position = holeEnd;
-  // Holes take no credit, so a reader that stands still must not collect one for each push.
-  const { lastHole } = feed;
-  if (lastHole?.generation === generation && lastHole.holeEnd === from) {
-    lastHole.holeEnd = holeEnd;
-    return;
-  }
-  feed.lastHole = { feed, generation, bytes: NO_BYTES, from, holeEnd, stream, creditBytes: 0 };
-  queue.push(feed.lastHole);
+  const add = (batches: JoinedBatches, endOffset: number): void => {
+    const { position: from, lastPushMs: arrivedMs } = feed;
+    feed.position = Math.max(from, endOffset);
+    feed.inbox.add({ batches, from, end: feed.position, share, arrivedMs, next: undefined });
+  };
+  for (const batches of fetched) add(batches, batches.endOffset);
+  if (nextOffset > feed.position) add(NO_BATCHES, nextOffset);
 }
 
-/** False when the feed had a seek, pause or removal after the batch was fetched. */
-export function isCurrent(batch: FetchedBatch): boolean {
-  return batch.generation === batch.feed.generation;
+/** Whether the broker sends nothing more for a feed until its reader frees some of the buffer. */
+export function lacksRoom({ state, stream, subscription }: Feed): boolean {
+  return state === "subscribed" && stream?.buffer.isFull(subscription) === true;
 }

@@ -7,6 +7,10 @@ import type {
   Input,
 } from "@stratalog/protocol";
 import type { Connection, OutgoingStream } from "../ports/transport.ts";
+import { FetchBuffer } from "./core/fetch-buffer.ts";
+
+/** A partition to read, with the number that its pushes will carry. */
+export type Subscription = Input<ConsumePartition> & { readonly subscription: number };
 
 /** Receives the events of a consume stream. */
 export interface FetchStreamListener {
@@ -21,6 +25,8 @@ export interface FetchStreamOptions {
   readonly clientId: string;
   /** Bytes of batches that may be in flight or unread. */
   readonly bufferBytes: number;
+  /** Whether each partition is limited to its share of those bytes. */
+  readonly isShared: boolean;
   readonly isUncommitted: boolean;
 }
 
@@ -29,32 +35,32 @@ const PARTITIONS_PER_MESSAGE = 1_000;
 /** What `@stratalog/record-batch` reads. */
 const CODECS: readonly Codec[] = ["CODEC_GZIP", "CODEC_SNAPPY", "CODEC_LZ4", "CODEC_ZSTD"];
 
-/**
- * A consume stream to one broker. The broker sends only as many bytes as it has credit for, at
- * first `bufferBytes`. The client returns the credit of bytes that were read, a quarter of the
- * buffer at a time, so that a fast reader never waits.
- */
+/** A consume stream to one broker. */
 export class FetchStream {
+  readonly buffer: FetchBuffer;
   readonly #stream: OutgoingStream<Input<ConsumeRequest>>;
-  readonly #grantBytes: number;
-  #readBytes = 0;
   #messageCount = 0;
 
   constructor(connection: Connection, options: FetchStreamOptions, listener: FetchStreamListener) {
-    this.#grantBytes = Math.max(1, Math.floor(options.bufferBytes / 4));
+    this.buffer = new FetchBuffer(options.bufferBytes, options.isShared, (credit) => {
+      this.#stream.write({ credit });
+    });
     this.#stream = connection.open("FetchService", "consume", {
       onMessage: (message) => {
         this.#messageCount++;
         if (message.pushes.length === 0 && !message.heartbeat) listener.onThrottled();
-        for (const push of message.pushes) listener.onPush(push);
+        for (const push of message.pushes) {
+          const isLast = push.error !== null || push.readReplica > 0;
+          if (isLast) this.buffer.remove(push.subscription);
+          listener.onPush(push);
+        }
       },
       onEnd: (error) => listener.onEnd(error),
     });
     const maxMessageBytes = Math.min(MESSAGE_BYTES, Math.max(1_024, options.bufferBytes));
     const { clientId, isUncommitted: uncommitted } = options;
-    this.#stream.write({
-      open: { clientId, maxMessageBytes, codecs: CODECS, sparseBatches: true, uncommitted },
-    });
+    const reads = { codecs: CODECS, sparseBatches: true, joinedBatches: true };
+    this.#stream.write({ open: { clientId, maxMessageBytes, uncommitted, ...reads } });
     this.#stream.write({ credit: { bytes: options.bufferBytes } });
   }
 
@@ -72,7 +78,12 @@ export class FetchStream {
     return this.hasAnswered && (await this.#stream.ping?.()) === true;
   }
 
-  subscribe(partitions: readonly Input<ConsumePartition>[]): void {
+  subscribe(wanted: readonly Subscription[]): void {
+    const shares = this.buffer.add(wanted.map(({ subscription }) => subscription));
+    const partitions = wanted.map((each, at) => ({
+      ...each,
+      creditBytes: shares[at]?.creditBytes,
+    }));
     for (let from = 0; from < partitions.length; from += PARTITIONS_PER_MESSAGE) {
       const some = partitions.slice(from, from + PARTITIONS_PER_MESSAGE);
       this.#stream.write({ subscribe: { partitions: some } });
@@ -80,15 +91,8 @@ export class FetchStream {
   }
 
   unsubscribe(subscription: number): void {
+    this.buffer.remove(subscription);
     this.#stream.write({ unsubscribe: { subscriptions: [subscription] } });
-  }
-
-  /** Returns the credit of bytes that were read or dropped. */
-  release(sizeBytes: number): void {
-    this.#readBytes += sizeBytes;
-    if (this.#readBytes < this.#grantBytes) return;
-    this.#stream.write({ credit: { bytes: this.#readBytes } });
-    this.#readBytes = 0;
   }
 
   cancel(): void {

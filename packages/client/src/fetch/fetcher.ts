@@ -1,15 +1,15 @@
 import type { CodedError } from "@stratalog/base";
 import { type ConsumePush, fromWireError } from "@stratalog/protocol";
+import { JoinedBatches } from "@stratalog/record-batch";
 import { backoffMs, LEADER_BACKOFF, waitAfter } from "../connection/core/backoff.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { Scope } from "../runtime/scope.ts";
+import { BacklogWatch } from "./backlog-watch.ts";
 import { FetchStream } from "./fetch-stream.ts";
 import {
   abortedBefore,
   becomesSuspect,
   type Feed,
-  type FetchedBatch,
-  isCurrent,
   newFeed,
   noteHolder,
   notePush,
@@ -23,8 +23,8 @@ import { SilenceWatch } from "./silence-watch.ts";
 
 /** Receives the fetcher's events. */
 interface FetcherListener {
-  /** Batches were fetched, a position changed, or a broker holds batches back for a quota. */
-  onData(): void;
+  /** A feed has got a push. Without one, a broker holds batches back for a quota. */
+  onData(feed?: Feed): void;
   /** The position is outside the partition. The feed is idle until `seek`. */
   onOutOfRange(feed: Feed, error: CodedError): void;
   /** The feed cannot continue. */
@@ -37,6 +37,8 @@ export interface FetcherOptions {
   readonly scope: Scope;
   /** Bytes buffered or in flight per broker. */
   readonly bufferBytes: number;
+  /** Whether each partition is limited to its share of those bytes, and its end is kept current. */
+  readonly isShared: boolean;
   readonly isUncommitted: boolean;
   /** Offset at which a partition's reading ends. */
   readonly endOf: (feed: Feed) => number;
@@ -44,7 +46,7 @@ export interface FetcherOptions {
 }
 
 /**
- * Reads partitions from their leaders into one queue of batches. A feed is the reading state of one
+ * Reads partitions from their leaders into the inboxes of their feeds. A feed is the reading state of one
  * partition; it is "unrouted" until it is subscribed at the leader. A broker pushes only as many
  * bytes as its stream has credit for. A leader may pass a feed on to a follower in the client's rack.
  */
@@ -55,11 +57,10 @@ export class Fetcher {
   readonly #feeds = new Set<Feed>();
   readonly #bySubscription = new Map<number, Feed>();
   readonly #streams = new Map<number, FetchStream>();
-  #queue: FetchedBatch[] = [];
-  #head = 0;
   #lastSubscription = 0;
   #isScheduled = false;
   readonly #silence: SilenceWatch;
+  readonly #backlogs: BacklogWatch | undefined;
   readonly #followers: FollowerRoutes | undefined;
 
   constructor(options: FetcherOptions) {
@@ -68,6 +69,9 @@ export class Fetcher {
     this.#scope = options.scope;
     const onRefreshed = (feeds: readonly Feed[]): void => this.#rerouteIfLeaderMoved(feeds);
     this.#silence = new SilenceWatch({ ...options, feeds: this.#feeds, onRefreshed });
+    if (options.isShared) {
+      this.#backlogs = new BacklogWatch({ ...options, feeds: this.#feeds, streams: this.#streams });
+    }
     const { rack } = this.#cluster.options;
     if (rack !== undefined) {
       const reroute = (feed: Feed): void => this.#reroute(feed);
@@ -89,10 +93,11 @@ export class Fetcher {
 
   /** Begins to read a partition at an offset. */
   add(topic: string, partition: number, offset: number): Feed {
-    const feed = newFeed(topic, partition, offset);
+    const feed = newFeed(topic, partition, offset, this.#cluster.telemetry);
     this.#feeds.add(feed);
     this.#scheduleRoute();
     this.#silence.start();
+    this.#backlogs?.start();
     return feed;
   }
 
@@ -147,27 +152,6 @@ export class Fetcher {
     this.#scheduleRoute();
   }
 
-  /** The next batch, if any. Drops outdated ones: those fetched before a seek, pause or removal. */
-  take(): FetchedBatch | undefined {
-    for (;;) {
-      const batch = this.#queue[this.#head];
-      if (batch === undefined) return undefined;
-      this.#head++;
-      if (this.#head * 2 >= this.#queue.length) {
-        this.#queue = this.#queue.slice(this.#head);
-        this.#head = 0;
-      }
-      if (batch.feed.lastHole === batch) batch.feed.lastHole = undefined;
-      if (isCurrent(batch)) return batch;
-      this.release(batch);
-    }
-  }
-
-  /** Returns the credit of a batch that was read or dropped. */
-  release(batch: FetchedBatch): void {
-    if (batch.creditBytes > 0) batch.stream.release(batch.creditBytes);
-  }
-
   /** The error of an aborted wait, with the open transaction that it waited for. */
   withHold(error: unknown): unknown {
     return withHold(error, this.#feeds);
@@ -177,7 +161,7 @@ export class Fetcher {
   #detach(feed: Feed): void {
     feed.generation++;
     this.#unsubscribe(feed);
-    this.#dropOutdated();
+    feed.inbox.clear();
   }
 
   #unsubscribe(feed: Feed): void {
@@ -193,14 +177,6 @@ export class Fetcher {
     this.#unsubscribe(feed);
     feed.follower = follower;
     this.#scheduleRoute();
-  }
-
-  /** Frees the credit of outdated batches at once, because the stream's other feeds need it. */
-  #dropOutdated(): void {
-    const waiting = this.#queue.slice(this.#head);
-    this.#head = 0;
-    this.#queue = waiting.filter((batch) => isCurrent(batch));
-    for (const batch of waiting) if (!isCurrent(batch)) this.release(batch);
   }
 
   #scheduleRoute(): void {
@@ -283,14 +259,14 @@ export class Fetcher {
   }
 
   #onPush(stream: FetchStream, push: ConsumePush): void {
+    const sizeBytes = push.batches.reduce((sum, { length }) => sum + length, 0);
+    const share = stream.buffer.receive(push.subscription, sizeBytes);
     const subscribed = this.#bySubscription.get(push.subscription);
-    if (subscribed !== undefined && becomesSuspect(subscribed, push)) this.#reroute(subscribed);
+    const fetched = subscribed ? push.batches.map((bytes) => new JoinedBatches(bytes)) : [];
+    if (subscribed !== undefined && becomesSuspect(subscribed, fetched)) this.#reroute(subscribed);
     const feed = this.#bySubscription.get(push.subscription);
-    if (feed === undefined) {
-      // The feed was moved or removed, or reads these batches again: only the credit is returned.
-      for (const bytes of push.batches) stream.release(bytes.length);
-      return;
-    }
+    // The feed was moved or removed, or reads these batches again: only the credit is returned.
+    if (feed === undefined) return share.release(sizeBytes);
     if (push.error !== null) {
       this.#bySubscription.delete(push.subscription);
       this.#onPushError(feed, fromWireError(push.error));
@@ -302,15 +278,17 @@ export class Fetcher {
     feed.lastPushMs = this.#nowMs();
     notePush(feed, push);
     if (!this.#options.isUncommitted) noteHolder(feed, push);
-    if (push.abortedCount > 0) feed.abortedCount += abortedBefore(this.#options.endOf(feed), push);
-    takePush(feed, push, { stream, queue: this.#queue });
+    if (push.abortedCount > 0) {
+      feed.abortedCount += abortedBefore(this.#options.endOf(feed), push, fetched);
+    }
+    takePush(feed, fetched, { nextOffset: push.nextOffset, share });
     if (push.readReplica > 0) {
       // The leader has ended the subscription, so it needs no message about that.
       this.#bySubscription.delete(push.subscription);
       feed.state = "unrouted";
       this.#reroute(feed, push.readReplica);
     }
-    this.#options.listener.onData();
+    this.#options.listener.onData(feed);
   }
 
   #onPushError(feed: Feed, error: CodedError): void {
@@ -389,7 +367,5 @@ export class Fetcher {
     for (const stream of this.#streams.values()) stream.cancel();
     this.#streams.clear();
     this.#bySubscription.clear();
-    this.#queue = [];
-    this.#head = 0;
   }
 }

@@ -110,7 +110,7 @@ function recordsIn<Key, Value>(batch: Uint8Array, origin: RecordOrigin<Key, Valu
     const message = `a batch of ${topic}/${partition} cannot be read: ${opened.message}`;
     throw new CodedError(opened.code, message, { details: { topic, partition } });
   }
-  const reader = new BatchReader(origin, opened.cursor, WHOLE_BATCH);
+  const reader = new BatchReader(origin, { ...WHOLE_BATCH, cursor: opened.cursor });
   const records: ConsumedRecord<Key, Value>[] = [];
   for (let record; (record = reader.next()) !== undefined; ) records.push(record);
   return records;

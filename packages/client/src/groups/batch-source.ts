@@ -1,6 +1,8 @@
 import { CodedError } from "@stratalog/base";
 import type { PartitionPosition } from "./core/positions.ts";
-import type { BatchQueue, OpenedFeedBatch } from "../fetch/batch-queue.ts";
+import type { BatchQueue } from "../fetch/batch-queue.ts";
+import { ANY_SIZE, AS_STORED, type BatchSize } from "../fetch/core/batch-size.ts";
+import type { FeedBatch } from "../fetch/feed-batch.ts";
 import type { ClientEnvironment } from "../ports/environment.ts";
 import { EventLoopYielder } from "./event-loop-yielder.ts";
 import type { PartitionOwner } from "./partition-owner.ts";
@@ -8,7 +10,7 @@ import type { PartitionTable } from "./partition-table.ts";
 
 /** A batch of an assigned partition. The receiver must release it. */
 export interface OwnedBatch<Key, Value> {
-  readonly batch: OpenedFeedBatch<Key, Value>;
+  readonly batch: FeedBatch<Key, Value>;
   readonly position: PartitionPosition;
 }
 
@@ -19,6 +21,8 @@ export class BatchSource<Key, Value> {
   readonly #owner: PartitionOwner;
   /** Whether a batch is committed before it is delivered (at-most-once delivery). */
   readonly #commitsAhead: boolean;
+  /** The size for readers of single records. */
+  readonly #recordsSize: BatchSize;
   readonly yielder: EventLoopYielder;
 
   constructor(options: {
@@ -32,30 +36,37 @@ export class BatchSource<Key, Value> {
     this.#table = options.table;
     this.#owner = options.owner;
     this.#commitsAhead = options.commitsAhead;
+    // A crash loses the rest of a batch that was committed ahead, so such batches stay small.
+    this.#recordsSize = options.commitsAhead ? AS_STORED : ANY_SIZE;
     this.yielder = new EventLoopYielder(options.environment, () => options.owner.caughtUp());
   }
 
+  /** The next batch if it can be had without waiting. Otherwise call `next`. */
+  take(
+    signal: AbortSignal | undefined,
+    size: BatchSize = this.#recordsSize,
+  ): OwnedBatch<Key, Value> | undefined {
+    const isEnding = this.#owner.isClosing || signal?.aborted === true;
+    return isEnding || this.#commitsAhead || this.yielder.isDue ? undefined : this.#takeOwned(size);
+  }
+
   /** The next batch of an assigned partition; undefined once the consumer closes. */
-  async next(signal: AbortSignal | undefined): Promise<OwnedBatch<Key, Value> | undefined> {
+  async next(
+    signal: AbortSignal | undefined,
+    size: BatchSize = this.#recordsSize,
+  ): Promise<OwnedBatch<Key, Value> | undefined> {
     const { reading } = this.#owner;
     try {
       for (;;) {
         reading.check(signal);
         if (this.yielder.isDue) await reading.race(this.yielder.yield(), signal);
         await this.#owner.begin(signal);
-        // Subscribes before `take`, so that a batch that arrives meanwhile is not missed.
-        const changed = this.#queue.changed();
-        const batch = await this.#queue.take();
-        if (batch === undefined) {
-          await reading.race(changed, signal);
+        const taken = this.#takeOwned(size);
+        if (taken === undefined) {
+          await reading.race(this.#queue.changed(), signal);
           this.yielder.noteTurn();
-          continue;
-        }
-        const position = this.#table.positionOf(batch.feed);
-        if (position !== undefined && (await this.#commitAhead(position, batch))) {
-          return { batch, position };
-        }
-        batch.release();
+        } else if (!this.#commitsAhead || (await this.#commitAhead(taken))) return taken;
+        else taken.batch.release();
       }
     } catch (error) {
       if (reading.isClosed) return undefined;
@@ -63,12 +74,16 @@ export class BatchSource<Key, Value> {
     }
   }
 
-  /** Commits the batch's end if the consumer commits ahead. Returns whether the batch may be read. */
-  async #commitAhead(
-    position: PartitionPosition,
-    batch: OpenedFeedBatch<Key, Value>,
-  ): Promise<boolean> {
-    if (!this.#commitsAhead) return true;
+  #takeOwned(size: BatchSize): OwnedBatch<Key, Value> | undefined {
+    for (let batch; (batch = this.#queue.take(size)) !== undefined; batch.release()) {
+      const position = this.#table.positionOf(batch.feed);
+      if (position !== undefined) return { batch, position };
+    }
+    return undefined;
+  }
+
+  /** Commits the batch's end. Returns whether the batch may be read. */
+  async #commitAhead({ position, batch }: OwnedBatch<Key, Value>): Promise<boolean> {
     try {
       await this.#owner.commitAhead(position, batch.end);
     } catch (thrown) {

@@ -102,7 +102,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     try {
       if (signal?.aborted === true) onAbort();
       for (;;) {
-        const taken = await source.next(this.#stop.signal);
+        const taken = source.take(this.#stop.signal) ?? (await source.next(this.#stop.signal));
         if (taken === undefined) break;
         this.#addBatch(taken);
       }

@@ -81,10 +81,11 @@ test.each([
   const consumer = orders.log.consumer({ assign: [{ topic: "orders", partition: 0, offset: 0 }] });
   // oxlint-disable-next-line typescript/unbound-method -- it is called with its own queue below
   const next = BatchQueue.prototype.take;
-  const spy = vi.spyOn(BatchQueue.prototype, "take").mockImplementation(async function (
+  const spy = vi.spyOn(BatchQueue.prototype, "take").mockImplementation(function (
     this: BatchQueue<unknown, unknown>,
+    size,
   ) {
-    const batch = await next.call(this);
+    const batch = next.call(this, size);
     if (batch?.from === 0) consumer.seek({ topic: "orders", partition: 0, offset: 7 });
     return batch;
   });

@@ -1,6 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import { ConsumedBatch } from "../fetch/core/consumed-batch.ts";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
+import type { BatchSize } from "../fetch/core/batch-size.ts";
 import { abortedError } from "../runtime/scope.ts";
 import type { BatchSource, OwnedBatch } from "./batch-source.ts";
 import type { CurrentDelivery } from "./current-delivery.ts";
@@ -48,12 +49,12 @@ export class RecordLoop<Key, Value> {
     };
   }
 
-  async *batches(): AsyncGenerator<ConsumedBatch<Key, Value>, void, void> {
+  async *batches(size: BatchSize): AsyncGenerator<ConsumedBatch<Key, Value>, void, void> {
     try {
       this.#completePrevious();
       this.#refetchRest();
       for (;;) {
-        if (!(await this.#nextBatch())) return;
+        if (!this.#takeBatch(size) && !(await this.#nextBatch(size))) return;
         const taken = this.#readable;
         if (taken === undefined) continue;
         const { batch, position } = taken;
@@ -62,8 +63,10 @@ export class RecordLoop<Key, Value> {
         this.#delivery.begin(position, end);
         const { topic, partition, highWatermark } = batch.feed;
         const reading = this.#delivery.read(batch);
-        const reads = { next: () => reading.next(), beginPass: () => reading.beginPass() };
-        yield new ConsumedBatch({ topic, partition, from, end, count, highWatermark, ...reads });
+        const next = (): ConsumedRecord<Key, Value> | undefined => reading.next();
+        const beginPass = (): typeof next => reading.beginPass();
+        const source = { topic, partition, from, end, count, highWatermark, next, beginPass };
+        yield new ConsumedBatch(source);
         this.#completePrevious();
       }
     } finally {
@@ -103,7 +106,7 @@ export class RecordLoop<Key, Value> {
     const current = this.#readable;
     if (current === undefined || this.#options.source.yielder.isDue) return this.#nextRecordSlow();
     try {
-      const value = this.#read(current);
+      const value = this.#read(current) ?? this.#readNextBatch();
       if (value !== undefined) return Promise.resolve({ done: false, value });
     } catch (error) {
       this.#delivery.suspend();
@@ -148,17 +151,38 @@ export class RecordLoop<Key, Value> {
     return record;
   }
 
-  /** Waits for the next batch; false when the consumer has closed. */
-  async #nextBatch(): Promise<boolean> {
-    this.#options.check();
-    for (;;) {
+  #readNextBatch(): ConsumedRecord<Key, Value> | undefined {
+    return this.#takeBatch() && this.#current ? this.#read(this.#current) : undefined;
+  }
+
+  /** Moves to the next batch, if that has arrived. */
+  #takeBatch(size?: BatchSize): boolean {
+    const { source, signal, check } = this.#options;
+    check();
+    do {
       this.release();
-      this.#current = await this.#options.source.next(this.#options.signal);
-      if (this.#options.isReleased()) throw abortedError(this.#options.signal);
-      if (this.#current?.batch.count !== 0) return this.#current !== undefined;
-      // A hole is done as soon as all records before it are.
-      const hole = this.#readable;
-      hole?.position.passAtLeast(hole.batch.end);
-    }
+      this.#current = source.take(signal, size);
+    } while (this.#passHole());
+    return this.#current !== undefined;
+  }
+
+  /** Waits for the next batch; false when the consumer has closed. */
+  async #nextBatch(size?: BatchSize): Promise<boolean> {
+    const { source, signal, check, isReleased } = this.#options;
+    check();
+    do {
+      this.release();
+      this.#current = await source.next(signal, size);
+      if (isReleased()) throw abortedError(signal);
+    } while (this.#passHole());
+    return this.#current !== undefined;
+  }
+
+  /** Whether the current batch is a hole. That is done as soon as all records before it are. */
+  #passHole(): boolean {
+    if (this.#current?.batch.count !== 0) return false;
+    const hole = this.#readable;
+    hole?.position.passAtLeast(hole.batch.end);
+    return true;
   }
 }

@@ -3,7 +3,7 @@ import type { ConsumedRecord } from "../core/consumed-record.ts";
 import { PartitionPosition } from "./core/positions.ts";
 import { WorkScheduler } from "./core/work-scheduler.ts";
 import type { WorkOrder } from "./core/work-window.ts";
-import type { OpenedFeedBatch } from "../fetch/batch-queue.ts";
+import type { FeedBatch } from "../fetch/feed-batch.ts";
 import type { PartitionTable } from "./partition-table.ts";
 import { type FillLevel, type HandledRecord, RunLane } from "./run-lane.ts";
 import { pauseStuckLanes } from "./stuck-lanes.ts";
@@ -35,7 +35,7 @@ function laneOf(batchCount: number, order: WorkOrder = "key") {
       },
     };
     // A lane only uses these fields of a batch.
-    lane.addBatch(batch as unknown as OpenedFeedBatch<string, string>);
+    lane.addBatch(batch as unknown as FeedBatch<string, string>);
   }
   const fill = (level: FillLevel): void => {
     for (let work = lane.admitNext(level); work !== undefined; work = lane.admitNext(level))

@@ -3,7 +3,7 @@ import type { ConsumedRecord } from "../core/consumed-record.ts";
 import type { PartitionPosition } from "./core/positions.ts";
 import { type Work, type WorkOrder, WorkWindow } from "./core/work-window.ts";
 import type { FailureWording } from "../handlers/failure-log.ts";
-import type { OpenedFeedBatch } from "../fetch/batch-queue.ts";
+import type { FeedBatch } from "../fetch/feed-batch.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
 import type { ResultSink } from "./result-sink.ts";
 
@@ -18,7 +18,7 @@ const NEEDED_IN_ORDER = 2;
 
 /** A batch whose records are being handled. It occupies the fetch buffer until all are done. */
 export interface HeldBatch<Key, Value> {
-  readonly batch: OpenedFeedBatch<Key, Value>;
+  readonly batch: FeedBatch<Key, Value>;
   /** Records that have entered the window and are neither done nor dropped. */
   unfinishedCount: number;
   /** Whether no more of its records will enter the window. */
@@ -113,7 +113,7 @@ export class RunLane<Key, Value> {
   }
 
   /** Adds a fetched batch. */
-  addBatch(batch: OpenedFeedBatch<Key, Value>): void {
+  addBatch(batch: FeedBatch<Key, Value>): void {
     this.#waiting.push({ batch, unfinishedCount: 0, isExhausted: false });
   }
 

@@ -4,7 +4,8 @@ import type { Cluster } from "../connection/cluster.ts";
 import { isOutage, OUTAGE_PAUSE_MS } from "../connection/retry-until.ts";
 import type { ReplayOptions } from "./replay-options.ts";
 import { type CopiedRecord, SharedTail } from "./shared-tail.ts";
-import { type TopicBatch, TopicReader } from "./topic-reader.ts";
+import type { TopicBatch } from "./topic-batch.ts";
+import { TopicReader } from "./topic-reader.ts";
 
 /** A follower with this many unread bytes leaves the shared fetch. */
 const INBOX_BYTES_MAX = 512 * 1024;
@@ -114,7 +115,7 @@ export class KeyFollower<Key, Value> {
     const { scope } = this.#own;
     const gap = new TopicReader(this.#cluster, { ...this.#options, ...range }, { scope });
     try {
-      for (let batch; (batch = await gap.nextStored()) !== undefined; ) yield batch;
+      for (let batch; (batch = gap.take() ?? (await gap.nextStored())) !== undefined; ) yield batch;
       this.#pass(gap.positions);
     } finally {
       gap.scope.close();

@@ -1,10 +1,9 @@
 // Replay against brokers that speak real gRPC on loopback.
 import { decodeBatch } from "@stratalog/record-batch";
-import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { connect } from "../api/connect.ts";
 import { json } from "../core/serdes/serde.ts";
 import { delay, FakeCluster } from "../testing/index.ts";
-import { BatchQueue } from "../fetch/batch-queue.ts";
 import type { Stratalog } from "../api/stratalog.ts";
 
 let cluster: FakeCluster;
@@ -75,24 +74,6 @@ describe("a replay", () => {
       expect(await collect()).toEqual([every3(0, 300, 0), every3(0, 300, 1), every3(0, 300, 2)]);
     },
   );
-
-  test("does not end while data arrives during its check", async () => {
-    await fill(3);
-    // oxlint-disable-next-line typescript/unbound-method -- it is called with its own queue below
-    const take = BatchQueue.prototype.take;
-    const slow = vi.spyOn(BatchQueue.prototype, "take").mockImplementation(async function (
-      this: BatchQueue<unknown, unknown>,
-    ) {
-      const taken = await take.call(this);
-      if (taken === undefined) await new Promise((resolve) => setTimeout(resolve, 200));
-      return taken;
-    });
-    try {
-      expect(await collect()).toEqual([[0], [1], [2]]);
-    } finally {
-      slow.mockRestore();
-    }
-  });
 
   test("of an empty topic ends at once", async () => {
     expect(await collect()).toEqual([[], [], []]);

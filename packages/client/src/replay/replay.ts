@@ -1,12 +1,20 @@
-import { CodedError } from "@stratalog/base";
+import type { Logger } from "@stratalog/base";
 import { ConsumedBatch } from "../fetch/core/consumed-batch.ts";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import { KeyFilter } from "./core/key-filter.ts";
 import type { Cluster } from "../connection/cluster.ts";
+import {
+  BATCH_OPTIONS,
+  type BatchOptions,
+  type BatchSize,
+  batchSizeOf,
+} from "../fetch/core/batch-size.ts";
+import { takeOptions } from "../runtime/take-options.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import type { ReplayOptions } from "./replay-options.ts";
 import type { ReplayProgress } from "./replay-progress.ts";
-import { type TopicBatch, TopicReader } from "./topic-reader.ts";
+import type { TopicBatch } from "./topic-batch.ts";
+import { TopicReader } from "./topic-reader.ts";
 
 /**
  * Reads the existing records of a topic, and then ends or, with `follow`, waits for new ones.
@@ -26,12 +34,14 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
   readonly #reader: TopicReader<Key, Value>;
   readonly #filter: KeyFilter | undefined;
   readonly #follows: boolean;
+  readonly #logger: Logger;
 
   /** @internal Use `Stratalog.replay`. */
   constructor(cluster: Cluster, options: ReplayOptions<Key, Value>) {
     const { keys, follow = false, to } = options;
     this.#reader = new TopicReader(cluster, options, { scope: cluster.scope });
     this.#filter = keys === undefined ? undefined : new KeyFilter(keys);
+    this.#logger = cluster.environment.logger;
     this.#follows = follow && to === undefined;
     if (follow && !this.#follows) {
       const text = "replay: follow is ignored, because the option to sets an end";
@@ -62,12 +72,21 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
   }
 
   /**
-   * Iterates over whole batches, which is the fastest way to read. With `keys`, a batch's `count`
-   * includes records that do not match, but iterating over the batch skips them.
+   * Iterates over batches, each with records of one partition. This is the fastest way to read.
+   * Pass `max` to get batches of that size, however the records were written.
+   *
+   * With `keys`, a batch's `count` includes records that do not match, but iterating over the batch
+   * skips them.
    */
-  async *batches(): AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void> {
+  batches(options?: BatchOptions): AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void> {
+    return this.#batches(batchSizeOf(takeOptions(BATCH_OPTIONS, options, this.#logger)));
+  }
+
+  async *#batches(size: BatchSize): AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void> {
     try {
-      for (let batch = await this.#next(); batch !== undefined; batch = await this.#next()) {
+      for (;;) {
+        const batch = this.#reader.take(size) ?? (await this.#next(size));
+        if (batch === undefined) return;
         const { feed, from, end, count } = batch;
         const { topic, partition, highWatermark } = feed;
         const next = (): ConsumedRecord<Key, Value> | undefined => this.#nextOf(batch);
@@ -87,11 +106,18 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
       this.#reader.scope.close();
       return { done: true, value: undefined };
     };
+    const read = (): ConsumedRecord<Key, Value, Null> | undefined => {
+      for (; current !== undefined; current = this.#reader.take()) {
+        const record = this.#nextOf(current);
+        if (record !== undefined) return record;
+      }
+      return undefined;
+    };
     const nextBatch = async (): Promise<IteratorResult<ConsumedRecord<Key, Value, Null>>> => {
       for (;;) {
         current = await this.#next();
         if (current === undefined || isDone) return finish();
-        const value = this.#nextOf(current);
+        const value = read();
         if (value !== undefined) return { done: false, value };
       }
     };
@@ -101,11 +127,11 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
         try {
           // Checked for each record, because a batch may have thousands.
           this.#reader.check();
-          const value = current === undefined ? undefined : this.#nextOf(current);
+          const value = read();
           if (value !== undefined) return Promise.resolve({ done: false, value });
         } catch (error) {
           finish();
-          return Promise.reject(CodedError.from(error));
+          return Promise.reject(error);
         }
         return nextBatch().catch((error: unknown) => {
           // `return` was called during the wait, as a Node stream does when it is destroyed.
@@ -118,8 +144,8 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
     };
   }
 
-  #next(): Promise<TopicBatch<Key, Value> | undefined> {
-    return this.#follows ? this.#reader.nextLive() : this.#reader.nextStored();
+  #next(size?: BatchSize): Promise<TopicBatch<Key, Value> | undefined> {
+    return this.#follows ? this.#reader.nextLive(size) : this.#reader.nextStored(size);
   }
 
   #nextOf({ feed, reader }: TopicBatch<Key, Value>): ConsumedRecord<Key, Value, Null> | undefined {

@@ -67,7 +67,7 @@ export class SharedTail {
 
   async #read(): Promise<never> {
     for (;;) {
-      const { feed, reader, end } = await this.reader.nextLive();
+      const { feed, reader, end } = this.reader.take() ?? (await this.reader.nextLive());
       for (let record; (record = reader.next()) !== undefined; ) {
         const key = record.keyText();
         const listeners = key === null ? undefined : this.#listeners.get(key);

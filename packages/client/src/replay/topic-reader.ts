@@ -4,12 +4,14 @@ import type { PartitionRange, ReplayPartition } from "./core/replay-plan.ts";
 import { type CursorOffsets, formatCursor, offsetsOfCursor } from "./core/topic-cursor.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
 import type { Cluster } from "../connection/cluster.ts";
-import { BatchQueue, type OpenedFeedBatch } from "../fetch/batch-queue.ts";
+import { BatchQueue } from "../fetch/batch-queue.ts";
 import { BUFFER_BYTES_DEFAULT } from "../fetch/buffer-bytes.ts";
+import { ANY_SIZE, type BatchSize } from "../fetch/core/batch-size.ts";
 import type { Feed } from "../fetch/feed.ts";
 import { isHeldUp, withHold } from "../fetch/held-up-feeds.ts";
 import { abortedError, Scope } from "../runtime/scope.ts";
-import { canUseIndex, type IndexedRecords, replayByIndex } from "./indexed-replay.ts";
+import { canUseIndex, replayByIndex } from "./indexed-replay.ts";
+import { IndexedBatches, type TopicBatch } from "./topic-batch.ts";
 import { cursorIn, type ReplayOptions } from "./replay-options.ts";
 import { ProgressMeter } from "./replay-progress.ts";
 import { homesOf, rangesOf, resolveBounds } from "./replay-ranges.ts";
@@ -20,12 +22,6 @@ const STORED_CHECK_MS = 500;
 const LIVE_CHECK_MS = 2_000;
 /** A look for more partitions visits every feed, so a busy reader does not look at each batch. */
 const LOOK_PAUSE_MS = 100;
-
-/** Records of one partition: fetched, or found by the key index. */
-export interface TopicBatch<Key, Value>
-  extends Omit<OpenedFeedBatch<Key, Value>, "feed" | "isCurrent" | "readerFrom"> {
-  readonly feed: Pick<Feed, "topic" | "partition" | "highWatermark">;
-}
 
 interface ReaderOwner {
   readonly scope: Scope;
@@ -39,14 +35,14 @@ interface ReaderOwner {
 interface Start<Key, Value> {
   readonly known: KnownTopic;
   readonly ranges: readonly PartitionRange[];
-  readonly indexed: AsyncIterator<IndexedRecords<Key, Value>, undefined> | undefined;
+  readonly indexed: IndexedBatches<Key, Value> | undefined;
 }
 
 /**
  * Reads a topic without a group, and keeps the position in each partition. `nextStored` reads up to
- * the ends that were fixed at the start. `nextLive` continues at the positions and has no end. Both
- * count the previous batch as read. Positions also pass offsets without a record for the caller,
- * such as aborted ones.
+ * the ends that were fixed at the start. `nextLive` continues at the positions and has no end. `take`
+ * continues either of them without waiting. All three count the previous batch as read. Positions
+ * also pass offsets without a record for the caller, such as aborted ones.
  */
 export class TopicReader<Key, Value> {
   /** Closing it releases everything. It closes when the signal aborts or reading fails. */
@@ -61,6 +57,8 @@ export class TopicReader<Key, Value> {
   readonly #ends = new Map<number, number>();
   #positions: (number | undefined)[] = [];
   #lookedMs = -Infinity;
+  /** Whether a push has arrived since the last look for new partitions. */
+  #hasNews = false;
   #topic: KnownTopic | undefined;
   #starting: Promise<Start<Key, Value>> | undefined;
   #fetchScope: Scope | undefined;
@@ -113,16 +111,29 @@ export class TopicReader<Key, Value> {
     this.scope.check();
   }
 
+  /** The next batch if it has arrived. Otherwise call `nextStored` or `nextLive`. */
+  take(size: BatchSize = ANY_SIZE): TopicBatch<Key, Value> | undefined {
+    const queue = this.#live ?? this.#stored;
+    if (queue === undefined) return undefined;
+    try {
+      this.check();
+      this.#finishBatch();
+      if (this.#hasNews && queue === this.#live) this.#addNewPartitions(queue);
+      return (this.#current = this.#take(queue, size));
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
   /** The next batch of the range that was fixed at the start; undefined after the last one. */
-  nextStored(): Promise<TopicBatch<Key, Value> | undefined> {
+  nextStored(size: BatchSize = ANY_SIZE): Promise<TopicBatch<Key, Value> | undefined> {
     return this.#afterStart(async ({ ranges, indexed }) => {
       this.#finishBatch();
       if (indexed === undefined) {
-        this.#current = await this.#takeStored((this.#stored ??= this.#fetchStored(ranges)));
+        this.#current = await this.#awaitStored((this.#stored ??= this.#fetchStored(ranges)), size);
       } else {
-        const { value } = await indexed.next();
+        this.#current = await indexed.next(size);
         this.checkRecreated();
-        this.#current = value && batchOf(value);
       }
       if (this.#current !== undefined) return this.#current;
       for (const { partition, end } of ranges) this.pass(partition, end);
@@ -132,19 +143,18 @@ export class TopicReader<Key, Value> {
   }
 
   /** The next batch after the positions. Waits for it, however long the brokers are down. */
-  nextLive(): Promise<TopicBatch<Key, Value>> {
+  nextLive(size: BatchSize = ANY_SIZE): Promise<TopicBatch<Key, Value>> {
     return this.#afterStart(async (start) => {
       // The key index finds old records much faster than a fetch of everything.
-      const found = start.indexed && !this.#live ? await this.nextStored() : undefined;
+      const found = start.indexed && !this.#live ? await this.nextStored(size) : undefined;
       if (found !== undefined) return found;
       this.#finishBatch();
       const queue = (this.#live ??= this.#fetchLive(start));
       for (;;) {
         this.#addNewPartitions(queue);
-        const changed = queue.changed();
-        this.#current = await this.#take(queue);
+        this.#current = this.#take(queue, size);
         if (this.#current !== undefined) return this.#current;
-        if (await this.#staysSilent(queue, changed, LIVE_CHECK_MS)) this.#checkDeleted();
+        if (await this.#staysSilent(queue, LIVE_CHECK_MS)) this.#checkDeleted();
       }
     });
   }
@@ -155,11 +165,15 @@ export class TopicReader<Key, Value> {
       this.check();
       return await work(start);
     } catch (error) {
-      // The signal closes the scope and the scope aborts calls, so either code may hide the other.
-      if (this.scope.isClosed && isInterruption(error)) this.check();
-      this.scope.close();
-      throw error;
+      this.#fail(error);
     }
+  }
+
+  #fail(error: unknown): never {
+    // The signal closes the scope and the scope aborts calls, so either code may hide the other.
+    if (this.scope.isClosed && isInterruption(error)) this.check();
+    this.scope.close();
+    throw error;
   }
 
   async #start(): Promise<Start<Key, Value>> {
@@ -183,7 +197,7 @@ export class TopicReader<Key, Value> {
     const reading = { serdes: { key, value }, bufferBytes, signal: scope.signal };
     const indexed =
       keys !== undefined && !uncommitted && canUseIndex(known, keys.length)
-        ? replayByIndex(this.#cluster, known, ranges, { ...reading, keys })
+        ? new IndexedBatches(replayByIndex(this.#cluster, known, ranges, { ...reading, keys }))
         : undefined;
     return { known, ranges, indexed };
   }
@@ -209,6 +223,7 @@ export class TopicReader<Key, Value> {
   }
 
   #addNewPartitions(queue: BatchQueue<Key, Value>): void {
+    this.#hasNews = false;
     const known = this.#cluster.cache.topic(this.#options.topic);
     if (known === undefined || this.#options.partitions !== undefined) return;
     this.checkRecreated();
@@ -246,10 +261,14 @@ export class TopicReader<Key, Value> {
       cluster: this.#cluster,
       scope: this.#fetchScope,
       bufferBytes,
+      isShared: false,
       serdes: { key, value },
       isUncommitted: uncommitted,
       endOf: ({ partition }) => this.#endOf(partition),
-      onData: () => this.#finishFeeds(queue),
+      onData: (feed) => {
+        this.#hasNews = true;
+        if (feed && feed.position >= this.#endOf(feed.partition)) queue.fetcher.finish(feed);
+      },
       // Retention deleted records before they were read, which a reader must report.
       onOutOfRange: (_feed, error) => queue.fail(error),
     });
@@ -261,16 +280,14 @@ export class TopicReader<Key, Value> {
    * The records exist, so a long silence means that no broker serves them, unless an open
    * transaction explains it.
    */
-  async #takeStored(queue: BatchQueue<Key, Value>): Promise<TopicBatch<Key, Value> | undefined> {
+  async #awaitStored(queue: BatchQueue<Key, Value>, size: BatchSize) {
     for (let leftMs = this.#cluster.timeLeft(); ; ) {
-      const changed = queue.changed();
-      // Must be read before `take`: a batch that arrives during it would count as fetched and be
-      // missed.
+      const batch = this.#take(queue, size);
+      if (batch !== undefined) return batch;
       const unfinished = [...this.feeds.values()].filter(({ state }) => state !== "removed");
-      const batch = await this.#take(queue);
-      if (batch !== undefined || unfinished.length === 0) return batch;
+      if (unfinished.length === 0 && queue.isEmpty) return undefined;
       const waitMs = Math.max(1, Math.min(STORED_CHECK_MS, leftMs()));
-      if (await this.#staysSilent(queue, changed, waitMs)) {
+      if (await this.#staysSilent(queue, waitMs)) {
         this.#checkDeleted();
         if (leftMs() > 0) continue;
         if (!unfinished.every(isHeldUp)) throw this.#timedOut();
@@ -280,36 +297,24 @@ export class TopicReader<Key, Value> {
   }
 
   /** The next fetched batch that has records. Passes the offsets that have none. */
-  async #take(queue: BatchQueue<Key, Value>): Promise<TopicBatch<Key, Value> | undefined> {
-    const changed = queue.changed();
+  #take(queue: BatchQueue<Key, Value>, size: BatchSize): TopicBatch<Key, Value> | undefined {
     this.checkRecreated();
     const wantsHoles = this.#owner.wantsHoles === true && queue === this.#live;
-    for (let batch; (batch = await queue.take()) !== undefined; ) {
+    for (let batch; (batch = queue.take(size)) !== undefined; ) {
       if (batch.count > 0 || wantsHoles) return batch;
       this.#passBatch(batch.feed.partition, batch.end);
-    }
-    // If nothing has arrived meanwhile, all that was fetched is read. That includes the offsets
-    // that compaction has left empty at the end of a batch.
-    if (queue.changed() === changed) {
-      for (const { topic, partition, position: end } of this.feeds.values()) {
-        const start = this.#positions[partition] ?? 0;
-        if (end === start) continue;
-        if (wantsHoles)
-          return batchOf({ range: { topic, partition, start, end }, records: [], end });
-        this.#passBatch(partition, end);
-      }
     }
     return undefined;
   }
 
-  /** Waits for `changed`. The timer resolves it too, so that an idle reader collects no callbacks. */
-  async #staysSilent(queue: BatchQueue<Key, Value>, changed: Promise<void>, forMs: number) {
+  /** Waits for a change. The timer counts as one, so that an idle reader collects no callbacks. */
+  async #staysSilent(queue: BatchQueue<Key, Value>, forMs: number) {
     let isSilent = false;
     const timer = this.#cluster.environment.timers.after(forMs, () => {
       isSilent = true;
       queue.wake();
     });
-    await changed;
+    await queue.changed();
     timer.cancel();
     return isSilent;
   }
@@ -330,13 +335,6 @@ export class TopicReader<Key, Value> {
 
   #endOf(partition: number): number {
     return this.#ends.get(partition) ?? Infinity;
-  }
-
-  #finishFeeds({ fetcher }: BatchQueue<Key, Value>): void {
-    for (const [partition, end] of this.#ends) {
-      const feed = this.feeds.get(partition);
-      if (feed && feed.position >= end && feed.state !== "removed") fetcher.finish(feed);
-    }
   }
 
   /** Throws when the topic was deleted and created again, because the new one has other records. */
@@ -379,17 +377,4 @@ export class TopicReader<Key, Value> {
 /** Whether an error says only that a signal has aborted or that a scope has closed. */
 export function isInterruption(error: unknown): boolean {
   return CodedError.is(error) && (error.code === "ABORTED" || error.code === "CLOSED");
-}
-
-function batchOf<Key, Value>(found: IndexedRecords<Key, Value>): TopicBatch<Key, Value> {
-  const { range, records, end } = found;
-  const rest = records.values();
-  return {
-    feed: { topic: range.topic, partition: range.partition, highWatermark: range.end },
-    reader: { next: () => rest.next().value },
-    from: records[0]?.position ?? end,
-    end,
-    count: records.length,
-    release: () => {},
-  };
 }

@@ -47,7 +47,9 @@ async function* itemsOf<Event>(
   const { scope } = reader;
   try {
     for (let isLive = false; ; ) {
-      const batch = await (isLive ? live.nextLive() : reader.nextStored());
+      // A follower of one key gets its new records from a shared fetch, and not from its reader.
+      const fetched = isLive && live !== reader ? undefined : reader.take();
+      const batch = fetched ?? (await (isLive ? live.nextLive() : reader.nextStored()));
       if (batch === undefined) {
         isLive = true;
         yield caughtUpAt(reader.positions);

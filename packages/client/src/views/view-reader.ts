@@ -2,6 +2,7 @@ import { CodedError, messageOf } from "@stratalog/base";
 import type { ReplayPartition } from "../replay/core/replay-plan.ts";
 import type { ReadGoal } from "../replay/core/written.ts";
 import type { Cluster } from "../connection/cluster.ts";
+import { ANY_SIZE, AS_STORED, type BatchSize } from "../fetch/core/batch-size.ts";
 import { checkGoals, newestTopic } from "../replay/newest-topic.ts";
 import type { ReplayEnd, ReplayOptions } from "../replay/replay-options.ts";
 import { resolveBounds } from "../replay/replay-ranges.ts";
@@ -148,7 +149,7 @@ export class ViewReader<State, Key, Value> {
     try {
       this.#checkSameTopic();
       for (let batchCount = 1; ; batchCount++) {
-        const batch = await reader.nextLive();
+        const batch = reader.take(AS_STORED) ?? (await reader.nextLive(AS_STORED));
         const { partition } = batch.feed;
         if (this.#hasMissedTombstones(reader, partition)) return;
         const position = positions.get(partition) ?? 0;
@@ -159,7 +160,8 @@ export class ViewReader<State, Key, Value> {
           if (bounds.some(({ isCompacted }) => isCompacted)) return;
         }
         holeCounts.set(partition, Math.min(holeCount, abortedCount));
-        await this.states.apply(batch);
+        const applying = this.states.apply(batch);
+        if (applying !== undefined) await applying;
         this.#owner.onReached(partition, batch.end);
         // The check walks a state, so it runs ever more rarely.
         if (Number.isInteger(Math.log2(batchCount))) this.#warnOfSharing();
@@ -241,11 +243,15 @@ export class ViewReader<State, Key, Value> {
     const reader = this.#open(bounds, { signal, ...(onProgress && { onProgress }) });
     let knownCount = 0;
     try {
-      for (let batch; (batch = await reader.nextStored()) !== undefined; ) {
+      for (;;) {
+        const size = this.#passSize();
+        const batch = reader.take(size) ?? (await reader.nextStored(size));
+        if (batch === undefined) break;
         // Checked first, so that no snapshot has a position beyond a missed tombstone.
         if (this.#hasMissedTombstones(reader, batch.feed.partition)) return "missed-tombstones";
         knownCount += batch.count;
-        await this.states.apply(batch);
+        const applying = this.states.apply(batch);
+        if (applying !== undefined) await applying;
         if (this.#snapshots.isDue) await this.save();
       }
     } finally {
@@ -262,6 +268,16 @@ export class ViewReader<State, Key, Value> {
     }
     const hasHoles = knownCount < reader.meter.progress().total;
     return hasHoles && bounds.some(({ isCompacted }) => isCompacted) ? "compacted" : "dense";
+  }
+
+  /**
+   * Listeners and folds can see where a batch ends once the states are published. Until then,
+   * stored batches are folded together, as far as the next snapshot.
+   */
+  #passSize(): BatchSize {
+    if (this.states.isPublished) return AS_STORED;
+    const max = this.#snapshots.recordsUntilDue;
+    return max < ANY_SIZE.max ? { ...ANY_SIZE, max } : ANY_SIZE;
   }
 
   #hasMissedTombstones({ feeds }: TopicReader<Key, Value>, partition: number): boolean {

@@ -68,10 +68,14 @@ export class ViewSnapshots<State> {
   }
 
   get isDue(): boolean {
-    const { snapshotEvery = SNAPSHOT_EVERY, follow = false } = this.#options;
+    const { follow = false } = this.#options;
     if (this.#isSaved) return false;
     const isOld = follow && this.#clock.monotonicMs() - this.#triedAtMs >= LIVE_INTERVAL_MS;
-    return isOld || this.#recordCount >= snapshotEvery;
+    return isOld || this.recordsUntilDue <= 0;
+  }
+
+  get recordsUntilDue(): number {
+    return (this.#options.snapshotEvery ?? SNAPSHOT_EVERY) - this.#recordCount;
   }
 
   /**

@@ -2,7 +2,7 @@ import { CodedError, decodeUtf8Strict } from "@stratalog/base";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import { builtInClassOf, isPromiseLike } from "../core/serdes/json-form.ts";
 import { viewKeyOf } from "./core/view-header.ts";
-import type { TopicBatch } from "../replay/topic-reader.ts";
+import type { TopicBatch } from "../replay/topic-batch.ts";
 import type { Scope } from "../runtime/scope.ts";
 import type { MaterializeOptions } from "./materialize-options.ts";
 import { SharedStateWatch } from "./shared-state-watch.ts";
@@ -20,12 +20,19 @@ class Folded<State> {
   readonly compactedToAtStart = new Map<number, number>();
 }
 
-/** What the records of one batch have done. */
-interface FoldedBatch<State> {
+/** A batch that is being folded, with what its records have done so far. */
+interface Folding<State, Key, Value> {
+  readonly batch: TopicBatch<Key, Value>;
   readonly changes: Map<string, State | undefined>;
   /** The keys that had no state before the batch. */
-  readonly newKeys: readonly string[];
-  readonly count: number;
+  readonly newKeys: string[];
+  /** Whether the fold gets copies of the states that the application can see. */
+  readonly copies: boolean;
+  count: number;
+  /** The offset after the records that are folded. */
+  position: number | undefined;
+  /** Why the fold was given a state that the application can see. */
+  exposure: string | undefined;
 }
 
 /** What the states need from their view. */
@@ -82,51 +89,101 @@ export class ViewStates<State, Key, Value> {
   /**
    * Folds a batch and stores the results in one step. If the fold throws, a live view ends. Any
    * other view keeps the records before the failed one, and its next refresh continues there.
+   * Returns a promise only if the fold, or a copy for it, has to wait.
    */
-  async apply({ feed, reader, end }: TopicBatch<Key, Value>): Promise<void> {
-    const { follow = false } = this.#options;
-    const { states, positions } = this.folded;
-    const changes = new Map<string, State | undefined>();
-    const newKeys: string[] = [];
-    let position = positions.get(feed.partition);
-    let count = 0;
-    /** Why the fold was given a state that the application can see. */
-    let exposure: string | undefined;
-    const copies = follow && this.isPublished && this.#isAsync !== false;
-    // A fold may look up other keys in its view. Without `follow` nothing else runs during a batch.
-    const showsEachRecord = !follow && this.isPublished;
+  apply(batch: TopicBatch<Key, Value>): Promise<void> | undefined {
+    const folding: Folding<State, Key, Value> = {
+      batch,
+      changes: new Map(),
+      newKeys: [],
+      copies: this.#options.follow === true && this.isPublished && this.#isAsync !== false,
+      count: 0,
+      position: this.folded.positions.get(batch.feed.partition),
+      exposure: undefined,
+    };
+    const waiting = this.#foldOn(folding);
+    return waiting && this.#foldAfter(waiting, folding);
+  }
+
+  /** Folds records until one has to wait, and returns its promise. Stores a finished batch. */
+  #foldOn(folding: Folding<State, Key, Value>): Promise<void> | undefined {
+    const { reader, end } = folding.batch;
     try {
-      for (let record; (record = reader.next()) !== undefined; count++) {
-        const key = this.#keyOf(record);
-        if (key !== null) {
-          const isFirst = !changes.has(key);
-          let before = isFirst ? states.get(key) : changes.get(key);
-          if (isFirst && before === undefined) newKeys.push(key);
-          if (isFirst && this.isPublished && typeof before === "object" && before !== null) {
-            // A fold that waits and works in place would otherwise show its unfinished work.
-            const copy = copies && exposure === undefined && (await this.#snapshots.copy(before));
-            if (copy === false) exposure ??= "it must be declared async";
-            else if (copy.loss === undefined) before = copy.state;
-            else exposure = `it needs a serde in the option state that can copy ${copy.loss}`;
-          }
-          let next = this.#options.fold(before, record);
-          // In a view that does not follow, a promise is a state like any other.
-          if (follow && isPromiseLike(next)) next = await this.#awaitFold(next, exposure);
-          else if (next !== undefined) this.#isAsync ??= false;
-          if (before === undefined) this.sharing.noteNewKey(next);
-          changes.set(key, next);
-          if (showsEachRecord) setState(states, key, next);
-        }
-        position = record.position + 1;
+      for (let record; (record = reader.next()) !== undefined; ) {
+        const waiting = this.#foldRecord(folding, record);
+        if (waiting !== undefined) return waiting;
       }
     } catch (error) {
-      // At once, because a fold that works in place has left half of the batch in the states.
-      if (follow) this.#owner.fail(error);
-      else if (position !== undefined)
-        this.#store({ changes, newKeys, count }, feed.partition, position);
-      throw error;
+      this.#fail(folding, error);
     }
-    this.#store({ changes, newKeys, count }, feed.partition, end);
+    this.#store(folding, end);
+    return undefined;
+  }
+
+  async #foldAfter(first: Promise<void>, folding: Folding<State, Key, Value>): Promise<void> {
+    for (let waiting: Promise<void> | undefined = first; waiting; waiting = this.#foldOn(folding)) {
+      await waiting.catch((error: unknown) => this.#fail(folding, error));
+    }
+  }
+
+  #foldRecord(
+    folding: Folding<State, Key, Value>,
+    record: ConsumedRecord<Key, Value>,
+  ): Promise<void> | undefined {
+    const key = this.#keyOf(record);
+    if (key === null) return passRecord(folding, record);
+    const { changes } = folding;
+    if (changes.has(key)) return this.#fold(folding, record, key, changes.get(key));
+    const before = this.folded.states.get(key);
+    if (before === undefined) folding.newKeys.push(key);
+    if (this.isPublished && typeof before === "object" && before !== null) {
+      // A fold that waits and works in place would otherwise show its unfinished work.
+      if (folding.copies && folding.exposure === undefined) {
+        return this.#foldCopy(folding, record, key, before);
+      }
+      folding.exposure ??= "it must be declared async";
+    }
+    return this.#fold(folding, record, key, before);
+  }
+
+  async #foldCopy(
+    folding: Folding<State, Key, Value>,
+    record: ConsumedRecord<Key, Value>,
+    key: string,
+    before: State,
+  ): Promise<void> {
+    const copy = await this.#snapshots.copy(before);
+    if (copy.loss === undefined) return await this.#fold(folding, record, key, copy.state);
+    folding.exposure = `it needs a serde in the option state that can copy ${copy.loss}`;
+    await this.#fold(folding, record, key, before);
+  }
+
+  #fold(
+    folding: Folding<State, Key, Value>,
+    record: ConsumedRecord<Key, Value>,
+    key: string,
+    before: State | undefined,
+  ): Promise<void> | undefined {
+    const { follow = false } = this.#options;
+    const keep = (next: State | undefined): undefined => {
+      if (before === undefined) this.sharing.noteNewKey(next);
+      folding.changes.set(key, next);
+      // A fold may look up other keys in its view. Without `follow` nothing else runs in a batch.
+      if (!follow && this.isPublished) setState(this.folded.states, key, next);
+      return passRecord(folding, record);
+    };
+    const next = this.#options.fold(before, record);
+    // In a view that does not follow, a promise is a state like any other.
+    if (follow && isPromiseLike(next)) return this.#awaitFold(next, folding.exposure).then(keep);
+    if (next !== undefined) this.#isAsync ??= false;
+    return keep(next);
+  }
+
+  #fail(folding: Folding<State, Key, Value>, error: unknown): never {
+    // At once, because a fold that works in place has left half of the batch in the states.
+    if (this.#options.follow === true) this.#owner.fail(error);
+    else if (folding.position !== undefined) this.#store(folding, folding.position);
+    throw error;
   }
 
   #awaitFold(next: PromiseLike<unknown>, exposure: string | undefined): Promise<State | undefined> {
@@ -138,11 +195,11 @@ export class ViewStates<State, Key, Value> {
     throw new CodedError("INVALID_CONFIG", message);
   }
 
-  #store({ changes, newKeys, count }: FoldedBatch<State>, partition: number, end: number) {
+  #store({ batch, changes, newKeys, count }: Folding<State, Key, Value>, end: number): void {
     const { states, positions } = this.folded;
     for (const key of newKeys) if (changes.get(key) === undefined) changes.delete(key);
     for (const [key, state] of changes) setState(states, key, state);
-    positions.set(partition, end);
+    positions.set(batch.feed.partition, end);
     this.foldedCount += count;
     this.#snapshots.note(changes.keys(), count);
     if (this.isPublished) this.#owner.onChanged(changes.keys());
@@ -162,6 +219,15 @@ export class ViewStates<State, Key, Value> {
       },
     );
   }
+}
+
+function passRecord(
+  folding: Pick<Folding<unknown, unknown, unknown>, "count" | "position">,
+  { position }: { readonly position: number },
+): undefined {
+  folding.count++;
+  folding.position = position + 1;
+  return undefined;
 }
 
 function setState<State>(states: Map<string, State>, key: string, state: State | undefined): void {

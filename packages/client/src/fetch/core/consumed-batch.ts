@@ -1,4 +1,4 @@
-import type { BatchExtent } from "./batch-extent.ts";
+import type { BatchExtent } from "./record-run.ts";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import { showAs } from "../../core/inspect.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
@@ -15,7 +15,7 @@ export interface ConsumedBatchSource<Key, Value> extends BatchExtent {
 }
 
 /**
- * Records of one partition that arrived together. Iterating over a batch is synchronous, which
+ * Consecutive records of one partition. Iterating over a batch is synchronous, which
  * makes it the fastest way to read.
  *
  * A second iteration continues where the first one stopped. The exception is that records which a

@@ -1,0 +1,74 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { FetchBuffer } from "./fetch-buffer.ts";
+
+const SIZE = 64_000;
+
+/** A buffer, and a broker that sends whatever its credit allows. */
+function streamOf(count: number, isShared = true) {
+  let streamCredit = SIZE;
+  const buffer = new FetchBuffer(SIZE, isShared, ({ bytes, subscriptions }) => {
+    streamCredit += bytes;
+    for (const change of subscriptions) credits[change.subscription] += change.bytes;
+  });
+  const ids = [...Array(count).keys()];
+  const credits = buffer.add(ids).map(({ creditBytes }) => creditBytes || Infinity);
+  const held = ids.map(() => 0);
+  const push = (id: number, backlog = Infinity): number => {
+    const bytes = Math.max(0, Math.min(streamCredit, credits[id], backlog));
+    streamCredit -= bytes;
+    credits[id] -= bytes;
+    held[id] += bytes;
+    buffer.receive(id, bytes);
+    return bytes;
+  };
+  const read = (id: number, bytes = held[id]): void => {
+    held[id] -= bytes;
+    buffer.receive(id, 0).release(bytes);
+  };
+  return { buffer, held, push, read };
+}
+
+test("slow partitions together leave room for another", () => {
+  const { buffer, push, read } = streamOf(8);
+  for (let second = 0; second < 100; second++) {
+    for (let id = 0; id < 7; id++) {
+      push(id);
+      read(id, 100);
+    }
+    buffer.tick();
+    expect(push(7, 500)).toBe(500);
+    read(7);
+  }
+});
+
+test("a partition that is read quickly gets half of the buffer, until it slows down", () => {
+  const { buffer, push, read } = streamOf(16);
+  const pushes = Array.from({ length: 8 }, () => [push(0), read(0)][0]);
+  expect([pushes[0], pushes.at(-1)]).toEqual([SIZE / 32, SIZE / 2]);
+  buffer.tick();
+  buffer.tick();
+  expect([buffer.isFull(0), push(0), buffer.isFull(0)]).toEqual([false, SIZE / 32, true]);
+});
+
+test("a buffer that is not shared is open to one partition", () => {
+  const { buffer, push } = streamOf(4, false);
+  expect([push(0), push(1), buffer.isFull(1)]).toEqual([SIZE, 0, true]);
+});
+
+test("the buffer never overflows, and every partition continues once it is read", () => {
+  const step = fc.tuple(fc.constantFrom("push", "read", "tick"), fc.nat(3), fc.nat(SIZE));
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 60 }), fc.boolean(), (steps, isShared) => {
+      const { buffer, held, push, read } = streamOf(4, isShared);
+      for (const [what, id, bytes] of steps) {
+        if (what === "push") push(id, bytes);
+        else if (what === "read") read(id, Math.min(bytes, held[id]));
+        else buffer.tick();
+        expect(held.reduce((sum, each) => sum + each)).toBeLessThanOrEqual(SIZE);
+      }
+      for (const id of held.keys()) read(id);
+      for (const id of held.keys()) expect(push(id, 1)).toBe(1);
+    }),
+  );
+});

@@ -1,0 +1,141 @@
+import type { BufferShare } from "./record-run.ts";
+
+/** A message that changes how much the broker may send. */
+export interface CreditChange {
+  readonly bytes: number;
+  readonly subscriptions: readonly { readonly subscription: number; readonly bytes: number }[];
+}
+
+/** A share has at least this part of the buffer, because smaller reads are inefficient. */
+const SHARE_MIN = 1 / 64;
+const SUBSCRIPTIONS_PER_MESSAGE = 10_000;
+
+/** One subscription's part of a fetch buffer. Only that buffer changes it. */
+export class Share implements BufferShare {
+  readonly subscription: number;
+  readonly #onReleased: (share: Share, sizeBytes: number) => void;
+  /** What the broker may still send. */
+  creditBytes = 0;
+  /** What has arrived, and is not released. */
+  heldBytes = 0;
+  /** What was released since the last tick, and between the two ticks before. */
+  readBytes = 0;
+  earlierReadBytes = 0;
+  /** Whether the subscription has credit of its own, and has not ended. */
+  isLimited = false;
+
+  constructor(subscription: number, onReleased: (share: Share, sizeBytes: number) => void) {
+    this.subscription = subscription;
+    this.#onReleased = onReleased;
+  }
+
+  release(sizeBytes: number): void {
+    this.#onReleased(this, sizeBytes);
+  }
+}
+
+/**
+ * The bytes of one stream that may be in flight or unread. The broker sends only what it has credit
+ * for. Credit returns a quarter of the buffer at a time, so that a fast reader never waits.
+ *
+ * In a shared buffer, each subscription also has a limit of its own, so that a slow partition leaves
+ * room for the others. Half of the buffer is divided evenly. A partition may exceed its part by
+ * reading quickly: it may hold what it reads in one tick, which it will therefore free soon.
+ */
+export class FetchBuffer {
+  readonly #sizeBytes: number;
+  readonly #isShared: boolean;
+  readonly #send: (change: CreditChange) => void;
+  readonly #shares = new Map<number, Share>();
+  #creditBytes: number;
+  /** Released, and not yet granted again. */
+  #freedBytes = 0;
+
+  /** The caller grants the first `sizeBytes`. */
+  constructor(sizeBytes: number, isShared: boolean, send: (change: CreditChange) => void) {
+    this.#sizeBytes = sizeBytes;
+    this.#isShared = isShared;
+    this.#send = send;
+    this.#creditBytes = sizeBytes;
+  }
+
+  /** Returns the shares of new subscriptions, with their first credit. That is 0 for no limit. */
+  add(subscriptions: readonly number[]): readonly Share[] {
+    const shares = subscriptions.map((each) => new Share(each, this.#release));
+    for (const share of shares) this.#shares.set(share.subscription, share);
+    for (const share of this.#isShared ? shares : []) {
+      share.isLimited = true;
+      share.creditBytes = this.#limitOf(share);
+    }
+    return shares;
+  }
+
+  /** Ends a subscription. What it has fetched stays in the buffer until that is released. */
+  remove(subscription: number): void {
+    const share = this.#shares.get(subscription);
+    if (share !== undefined) share.isLimited = false;
+    this.#shares.delete(subscription);
+  }
+
+  /** Counts the bytes of a push, and returns the share that they must be released to. */
+  receive(subscription: number, sizeBytes: number): BufferShare {
+    const share = this.#shares.get(subscription) ?? new Share(subscription, this.#release);
+    this.#creditBytes -= sizeBytes;
+    share.creditBytes -= sizeBytes;
+    share.heldBytes += sizeBytes;
+    return share;
+  }
+
+  /** Whether the broker sends nothing more for a subscription until bytes are released. */
+  isFull(subscription: number): boolean {
+    const share = this.#shares.get(subscription);
+    return this.#creditBytes <= 0 || (share?.isLimited === true && share.creditBytes <= 0);
+  }
+
+  /** Takes credit back from the subscriptions that have slowed down. To be called every second. */
+  tick(): void {
+    const changed: Share[] = [];
+    for (const share of this.#isShared ? this.#shares.values() : []) {
+      share.earlierReadBytes = share.readBytes;
+      share.readBytes = 0;
+      if (usedBy(share) > this.#limitOf(share) || this.#isDue(share)) changed.push(share);
+    }
+    while (changed.length > 0) this.#grant(changed.splice(0, SUBSCRIPTIONS_PER_MESSAGE));
+  }
+
+  readonly #release = (share: Share, sizeBytes: number): void => {
+    share.heldBytes -= sizeBytes;
+    share.readBytes += sizeBytes;
+    this.#freedBytes += sizeBytes;
+    if (share.isLimited && this.#isDue(share)) this.#grant([share]);
+    else if (4 * this.#freedBytes >= this.#sizeBytes) this.#grant([]);
+  };
+
+  #isDue(share: Share): boolean {
+    return 2 * usedBy(share) <= this.#limitOf(share);
+  }
+
+  #limitOf({ readBytes, earlierReadBytes }: Share): number {
+    const { size: count } = this.#shares;
+    const evenBytes = this.#sizeBytes * Math.max(SHARE_MIN, 1 / (2 * count));
+    const mostBytes = count === 1 ? this.#sizeBytes : this.#sizeBytes / 2;
+    return Math.ceil(Math.min(mostBytes, Math.max(evenBytes, readBytes, earlierReadBytes)));
+  }
+
+  /** Brings the shares to their limits, and returns all freed bytes to the stream's credit. */
+  #grant(shares: readonly Share[]): void {
+    const subscriptions = shares.map((share) => {
+      const bytes = this.#limitOf(share) - usedBy(share);
+      share.creditBytes += bytes;
+      return { subscription: share.subscription, bytes };
+    });
+    const bytes = this.#freedBytes;
+    this.#freedBytes = 0;
+    this.#creditBytes += bytes;
+    this.#send({ bytes, subscriptions });
+  }
+}
+
+function usedBy({ creditBytes, heldBytes }: Share): number {
+  return creditBytes + heldBytes;
+}

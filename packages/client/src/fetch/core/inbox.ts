@@ -1,0 +1,242 @@
+import { CodedError } from "@stratalog/base";
+import {
+  baseOffsetOf,
+  compressionTypeOf,
+  isControl,
+  isSparse,
+  type JoinedBatches,
+  lastOffsetDeltaOf,
+  openBatch,
+  type RecordCursor,
+  recordCountOf,
+  totalBytesOf,
+} from "@stratalog/record-batch";
+import { partitionName, type TopicPartition } from "../../core/topic-partition.ts";
+import type { BatchSize } from "./batch-size.ts";
+import {
+  type BatchExtent,
+  type BufferShare,
+  type RecordRun,
+  releaseRuns,
+  sparseExtent,
+  splitRun,
+} from "./record-run.ts";
+
+/** Stored batches that arrived in one array. Together they cover the offsets in [from, end). */
+export interface Arrival {
+  readonly batches: JoinedBatches;
+  from: number;
+  end: number;
+  readonly share: BufferShare;
+  readonly arrivedMs: number;
+  next: Arrival | undefined;
+}
+
+/** Counts the stored batches that an inbox opens. */
+export interface BatchCounter {
+  /** Whether each stored batch must be reported by itself. */
+  readonly watchesFetches: boolean;
+  fetched(at: TopicPartition, sizeBytes: number, records: BatchExtent, batchCount: number): void;
+}
+
+/**
+ * The fetched records of one partition that its reader has not taken yet. They stay in the arrays
+ * in which they arrived, so a stored batch costs no object until it is read by itself.
+ */
+export class Inbox {
+  readonly #partition: TopicPartition;
+  readonly #counter: BatchCounter;
+  #first: Arrival | undefined;
+  #last: Arrival | undefined;
+  /** Of the next stored batch in the first arrival. */
+  #position = 0;
+  #unopenedCount = 0;
+  /** What is left of a stored batch that was split, or a hole after the last records taken. */
+  #rest: RecordRun | undefined;
+  #restArrivedMs = 0;
+
+  constructor(partition: TopicPartition, counter: BatchCounter) {
+    this.#partition = partition;
+    this.#counter = counter;
+  }
+
+  get isEmpty(): boolean {
+    return this.#first === undefined && this.#rest === undefined;
+  }
+
+  /** It includes the records of a stored batch that lie outside the range which is read. */
+  get recordCount(): number {
+    return this.#unopenedCount + (this.#rest?.count ?? 0);
+  }
+
+  /** When the oldest record arrived, on the monotonic clock. */
+  get oldestMs(): number {
+    return this.#rest === undefined ? (this.#first?.arrivedMs ?? 0) : this.#restArrivedMs;
+  }
+
+  add(arrival: Arrival): void {
+    const last = this.#last;
+    // Holes take no credit, so a reader that stands still must not collect one for each push.
+    if (arrival.batches.bytes.length === 0 && last?.end === arrival.from) {
+      last.end = arrival.end;
+      return;
+    }
+    if (last === undefined) this.#first = arrival;
+    else last.next = arrival;
+    this.#last = arrival;
+    this.#unopenedCount += arrival.batches.recordCount;
+  }
+
+  /** Drops everything, and frees its part of the fetch buffer. */
+  clear(): void {
+    releaseRuns(this.#rest);
+    this.#rest = undefined;
+    this.#unopenedCount = 0;
+    for (let arrival; (arrival = this.#first) !== undefined; this.#shift()) {
+      arrival.share.release(arrival.batches.bytes.length - this.#position);
+    }
+  }
+
+  /**
+   * Takes the next records before the offset `to`, as a list of runs, or else a hole. Throws at a
+   * stored batch that cannot be opened, which stays in the inbox.
+   */
+  take(size: BatchSize, to: number): RecordRun | undefined {
+    const first = this.#nextRun(size.max, to);
+    if (first === undefined || first.count === 0 || !size.isExact) return first;
+    const head = this.#cut(first, size.max);
+    let hole: RecordRun | undefined;
+    for (let last = head, room = size.max - head.count; room > 0; ) {
+      const run = this.#tryNextRun(room, to);
+      if (run === undefined) break;
+      hole = run.count === 0 ? run : undefined;
+      if (hole !== undefined) continue;
+      last = last.next = this.#cut(run, room);
+      room -= last.count;
+    }
+    // A batch ends after its last record, so the reader must still pass a hole behind that.
+    this.#rest ??= hole;
+    return head;
+  }
+
+  #cut(run: RecordRun, count: number): RecordRun {
+    const [head, rest] = splitRun(run, count);
+    this.#rest = rest;
+    return head;
+  }
+
+  #tryNextRun(max: number, to: number): RecordRun | undefined {
+    try {
+      return this.#nextRun(max, to);
+    } catch {
+      // The records before that batch are delivered first. The next `take` throws again.
+      return undefined;
+    }
+  }
+
+  #nextRun(max: number, to: number): RecordRun | undefined {
+    let run = this.#rest;
+    this.#rest = undefined;
+    for (let arrival; run === undefined && (arrival = this.#first) !== undefined; ) {
+      const { length } = arrival.batches.bytes;
+      this.#restArrivedMs = arrival.arrivedMs;
+      run = this.#position < length ? this.#open(arrival, max, to) : holeAtEndOf(arrival, to);
+      if (this.#position === length && arrival.from >= arrival.end) this.#shift();
+    }
+    return run;
+  }
+
+  /** Opens the next stored batch, with up to `max` records of those that one cursor can read too. */
+  #open(arrival: Arrival, max: number, to: number): RecordRun | undefined {
+    const { batches, share } = arrival;
+    const { bytes, intactBytes } = batches;
+    const start = this.#position;
+    if (start === intactBytes) throw this.#unreadable(arrival.from, WRONG_CHECKSUM);
+    const baseOffset = baseOffsetOf(bytes, start);
+    const from = Math.max(arrival.from, baseOffset);
+    const isJoinable = isPlain(bytes, start);
+    let position = start + totalBytesOf(bytes, start);
+    let end = baseOffset + lastOffsetDeltaOf(bytes, start) + 1;
+    let storedCount = recordCountOf(bytes, start);
+    let batchCount = 1;
+    const mayJoin = isJoinable && storedCount < max && !this.#counter.watchesFetches;
+    for (; mayJoin && position < intactBytes && isPlain(bytes, position); batchCount++) {
+      const count = recordCountOf(bytes, position);
+      if (baseOffsetOf(bytes, position) !== end || end + count > Math.min(to, from + max)) break;
+      end += count;
+      storedCount += count;
+      position += totalBytesOf(bytes, position);
+    }
+    end = Math.min(end, to);
+    // Control batches have no records for applications. A batch may also lie outside the range.
+    const isWanted = end > from && !isControl(bytes, start);
+    let cursor: RecordCursor | undefined;
+    let extent: BatchExtent = { from, end, count: isWanted ? end - from : 0 };
+    if (isWanted) {
+      cursor = isJoinable ? batches.cursorOver(start, position) : this.#openAlone(arrival, start);
+      if (!isJoinable && isSparse(bytes, start)) extent = sparseExtent(cursor, extent);
+    }
+    const sizeBytes = position - start;
+    this.#position = position;
+    this.#unopenedCount -= storedCount;
+    if (extent.count === 0) {
+      share.release(sizeBytes);
+      return undefined;
+    }
+    arrival.from = extent.end;
+    this.#counter.fetched(this.#partition, sizeBytes, extent, batchCount);
+    return {
+      cursor,
+      from: extent.from,
+      end: extent.end,
+      to: batchCount === 1 ? to : Number.POSITIVE_INFINITY,
+      count: extent.count,
+      share,
+      sizeBytes,
+      next: undefined,
+    };
+  }
+
+  #openAlone({ batches, from }: Arrival, position: number): RecordCursor {
+    const opened = openBatch(batches.bytes, { position });
+    if (!opened.ok) throw this.#unreadable(from, opened);
+    return opened.cursor;
+  }
+
+  #shift(): void {
+    const first = this.#first;
+    this.#position = 0;
+    this.#first = first?.next;
+    if (this.#first === undefined) this.#last = undefined;
+    // An arrival that has reached V8's old generation would keep all later ones alive.
+    if (first !== undefined) first.next = undefined;
+  }
+
+  #unreadable(offset: number, failure: Pick<CodedError, "code" | "message">): CodedError {
+    const { topic, partition } = this.#partition;
+    const place = `${partitionName(this.#partition)} after offset ${offset}`;
+    return new CodedError(failure.code, `a batch of ${place} cannot be read: ${failure.message}`, {
+      details: { topic, partition, offset },
+    });
+  }
+}
+
+const WRONG_CHECKSUM = {
+  code: "CORRUPT_BATCH",
+  message: "its checksum or header is wrong",
+} as const;
+
+/** Whether a stored batch has a record at each of its offsets, and is not compressed. */
+function isPlain(bytes: Uint8Array, position: number): boolean {
+  const isCompressed = compressionTypeOf(bytes, position) !== "none";
+  return !isCompressed && !isControl(bytes, position) && !isSparse(bytes, position);
+}
+
+/** Takes the offsets after an arrival's last record, so that the reader's position passes them. */
+function holeAtEndOf(arrival: Arrival, to: number): RecordRun | undefined {
+  const { from, share } = arrival;
+  const end = Math.min(arrival.end, to);
+  arrival.from = arrival.end;
+  if (end <= from) return undefined;
+  return { cursor: undefined, from, end, to, count: 0, share, sizeBytes: 0, next: undefined };
+}

@@ -1,0 +1,68 @@
+import type { RecordCursor } from "@stratalog/record-batch";
+import type { RecordRange } from "./batch-reader.ts";
+
+/** Where the wanted records of a batch are. */
+export interface BatchExtent {
+  /** Offset of the first record. */
+  readonly from: number;
+  /** Offset after the last record. */
+  readonly end: number;
+  /** Less than `end - from` where records were aborted, or removed by compaction. */
+  readonly count: number;
+}
+
+/** The part of the fetch buffer that some bytes have come out of. */
+export interface BufferShare {
+  /** Frees bytes that were read or dropped, so that the broker may send more. */
+  release(sizeBytes: number): void;
+}
+
+/**
+ * Records that one cursor reads: those of a stored batch, of a part of one, or of several that
+ * follow each other. A run with a `count` of 0 is a hole: offsets that have no record.
+ */
+export interface RecordRun extends BatchExtent, RecordRange {
+  readonly share: BufferShare;
+  readonly sizeBytes: number;
+  /** The next run of the batch that a reader gets. */
+  next: RecordRun | undefined;
+}
+
+/** The extent of a compacted batch's records in a range. Leaves the cursor before the first one. */
+export function sparseExtent(cursor: RecordCursor, wanted: BatchExtent): BatchExtent {
+  let [from, end, count] = [wanted.from, wanted.from, 0];
+  while (cursor.next() && cursor.offset < wanted.end) {
+    if (cursor.offset < wanted.from) continue;
+    if (count === 0) from = cursor.offset;
+    end = cursor.offset + 1;
+    count++;
+  }
+  const { isCorrupt } = cursor;
+  cursor.rewind();
+  // A damaged batch must reach its reader, which reports it.
+  return isCorrupt ? wanted : { from, end, count };
+}
+
+/**
+ * Splits a run after `count` records. The second part keeps the run's bytes of the fetch buffer. A
+ * damaged run stays whole, and its reader reports the damage.
+ */
+export function splitRun(run: RecordRun, count: number): readonly [RecordRun, RecordRun?] {
+  const { cursor, to, share, sizeBytes } = run;
+  if (cursor === undefined || run.count <= count) return [run];
+  const rest = cursor.fork();
+  for (let left = count; left > 0 && rest.next(); ) if (rest.offset >= run.from) left--;
+  const end = rest.offset + 1;
+  const peek = rest.fork();
+  if (!peek.next()) return [run];
+  const [from, next] = [peek.offset, undefined];
+  return [
+    { cursor, from: run.from, end, to: end, count, share, sizeBytes: 0, next },
+    { cursor: rest, from, end: run.end, to, count: run.count - count, share, sizeBytes, next },
+  ];
+}
+
+/** Frees the fetch buffer of a run, and of those that follow it. */
+export function releaseRuns(first: RecordRun | undefined): void {
+  for (let run = first; run !== undefined; run = run.next) run.share.release(run.sizeBytes);
+}

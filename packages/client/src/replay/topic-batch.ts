@@ -1,0 +1,43 @@
+import type { BatchSize } from "../fetch/core/batch-size.ts";
+import type { Feed } from "../fetch/feed.ts";
+import type { FeedBatch } from "../fetch/feed-batch.ts";
+import type { IndexedRecords } from "./indexed-replay.ts";
+
+/** Records of one partition: fetched, or found by the key index. */
+export interface TopicBatch<Key, Value>
+  extends Pick<FeedBatch<Key, Value>, "reader" | "from" | "end" | "count" | "release"> {
+  readonly feed: Pick<Feed, "topic" | "partition" | "highWatermark">;
+}
+
+/** Cuts the pages that the key index finds into batches. */
+export class IndexedBatches<Key, Value> {
+  readonly #pages: AsyncIterator<IndexedRecords<Key, Value>, undefined>;
+  #page: IndexedRecords<Key, Value> | undefined;
+  #takenCount = 0;
+
+  constructor(pages: AsyncIterator<IndexedRecords<Key, Value>, undefined>) {
+    this.#pages = pages;
+  }
+
+  /** Undefined after the last page. */
+  async next({ max, isExact }: BatchSize): Promise<TopicBatch<Key, Value> | undefined> {
+    const page = this.#page ?? (await this.#pages.next()).value;
+    if (page === undefined) return undefined;
+    const start = this.#takenCount;
+    const records = page.records.slice(start, isExact ? start + max : undefined);
+    const hasMore = start + records.length < page.records.length;
+    this.#page = hasMore ? page : undefined;
+    this.#takenCount = hasMore ? start + records.length : 0;
+    const end = hasMore ? (records.at(-1)?.position ?? 0) + 1 : page.end;
+    const { topic, partition, end: highWatermark } = page.range;
+    const rest = records.values();
+    return {
+      feed: { topic, partition, highWatermark },
+      reader: { next: () => rest.next().value },
+      from: records[0]?.position ?? end,
+      end,
+      count: records.length,
+      release: () => {},
+    };
+  }
+}

@@ -1,0 +1,93 @@
+import { deferred } from "@stratalog/base";
+import { startTestCluster } from "@stratalog/testing";
+import { afterAll, beforeAll, expect, it } from "vitest";
+
+const BACKLOG = 4_000;
+const bufferBytes = 256 * 1024;
+let cluster;
+let log;
+
+beforeAll(async () => {
+  cluster = await startTestCluster();
+  log = cluster.connect();
+});
+afterAll(() => cluster[Symbol.asyncDispose]());
+
+async function fill(topic: string, partitions: number): Promise<void> {
+  await log.admin().createTopic({ name: topic, partitions });
+  await using producer = log.producer({ maxBatchBytes: 1_024 });
+  const value = "x".repeat(250);
+  const records = Array.from({ length: BACKLOG * partitions }, (_, n) => {
+    return { partition: n % partitions, value };
+  });
+  await producer.sendBatch({ topic, records });
+}
+
+it("slow partitions with a backlog leave room for a quiet one, and tell their lag", async () => {
+  await fill("newsletters", 5);
+  await log.admin().createTopic({ name: "resets", partitions: 1 });
+  const topics = ["newsletters", "resets"];
+  await using consumer = log.consumer({ group: "mail", topics, from: "earliest", bufferBytes });
+  const counts = { newsletters: 0, resets: 0 };
+  const running = consumer.run({
+    concurrency: 8,
+    async handler({ topic }) {
+      // The partitions advance, so they never count as stuck.
+      if (topic === "newsletters") await new Promise((resolve) => setTimeout(resolve, 100));
+      counts[topic]++;
+    },
+  });
+  await expect.poll(() => counts.newsletters).toBeGreaterThan(10);
+  await log.producer().send({ topic: "resets", value: "ann" });
+  await expect.poll(() => counts.resets).toBe(1);
+  // Without shares the record waits until a quarter of the buffer, 250 records, is handled.
+  expect(counts.newsletters).toBeLessThan(150);
+
+  await log.producer().send({ topic: "newsletters", partition: 0, value: "one more" });
+  const end = () => {
+    const { offset, lag } = consumer.positions.find(
+      ({ topic, partition }) => topic === "newsletters" && partition === 0,
+    );
+    return offset + lag;
+  };
+  await expect.poll(end).toBe(BigInt(BACKLOG + 1));
+  await consumer.close();
+  await running;
+});
+
+it("a loop over one partition's backlog gives way to a new record of another", async () => {
+  await fill("reports", 1);
+  await log.admin().createTopic({ name: "alerts", partitions: 1 });
+  const topics = ["reports", "alerts"];
+  await using consumer = log.consumer({ group: "desk", topics, from: "earliest", bufferBytes });
+  let count = 0;
+  for await (const batch of consumer.batches({ max: 10 })) {
+    if (batch.topic === "alerts") break;
+    if (count++ > 0) continue;
+    await log.producer().send({ topic: "alerts", value: "fire" });
+    await expect
+      .poll(() => consumer.positions.find(({ topic }) => topic === "alerts").lag)
+      .toBe(1n);
+  }
+  expect(count).toBeLessThanOrEqual(2);
+});
+
+it.each(["replay", "consumer"])("a %s reads what has arrived without waiting", async (kind) => {
+  const topic = `single-${kind}`;
+  await log.admin().createTopic({ name: topic, partitions: 1 });
+  const producer = log.producer();
+  for (let n = 0; n < 600; n++) await producer.send({ topic, value: n });
+  await using consumer = log.consumer({ assign: [{ topic, partition: 0, offset: 0 }] });
+  const records = (kind === "replay" ? log.replay({ topic }) : consumer)[Symbol.asyncIterator]();
+  await records.next();
+  let waitedCount = 0;
+  for (let n = 1; n < 600; n++) {
+    const [next, later] = [records.next(), deferred()];
+    queueMicrotask(() => later.resolve("waited"));
+    if ((await Promise.race([next, later.promise])) === "waited") waitedCount++;
+    expect((await next).value.json()).toBe(n);
+  }
+  // The records may come in several messages, and a consumer lets timers run twice a second.
+  expect(waitedCount).toBeLessThan(60);
+  await records.return();
+});
