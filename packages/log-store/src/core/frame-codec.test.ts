@@ -124,15 +124,15 @@ describe("a frame", () => {
     view.setInt32(12, 3);
     view.setInt8(16, 2);
     const fields = { ...PLACE, span: 1, payload };
-    expect(batchMatchesFrame(fields)).toBe(true);
-    expect(batchMatchesFrame({ ...fields, payload: payload.subarray(0, 60) })).toBe(false);
+    expect(batchMatchesFrame(fields, payload)).toBe(true);
+    expect(batchMatchesFrame(fields, payload, 0, 60)).toBe(false);
     for (const other of [{ term: 4 }, { baseOffset: 39 }, { span: 2 }]) {
-      expect(batchMatchesFrame({ ...fields, ...other })).toBe(false);
+      expect(batchMatchesFrame({ ...fields, ...other }, payload)).toBe(false);
     }
     for (const position of [11, 16]) {
       const changed = payload.slice();
       changed[position] = 1;
-      expect(batchMatchesFrame({ ...fields, payload: changed })).toBe(false);
+      expect(batchMatchesFrame(fields, changed)).toBe(false);
     }
   });
 

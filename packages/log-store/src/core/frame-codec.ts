@@ -76,6 +76,25 @@ export interface FrameHeader {
   readonly payloadCrc: number;
 }
 
+/** Room for a header, which can be filled again for each frame of a scan. */
+export class HeaderFields implements FrameHeader {
+  kind: FrameKind = "noop";
+  term = 0;
+  index = 0;
+  baseOffset = 0;
+  span = 0;
+  payloadBytes = 0;
+  payloadCrc = 0;
+}
+
+/** The arguments of `decodeFrame`. */
+interface FrameSource {
+  readonly group: number;
+  readonly block: Uint8Array;
+  readonly position: number;
+  readonly readerChecks: boolean;
+}
+
 /** The result of decoding a frame header. */
 export type FrameHeaderDecoding =
   | { readonly ok: true; readonly header: FrameHeader }
@@ -97,20 +116,22 @@ function payloadCrcOf(frame: Frame): number {
 }
 
 /**
- * Whether the fields of a data frame's header equal those of its batch. Does not verify the batch's
- * checksum.
+ * Whether the fields of a data frame's header equal those of the batch in `bytes[start, end)`. Does
+ * not verify the batch's checksum.
  */
 export function batchMatchesFrame(
-  frame: Pick<FrameFields, "term" | "baseOffset" | "span" | "payload">,
+  frame: Pick<FrameFields, "term" | "baseOffset" | "span">,
+  bytes: Uint8Array,
+  start = 0,
+  end = bytes.length,
 ): boolean {
-  const { payload } = frame;
   return (
-    payload.length >= BATCH_HEADER_BYTES &&
-    totalBytesOf(payload, 0) === payload.length &&
-    magicOf(payload, 0) === BATCH_MAGIC &&
-    baseOffsetOf(payload, 0) === frame.baseOffset &&
-    leaderEpochOf(payload, 0) === frame.term &&
-    lastOffsetDeltaOf(payload, 0) + 1 === frame.span
+    end - start >= BATCH_HEADER_BYTES &&
+    totalBytesOf(bytes, start) === end - start &&
+    magicOf(bytes, start) === BATCH_MAGIC &&
+    baseOffsetOf(bytes, start) === frame.baseOffset &&
+    leaderEpochOf(bytes, start) === frame.term &&
+    lastOffsetDeltaOf(bytes, start) + 1 === frame.span
   );
 }
 
@@ -122,7 +143,7 @@ export function createFrame(fields: FrameFields): LogFrame {
   assert(fields.payload.length <= FRAME_PAYLOAD_BYTES_MAX, "frame payload too large");
   if (fields.kind === "data") {
     assert(
-      batchMatchesFrame(fields),
+      batchMatchesFrame(fields, fields.payload),
       () => `batch of frame ${fields.index} differs from its frame`,
     );
   } else if (fields.kind !== "gap") {
@@ -191,6 +212,16 @@ export function decodeFrameHeader(
   bytes: Uint8Array,
   position: number,
 ): FrameHeaderDecoding {
+  const header = new HeaderFields();
+  return readHeader(group, bytes, position, header) ?? { ok: true, header };
+}
+
+function readHeader(
+  group: number,
+  bytes: Uint8Array,
+  position: number,
+  header: HeaderFields,
+): FrameRefusal | undefined {
   if (position < 0 || bytes.length - position < FRAME_HEADER_BYTES) return TRUNCATED;
   if (bytes[position] !== MAGIC) return BAD_MAGIC;
   const stored = readUint32(bytes, position + CRC_POSITION);
@@ -207,68 +238,90 @@ export function decodeFrameHeader(
     Number.isSafeInteger(baseOffset) &&
     (kind === "gap" || (kind === "data") === span > 0);
   if (!isSane) return BAD_LENGTH;
-  return {
-    ok: true,
-    header: {
-      kind,
-      term: readUint32(bytes, position + 16),
-      index,
-      baseOffset,
-      span,
-      payloadBytes,
-      payloadCrc: readUint32(bytes, position + 12),
-    },
-  };
+  header.kind = kind;
+  header.term = readUint32(bytes, position + 16);
+  header.index = index;
+  header.baseOffset = baseOffset;
+  header.span = span;
+  header.payloadBytes = payloadBytes;
+  header.payloadCrc = readUint32(bytes, position + 12);
+  return undefined;
 }
 
-/** Whether a payload matches the checksum and the fields of its frame header. */
+/** Whether the payload in `bytes[start, end)` matches the checksum and the fields of its header. */
 export function payloadIsIntact(
   header: FrameHeader,
-  payload: Uint8Array,
-  readerChecks = false,
+  bytes: Uint8Array,
+  start = 0,
+  end = bytes.length,
 ): boolean {
-  const { kind, term, baseOffset, span } = header;
-  if (kind !== "data") return crc32c(payload) === header.payloadCrc;
+  if (header.kind !== "data") return crc32c(bytes, start, end) === header.payloadCrc;
   return (
-    batchMatchesFrame({ term, baseOffset, span, payload }) &&
-    crcOf(payload, 0) === header.payloadCrc &&
-    ((readerChecks && reachesReader(payload)) ||
-      crc32c(payload, BATCH_CRC_START) === header.payloadCrc)
+    batchMatchesHeader(header, bytes, start, end) &&
+    crc32c(bytes, start + BATCH_CRC_START, end) === header.payloadCrc
   );
+}
+
+function batchMatchesHeader(
+  header: FrameHeader,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+): boolean {
+  return batchMatchesFrame(header, bytes, start, end) && crcOf(bytes, start) === header.payloadCrc;
 }
 
 /**
  * Brokers leave out empty and aborted batches. Damage could make a batch look like one of those,
  * and its reader would never see it.
  */
-function reachesReader(batch: Uint8Array): boolean {
-  return recordCountOf(batch, 0) > 0 && !isTransactional(batch, 0);
+function reachesReader(bytes: Uint8Array, position: number): boolean {
+  return recordCountOf(bytes, position) > 0 && !isTransactional(bytes, position);
+}
+
+/** Verifies a frame as `decodeFrame` does, and fills `header` instead of creating objects. */
+export function verifyFrame(source: FrameSource, header: HeaderFields): FrameRefusal | undefined {
+  const { group, block, position, readerChecks } = source;
+  const refusal = readHeader(group, block, position, header);
+  if (refusal !== undefined) return refusal;
+  const start = position + FRAME_HEADER_BYTES;
+  const end = start + header.payloadBytes;
+  if (end > block.length) return TRUNCATED;
+  const isIntact =
+    readerChecks && header.kind === "data" && reachesReader(block, start)
+      ? batchMatchesHeader(header, block, start, end)
+      : payloadIsIntact(header, block, start, end);
+  return isIntact ? undefined : BAD_CHECKSUM;
+}
+
+/** The frame that `verifyFrame` has accepted. Its header and payload are views of the block. */
+export function frameAt({ group, block, position }: FrameSource, header: FrameHeader): LogFrame {
+  const { kind, term, index, baseOffset, span, payloadBytes } = header;
+  const payloadStart = position + FRAME_HEADER_BYTES;
+  const payload = block.subarray(payloadStart, payloadStart + payloadBytes);
+  const frame = new LogFrame({ kind, term, index, baseOffset, span, payload });
+  frame.header = block.subarray(position, payloadStart);
+  frame.headerGroup = group;
+  return frame;
 }
 
 /**
- * Reads the frame at `position`. The payload is a view of `bytes`. Verifies the header's checksum,
+ * Reads the frame at `position`. The payload is a view of `block`. Verifies the header's checksum,
  * seeded with the group, and the payload's. Never throws and never reads past the end.
  * `readerChecks` leaves the checksum of a batch to a reader that gets the batch unchanged.
  */
 export function decodeFrame(
   group: number,
-  bytes: Uint8Array,
+  block: Uint8Array,
   position: number,
   readerChecks = false,
 ): FrameDecoding {
-  const decoded = decodeFrameHeader(group, bytes, position);
-  if (!decoded.ok) return decoded;
-  const { header } = decoded;
-  const payloadStart = position + FRAME_HEADER_BYTES;
-  const endPosition = payloadStart + header.payloadBytes;
-  if (endPosition > bytes.length) return TRUNCATED;
-  const payload = bytes.subarray(payloadStart, endPosition);
-  if (!payloadIsIntact(header, payload, readerChecks)) return BAD_CHECKSUM;
-  const { kind, term, index, baseOffset, span } = header;
-  const frame = new LogFrame({ kind, term, index, baseOffset, span, payload });
-  frame.header = bytes.subarray(position, payloadStart);
-  frame.headerGroup = group;
-  return { ok: true, frame, endPosition };
+  const source = { group, block, position, readerChecks };
+  const header = new HeaderFields();
+  const refusal = verifyFrame(source, header);
+  if (refusal !== undefined) return refusal;
+  const frame = frameAt(source, header);
+  return { ok: true, frame, endPosition: position + frame.byteLength };
 }
 
 /** Encodes and decodes frames; implements raft-host's port. */

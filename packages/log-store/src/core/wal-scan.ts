@@ -70,8 +70,7 @@ function examineBatch(bytes: Uint8Array, position: number, header: WalBatchHeade
     if (record.type !== "entry") continue;
     const start = payloadStart + record.payloadPosition;
     const end = start + record.header.payloadBytes;
-    const isWhole =
-      end <= bytes.length && payloadIsIntact(record.header, bytes.subarray(start, end));
+    const isWhole = end <= bytes.length && payloadIsIntact(record.header, bytes, start, end);
     if (!isWhole) brokenEntries.push(ordinal);
   }
   return { header, position, isTableIntact: true, brokenEntries };

@@ -1,7 +1,11 @@
 import { recordCountOf } from "@stratalog/record-batch";
-import type { Frame } from "../core/frame.ts";
+import { FRAME_HEADER_BYTES, type Frame } from "../core/frame.ts";
+import { FrameCursor } from "../core/frame-cursor.ts";
 import type { BufferPool } from "./buffer-pool.ts";
 import type { KeptBlocks } from "./segment-scan.ts";
+
+/** Moving a smaller batch next to its predecessor costs less than sending it as a part of its own. */
+const MOVED_BYTES_MAX = 16 * 1024;
 
 /** A read by offset. */
 export interface BatchRange {
@@ -18,6 +22,11 @@ export interface BatchRange {
    * without this when one is wrong. Then the log need not verify them first.
    */
   readonly readerChecks?: boolean | undefined;
+  /**
+   * Lets an element of `batches` hold several whole batches, one after the other. A source joins
+   * the batches for which it would otherwise have to create a view each.
+   */
+  readonly mayJoin?: boolean | undefined;
 }
 
 /** Whole record batches in order. The next read begins at `nextOffset`. */
@@ -36,14 +45,22 @@ export type BatchRead =
   | { readonly kind: "below-log-start" };
 
 /** Whether a frame has something for readers. Compaction leaves gaps and batches without records. */
-export function hasRecords({ kind, payload }: Frame): boolean {
-  return kind === "data" && recordCountOf(payload, 0) > 0;
+export function hasRecords(frame: Frame): boolean {
+  if (frame.kind !== "data") return false;
+  if (frame instanceof FrameCursor) return recordCountOf(frame.block, frame.payloadStart) > 0;
+  return recordCountOf(frame.payload, 0) > 0;
 }
 
-/** Collects the batches of a read until one of its bounds is reached. */
+/**
+ * Collects the batches of a read until one of its bounds is reached. It joins batches inside the
+ * block that they were read into, over the frame headers between them. So the block must belong to
+ * this read alone, and a cursor's payload is no longer valid after `take`.
+ */
 export class BatchCollector {
   readonly #request: BatchRange;
   readonly #batches: Uint8Array[] = [];
+  /** The joined batches that follow `#batches`, and to which more may be added. */
+  #run: { readonly block: Uint8Array; readonly start: number; end: number } | undefined;
   #bytes = 0;
   #nextOffset: number;
 
@@ -53,7 +70,7 @@ export class BatchCollector {
   }
 
   get isEmpty(): boolean {
-    return this.#batches.length === 0;
+    return this.#bytes === 0;
   }
 
   get nextOffset(): number {
@@ -70,15 +87,35 @@ export class BatchCollector {
       return endOffset < this.#request.endOffset;
     }
     if (endOffset > this.#request.endOffset) return false;
-    const { payload } = frame;
-    if (this.#bytes + payload.length > this.#request.maxBytes && !this.isEmpty) return false;
-    this.#batches.push(payload);
-    this.#bytes += payload.length;
+    const sizeBytes = frame.byteLength - FRAME_HEADER_BYTES;
+    if (this.#bytes + sizeBytes > this.#request.maxBytes && !this.isEmpty) return false;
+    if (this.#request.mayJoin === true && frame instanceof FrameCursor) this.#join(frame);
+    else this.#batches.push(frame.payload);
+    this.#bytes += sizeBytes;
     this.#nextOffset = endOffset;
     return this.#bytes < this.#request.maxBytes;
   }
 
+  #join({ block, payloadStart, payloadBytes }: FrameCursor): void {
+    const run = this.#run;
+    const end = payloadStart + payloadBytes;
+    if (run?.block === block && payloadBytes < MOVED_BYTES_MAX) {
+      block.copyWithin(run.end, payloadStart, end);
+      run.end += payloadBytes;
+      return;
+    }
+    this.#endRun();
+    this.#run = { block, start: payloadStart, end };
+  }
+
+  #endRun(): void {
+    const run = this.#run;
+    if (run !== undefined) this.#batches.push(run.block.subarray(run.start, run.end));
+    this.#run = undefined;
+  }
+
   result(release?: () => void): BatchRead {
+    this.#endRun();
     return {
       kind: "batches",
       batches: this.#batches,

@@ -96,7 +96,7 @@ export class GroupReader {
       },
     };
     await segment.scanFrom({ by: "index", index: from }, { blockBytes, kept }, (stored) => {
-      for (const frame of entriesOf(stored, from)) {
+      for (const frame of entriesOf(stored.toFrame(), from)) {
         if (frame.index >= to) return false;
         bytes += frame.byteLength;
         if (bytes > maxBytes && frames.length > 0) return false;

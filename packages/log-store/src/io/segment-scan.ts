@@ -3,7 +3,8 @@ import { lacksMaxTimestamp, maxTimestampOf } from "@stratalog/record-batch";
 import type { SegmentFacts } from "../core/checkpoint-format.ts";
 import type { Frame } from "../core/frame.ts";
 import { FRAME_HEADER_BYTES } from "../core/frame.ts";
-import { decodeFrame, decodeFrameHeader } from "../core/frame-codec.ts";
+import { decodeFrameHeader } from "../core/frame-codec.ts";
+import { FrameCursor } from "../core/frame-cursor.ts";
 import { lastIndexOf } from "../core/gap-frame.ts";
 import { isUnreadable } from "../ports/file-system.ts";
 import type { Semaphore } from "./semaphore.ts";
@@ -22,7 +23,7 @@ export interface ScanRange {
   readonly blockBytes: number;
   /**
    * Memory for frames that are used after their visit. When absent, the scan reuses its memory, so
-   * a frame is valid only during its visit.
+   * a payload is valid only during its visit.
    */
   readonly kept?: KeptBlocks | undefined;
   /** As in `decodeFrame`. */
@@ -44,8 +45,11 @@ export interface KeptBlocks {
   readonly isAnswer: boolean;
 }
 
-/** Called for each frame in order, with its byte position; false ends the scan. */
-export type FrameVisitor = (frame: Frame, position: number) => boolean;
+/**
+ * Called for each frame in order, with its byte position; false ends the scan. The cursor moves on
+ * after the call, so a visitor that keeps a frame calls `toFrame`.
+ */
+export type FrameVisitor = (frame: FrameCursor, position: number) => boolean;
 
 /** Largest timestamp by the header of a frame's batch; −1 without records or a valid one. */
 export function frameTimestamp(frame: Frame): number {
@@ -160,17 +164,18 @@ function visitBlock(
   { start, block }: { readonly start: number; readonly block: Uint8Array },
   visit: FrameVisitor,
 ): BlockEnd {
+  const cursor = new FrameCursor(range.group, block, range.readerChecks);
   let at = 0;
-  let decoded = decodeFrame(range.group, block, at, range.readerChecks);
-  while (decoded.ok) {
-    if (!visit(decoded.frame, start + at)) return { isDone: true };
-    at = decoded.endPosition;
-    decoded = decodeFrame(range.group, block, at, range.readerChecks);
+  let refusal = cursor.moveTo(at);
+  while (refusal === undefined) {
+    if (!visit(cursor, start + at)) return { isDone: true };
+    at += cursor.byteLength;
+    refusal = cursor.moveTo(at);
   }
-  if (decoded.reason === "later-release") {
+  if (refusal.reason === "later-release") {
     throw laterRelease(`the frame at byte ${start + at} of ${range.path}`);
   }
-  if (decoded.reason !== "truncated") throw damaged(range, start + at, decoded.reason);
+  if (refusal.reason !== "truncated") throw damaged(range, start + at, refusal.reason);
   const isLastBlock = start + block.length >= range.endPosition;
   if (at === block.length && isLastBlock) return { isDone: true };
   // The next frame may be larger than a block; its header contains the size to read.

@@ -1,0 +1,48 @@
+import { FRAME_HEADER_BYTES, type Frame, type LogFrame } from "./frame.ts";
+import { frameAt, type FrameRefusal, HeaderFields, verifyFrame } from "./frame-codec.ts";
+
+/**
+ * One frame of a block after the other, verified as by `decodeFrame`. The cursor itself stands for
+ * the current frame, so that a scan of many small frames creates no object for each.
+ */
+export class FrameCursor extends HeaderFields implements Frame {
+  readonly block: Uint8Array;
+  readonly group: number;
+  readonly readerChecks: boolean;
+  /** Where the current frame begins in the block. */
+  position = 0;
+  #payload: Uint8Array | undefined;
+
+  constructor(group: number, block: Uint8Array, readerChecks = false) {
+    super();
+    this.group = group;
+    this.block = block;
+    this.readerChecks = readerChecks;
+  }
+
+  get byteLength(): number {
+    return FRAME_HEADER_BYTES + this.payloadBytes;
+  }
+
+  get payloadStart(): number {
+    return this.position + FRAME_HEADER_BYTES;
+  }
+
+  /** A view of the block, made on first use. */
+  get payload(): Uint8Array {
+    this.#payload ??= this.block.subarray(this.payloadStart, this.position + this.byteLength);
+    return this.#payload;
+  }
+
+  /** Moves to the frame at `position`. After a refusal the cursor stands for no frame. */
+  moveTo(position: number): FrameRefusal | undefined {
+    this.position = position;
+    this.#payload = undefined;
+    return verifyFrame(this, this);
+  }
+
+  /** The current frame as an object that stays when the cursor moves. It is a view of the block. */
+  toFrame(): LogFrame {
+    return frameAt(this, this);
+  }
+}
