@@ -281,8 +281,9 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
   {
     id: "a range hides another producer",
     path: TABLE,
-    find: "this.aborted.has(producerIdOf(batch, 0), baseOffsetOf(batch, 0))",
-    replace: "this.aborted.all().some(([id]) => this.aborted.has(id, baseOffsetOf(batch, 0)))",
+    find: "this.aborted.has(producerIdOf(bytes, position), baseOffsetOf(bytes, position))",
+    replace:
+      "this.aborted.all().some(([id]) => this.aborted.has(id, baseOffsetOf(bytes, position)))",
     seed: 1,
     test: PART_TEST,
   },

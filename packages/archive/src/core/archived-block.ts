@@ -1,4 +1,10 @@
-import { endOffsetOf, totalBytesOf } from "@stratalog/record-batch";
+import { endOffsetOf, splitBatches, totalBytesOf } from "@stratalog/record-batch";
+
+/** As in log-store's `BatchRange`. */
+interface BlockReading {
+  readonly maxBytes?: number;
+  readonly mayJoin?: boolean | undefined;
+}
 
 /** A downloaded and verified block. Offsets without a batch were aborted or compacted away. */
 export class ArchivedBlock {
@@ -16,28 +22,36 @@ export class ArchivedBlock {
     this.#positions = Uint32Array.from(positions);
   }
 
-  /** Returns batches from the one that contains `fromOffset` on: at least one, up to `maxBytes`. */
-  read(fromOffset: number, maxBytes = Infinity) {
-    const batches: Uint8Array[] = [];
-    let bytes = 0;
-    // As in a log, a read with batches ends where its last one does.
-    let nextOffset = this.endOffset;
-    for (let at = this.#firstAbove(fromOffset); at < this.#positions.length; at++) {
-      const batch = this.#bytes.subarray(this.#positions[at], this.#positions[at + 1]);
-      if (bytes > 0 && bytes + batch.length > maxBytes) break;
-      batches.push(batch);
-      bytes += batch.length;
-      nextOffset = endOffsetOf(batch, 0);
+  /**
+   * Returns batches from the one that contains `fromOffset` on: at least one, up to `maxBytes`.
+   * With `mayJoin` they are one element, as they lie in the block.
+   */
+  read(fromOffset: number, { maxBytes = Infinity, mayJoin = false }: BlockReading = {}) {
+    const first = this.#firstWhere((position) => endOffsetOf(this.#bytes, position) > fromOffset);
+    const start = this.#positions[first];
+    if (start === undefined) {
+      return { kind: "batches", batches: [], bytes: 0, nextOffset: this.endOffset } as const;
     }
-    return { kind: "batches", batches, bytes, nextOffset } as const;
+    const fitting = this.#firstWhere((position) => this.#endOf(position) - start > maxBytes);
+    const last = this.#positions[Math.max(first, fitting - 1)] as number;
+    const joined = [this.#bytes.subarray(start, this.#endOf(last))];
+    const batches = mayJoin ? joined : splitBatches(joined);
+    // As in a log, a read with batches ends where its last one does.
+    const nextOffset = endOffsetOf(this.#bytes, last);
+    return { kind: "batches", batches, bytes: this.#endOf(last) - start, nextOffset } as const;
   }
 
-  #firstAbove(offset: number): number {
+  #endOf(position: number): number {
+    return position + totalBytesOf(this.#bytes, position);
+  }
+
+  /** The number of the first batch that passes `test`, which all later ones pass too. */
+  #firstWhere(test: (position: number) => boolean): number {
     let [low, high] = [0, this.#positions.length];
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (endOffsetOf(this.#bytes, this.#positions[middle] as number) <= offset) low = middle + 1;
-      else high = middle;
+      if (test(this.#positions[middle] as number)) high = middle;
+      else low = middle + 1;
     }
     return low;
   }

@@ -89,7 +89,7 @@ export class ArchiveReader {
     const held = this.#fromMemory(range);
     if (held !== undefined) return held;
     const block = await this.#load(range.fromOffset);
-    return this.#fromMemory(range) ?? block?.read(range.fromOffset, range.maxBytes) ?? DELETED;
+    return this.#fromMemory(range) ?? block?.read(range.fromOffset, range) ?? DELETED;
   }
 
   /**
@@ -119,14 +119,15 @@ export class ArchiveReader {
     return this.#bucket.options.clock.monotonicMs();
   }
 
-  #fromMemory({ fromOffset, maxBytes }: BatchRange): BatchRead | undefined {
+  #fromMemory(range: BatchRange): BatchRead | undefined {
+    const { fromOffset } = range;
     this.usedAtMs = this.#nowMs;
     const state = this.#host.state();
     if (fromOffset < state.startOffset) return DELETED;
     const nextOffset = skipGap(state, fromOffset);
     if (nextOffset > fromOffset) return { kind: "batches", batches: [], bytes: 0, nextOffset };
     const source = this.#catalog.blockAt(fromOffset);
-    const read = source && this.#bucket.cache.read(source, fromOffset, maxBytes);
+    const read = source && this.#bucket.cache.read(source, range);
     if (this.#recentEnds.has(fromOffset)) this.#readAhead(fromOffset);
     if (read === undefined) return undefined;
     this.#recentEnds.delete(fromOffset);

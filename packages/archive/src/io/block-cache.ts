@@ -1,4 +1,5 @@
 import { type Clock, type Deferred, deferred } from "@stratalog/base";
+import type { BatchRange } from "@stratalog/log-store";
 import type { ArchivedBlock } from "../core/archived-block.ts";
 
 /** How long a downloaded block is protected from eviction while it waits for its first read. */
@@ -51,10 +52,10 @@ export class BlockCache {
   }
 
   /** Reads a block that is in memory; undefined when it is not. */
-  read({ key }: BlockSource, fromOffset: number, maxBytes: number) {
+  read({ key }: BlockSource, range: BatchRange) {
     const entry = this.#entries.get(key);
     if (entry?.block === undefined) return undefined;
-    const read = entry.block.read(fromOffset, maxBytes);
+    const read = entry.block.read(range.fromOffset, range);
     const isDone = read.nextOffset >= entry.block.endOffset;
     entry.keptUntilMs = this.#clock.monotonicMs() + (isDone ? 0 : READING_MS);
     this.#claim(entry);

@@ -63,10 +63,10 @@ export class TransactionTable {
   }
 
   /** Whether a batch of the log belongs to a transaction that is known to be aborted. */
-  isAborted(batch: Uint8Array): boolean {
+  isAborted(bytes: Uint8Array, position = 0): boolean {
     return (
-      belongsToTransaction(batch, 0) &&
-      this.aborted.has(producerIdOf(batch, 0), baseOffsetOf(batch, 0))
+      belongsToTransaction(bytes, position) &&
+      this.aborted.has(producerIdOf(bytes, position), baseOffsetOf(bytes, position))
     );
   }
 

@@ -1,10 +1,9 @@
-import type { BatchRead } from "@stratalog/log-store";
+import type { BatchRange, BatchRead } from "@stratalog/log-store";
 import { type Clock, CodedError } from "@stratalog/base";
-import { baseOffsetOf, endOffsetOf } from "@stratalog/record-batch";
 import { fetchPosition } from "../core/fetch-position.ts";
+import { withoutAborted } from "../core/without-aborted.ts";
 import type { PartitionLimits } from "../partition-config.ts";
 import type {
-  AbortedSpan,
   EpochEnd,
   EpochQuery,
   FetchRequest,
@@ -153,9 +152,13 @@ export class Reader {
   }
 
   #readLog(request: PartitionReadRequest, endOffset: number): BatchRead | Promise<BatchRead> {
-    const { offset: fromOffset, readerChecks } = request;
+    return this.#state.log.readBatches(this.#rangeOf(request, endOffset));
+  }
+
+  #rangeOf(request: PartitionReadRequest, endOffset: number): BatchRange {
+    const { offset: fromOffset, readerChecks, mayJoin } = request;
     const maxBytes = Math.min(request.maxBytes, this.#limits.readBytesMax);
-    return this.#state.log.readBatches({ fromOffset, endOffset, maxBytes, readerChecks });
+    return { fromOffset, endOffset, maxBytes, readerChecks, mayJoin };
   }
 
   /** The files that were read may have aborted batches whose ranges are forgotten by now. */
@@ -212,8 +215,7 @@ export class Reader {
       checkReadyLeader(this.#state, request.leaderEpoch);
       throw offsetOutOfRange(this.#state, offset);
     }
-    const maxBytes = Math.min(request.maxBytes, this.#limits.readBytesMax);
-    const read = archive[how]({ fromOffset: offset, endOffset: log.nextOffset, maxBytes });
+    const read = archive[how](this.#rangeOf(request, log.nextOffset));
     if (read instanceof Promise) return read.then((late) => this.#finish(request, late));
     return read === undefined ? this.#nothing(request) : this.#finish(request, read);
   }
@@ -304,18 +306,8 @@ export class Reader {
     const { transactions } = this.#state;
     const result = this.#result(request, read);
     if (transactions.aborted.count === 0 || request.isUncommitted === true) return result;
-    let { bytes, abortedCount } = result;
-    const abortedSpans: AbortedSpan[] = [];
-    const batches = result.batches.filter((batch) => {
-      if (!transactions.isAborted(batch)) return true;
-      bytes -= batch.length;
-      const endOffset = endOffsetOf(batch, 0);
-      const count = endOffset - Math.max(baseOffsetOf(batch, 0), request.offset);
-      abortedSpans.push({ endOffset, count });
-      abortedCount += count;
-      return false;
-    });
-    return abortedCount === 0 ? result : { ...result, batches, bytes, abortedCount, abortedSpans };
+    const committed = withoutAborted(result.batches, request.offset, transactions);
+    return committed.abortedCount === 0 ? result : { ...result, ...committed };
   }
 
   #result(

@@ -1,6 +1,7 @@
 import type { Acks, CodedError } from "@stratalog/base";
 import type { CompactionStatus } from "@stratalog/log-store";
 import type { ImportedRange } from "../core/import-plan.ts";
+import type { AbortedSpan } from "../core/without-aborted.ts";
 
 /**
  * A partition as the broker's services use it; implemented by `PartitionReplica`. Every rejection
@@ -123,6 +124,8 @@ export interface PartitionReadRequest {
   readonly isUncommitted?: boolean | undefined;
   /** As in log-store's `BatchRange`. */
   readonly readerChecks?: boolean | undefined;
+  /** Lets an element of the result's `batches` hold several batches, as in `BatchRange`. */
+  readonly mayJoin?: boolean | undefined;
   /**
    * The reader's rack, for `read`. A leader may then name a `readReplica`, and a follower in that
    * rack serves the read while it has a lease.
@@ -156,12 +159,6 @@ export interface OpenTransaction {
   readonly openedAtMs?: number | undefined;
 }
 
-/** `count` aborted offsets that end at `endOffset`. */
-export interface AbortedSpan {
-  readonly endOffset: number;
-  readonly count: number;
-}
-
 export interface FetchResult {
   /** Whole batches in order. The first one may begin below the requested offset. */
   readonly batches: readonly Uint8Array[];
@@ -170,7 +167,7 @@ export interface FetchResult {
   readonly nextOffset: number;
   /** Offsets from the requested one to `nextOffset` that were left out because they are aborted. */
   readonly abortedCount: number;
-  /** Those offsets batch by batch, for a caller that cuts the result short. Absent without any. */
+  /** Where those offsets are, for a caller that cuts the result short. Absent without any. */
   readonly abortedSpans?: readonly AbortedSpan[];
   /** Whether a read at `nextOffset` would get further without waiting. */
   readonly hasMore: boolean;

@@ -13,7 +13,7 @@ export class MemoryLog implements ReplicaLog {
   logStartOffset = 0;
   appliedIndex = 0;
   keptFromIndex = Number.POSITIVE_INFINITY;
-  /** "later" makes reads asynchronous, as reads from a disk are. */
+  /** "later" makes reads asynchronous and lets them join batches, like reads from a disk. */
   readMode: "now" | "later" = "now";
   /** Result of `segments`. */
   files: readonly RetentionSegment[] = [];
@@ -68,7 +68,9 @@ export class MemoryLog implements ReplicaLog {
 
   readBatches(range: BatchRange): BatchRead | Promise<BatchRead> {
     const read = this.#read(range);
-    return this.readMode === "now" ? read : Promise.resolve(read);
+    if (this.readMode === "now") return read;
+    const joins = range.mayJoin === true && read.kind === "batches" && read.batches.length > 1;
+    return Promise.resolve(joins ? { ...read, batches: [Buffer.concat(read.batches)] } : read);
   }
 
   async findByTimestamp(
