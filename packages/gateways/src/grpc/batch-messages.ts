@@ -38,7 +38,10 @@ function hasLargeBatches({ pushes = [] }: Input<ConsumeResponse>): boolean {
   return surplusBytes > 0;
 }
 
-/** Copies each run of small batches into one element. Large batches stay in their own memory. */
+/**
+ * Copies each run of small elements into one. A read leaves those where its batches lie apart: in
+ * the tail cache, around aborted batches, and after recoding. Large elements are not copied.
+ */
 export function joinSmallBatches(batches: readonly Uint8Array[]): readonly Uint8Array[] {
   const elements: Uint8Array[] = [];
   for (let start = 0; start < batches.length; ) {

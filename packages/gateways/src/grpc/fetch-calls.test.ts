@@ -16,17 +16,11 @@ import {
   compressionTypeOf,
   crc32c,
   decodeBatch,
-  totalBytesOf,
+  splitBatches,
 } from "@stratalog/record-batch";
 import { FOREIGN_BATCHES } from "@stratalog/record-batch/testing";
 import { describe, expect, it, vi } from "vitest";
 import { type RunningPort, startPort } from "../testing/running-port.ts";
-
-function batchesIn(element: Uint8Array): Uint8Array[] {
-  if (element.length === 0) return [];
-  const sizeBytes = totalBytesOf(element, 0);
-  return [element.subarray(0, sizeBytes), ...batchesIn(element.subarray(sizeBytes))];
-}
 
 /** A consume stream and what came of it. */
 class Consumer {
@@ -59,8 +53,7 @@ class Consumer {
   values(subscription: number): string[] {
     return this.pushes
       .filter((push) => push.subscription === subscription)
-      .flatMap((push) => push.batches)
-      .flatMap(batchesIn)
+      .flatMap((push) => splitBatches(push.batches))
       .flatMap((batch) => [...decodeBatch(batch)])
       .map((record) => decodeUtf8(record.value ?? new Uint8Array(0)));
   }
@@ -151,8 +144,33 @@ describe("consume", () => {
       consumer.subscribe(1, 0).send({ credit: { bytes: MIB } });
       await until(() => consumer.pushes.length === 1);
       expect(consumer.values(1)).toEqual(values);
-      expect(consumer.pushes[0]?.batches.map((each) => batchesIn(each).length)).toEqual(counts);
+      expect(consumer.pushes[0]?.batches.map((each) => splitBatches([each]).length)).toEqual(
+        counts,
+      );
       expect(fetched.mock.calls).toEqual([[values.length, consumer.bytes]]);
+      consumer.stream.cancel();
+    },
+  );
+
+  it.each([
+    { joinedBatches: true, featureLevel: 6, counts: [3] },
+    { joinedBatches: true, featureLevel: 5, counts: [1, 1, 1] },
+    { joinedBatches: false, featureLevel: 6, counts: [1, 1, 1] },
+  ])(
+    "reads elements of $counts batches from disk at level $featureLevel with joined_batches $joinedBatches",
+    async ({ joinedBatches, featureLevel, counts }) => {
+      await using api = await startPort();
+      vi.spyOn(api.services.finder, "featureLevel", "get").mockReturnValue(featureLevel);
+      const fetched = vi.spyOn(api.metrics, "fetched");
+      api.cluster.harness("orders", 0).log.readMode = "later";
+      // The stream itself would not join batches of this size, so only the read can.
+      for (const letter of "abc") await append(api, 0, letter.repeat(20_000));
+      const consumer = new Consumer(api).send({ open: { joinedBatches } });
+      consumer.subscribe(1, 0).send({ credit: { bytes: MIB } });
+      await until(() => consumer.pushes.length === 1);
+      const elements = consumer.pushes.flatMap((push) => push.batches);
+      expect(elements.map((each) => splitBatches([each]).length)).toEqual(counts);
+      expect(fetched.mock.calls).toEqual([[3, consumer.bytes]]);
       consumer.stream.cancel();
     },
   );

@@ -1,5 +1,6 @@
 import { CodedError, type Timers } from "@stratalog/base";
 import type { FetchResult, PartitionReadRequest, PartitionService } from "@stratalog/partition";
+import { countBatches } from "@stratalog/record-batch";
 import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
 import type { QuotaPause } from "../access/quota-pause.ts";
@@ -23,6 +24,8 @@ export interface ConsumeTransport {
    * Whether a message may be sent now. `ConsumeSession.onWritable` is called when it becomes true.
    */
   readonly isWritable: boolean;
+  /** Whether an element of a push's `batches` may hold several batches. */
+  readonly mayJoin?: boolean;
   send(pushes: readonly ConsumePush[]): void;
 }
 
@@ -305,9 +308,9 @@ export class ConsumeSession {
     const creditBytes = Math.min(this.#creditBytes, subscription.creditBytes);
     const maxBytes = Math.min(this.#limits.partitionBytes, roomBytes, creditBytes);
     const epoch = leaderEpoch === undefined ? {} : { leaderEpoch };
-    const isUncommitted = this.#isUncommitted;
+    const form = { isUncommitted: this.#isUncommitted, mayJoin: this.#stream.mayJoin };
     try {
-      const request = { offset, maxBytes, isUncommitted, readerChecks, rack, ...epoch };
+      const request = { offset, maxBytes, readerChecks, rack, ...form, ...epoch };
       const answer = this.#readPartition(replica, request);
       if (!(answer instanceof Promise)) {
         this.#take(subscription, generation, answer);
@@ -369,7 +372,7 @@ export class ConsumeSession {
     this.#pushedBytes += bytes;
     this.#quotas.charge(this.#principal, "fetch", bytes);
     if (bytes > 0) this.#quotaPause.beginIfDue();
-    this.#metrics.fetched(batches.length, bytes);
+    this.#metrics.fetched(countBatches(batches), bytes);
     if (subscription.rack !== undefined && !subscription.replica.isLeader) {
       this.#metrics.fetchedFromFollower(bytes);
     }

@@ -1,6 +1,6 @@
 import { CodedError, type Timers } from "@stratalog/base";
 import type { FetchResult, PartitionBounds, PartitionService } from "@stratalog/partition";
-import { endOffsetOf } from "@stratalog/record-batch";
+import { countBatches, lastEndOffsetOf } from "@stratalog/record-batch";
 import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
 import type { Quotas } from "../access/quotas.ts";
@@ -36,7 +36,7 @@ interface PolledRead extends FetchResult {
 
 type Answer = { readonly result: Omit<PolledRead, "hasMore"> } | { readonly error: CodedError };
 
-/** Batches of one partition, possibly none, or its error. */
+/** Batches of one partition, possibly none, or its error. An element may hold several batches. */
 export type PolledResult = PolledPartition & Answer;
 
 /** Limits of one poll, over all partitions. */
@@ -219,6 +219,7 @@ export class PollSession {
         offset,
         maxBytes: Math.min(maxBytes, roomBytes),
         isUncommitted: this.#isUncommitted,
+        mayJoin: true,
         rack: this.#rackReader?.rackFor(keyOf(entry.partition)),
         ...(leaderEpoch === undefined ? {} : { leaderEpoch }),
       });
@@ -298,7 +299,7 @@ export class PollSession {
         const isNews = hasAdvanced(outcome.result) || haveEndsMoved(entry.reported, bounds);
         if (answer === "changed" && !isNews) continue;
         entry.reported = bounds;
-        if (bytes > 0) metrics.fetched(batches.length, bytes);
+        if (bytes > 0) metrics.fetched(countBatches(batches), bytes);
         if (this.#rackReader !== undefined) this.#noteRackRead(entry, outcome.result);
       }
       results.push({ ...entry.partition, ...outcome });
@@ -320,8 +321,7 @@ export class PollSession {
 }
 
 function endsInHole({ batches, nextOffset }: FetchResult, fromOffset: number): boolean {
-  const last = batches.at(-1);
-  return nextOffset > (last === undefined ? fromOffset : endOffsetOf(last, 0));
+  return nextOffset > (lastEndOffsetOf(batches) ?? fromOffset);
 }
 
 function hasAdvanced({ bytes, holeEpoch, readReplica }: PolledRead): boolean {

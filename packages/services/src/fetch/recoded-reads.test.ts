@@ -56,6 +56,14 @@ describe("reads for clients that do not know every codec", () => {
     expect(reads.read(replica, { ...first, offset: 0, maxBytes: 1 })).not.toBeInstanceOf(Promise);
   });
 
+  it("are the same when the unknown codec is in the middle of joined batches", async () => {
+    const { replica, log } = await foreignPartition();
+    log.readMode = "later";
+    const reads = new RecodedReads(noServiceMetrics, batchTasks);
+    const separate = await reads.read(replica, { ...first, offset: 0 });
+    expect(await reads.read(replica, { ...first, offset: 0, mayJoin: true })).toEqual(separate);
+  });
+
   it("have all records, in codecs that the client knows", async () => {
     const { replica } = await foreignPartition();
     const reads = new RecodedReads(noServiceMetrics, batchTasks);

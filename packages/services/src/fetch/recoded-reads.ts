@@ -6,6 +6,7 @@ import {
   type DenseBatches,
   endOffsetOf,
   isSparse,
+  someBatch,
 } from "@stratalog/record-batch";
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
@@ -59,7 +60,7 @@ export class RecodedReads {
     replica: PartitionService,
     request: RecodedRead,
   ): FetchResult | Promise<FetchResult> {
-    if (result.batches.every((batch) => isKnown(batch, request))) return result;
+    if (!someBatch(result.batches, (bytes, at) => !isKnown(bytes, at, request))) return result;
     result.release?.();
     if (this.#waitingCount >= WAITING_MAX) {
       const message = "too many clients wait for batches in codecs that they do not know; retry";
@@ -69,7 +70,7 @@ export class RecodedReads {
     const turn = this.#lastTurn.then(async () => {
       this.#waitingCount--;
       if (request.signal.aborted) throw new CodedError("ABORTED", "the client has disconnected");
-      return this.#recodeAll(await replica.read(request), request);
+      return this.#recodeAll(await replica.read({ ...request, mayJoin: false }), request);
     });
     this.#lastTurn = turn.catch(() => {});
     return turn;
@@ -97,21 +98,21 @@ export class RecodedReads {
   async #readable(batch: Uint8Array, request: RecodedRead): Promise<DenseBatches> {
     const { offset: fromOffset, plainBytesMax } = request;
     const nextOffset = endOffsetOf(batch, 0);
-    if (isKnown(batch, request)) return { batches: [batch], nextOffset };
+    if (isKnown(batch, 0, request)) return { batches: [batch], nextOffset };
     this.#metrics.recoded();
-    if (isTooSparse(batch, request)) {
+    if (isTooSparse(batch, 0, request)) {
       return await this.#recoder.makeDense(batch, { fromOffset, plainBytesMax });
     }
     return { batches: [await this.#recoder.recode(batch, plainBytesMax)], nextOffset };
   }
 }
 
-function isTooSparse(batch: Uint8Array, { needsDenseBatches = false }: RecodedRead): boolean {
-  return needsDenseBatches && isSparse(batch, 0);
+function isTooSparse(bytes: Uint8Array, position: number, request: RecodedRead): boolean {
+  return request.needsDenseBatches === true && isSparse(bytes, position);
 }
 
-function isKnown(batch: Uint8Array, request: RecodedRead): boolean {
-  if (isTooSparse(batch, request)) return false;
-  const compression = compressionTypeOf(batch, 0);
+function isKnown(bytes: Uint8Array, position: number, request: RecodedRead): boolean {
+  if (isTooSparse(bytes, position, request)) return false;
+  const compression = compressionTypeOf(bytes, position);
   return compression === undefined || request.compressions.includes(compression);
 }

@@ -120,6 +120,9 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
     const stream = this.#stream;
     const { services, timers } = this.#environment;
     const readPartition = readerFor(services, open, this.#closed.signal);
+    // The level may rise while the stream is open.
+    const mayJoin = (): boolean =>
+      open.joinedBatches === true && services.finder.featureLevel >= LEVEL.joinedBatches;
     return new ConsumeSession({
       finder: services.finder,
       access: services.access,
@@ -134,10 +137,11 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
         get isWritable() {
           return stream.isWritable;
         },
+        get mayJoin() {
+          return mayJoin();
+        },
         send: (pushes) => {
-          const joins =
-            open.joinedBatches === true && services.finder.featureLevel >= LEVEL.joinedBatches;
-          const message = { pushes: pushes.map((push) => this.#encode(push, joins)) };
+          const message = { pushes: pushes.map((push) => this.#encode(push, mayJoin())) };
           stream.write(message, () => releaseAll(pushes));
           const session = this.#session;
           // An ended subscription stops counting once its last push is sent.
@@ -147,7 +151,7 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
     });
   }
 
-  #encode(push: ConsumePush, joins: boolean): Input<WirePush> {
+  #encode(push: ConsumePush, mayJoin: boolean): Input<WirePush> {
     const { id: subscription, generation } = push;
     if ("error" in push) {
       const error = toWireError(localized(this.#environment, push.error));
@@ -158,7 +162,7 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
     return {
       subscription,
       generation,
-      batches: joins ? joinSmallBatches(batches) : batches,
+      batches: mayJoin ? joinSmallBatches(batches) : batches,
       nextOffset,
       abortedCount,
       openTransaction,

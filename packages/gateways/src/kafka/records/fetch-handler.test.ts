@@ -2,6 +2,7 @@ import { getEventListeners } from "node:events";
 import { fetchApi, KAFKA_ERRORS, NO_UUID, type RequestTo } from "@stratalog/kafka-protocol";
 import { LEVEL, topicByName } from "@stratalog/metadata";
 import { testBatch } from "@stratalog/partition/testing";
+import { compressBatch, countBatches, loadCodec } from "@stratalog/record-batch";
 import { describe, expect, it, vi } from "vitest";
 import {
   BEFORE_TIMEOUTS,
@@ -38,6 +39,25 @@ async function append(port: RunningKafkaPort, partition: number): Promise<void> 
 }
 
 describe("Fetch", () => {
+  it("counts each of the batches that a read has joined, and finds zstd among them", async () => {
+    await using port = await startKafkaPort();
+    const client = await port.connect();
+    const { replica, log } = port.cluster.harness("orders", 0);
+    log.readMode = "later";
+    await append(port, 0);
+    await loadCodec("zstd");
+    const batch = await compressBatch(testBatch({ values: ["z".repeat(1_000)] }), "zstd");
+    await replica.produce({ batch, acks: "all", timeoutMs: 1_000 });
+    const fetched = vi.spyOn(port.services.metrics, "fetched");
+    const fetchIn = async (version: number) =>
+      (await client.call(fetchApi, version, fetchOf([0, -1], { 0: 0 }))).responses[0]
+        ?.partitions[0];
+    const records = (await fetchIn(10))?.records ?? new Uint8Array();
+    expect(countBatches([records])).toBe(2);
+    expect(fetched.mock.calls).toEqual([[2, records.length]]);
+    expect((await fetchIn(9))?.errorCode).toBe(KAFKA_ERRORS.UNSUPPORTED_COMPRESSION_TYPE);
+  });
+
   const refused = [KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER, -1];
 
   it.each([

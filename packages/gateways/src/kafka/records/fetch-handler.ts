@@ -1,6 +1,6 @@
 import { fetchApi, KAFKA_ERRORS, NO_UUID, type ResponseTo } from "@stratalog/kafka-protocol";
 import { LEVEL, topicByName } from "@stratalog/metadata";
-import { compressionTypeOf } from "@stratalog/record-batch";
+import { compressionTypeOf, someBatch } from "@stratalog/record-batch";
 import type { PolledResult, RackReader } from "@stratalog/services";
 import { partitionErrorOf } from "../error-codes.ts";
 import { type KafkaCall, kafkaHandler } from "../handler.ts";
@@ -112,7 +112,7 @@ function partitionToWire(result: PolledResult, isCommitted: boolean, call: Kafka
   if (release !== undefined) call.onSent(release);
   if (
     call.version < ZSTD_SINCE &&
-    batches.some((batch) => compressionTypeOf(batch, 0) === "zstd")
+    someBatch(batches, (bytes, position) => compressionTypeOf(bytes, position) === "zstd")
   ) {
     return failedPartition(result, KAFKA_ERRORS.UNSUPPORTED_COMPRESSION_TYPE);
   }
