@@ -1,6 +1,7 @@
 import { deferred } from "@stratalog/base";
 import { type KeyedRecord, keyedRecords } from "@stratalog/log-store/testing";
 import type { FetchResult } from "@stratalog/partition";
+import { splitBatches } from "@stratalog/record-batch";
 import { Dice } from "../kernel/dice.ts";
 import { must } from "../raft/violation.ts";
 import type { Served } from "./archive-replicas.ts";
@@ -73,13 +74,15 @@ export class HistoryReader {
   async #read(offset: number, timeoutMs: number) {
     const run = this.#run;
     const { history, coverage } = run;
-    const request = { offset, maxBytes: this.#dice.pick(READ_BYTES) };
+    const request = { offset, maxBytes: this.#dice.pick(READ_BYTES), mayJoin: offset % 2 === 0 };
     const outcome = await run.call(timeoutMs, async (leader) => {
       const isCold = offset < leader.log.logStartOffset;
       const { batches, nextOffset, release } = await (this.#way === "session"
         ? this.#readAsSession(leader, request)
         : leader.replica.fetch({ ...request, minBytes: 0, maxWaitMs: 0 }));
-      const records = batches.flatMap(keyedRecords).filter((record) => record.offset >= offset);
+      const records = splitBatches(batches)
+        .flatMap(keyedRecords)
+        .filter((record) => record.offset >= offset);
       release?.();
       if (isCold) this.#countCold(offset);
       return { records, nextOffset, at: leader.member.id };

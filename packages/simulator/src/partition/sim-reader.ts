@@ -1,6 +1,6 @@
 import { CodedError, type Random } from "@stratalog/base";
 import type { FetchResult } from "@stratalog/partition";
-import { baseOffsetOf, endOffsetOf } from "@stratalog/record-batch";
+import { baseOffsetOf, endOffsetOf, splitBatches } from "@stratalog/record-batch";
 import { baseTimestampOf } from "@stratalog/record-batch/testing";
 import { sparsePauseMs } from "../members/sparse-load.ts";
 import { must, Violation } from "../raft/violation.ts";
@@ -53,7 +53,7 @@ export class SimReader {
     const read = async (): Promise<void> => {
       this.#underWayCounts.set(process, underWayCount + 1);
       try {
-        const result = await replica.read({ offset, maxBytes });
+        const result = await replica.read({ offset, maxBytes, mayJoin: maxBytes % 2 === 0 });
         if (node.runNumber !== runNumber) return;
         this.#check(result, offset);
         result.release?.();
@@ -73,7 +73,7 @@ export class SimReader {
   #check({ batches, nextOffset }: FetchResult, offset: number): void {
     must(batches.length > 0, `what is committed can be read: offset ${offset}`);
     let at = this.#cluster.records.at(offset)?.baseOffset;
-    for (const batch of batches) {
+    for (const batch of splitBatches(batches)) {
       const baseOffset = baseOffsetOf(batch, 0);
       const timestampMs = baseTimestampOf(batch, 0);
       const expected = this.#cluster.records.at(baseOffset)?.timestampMs;

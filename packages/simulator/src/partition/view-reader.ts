@@ -1,6 +1,7 @@
 import { CodedError, type Random } from "@stratalog/base";
 import type { KeyedRecord } from "@stratalog/log-store/testing";
 import type { FetchResult } from "@stratalog/partition";
+import { splitBatches } from "@stratalog/record-batch";
 import { must } from "../raft/violation.ts";
 import type { PartitionCluster } from "./partition-cluster.ts";
 import { PARTITION_GROUP } from "./partition-names.ts";
@@ -72,6 +73,7 @@ export class ViewReader {
       const result = await replica.read({
         offset,
         maxBytes: 1 + this.#random.below(READ_BYTES_MAX),
+        mayJoin: offset % 2 === 0,
       });
       if (view === this.#view && view.offset === offset) this.#take(view, result);
       result.release?.();
@@ -85,7 +87,7 @@ export class ViewReader {
   }
 
   #take(view: View, { batches, nextOffset, hasMore }: FetchResult): void {
-    for (const batch of batches) {
+    for (const batch of splitBatches(batches)) {
       const records = this.#compaction.ledger.checkedRecords(batch);
       must(records.length > 0, `readers get no empty batch: offset ${view.offset}`);
       for (const each of records) if (each.offset >= view.offset) view.records.set(each.key, each);
