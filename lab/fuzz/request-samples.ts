@@ -48,8 +48,9 @@ const REQUESTS: Readonly<Record<string, readonly (readonly [string, object])[]>>
       { subscribe: { partitions: [{ subscription: 1, topic: "noise", partition: 0, offset: 0 }] } },
     ],
     ["ConsumeRequest", { credit: { bytes: 100_000 } }],
+    ["ConsumeRequest", { credit: { subscriptions: [{ subscription: 1, bytes: -1_000 }] } }],
     ["ConsumeRequest", { seek: { subscription: 1, offset: 3, generation: 1 } }],
-    ["ConsumeRequest", { open: { maxMessageBytes: 4_096 } }],
+    ["ConsumeRequest", { open: { maxMessageBytes: 4_096, joinedBatches: true } }],
     ["ConsumeRequest", { pause: { subscriptions: [1, 2] } }],
   ],
   Fetch: [

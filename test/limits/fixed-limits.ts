@@ -233,6 +233,13 @@ export const FIXED_LIMITS: readonly FixedLimit[] = [
     ask: (count) => consume({ pause: { subscriptions: many(count, (n) => n) } }),
   },
   {
+    what: "subscriptions in one grant of credit",
+    bound: 10_000,
+    code: REQUEST,
+    ask: (count) =>
+      consume({ credit: { subscriptions: many(count, (n) => ({ subscription: n, bytes: 1 })) } }),
+  },
+  {
     what: "topics and prefixes of a group member",
     bound: 1_000,
     code: REQUEST,

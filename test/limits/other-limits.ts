@@ -53,7 +53,7 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     },
   },
   {
-    what: "unspent credit of a consume stream",
+    what: "unspent credit of a consume stream, or of one subscription",
     bound: "67,108,864 bytes",
     beyond: "further credit is ignored",
     proof: {
