@@ -9,7 +9,11 @@ import type { SimCompaction } from "./sim-compaction.ts";
 
 const PAUSE_MS = 150;
 const READ_BYTES_MAX = 3_000;
-const EXPECTED_CODES: ReadonlySet<string> = new Set(["NOT_LEADER", "OFFSET_OUT_OF_RANGE"]);
+const EXPECTED_CODES: ReadonlySet<string> = new Set([
+  "NOT_LEADER",
+  "LEADER_NOT_AVAILABLE",
+  "OFFSET_OUT_OF_RANGE",
+]);
 /** The clocks of the machines drift, so a reader counts on a little less than the retention. */
 const RETENTION_SHARE = 0.8;
 
