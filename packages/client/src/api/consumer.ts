@@ -11,7 +11,7 @@ import { onAbort } from "../runtime/abort-watch.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { BatchQueue } from "../fetch/batch-queue.ts";
 import { BATCH_OPTIONS, type BatchOptions, batchSizeOf } from "../fetch/core/batch-size.ts";
-import { listOffsets, offsetSpecOf } from "../connection/list-offsets.ts";
+import { offsetSpecOf } from "../connection/list-offsets.ts";
 import { abortedError, Scope } from "../runtime/scope.ts";
 import { type Closing, closeChecked } from "../connection/shutdown.ts";
 import { takeOptions } from "../runtime/take-options.ts";
@@ -37,6 +37,7 @@ import { HandlerRun } from "../groups/handler-run.ts";
 import { resetFeed } from "../groups/out-of-range.ts";
 import { PartitionOwner } from "../groups/partition-owner.ts";
 import { PartitionTable } from "../groups/partition-table.ts";
+import { ReadingControls } from "../groups/reading-controls.ts";
 import { RecordLoop } from "../groups/record-loop.ts";
 import { RUN_OPTIONS, type RunOptions, runSettings } from "../groups/run-options.ts";
 import { startSpecOf } from "../groups/start-offsets.ts";
@@ -67,6 +68,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
   readonly #signal: AbortSignal | undefined;
   readonly #queue: BatchQueue<Key, Value>;
   readonly #table: PartitionTable;
+  readonly #controls: ReadingControls;
   readonly #delivery: CurrentDelivery;
   readonly #events = new ConsumerEvents();
   readonly #owner: PartitionOwner;
@@ -100,18 +102,22 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
       onData: () => {},
       isUncommitted: settings.isUncommitted,
       onOutOfRange: (feed, error) => {
-        const moveTo = this.#moveTo.bind(this);
+        const moveTo = controls.moveTo.bind(controls);
         void resetFeed(feed, error, { cluster, scope, settings, table, queue, moveTo });
       },
     });
     this.#queue = queue;
     const table = new PartitionTable(queue.fetcher);
     this.#table = table;
+    const reader = (): PartitionOwner["reader"] => this.#owner.reader;
+    const controls = new ReadingControls(cluster, { settings, scope, table, reader });
+    this.#controls = controls;
     this.#delivery = new CurrentDelivery(cluster.environment.clock);
     const owner = new PartitionOwner(cluster, {
       settings,
       scope,
       table,
+      controls,
       events: this.#events,
       reader: this.#delivery,
       wake: () => queue.wake(),
@@ -297,12 +303,14 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     if (this.#run?.isTransform === true) {
       throw new CodedError("INVALID_REQUEST", "transform commits by itself, in its transactions");
     }
+    if (what === undefined) this.#controls.warnOfUnstoredSeeks();
     await this.#commits.commit(what, signal);
   }
 
   /** @internal The offsets for `Transaction.commitOffsets`. */
   claimOffsets(what: OffsetsToCommit | undefined): OffsetClaim {
     if (!this.#isReleased) this.#scope.check();
+    if (what === undefined) this.#controls.warnOfUnstoredSeeks();
     if (this.#run === undefined) return this.#commits.claim(what);
     const advice = "use a for await loop, or consumer.transform instead of run";
     throw new CodedError(
@@ -311,46 +319,44 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     );
   }
 
-  /** Continues reading an assigned partition at the given offset. */
+  /**
+   * Continues reading an assigned partition at the given offset. Before the consumer has had any
+   * partitions, the call applies to its first assignment.
+   */
   seek(to: ConsumerOffset): void {
-    this.#moveTo(to, fromPublicOffset(to.offset));
+    this.#controls.seek(to, fromPublicOffset(to.offset));
   }
 
   /**
    * Continues reading at the oldest record, at the end, or at the first record at or after a time.
-   * It applies to the given partitions, or by default to all assigned ones.
+   * It applies to the given partitions, or by default to all assigned ones. Before the consumer has
+   * had any partitions, the call applies to its first assignment, and does not wait for that.
    */
   async seekTo(
     point: "earliest" | "latest" | SeekTime,
-    partitions: readonly TopicPartition[] = this.assignment,
+    partitions?: readonly TopicPartition[],
   ): Promise<void> {
-    const at = startSpecOf(offsetSpecOf(point), this.#settings);
-    const questions = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
-    const found = await listOffsets(this.#cluster, questions, this.#scope.signal);
-    for (const each of found) this.#moveTo(each, each.offset);
+    await this.#controls.seekTo(startSpecOf(offsetSpecOf(point), this.#settings), partitions);
   }
 
   /**
-   * Stops delivering records of the given partitions, or by default of all assigned ones. A batch
-   * that a loop is reading ends early, and its remaining records are delivered after `resume`.
+   * Stops delivering records until `resume`. Without an argument it pauses the whole consumer,
+   * including partitions that arrive later. With a list it pauses those partitions for as long as
+   * they stay assigned.
+   *
+   * A batch that a loop is reading ends early, and its remaining records are delivered after
+   * `resume`.
    */
-  pause(partitions: readonly TopicPartition[] = this.assignment): void {
-    for (const each of partitions) {
-      this.#owner.reader.pause(partitionName(each));
-      this.#table.pause(each);
-    }
+  pause(partitions?: readonly TopicPartition[]): void {
+    this.#controls.pause(partitions);
   }
 
   /**
-   * Resumes the given partitions, or by default all assigned ones. Partitions that are no longer
-   * assigned are ignored.
+   * Ends all pauses, or those of the given partitions. If that leaves no partition paused, a pause
+   * of the whole consumer is over too. Partitions that are no longer assigned are ignored.
    */
-  resume(partitions: readonly TopicPartition[] = this.assignment): void {
-    for (const each of partitions) {
-      if (this.#table.get(each) === undefined) continue;
-      this.#table.resume(each);
-      this.#owner.reader.resume(partitionName(each));
-    }
+  resume(partitions?: readonly TopicPartition[]): void {
+    this.#controls.resume(partitions);
   }
 
   /**
@@ -426,11 +432,6 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
   #redeliver(): void {
     if (this.#settings.commit === "before") this.#table.passDelivered();
     this.#table.rewind("all");
-  }
-
-  #moveTo(partition: TopicPartition, offset: number): void {
-    this.#owner.reader.drop(partitionName(partition));
-    this.#table.seek(partition, offset);
   }
 
   #checkNoRun(): void {

@@ -55,7 +55,7 @@ export async function listOffsets(
 }
 
 /** Without this check an invalid Date would be sent as 1970 and find the first record. */
-function checkTime(timestampMs: number): void {
+export function checkTime(timestampMs: number): void {
   if (Number.isFinite(timestampMs)) return;
   throw new CodedError(
     "INVALID_REQUEST",

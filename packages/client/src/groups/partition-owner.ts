@@ -8,10 +8,12 @@ import { Scope } from "../runtime/scope.ts";
 import { Committer } from "./committer.ts";
 import type { ConsumerEvents, RevokeReason } from "./consumer-events.ts";
 import type { AssignedPartition, ConsumerSettings } from "./consumer-options.ts";
+import type { SoughtOffsets } from "./early-seeks.ts";
 import { GroupMembership } from "./group-membership.ts";
 import { commitPastHoles } from "./hole-commits.ts";
 import type { PartitionReader } from "./partition-reader.ts";
 import type { PartitionTable } from "./partition-table.ts";
+import type { ReadingControls } from "./reading-controls.ts";
 import { findStartOffsets, type StartOffset, startSpecOf } from "./start-offsets.ts";
 
 /** The parts that an owner uses. */
@@ -19,6 +21,7 @@ export interface PartitionOwnerOptions {
   readonly settings: ConsumerSettings;
   readonly scope: Scope;
   readonly table: PartitionTable;
+  readonly controls: ReadingControls;
   readonly events: ConsumerEvents;
   /** Reads the partitions until another reader is set. */
   readonly reader: PartitionReader;
@@ -149,21 +152,43 @@ export class PartitionOwner {
 
   /** Adds the partitions of the `assign` setting, which no group manages. */
   async #addFixed(wanted: readonly AssignedPartition[]): Promise<void> {
-    const questions = wanted.flatMap(({ topic, partition, offset: at }): OffsetQuestion[] => {
-      if (typeof at === "bigint" || typeof at === "number") return [];
-      return [{ topic, partition, at: startSpecOf(offsetSpecOf(at), this.#settings) }];
+    await this.#add(wanted, async (sought) => {
+      const questions = wanted.flatMap(({ topic, partition, offset: at }): OffsetQuestion[] => {
+        if (typeof at === "bigint" || typeof at === "number") return [];
+        return [{ topic, partition, at: startSpecOf(offsetSpecOf(at), this.#settings) }];
+      });
+      const found = await listOffsets(this.#cluster, questions, this.reading.signal);
+      const offsets = new Map(found.map((each) => [partitionName(each), each.offset]));
+      return wanted.map(({ topic, partition, offset: at }) => {
+        const name = partitionName({ topic, partition });
+        const isNumeric = typeof at === "bigint" || typeof at === "number";
+        const offset = isNumeric ? fromPublicOffset(at) : (offsets.get(name) ?? 0);
+        return { topic, partition, offset: sought.get(name) ?? offset, committed: -1 };
+      });
     });
-    const found = await listOffsets(this.#cluster, questions, this.reading.signal);
-    const offsets = new Map(found.map((each) => [partitionName(each), each.offset]));
-    for (const { topic, partition, offset: at } of wanted) {
-      if (this.#table.get({ topic, partition }) !== undefined) continue;
-      const isNumeric = typeof at === "bigint" || typeof at === "number";
-      const offset = isNumeric
-        ? fromPublicOffset(at)
-        : (offsets.get(partitionName({ topic, partition })) ?? 0);
-      this.#table.add({ topic, partition, offset, committed: -1 });
-    }
     await this.#announce(this.#table.partitions());
+  }
+
+  /**
+   * Adds partitions to the table, with the pauses and seeks that the application has asked for in
+   * advance. Adds none if `isWanted` is false once their offsets are known.
+   */
+  async #add(
+    partitions: readonly TopicPartition[],
+    findStarts: (sought: SoughtOffsets) => Promise<readonly StartOffset[]>,
+    isWanted = (): boolean => true,
+  ): Promise<readonly PartitionPosition[]> {
+    const { controls } = this.#options;
+    const { earlySeeks } = controls;
+    while (isWanted()) {
+      const { version } = earlySeeks;
+      const starts = await findStarts(await earlySeeks.offsetsOf(partitions));
+      if (earlySeeks.version !== version || !isWanted()) continue;
+      const added = starts.flatMap((each) => (this.#table.get(each) ? [] : this.#table.add(each)));
+      controls.onAdded(added);
+      return added;
+    }
+    return [];
   }
 
   /**
@@ -174,6 +199,7 @@ export class PartitionOwner {
     for (const each of partitions) this.#table.pause(each, "assigning");
     this.#publish("assigned", partitions, "moved");
     await this.#options.events.emit("assigned", partitions, "moved");
+    this.#options.controls.onAssigned();
     for (const each of partitions) {
       if (this.#table.get(each) !== undefined) this.#table.resume(each, "assigning");
     }
@@ -200,13 +226,15 @@ export class PartitionOwner {
   async #takeOver(partitions: readonly TopicPartition[], isWanted: () => boolean): Promise<void> {
     const { group, from, isUncommitted, commit } = this.#settings;
     const rules = { group, from, isUncommitted, signal: this.#scope.signal };
-    const found = await findStartOffsets(this.#cluster, partitions, rules);
-    if (!isWanted()) return;
-    // A program with manual commits may never commit, so as to begin at the end each time.
-    const commitsItself = commit !== "manual" || this.transform !== undefined;
-    const starts = commitsItself && from !== "earliest" ? await this.#commitStarts(found) : found;
-    if (!isWanted()) return;
-    const positions = starts.map((start) => this.#table.add(start));
+    const findStarts = async (sought: SoughtOffsets): Promise<readonly StartOffset[]> => {
+      const found = await findStartOffsets(this.#cluster, partitions, { ...rules, sought });
+      // A program with manual commits may never commit, so as to begin at the end each time.
+      const commitsItself = commit !== "manual" || this.transform !== undefined;
+      const commitsStarts = commitsItself && from !== "earliest" && isWanted();
+      return commitsStarts ? await this.#commitStarts(found) : found;
+    };
+    const positions = await this.#add(partitions, findStarts, isWanted);
+    if (positions.length === 0) return;
     try {
       await this.#announce(partitions);
     } catch (error) {

@@ -135,6 +135,10 @@ export class PartitionTable {
     if (pausedBy.size === 0) this.#fetcher.resume(feed);
   }
 
+  isPausedByUser(partition: TopicPartition): boolean {
+    return this.#rows.get(partitionName(partition))?.pausedBy.has("user") === true;
+  }
+
   /**
    * Fetches again from the first record that is not done. "delivered" skips the partitions whose
    * delivered records are all done. "all" skips none, because `Consumer.run` may have taken batches

@@ -34,21 +34,25 @@ export function startSpecOf(
 /** Where reading begins. */
 export interface StartRules extends ResetRules {
   readonly group: string | undefined;
+  /** The offsets that the application has chosen, by the name of their partition. */
+  readonly sought: ReadonlyMap<string, number>;
 }
 
 /**
- * The group's committed offsets. A partition without one begins at `from`, unless it was created
- * after the group: then it starts at its first record.
+ * The sought offsets, or else the group's committed ones. A partition without either begins at
+ * `from`, unless it was created after the group: then it starts at its first record.
  */
 export async function findStartOffsets(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
   rules: StartRules,
 ): Promise<readonly StartOffset[]> {
-  const { group, from, signal } = rules;
+  const { group, from, sought, signal } = rules;
   const { committed, fromFirst } =
     group === undefined ? NOTHING : await fetchStored(cluster, group, { partitions, signal });
-  const missing = partitions.filter((each) => !committed.has(partitionName(each)));
+  const missing = partitions.filter(
+    (each) => !committed.has(partitionName(each)) && !sought.has(partitionName(each)),
+  );
   const isNew = (each: TopicPartition): boolean => fromFirst.has(partitionName(each));
   const found = new Map<string, number>();
   for (const [some, rule] of [
@@ -63,7 +67,11 @@ export async function findStartOffsets(
   return partitions.map((each) => {
     const key = partitionName(each);
     const known = committed.get(key);
-    return { ...each, offset: known ?? found.get(key) ?? 0, committed: known ?? -1 };
+    return {
+      ...each,
+      offset: sought.get(key) ?? known ?? found.get(key) ?? 0,
+      committed: known ?? -1,
+    };
   });
 }
 
