@@ -1,3 +1,4 @@
+import type { CodedError } from "@stratalog/base";
 import type { ConsumePush } from "@stratalog/protocol";
 import { baseOffsetOf, endOffsetOf, JoinedBatches, totalBytesOf } from "@stratalog/record-batch";
 import { type BatchCounter, Inbox } from "./core/inbox.ts";
@@ -56,6 +57,8 @@ export interface Feed {
   followerFailures: number;
   /** Failures since the last push or seek; the backoff grows with them. */
   attempts: number;
+  /** The last failure since the last push. */
+  lastError: CodedError | undefined;
   /** Earliest time of the next subscription, monotonic. */
   wakeAtMs: number;
   /** Time of the last push for it, monotonic. */
@@ -96,6 +99,7 @@ export function newFeed(
     follower: undefined,
     followerFailures: 0,
     attempts: 0,
+    lastError: undefined,
     wakeAtMs: 0,
     lastPushMs: 0,
   };

@@ -275,6 +275,7 @@ export class Fetcher {
     feed.isConfirmed = true;
     if (feed.attempts > 0) this.#cluster.trust(feed.brokerId);
     feed.attempts = 0;
+    feed.lastError = undefined;
     feed.lastPushMs = this.#nowMs();
     notePush(feed, push);
     if (!this.#options.isUncommitted) noteHolder(feed, push);
@@ -325,6 +326,7 @@ export class Fetcher {
       });
     }
     feed.attempts++;
+    feed.lastError = error;
     const isFirstHint = isNewLeader && feed.attempts === 1;
     const ownMs = isFirstHint ? 0 : backoffMs(LEADER_BACKOFF, feed.attempts, environment.random);
     const waitMs = waitAfter(error, ownMs);
