@@ -60,6 +60,7 @@ export type {
   OffsetReset,
   SeekTime,
 } from "./groups/consumer-options.ts";
+export type { ConsumerStatus } from "./groups/consumer-status.ts";
 export { Consumer } from "./api/consumer.ts";
 export type {
   DeadLetterOptions,

@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, isError } from "@stratalog/base";
 import type { InferInputs, InputOf } from "../core/serdes/serde-types.ts";
 import { type CloseTimes, closeTimes } from "../runtime/core/close-times.ts";
 import type { ConsumedBatch } from "../fetch/core/consumed-batch.ts";
@@ -20,7 +20,6 @@ import type { OffsetClaim, OffsetsToCommit } from "../groups/transactional-offse
 import { TRANSFORM_OPTIONS, type TransformOptions } from "../transactions/transform-options.ts";
 import { abortGrace } from "../groups/abort-grace.ts";
 import { AskedCommits } from "../groups/asked-commits.ts";
-import { BatchSource } from "../groups/batch-source.ts";
 import { ConsumerEvents, type ConsumerListener } from "../groups/consumer-events.ts";
 import {
   type ConsumerOffset,
@@ -31,6 +30,7 @@ import {
   consumerSettings,
   type SeekTime,
 } from "../groups/consumer-options.ts";
+import { type ConsumerStatus, consumerStatus } from "../groups/consumer-status.ts";
 import { DeadLetterSink } from "../groups/dead-letter-sink.ts";
 import { CurrentDelivery } from "../groups/current-delivery.ts";
 import { HandlerRun } from "../groups/handler-run.ts";
@@ -41,6 +41,7 @@ import { ReadingControls } from "../groups/reading-controls.ts";
 import { RecordLoop } from "../groups/record-loop.ts";
 import { RUN_OPTIONS, type RunOptions, runSettings } from "../groups/run-options.ts";
 import { startSpecOf } from "../groups/start-offsets.ts";
+import { WatchedSource } from "../groups/watched-source.ts";
 
 const DEFAULT_TIMES: CloseTimes = { drainMs: 3_000, totalMs: 5_000 };
 const COMMIT_OPTIONS = changeOptions("commit");
@@ -72,7 +73,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
   readonly #delivery: CurrentDelivery;
   readonly #events = new ConsumerEvents();
   readonly #owner: PartitionOwner;
-  readonly #source: BatchSource<Key, Value>;
+  readonly #source: WatchedSource<Key, Value>;
   readonly #loop: RecordLoop<Key, Value>;
   readonly #commits: AskedCommits;
   #run: Run<Key, Value> | undefined;
@@ -126,20 +127,8 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     this.#owner = owner;
     const commitsAhead = settings.commit === "before";
     const { environment } = cluster;
-    this.#source = new BatchSource({ environment, queue, table, owner, commitsAhead });
-    this.#loop = new RecordLoop({
-      source: this.#source,
-      table,
-      delivery: this.#delivery,
-      signal: this.#signal,
-      isClosing: () => owner.isClosing,
-      commitsAhead,
-      isReleased: () => this.#isReleased,
-      check: () => {
-        this.#checkNoRun();
-        owner.transform = undefined;
-      },
-    });
+    this.#source = new WatchedSource({ environment, queue, table, owner, commitsAhead });
+    this.#loop = this.#newLoop();
     this.#commits = new AskedCommits({
       scope,
       settings,
@@ -169,6 +158,23 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
   /** The partitions that are currently assigned to this consumer. */
   get assignment(): readonly TopicPartition[] {
     return this.#table.partitions();
+  }
+
+  /**
+   * Whether the consumer is connecting, running, paused, disconnected or closed, with the last
+   * error. It sends no request, so a readiness probe can read it at any time.
+   */
+  get status(): ConsumerStatus {
+    const { failure } = this.#source;
+    return consumerStatus({
+      cluster: this.#cluster,
+      owner: this.#owner,
+      feeds: this.#table.feeds(),
+      hasFixedPartitions: this.#settings.assign !== undefined,
+      isClosing: this.#owner.isClosing || this.#signal?.aborted === true,
+      isPaused: this.#controls.isPaused,
+      failure: failure === undefined || isError(failure) ? failure : CodedError.from(failure),
+    });
   }
 
   /** The next offset and the lag in each assigned partition. */
@@ -388,6 +394,23 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     return this.close();
   }
 
+  #newLoop(): RecordLoop<Key, Value> {
+    const owner = this.#owner;
+    return new RecordLoop({
+      source: this.#source,
+      table: this.#table,
+      delivery: this.#delivery,
+      signal: this.#signal,
+      isClosing: () => owner.isClosing,
+      commitsAhead: this.#settings.commit === "before",
+      isReleased: () => this.#isReleased,
+      check: () => {
+        this.#checkNoRun();
+        owner.transform = undefined;
+      },
+    });
+  }
+
   #runParts(options: Omit<RunOptions<Key, Value>, "handler">): RunParts<Key, Value> {
     const cluster = this.#cluster;
     const { commit, group } = this.#settings;
@@ -418,7 +441,10 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     this.#redeliver();
     this.#owner.reader = reader;
     this.#owner.transform = transform;
-    const over = run().finally(() => {
+    this.#source.failure = undefined;
+    const running = run();
+    running.catch((error: unknown) => (this.#source.failure = error));
+    const over = running.finally(() => {
       this.#owner.reader = this.#delivery;
       this.#delivery.suspend();
       this.#run = undefined;

@@ -16,11 +16,12 @@ export interface Coordinator {
   readonly connection: Connection;
 }
 
-/** Finds the broker that coordinates a group. */
+/** Finds the broker that coordinates a group. `onFailure` gets the errors that are retried. */
 export async function findCoordinator(
   cluster: Cluster,
   groupId: string,
   signal?: AbortSignal,
+  onFailure: (error: CodedError) => void = () => {},
 ): Promise<Coordinator> {
   const found = await cluster.callAny({
     service: "GroupService",
@@ -28,6 +29,7 @@ export async function findCoordinator(
     request: { groupId },
     effect: "read",
     isLookUp: true,
+    onFailure,
     signal,
   });
   const connection = cluster.brokerAt(found.brokerId, found.host, found.port);

@@ -14,6 +14,8 @@ export interface PartitionHost {
   revoke(partitions: readonly TopicPartition[]): Promise<void>;
   /** Starts reading the partitions, if `isWanted` is still true when their offsets are known. */
   assign(partitions: readonly TopicPartition[], isWanted: () => boolean): Promise<void>;
+  /** An assignment was applied, which may be an empty one. */
+  onApplied(): void;
   /** Removes all partitions at once, because other members may own them already. */
   lose(error: CodedError): void;
   /** Ends the consumer with an error that no retry can fix. */
@@ -34,6 +36,8 @@ export class GroupMembership {
   /** The assignment that was last applied completely. */
   #applied: Assignment | undefined;
   #isReconciling = false;
+  /** Why the last attempt to apply an assignment has failed. */
+  assignmentError: CodedError | undefined;
 
   constructor(
     cluster: Cluster,
@@ -91,9 +95,11 @@ export class GroupMembership {
       try {
         await this.#apply(target);
         attempt = 0;
+        this.assignmentError = undefined;
       } catch (thrown) {
         const error = CodedError.from(thrown);
         if (this.#scope.isClosed) break;
+        this.assignmentError = error;
         // If a newer assignment has arrived, the failure of this one does not end the consumer.
         const isOutdated = this.#target !== target;
         if (!error.retriable && !isOutdated) {
@@ -123,5 +129,6 @@ export class GroupMembership {
     const missing = without(target.partitions, this.#host.owned());
     if (missing.length > 0) await this.#host.assign(missing, isWanted);
     if (isWanted()) this.#applied = target;
+    this.#host.onApplied();
   }
 }

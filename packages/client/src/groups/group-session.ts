@@ -32,10 +32,6 @@ export interface GroupSessionListener {
   onFatal(error: CodedError): void;
 }
 
-interface PendingCommit {
-  readonly done: Deferred<void>;
-}
-
 /** After this time without an answer the member looks up its coordinator again. */
 const SILENT_MS = 6_000;
 const PING_MS_MAX = 2_000;
@@ -45,6 +41,7 @@ const QUIET_MS = 3_000;
  * A timer that is this late means that the event loop was blocked, so that answers may be unread.
  */
 const BLOCKED_MS = 1_000;
+const GONE = "the group's coordinator has moved or does not respond";
 const COMMITS_MAX = 64;
 /** Largest value of the wire field: 49 days. */
 const BUSY_MS_MAX = 0xffff_ffff;
@@ -69,6 +66,8 @@ export class GroupSession {
   #owned: readonly TopicPartition[] = [];
   #stream: OutgoingStream<Input<GroupSessionRequest>> | undefined;
   #isJoined = false;
+  /** Why the member is not joined; undefined before the first failure, and after a welcome. */
+  error: CodedError | undefined;
   /** Whether an assignment was applied after the join on the current stream was sent. */
   #owesReport = false;
   /**
@@ -87,7 +86,7 @@ export class GroupSession {
   #pingTimer: Timer | undefined;
   #pingSequence = 0;
   #correlation = 0;
-  readonly #commits = new Map<number, PendingCommit>();
+  readonly #commits = new Map<number, Deferred<void>>();
   readonly #running: Promise<void>;
 
   constructor(
@@ -158,7 +157,7 @@ export class GroupSession {
     }
     const correlation = ++this.#correlation;
     const done = deferred<void>();
-    this.#commits.set(correlation, { done });
+    this.#commits.set(correlation, done);
     this.#write({ commit: { correlation, memberEpoch: this.#epoch, offsets } });
     await done.promise;
   }
@@ -199,6 +198,9 @@ export class GroupSession {
         const error = CodedError.from(thrown);
         if (this.#isOver()) return;
         // CLOSED is not fatal: this class cancels its own stream in order to reconnect.
+        if (error.code === "CLOSED")
+          this.error ??= new CodedError("COORDINATOR_NOT_AVAILABLE", GONE);
+        else this.error = error;
         if (!error.retriable && error.code !== "CLOSED") {
           if (!this.#isLeaving) this.#listener.onFatal(error);
           return;
@@ -226,7 +228,8 @@ export class GroupSession {
 
   /** Runs one stream. Rejects with the error that ended it. */
   async #runStream(): Promise<void> {
-    const found = await findCoordinator(this.#cluster, this.#groupId, this.#scope.signal);
+    const note = (error: CodedError): void => void (this.error = error);
+    const found = await findCoordinator(this.#cluster, this.#groupId, this.#scope.signal, note);
     const { brokerId, connection } = found;
     this.#scope.check();
     const ended = deferred<void>();
@@ -281,6 +284,7 @@ export class GroupSession {
     if (welcome !== undefined) {
       this.#epoch = welcome.memberEpoch;
       this.#isJoined = true;
+      this.error = undefined;
       this.#schedulePing(Math.min(PING_MS_MAX, Math.max(100, welcome.pingIntervalMs)));
       if (this.#isLeaving) this.#sendLeave();
       else if (this.#owesReport) this.acknowledge(this.#revision, this.#owned);
@@ -289,8 +293,8 @@ export class GroupSession {
     if (committed !== undefined) {
       const pending = this.#commits.get(committed.correlation);
       this.#commits.delete(committed.correlation);
-      if (committed.error === null) pending?.done.resolve();
-      else pending?.done.reject(fromWireError(committed.error));
+      if (committed.error === null) pending?.resolve();
+      else pending?.reject(fromWireError(committed.error));
     }
     if (fenced?.error !== undefined && fenced.error !== null) {
       this.#onFenced(fromWireError(fenced.error));
@@ -307,6 +311,7 @@ export class GroupSession {
 
   /** Handles the coordinator's refusal of the member: joins again if possible, else ends. */
   #onFenced(error: CodedError): void {
+    this.error = error;
     const canRejoin = error.code === "FENCED_MEMBER_EPOCH" || error.code === "UNKNOWN_MEMBER";
     if (canRejoin || error.retriable) {
       if (canRejoin) this.#lose(error);
@@ -364,7 +369,7 @@ export class GroupSession {
     this.#isJoined = false;
     this.#pingTimer?.cancel();
     const error = new CodedError("COORDINATOR_NOT_AVAILABLE", "the group session broke");
-    for (const { done } of this.#commits.values()) done.reject(error);
+    for (const done of this.#commits.values()) done.reject(error);
     this.#commits.clear();
   }
 

@@ -1,9 +1,7 @@
 import { CodedError, type Timer } from "@stratalog/base";
 import type { PartitionPosition } from "./core/positions.ts";
-import { fromPublicOffset } from "../core/public-offset.ts";
 import { partitionName, type TopicPartition } from "../core/topic-partition.ts";
 import type { Cluster } from "../connection/cluster.ts";
-import { listOffsets, offsetSpecOf, type OffsetQuestion } from "../connection/list-offsets.ts";
 import { Scope } from "../runtime/scope.ts";
 import { Committer } from "./committer.ts";
 import type { ConsumerEvents, RevokeReason } from "./consumer-events.ts";
@@ -14,7 +12,7 @@ import { commitPastHoles } from "./hole-commits.ts";
 import type { PartitionReader } from "./partition-reader.ts";
 import type { PartitionTable } from "./partition-table.ts";
 import type { ReadingControls } from "./reading-controls.ts";
-import { findStartOffsets, type StartOffset, startSpecOf } from "./start-offsets.ts";
+import { findFixedOffsets, findStartOffsets, type StartOffset } from "./start-offsets.ts";
 
 /** The parts that an owner uses. */
 export interface PartitionOwnerOptions {
@@ -54,6 +52,8 @@ export class PartitionOwner {
    * another way, because a successor may have committed since.
    */
   transform: { flush(): Promise<void> } | undefined;
+  /** Whether the consumer has applied its first assignment, which may be an empty one. */
+  hasStarted = false;
   #member: GroupMembership | undefined;
   #starting: Promise<void> | undefined;
   /**
@@ -63,6 +63,8 @@ export class PartitionOwner {
   #isStuck = false;
   /** The leave of the last member that was stuck. */
   #leavingAsStuck: Promise<void> | undefined;
+  /** Why the consumer has left as stuck, until it has joined again. */
+  #stuckError: CodedError | undefined;
   #tickTimer: Timer | undefined;
   #isCommitting = false;
 
@@ -82,6 +84,14 @@ export class PartitionOwner {
   /** Whether the consumer is closing, so that its reader gets no more records. */
   get isClosing(): boolean {
     return this.reading.isClosed;
+  }
+
+  /** What keeps the consumer out of its group, or from reading any of its partitions. */
+  get groupError(): CodedError | undefined {
+    const member = this.#member;
+    const isEmpty = this.#table.positions().length === 0;
+    const error = member?.session.error ?? (isEmpty ? member?.assignmentError : undefined);
+    return error ?? this.#stuckError;
   }
 
   /**
@@ -152,51 +162,16 @@ export class PartitionOwner {
 
   /** Adds the partitions of the `assign` setting, which no group manages. */
   async #addFixed(wanted: readonly AssignedPartition[]): Promise<void> {
-    await this.#add(wanted, async (sought) => {
-      const questions = wanted.flatMap(({ topic, partition, offset: at }): OffsetQuestion[] => {
-        if (typeof at === "bigint" || typeof at === "number") return [];
-        return [{ topic, partition, at: startSpecOf(offsetSpecOf(at), this.#settings) }];
-      });
-      const found = await listOffsets(this.#cluster, questions, this.reading.signal);
-      const offsets = new Map(found.map((each) => [partitionName(each), each.offset]));
-      return wanted.map(({ topic, partition, offset: at }) => {
-        const name = partitionName({ topic, partition });
-        const isNumeric = typeof at === "bigint" || typeof at === "number";
-        const offset = isNumeric ? fromPublicOffset(at) : (offsets.get(name) ?? 0);
-        return { topic, partition, offset: sought.get(name) ?? offset, committed: -1 };
-      });
-    });
+    const rules = { isUncommitted: this.#settings.isUncommitted, signal: this.reading.signal };
+    await this.#options.controls.addPartitions(wanted, (sought) =>
+      findFixedOffsets(this.#cluster, wanted, { ...rules, sought }),
+    );
     await this.#announce(this.#table.partitions());
+    this.hasStarted = true;
   }
 
-  /**
-   * Adds partitions to the table, with the pauses and seeks that the application has asked for in
-   * advance. Adds none if `isWanted` is false once their offsets are known.
-   */
-  async #add(
-    partitions: readonly TopicPartition[],
-    findStarts: (sought: SoughtOffsets) => Promise<readonly StartOffset[]>,
-    isWanted = (): boolean => true,
-  ): Promise<readonly PartitionPosition[]> {
-    const { controls } = this.#options;
-    const { earlySeeks } = controls;
-    while (isWanted()) {
-      const { version } = earlySeeks;
-      const starts = await findStarts(await earlySeeks.offsetsOf(partitions));
-      if (earlySeeks.version !== version || !isWanted()) continue;
-      const added = starts.flatMap((each) => (this.#table.get(each) ? [] : this.#table.add(each)));
-      controls.onAdded(added);
-      return added;
-    }
-    return [];
-  }
-
-  /**
-   * Emits "assigned" for new partitions. New partitions stay paused until all listeners have
-   * finished, because a listener may seek.
-   */
+  /** Emits "assigned" for new partitions, and starts to fetch them when all listeners are done. */
   async #announce(partitions: readonly TopicPartition[]): Promise<void> {
-    for (const each of partitions) this.#table.pause(each, "assigning");
     this.#publish("assigned", partitions, "moved");
     await this.#options.events.emit("assigned", partitions, "moved");
     this.#options.controls.onAssigned();
@@ -215,6 +190,10 @@ export class PartitionOwner {
         owned: () => this.#table.partitions(),
         revoke: (partitions) => this.#revoke(partitions),
         assign: (partitions, isWanted) => this.#takeOver(partitions, isWanted),
+        onApplied: () => {
+          this.hasStarted = true;
+          this.#stuckError = undefined;
+        },
         lose: (error) => this.#onLost(error.message),
         fail: (error) => this.#options.fail(error),
       },
@@ -233,7 +212,7 @@ export class PartitionOwner {
       const commitsStarts = commitsItself && from !== "earliest" && isWanted();
       return commitsStarts ? await this.#commitStarts(found) : found;
     };
-    const positions = await this.#add(partitions, findStarts, isWanted);
+    const positions = await this.#options.controls.addPartitions(partitions, findStarts, isWanted);
     if (positions.length === 0) return;
     try {
       await this.#announce(partitions);
@@ -381,9 +360,9 @@ export class PartitionOwner {
     this.#member = undefined;
     this.#starting = undefined;
     this.#tickTimer?.cancel();
-    this.#lose(
-      `one record took longer than maxPollIntervalMs, ${this.#settings.maxPollIntervalMs} ms`,
-    );
+    const why = `one record took longer than maxPollIntervalMs, ${this.#settings.maxPollIntervalMs} ms`;
+    this.#stuckError = new CodedError("UNKNOWN_MEMBER", `the consumer left its group: ${why}`);
+    this.#lose(why);
     this.#options.wake();
     this.#leavingAsStuck = member?.leave(LEAVE_TIMEOUT_MS);
   }

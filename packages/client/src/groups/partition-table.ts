@@ -94,6 +94,10 @@ export class PartitionTable {
     return this.#positions.all().map(({ topic, partition }) => ({ topic, partition }));
   }
 
+  feeds(): readonly Feed[] {
+    return [...this.#byFeed.keys()];
+  }
+
   positions(): readonly PartitionPosition[] {
     return this.#positions.all();
   }

@@ -4,9 +4,11 @@ import { checkTime, listOffsets, type OffsetSpec } from "../connection/list-offs
 import type { Scope } from "../runtime/scope.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import type { ConsumerSettings } from "./consumer-options.ts";
-import { EarlySeeks } from "./early-seeks.ts";
+import type { PartitionPosition } from "./core/positions.ts";
+import { EarlySeeks, type SoughtOffsets } from "./early-seeks.ts";
 import type { PartitionReader } from "./partition-reader.ts";
 import type { PartitionTable } from "./partition-table.ts";
+import type { StartOffset } from "./start-offsets.ts";
 
 /** The parts of a consumer that the controls use. */
 interface ControlParts {
@@ -24,7 +26,7 @@ interface ControlParts {
 export class ReadingControls {
   readonly #cluster: Cluster;
   readonly #parts: ControlParts;
-  readonly earlySeeks: EarlySeeks;
+  readonly #earlySeeks: EarlySeeks;
   /** By partition, whether the last early call that named it has paused it. */
   readonly #earlyPauses = new Map<string, boolean>();
   #wasAssigned = false;
@@ -34,7 +36,7 @@ export class ReadingControls {
   constructor(cluster: Cluster, parts: ControlParts) {
     this.#cluster = cluster;
     this.#parts = parts;
-    this.earlySeeks = new EarlySeeks(cluster, parts.settings, parts.scope.signal);
+    this.#earlySeeks = new EarlySeeks(cluster, parts.settings, parts.scope.signal);
     parts.scope.onClose(() => this.warnOfUnstoredSeeks());
   }
 
@@ -83,7 +85,7 @@ export class ReadingControls {
   seek(partition: TopicPartition, offset: number): void {
     if (!this.#isEarly) return this.moveTo(partition, offset);
     this.#checkEarly("seek", [partition]);
-    void this.earlySeeks.add(offset, [partition]);
+    void this.#earlySeeks.add(offset, [partition]);
   }
 
   async seekTo(at: OffsetSpec, given: readonly TopicPartition[] | undefined): Promise<void> {
@@ -91,7 +93,7 @@ export class ReadingControls {
     if (this.#isEarly) {
       if (typeof at === "object") checkTime(at.timestampMs);
       if (given !== undefined) this.#checkEarly("seekTo", given);
-      return await this.earlySeeks.add(at, given);
+      return await this.#earlySeeks.add(at, given);
     }
     const partitions = given ?? table.partitions();
     if (table.positions().length === 0 && partitions.length === 0) {
@@ -108,13 +110,30 @@ export class ReadingControls {
     this.#parts.table.seek(partition, offset);
   }
 
-  /** Pauses those of the new partitions that the application has paused in advance. */
-  onAdded(partitions: readonly TopicPartition[]): void {
-    for (const each of partitions) {
-      const isPaused = this.#earlyPauses.get(partitionName(each)) ?? this.#pausesAll;
-      if (isPaused) this.#parts.table.pause(each);
+  /**
+   * Adds partitions to the table, with the pauses and seeks that the application has asked for in
+   * advance. Adds none if `isWanted` is false once their offsets are known.
+   */
+  async addPartitions(
+    partitions: readonly TopicPartition[],
+    findStarts: (sought: SoughtOffsets) => Promise<readonly StartOffset[]>,
+    isWanted = (): boolean => true,
+  ): Promise<readonly PartitionPosition[]> {
+    const { table } = this.#parts;
+    while (isWanted()) {
+      const { version } = this.#earlySeeks;
+      const starts = await findStarts(await this.#earlySeeks.offsetsOf(partitions));
+      if (this.#earlySeeks.version !== version || !isWanted()) continue;
+      const added = starts.flatMap((each) => (table.get(each) ? [] : table.add(each)));
+      for (const each of added) {
+        if (this.#earlyPauses.get(partitionName(each)) ?? this.#pausesAll) table.pause(each);
+        // The listeners of "assigned" may seek, so no record is delivered until they have finished.
+        table.pause(each, "assigning");
+      }
+      if (this.#earlyPauses.size > 0) this.#endPauseIfEmpty();
+      return added;
     }
-    if (this.#earlyPauses.size > 0) this.#endPauseIfEmpty();
+    return [];
   }
 
   /** Forgets the early calls. Until the listeners have succeeded, a new attempt needs them. */
@@ -123,7 +142,7 @@ export class ReadingControls {
     this.#wasAssigned = true;
     const assigned = new Set(this.#parts.table.partitions().map(partitionName));
     const paused = [...this.#earlyPauses].flatMap(([name, isPaused]) => (isPaused ? [name] : []));
-    for (const [call, names] of Object.entries({ pause: paused, seek: this.earlySeeks.names })) {
+    for (const [call, names] of Object.entries({ pause: paused, seek: this.#earlySeeks.names })) {
       const others = names.filter((name) => !assigned.has(name));
       if (others.length === 0) continue;
       this.#warn(
@@ -132,12 +151,12 @@ export class ReadingControls {
       );
     }
     this.#earlyPauses.clear();
-    this.earlySeeks.clear();
+    this.#earlySeeks.clear();
   }
 
   /** Warns that a commit or a close does not store the seeks that still wait for partitions. */
   warnOfUnstoredSeeks(): void {
-    if (this.earlySeeks.isEmpty || this.#parts.table.positions().length > 0) return;
+    if (this.#earlySeeks.isEmpty || this.#parts.table.positions().length > 0) return;
     this.#warn(
       "a seek is neither applied nor committed until the consumer is read and gets partitions: " +
         "to move a group without reading, use admin.resetOffsets",

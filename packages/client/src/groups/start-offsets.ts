@@ -6,7 +6,7 @@ import type { Cluster } from "../connection/cluster.ts";
 import { callCoordinator } from "../connection/group-calls.ts";
 import { listOffsets, type OffsetSpec, offsetSpecOf } from "../connection/list-offsets.ts";
 import { newestTopic } from "../replay/newest-topic.ts";
-import type { OffsetReset } from "./consumer-options.ts";
+import type { AssignedPartition, OffsetReset } from "./consumer-options.ts";
 import type { StartPoint } from "./start-point.ts";
 
 /** Where reading of a partition begins. */
@@ -72,6 +72,26 @@ export async function findStartOffsets(
       offset: sought.get(key) ?? known ?? found.get(key) ?? 0,
       committed: known ?? -1,
     };
+  });
+}
+
+/** Where the partitions of the `assign` setting begin. */
+export async function findFixedOffsets(
+  cluster: Cluster,
+  wanted: readonly AssignedPartition[],
+  rules: Omit<StartRules, "group" | "from">,
+): Promise<readonly StartOffset[]> {
+  const questions = wanted.flatMap(({ topic, partition, offset: at }) => {
+    if (typeof at === "bigint" || typeof at === "number") return [];
+    return [{ topic, partition, at: startSpecOf(offsetSpecOf(at), rules) }];
+  });
+  const found = await listOffsets(cluster, questions, rules.signal);
+  const offsets = new Map(found.map((each) => [partitionName(each), each.offset]));
+  return wanted.map(({ topic, partition, offset: at }) => {
+    const name = partitionName({ topic, partition });
+    const isNumeric = typeof at === "bigint" || typeof at === "number";
+    const offset = isNumeric ? fromPublicOffset(at) : (offsets.get(name) ?? 0);
+    return { topic, partition, offset: rules.sought.get(name) ?? offset, committed: -1 };
   });
 }
 

@@ -1,0 +1,61 @@
+import { CodedError } from "@stratalog/base";
+import { publicResult } from "../core/public-result.ts";
+import { partitionName } from "../core/topic-partition.ts";
+import type { Cluster } from "../connection/cluster.ts";
+import type { Feed } from "../fetch/feed.ts";
+import type { PartitionOwner } from "./partition-owner.ts";
+
+/** What a consumer is doing, for a readiness probe. */
+export interface ConsumerStatus {
+  /**
+   * The consumer is "connecting" until it has first joined its group, or with `assign` reached a
+   * leader. It is "disconnected" while it tries to get back to its coordinator, or reaches no
+   * leader of its partitions. It is "closed" once it has begun to close, and after an error has
+   * ended its loop or run. "closed" outranks "disconnected", which outranks "paused".
+   */
+  readonly state: "connecting" | "running" | "paused" | "disconnected" | "closed";
+  /**
+   * The last error that affected the connection or ended reading. It is undefined while the
+   * consumer is running or paused.
+   */
+  readonly error: Error | undefined;
+}
+
+/** What the status follows from. */
+interface StatusFacts {
+  readonly cluster: Cluster;
+  readonly owner: PartitionOwner;
+  readonly feeds: readonly Feed[];
+  readonly hasFixedPartitions: boolean;
+  readonly isClosing: boolean;
+  readonly isPaused: boolean;
+  /** The error that has ended the last loop or run, unless another one has begun. */
+  readonly failure: Error | undefined;
+}
+
+/** Derives the status on demand, so that reading records pays nothing for it. */
+export function consumerStatus(facts: StatusFacts): ConsumerStatus {
+  const { cluster, owner, feeds, failure } = facts;
+  const status = (state: ConsumerStatus["state"], error?: Error): ConsumerStatus =>
+    publicResult({ state, error });
+  if (facts.isClosing || failure !== undefined) return status("closed", failure);
+  // A paused partition has no subscription, so it tells nothing about its leader.
+  const fetching = feeds.filter(({ state }) => state === "unrouted" || state === "subscribed");
+  const errors = fetching.map((feed) => feed.lastError ?? leaderlessError(cluster, feed));
+  const leaderError = errors.includes(undefined) ? undefined : errors[0];
+  const error = owner.groupError ?? leaderError;
+  const awaitsLeader =
+    facts.hasFixedPartitions && fetching.length > 0 && !feeds.some((feed) => feed.isConfirmed);
+  if (!owner.hasStarted || awaitsLeader) return status("connecting", error);
+  if (error !== undefined) return status("disconnected", error);
+  return status(facts.isPaused ? "paused" : "running");
+}
+
+/** A feed without a known leader makes no attempt, and so has no error of its own. */
+function leaderlessError({ cache }: Cluster, feed: Feed): CodedError | undefined {
+  const { topic, partition } = feed;
+  if (feed.state !== "unrouted" || cache.topic(topic) === undefined) return undefined;
+  if (cache.leader(topic, partition) !== undefined) return undefined;
+  const message = `${partitionName(feed)} has no leader: are most of its brokers running?`;
+  return new CodedError("LEADER_NOT_AVAILABLE", message, { details: { topic, partition } });
+}
