@@ -139,6 +139,7 @@ const REQUESTS: Readonly<Record<string, readonly (readonly [string, object])[]>>
   ListGroups: [["ListGroupsRequest", { prefix: "n" }]],
   DescribeGroup: [["DescribeGroupRequest", { groupId: "noise" }]],
   DeleteGroup: [["DeleteGroupRequest", { groupId: "noise" }]],
+  DeleteOffsets: [["DeleteOffsetsRequest", { groupId: "noise", topic: "noise", partitions: [0] }]],
   CreateQueue: [["CreateQueueRequest", { queue: "noise-jobs", settings: { attempts: 2 } }]],
   Take: [["TakeRequest", { queue: "noise-jobs", maxJobs: 2, maxWaitMs: 50 }]],
   Settle: [["SettleRequest", { queue: "noise-jobs", settlements: [SETTLEMENT] }]],

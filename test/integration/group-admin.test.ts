@@ -134,3 +134,66 @@ describe("offsets of a group", () => {
     expect((await run("group", "describe", GROUP)).code).toBe(3);
   });
 });
+
+describe("offsets of one topic", () => {
+  const topic = "refunds";
+  const at = (partition: number) => ({ topic, partition, offset: 0n, metadata: "" });
+  const kept = { topic: TOPIC, partition: 0, offset: 1n, metadata: "" };
+  const offsetsOf = async (group: string) => (await log.admin().describeGroup(group)).offsets;
+
+  beforeAll(() => log.admin().createTopic({ name: topic, partitions: 3 }));
+
+  it("are deleted while the group reads another topic, but not that one's", async () => {
+    const admin = log.admin();
+    await admin.commitOffsets("moved", [kept, at(0), at(1), at(2)]);
+    await using member = log.consumer({ group: "moved", topics: [TOPIC], commit: "manual" });
+    await member[Symbol.asyncIterator]().next();
+    for (const dryRun of [true, false]) {
+      await expect(admin.deleteOffsets("moved", { topic: TOPIC, dryRun })).rejects.toMatchObject({
+        code: "GROUP_NOT_EMPTY",
+      });
+      expect(await admin.deleteOffsets("moved", { topic, partition: 1, dryRun })).toEqual([at(1)]);
+    }
+    expect(await admin.deleteOffsets("moved", { topic })).toEqual([at(0), at(2)]);
+    expect(await admin.deleteOffsets("moved", { topic })).toEqual([]);
+    expect(await offsetsOf("moved")).toEqual([kept]);
+  });
+
+  it("are all kept after a mistake in the call", async () => {
+    await log.admin().commitOffsets("careless", [at(0), at(1)]);
+    const mistakes = [
+      ["nobody", { topic }, "GROUP_NOT_FOUND"],
+      ["careless", { topic: "refnuds" }, "UNKNOWN_TOPIC_OR_PARTITION"],
+      ["careless", { topic, partitions: [0, 3] }, "UNKNOWN_TOPIC_OR_PARTITION"],
+      ["careless", { topic, partitions: [] }, "INVALID_REQUEST"],
+      ["careless", { topic, partitions: [0], partition: 1 }, "INVALID_REQUEST"],
+      ["careless", { topic, partitions: 0 }, "INVALID_REQUEST"],
+      ["careless", { topic, partitons: [0] }, "INVALID_REQUEST"],
+      ["careless", { topics: [topic] }, "INVALID_REQUEST"],
+      ["careless", {}, "INVALID_REQUEST"],
+      ["careless", topic, "INVALID_REQUEST"],
+    ] as const;
+    const codes = mistakes.map(([group, options]) =>
+      log
+        .admin()
+        .deleteOffsets(group, options as never)
+        .catch(({ code }) => code),
+    );
+    expect(await Promise.all(codes)).toEqual(mistakes.map(([, , code]) => code));
+    expect(await offsetsOf("careless")).toHaveLength(2);
+  });
+
+  it("are deleted by strata after a confirmation", async () => {
+    await log.admin().commitOffsets("typed", [kept, at(0), at(1)]);
+    const remove = (...flags: string[]) =>
+      run("group", "delete-offsets", "typed", "--topic", topic, ...flags);
+    expect(await remove()).toMatchObject({ code: 2, stderr: expect.stringContaining("--yes") });
+    expect((await remove("--topic", TOPIC, "--yes")).code).toBe(2);
+    const planned = await remove("--dry-run");
+    expect(planned.stdout).toMatch(/TOPIC +PARTITION +OFFSET\nrefunds +0 +0\nrefunds +1 +0\n/);
+    expect(planned.stderr).toContain("nothing was changed");
+    const deleted = await remove("--partition", "1", "--yes", "--json");
+    expect(JSON.parse(deleted.stdout)).toEqual([{ ...at(1), offset: "0" }]);
+    expect(await offsetsOf("typed")).toEqual([kept, at(0)]);
+  });
+});

@@ -115,6 +115,20 @@ describe.for(PAIRS)("$name", ({ old, level, isBrokerOld }) => {
         expect(await state()).toEqual(before);
       });
 
+    if (isBrokerOld)
+      it("ask to delete offsets, which is refused", async () => {
+        const [admin, topic] = [log.admin(), "left"];
+        await admin.createTopic({ name: topic, partitions: 1 });
+        await admin.commitOffsets(topic, [{ topic, partition: 0, offset: 0n }]);
+        for (const dryRun of [true, false]) {
+          await expect(admin.deleteOffsets(topic, { topic, dryRun })).rejects.toMatchObject({
+            code: "UNSUPPORTED_VERSION",
+            message: expect.stringContaining("0.6.0"),
+          });
+        }
+        expect((await admin.describeGroup(topic)).offsets).toHaveLength(1);
+      });
+
     if (level < LEVEL.queues) return;
 
     it("retry, release, fail and revive jobs", async () => {

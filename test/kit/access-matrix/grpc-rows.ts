@@ -113,6 +113,7 @@ function groupRows({ name }: Subject): GrpcRows["GroupService"] {
     ],
     listGroups: [["seeGroup", {}, { lists: true }]],
     describeGroup: [["seeGroup", { groupId }]],
+    deleteOffsets: [["deleteOffsets", { groupId, topic, validateOnly: true }]],
     deleteGroup: [["manageGroup", { groupId }, { deletes: true }]],
   };
 }

@@ -73,6 +73,9 @@ export const ADMIN_ROWS: Readonly<Record<string, CallRow>> = {
     admin((a, o) => a.resetOffsets("nobody", plus({ to: "latest" }, o))),
   ),
   "Admin.deleteGroup": hasDryRun(admin((a, o) => a.deleteGroup("nobody", o))),
+  "Admin.deleteOffsets": hasDryRun(
+    admin((a, o) => a.deleteOffsets("nobody", plus({ topic: place.topic }, o))),
+  ),
   "Admin.commitOffsets": hasDryRun(
     admin((a, o) => a.commitOffsets("billing", [{ ...place, offset: 0 }], o)),
   ),

@@ -10,13 +10,14 @@ import {
 import type { CliContext } from "./cli-context.ts";
 import { formatCounted } from "../output/figures.ts";
 import { printHolds } from "../transaction/hold-text.ts";
+import { addDeleteOffsets } from "./delete-offsets-command.ts";
 import { addResetOffsets } from "./reset-offsets-command.ts";
 
 /** Adds `strata group` with the alias `strata groups`. */
 export function addGroupCommand(program: Command, context: CliContext): void {
   const group = program.command("group").alias("groups");
-  group.summary("inspect and delete consumer groups; reset their offsets");
-  group.description("Shows consumer groups, deletes them, and resets their offsets.");
+  group.summary("inspect and delete consumer groups; reset or delete their offsets");
+  group.description("Shows consumer groups, deletes them, and resets or deletes their offsets.");
   group.addHelpText(
     "after",
     `
@@ -36,6 +37,7 @@ Examples:
     run: (client, name, call) => client.admin().deleteGroup(name, call),
   });
   addResetOffsets(group, context);
+  addDeleteOffsets(group, context);
 }
 
 function addList(group: Command, context: CliContext): void {

@@ -4,6 +4,7 @@ import { forbid, guard, guardSpelling, type Mistakes, warn } from "../core/optio
 import type { OptionSet } from "../core/options/option-check.ts";
 import {
   aFunction,
+  aName,
   aText,
   checkedLater,
   flag,
@@ -105,6 +106,15 @@ export const ADMIN_OPTIONS = {
   planOffsetReset: changeCall("planOffsetReset", RESET, RESET_MISTAKES),
   resetOffsets: changeCall("resetOffsets", RESET, RESET_MISTAKES),
   deleteGroup: changeCall("deleteGroup"),
+  deleteOffsets: changeCall(
+    "deleteOffsets",
+    {
+      topic: { kind: aName, isRequired: true },
+      partitions: { kind: listOf(NUMBER, "a list of integers") },
+      partition: { kind: NUMBER },
+    },
+    { ...forbid({ topics: 'pass one "topic" in each call' }), ...SELECTION_MISTAKES },
+  ),
   commitOffsets: changeCall("commitOffsets"),
 
   createQueue: changeCall("createQueue"),

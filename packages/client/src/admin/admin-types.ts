@@ -203,6 +203,16 @@ export interface CommittedOffset extends PartitionOffset {
   readonly metadata: string;
 }
 
+/** Which offsets {@link Admin.deleteOffsets} deletes. */
+export interface DeleteOffsetsOptions extends AdminChangeOptions {
+  /** The topic whose offsets are deleted. */
+  readonly topic: string;
+  /** The partitions whose offsets are deleted. Default: all. */
+  readonly partitions?: readonly number[];
+  /** A single partition, instead of `partitions`. */
+  readonly partition?: number;
+}
+
 /** A consumer group in the result of `listGroups`. */
 export interface GroupSummary {
   /** The name of the consumer group. */

@@ -63,12 +63,19 @@ export function groupDescription(group: DescribeGroupResponse): GroupDescription
     assignor: group.assignor,
     coordinator: group.coordinatorId,
     members: group.members,
-    offsets: group.offsets
-      .filter(({ offset }) => offset >= 0)
-      .map(({ topic, partition, offset, metadata }) =>
-        publicResult({ topic, partition, offset: toPublicOffset(offset), metadata }),
-      ),
+    offsets: publicCommits(group.offsets),
   };
+}
+
+/** The public form of committed offsets, without the negative marks of Kafka's clients. */
+export function publicCommits(
+  offsets: DescribeGroupResponse["offsets"],
+): GroupDescription["offsets"] {
+  return offsets
+    .filter(({ offset }) => offset >= 0)
+    .map(({ topic, partition, offset, metadata }) =>
+      publicResult({ topic, partition, offset: toPublicOffset(offset), metadata }),
+    );
 }
 
 /** The public form of the controller's repairs; INTERNAL when the broker sent none. */

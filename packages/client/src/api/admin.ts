@@ -21,8 +21,10 @@ import type {
   AdminChangeOptions,
   ChangeUpgradeOptions,
   ClusterDescription,
+  CommittedOffset,
   ConfigChanges,
   CreatedTopic,
+  DeleteOffsetsOptions,
   DeleteRecordsOptions,
   DrainDescription,
   GroupDescription,
@@ -63,6 +65,7 @@ import {
   askForGroup,
   commitOffsets,
   deleteEmptyGroup,
+  deleteOffsets,
   resetOffsets,
 } from "../groups/admin/group-changes.ts";
 import { groupLag } from "../groups/admin/group-offsets.ts";
@@ -444,6 +447,20 @@ export class Admin {
   /** Deletes a group and its offsets. Rejects with GROUP_NOT_EMPTY if it has members. */
   async deleteGroup(groupId: string, options: AdminChangeOptions = {}): Promise<void> {
     await deleteEmptyGroup(this.#cluster, groupId, this.#change("deleteGroup", options));
+  }
+
+  /**
+   * Deletes a group's offsets in one topic, and returns them. The group may keep reading other
+   * topics. Rejects with GROUP_NOT_EMPTY while a member subscribes to this topic or an open
+   * transaction has offsets of it, and with UNSUPPORTED_VERSION on brokers before 0.6.0.
+   */
+  deleteOffsets(
+    groupId: string,
+    options: DeleteOffsetsOptions,
+  ): Promise<readonly CommittedOffset[]>;
+  async deleteOffsets(groupId: string, options: DeleteOffsetsOptions, further?: unknown) {
+    const change = this.#change("deleteOffsets", withTrailingDryRun(options, further));
+    return await deleteOffsets(this.#cluster, groupId, change);
   }
 
   /**

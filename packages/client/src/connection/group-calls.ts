@@ -9,6 +9,8 @@ import { answerTimeoutMs, retryUntil } from "./retry-until.ts";
  * because a commit that timed out could still arrive and undo a newer one.
  */
 const READS: readonly PropertyKey[] = ["describeGroup", "fetchOffsets"];
+/** Methods that are not repeated: a retry would find nothing, or delete what was stored since. */
+const DELETIONS: readonly PropertyKey[] = ["deleteGroup", "deleteOffsets"];
 
 /** A broker that coordinates a group or a transactional id. */
 export interface Coordinator {
@@ -60,8 +62,7 @@ export async function callCoordinator<M extends UnaryName<"GroupService">>(
       return { ok: true, value };
     } catch (thrown) {
       const error = CodedError.from(thrown);
-      // A retry would fail with GROUP_NOT_FOUND if the first call had succeeded.
-      const isFinal = method === "deleteGroup" && error.outcomeUnknown;
+      const isFinal = DELETIONS.includes(method) && error.outcomeUnknown;
       if (isFinal || !error.retriable) throw error;
       if (error.code === "UNKNOWN_TOPIC_OR_PARTITION") {
         topicLeftMs ??= cluster.timeLeft(UNKNOWN_TOPIC_MS);

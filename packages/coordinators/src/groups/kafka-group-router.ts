@@ -129,6 +129,7 @@ export class KafkaGroupRouter implements KafkaGroups {
   async deleteOffsets(
     id: string,
     partitions: readonly NamedPartitions[],
+    { validateOnly = false } = {},
   ): Promise<readonly OffsetOutcome[]> {
     const groupId = id as GroupId;
     const replica = this.#find(groupId);
@@ -142,7 +143,13 @@ export class KafkaGroupRouter implements KafkaGroups {
     const readByClassic = members.flatMap(({ protocols }) => {
       return protocols.flatMap(({ metadata }) => topicsOfSubscription(metadata));
     });
-    const command = { type: "delete-offsets", groupId, partitions, readByClassic } as const;
+    const command = {
+      type: "delete-offsets",
+      groupId,
+      partitions,
+      readByClassic,
+      validateOnly,
+    } as const;
     const answer = await this.#call(groupId, replica, replica.machine.submit(command));
     // The answer's type follows from the command's.
     const { subscribed } = answer as OffsetsDeleted;

@@ -31,6 +31,11 @@ export interface GroupService {
   readonly describeGroup: UnaryMethod<DescribeGroupRequest, DescribeGroupResponse>;
   /** Deletes a group without members and its committed offsets; GROUP_NOT_EMPTY otherwise. */
   readonly deleteGroup: UnaryMethod<DeleteGroupRequest, DeleteGroupResponse>;
+  /**
+   * Deletes a group's committed offsets in one topic. GROUP_NOT_EMPTY while a member subscribes to
+   * the topic, or an open transaction has offsets of it. Brokers before 0.6.0 lack this method.
+   */
+  readonly deleteOffsets: UnaryMethod<DeleteOffsetsRequest, DeleteOffsetsResponse>;
 }
 
 /** Some partitions of one topic. */
@@ -429,4 +434,24 @@ export interface DeleteGroupRequest {
 
 /** The group was deleted. */
 export interface DeleteGroupResponse {
+}
+
+/** The offsets to delete. */
+export interface DeleteOffsetsRequest {
+  /** Name of the group; GROUP_NOT_FOUND when there is none. */
+  readonly groupId: string;
+  /**
+   * Name of the topic; UNKNOWN_TOPIC_OR_PARTITION when it or one of the partitions does not exist.
+   */
+  readonly topic: string;
+  /** Numbers of the partitions, at most 50,000. Default empty: all. */
+  readonly partitions: readonly number[];
+  /** Only checks the request, and deletes nothing. */
+  readonly validateOnly: boolean;
+}
+
+/** The offsets were deleted. */
+export interface DeleteOffsetsResponse {
+  /** The offsets that the group had in those partitions, by partition. */
+  readonly offsets: readonly PartitionOffset[];
 }

@@ -16,6 +16,7 @@ import type {
   NamedPartitions,
 } from "../ports/group-coordinator.ts";
 import type { GroupOffset } from "../ports/group-offset.ts";
+import { existingTopic } from "../topics/partition-finder.ts";
 import { GuardedSession } from "./guarded-session.ts";
 
 /** Throws INVALID_GROUP_ID for an invalid name. */
@@ -117,6 +118,40 @@ export class GroupService {
   async delete(groupId: string, { principal }: Pick<Call, "principal">): Promise<void> {
     this.#check(groupId, "deleteGroup", principal);
     await this.#coordinator.deleteGroup(groupId);
+  }
+
+  /** Deletes offsets of one topic, all or none, and returns them. No `partitions` means all. */
+  async deleteOffsets(
+    request: NamedPartitions & { readonly groupId: string; readonly validateOnly: boolean },
+    { principal }: Pick<Call, "principal">,
+  ): Promise<readonly GroupOffset[]> {
+    const { groupId, topic, validateOnly } = request;
+    this.#check(groupId, "deleteOffsets", principal);
+    this.#access.demand(principal, "fetch", topic);
+    const partitions = this.#existingPartitions(request);
+    const wanted = [{ topic, partitions }];
+    const stored = await this.#coordinator.fetchOffsets(groupId, wanted, "ignore");
+    const { kafkaGroups } = this.#coordinator;
+    const outcomes = await kafkaGroups.deleteOffsets(groupId, wanted, { validateOnly });
+    if (outcomes.some(({ refusal }) => refusal === "GROUP_SUBSCRIBED_TO_TOPIC")) {
+      throw new CodedError(
+        "GROUP_NOT_EMPTY",
+        `group ${groupId} still reads ${topic}: stop the members that subscribe to it, and wait ` +
+          "until transactions with its offsets have ended",
+      );
+    }
+    return stored.filter(({ offset }) => offset >= 0);
+  }
+
+  #existingPartitions({ topic, partitions }: NamedPartitions): readonly number[] {
+    const count = existingTopic(this.#metadata, topic).partitions.length;
+    const missing = partitions.find((partition) => partition >= count);
+    if (missing !== undefined) {
+      const message = `topic ${topic} has no partition ${missing}`;
+      throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", message, { details: { topic } });
+    }
+    if (partitions.length > 0) return [...new Set(partitions)].sort((a, b) => a - b);
+    return Array.from({ length: count }, (_, partition) => partition);
   }
 
   #check(groupId: string, operation: Operation, principal: Principal): void {

@@ -182,6 +182,7 @@ export interface KafkaGroups {
   deleteOffsets(
     groupId: string,
     partitions: readonly NamedPartitions[],
+    options?: { readonly validateOnly: boolean },
   ): Promise<readonly OffsetOutcome[]>;
   /** Undefined: there is no such group, or the coordinator assigns its partitions. */
   describeClassic(groupId: string): Promise<ClassicDetails | undefined>;

@@ -1,16 +1,19 @@
-// The calls of `Admin` that change a group. Their dry runs only read, so any broker can serve them.
+// The calls of `Admin` that change a group. Their dry runs change nothing on any broker.
 import { CodedError } from "@stratalog/base";
 import type { Cluster } from "../../connection/cluster.ts";
+import { isUnknownMethod } from "../../connection/core/access-errors.ts";
 import { innerOffset } from "../committer.ts";
 import type { OffsetCommit } from "../consumer-options.ts";
 import { callCoordinator } from "../../connection/group-calls.ts";
 import type { TakenChange } from "../../admin/admin-call.ts";
 import type {
+  CommittedOffset,
+  DeleteOffsetsOptions,
   GroupDescription,
   OffsetResetOptions,
   PartitionReset,
 } from "../../admin/admin-types.ts";
-import { groupDescription } from "../../admin/describe.ts";
+import { groupDescription, publicCommits } from "../../admin/describe.ts";
 import { planReset, refuseMembers } from "./group-offsets.ts";
 
 type Change = Pick<TakenChange<unknown>, "signal" | "isDryRun">;
@@ -71,6 +74,36 @@ export async function deleteEmptyGroup(
   }
   const { members } = await askForGroup(cluster, groupId, signal);
   if (members.length > 0) throw hasMembers("GROUP_NOT_EMPTY", groupId);
+}
+
+/** Deletes a group's offsets in one topic, and returns them. */
+export async function deleteOffsets(
+  cluster: Cluster,
+  groupId: string,
+  { options, signal, isDryRun }: TakenChange<DeleteOffsetsOptions>,
+): Promise<readonly CommittedOffset[]> {
+  const {
+    topic,
+    partition,
+    partitions = partition === undefined ? undefined : [partition],
+  } = options;
+  if (partition !== undefined && options.partitions !== undefined) {
+    throw new CodedError("INVALID_REQUEST", "pass either partition or partitions, not both");
+  }
+  // The broker would take an empty list for all partitions.
+  if (partitions?.length === 0) {
+    throw new CodedError("INVALID_REQUEST", "partitions is empty: leave it out to select all");
+  }
+  const request = { groupId, topic, partitions, validateOnly: isDryRun };
+  try {
+    const call = { method: "deleteOffsets", request, signal } as const;
+    return publicCommits((await callCoordinator(cluster, groupId, call)).offsets);
+  } catch (thrown) {
+    const cause = CodedError.from(thrown);
+    if (!isUnknownMethod(cause)) throw cause;
+    const message = "deleting offsets needs brokers of release 0.6.0 or later; nothing was changed";
+    throw new CodedError(cause.code, message, { cause });
+  }
 }
 
 /** Sets offsets of a group without members. */

@@ -55,6 +55,10 @@ export function groupMethods(
       await groups.delete(groupId, call);
       return {};
     }),
+    deleteOffsets: unary(async (request, call) => {
+      checkCount(request.partitions, { name: "partitions", min: 0, max: 50_000 });
+      return { offsets: await groups.deleteOffsets(request, call) };
+    }),
   };
 }
 

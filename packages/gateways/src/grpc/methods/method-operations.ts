@@ -57,6 +57,7 @@ export const METHOD_OPERATIONS: {
     listGroups: "describeGroup",
     describeGroup: "describeGroup",
     deleteGroup: "deleteGroup",
+    deleteOffsets: "deleteOffsets",
   },
   TransactionService: {
     findTransactionCoordinator: "findTransactionCoordinator",

@@ -16,6 +16,8 @@ export interface DeleteOffsets {
    * state holds those subscriptions only as opaque bytes.
    */
   readonly readByClassic: readonly string[];
+  /** Whether to give the answer without deleting anything. */
+  readonly validateOnly?: boolean;
 }
 
 /** The topics whose offsets were kept. */
@@ -46,7 +48,7 @@ export function handleDeleteOffsets(
   const free = partitions.filter(({ topic }) => !isRead(topic));
   const keys = committedKeys(group, free);
   const subscribed = partitions.flatMap(({ topic }) => (isRead(topic) ? [topic] : []));
-  if (keys.length === 0) return accept([], { subscribed });
+  if (keys.length === 0 || command.validateOnly === true) return accept([], { subscribed });
   const deleted: GroupRecord = {
     type: "offsets-deleted",
     groupId,
