@@ -8,6 +8,8 @@ const FAILED_SEEDS = [
   { level: "transactions", seed: 730_280 },
   // A voter campaigned before it applied its demotion, and then ignored the leader's earlier term.
   { level: "core", seed: 1_153_515_604 },
+  // A late call created a queue after the run had finished all jobs, and one was due in a year.
+  { level: "queues", seed: 1_572_609_930 },
 ];
 
 test.for(FAILED_SEEDS)("seed $seed of $level breaks no rule", async ({ level, seed }) => {

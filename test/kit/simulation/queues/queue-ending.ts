@@ -44,7 +44,7 @@ export class QueueEnding {
         await this.#compareCounts(queue.definition.number);
         await this.#clearParked(queue);
       }
-      const unfinished = this.#unfinished();
+      const unfinished = this.unfinished();
       if (unfinished.length > 0) return unfinished;
       const left = this.#leftovers();
       if (left.length > 0) return left;
@@ -67,7 +67,8 @@ export class QueueEnding {
     return present(this.#queues.get(name), `queue ${name}`);
   }
 
-  #unfinished(): readonly string[] {
+  /** The queues, schedules and jobs that keep the run from ending. */
+  unfinished(): readonly string[] {
     const { queues } = this.#run.jobs;
     const wanted = (this.#topic.queues ?? []).map(({ number }) => number).join();
     const open = queues.map(({ definition }) => definition.number).join();

@@ -105,19 +105,18 @@ class QueueStorm {
     this.#network.late.releaseAll();
     const ending = new Ending(world, () => this.#faults.checkBrokers());
     const queues = new QueueEnding(run, this.#replicas, log);
-    await ending.reach(() => queues.advance());
-    run.answers.checkAcknowledged();
-    await this.#awaitAnswers(callers);
+    const awaitAnswers = async (): Promise<void> => {
+      const isAnswered = () => callers.every(({ open }) => open.size === 0);
+      await ending.reachAndAwait(queues, isAnswered, LAST_ANSWER_MS);
+      const waits = callers.map(({ open }) => [...open]);
+      must(isAnswered(), `every wait ends: ${JSON.stringify(waits)}`);
+      run.answers.checkAcknowledged();
+    };
+    await awaitAnswers();
     for (const caller of callers) caller.askAboutAll();
-    await this.#awaitAnswers(callers);
+    await awaitAnswers();
     // A violation in the last event has only been scheduled so far.
     await cluster.pass(1);
-  }
-
-  async #awaitAnswers(callers: readonly JobCaller[]): Promise<void> {
-    const isAnswered = (): boolean => callers.every(({ open }) => open.size === 0);
-    await this.#run.world.cluster.until(isAnswered, LAST_ANSWER_MS);
-    must(isAnswered(), `every wait ends: ${JSON.stringify(callers.map(({ open }) => [...open]))}`);
   }
 
   /** These faults matter only at one moment, which the drawn ones rarely hit. */

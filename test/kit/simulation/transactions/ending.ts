@@ -14,6 +14,14 @@ interface Place {
 }
 type Found = Place & { readonly offset: number; readonly value: string };
 
+/** An end state that a call from the time of the faults can still undo. */
+interface Goal {
+  /** Works towards the state, and says what is left. */
+  advance(): Promise<readonly string[]> | readonly string[];
+  /** Says what is left, and changes nothing. */
+  unfinished(): readonly string[];
+}
+
 /**
  * Time without faults in which everything must have ended. A new coordinator waits a whole session
  * of 45 s for a member that died before it came back.
@@ -42,6 +50,17 @@ export class Ending {
       if (this.#world.nowMs > untilMs) throw new Violation(`after the faults ${found.join("; ")}`);
       await cluster.pass(LOOK_MS);
     }
+  }
+
+  /**
+   * Reaches the goal, and then waits at most `limitMs` for `isDone`. Both begin again if the goal
+   * has been undone meanwhile, for example because a late call has created a queue with old jobs.
+   */
+  async reachAndAwait(goal: Goal, isDone: () => boolean, limitMs: number): Promise<void> {
+    do {
+      await this.reach(() => goal.advance());
+      await this.#world.cluster.until(isDone, limitMs);
+    } while (goal.unfinished().length > 0);
   }
 
   /** Nothing stays open, and all that was committed reaches the reader, the worker and the pipeline. */
