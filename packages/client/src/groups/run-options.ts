@@ -13,7 +13,7 @@ import {
   signal,
   aText,
 } from "../core/options/option-kind.ts";
-import { isRetriable, type RetryPolicy } from "../handlers/core/retry-policy.ts";
+import { deservesAnotherAttempt, type RetryPolicy } from "../handlers/core/retry-policy.ts";
 import type { WorkOrder } from "./core/work-window.ts";
 import type { CommitMode } from "./consumer-options.ts";
 
@@ -51,7 +51,7 @@ export interface RetryOptions {
   readonly maxBackoffMs?: number;
   /**
    * Decides whether an error is worth retrying. Default: every error is, unless it has `retriable:
-   * false`, as SERDE_FAILED does.
+   * false`, as SERDE_FAILED does; a call that was only interrupted or lost a race is retried too.
    */
   readonly retriable?: (error: unknown) => boolean;
 }
@@ -215,7 +215,7 @@ export function runSettings<Key, Value>(
       attempts: retry?.attempts ?? (commit === "before" ? 1 : 5),
       backoffMs: retry?.backoffMs ?? 200,
       maxBackoffMs: retry?.maxBackoffMs ?? 10_000,
-      retriable: retry?.retriable ?? isRetriable,
+      retriable: retry?.retriable ?? deservesAnotherAttempt,
     },
     deadLetter: deadLetter === true ? {} : deadLetter === false ? undefined : deadLetter,
     drainTimeoutMs: options.drainTimeoutMs,

@@ -1,10 +1,10 @@
-import { CodedError, type Deferred, deferred, type ErrorCode, type Timer } from "@stratalog/base";
+import { CodedError, type Deferred, deferred, type Timer } from "@stratalog/base";
 import { errorChain } from "../core/error-chain.ts";
 import { isPromiseLike } from "../core/serdes/json-form.ts";
 import { jobErrorOf } from "./core/job-error.ts";
 import { JOB_RELEASED, type Outcome } from "./core/settlement.ts";
 import { WorkPace } from "./core/work-pace.ts";
-import { isRetriable } from "../handlers/core/retry-policy.ts";
+import { deservesAnotherAttempt } from "../handlers/core/retry-policy.ts";
 import type { TelemetrySpan } from "../ports/client-telemetry.ts";
 import type { ClientEnvironment } from "../ports/environment.ts";
 import { isolateCalls } from "../handlers/isolate-calls.ts";
@@ -17,7 +17,6 @@ import type { Job } from "./job.ts";
 import { JobSupply, type SupplyOptions } from "./job-supply.ts";
 import type { JobTaker } from "./job-taker.ts";
 import { limitJob } from "./job-timeout.ts";
-import { isWrongDelay } from "./settle-options.ts";
 import { SuspectLine } from "./suspect-line.ts";
 import type { JobContext, JobErrorHandler, JobHandler } from "./work-options.ts";
 
@@ -31,8 +30,6 @@ export interface SlotOptions {
 
 /** Handlers run back to back for this long. Then sockets and timers get a turn, for renewals. */
 const SLICE_MS = 5;
-/** These are final for the handler's own call, but say nothing against its job. */
-const PASSING: readonly ErrorCode[] = ["ABORTED", "CLOSED", "LOCK_LOST"];
 
 /** Runs a handler for the jobs of a supply, `concurrency` at a time. */
 export class HandlerSlots implements JobTaker {
@@ -226,13 +223,12 @@ export class HandlerSlots implements JobTaker {
   }
 
   #failureOf(job: HeldJob, error: unknown): Outcome {
-    const code = error instanceof CodedError ? error.code : undefined;
     // A client that closes takes its producers from the handlers that are finishing.
-    if (code === "CLOSED" && !this.supply.isRunning)
+    if (error instanceof CodedError && error.code === "CLOSED" && !this.supply.isRunning) {
       return this.interruptions.outcomeOf(job, error);
-    const mayPass =
-      isRetriable(error) || isWrongDelay(error) || (code !== undefined && PASSING.includes(code));
-    return { action: mayPass ? "retry" : "fail", failure: jobErrorOf(error), error };
+    }
+    const action = deservesAnotherAttempt(error) ? "retry" : "fail";
+    return { action, failure: jobErrorOf(error), error };
   }
 
   #onTimeout(job: HeldJob): void {

@@ -103,8 +103,3 @@ export function delayOf(
     { details: { delayOf: call } },
   );
 }
-
-/** A delay often comes from a Retry-After header, so a wrong one says nothing against its job. */
-export function isWrongDelay(error: unknown): boolean {
-  return error instanceof CodedError && error.details["delayOf"] !== undefined;
-}

@@ -1,12 +1,12 @@
 import { CodedError, SeededRandom } from "@stratalog/base";
 import { describe, expect, test } from "vitest";
-import { isRetriable, retryDelayMs, type RetryPolicy } from "./retry-policy.ts";
+import { deservesAnotherAttempt, retryDelayMs, type RetryPolicy } from "./retry-policy.ts";
 
 const policy: RetryPolicy = {
   attempts: 4,
   backoffMs: 100,
   maxBackoffMs: 250,
-  retriable: isRetriable,
+  retriable: deservesAnotherAttempt,
 };
 
 describe("retrying", () => {
@@ -25,9 +25,35 @@ describe("retrying", () => {
     const random = new SeededRandom(7);
     const error = new CodedError("SERDE_FAILED", "no JSON");
     expect(retryDelayMs(policy, { attempt: 1, error }, random)).toBeUndefined();
-    expect(isRetriable(new CodedError("BROKER_NOT_AVAILABLE", "gone"))).toBe(true);
-    expect(isRetriable({ retriable: false })).toBe(false);
-    expect(isRetriable("text")).toBe(true);
-    expect(isRetriable(undefined)).toBe(true);
+    expect(deservesAnotherAttempt(new CodedError("BROKER_NOT_AVAILABLE", "gone"))).toBe(true);
+    expect(deservesAnotherAttempt({ retriable: false })).toBe(false);
+    expect(deservesAnotherAttempt("text")).toBe(true);
+    expect(deservesAnotherAttempt(undefined)).toBe(true);
   });
+});
+
+describe("the rule for another attempt", () => {
+  test.each([
+    "ABORTED",
+    "CLOSED",
+    "INTERNAL",
+    "LOCK_LOST",
+    "PRODUCER_FENCED",
+    "QUEUE_FULL",
+    "TRANSACTION_ABORTED",
+    "WRONG_EXPECTED_OFFSET",
+    "WRONG_EXPECTED_REVISION",
+  ] as const)("allows one after %s, unless the application forbids it", (code) => {
+    const error = new CodedError(code, "bad timing");
+    expect([error.retriable, deservesAnotherAttempt(error)]).toEqual([false, true]);
+    Object.defineProperty(error, "retriable", { value: false });
+    expect(deservesAnotherAttempt(error)).toBe(false);
+    const own = Object.assign(new Error("final"), { code, retriable: false });
+    expect(deservesAnotherAttempt(own)).toBe(false);
+  });
+
+  test.each(["INVALID_REQUEST", "MESSAGE_TOO_LARGE", "ACCESS_DENIED", "JOB_FAILED"] as const)(
+    "allows none after %s",
+    (code) => expect(deservesAnotherAttempt(new CodedError(code, "refused"))).toBe(false),
+  );
 });

@@ -23,16 +23,28 @@ export function retryDelayMs(
   return backoffMs(limits, failure.attempt, random);
 }
 
-/** These end one call of a handler for good, but the handler's next attempt makes a new call. */
-const PASSING: readonly ErrorCode[] = ["QUEUE_FULL", "TRANSACTION_ABORTED"];
+/**
+ * These calls were interrupted, or lost a race. Repeating the same call is of no use, so the codes
+ * are not `retriable`. But the handler's next attempt makes a new call, which may well succeed.
+ */
+const TRANSIENT_FOR_HANDLERS: readonly ErrorCode[] = [
+  "ABORTED",
+  "CLOSED",
+  "INTERNAL",
+  "LOCK_LOST",
+  "PRODUCER_FENCED",
+  "QUEUE_FULL",
+  "TRANSACTION_ABORTED",
+  "WRONG_EXPECTED_OFFSET",
+  "WRONG_EXPECTED_REVISION",
+];
 
-/** Whether a handler that threw this gets another attempt. `retriable: false` usually rules it out. */
-export function isRetriable(error: unknown): boolean {
-  if (CodedError.is(error) && PASSING.includes(error.code)) return true;
-  const isFinal =
-    typeof error === "object" &&
-    error !== null &&
-    "retriable" in error &&
-    error.retriable === false;
-  return !isFinal;
+/** Whether a handler of records or jobs that threw this gets another attempt. */
+export function deservesAnotherAttempt(error: unknown): boolean {
+  if (typeof error !== "object" || error === null) return true;
+  if (!("retriable" in error) || error.retriable !== false) return true;
+  // The SDK's errors inherit the property, so an own one is the application's decision.
+  if (!(error instanceof CodedError) || Object.hasOwn(error, "retriable")) return false;
+  // A job's delay often comes from a Retry-After header, so a wrong one says nothing about the job.
+  return TRANSIENT_FOR_HANDLERS.includes(error.code) || error.details["delayOf"] !== undefined;
 }
