@@ -10,6 +10,12 @@ const JOBS_MAX = 10_000;
 const POLL_MS = 3_000;
 /** Each call names all jobs, so a poll pauses a millisecond for this many before it calls again. */
 const JOBS_PER_PAUSE_MS = 200;
+/** A client has 100 calls of one kind in flight to a broker, and further ones wait in line. */
+const LONG_POLLS_MAX = 90;
+/** With more polls than that, each ends this soon, so that the line keeps moving. */
+const SHORT_POLL_MS = 200;
+
+const pollsByClient = new WeakMap<Cluster, Set<OutcomePoll>>();
 
 interface Wait {
   readonly offset: number;
@@ -17,15 +23,16 @@ interface Wait {
 }
 
 /**
- * The long poll that the waits for one partition's jobs share. A new wait sends a new call, which
- * makes the leader answer the previous one. Cancelling that one instead would run into the limit
- * that HTTP/2 servers put on resets.
+ * The long poll that all of a client's waits for one partition's jobs share, from any queue object.
+ * A new wait sends a new call, which makes the leader answer the previous one. Cancelling that one
+ * instead would run into the limit that HTTP/2 servers put on resets.
  */
 export class OutcomePoll {
   readonly #cluster: Cluster;
   readonly #target: { queue: string; topic: string; queueId: string; partition: number };
   readonly #waiter: string;
-  readonly #onEnd: () => void;
+  /** The client's polls, which include this one until its last wait has left. */
+  readonly #polls: Set<OutcomePoll>;
   readonly #waits = new Set<Wait>();
   readonly #ended = new AbortController();
   #leader: number | undefined;
@@ -35,16 +42,23 @@ export class OutcomePoll {
   #needsCall = false;
   #isScheduled = false;
 
-  /** `onEnd` is called when the last wait has left. The poll cannot be used after that. */
-  constructor(cluster: Cluster, queue: WireQueue, partition: number, onEnd: () => void) {
+  /** The poll to which a new wait belongs. The caller must call `wait` at once. */
+  static of(cluster: Cluster, queue: WireQueue, partition: number): OutcomePoll {
+    const polls = pollsByClient.get(cluster) ?? new Set();
+    pollsByClient.set(cluster, polls);
+    for (const poll of polls) if (poll.#accepts(queue, partition)) return poll;
+    return new OutcomePoll(cluster, queue, partition, polls);
+  }
+
+  constructor(cluster: Cluster, queue: WireQueue, partition: number, polls: Set<OutcomePoll>) {
     this.#cluster = cluster;
     this.#target = { queue: queue.name, topic: queue.topic, queueId: queue.queueId, partition };
     this.#waiter = randomUuid(cluster.environment.random);
-    this.#onEnd = onEnd;
+    this.#polls = polls.add(this);
     this.#leader = cluster.cache.topic(queue.topic)?.leaders[partition]?.brokerId;
   }
 
-  accepts({ queueId }: WireQueue, partition: number): boolean {
+  #accepts({ queueId }: WireQueue, partition: number): boolean {
     const isSame = this.#target.queueId === queueId && this.#target.partition === partition;
     return isSame && this.#waits.size < JOBS_MAX;
   }
@@ -61,7 +75,7 @@ export class OutcomePoll {
       this.#waits.delete(wait);
       if (this.#waits.size === 0) {
         this.#ended.abort();
-        this.#onEnd();
+        this.#polls.delete(this);
       }
     }
   }
@@ -76,6 +90,12 @@ export class OutcomePoll {
     else timers.after(pauseMs, () => void this.#call());
   }
 
+  #pollMs(): number {
+    let count = 0;
+    for (const poll of this.#polls) if (poll.#leader === this.#leader) count++;
+    return count > LONG_POLLS_MAX ? SHORT_POLL_MS : POLL_MS;
+  }
+
   async #call(): Promise<void> {
     this.#isScheduled = this.#needsCall = false;
     if (this.#waits.size === 0) return;
@@ -83,7 +103,7 @@ export class OutcomePoll {
     const waits = [...this.#waits].toSorted((a, b) => a.offset - b.offset);
     const number = ++this.#lastCallNumber;
     const [cluster, { signal }] = [this.#cluster, this.#ended];
-    const maxWaitMs = Math.min(POLL_MS, Math.ceil(cluster.options.requestTimeoutMs / 2));
+    const maxWaitMs = Math.min(this.#pollMs(), Math.ceil(cluster.options.requestTimeoutMs / 2));
     const poll = { signal, brokerId: this.#leader, maxWaitMs };
     const asked = { ranges: rangesOf(waits), maxWaitMs, waiter: this.#waiter };
     this.#openCallCount++;

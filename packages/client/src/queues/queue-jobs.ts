@@ -1,9 +1,5 @@
 import { CodedError } from "@stratalog/base";
-import type {
-  JobPlace as WirePlace,
-  QueueDescription as WireQueue,
-  QueuedJob as WireJob,
-} from "@stratalog/protocol";
+import type { JobPlace as WirePlace, QueuedJob as WireJob } from "@stratalog/protocol";
 import type { ConsumerSerdes } from "../core/consumed-record.ts";
 import { isDryRun } from "../core/options/dry-run.ts";
 import { originIn } from "../core/origin.ts";
@@ -68,7 +64,6 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
   readonly #keySerde: Serializer<Key> | undefined;
   /** Waits end when this closes. */
   readonly #scope: Scope;
-  readonly #polls = new Set<OutcomePoll>();
   #finding: Promise<LocatedQueue> | undefined;
 
   /** Use {@link Stratalog.queue} instead of calling this. */
@@ -191,7 +186,11 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
     );
     const queue = await this.#queueOf(reference, await scope.race(this.#finding, signal), signal);
     const { partition, offset } = reference.place;
-    const poll = this.#pollOf(queue, partition);
+    // A broker would refuse the whole poll, which other callers share.
+    if (offset >= Number.MAX_SAFE_INTEGER) {
+      throw new CodedError("INVALID_REQUEST", `no job can have the offset ${offset}`);
+    }
+    const poll = OutcomePoll.of(cluster, queue, partition);
     const { outcome, failure } = await poll.wait(offset, (answer) => scope.race(answer, signal));
     const ended = {
       topic: queue.topic,
@@ -261,15 +260,6 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
     refuseForeignJob(topic, found);
     if (origin === undefined || origin === found.origin) return found;
     return await locateQueue(this.#cluster, this.#name, signal, origin);
-  }
-
-  #pollOf(queue: WireQueue, partition: number): OutcomePoll {
-    for (const poll of this.#polls) if (poll.accepts(queue, partition)) return poll;
-    const poll = new OutcomePoll(this.#cluster, queue, partition, (): void => {
-      this.#polls.delete(poll);
-    });
-    this.#polls.add(poll);
-    return poll;
   }
 
   /** The fields that identify a job in a request. A key is written as `add` writes it. */
