@@ -10,6 +10,7 @@ import { encodeFieldCopy } from "../produce/field-encoding.ts";
 import { newProducer } from "../tracing/traced-producer.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import { hasOwnRetry } from "./new-job.ts";
+import { awaitQueue } from "./queue-calls.ts";
 import { hasQueueLevel, requireQueueLevel } from "./queue-level.ts";
 import { QueueTopic } from "./queue-topic.ts";
 import type { QueueName } from "./queue-types.ts";
@@ -30,6 +31,8 @@ export class JobSender<Key, Value> {
   /** Calls that wait for the topic or the feature level, in their order. */
   readonly #waiting = new Set<WaitingCall>();
   #search: Promise<void> | undefined;
+  /** A queue that goes missing after this was deleted, so no call waits for its creation. */
+  #wasFound = false;
 
   constructor(
     cluster: Cluster,
@@ -125,7 +128,11 @@ export class JobSender<Key, Value> {
 
   async #find(): Promise<void> {
     try {
-      const topic = await this.#topic.find();
+      const find = (): Promise<string> => this.#topic.find();
+      const topic = await (this.#wasFound
+        ? find()
+        : awaitQueue(this.#cluster, this.#name, { scope: this.producer.scope }, find));
+      this.#wasFound = true;
       const refusal = [...this.#waiting].some(({ needsLevel }) => needsLevel)
         ? await this.checkLevel().catch((error: unknown) => CodedError.from(error))
         : undefined;

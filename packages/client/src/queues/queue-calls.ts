@@ -9,8 +9,10 @@ import { isUnknownMethod } from "../connection/core/access-errors.ts";
 import { LEADER_BACKOFF } from "../connection/core/backoff.ts";
 import type { MethodRequest, MethodResponse, UnaryName } from "../ports/transport.ts";
 import type { AnyCall } from "../connection/any-call.ts";
+import { awaitCreation } from "../connection/await-creation.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { retryUntil } from "../connection/retry-until.ts";
+import type { Scope } from "../runtime/scope.ts";
 import type { QueueCounts, QueueName } from "./queue-types.ts";
 
 type Method = UnaryName<"QueueService">;
@@ -118,6 +120,18 @@ export async function findQueue(
 ): Promise<WireQueue> {
   const request = { ...nameFields(name), settingsOnly: true };
   return requiredPart((await callQueue(cluster, "describeQueue", request, signal)).queue);
+}
+
+/** Repeats `find` while the client is starting up and the queue does not exist yet. */
+export function awaitQueue<T>(
+  cluster: Cluster,
+  name: QueueName,
+  limits: { readonly scope: Scope; readonly signal?: AbortSignal | undefined },
+  find: () => Promise<T>,
+): Promise<T> {
+  const what = `queue ${nameFields(name).queue}`;
+  const isMissing = ({ code }: CodedError): boolean => code === "QUEUE_NOT_FOUND";
+  return awaitCreation(cluster, { what, isMissing, ...limits }, find);
 }
 
 /** The fields that name a queue in a request. */

@@ -29,7 +29,7 @@ import type { SupplyOptions } from "./job-supply.ts";
 import type { JobTiming } from "./job-timing.ts";
 import { hasOwnRetry, type NewJob, recordOf } from "./new-job.ts";
 import { QueueAdmin, summaryOf } from "./queue-admin.ts";
-import { findQueue } from "./queue-calls.ts";
+import { awaitQueue, findQueue } from "./queue-calls.ts";
 import { QueueJobs } from "./queue-jobs.ts";
 import type { QueueOptions } from "./queue-options.ts";
 import { type CompletedJob, type JobHistoryOptions, QueueResults } from "./queue-results.ts";
@@ -261,8 +261,12 @@ export class Queue<
   ): AsyncGenerator<Job<Key, Value, Null, ResultInput>, void, void> {
     const taken = takeOptions(JOBS_OPTIONS, options, this.#cluster.environment.logger);
     const { signal } = taken;
-    const supply = await this.#supplyOptions(taken);
-    if (this.#isDraining) return;
+    this.#scope.check(signal);
+    const supply = await this.#supplyOptions(taken).catch((error: unknown) => {
+      // A close ends the loop, also while it waits for its queue.
+      if (!this.#isDraining || CodedError.from(error).code !== "CLOSED") throw error;
+    });
+    if (supply === undefined || this.#isDraining) return;
     const loop = new JobLoop(supply, taken.timeoutMs);
     this.#keep(loop, loop.supply.ended);
     const forget = signal && onAbort(signal, () => void loop.abort(abortedError(signal)));
@@ -339,7 +343,8 @@ export class Queue<
   async #supplyOptions({ name, lockMs, signal }: JobsOptions): Promise<SupplyOptions> {
     const cluster = this.#cluster;
     this.#scope.check(signal);
-    const queue = await findQueue(cluster, this.#address, signal);
+    const find = () => findQueue(cluster, this.#address, signal);
+    const queue = await awaitQueue(cluster, this.#address, { scope: this.#scope, signal }, find);
     // The cache may know an earlier topic of that name.
     await cluster.refresh([queue.topic], signal);
     await cluster.topic(queue.topic, signal);

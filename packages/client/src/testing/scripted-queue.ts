@@ -37,6 +37,8 @@ export class ScriptedQueue {
   receipt: (report: WorkReport) => Input<WorkResponse["receipts"][number]> = () => ({});
   /** Fails every call about queues. */
   refusal: CodedError | undefined;
+  /** Whether the metadata lists the queue's topic. */
+  hasTopic = true;
   damagesBatches = false;
   keepsResults = false;
   /** The jobs that a peek finds. */
@@ -50,7 +52,7 @@ export class ScriptedQueue {
   #waiting: { readonly ask: WorkAsk; readonly send: Send; readonly sinceMs: number }[] = [];
   readonly #streams = new Map<number, StreamListener<WorkResponse>>();
 
-  constructor() {
+  constructor(options: { readonly requestTimeoutMs?: number } = {}) {
     const { time } = this;
     const logger = {
       ...silentLogger,
@@ -67,7 +69,7 @@ export class ScriptedQueue {
       transport,
       logger,
     };
-    this.log = new Stratalog(environment, { brokers: ["broker:1"] });
+    this.log = new Stratalog(environment, { brokers: ["broker:1"], ...options });
   }
 
   get takenCount(): number {
@@ -131,7 +133,7 @@ export class ScriptedQueue {
         };
         const write = (request: object) =>
           this.#receive(broker, decoded("WorkRequest", request), send);
-        return { write, cancel: () => {} };
+        return { write, cancel: () => {}, onDrain: () => {} };
       },
       close: () => {},
     };
@@ -141,7 +143,7 @@ export class ScriptedQueue {
   #metadata(): object {
     return {
       brokers: [1, 2].map((id) => ({ brokerId: id, host: "broker", port: id })),
-      topics: [{ name: "mail", partitions: [this.#leader] }],
+      topics: this.hasTopic ? [{ name: "mail", partitions: [this.#leader] }] : [],
     };
   }
 

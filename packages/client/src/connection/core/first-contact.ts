@@ -7,6 +7,7 @@ const FIRST_CONTACT_MS = 5_000;
 export class FirstContact {
   readonly #clock: Clock;
   readonly #waits: boolean;
+  readonly #createdMs: number;
   #wasReached = false;
   #upSinceMs: number | undefined;
 
@@ -14,6 +15,7 @@ export class FirstContact {
   constructor(clock: Clock, waits: boolean) {
     this.#clock = clock;
     this.#waits = waits;
+    this.#createdMs = clock.monotonicMs();
   }
 
   /** Whether any broker has responded, if only to say that it is not ready. */
@@ -39,6 +41,11 @@ export class FirstContact {
   /** The part of its timeout that a call with this failure may use. */
   limitMs(timeoutMs: number, failure: CodedError | undefined): number {
     return this.isPatient(failure) ? timeoutMs : Math.min(timeoutMs, FIRST_CONTACT_MS);
+  }
+
+  /** What is left of a client's start-up. Only a client that waits for its cluster has one. */
+  startUpLeftMs(timeoutMs: number): number {
+    return this.#waits ? this.#createdMs + timeoutMs - this.#clock.monotonicMs() : 0;
   }
 
   /**
