@@ -38,10 +38,14 @@ const PROGRAMS = {
     await job.progress(1);
     job.progress(1).then(() => {});
     const reported: PromiseLike<void> = job.progress(1);
+    const closable = { finished: Promise.resolve(), async close() {} };
+    const worker: Pick<S.Worker, "finished" | "close"> = closable;
+    const partial: Partial<S.Worker> = closable;
+    vi.spyOn(queue, "work").mockResolvedValue(closable as S.Worker);
   `,
 };
 
-it("calls and test doubles of follow and progress compile as in 0.4.0 and in 0.5.0", async () => {
+it("calls and test doubles of follow, progress and workers compile as in 0.4.0 and in 0.5.0", async () => {
   await using project = await UserProject.create();
   for (const [version, program] of Object.entries(PROGRAMS)) {
     await project.write(`${version}.ts`, GIVEN + program);

@@ -120,7 +120,7 @@ export type {
   JobsOptions,
   WorkOptions,
 } from "./queues/work-options.ts";
-export { Worker } from "./queues/worker.ts";
+export { Worker, type WorkerStatus } from "./queues/worker.ts";
 export { Replay } from "./replay/replay.ts";
 export type { PartitionProgress, ReplayProgress } from "./replay/replay-progress.ts";
 export type { ReplayEnd, ReplayOptions, ReplayPoint } from "./replay/replay-options.ts";

@@ -40,11 +40,11 @@ const GIVE_UP_TICKS = 10;
 /** Locks jobs for a worker, keeps their locks, and brings their outcomes to the brokers. */
 export class JobSupply implements Settler {
   readonly locks: LockWatch;
+  readonly links: LeaderLinks;
   readonly failures: FailureLog<HeldJob>;
   readonly logger: Logger;
   readonly #options: SupplyOptions;
   readonly #taker: JobTaker;
-  readonly #links: LeaderLinks;
   readonly #asks: JobAsks;
   readonly #reports: ReportBox<HeldLock<HeldJob>>;
   readonly #progress: ProgressReports;
@@ -77,13 +77,13 @@ export class JobSupply implements Settler {
       onLockEnded: (lock) => this.locks.lose(lock, this.#now(), tooLate),
       onRefused: (jobs) => this.#onRefused([...jobs], tooLate),
       dropHolds: (jobs, error) => this.#holds.refuse(jobs, error),
-      onFailed: (link, partition, error) => this.#links.noteRefusal(link, partition, error),
+      onFailed: (link, partition, error) => this.links.noteRefusal(link, partition, error),
       onFailure: (error) => this.#end(error),
     });
     const open = { queue: queue.name, topic: queue.topic, queueId: queue.queueId, worker, lockMs };
     const { random } = cluster.environment;
     const workerId = 1 + random.below(2 ** 16) * 2 ** 32 + random.uint32();
-    this.#links = new LeaderLinks(cluster, { ...open, workerId }, lockMs ?? queue.lockMs, {
+    this.links = new LeaderLinks(cluster, { ...open, workerId }, lockMs ?? queue.lockMs, {
       onLayout: ({ layout }) => {
         this.#holds.isSupported ||= layout?.supportsHold === true;
         this.#accepted.resolve();
@@ -101,10 +101,10 @@ export class JobSupply implements Settler {
       onNewLeader: (partition) => this.#onNewLeader(partition),
       onFailure: (error) => this.#end(error),
     });
-    this.#asks = new JobAsks(this.#links, taker);
+    this.#asks = new JobAsks(this.links, taker);
     this.#timer = cluster.environment.timers.after(TICK_MS, () => this.#tick());
     this.#stopWatching = cluster.scope.onClose(() => this.#end(cluster.scope.closedError()));
-    this.#links.connect();
+    this.links.connect();
   }
 
   /** Resolves when a broker has accepted the worker, or at the end. */
@@ -206,7 +206,7 @@ export class JobSupply implements Settler {
   /** Lets the locks run out. */
   stopRenewing(): void {
     this.locks.stopRenewing();
-    for (const link of this.#links.all) link.stopRenewing();
+    for (const link of this.links.all) link.stopRenewing();
   }
 
   /** Waits up to `timeoutMs` for the brokers to answer. Started jobs must have been settled. */
@@ -234,7 +234,7 @@ export class JobSupply implements Settler {
   }
 
   #releaseUnreceived(locked: readonly OwnJobs[]): void {
-    for (const link of this.#links.all) link.disown(locked);
+    for (const link of this.links.all) link.disown(locked);
     const known = [...this.locks.jobs(), ...this.#reports.unanswered()];
     for (const release of releasesOfUnreceived(locked, known)) this.#reports.add(release);
   }
@@ -307,7 +307,7 @@ export class JobSupply implements Settler {
   }
 
   #onNewLeader(partition: number): void {
-    const leader = this.#links.linkOf(partition);
+    const leader = this.links.linkOf(partition);
     this.#reports.takeBack((link, reported) => reported === partition && link !== leader);
     this.flushSoon();
   }
@@ -331,7 +331,7 @@ export class JobSupply implements Settler {
     this.#catchUp.endTurn();
     this.#isFlushDue = false;
     if (this.#state === "ended") return;
-    const links = this.#links;
+    const links = this.links;
     for (const report of this.#progress.take(nowMs)) this.#reports.add(report);
     this.#reports.send((partition) => links.linkOf(partition), nowMs);
     const isTaking = this.#acceptsJobs && !this.#reports.isFull;
@@ -367,7 +367,7 @@ export class JobSupply implements Settler {
       const timedOut = (): CodedError => new CodedError("REQUEST_TIMED_OUT", message);
       this.#reports.giveUp(nowMs - options.requestTimeoutMs, timedOut);
     }
-    this.#links.tick(TICK_MS, nowMs);
+    this.links.tick(TICK_MS, nowMs);
     // A running handler may block the event loop again before the end of this turn.
     if (isBehind) this.#flush();
     else this.flushSoon();
@@ -382,7 +382,7 @@ export class JobSupply implements Settler {
     this.#stopWatching();
     this.#catchUp.end();
     this.#catchUp.endTurn();
-    this.#links.close();
+    this.links.close();
     this.failures.close();
     for (const job of this.locks.jobs()) job.takeAway(JOB_RELEASED, reason);
     this.#reports.giveUp(Number.POSITIVE_INFINITY, () => reason);

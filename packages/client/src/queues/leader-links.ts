@@ -38,6 +38,9 @@ export class LeaderLinks {
   readonly #stopWatching: () => void;
   /** The links of leaders that have accepted the worker. */
   serving: readonly WorkLink[] = [];
+  /** Whether the worker has ever been able to get jobs. */
+  wasServed = false;
+  #lastError: CodedError | undefined;
   #refreshedMs: number;
   /** Refreshes in a row after which leaders and links still disagreed. */
   #attempt = 0;
@@ -69,6 +72,16 @@ export class LeaderLinks {
 
   get all(): Iterable<WorkLink> {
     return this.#links.values();
+  }
+
+  /** Whether the worker can get the jobs of at least one partition. */
+  get isServed(): boolean {
+    return this.serving.some(({ layout }) => layout?.partitions.length !== 0);
+  }
+
+  /** Why the worker can get no jobs. Undefined if it can, or if nothing has failed yet. */
+  get problem(): CodedError | undefined {
+    return this.isServed ? undefined : this.#lastError;
   }
 
   linkOf(partition: number): WorkLink | undefined {
@@ -139,6 +152,7 @@ export class LeaderLinks {
   #onEnd(link: WorkLink, error: CodedError): void {
     this.#links.delete(link.brokerId);
     this.#noteServing();
+    this.#lastError = error;
     this.#listener.onEnd(link, error);
     if (this.#isFinal(link, error)) {
       this.#listener.onFailure(error);
@@ -168,6 +182,13 @@ export class LeaderLinks {
     this.serving = [...this.#links.values()].filter(
       (link) => link.layout !== undefined && leaderIds.has(link.brokerId),
     );
+    if (this.isServed) {
+      this.wasServed = true;
+      this.#lastError = undefined;
+    } else if (this.wasServed) {
+      const message = `no leader serves queue ${this.#open.queue}: are most of its brokers running?`;
+      this.#lastError ??= new CodedError("LEADER_NOT_AVAILABLE", message);
+    }
   }
 
   /** Whether each partition is served by the broker that the metadata names. */
@@ -207,6 +228,7 @@ export class LeaderLinks {
     }
     if (this.#isClosed) return;
     this.#isRefreshing = false;
+    this.#lastError = failure ?? this.#lastError;
     this.#refreshedMs = cluster.environment.clock.monotonicMs();
     if (failure !== undefined && !failure.retriable) {
       this.#listener.onFailure(failure);

@@ -1,5 +1,6 @@
 import { CodedError, type Deferred, deferred } from "@stratalog/base";
 import { type CloseTimes, closeTimes, MORE_TIME_ADVICE } from "../runtime/core/close-times.ts";
+import { publicResult } from "../core/public-result.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { abortedError } from "../runtime/scope.ts";
@@ -18,6 +19,25 @@ interface WorkerOptions {
   readonly signal: AbortSignal | undefined;
 }
 
+/** The value of {@link Worker.status}. */
+export interface WorkerStatus {
+  /**
+   * The first of these that applies:
+   *
+   * - "closed": the worker is closing or has closed, or an error has ended it.
+   * - "connecting": it has not been able to get jobs yet.
+   * - "disconnected": it was running, but now cannot get jobs from any broker, and is retrying.
+   * - "paused": `pause` was called on this worker.
+   * - "running": it can get the jobs of at least one partition.
+   */
+  readonly state: "connecting" | "running" | "paused" | "disconnected" | "closed";
+  /**
+   * The last error that affected the connection or ended the worker. It is cleared when the worker
+   * runs again. A handler's errors do not appear here.
+   */
+  readonly error: Error | undefined;
+}
+
 /** Runs a handler for the jobs of a queue until it is closed. Created by {@link Queue.work}. */
 export class Worker implements AsyncDisposable {
   /**
@@ -31,6 +51,8 @@ export class Worker implements AsyncDisposable {
   #closing: Closing | undefined;
   /** Present while the worker is paused. It resolves for the callers of `pause`. */
   #pause: Deferred<void> | undefined;
+  /** The error of the state "closed". */
+  #finalError: CodedError | undefined;
 
   /** @internal */
   constructor(cluster: Cluster, slots: HandlerSlots, options: WorkerOptions) {
@@ -43,6 +65,7 @@ export class Worker implements AsyncDisposable {
     this.finished = slots.supply.ended.then(async (error) => {
       forget?.();
       const hasFailed = error !== undefined && this.#closing === undefined;
+      if (hasFailed) this.#finalError = error;
       await slots.errors?.close();
       if (hasFailed) throw error;
     });
@@ -66,6 +89,18 @@ export class Worker implements AsyncDisposable {
   /** True from a call of `pause` until `resume`. It does not show whether the queue is paused. */
   get isPaused(): boolean {
     return this.#pause !== undefined;
+  }
+
+  /** The worker's state at this moment, for a readiness probe. Reading it calls no broker. */
+  get status(): WorkerStatus {
+    const { isRunning, links } = this.#slots.supply;
+    if (!isRunning) return publicResult({ state: "closed", error: this.#finalError });
+    const whenServed = this.isPaused ? "paused" : "running";
+    const whenUnserved = links.wasServed ? "disconnected" : "connecting";
+    return publicResult({
+      state: links.isServed ? whenServed : whenUnserved,
+      error: links.problem,
+    });
   }
 
   /**
@@ -136,6 +171,7 @@ export class Worker implements AsyncDisposable {
     const { drainMs, totalMs } = closeTimes({ timeoutMs, drainTimeoutMs }, DEFAULT_TIMES);
     const leftMs = this.#cluster.timeLeft(totalMs);
     const { supply, errors, interruptions } = this.#slots;
+    if (supply.isRunning) this.#finalError = supply.links.problem;
     supply.stop();
     const idle = Promise.all([
       this.#cluster.scope.waitFor(this.#slots.idle(), drainMs),
