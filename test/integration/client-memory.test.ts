@@ -2,7 +2,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { CodedError, connect, type Stratalog } from "@stratalog/client";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
 // What a client holds when the other side is slower than it, or gone. The brokers are processes of
@@ -102,6 +102,37 @@ describe("the memory of a client", () => {
     await producer.close();
   });
 
+  it("keeps nothing of sends that were aborted in an outage", async () => {
+    await using own = await ProcessCluster.start({ brokers: 1 });
+    const log = connect({ brokers: own.addresses });
+    onTestFinished(() => log.close({ timeoutMs: 0 }).catch(() => {}));
+    const topic = "aborted";
+    await log.admin().createTopic({ name: topic, partitions: 1 });
+    const producer = log.producer({ maxBufferBytes: MIB, maxBlockMs: 3_600_000 });
+    const record = { topic, value: new Uint8Array(50 * 1024) };
+    await producer.send(record);
+    await own.broker(1).kill();
+    // These fill the buffer, and the last of them wait at the front of the line.
+    for (let count = 0; count < 30; count++) producer.send(record).catch(() => {});
+    const beforeBytes = usedBytes();
+    for (let count = 0; count < 500; count++) {
+      const stop = new AbortController();
+      const options = { signal: stop.signal };
+      const calls = Promise.allSettled([
+        producer.send(record, options),
+        producer.enqueue(record, options),
+        producer.sendBatch({ topic, records: [{ value: record.value }] }, options),
+        producer.append({ topic, partition: 0, expectedOffset: 1n, records: [record] }, options),
+      ]);
+      if (count % 100 === 0) await delay(1);
+      stop.abort();
+      const aborted = { reason: { code: "ABORTED", outcomeUnknown: false } };
+      expect(await calls).toMatchObject([aborted, aborted, aborted, aborted]);
+    }
+    // The calls had 100 MiB of records.
+    await expect.poll(() => usedBytes() - beforeBytes).toBeLessThan(8 * MIB);
+  });
+
   it("stays small when every broker is gone, and closes without one", async () => {
     const topic = "gone";
     await client.admin().createTopic({ name: topic, partitions: 4 });
@@ -117,12 +148,14 @@ describe("the memory of a client", () => {
     await cluster.broker(1).kill();
     const stop = new AbortController();
     let refused = 0;
+    let lastRefusal = "";
     const sending = (async () => {
       while (!stop.signal.aborted) {
         try {
           await producer.enqueue({ topic, value: VALUE });
         } catch (error) {
           expect(CodedError.from(error).code).toBe("BUFFER_FULL");
+          lastRefusal = CodedError.from(error).message;
           refused++;
         }
       }
@@ -131,6 +164,7 @@ describe("the memory of a client", () => {
     stop.abort();
     await sending;
     expect(refused).toBeGreaterThan(2);
+    expect(lastRefusal).toContain("no broker is reachable");
     expect(producer.bufferedBytes).toBeLessThanOrEqual(maxBufferBytes + MIB);
     expect(growthBytes).toBeLessThan(3 * maxBufferBytes);
     const [, closing] = await Promise.allSettled([

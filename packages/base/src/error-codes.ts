@@ -82,7 +82,7 @@ export const ERROR_CODES = {
   STORAGE_DAMAGED: again(
     "Stored data is missing or corrupt, or tiered storage cannot be read right now.",
   ),
-  BUFFER_FULL: again("The producer's buffer stayed full for maxBlockMs. Send more slowly."),
+  BUFFER_FULL: again("The producer's buffer stayed full for maxBlockMs. The message says why."),
   // Fetch
   OFFSET_OUT_OF_RANGE: no(
     "The offset is outside the partition. The error contains the valid range.",

@@ -1,4 +1,6 @@
 import { CodedError, deferred, type Deferred } from "@stratalog/base";
+import { onAbort } from "../runtime/abort-watch.ts";
+import { abortedError } from "../runtime/scope.ts";
 
 /** Greatest number of waiting calls; more are refused. */
 const WAITING_MAX = 100_000;
@@ -11,6 +13,8 @@ interface Waiting {
   readonly outcome: Pick<Deferred<unknown>, "reject">;
   /** Resolves the outcome, unless that is left to the task. */
   readonly onDone?: () => void;
+  /** Stops watching the caller's signal. */
+  forget?: () => void;
 }
 
 /**
@@ -18,7 +22,7 @@ interface Waiting {
  * queue per topic keeps the order, and topics do not wait for each other.
  */
 export class AdmissionQueue {
-  readonly #queues = new Map<string, Waiting[]>();
+  readonly #queues = new Map<string, Set<Waiting>>();
   readonly #onEmpty: () => void;
   #waitingCount = 0;
 
@@ -45,18 +49,21 @@ export class AdmissionQueue {
   }
 
   /** Runs `task` after the earlier ones of the same topic. Returns its outcome. */
-  admit(topic: string, task: AdmissionTask): Promise<void> {
+  admit(topic: string, task: AdmissionTask, signal?: AbortSignal): Promise<void> {
     const outcome = deferred<void>();
-    this.add(topic, { task, outcome, onDone: () => outcome.resolve() });
+    this.add(topic, { task, outcome, onDone: () => outcome.resolve() }, signal);
     return outcome.promise;
   }
 
-  /** The same without a promise of its own, which every young collection would have to copy. */
-  add(topic: string, waiting: Waiting): void {
+  /**
+   * The same without a promise of its own, which every young collection would have to copy. A call
+   * whose signal aborts leaves the queue at once, so that its records can be freed.
+   */
+  add(topic: string, waiting: Waiting, signal?: AbortSignal): void {
     this.#waitingCount++;
-    const queue = this.#queues.get(topic);
-    if (queue !== undefined) queue.push(waiting);
-    else void this.#run(topic, waiting);
+    const queue = this.#queues.get(topic) ?? this.#open(topic);
+    queue.add(waiting);
+    if (signal !== undefined) this.#removeOnAbort(queue, waiting, signal);
   }
 
   /** Resolves when every record that waits now was accepted or refused. */
@@ -64,34 +71,44 @@ export class AdmissionQueue {
     await Promise.all([...this.#queues.keys()].map((topic) => this.admit(topic, () => {})));
   }
 
-  /** Runs the tasks of a queue; never rejects. */
-  async #run(topic: string, first: Waiting): Promise<void> {
-    let queue = [first];
+  #open(topic: string): Set<Waiting> {
+    const queue = new Set<Waiting>();
     this.#queues.set(topic, queue);
+    void this.#run(topic, queue);
+    return queue;
+  }
+
+  #removeOnAbort(queue: Set<Waiting>, waiting: Waiting, signal: AbortSignal): void {
+    waiting.forget = onAbort(signal, () => {
+      queue.delete(waiting);
+      if (--this.#waitingCount === 0) this.#onEmpty();
+      waiting.outcome.reject(abortedError(signal));
+    });
+  }
+
+  /** Runs the tasks of a queue, including those that arrive meanwhile; never rejects. */
+  async #run(topic: string, queue: Set<Waiting>): Promise<void> {
     // No task runs inside the call that admits it.
     await Promise.resolve();
-    while (queue.length > 0) {
-      // Records that arrive while the taken ones are processed collect in a new array.
-      const taken = queue;
-      queue = [];
-      this.#queues.set(topic, queue);
-      for (const [index, { task, outcome, onDone }] of taken.entries()) {
-        let failure: { readonly error: unknown } | undefined;
-        try {
-          const waited = task();
-          if (waited !== undefined) await waited;
-        } catch (error) {
-          failure = { error };
-        }
-        this.#waitingCount--;
-        // The queue is removed before its last call settles, so that the caller's next record
-        // need not wait.
-        const isLast = index === taken.length - 1 && queue.length === 0;
-        if (isLast) this.#queues.delete(topic);
-        if (this.#waitingCount === 0) this.#onEmpty();
-        if (failure === undefined) onDone?.();
-        else outcome.reject(failure.error);
+    if (queue.size === 0) this.#queues.delete(topic);
+    for (const waiting of queue) {
+      const { task, outcome, onDone } = waiting;
+      queue.delete(waiting);
+      // A running task watches the signal itself.
+      waiting.forget?.();
+      let failure: { readonly error: unknown } | undefined;
+      try {
+        const waited = task();
+        if (waited !== undefined) await waited;
+      } catch (error) {
+        failure = { error };
       }
+      // The queue is removed before its last call settles, so that the caller's next record need
+      // not wait.
+      if (queue.size === 0) this.#queues.delete(topic);
+      if (--this.#waitingCount === 0) this.#onEmpty();
+      if (failure === undefined) onDone?.();
+      else outcome.reject(failure.error);
     }
   }
 }

@@ -1,4 +1,4 @@
-import { silentLogger } from "@stratalog/base";
+import { CodedError, deferred, silentLogger } from "@stratalog/base";
 import { ManualTime, settle, testRandom } from "@stratalog/base/testing";
 import { beforeEach, describe, expect, test } from "vitest";
 import { Scope } from "../runtime/scope.ts";
@@ -8,6 +8,7 @@ import { BufferMemory } from "./buffer-memory.ts";
 let time: ManualTime;
 let scope: Scope;
 let memory: BufferMemory;
+let obstacle: CodedError | undefined;
 
 beforeEach(() => {
   time = new ManualTime();
@@ -24,7 +25,13 @@ beforeEach(() => {
     logger: silentLogger,
     transport,
   };
-  memory = new BufferMemory({ limitBytes: 100, maxBlockMs: 1_000, environment, scope });
+  memory = new BufferMemory({
+    limitBytes: 100,
+    maxBlockMs: 1_000,
+    environment,
+    scope,
+    obstacle: () => obstacle,
+  });
 });
 
 /** The current state of a promise. */
@@ -66,6 +73,17 @@ describe("a producer's memory", () => {
     expect(second.state).toBe("BUFFER_FULL");
   });
 
+  test.each([
+    [undefined, "send more slowly"],
+    ["THROTTLED", "send more slowly"],
+    ["BROKER_NOT_AVAILABLE", "no broker is reachable for them (the reason)"],
+    ["STORAGE_FULL", "they are held up (the reason)"],
+  ] as const)("explains a full buffer whose last failure is %s", async (code, text) => {
+    obstacle = code && new CodedError(code, "the reason");
+    memory.take(150);
+    await expect(memory.waitForRoom(undefined, 0)).rejects.toThrow(text);
+  });
+
   test("ends every wait when the producer closes, and when a signal aborts", async () => {
     memory.take(150);
     const controller = new AbortController();
@@ -73,6 +91,7 @@ describe("a producer's memory", () => {
     controller.abort();
     await settle();
     expect(waiting[1]?.state).toBe("ABORTED");
+    expect(time.pendingCount).toBe(1);
     scope.close();
     await settle();
     expect(waiting[0]?.state).toBe("CLOSED");
@@ -82,6 +101,25 @@ describe("a producer's memory", () => {
 });
 
 describe("the admission queue", () => {
+  test("drops a waiting call as soon as its signal aborts, at any place", async () => {
+    const queue = new AdmissionQueue();
+    const seen: string[] = [];
+    const controller = new AbortController();
+    const admit = (topic: string, signal?: AbortSignal) =>
+      watch(queue.admit(topic, () => void seen.push(topic), signal));
+    const gate = deferred<void>();
+    void queue.admit("behind", () => gate.promise);
+    const aborted = [admit("behind", controller.signal), admit("alone", controller.signal)];
+    admit("behind");
+    controller.abort();
+    await settle();
+    expect(aborted.map(({ state }) => state)).toEqual(["ABORTED", "ABORTED"]);
+    expect(queue.hasWaiting("alone")).toBe(false);
+    gate.resolve();
+    await settle();
+    expect([seen, queue.isEmpty, queue.hasWaiting("behind")]).toEqual([["behind"], true, false]);
+  });
+
   test("keeps the order of a topic, and goes on after a failure", async () => {
     const queue = new AdmissionQueue();
     const seen: string[] = [];

@@ -1,4 +1,5 @@
 import { CodedError, deferred, type Deferred, type Timer } from "@stratalog/base";
+import { isUnreachable } from "../connection/core/unreachable-error.ts";
 import type { ClientEnvironment } from "../ports/environment.ts";
 import type { Scope } from "../runtime/scope.ts";
 
@@ -20,6 +21,7 @@ export class BufferMemory {
   readonly #maxBlockMs: number;
   readonly #environment: ClientEnvironment;
   readonly #scope: Scope;
+  readonly #obstacle: (() => CodedError | undefined) | undefined;
   #usedBytes = 0;
   #waiting = new Set<Waiting>();
 
@@ -28,7 +30,10 @@ export class BufferMemory {
     readonly maxBlockMs: number;
     readonly environment: ClientEnvironment;
     readonly scope: Scope;
+    /** Returns the failure that keeps buffered records from being stored, if there is one. */
+    readonly obstacle?: () => CodedError | undefined;
   }) {
+    this.#obstacle = options.obstacle;
     this.#limitBytes = options.limitBytes;
     this.#maxBlockMs = options.maxBlockMs;
     this.#environment = options.environment;
@@ -81,7 +86,11 @@ export class BufferMemory {
     };
     const waiting = { room, timer: timers.after(remainingMs, expire) };
     this.#waiting.add(waiting);
-    return signal === undefined ? room.promise : this.#scope.race(room.promise, signal);
+    if (signal === undefined) return room.promise;
+    return this.#scope.race(room.promise, signal).finally(() => {
+      this.#waiting.delete(waiting);
+      waiting.timer.cancel();
+    });
   }
 
   #endWaits(end: (waiting: Waiting) => void): void {
@@ -94,11 +103,19 @@ export class BufferMemory {
   }
 
   #full(why: string): CodedError {
+    const cause = this.#obstacle?.();
     return new CodedError(
       "BUFFER_FULL",
-      `${this.#usedBytes} bytes of records are waiting to be stored, and ${why}: ` +
-        "send more slowly, or raise " +
-        "maxBufferBytes",
+      `${this.#usedBytes} bytes of records are waiting to be stored, and ${why}: ${adviceFor(cause)}`,
+      { cause },
     );
   }
+}
+
+function adviceFor(obstacle: CodedError | undefined): string {
+  if (obstacle === undefined || obstacle.code === "THROTTLED") {
+    return "send more slowly, or raise maxBufferBytes";
+  }
+  const what = isUnreachable(obstacle) ? "no broker is reachable for them" : "they are held up";
+  return `${what} (${obstacle.message})`;
 }

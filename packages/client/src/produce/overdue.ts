@@ -20,6 +20,16 @@ export function unansweredReason(
   return saysNothing ? lastError.withOutcomeUnknown() : error;
 }
 
+/** The last failure that holds up the oldest batch of one of the queues. */
+export function oldestBatchFailure(queues: Iterable<PartitionQueue>): CodedError | undefined {
+  for (const { lane } of queues) {
+    const [oldest] = lane.batches();
+    const failure = oldest && lane.failureOf(oldest);
+    if (failure !== undefined) return failure;
+  }
+  return undefined;
+}
+
 /** The error of a batch that was not stored in time, with the last failure as its reason. */
 export function overdueError(
   queue: PartitionQueue,

@@ -148,7 +148,7 @@ export class RecordAccumulator {
     let next: Kept | undefined =
       promised ?? this.#keep(this.#encode(records[results.tag] as RecordContent, topic));
     const { finding: firstFinding, dueMs } = this.#beginWait(nextPlace());
-    const admitted = this.#admission.admit(topic, async () => {
+    const task = async (): Promise<void> => {
       let finding: FoundTopic | undefined = firstFinding;
       while (results.tag < records.length) {
         const place = nextPlace();
@@ -163,7 +163,8 @@ export class RecordAccumulator {
         });
         finding = undefined;
       }
-    });
+    };
+    const admitted = this.#admission.admit(topic, task, wait?.signal);
     return wait === undefined ? admitted : wait.race(admitted);
   }
 
@@ -182,7 +183,7 @@ export class RecordAccumulator {
       this.#filler.appendAtomic(known, inputs, append, outcome);
     });
     // Uses the admission queue, under its own name, because `flush` and `close` wait for it.
-    this.#admission.add(`${topic}/${partition}`, { task, outcome });
+    this.#admission.add(`${topic}/${partition}`, { task, outcome }, place.wait?.signal);
     return outcome.promise;
   }
 
@@ -215,7 +216,7 @@ export class RecordAccumulator {
     const task = this.#taskFor(place, kept, (known, input) => {
       this.#filler.appendSend(known, input, place.partition).forward(outcome);
     });
-    this.#admission.add(place.topic, { task, outcome });
+    this.#admission.add(place.topic, { task, outcome }, place.wait?.signal);
     return outcome.promise;
   }
 
@@ -279,7 +280,11 @@ export class RecordAccumulator {
     content: Content | Promise<Content>,
     take: (known: KnownTopic, content: Content) => void,
   ): Promise<void> {
-    return this.#admission.admit(queueName, this.#taskFor(place, content, take));
+    return this.#admission.admit(
+      queueName,
+      this.#taskFor(place, content, take),
+      place.wait?.signal,
+    );
   }
 
   #taskFor<Content>(

@@ -55,7 +55,8 @@ export class SendPipeline {
       gate,
     });
     const { maxBufferBytes: limitBytes, maxBlockMs } = settings;
-    this.#memory = new BufferMemory({ limitBytes, maxBlockMs, environment, scope });
+    const obstacle = (): CodedError | undefined => this.#sender.obstacle;
+    this.#memory = new BufferMemory({ limitBytes, maxBlockMs, environment, scope, obstacle });
     this.#sender = new Sender(cluster, {
       settings: this.#settings,
       scope,

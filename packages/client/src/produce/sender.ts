@@ -10,7 +10,7 @@ import type { Cluster } from "../connection/cluster.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { IdentitySource } from "./identity-source.ts";
 import { LeaderSearch } from "./leader-search.ts";
-import { overdueError, unansweredReason } from "./overdue.ts";
+import { oldestBatchFailure, overdueError, unansweredReason } from "./overdue.ts";
 import {
   MESSAGE_BYTES,
   ProducerStream,
@@ -79,6 +79,10 @@ export class Sender {
         for (const queue of this.#busy) this.markDirty(queue);
       },
     };
+  }
+
+  get obstacle(): CodedError | undefined {
+    return oldestBatchFailure(this.#busy) ?? this.#identities.failure;
   }
 
   /** Schedules a queue for dispatch at the end of this turn of the event loop. */
