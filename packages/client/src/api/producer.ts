@@ -31,7 +31,10 @@ import { TransactionRunner } from "../transactions/transaction-runner.ts";
  * on disk. Its retries never duplicate records or change their order within a partition.
  */
 export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable {
-  /** @internal */
+  /**
+   * @internal
+   * @deprecated This has no effect. A producer stays in memory until its records are stored.
+   */
   holder: object | undefined;
   readonly #cluster: Cluster;
   readonly #options: ProducerOptions;
@@ -55,7 +58,10 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     return this.#records.scope.closed;
   }
 
-  /** @internal */
+  /**
+   * @internal
+   * @deprecated Use the promise `closed`.
+   */
   get isClosed(): boolean {
     return this.#records.scope.isClosed;
   }
@@ -104,7 +110,10 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     return this.#records.append(request, options);
   }
 
-  /** @internal Resolves with the place of each record. */
+  /**
+   * @internal Resolves with the place of each record.
+   * @deprecated Use `append`, or `transaction`.
+   */
   appendAtomically(
     append: AtomicAppend<Key, Value>,
     options: WaitOptions,
@@ -161,7 +170,10 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     return this.#records.close(options, (timeoutMs) => this.#transactions?.close(timeoutMs));
   }
 
-  /** @internal Resolves when the transactions that have been called so far have ended. */
+  /**
+   * @internal Resolves when the transactions that have been called so far have ended.
+   * @deprecated Await each `transaction`. To wait for sent records, use `flush`.
+   */
   async idle(): Promise<void> {
     await this.#transactions?.idle();
   }

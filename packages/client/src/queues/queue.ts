@@ -180,12 +180,18 @@ export class Queue<
     return this.#results.history(options) as Promise<readonly CompletedJob<Result>[]>;
   }
 
-  /** @internal Rejects unless jobs may have their own retry settings, for other producers. */
+  /**
+   * @internal Rejects unless jobs may have their own retry settings, for other producers.
+   * @deprecated Use `add`, which makes this check itself.
+   */
   checkOwnRetry(signal?: AbortSignal): Promise<void> {
     return this.#sender.checkLevel(signal);
   }
 
-  /** @internal The record that a transaction sends for a job. */
+  /**
+   * @internal The record that a transaction sends for a job.
+   * @deprecated Use `tx.add(queue, job)`.
+   */
   async recordFor(
     job: NewJob<Written<KeyInput>, Written<ValueInput>>,
     options: JobTiming = {},
@@ -313,7 +319,11 @@ export class Queue<
     return closeChecked(options, logger, (timeoutMs) => (this.#closing ??= this.#close(timeoutMs)));
   }
 
-  /** @internal Closes the workers and loops, while jobs can still be added. */
+  /**
+   * @internal Closes the workers and loops, while jobs can still be added.
+   * @deprecated Unlike BullMQ's `drain`, this removes no job, and `work` fails after it. Use
+   * `purge` to remove jobs, or `close` to stop the workers.
+   */
   async drain(timeoutMs: number | undefined): Promise<void> {
     this.#isDraining = true;
     await Promise.all([...this.#takers].map((taker) => taker.drain(timeoutMs)));

@@ -55,7 +55,10 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
 {
   /** The name of the topic. */
   readonly topic: string;
-  /** @internal */
+  /**
+   * @internal
+   * @deprecated Use the stream's methods, or pass the stream to `log.updateStreams`.
+   */
   readonly parts: StreamParts<Event, Input, State>;
   readonly #cluster: Cluster;
   readonly #scope: Scope;
@@ -254,7 +257,10 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
     });
   }
 
-  /** @internal Resolves when the updates that have been called so far have ended. */
+  /**
+   * @internal Resolves when the updates that have been called so far have ended.
+   * @deprecated Await each `update`, or use `close`.
+   */
   idle(): Promise<void> {
     return this.#updates.idle();
   }

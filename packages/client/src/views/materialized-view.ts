@@ -192,7 +192,11 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
     return this.close();
   }
 
-  /** @internal Builds the view from its snapshot and the stored records, and starts to follow. */
+  /**
+   * @internal Builds the view from its snapshot and the stored records, and starts to follow.
+   * @deprecated `log.materialize` returns a view that is loaded. Use `waitFor` to wait for newer
+   * records.
+   */
   async load(): Promise<void> {
     const { to = "end", signal } = this.#options;
     const scope = this.#scope;
