@@ -130,3 +130,17 @@ it("roundTrip and nonNull change the types of writers and readers, and other ser
   await project.write("results.ts", GIVEN + RETURNED_OUTPUTS);
   expect((await project.compile({ noEmit: true })).join("\n")).toBe("");
 });
+
+it("a serde types the value of a producer or a queue, and a type argument only its key", async () => {
+  await using project = await UserProject.create();
+  const program = `
+    log.producer<Out>().send({ topic, key: out, value: "anything" });
+    log.queue<Out>({ name }).add({ key: out, value: "anything" });
+    // @ts-expect-error
+    log.producer({ value: json<Out>() }).send({ topic, value: "anything" });
+    // @ts-expect-error
+    log.queue({ name, value: json<Out>() }).add({ value: "anything" });
+  `;
+  await project.write("typed.ts", GIVEN + program);
+  expect((await project.compile({ noEmit: true })).join("\n")).toBe("");
+});

@@ -120,6 +120,9 @@ export class Stratalog implements AsyncDisposable {
    * Creates a producer. Close the producer or the client before your process exits, so that
    * buffered records are sent. A producer that you drop without closing is garbage-collected once
    * its records are stored.
+   *
+   * To type the values, pass a serde: `log.producer({ value: json<Order>() })`. The first type
+   * argument is the key's, so `log.producer<Order>()` accepts any value.
    */
   producer<Key = unknown, Value = unknown, ValueIn = unknown, KeyIn = unknown>(
     options: ProducerOptions<Key, Value> & InferInputs<ValueIn, KeyIn> = {},
@@ -147,6 +150,9 @@ export class Stratalog implements AsyncDisposable {
   /**
    * Returns an object for adding jobs to an existing queue and for processing them. To create the
    * queue itself, use `admin().createQueue`.
+   *
+   * To type the values, pass a serde: `log.queue({ name, value: json<Order>() })`. The first type
+   * argument is the key's, so `log.queue<Order>({ name })` accepts any value.
    */
   queue<
     Key = Uint8Array,
