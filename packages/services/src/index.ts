@@ -75,4 +75,4 @@ export { checkTransactionsLevel } from "./transactions/transactions-level.ts";
 export { recordsOfRead } from "./streams/stream-service.ts";
 export type { ResultEntry } from "./ports/result-log.ts";
 export { LocalResultLog } from "./queues/results/local-result-log.ts";
-export { RESULT_FACTS } from "./queues/results/result-record.ts";
+export { RESULT_FACTS, withResultValue } from "./queues/results/result-record.ts";

@@ -2,7 +2,7 @@
 import { shape } from "@stratalog/base";
 import { groupShape as group } from "@stratalog/metadata";
 import { declareCall, EMPTY_BODY, jsonBody } from "@stratalog/raft-host";
-import { RESULT_FACTS, type ResultEntry } from "@stratalog/services";
+import { RESULT_FACTS, type ResultEntry, withResultValue } from "@stratalog/services";
 import { maybe } from "./queue-calls.ts";
 
 const count = shape.integer(0);
@@ -35,10 +35,11 @@ export const LIST_RESULTS = declareCall({
 
 type EntryAsJson = Omit<ResultEntry, "value"> & { readonly value?: string | undefined };
 
-export function resultAsJson({ value, ...facts }: ResultEntry): EntryAsJson {
-  return { ...facts, value: value && Buffer.from(value).toString("base64") };
+export function resultAsJson(entry: ResultEntry): EntryAsJson {
+  return withResultValue(entry, entry.value && Buffer.from(entry.value).toString("base64"));
 }
 
-export function resultOfJson({ value, ...facts }: EntryAsJson): ResultEntry {
-  return { ...facts, value: value === undefined ? undefined : Buffer.from(value, "base64") };
+export function resultOfJson(entry: EntryAsJson): ResultEntry {
+  const { value } = entry;
+  return withResultValue(entry, value === undefined ? undefined : Buffer.from(value, "base64"));
 }

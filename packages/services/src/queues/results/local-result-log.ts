@@ -33,7 +33,8 @@ export class LocalResultLog implements ResultLog {
     const options = { acks: "all", waitsForRoom: true, timeoutMs: APPEND_TIMEOUT_MS } as const;
     await Promise.all(
       inPortions(entries, BATCH_BYTES).map(async (portion) => {
-        const builder = new BatchBuilder();
+        const initialBytes = portion.reduce((sum, entry) => sum + resultBytes(entry), 0);
+        const builder = new BatchBuilder({ initialBytes });
         for (const entry of portion) builder.append(resultRecord(entry));
         await this.#keys.produce({ ...options, batch: builder.build() });
       }),

@@ -1,5 +1,6 @@
+import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
 import { expect, it } from "vitest";
-import { outranks } from "./result-record.ts";
+import { outranks, RESULT_FACTS, resultRecord, withResultValue } from "./result-record.ts";
 
 it.each([
   ["a higher token of the same term", { term: 2, token: 6 }, true],
@@ -9,4 +10,29 @@ it.each([
   ["a repeated report", { term: 2, token: 5 }, false],
 ])("whether %s replaces a stored result", (_what, entry, replaces) => {
   expect(outranks(entry, { term: 2, token: 5 })).toBe(replaces);
+});
+
+const FACTS = {
+  partition: 1,
+  offset: 2,
+  term: 3,
+  token: 4,
+  attempt: 5,
+  worker: "wörker",
+  startedMs: 6,
+  finishedMs: 7,
+};
+
+it("an entry keeps every fact when it gets another value", () => {
+  const facts = { ...FACTS, isNull: true, problem: "too large" };
+  expect(Object.keys(facts)).toEqual(Object.keys(RESULT_FACTS));
+  expect(withResultValue(facts, "text")).toStrictEqual({ ...facts, value: "text" });
+});
+
+it("an entry's record has the address as its key, and only the facts in its header", () => {
+  const value = encodeUtf8("result");
+  const record = resultRecord({ ...FACTS, value });
+  expect(record).toMatchObject({ value, timestampMs: 7, headers: [{ key: "job" }] });
+  expect(decodeUtf8(record.key!)).toBe("1/2");
+  expect(JSON.parse(decodeUtf8(record.headers![0]!.value!))).toStrictEqual(FACTS);
 });

@@ -1,5 +1,5 @@
 // An entry is a record with the job's address as its key, and the other facts as JSON in a header.
-import { decodeUtf8, encodeUtf8, present, shape } from "@stratalog/base";
+import { decodeUtf8, present, shape } from "@stratalog/base";
 import type { RecordInput, RecordView } from "@stratalog/record-batch";
 import type { ResultEntry, ResultPlace } from "../../ports/result-log.ts";
 import type { JobAddress } from "../job-query.ts";
@@ -21,13 +21,55 @@ export const RESULT_FACTS = {
 };
 const factsShape = shape.object(RESULT_FACTS);
 
-export function resultKey({ partition, offset }: JobAddress): Uint8Array {
-  return encodeUtf8(`${partition}/${offset}`);
+/**
+ * The facts of an entry with another value. The fields are listed, because object spread would cost
+ * several times as much as everything else that a job needs.
+ */
+export function withResultValue<Value>(
+  entry: Omit<ResultEntry, "value">,
+  value: Value,
+): Omit<ResultEntry, "value"> & { readonly value: Value } {
+  const {
+    partition,
+    offset,
+    term,
+    token,
+    attempt,
+    worker,
+    startedMs,
+    finishedMs,
+    isNull,
+    problem,
+  } = entry;
+  return {
+    partition,
+    offset,
+    term,
+    token,
+    attempt,
+    worker,
+    startedMs,
+    finishedMs,
+    isNull,
+    problem,
+    value,
+  };
 }
 
-export function resultRecord({ value, ...facts }: ResultEntry): RecordInput {
-  const headers = [{ key: "job", value: encodeUtf8(JSON.stringify(facts)) }];
-  return { key: resultKey(facts), value: value ?? null, headers, timestampMs: facts.finishedMs };
+// `Buffer.from` takes short texts from a pool, where `TextEncoder` allocates memory for each.
+export function resultKey({ partition, offset }: JobAddress): Uint8Array {
+  return Buffer.from(`${partition}/${offset}`);
+}
+
+export function resultRecord(entry: ResultEntry): RecordInput {
+  const facts = JSON.stringify(withResultValue(entry, undefined));
+  const headers = [{ key: "job", value: Buffer.from(facts) }];
+  return {
+    key: resultKey(entry),
+    value: entry.value ?? null,
+    headers,
+    timestampMs: entry.finishedMs,
+  };
 }
 
 export function resultEntryOf({ offset, value, headers }: RecordView): ResultEntry & ResultPlace {

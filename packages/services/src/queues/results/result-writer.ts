@@ -1,6 +1,12 @@
 import { type Clock, CodedError, present, QUEUE_SETTING, type Timer } from "@stratalog/base";
 import { LEVEL, type PartitionImage, resultsTopicOf, type TopicImage } from "@stratalog/metadata";
-import type { JobResult, PartitionQueues, RefusedRange, Settlement } from "@stratalog/queues";
+import type {
+  FinishingJob,
+  JobResult,
+  PartitionQueues,
+  RefusedRange,
+  Settlement,
+} from "@stratalog/queues";
 import { RESULT_BYTES_MAX, resultTooLarge } from "@stratalog/record-batch";
 import type { Principal } from "../../access/principal.ts";
 import type { ClusterMetadata } from "../../ports/cluster.ts";
@@ -79,7 +85,7 @@ export class ResultWriter {
       const missing = jobs.filter(({ offset, token }) => storedTokens.get(offset) !== token);
       if (topic === undefined || missing.length === 0) return await settle();
       const facts = { partition, term, finishedMs: this.#options.partitionClock.wallMs() };
-      const entries = missing.map(({ result, ...job }) => ({ ...job, ...facts, ...kept(result) }));
+      const entries = missing.map((job) => entryOf(job, facts));
       const stopRenewing = this.#keepLocks(queues, queue, entries);
       await this.#append(topic, entries, report).finally(stopRenewing);
       for (const { offset, token } of missing) storedTokens.set(offset, token);
@@ -137,6 +143,27 @@ export class ResultWriter {
     let timer: Timer = timers.after(RENEW_MS, renew);
     return () => timer.cancel();
   }
+}
+
+/** The fields are listed, because object spread is slow and this runs for every job. */
+function entryOf(
+  { offset, token, attempt, worker, startedMs, result }: FinishingJob,
+  { partition, term, finishedMs }: Pick<ResultEntry, "partition" | "term" | "finishedMs">,
+): ResultEntry {
+  const { value, isNull, problem } = kept(result);
+  return {
+    partition,
+    offset,
+    term,
+    token,
+    attempt,
+    worker,
+    startedMs,
+    finishedMs,
+    isNull,
+    problem,
+    value,
+  };
 }
 
 function kept({ value, isNull, problem }: JobResult = NOT_SENT): JobResult {
