@@ -284,60 +284,18 @@ importers:
       '@platformatic/kafka':
         specifier: 'catalog:'
         version: 1.34.0
-      '@stratalog/access':
-        specifier: workspace:*
-        version: link:../packages/access
       '@stratalog/base':
         specifier: workspace:*
         version: link:../packages/base
-      '@stratalog/broker':
-        specifier: workspace:*
-        version: link:../packages/broker
-      '@stratalog/cli':
-        specifier: workspace:*
-        version: link:../packages/cli
       '@stratalog/client':
         specifier: workspace:*
         version: link:../packages/client
-      '@stratalog/groups':
-        specifier: workspace:*
-        version: link:../packages/groups
-      '@stratalog/kafka-protocol':
-        specifier: workspace:*
-        version: link:../packages/kafka-protocol
       '@stratalog/log-store':
         specifier: workspace:*
         version: link:../packages/log-store
-      '@stratalog/metadata':
-        specifier: workspace:*
-        version: link:../packages/metadata
-      '@stratalog/partition':
-        specifier: workspace:*
-        version: link:../packages/partition
-      '@stratalog/protocol':
-        specifier: workspace:*
-        version: link:../packages/protocol
-      '@stratalog/queues':
-        specifier: workspace:*
-        version: link:../packages/queues
-      '@stratalog/raft-host':
-        specifier: workspace:*
-        version: link:../packages/raft-host
       '@stratalog/record-batch':
         specifier: workspace:*
         version: link:../packages/record-batch
-      '@stratalog/services':
-        specifier: workspace:*
-        version: link:../packages/services
-      '@stratalog/simulator':
-        specifier: workspace:*
-        version: link:../packages/simulator
-      '@stratalog/state-machine':
-        specifier: workspace:*
-        version: link:../packages/state-machine
-      '@stratalog/testing':
-        specifier: workspace:*
-        version: link:../packages/testing
       '@types/pg':
         specifier: 'catalog:'
         version: 8.23.1
@@ -359,12 +317,6 @@ importers:
       pg-copy-streams:
         specifier: 'catalog:'
         version: 7.0.0
-      raft-ts:
-        specifier: workspace:*
-        version: link:../packages/raft-ts
-      yaml:
-        specifier: 'catalog:'
-        version: 2.9.1
 
   examples:
     dependencies:

@@ -14,7 +14,7 @@ import { openLoopTimes } from "./canonical/open-loop.ts";
 import { type PhaseRecord, runOnce, type Volumes } from "./canonical/run.ts";
 import { type Percentiles, percentilesOf } from "./canonical/task.ts";
 import { CpuMeter } from "./process-cpu.ts";
-import { whole } from "./storage/figures.ts";
+import { whole } from "./report/figure.ts";
 
 const MB = 1_000_000;
 const RECORD_BYTES = 1_024;

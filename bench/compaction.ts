@@ -15,7 +15,8 @@ import { ProcessCluster } from "../test/kit/clusters/process-cluster.ts";
 import { openLoopTimes } from "./canonical/open-loop.ts";
 import { stolenSeconds } from "./process-cpu.ts";
 import { machine } from "./report/machine.ts";
-import { Latencies, whole } from "./storage/figures.ts";
+import { whole } from "./report/figure.ts";
+import { Latencies } from "./report/latencies.ts";
 
 const MIB = 1024 * 1024;
 const TOPIC = "updates";

@@ -20,7 +20,8 @@ import { openLoopTimes } from "./canonical/open-loop.ts";
 import { CpuMeter } from "./process-cpu.ts";
 import { diskRate, fileCopyRate, lineRate } from "./replica-copy/bare-rates.ts";
 import { machine } from "./report/machine.ts";
-import { Latencies, whole } from "./storage/figures.ts";
+import { whole } from "./report/figure.ts";
+import { Latencies } from "./report/latencies.ts";
 
 const MIB = 1024 * 1024;
 const COPIED = { topic: "copied", partition: 0 } as const;

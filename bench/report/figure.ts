@@ -13,6 +13,11 @@ export function shown(value: number): string {
   return value >= 100 ? value.toFixed(0) : value.toFixed(2);
 }
 
+/** A whole number with separators. */
+export function whole(value: number): string {
+  return Math.round(value).toLocaleString("en-US");
+}
+
 /** The figures as a Markdown table. */
 export function table(figures: readonly Figure[]): string {
   const rows = figures.map(({ name, unit, values }) => {

@@ -10,19 +10,10 @@ export class Latencies {
     this.#isSorted = false;
   }
 
-  get count(): number {
-    return this.#times.length;
-  }
-
   /** The time that a share of all stayed below. */
   at(share: number): number {
     if (!this.#isSorted) this.#times = this.#times.toSorted((a, b) => a - b);
     this.#isSorted = true;
     return percentile(this.#times, share);
   }
-}
-
-/** A whole number with separators. */
-export function whole(value: number): string {
-  return Math.round(value).toLocaleString("en-US");
 }
