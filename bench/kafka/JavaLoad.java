@@ -1,12 +1,20 @@
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Scanner;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
@@ -14,11 +22,15 @@ import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** The load program for Kafka's Java client; step.ts says what it reads and prints. */
+/**
+ * The load program for Kafka's Java client; step.ts says what it reads and prints. Its argument is
+ * the MiB of objects that it keeps alive.
+ */
 public record JavaLoad(
     String bootstrap, String topic, int valueBytes, int amount, String codec, int partitionCount,
     int batchBytes) {
@@ -29,8 +41,17 @@ public record JavaLoad(
       IntStream.range(0, 10_000).mapToObj(n -> ("customer-" + n).getBytes()).toArray(byte[][]::new);
   private static final String[] WORDS =
       {"kettle", "lantern", "copper", "harbour", "orchard", "saddle", "meadow", "thimble"};
+  private static final int CALLERS_PER_PROCESS = 16;
+  private static final ObjectMapper JSON = new ObjectMapper();
+  /** An entity takes 108 bytes, with its string, its array and its place in the list. */
+  private static final int ENTITIES_PER_MIB = 9_700;
+  private static List<Entity> liveEntities;
 
-  public static void main(String[] args) {
+  private record Entity(String id, int[] lines, int cents) {}
+
+  public static void main(String[] args) throws Exception {
+    liveEntities = IntStream.range(0, Integer.parseInt(args[0]) * ENTITIES_PER_MIB)
+        .mapToObj(n -> new Entity("entity-" + n, new int[] {n}, n)).toList();
     var words = new Scanner(System.in);
     while (words.hasNext()) {
       var phase = words.next();
@@ -39,15 +60,19 @@ public record JavaLoad(
           words.nextInt(), words.nextInt());
       var answer = switch (phase) {
         case "send", "sendBatch" -> load.produce();
+        case "awaitSend" -> load.awaitSend();
+        case "fill", "fillSingly" -> load.fill(phase.equals("fillSingly"));
+        case "replayJson" -> load.read(false, (value, at) -> parse(value));
         case "replay", "group" -> load.read(phase.equals("group"), (value, at) -> {});
-        default -> load.latency();
+        case "latency" -> load.latency();
+        default -> throw new IllegalArgumentException("this client has no phase " + phase);
       };
       System.out.println(Arrays.toString(answer));
     }
   }
 
   private double[] produce() {
-    var values = IntStream.range(0, 1_000).mapToObj(this::document).toArray(byte[][]::new);
+    var values = documents();
     // With many partitions a batch needs longer to fill.
     try (var producer = openProducer(partitionCount > 100 ? 100 : 5)) {
       long startNs = System.nanoTime();
@@ -60,7 +85,55 @@ public record JavaLoad(
     }
   }
 
+  /** Each caller is a thread, and all share one producer. */
+  private double[] awaitSend() throws Exception {
+    var values = documents();
+    var threads = Executors.newFixedThreadPool(CALLERS_PER_PROCESS);
+    try (var producer = openProducer(0)) {
+      var count = new AtomicInteger();
+      long startNs = System.nanoTime();
+      Callable<Void> caller = () -> {
+        do {
+          int at = count.getAndIncrement();
+          send(producer, at, values[at % values.length]).get();
+        } while (msSince(startNs) < amount);
+        return null;
+      };
+      for (var end : threads.invokeAll(Collections.nCopies(CALLERS_PER_PROCESS, caller))) end.get();
+      return new double[] {msSince(startNs), count.get()};
+    } finally {
+      threads.shutdown();
+    }
+  }
+
+  private double[] fill(boolean isSingly) {
+    var values = documents();
+    // A request has one batch for each partition, so waiting for the replicas would take too long.
+    // The small buffer keeps records from expiring in it.
+    var singly = Map.<String, Object>of(
+        "batch.size", 0, "acks", "1", "enable.idempotence", false, "buffer.memory", 1024 * 1024);
+    try (var producer = isSingly ? openProducer(0, singly) : openProducer(5)) {
+      long startNs = System.nanoTime();
+      for (int at = 0; at < amount; at++) send(producer, at, values[at % values.length]);
+      producer.flush();
+      return new double[] {msSince(startNs), amount};
+    }
+  }
+
+  /** Builds a tree, as `JSON.parse` does. */
+  private static void parse(byte[] value) {
+    try {
+      if (!JSON.readTree(value).path("amount").isInt()) throw new IOException("no amount");
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+
   /** The same bytes as `recordPool` of ../canonical/records.ts has. */
+  private byte[][] documents() {
+    return IntStream.range(0, 1_000).mapToObj(this::document).toArray(byte[][]::new);
+  }
+
   private byte[] document(int number) {
     var text = new StringBuilder("{\"order\":" + number + ",\"state\":\"placed\"");
     text.append(",\"amount\":").append(number * 7919 % 100_000).append(",\"note\":\"");
@@ -86,20 +159,26 @@ public record JavaLoad(
   }
 
   private KafkaProducer<byte[], byte[]> openProducer(int lingerMs) {
+    return openProducer(lingerMs, Map.of());
+  }
+
+  private KafkaProducer<byte[], byte[]> openProducer(int lingerMs, Map<String, Object> changes) {
     // Without linger batches stay small, and large buffers would only cost time.
     int sizeBytes = lingerMs == 0 ? 16 * 1024 : BUFFER_BYTES / (2 * partitionCount);
-    var settings = Map.<String, Object>of(
+    var settings = new HashMap<String, Object>(Map.of(
         "bootstrap.servers", bootstrap, "acks", "all", "linger.ms", lingerMs,
         "batch.size", Math.min(batchBytes, sizeBytes), "buffer.memory", BUFFER_BYTES,
-        "max.request.size", 8 * 1024 * 1024, "compression.type", codec);
+        "max.request.size", 8 * 1024 * 1024, "compression.type", codec));
+    settings.putAll(changes);
     var bytes = new ByteArraySerializer();
     var producer = new KafkaProducer<>(settings, bytes, bytes);
     producer.partitionsFor(topic);
     return producer;
   }
 
-  private void send(KafkaProducer<byte[], byte[]> producer, int at, byte[] value) {
-    producer.send(new ProducerRecord<>(topic, KEYS[at % KEYS.length], value), (result, failure) -> {
+  private Future<RecordMetadata> send(KafkaProducer<byte[], byte[]> producer, int at, byte[] value) {
+    var record = new ProducerRecord<>(topic, KEYS[at % KEYS.length], value);
+    return producer.send(record, (result, failure) -> {
       if (failure == null) return;
       failure.printStackTrace();
       Runtime.getRuntime().halt(1);

@@ -65,9 +65,10 @@ export function targetsOf(
   ];
 }
 
-export function startClient(name: string, jars = ""): LoadClient {
+/** The Java client can keep `heapMiB` of objects alive. */
+export function startClient(name: string, jars = "", heapMiB = 0): LoadClient {
   const here = import.meta.dirname;
   return name === "java"
-    ? new LoadClient("java", ["-cp", join(jars, "*"), join(here, "JavaLoad.java")])
+    ? new LoadClient("java", ["-cp", join(jars, "*"), join(here, "JavaLoad.java"), `${heapMiB}`])
     : new LoadClient(process.execPath, ["--import", "tsx", join(here, "node-load.ts"), name]);
 }

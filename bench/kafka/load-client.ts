@@ -2,7 +2,8 @@ import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 
-const STEP_MS_MAX = 180_000;
+/** Kafka takes minutes to store a log with a batch for each record. */
+const STEP_MS_MAX = 600_000;
 
 interface Running {
   readonly child: ChildProcessByStdio<Writable, Readable, null>;

@@ -3,18 +3,34 @@ import { createInterface } from "node:readline";
 
 export type Codec = "none" | "lz4" | "zstd";
 
+/** JavaLoad.java has the same number. */
+export const CALLERS_PER_PROCESS = 16;
+
 /**
  * What a load program is asked to do, as one line of words in this order. It answers with one line,
  * an array of numbers: for `latency` the milliseconds of each record, and otherwise the milliseconds
  * of the step and its number of records.
  */
 export interface Step {
-  /** "send" and "enqueue" have a call for each record. "group" reads in a new consumer group. */
-  readonly phase: "sendBatch" | "send" | "enqueue" | "replay" | "group" | "latency";
+  readonly phase:
+    | "sendBatch"
+    // These have a call for each record.
+    | "send"
+    | "enqueue"
+    // Each of `CALLERS_PER_PROCESS` callers awaits its record's result before it sends the next.
+    | "awaitSend"
+    // These write a log for later reads, in large batches or with a batch for each record.
+    | "fill"
+    | "fillSingly"
+    | "replay"
+    | "replayJson"
+    // Reads in a new consumer group.
+    | "group"
+    | "latency";
   readonly bootstrap: string;
   readonly topic: string;
   readonly valueBytes: number;
-  /** Milliseconds for which records are sent; for the reading phases, the records in the topic. */
+  /** Milliseconds for which records are sent; to fill or read a topic, its number of records. */
   readonly amount: number;
   readonly codec: Codec;
   readonly partitionCount: number;
@@ -29,7 +45,7 @@ export function wordsOf(step: Step): readonly (string | number)[] {
 
 /** The loop of a load program. Resolves at the end of its input. */
 export async function serveSteps(
-  phases: Record<Step["phase"], (step: Step) => Promise<number[]>>,
+  phases: Partial<Record<Step["phase"], (step: Step) => Promise<number[]>>>,
 ): Promise<void> {
   for await (const line of createInterface({ input: process.stdin })) {
     const [phase, bootstrap = "", topic = "", valueBytes, amount, codec, partitions, batchBytes] =
@@ -44,6 +60,8 @@ export async function serveSteps(
       partitionCount: Number(partitions),
       batchBytes: Number(batchBytes),
     };
-    console.log(JSON.stringify(await phases[step.phase](step)));
+    const run = phases[step.phase];
+    if (run === undefined) throw new Error(`this client has no phase "${phase}"`);
+    console.log(JSON.stringify(await run(step)));
   }
 }

@@ -24,9 +24,14 @@ export interface Work {
   readonly reads: readonly ("replay" | "group")[];
 }
 
-/** A step's rate, and its processor time for each record. */
-export interface Cost {
-  readonly perSecond: number;
+/** How long a step took, and how many records it had. */
+export interface Done {
+  readonly elapsedMs: number;
+  readonly recordCount: number;
+}
+
+/** A step with its processor time for each record. */
+export interface Cost extends Done {
   readonly clientUs: number;
   readonly brokersUs: number;
 }
@@ -38,11 +43,12 @@ export async function measureWork(
   { reads, ...work }: Work,
   durationMs: number,
 ): Promise<Partial<Record<Step["phase"], Cost>>> {
-  const { target, batchBytes } = pairing;
+  const { client, target, batchBytes } = pairing;
   const step = { ...work, bootstrap: target.bootstrap, topic, batchBytes };
-  const { recordCount, cost } = await measureStep(pairing, { ...step, amount: durationMs });
-  const read = async (phase: Step["phase"]): Promise<Cost> =>
-    (await measureStep(pairing, { ...step, phase, amount: recordCount })).cost;
+  const measure = (phase: Step["phase"], amount: number): Promise<Cost> =>
+    costOf([client], target, () => runStep(client, { ...step, phase, amount }));
+  const cost = await measure(work.phase, durationMs);
+  const read = (phase: Step["phase"]): Promise<Cost> => measure(phase, cost.recordCount);
   const costs = { [work.phase]: cost };
   // The first read competes with the writes that producing left behind: it does not count.
   if (reads[0] !== undefined) await read(reads[0]);
@@ -50,12 +56,22 @@ export async function measureWork(
   return costs;
 }
 
+/** How the names of the figures of processor time end. */
+export const CPU_FIGURES = {
+  client: "client's CPU µs a record",
+  brokers: "brokers' CPU µs a record",
+};
+
 /** The figures of a step, under its title. */
-export function figuresOf(title: string, { perSecond, clientUs, brokersUs }: Cost): Measured {
+export function figuresOf(title: string, cost: Cost): Measured {
+  const perSecond = (cost.recordCount * 1_000) / cost.elapsedMs;
+  return { [`${title}, records/s`]: perSecond, ...cpuFiguresOf(title, cost) };
+}
+
+function cpuFiguresOf(title: string, { clientUs, brokersUs }: Cost): Measured {
   return {
-    [`${title}, records/s`]: perSecond,
-    [`${title}, client's CPU µs a record`]: clientUs,
-    [`${title}, brokers' CPU µs a record`]: brokersUs,
+    [`${title}, ${CPU_FIGURES.client}`]: clientUs,
+    [`${title}, ${CPU_FIGURES.brokers}`]: brokersUs,
   };
 }
 
@@ -63,31 +79,45 @@ export function figuresOf(title: string, { perSecond, clientUs, brokersUs }: Cos
 export async function measureLatency(pairing: Pairing, recordCount: number): Promise<Measured> {
   const { client, target, batchBytes } = pairing;
   await using topic = await temporaryTopic(target);
-  const timesMs = await client.ask(
-    ...wordsOf({
-      phase: "latency",
-      bootstrap: target.bootstrap,
-      topic: topic.name,
-      valueBytes: 1_024,
-      amount: recordCount,
-      codec: "none",
-      partitionCount: PARTITION_COUNT,
-      batchBytes,
-    }),
-  );
+  const step: Step = {
+    phase: "latency",
+    bootstrap: target.bootstrap,
+    topic: topic.name,
+    valueBytes: 1_024,
+    amount: recordCount,
+    codec: "none",
+    partitionCount: PARTITION_COUNT,
+    batchBytes,
+  };
+  let timesMs: number[] = [];
+  const cost = await costOf([client], target, async () => {
+    timesMs = await client.ask(...wordsOf(step));
+    return { elapsedMs: recordCount, recordCount };
+  });
   const { p50, p99 } = percentilesOf(timesMs.slice(timesMs.length / 2));
-  return { "1,000/s, end to end p50, ms": p50, "1,000/s, end to end p99, ms": p99 };
+  const title = "1,000/s, end to end";
+  return { [`${title} p50, ms`]: p50, [`${title} p99, ms`]: p99, ...cpuFiguresOf(title, cost) };
 }
 
-async function measureStep({ client, target }: Pairing, step: Step) {
-  const meters = [new CpuMeter([client]), target.meter];
+/** Runs a step of any phase but `latency`. */
+export async function runStep(client: LoadClient, step: Step): Promise<Done> {
+  const [elapsedMs = 0, recordCount = 0] = await client.ask(...wordsOf(step));
+  return { elapsedMs, recordCount };
+}
+
+/** The processor time that the clients together, and the brokers together, use during `run`. */
+export async function costOf(
+  clients: readonly LoadClient[],
+  target: Target,
+  run: () => Promise<Done>,
+): Promise<Cost> {
+  const meters = [new CpuMeter(clients), target.meter];
   const usedSeconds = () =>
     Promise.all(meters.map(async (meter) => (await meter.read()).brokersSeconds));
   const before = await usedSeconds();
-  const [elapsedMs = 0, recordCount = 0] = await client.ask(...wordsOf(step));
+  const done = await run();
   const [clientUs = 0, brokersUs = 0] = (await usedSeconds()).map((seconds, at) => {
-    return ((seconds - (before[at] ?? 0)) * 1e6) / recordCount;
+    return ((seconds - (before[at] ?? 0)) * 1e6) / done.recordCount;
   });
-  const cost = { perSecond: (recordCount * 1_000) / elapsedMs, clientUs, brokersUs };
-  return { recordCount, cost };
+  return { ...done, clientUs, brokersUs };
 }

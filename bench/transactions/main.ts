@@ -15,7 +15,7 @@ import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { comparedKafkaJars, STRATALOG_SETTINGS, startKafka, targetsOf } from "../kafka/clusters.ts";
 import { LoadClient } from "../kafka/load-client.ts";
 import { PAUSE_SETTINGS, type Side, whilePaused } from "../versus-kafka/sides.ts";
-import { compareInTurns, warmUp } from "../versus-kafka/turns.ts";
+import { compareInTurns, runSides } from "../versus-kafka/turns.ts";
 import { measure, type Prepared, prepare } from "./workload.ts";
 
 const options = toolOptions({ minutes: 4, runs: 5, "warm-seconds": 45, quick: false });
@@ -42,10 +42,14 @@ const side = (name: string, client: LoadClient, cluster: Prepared): Side => {
   return { name, measure: () => measure(client, cluster, transactionCount) };
 };
 const ownSides = [side("Stratalog, SDK", sdk, ours), side("Stratalog, Java", java, ours)].map(
-  (one) => whilePaused(kafka.brokers, one),
+  ({ name, measure: turn }) => ({ name, measure: () => whilePaused(kafka.brokers, turn) }),
 );
 const kafkaSide = side("Kafka, Java", java, notSynced);
 const sides = [...ownSides, side("Kafka synced, Java", java, synced), kafkaSide];
 
-if (!options.quick) await warmUp(kafkaSide, options["warm-seconds"], ownSides);
+if (!options.quick) {
+  const warmSeconds = process.uptime() + options["warm-seconds"];
+  while (process.uptime() < warmSeconds) await runSides(0, [kafkaSide]);
+  await runSides(0, ownSides);
+}
 console.log(await compareInTurns(sides, { ...options, runs: options.quick ? 1 : options.runs }));

@@ -1,6 +1,6 @@
 import zlib from "node:zlib";
 import type { Step } from "../kafka/step.ts";
-import { ROW_NAMES, type RowName } from "./rows.ts";
+import { LIBRARY_ROWS, ROW_NAMES, type RowName } from "./rows.ts";
 
 /** A client on a cluster, and what it can do. */
 export interface Column {
@@ -24,19 +24,24 @@ const NODE = {
 export const COLUMNS = {
   sdk: { name: "Stratalog, SDK", client: "sdk", cluster: "stratalog", rows: ROW_NAMES, twins: {} },
   java: { ...JAVA, name: "Kafka, Java", cluster: "kafka", rows: ROW_NAMES },
-  synced: { ...JAVA, name: "Kafka synced, Java", cluster: "synced", rows: BASIC_ROWS },
+  synced: {
+    ...JAVA,
+    name: "Kafka synced, Java",
+    cluster: "synced",
+    rows: [...BASIC_ROWS, "callers"],
+  },
   confluent: {
     ...NODE,
     name: "Kafka, @confluentinc/kafka-javascript",
     client: "confluent",
-    rows: ROW_NAMES,
+    rows: LIBRARY_ROWS,
   },
   platformatic: {
     ...NODE,
     name: "Kafka, @platformatic/kafka",
     client: "platformatic",
     // It takes zstd from Node, which has it from version 22 on.
-    rows: ROW_NAMES.filter((row) => !row.startsWith("zstd") || "zstdCompressSync" in zlib),
+    rows: LIBRARY_ROWS.filter((row) => !row.startsWith("zstd") || "zstdCompressSync" in zlib),
   },
   kafkajs: { ...NODE, name: "Kafka, kafkajs", client: "kafkajs", rows: BASIC_ROWS },
 } satisfies Record<string, Column>;

@@ -1,8 +1,8 @@
 /**
  * Stratalog with its SDK beside Apache Kafka with its clients for Java and Node:
- * `npm run bench -- versus-kafka`. It needs Java 17, Maven and Linux, and takes about thirteen
- * minutes. Progress goes to standard error, and the tables for docs/reference/performance.md to standard
- * output. The exit code is 1 when a row has failed.
+ * `npm run bench -- versus-kafka`. It needs Java 17, Maven and Linux, and takes half an hour
+ * or more. Progress goes to standard error, and the tables for docs/reference/performance.md to
+ * standard output. The exit code is 1 when a row has failed.
  *
  *   --rows LIST   with commas between; by default all
  *       batch-1k, batch-100  `sendBatch`, then a replay and a consumer group
@@ -12,15 +12,21 @@
  *       lz4-100, zstd-100    `send`, compressed
  *       partitions           `sendBatch` of 1 KiB to 1,000 partitions, by key
  *       latency              end to end, at 1,000 records a second
+ *       real-bytes           a replay of the real log: 200 bytes of JSON in each stored batch
+ *       real-json            the same, with each value parsed
+ *       bulk-bytes           a replay of 1 KiB records in large batches
+ *       real-heap, bulk-heap as the rows *-bytes, by a reader with 200 MiB of live objects
+ *       callers              64 callers in four processes, each of which awaits its `send`
  *   --sides LIST  by default all that are there but kafkajs
  *       sdk, java, platformatic, kafkajs
- *       synced               Java with `flush.messages=1`; the rows batch-* and latency
+ *       synced               Java with `flush.messages=1`; the rows batch-*, latency and callers
  *       confluent            where NODE_PATH leads to @confluentinc/kafka-javascript
  *   --runs 3               that count
- *   --warm-seconds 200     load on Kafka, before a short run of each other side; 0 for neither
+ *   --warm-seconds 600     the limit of a side's warm-up, which ends once its CPU time is steady
  *   --batch-bytes 1000000  the largest batch of Kafka's clients
- *   --scale 1              multiplies the times; 0.01 shows whether the program works
+ *   --scale 1              multiplies the times and the logs' sizes; 0.01 shows whether the program works
  */
+import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import process from "node:process";
 import { chosen, toolOptions } from "../../scripts/tool-options.ts";
@@ -37,26 +43,30 @@ import { hasConfluent } from "../kafka/confluent.ts";
 import { LoadClient } from "../kafka/load-client.ts";
 import { type Target, temporaryTopic } from "../kafka/target.ts";
 import { describeMachine, machine } from "../report/machine.ts";
+import { ClientProcesses } from "./client-processes.ts";
 import { COLUMNS, type Column } from "./columns.ts";
 import { Contestant } from "./contestant.ts";
 import { ROW_NAMES, type RowName, WORKS } from "./rows.ts";
-import { PAUSE_SETTINGS, type Side, whilePaused } from "./sides.ts";
+import { PAUSE_SETTINGS, whilePaused } from "./sides.ts";
 import { tablesOf } from "./tables.ts";
-import { runInTurn, runSides, warmUp } from "./turns.ts";
+import { runInTurn } from "./turns.ts";
+import { warmUp } from "./warm-up.ts";
 
-/** Enough for Node to compile one of Kafka's libraries. */
-const LIBRARY_WARM_ROWS: readonly RowName[] = ["batch-100"];
+const WARM_PERIOD_SECONDS = 20;
 
 const options = toolOptions({
   rows: String,
   sides: String,
   runs: 3,
-  "warm-seconds": 200,
+  "warm-seconds": 600,
   "batch-bytes": 1_000_000,
   scale: 1,
 });
 const { runs, scale } = options;
-const isWarmed = options["warm-seconds"] > 0;
+const warmLimits = {
+  periodSeconds: WARM_PERIOD_SECONDS * scale,
+  secondsMax: options["warm-seconds"],
+};
 const rows = chosen(ROW_NAMES, options.rows?.split(","));
 const columns: readonly Column[] = chosen(
   Object.keys(COLUMNS) as (keyof typeof COLUMNS)[],
@@ -74,69 +84,68 @@ const settings = STRATALOG_SETTINGS;
 await using stratalog = await ProcessCluster.start({ brokers: 3, servesKafka: true, settings });
 const [ours, synced, notSynced] = targetsOf(stratalog, kafka);
 
-const clients = new Map<Column["client"], LoadClient>();
+function startProcess(client: Column["client"], heapMiB: number): LoadClient {
+  if (client !== "sdk") return startClient(client, jars, heapMiB);
+  const load = [join(import.meta.dirname, "sdk-load.ts"), `${heapMiB}`, ...stratalog.addresses];
+  return new LoadClient(process.execPath, ["--import", "tsx", ...load]);
+}
+
+const clients = new Map<Column["client"], ClientProcesses>();
 using _clients = {
   [Symbol.dispose]: () => {
-    for (const client of clients.values()) client[Symbol.dispose]();
+    for (const processes of clients.values()) processes[Symbol.dispose]();
   },
 };
 
 const contestants = columns.map((column) => {
   const target = { stratalog: ours, synced, kafka: notSynced }[column.cluster];
   if (target === undefined) throw new Error("a cluster is missing");
-  const sdk = ["--import", "tsx", join(import.meta.dirname, "sdk-load.ts"), ...stratalog.addresses];
-  const client =
+  const processes =
     clients.get(column.client) ??
-    (column.client === "sdk"
-      ? new LoadClient(process.execPath, sdk)
-      : startClient(column.client, jars));
-  clients.set(column.client, client);
-  return new Contestant(column, { client, target, batchBytes: options["batch-bytes"] });
+    new ClientProcesses((heapMiB) => startProcess(column.client, heapMiB));
+  clients.set(column.client, processes);
+  return new Contestant(column, { processes, target, batchBytes: options["batch-bytes"], scale });
 });
 
-function sideOf(one: Contestant, names: readonly RowName[], share = 1, topic?: string): Side {
-  const side = { name: one.column.name, measure: () => one.measure(names, share * scale, topic) };
-  return one.column.cluster === "stratalog" ? whilePaused(kafka?.brokers ?? [], side) : side;
-}
-
-async function measureOnNewTopics(names: readonly RowName[]): Promise<readonly Sample[]> {
-  const heater = contestants.find(({ column }) => column.cluster !== "stratalog");
-  const others = contestants.flatMap((one) => {
-    if (one.column.client === "sdk") return sideOf(one, names, 0.6);
-    return one.column.client === "java" ? [] : sideOf(one, LIBRARY_WARM_ROWS);
-  });
-  if (isWarmed && heater === undefined) await runSides(0, others);
-  else if (isWarmed && heater !== undefined) {
-    await warmUp(sideOf(heater, names), options["warm-seconds"], others);
-  }
-  const sides = contestants.map((one) => sideOf(one, names));
-  return await runInTurn(sides, { runs });
-}
-
-/** These topics take long to make and would burden the other rows, so they come last and stay. */
-async function measureOnWideTopics(): Promise<readonly Sample[]> {
-  const topics = new Map<Target, string>();
-  const sides: Side[] = [];
-  for (const one of contestants.filter(({ column }) => column.rows.includes("partitions"))) {
-    const { target } = one.pairing;
-    const topic =
-      topics.get(target) ?? (await temporaryTopic(target, WORKS.partitions.partitionCount)).name;
-    const side = sideOf(one, ["partitions"], 1, topic);
-    // The first records to a partition open its files.
-    if (isWarmed && !topics.has(target)) await runSides(0, [side, side]);
-    topics.set(target, topic);
-    sides.push(side);
-  }
-  return await runInTurn(sides, { runs });
+function pausedFor(one: Contestant): readonly ChildProcess[] {
+  return one.column.cluster === "stratalog" ? (kafka?.brokers ?? []) : [];
 }
 
 const samples: Sample[] = [];
-const narrow = rows.filter((row) => row !== "partitions");
+const warmNotes: string[] = [];
+
+/** Warms up and measures the columns that have some of these rows. */
+async function measure(names: readonly RowName[], topics = new Map<Target, string>()) {
+  const able = contestants.filter((one) => one.ownRows(names).length > 0);
+  for (const one of able) await whilePaused(pausedFor(one), () => one.writeLogs(names));
+  const sides = able.map((one) => ({
+    name: one.column.name,
+    measure: () => whilePaused(pausedFor(one), () => one.measure(names, topics.get(one.target))),
+  }));
+  // Stratalog is the first column and warms up last, so it is not idle while the JVMs compile.
+  for (const side of [...sides.slice(1), ...sides.slice(0, 1)]) {
+    warmNotes.push(await warmUp(side, warmLimits));
+  }
+  samples.push(...(await runInTurn(sides, { runs })));
+}
+
+/** These topics take long to make and would burden the other rows, so they come last and stay. */
+async function wideTopics(): Promise<Map<Target, string>> {
+  const topics = new Map<Target, string>();
+  for (const { column, target } of contestants) {
+    if (!column.rows.includes("partitions") || topics.has(target)) continue;
+    topics.set(target, (await temporaryTopic(target, WORKS.partitions.partitionCount)).name);
+  }
+  return topics;
+}
+
 try {
-  if (narrow.length > 0) samples.push(...(await measureOnNewTopics(narrow)));
-  if (rows.includes("partitions")) samples.push(...(await measureOnWideTopics()));
+  await measure(rows.filter((row) => row !== "partitions"));
+  if (rows.includes("partitions")) await measure(["partitions"], await wideTopics());
 } finally {
   console.log(`${describeMachine(machine())}, ${runs} runs\n\n${tablesOf(samples, columns)}`);
+  for (const note of [...contestants.flatMap(({ notes }) => notes), ...warmNotes])
+    console.log(note);
 }
 for (const failure of contestants.flatMap(({ failures }) => [...failures])) {
   console.log(`FAILED ${failure}`);

@@ -1,15 +1,31 @@
-// The load program for Stratalog's SDK; ../kafka/step.ts says what it reads and prints.
+// The load program for Stratalog's SDK; ../kafka/step.ts says what it reads and prints. Its
+// arguments are the MiB of objects that it keeps alive, and the brokers.
 import process from "node:process";
 import { connect } from "@stratalog/client";
 import { openLoop } from "../canonical/open-loop.ts";
 import { CALL_COUNT } from "../canonical/produce-load.ts";
 import { recordPool } from "../canonical/records.ts";
-import { type Step, serveSteps } from "../kafka/step.ts";
+import { CALLERS_PER_PROCESS, type Step, serveSteps } from "../kafka/step.ts";
 import { timedLoad, timedRead } from "../kafka/timed-load.ts";
 
 const EMPTY = new Uint8Array(0);
+/** The most records that the Java client's `poll` returns by default. */
+const POLL_COUNT = 500;
+/** An entity takes 150 bytes, with its string, its array and its place in the list. */
+const ENTITIES_PER_MIB = 7_000;
+/** The smallest size that the SDK accepts. It holds one event of the real log. */
+const SINGLE_BATCH_BYTES = 256;
+const FLUSH_COUNT = 10_000;
 
-await using client = connect({ brokers: process.argv.slice(2) });
+const [heapMiB, ...brokers] = process.argv.slice(2);
+// A variable that nothing reads could be collected.
+Object.assign(globalThis, {
+  liveEntities: Array.from({ length: Number(heapMiB) * ENTITIES_PER_MIB }, (_, number) => {
+    return { id: `entity-${number}`, lines: [number], cents: number };
+  }),
+});
+
+await using client = connect({ brokers });
 
 async function sendBatch(step: Step): Promise<number[]> {
   const { keys, values } = recordPool(step.valueBytes);
@@ -58,14 +74,54 @@ async function enqueue({ topic, valueBytes, codec, amount: durationMs }: Step): 
   return [performance.now() - startMs, at];
 }
 
+async function awaitSend({ topic, valueBytes, amount: durationMs }: Step): Promise<number[]> {
+  const { keys, values } = recordPool(valueBytes);
+  await using producer = client.producer();
+  const startMs = performance.now();
+  let count = 0;
+  const call = async (): Promise<void> => {
+    do {
+      const at = count++;
+      const key = keys[at % keys.length] ?? "";
+      await producer.send({ topic, key, value: values[at % values.length] ?? EMPTY });
+    } while (performance.now() - startMs < durationMs);
+  };
+  await Promise.all(Array.from({ length: CALLERS_PER_PROCESS }, call));
+  return [performance.now() - startMs, count];
+}
+
+async function fill({ phase, topic, valueBytes, amount: recordCount }: Step): Promise<number[]> {
+  const { keys, values } = recordPool(valueBytes);
+  const options = phase === "fillSingly" ? { maxBatchBytes: SINGLE_BATCH_BYTES } : {};
+  await using producer = client.producer(options);
+  const startMs = performance.now();
+  for (let at = 0; at < recordCount; at++) {
+    const key = keys[at % keys.length] ?? "";
+    await producer.enqueue({ topic, key, value: values[at % values.length] ?? EMPTY });
+    // Records must not expire in the buffer.
+    if (phase === "fillSingly" && at % FLUSH_COUNT === 0) await producer.flush();
+  }
+  await producer.flush();
+  return [performance.now() - startMs, recordCount];
+}
+
 async function replay({ topic, valueBytes, amount: recordCount }: Step): Promise<number[]> {
   const startMs = performance.now();
   let bytes = 0;
-  // By batches, as the Java client's `poll` returns them.
-  for await (const batch of client.replay({ topic }).batches()) {
+  for await (const batch of client.replay({ topic }).batches({ max: POLL_COUNT })) {
     for (const record of batch) bytes += record.value?.length ?? 0;
   }
   if (bytes !== valueBytes * recordCount) throw new Error(`replayed ${bytes} bytes`);
+  return [performance.now() - startMs, recordCount];
+}
+
+async function replayJson({ topic, amount: recordCount }: Step): Promise<number[]> {
+  const startMs = performance.now();
+  let count = 0;
+  for await (const record of client.replay({ topic })) {
+    if (Number.isInteger(record.json<{ amount: number }>().amount)) count++;
+  }
+  if (count !== recordCount) throw new Error(`replayed ${count} events`);
   return [performance.now() - startMs, recordCount];
 }
 
@@ -101,4 +157,15 @@ async function latency({ topic, valueBytes, amount: count }: Step): Promise<numb
   return timesMs;
 }
 
-await serveSteps({ sendBatch, send, enqueue, replay, group, latency });
+await serveSteps({
+  sendBatch,
+  send,
+  enqueue,
+  awaitSend,
+  fill,
+  fillSingly: fill,
+  replay,
+  replayJson,
+  group,
+  latency,
+});

@@ -7,7 +7,8 @@ export interface Side {
   readonly measure: () => Promise<Measured>;
 }
 
-const PAUSE_MS_MAX = 600_000;
+/** Kafka is paused almost without a break while Stratalog writes its logs and warms up. */
+const PAUSE_MS_MAX = 3_600_000;
 
 /** With these, Kafka's brokers go on after a pause with the same leaders and replicas in sync. */
 export const PAUSE_SETTINGS = {
@@ -17,17 +18,15 @@ export const PAUSE_SETTINGS = {
   "replica.socket.timeout.ms": PAUSE_MS_MAX,
 };
 
-/** Stops `processes` during the side's turn: a JVM goes on compiling long after its load. */
-export function whilePaused(processes: readonly ChildProcess[], { name, measure }: Side): Side {
-  return {
-    name,
-    measure: async () => {
-      for (const one of processes) one.kill("SIGSTOP");
-      try {
-        return await measure();
-      } finally {
-        for (const one of processes) one.kill("SIGCONT");
-      }
-    },
-  };
+/** Stops `processes` during another side's turn: a JVM goes on compiling long after its load. */
+export async function whilePaused<T>(
+  processes: readonly ChildProcess[],
+  turn: () => Promise<T>,
+): Promise<T> {
+  for (const one of processes) one.kill("SIGSTOP");
+  try {
+    return await turn();
+  } finally {
+    for (const one of processes) one.kill("SIGCONT");
+  }
 }

@@ -3,14 +3,6 @@ import { comparison, type Sample } from "../kafka/comparison.ts";
 import { describeMachine, machine } from "../report/machine.ts";
 import type { Side } from "./sides.ts";
 
-/** Loads Kafka's side for some time, and then each of the others once. None of it counts. */
-export async function warmUp(kafka: Side, seconds: number, others: readonly Side[]): Promise<void> {
-  // Three JVMs on two cores compile for minutes, and reach a third of their rate meanwhile.
-  const untilSeconds = process.uptime() + seconds;
-  while (process.uptime() < untilSeconds) await runSides(0, [kafka]);
-  await runSides(0, others);
-}
-
 interface Turns {
   readonly runs: number;
   /** No run but the first begins that would end later after the start of the process. */
