@@ -1,10 +1,12 @@
-// The quick loop: build, format, lint, tidy and the unit tests of the packages that changed since
-// the branch left main. One line a step; the output of a step only when it fails.
+// The quick loop: build, format, lint, tidy and the tests of the packages and features that changed
+// since the branch left main. One line a step; the output of a step only when it fails.
 import { execFileSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { FORMAT, LINT, runProgram, SETUP, VITEST } from "./run-program.mjs";
+import { FEATURE_TEST_FOLDERS, selectTests } from "./tests/selection.mjs";
+import { testFiles } from "./tests/tiers.mjs";
 import { root } from "./tools.mjs";
 
 const STEP_MS_MAX = 10 * 60_000;
@@ -38,8 +40,12 @@ const startMs = performance.now();
 const changed = changedFiles();
 const present = changed.filter((path) => existsSync(join(root, path)));
 const code = present.filter((path) => /\.[cm]?[jt]sx?$/.test(path));
-const packages = new Set(changed.flatMap((path) => /^packages\/[^/]+\/src\//.exec(path) ?? []));
-const tested = [...packages].filter((folder) => existsSync(join(root, folder)));
+const tests = testFiles(FEATURE_TEST_FOLDERS).map((path) => {
+  return { path, text: readFileSync(join(root, path), "utf8") };
+});
+const { folders, features, files } = selectTests(changed, tests);
+const tested = folders.filter((folder) => existsSync(join(root, folder)));
+const featureTests = `tests of ${features.join(", ")} in other folders`;
 
 async function step({ name, args }) {
   const stepMs = performance.now();
@@ -72,7 +78,13 @@ const rows = [
   tested.length === 0
     ? []
     : [vitest(`unit tests of ${tested.map((path) => path.split("/")[1]).join(", ")}`, ...tested)],
+  // Whole clusters run faster from the build.
+  files.length === 0 ? [] : [vitest(featureTests, "--mode=compiled", ...files)],
 ];
+
+if (files.length > 0) {
+  process.stdout.write(`${featureTests}:\n${files.map((path) => `  ${path}\n`).join("")}`);
+}
 
 let isFine = true;
 for (const row of rows) {

@@ -1,0 +1,63 @@
+// Which tests `npm run check` runs for a change.
+
+const SDK = "packages/client/src/";
+
+/** A feature's tests are those that make its calls, whatever their names are. */
+export const FEATURES = {
+  groups: {
+    sources: [`${SDK}groups/`, `${SDK}handlers/`, "packages/groups/"],
+    calls: /\.consumer[(<]/,
+  },
+  replays: { sources: [`${SDK}replay/`], calls: /\.replay[(<]/ },
+  queues: {
+    sources: [`${SDK}queues/`, `${SDK}handlers/`, "packages/queues/"],
+    calls: /\.queue[(<]/,
+  },
+  streams: {
+    sources: [`${SDK}streams/`, `${SDK}states/`, "packages/key-index/"],
+    calls: /\.(?:stream|updateStreams|follow)[(<]/,
+  },
+  views: { sources: [`${SDK}views/`, `${SDK}states/`, `${SDK}level/`], calls: /\.materialize[(<]/ },
+  transactions: {
+    sources: [`${SDK}transactions/`, "packages/transactions/"],
+    calls: /\.(?:transaction|transform)[(<]/,
+  },
+  tracing: { sources: [`${SDK}tracing/`, `${SDK}opentelemetry/`], calls: /telemetry/i },
+};
+
+/** The SDK's other folders. Nearly every test uses them, so the SDK's own tests stand for all. */
+export const SHARED_SDK_FOLDERS =
+  "access admin api connection core fetch grpc ports produce runtime testing"
+    .split(" ")
+    .map((name) => `${SDK}${name}/`);
+
+/** The folders whose tests use whole clusters through the SDK. */
+export const FEATURE_TEST_FOLDERS = ["packages/testing/src", "test/integration"];
+/** Tests with broker processes, or with a part that is opt-in, are too slow for the quick loop. */
+const SLOW = /\b(?:ProcessCluster|isRequired|canRun)\b/;
+
+/**
+ * The changed packages' folders, the changed features, and those tests of these features that are
+ * outside the folders.
+ * @param {string[]} changed paths, relative to the repository
+ * @param {{ path: string, text: string }[]} tests
+ */
+export function selectTests(changed, tests) {
+  const folders = [
+    ...new Set(changed.flatMap((path) => /^packages\/[^/]+\/src\//.exec(path) ?? [])),
+  ];
+  const sources = changed.filter((path) => /(?<!\.test)\.ts$/.test(path));
+  const features = Object.keys(FEATURES).filter((name) =>
+    sources.some((path) => isIn(path, FEATURES[name].sources)),
+  );
+  const files = tests
+    .filter(({ path, text }) => isIn(path, FEATURE_TEST_FOLDERS) && !SLOW.test(text))
+    .filter(({ text }) => features.some((name) => FEATURES[name].calls.test(text)))
+    .map(({ path }) => path)
+    .filter((path) => !isIn(path, folders));
+  return { folders, features, files };
+}
+
+function isIn(path, folders) {
+  return folders.some((folder) => path.startsWith(folder));
+}

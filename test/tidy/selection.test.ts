@@ -1,0 +1,58 @@
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import {
+  FEATURE_TEST_FOLDERS,
+  FEATURES,
+  SHARED_SDK_FOLDERS,
+  selectTests,
+} from "../../scripts/tests/selection.mjs";
+import { testFiles } from "../../scripts/tests/tiers.mjs";
+import { root } from "../../scripts/tools.mjs";
+
+const SDK = "packages/client/src/";
+const TESTS = [
+  { path: "packages/testing/src/a.slow.test.ts", text: "log.stream<Event>({})" },
+  { path: "test/integration/b.test.ts", text: "log.stream({}); producer.transaction(run)" },
+  { path: "test/integration/c.test.ts", text: "log.queue({})" },
+  { path: "test/integration/processes.test.ts", text: "ProcessCluster.start(); log.stream({})" },
+  { path: "test/integration/opt-in.test.ts", text: "isRequired(need); log.stream({})" },
+  { path: "test/upgrade/d.test.ts", text: "log.stream({})" },
+];
+
+it("a feature's change selects the quick tests that make its calls, each once", () => {
+  expect(selectTests([`${SDK}streams/a.ts`, `${SDK}transactions/core/b.ts`], TESTS)).toEqual({
+    folders: [SDK],
+    features: ["streams", "transactions"],
+    files: ["packages/testing/src/a.slow.test.ts", "test/integration/b.test.ts"],
+  });
+});
+
+it("a test that runs with its changed package is not selected again", () => {
+  const { files } = selectTests([`${SDK}streams/a.ts`, "packages/testing/src/x.ts"], TESTS);
+  expect(files).toEqual(["test/integration/b.test.ts"]);
+});
+
+it.each([`${SDK}produce/a.ts`, `${SDK}streams/a.test.ts`, `${SDK}streams/README.md`])(
+  "a change to %s selects only the package",
+  (path) => expect(selectTests([path], TESTS)).toEqual({ folders: [SDK], features: [], files: [] }),
+);
+
+it("each folder of the SDK belongs to a feature or is shared, and each listed folder exists", () => {
+  const listed = [
+    ...Object.values(FEATURES).flatMap(({ sources }) => sources),
+    ...SHARED_SDK_FOLDERS,
+  ];
+  const folders = readdirSync(join(root, SDK), { withFileTypes: true })
+    .filter((entry) => entry.isDirectory())
+    .map(({ name }) => `${SDK}${name}/`);
+  expect(folders.filter((folder) => !listed.includes(folder))).toEqual([]);
+  expect(listed.filter((folder) => !existsSync(join(root, folder)))).toEqual([]);
+});
+
+it.each(Object.entries(FEATURES))("the repository has tests for %s", (_, { sources }) => {
+  const tests = testFiles(FEATURE_TEST_FOLDERS).map((path) => {
+    return { path, text: readFileSync(join(root, path), "utf8") };
+  });
+  expect(selectTests([`${sources[0]}a.ts`], tests).files).not.toEqual([]);
+});
