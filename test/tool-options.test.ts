@@ -33,7 +33,7 @@ it("every tool begins with a comment that shows how to run it", () => {
 
 function runTool(...args: readonly string[]): ReturnType<typeof spawnSync> {
   const tsx = join(repositoryRoot, "node_modules/tsx/dist/cli.mjs");
-  const tool = join(repositoryRoot, "bench/bare-latency.ts");
+  const tool = join(repositoryRoot, "test/kit/repository/sample-tool.ts");
   const flags = [tsx, "-C", "@stratalog/source", tool, ...args];
   return spawnSync(process.execPath, flags, { encoding: "utf8" });
 }
@@ -41,7 +41,7 @@ function runTool(...args: readonly string[]): ReturnType<typeof spawnSync> {
 it("--help tells what the tool's first comment does, and a wrong option what is wrong", () => {
   expect(runTool("--help")).toMatchObject({
     status: 0,
-    stdout: expect.stringMatching(/^What stands .*\[--rounds N\].*\n\n1,000 records/),
+    stdout: expect.stringMatching(/^A tool that does nothing.*\n.*\[--rounds N\].*\n$/),
   });
   const stderr = expect.stringContaining('--rounds takes a number, not "fast"; --help tells more');
   expect(runTool("--rounds", "fast")).toMatchObject({ status: 2, stderr });
