@@ -11,8 +11,8 @@ import { timedLoad, timedRead } from "../kafka/timed-load.ts";
 const EMPTY = new Uint8Array(0);
 /** The most records that the Java client's `poll` returns by default. */
 const POLL_COUNT = 500;
-/** An entity takes 150 bytes, with its string, its array and its place in the list. */
-const ENTITIES_PER_MIB = 7_000;
+/** An entity takes about 166 bytes, with its string, its array and its place in the list. */
+const ENTITIES_PER_MIB = 6_300;
 /** The smallest size that the SDK accepts. It holds one event of the real log. */
 const SINGLE_BATCH_BYTES = 256;
 const FLUSH_COUNT = 10_000;
