@@ -179,7 +179,8 @@ async function checkWaits(
     behind: () => delayAppends(world, { broker: follower, delayMs: 2 * ESCAPE_MS }, () => !isOver),
     frozen: () => node.pause(),
     removed: async () => {
-      await cluster.settled(cluster.services.repairs.move(move, CALL));
+      // The controller refuses the move until it has heard that a full disk has room again.
+      await ending.reach(() => cluster.services.repairs.move(move, CALL).then(() => []));
       await ending.reach(() => (replicas().includes(follower) ? ["the move hangs"] : []));
     },
   };
