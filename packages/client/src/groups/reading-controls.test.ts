@@ -248,3 +248,20 @@ test("a seek warns or throws while the consumer has lost its partitions", async 
   await consumer.seekTo("earliest");
   expect(warnings.at(-1)).toContain("seekTo has no effect");
 });
+
+test("a paused run makes no last attempt when it gives up a partition", async () => {
+  const consumer = member();
+  let callCount = 0;
+  const running = consumer.run({
+    retry: { backoffMs: 3_600_000, maxBackoffMs: 3_600_000 },
+    handler() {
+      callCount++;
+      throw new Error("the database is down");
+    },
+  });
+  await until(() => callCount === 4);
+  consumer.pause();
+  await consumer.close();
+  await running;
+  expect([callCount, orders.storedCount]).toEqual([4, 0]);
+});
