@@ -20,6 +20,7 @@ import type { OffsetClaim, OffsetsToCommit } from "../groups/transactional-offse
 import { TRANSFORM_OPTIONS, type TransformOptions } from "../transactions/transform-options.ts";
 import { abortGrace } from "../groups/abort-grace.ts";
 import { AskedCommits } from "../groups/asked-commits.ts";
+import { BatchSource } from "../groups/batch-source.ts";
 import { ConsumerEvents, type ConsumerListener } from "../groups/consumer-events.ts";
 import {
   type ConsumerOffset,
@@ -41,7 +42,6 @@ import { ReadingControls } from "../groups/reading-controls.ts";
 import { RecordLoop } from "../groups/record-loop.ts";
 import { RUN_OPTIONS, type RunOptions, runSettings } from "../groups/run-options.ts";
 import { startSpecOf } from "../groups/start-offsets.ts";
-import { WatchedSource } from "../groups/watched-source.ts";
 
 const DEFAULT_TIMES: CloseTimes = { drainMs: 3_000, totalMs: 5_000 };
 const COMMIT_OPTIONS = changeOptions("commit");
@@ -73,7 +73,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
   readonly #delivery: CurrentDelivery;
   readonly #events = new ConsumerEvents();
   readonly #owner: PartitionOwner;
-  readonly #source: WatchedSource<Key, Value>;
+  readonly #source: BatchSource<Key, Value>;
   readonly #loop: RecordLoop<Key, Value>;
   readonly #commits: AskedCommits;
   #run: Run<Key, Value> | undefined;
@@ -127,7 +127,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     this.#owner = owner;
     const commitsAhead = settings.commit === "before";
     const { environment } = cluster;
-    this.#source = new WatchedSource({ environment, queue, table, owner, commitsAhead });
+    this.#source = new BatchSource({ environment, queue, table, owner, commitsAhead });
     this.#loop = this.#newLoop();
     this.#commits = new AskedCommits({
       scope,

@@ -24,6 +24,8 @@ export class BatchSource<Key, Value> {
   /** The size for readers of single records. */
   readonly #recordsSize: BatchSize;
   readonly yielder: EventLoopYielder;
+  /** The error that has ended the last loop or run, until the next request. */
+  failure: unknown;
 
   constructor(options: {
     readonly environment: ClientEnvironment;
@@ -47,7 +49,14 @@ export class BatchSource<Key, Value> {
     size: BatchSize = this.#recordsSize,
   ): OwnedBatch<Key, Value> | undefined {
     const isEnding = this.#owner.isClosing || signal?.aborted === true;
-    return isEnding || this.#commitsAhead || this.yielder.isDue ? undefined : this.#takeOwned(size);
+    this.failure = undefined;
+    if (isEnding || this.#commitsAhead || this.yielder.isDue) return undefined;
+    try {
+      return this.#takeOwned(size);
+    } catch (error) {
+      this.failure = error;
+      throw error;
+    }
   }
 
   /** The next batch of an assigned partition; undefined once the consumer closes. */
@@ -56,6 +65,7 @@ export class BatchSource<Key, Value> {
     size: BatchSize = this.#recordsSize,
   ): Promise<OwnedBatch<Key, Value> | undefined> {
     const { reading } = this.#owner;
+    this.failure = undefined;
     try {
       for (;;) {
         reading.check(signal);
@@ -70,6 +80,7 @@ export class BatchSource<Key, Value> {
       }
     } catch (error) {
       if (reading.isClosed) return undefined;
+      if (signal?.aborted !== true) this.failure = error;
       throw this.#queue.fetcher.withHold(error);
     }
   }
