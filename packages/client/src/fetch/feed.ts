@@ -1,9 +1,9 @@
 import type { CodedError } from "@stratalog/base";
 import type { ConsumePush } from "@stratalog/protocol";
 import { baseOffsetOf, endOffsetOf, JoinedBatches, totalBytesOf } from "@stratalog/record-batch";
-import { type BatchCounter, Inbox } from "./core/inbox.ts";
+import { type BatchCounter, FeedInbox } from "./core/feed-inbox.ts";
 import type { BufferShare } from "./core/record-run.ts";
-import type { FetchStream, Subscription } from "./fetch-stream.ts";
+import type { FetchStream, FeedSubscription } from "./fetch-stream.ts";
 
 /**
  * One partition that is being read. `Fetcher` subscribes to it on a stream to its leader, which
@@ -33,7 +33,7 @@ export interface Feed {
   openTransaction: ConsumePush["openTransaction"];
   /** How many of the offsets that it has passed were aborted, at least. */
   abortedCount: number;
-  readonly inbox: Inbox;
+  readonly inbox: FeedInbox;
   /** Of the topic, as the latest subscription reports it. Brokers before 0.5.0 do not. */
   partitionCount: number | undefined;
   logStartOffset: number;
@@ -86,7 +86,7 @@ export function newFeed(
     stableSinceMs: 0,
     openTransaction: null,
     abortedCount: 0,
-    inbox: new Inbox({ topic, partition }, counter),
+    inbox: new FeedInbox({ topic, partition }, counter),
     partitionCount: undefined,
     logStartOffset: 0,
     leaderEpoch: 0,
@@ -106,7 +106,7 @@ export function newFeed(
 }
 
 /** The request for a feed's current subscription. */
-export function subscriptionOf(feed: Feed, rack: string | undefined): Subscription {
+export function subscriptionOf(feed: Feed, rack: string | undefined): FeedSubscription {
   const { subscription, topic, partition, position: offset, topicId } = feed;
   return { subscription, topic, partition, offset, topicId, readerChecks: !feed.isSuspect, rack };
 }

@@ -10,7 +10,7 @@ import type { Connection, OutgoingStream } from "../ports/transport.ts";
 import { FetchBuffer } from "./core/fetch-buffer.ts";
 
 /** A partition to read, with the number that its pushes will carry. */
-export type Subscription = Input<ConsumePartition> & { readonly subscription: number };
+export type FeedSubscription = Input<ConsumePartition> & { readonly subscription: number };
 
 /** Receives the events of a consume stream. */
 export interface FetchStreamListener {
@@ -78,7 +78,7 @@ export class FetchStream {
     return this.hasAnswered && (await this.#stream.ping?.()) === true;
   }
 
-  subscribe(wanted: readonly Subscription[]): void {
+  subscribe(wanted: readonly FeedSubscription[]): void {
     const shares = this.buffer.add(wanted.map(({ subscription }) => subscription));
     const partitions = wanted.map((each, at) => ({
       ...each,

@@ -46,9 +46,9 @@ export interface FetcherOptions {
 }
 
 /**
- * Reads partitions from their leaders into the inboxes of their feeds. A feed is the reading state of one
- * partition; it is "unrouted" until it is subscribed at the leader. A broker pushes only as many
- * bytes as its stream has credit for. A leader may pass a feed on to a follower in the client's rack.
+ * Reads partitions from their leaders into the inboxes of their feeds. A feed is the reading state
+ * of one partition; it is "unrouted" until it is subscribed at the leader. A broker pushes only as
+ * many bytes as it has credit for. A leader may pass a feed on to a follower in the client's rack.
  */
 export class Fetcher {
   readonly #options: FetcherOptions;

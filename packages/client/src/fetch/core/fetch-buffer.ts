@@ -38,9 +38,9 @@ export class Share implements BufferShare {
  * The bytes of one stream that may be in flight or unread. The broker sends only what it has credit
  * for. Credit returns a quarter of the buffer at a time, so that a fast reader never waits.
  *
- * In a shared buffer, each subscription also has a limit of its own, so that a slow partition leaves
- * room for the others. Half of the buffer is divided evenly. A partition may exceed its part by
- * reading quickly: it may hold what it reads in one tick, which it will therefore free soon.
+ * In a shared buffer, each subscription also has a limit of its own, so that a slow partition
+ * leaves room for the others. Half of the buffer is divided evenly. A partition that is read
+ * quickly may exceed its part: it may hold what it reads in one tick, which it will free soon.
  */
 export class FetchBuffer {
   readonly #sizeBytes: number;

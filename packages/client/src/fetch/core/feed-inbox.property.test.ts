@@ -9,7 +9,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { BatchReader, rewoundTo } from "./batch-reader.ts";
 import { ANY_SIZE, AS_STORED, batchSizeOf } from "./batch-size.ts";
-import { Inbox } from "./inbox.ts";
+import { FeedInbox } from "./feed-inbox.ts";
 import { releaseRuns } from "./record-run.ts";
 
 const origin = { topic: "t", partition: 0, serdes: { key: undefined, value: undefined } };
@@ -57,7 +57,7 @@ async function logOf(plans) {
 function inboxOf(arrays: readonly Uint8Array[], from: number, end: number) {
   const counts = { heldBytes: 0, recordCount: 0, batchCount: 0 };
   const share = { release: (sizeBytes) => (counts.heldBytes -= sizeBytes) };
-  const inbox = new Inbox(origin, {
+  const inbox = new FeedInbox(origin, {
     watchesFetches: false,
     fetched(_at, _sizeBytes, { count }, batchCount) {
       counts.recordCount += count;

@@ -23,13 +23,13 @@ import {
 } from "./record-run.ts";
 
 /** Stored batches that arrived in one array. Together they cover the offsets in [from, end). */
-export interface Arrival {
+export interface FetchedBatches {
   readonly batches: JoinedBatches;
   from: number;
   end: number;
   readonly share: BufferShare;
   readonly arrivedMs: number;
-  next: Arrival | undefined;
+  next: FetchedBatches | undefined;
 }
 
 /** Counts the stored batches that an inbox opens. */
@@ -43,11 +43,11 @@ export interface BatchCounter {
  * The fetched records of one partition that its reader has not taken yet. They stay in the arrays
  * in which they arrived, so a stored batch costs no object until it is read by itself.
  */
-export class Inbox {
+export class FeedInbox {
   readonly #partition: TopicPartition;
   readonly #counter: BatchCounter;
-  #first: Arrival | undefined;
-  #last: Arrival | undefined;
+  #first: FetchedBatches | undefined;
+  #last: FetchedBatches | undefined;
   /** Of the next stored batch in the first arrival. */
   #position = 0;
   #unopenedCount = 0;
@@ -74,7 +74,7 @@ export class Inbox {
     return this.#rest === undefined ? (this.#first?.arrivedMs ?? 0) : this.#restArrivedMs;
   }
 
-  add(arrival: Arrival): void {
+  add(arrival: FetchedBatches): void {
     const last = this.#last;
     // Holes take no credit, so a reader that stands still must not collect one for each push.
     if (arrival.batches.bytes.length === 0 && last?.end === arrival.from) {
@@ -147,7 +147,7 @@ export class Inbox {
   }
 
   /** Opens the next stored batch, with up to `max` records of those that one cursor can read too. */
-  #open(arrival: Arrival, max: number, to: number): RecordRun | undefined {
+  #open(arrival: FetchedBatches, max: number, to: number): RecordRun | undefined {
     const { batches, share } = arrival;
     const { bytes, intactBytes } = batches;
     const start = this.#position;
@@ -197,7 +197,7 @@ export class Inbox {
     };
   }
 
-  #openAlone({ batches, from }: Arrival, position: number): RecordCursor {
+  #openAlone({ batches, from }: FetchedBatches, position: number): RecordCursor {
     const opened = openBatch(batches.bytes, { position });
     if (!opened.ok) throw this.#unreadable(from, opened);
     return opened.cursor;
@@ -233,7 +233,7 @@ function isPlain(bytes: Uint8Array, position: number): boolean {
 }
 
 /** Takes the offsets after an arrival's last record, so that the reader's position passes them. */
-function holeAtEndOf(arrival: Arrival, to: number): RecordRun | undefined {
+function holeAtEndOf(arrival: FetchedBatches, to: number): RecordRun | undefined {
   const { from, share } = arrival;
   const end = Math.min(arrival.end, to);
   arrival.from = arrival.end;
