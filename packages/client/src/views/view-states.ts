@@ -165,18 +165,28 @@ export class ViewStates<State, Key, Value> {
     before: State | undefined,
   ): Promise<void> | undefined {
     const { follow = false } = this.#options;
-    const keep = (next: State | undefined): undefined => {
-      if (before === undefined) this.sharing.noteNewKey(next);
-      folding.changes.set(key, next);
-      // A fold may look up other keys in its view. Without `follow` nothing else runs in a batch.
-      if (!follow && this.isPublished) setState(this.folded.states, key, next);
-      return passRecord(folding, record);
-    };
     const next = this.#options.fold(before, record);
     // In a view that does not follow, a promise is a state like any other.
-    if (follow && isPromiseLike(next)) return this.#awaitFold(next, folding.exposure).then(keep);
+    if (follow && isPromiseLike(next)) {
+      return this.#awaitState(folding, record, { key, before, next });
+    }
     if (next !== undefined) this.#isAsync ??= false;
-    return keep(next);
+    if (before === undefined) this.sharing.noteNewKey(next);
+    folding.changes.set(key, next);
+    // A fold may look up other keys in its view. Without `follow` nothing else runs during a batch.
+    if (!follow && this.isPublished) setState(this.folded.states, key, next);
+    return passRecord(folding, record);
+  }
+
+  async #awaitState(
+    folding: Folding<State, Key, Value>,
+    record: ConsumedRecord<Key, Value>,
+    { key, before, next }: { key: string; before: State | undefined; next: PromiseLike<unknown> },
+  ): Promise<void> {
+    const state = await this.#awaitFold(next, folding.exposure);
+    if (before === undefined) this.sharing.noteNewKey(state);
+    folding.changes.set(key, state);
+    passRecord(folding, record);
   }
 
   #fail(folding: Folding<State, Key, Value>, error: unknown): never {
