@@ -1,6 +1,5 @@
 import { CodedError, machineTimers, type Timer } from "@stratalog/base";
 import {
-  type ConsumedBatch,
   type ConsumedRecord,
   originalHeaders,
   type Producer,
@@ -129,12 +128,12 @@ class Redrive implements RedriveResult {
     const forget = whenAborted(signal, close);
     const endWatch = this.#watch(ends, close);
     try {
-      for await (const batch of consumer.batches()) {
+      for await (const batch of consumer.batches({ max: CHUNK_RECORDS })) {
         const { partition } = batch;
         const end = ends.get(partition) ?? 0n;
-        for (const chunk of chunksOf(batch, end)) {
-          if (this.#isAtMax || signal.aborted) break;
-          const done = await this.#sendBack(producer, chunk);
+        const letters = [...batch].filter(({ offset }) => offset < end);
+        if (letters.length > 0 && !this.#isAtMax && !signal.aborted) {
+          const done = await this.#sendBack(producer, letters);
           await consumer.commit([{ topic, partition, offset: done }]);
           this.doneCount = this.#seenCount;
         }
@@ -233,17 +232,4 @@ class Redrive implements RedriveResult {
     const redriven = await redrivenOffsets(this.#client, topic, signal);
     return [...ends].every(([partition, end]) => (redriven.get(partition) ?? 0n) >= end);
   }
-}
-
-/** The records of a batch before an offset, in chunks. */
-function* chunksOf(batch: ConsumedBatch, end: bigint): Iterable<readonly ConsumedRecord[]> {
-  let chunk: ConsumedRecord[] = [];
-  for (const record of batch) {
-    if (record.offset >= end) break;
-    chunk.push(record);
-    if (chunk.length < CHUNK_RECORDS) continue;
-    yield chunk;
-    chunk = [];
-  }
-  if (chunk.length > 0) yield chunk;
 }
