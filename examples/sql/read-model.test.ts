@@ -3,7 +3,7 @@ import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { Database } from "./database.ts";
 import {
-  applyPayment,
+  applyPayments,
   createTables,
   type Payment,
   resetReadModel,
@@ -65,28 +65,51 @@ test("continues after a restart, also across the gap of an aborted transaction",
 
 test("counts each payment once when a former owner of the partition still writes", async () => {
   for (const cents of [1, 10, 100]) await log.producer().send(payment(cents));
-  const applyAll = async (): Promise<void> => {
-    for await (const record of log.replay({ topic: "payments", value: json<Payment>() })) {
-      await applyPayment(db, record);
-    }
+  const applyAll = async (max: number): Promise<void> => {
+    const replay = log.replay({ topic: "payments", value: json<Payment>() });
+    for await (const batch of replay.batches({ max })) await applyPayments(db, batch);
   };
-  await Promise.all([applyAll(), applyAll()]);
-  await applyAll();
+  await Promise.all([applyAll(1), applyAll(2), applyAll(3)]);
+  await applyAll(2);
   expect(await total()).toBe(111);
 });
 
 test("counts a payment once when the response to COMMIT is lost", async () => {
-  for (const cents of [1, 10]) await log.producer().send(payment(cents));
-  let commits = 0;
-  await runUntilTotalIs(11, {
+  await log.producer().send(payment(1));
+  const losing = runReadModel(log, {
     ...db,
-    async transaction(work) {
-      const result = await db.transaction(work);
-      if (++commits === 1) throw new Error("connection lost");
-      return result;
-    },
+    transaction: (work) => db.transaction(work).then(() => Promise.reject(new Error("lost"))),
   });
-  expect(commits).toBe(3);
+  await expect(losing).rejects.toThrow("lost");
+  await log.producer().send(payment(10));
+  await runUntilTotalIs(11);
+});
+
+test("applies a backlog of single events in a few transactions", async () => {
+  const producer = log.producer();
+  for (let n = 0; n < 300; n++) {
+    await producer.send({ ...payment(1), value: { customer: `c-${n % 7}`, cents: 1 } });
+  }
+  let count = 0;
+  await runUntilTotalIs(300, { ...db, transaction: (work) => (count++, db.transaction(work)) });
+  expect(count).toBeLessThan(5);
+});
+
+test("counts each payment once when partitions with the same customers are applied at once", async () => {
+  const records = Array.from({ length: 400 }, (_, n) => {
+    return { partition: n % 2, value: { customer: `c-${(n % 2 ? n : 1_000 - n) % 21}`, cents: 1 } };
+  });
+  await log.producer().sendBatch({ topic: "payments", records });
+  const apply = async (partition: number): Promise<void> => {
+    const replay = log.replay({
+      topic: "payments",
+      partitions: [partition],
+      value: json<Payment>(),
+    });
+    for await (const batch of replay.batches({ max: 20 })) await applyPayments(db, batch);
+  };
+  await Promise.all([0, 1, 0, 1].map(apply));
+  expect(await total()).toBe(400);
 });
 
 test("counts each payment once while partitions move between instances", async () => {

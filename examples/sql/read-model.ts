@@ -1,4 +1,4 @@
-import { type ConsumedRecord, json, type Stratalog } from "@stratalog/client";
+import { type ConsumedBatch, json, type Stratalog } from "@stratalog/client";
 import type { Database } from "./database.ts";
 
 /** The value of a record in the topic "payments". */
@@ -17,22 +17,36 @@ export async function createTables(db: Database): Promise<void> {
     next_offset bigint NOT NULL)`);
 }
 
-/** Adds a payment to its customer's total, unless the total already includes it. */
-export function applyPayment(db: Database, record: ConsumedRecord<Uint8Array, Payment>) {
+/** Adds a batch of payments to the totals, except for those that the totals already include. */
+export function applyPayments(db: Database, batch: ConsumedBatch<Uint8Array, Payment>) {
+  const records = [...batch];
   return db.transaction(async (query) => {
-    // This statement only moves the offset forward. It returns no row for a record seen before.
-    const advanced = await query(
-      `INSERT INTO customer_totals_offsets AS stored VALUES ($1, $2)
-       ON CONFLICT (partition_id) DO UPDATE SET next_offset = excluded.next_offset
-       WHERE stored.next_offset < excluded.next_offset
+    // The update changes nothing, but it locks the partition's row until the transaction ends.
+    const [stored] = await query<{ next_offset: string | number }>(
+      `INSERT INTO customer_totals_offsets AS stored VALUES ($1, 0)
+       ON CONFLICT (partition_id) DO UPDATE SET next_offset = stored.next_offset
        RETURNING next_offset`,
-      [record.partition, record.offset + 1n],
+      [batch.partition],
     );
-    if (advanced.length === 0 || record.value === null) return;
+    let nextOffset = BigInt(stored?.next_offset ?? 0);
+    const sums = new Map<string, number>();
+    for (const { offset, value } of records) {
+      if (offset < nextOffset) continue;
+      nextOffset = offset + 1n;
+      if (value !== null) sums.set(value.customer, (sums.get(value.customer) ?? 0) + value.cents);
+    }
+    await query("UPDATE customer_totals_offsets SET next_offset = $1 WHERE partition_id = $2", [
+      nextOffset,
+      batch.partition,
+    ]);
+    if (sums.size === 0) return;
+    // All instances lock customers in the same order, so that they cannot deadlock.
+    const customers = [...sums.keys()].sort();
+    const rows = customers.map((_customer, at) => `($${2 * at + 1}, $${2 * at + 2})`);
     await query(
-      `INSERT INTO customer_totals AS stored VALUES ($1, $2)
+      `INSERT INTO customer_totals AS stored VALUES ${rows.join(", ")}
        ON CONFLICT (customer) DO UPDATE SET cents = stored.cents + excluded.cents`,
-      [record.value.customer, record.value.cents],
+      customers.flatMap((customer) => [customer, sums.get(customer)]),
     );
   });
 }
@@ -59,11 +73,7 @@ export async function runReadModel(log: Stratalog, db: Database): Promise<void> 
       consumer.seek({ topic, partition, offset });
     }
   });
-  await consumer.run({
-    concurrency: 8,
-    orderBy: "partition",
-    handler: (record) => applyPayment(db, record),
-  });
+  for await (const batch of consumer.batches({ max: 500 })) await applyPayments(db, batch);
 }
 
 /** Empties the read model, so that the next run rebuilds it. Stop all of its consumers first. */
