@@ -6,6 +6,7 @@ import { CONNECT_OPTIONS } from "../src/api/connect.ts";
 import { ACCESS_OPTIONS } from "../src/access/access-options.ts";
 import { ADMIN_OPTIONS } from "../src/admin/admin-options.ts";
 import { NEW_TOPIC_OPTIONS } from "../src/admin/new-topic-options.ts";
+import { BATCH_OPTIONS } from "../src/fetch/core/batch-size.ts";
 import { CONSUMER_OPTIONS } from "../src/groups/consumer-options.ts";
 import { RUN_OPTIONS } from "../src/groups/run-options.ts";
 import { MATERIALIZE_OPTIONS } from "../src/views/materialize-options.ts";
@@ -53,6 +54,11 @@ const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly s
     ["transactions/transaction-options.ts#TransactionOptions"],
   ],
   ["log.consumer(options)", CONSUMER_OPTIONS, ["groups/consumer-options.ts"]],
+  [
+    "consumer.batches(options), replay.batches(options)",
+    BATCH_OPTIONS,
+    ["fetch/core/batch-size.ts"],
+  ],
   [
     "consumer.run(options)",
     RUN_OPTIONS,

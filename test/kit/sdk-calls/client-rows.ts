@@ -201,6 +201,8 @@ export const CLIENT_ROWS: Readonly<Record<string, CallRow>> = {
   "Consumer.commit": changes((o, scene) =>
     withConsumer(reader(scene), (c) => c.commit([{ ...place, offset: 0 }], o)),
   ),
+  "Consumer.batches": reads((o, scene) => withConsumer(member(scene), (c) => c.batches(o)), []),
+  "Replay.batches": reads((o, { log }) => log.replay({ topic: "accounts" }).batches(o), []),
   "Consumer.close": changes((o, scene) => member(scene).close(o), ["timeoutMs"]),
   "MaterializedView.waitFor": reads(async (o, { log }) =>
     (await log.materialize({ topic: "accounts", fold: handler })).waitFor([], o),
@@ -322,11 +324,11 @@ export const WITHOUT_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   ],
   CodedError: ["from", "is", "withOutcomeUnknown"],
   ConsumedRecord: ["header", "json", "keyText", "text", "toJSON"],
-  Consumer: ["batches", "on", "pause", "resume", "seek", "seekTo", "signalOf"],
+  Consumer: ["on", "pause", "resume", "seek", "seekTo", "signalOf"],
   Job: ["progress", "toJSON"],
   MaterializedView: ["close", "entries", "get", "on"],
   MemorySnapshotStore: ["clear", "load", "save"],
-  Replay: ["batches", "start"],
+  Replay: ["start"],
   Stratalog: ["access", "admin", "metrics"],
   Worker: ["resume"],
 };
