@@ -14,6 +14,8 @@ const FAILED_SEEDS = [
   { level: "followers", seed: 1_588_749_003 },
   // The simulated view did not expect a new leader to refuse a read below the log start.
   { level: "compaction", seed: 1_707_222_940 },
+  // A replica on a slow disk was catching up steadily, but for longer than the run allowed.
+  { level: "host log-store", seed: 609_362_440 },
 ];
 
 test.for(FAILED_SEEDS)("seed $seed of $level breaks no rule", async ({ level, seed }) => {

@@ -40,6 +40,8 @@ export interface RaftSimulationReport {
 
 const FAULTS_MS = 12_000;
 const PROGRESS_MS = 30_000;
+/** On a slow disk with tiny files, a replica that is far behind gains only a few entries a second. */
+const CATCH_UP_ENTRIES_MIN = 60;
 const LOG_CHECK_EVENTS = 400;
 
 /**
@@ -123,18 +125,21 @@ async function checkProgress(cluster: RaftCluster, workload: RaftWorkload): Prom
   const { kernel } = cluster;
   for (const group of cluster.groups) {
     const before = cluster.ledger(group).lastIndex;
-    const hasNewCommit = (): boolean => cluster.ledger(group).lastIndex > before;
-    const hasProgress = await kernel.run(PROGRESS_MS, () => {
-      if (!hasNewCommit()) return false;
-      const committed = cluster.ledger(group).lastIndex;
-      // The workload continues, so a replica need only have applied the first new entry.
-      return cluster.members.every(({ id, replicas }) => {
-        if (cluster.ledger(group).placements.replicaAt(id) === undefined) return true;
-        const index = replicas.get(group)?.machine.state.index ?? 0;
-        return index >= Math.min(before + 1, committed);
-      });
-    });
-    must(hasProgress, `progress: group ${group} makes no progress without faults`);
+    const slowestIndex = (): number =>
+      Math.min(
+        ...cluster.members.map(({ id, replicas }) => {
+          if (cluster.ledger(group).placements.replicaAt(id) === undefined) return Infinity;
+          return replicas.get(group)?.machine.state.index ?? 0;
+        }),
+      );
+    // The workload continues, so a replica need only have applied the first new entry.
+    const isDone = (): boolean =>
+      cluster.ledger(group).lastIndex > before && slowestIndex() > before;
+    for (let from = slowestIndex(); !(await kernel.run(PROGRESS_MS, isDone)); ) {
+      const isCatchingUp = slowestIndex() >= from + CATCH_UP_ENTRIES_MIN && from < before;
+      must(isCatchingUp, `progress: group ${group} makes no progress without faults`);
+      from = slowestIndex();
+    }
     workload.propose(group);
   }
 }
