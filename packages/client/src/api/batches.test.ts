@@ -29,8 +29,8 @@ async function countsOf(batches, total: number): Promise<number[]> {
 }
 
 describe.each([
-  ["a consumer", (options = {}) => orders.member(options)],
-  ["a replay", (options = {}) => orders.log.replay({ topic, follow: true, ...options })],
+  ["a consumer", (options?: object) => orders.member(options)],
+  ["a replay", (options?: object) => orders.log.replay({ topic, follow: true, ...options })],
 ])("the batches of %s", (_name, open) => {
   test("are the stored ones without options", async () => {
     await sendSingly(3);
