@@ -1,6 +1,6 @@
 import { deferred } from "@stratalog/base";
 import { startTestCluster } from "@stratalog/testing";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 const BACKLOG = 4_000;
 const bufferBytes = 256 * 1024;
@@ -70,6 +70,45 @@ it("a loop over one partition's backlog gives way to a new record of another", a
       .toBe(1n);
   }
   expect(count).toBeLessThanOrEqual(2);
+});
+
+describe("one busy partition among many idle ones", () => {
+  /** Its even share is four of these records, and the whole buffer holds 250. */
+  async function consumerOf(topic: string, count: number) {
+    await log.admin().createTopic({ name: topic, partitions: 32 });
+    const producer = log.producer();
+    for (let n = 0; n < count; n++) {
+      await producer.send({ topic, partition: 0, key: `k${n}`, value: "x".repeat(950) });
+    }
+    return log.consumer({ group: topic, topics: [topic], from: "earliest", bufferBytes });
+  }
+
+  it("keeps all handlers busy, and goes on while one record is slow", async () => {
+    await using consumer = await consumerOf("uploads", 150);
+    const [allRun, othersDone] = [deferred(), deferred()];
+    let [startedCount, doneCount] = [0, 0];
+    const running = consumer.run({
+      concurrency: 40,
+      orderBy: "key",
+      async handler({ offset }) {
+        if (++startedCount === 40) allRun.resolve();
+        await (offset === 0n ? othersDone : allRun).promise;
+        if (++doneCount === 149) othersDone.resolve();
+      },
+    });
+    await expect.poll(() => doneCount).toBe(150);
+    await consumer.close();
+    await running;
+  });
+
+  it("fills the batches of a slow sink", async () => {
+    await using consumer = await consumerOf("exports", 150);
+    const counts: number[] = [];
+    for await (const { count } of consumer.batches({ max: 50, maxWaitMs: 3_600_000 })) {
+      if (counts.push(count) === 2) break;
+    }
+    expect(counts[1]).toBe(50);
+  });
 });
 
 it.each(["replay", "consumer"])("a %s reads what has arrived without waiting", async (kind) => {

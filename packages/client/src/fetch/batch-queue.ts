@@ -108,6 +108,8 @@ export class BatchQueue<Key, Value> {
         return batch;
       }
     } catch (error) {
+      // A reader that tries again gets the other partitions first.
+      this.#endRound();
       const lacksCodec = CodedError.from(error).code === "UNSUPPORTED_COMPRESSION";
       if (!lacksCodec || this.#zstd === "asked") throw error;
       void this.#loadZstd();
@@ -134,14 +136,9 @@ export class BatchQueue<Key, Value> {
   /** The partition to read now. If all still wait for more records, `changed` resolves in time. */
   #roundFor(size: BatchSize): Round<Key, Value> | undefined {
     const round = this.#round;
-    if (round !== undefined) {
-      const { feed, recordCount } = round;
-      const goesOn = !size.isExact && recordCount < ANY_SIZE.max;
-      if (goesOn && !feed.inbox.isEmpty) return round;
-      this.#round = undefined;
-      this.#ready.delete(feed);
-      if (!feed.inbox.isEmpty) this.#ready.add(feed);
-    }
+    const goesOn = round !== undefined && !size.isExact && round.recordCount < ANY_SIZE.max;
+    if (goesOn && !round.feed.inbox.isEmpty) return round;
+    this.#endRound();
     this.#fillTimer?.cancel();
     let waitMs = Number.POSITIVE_INFINITY;
     for (const feed of this.#ready) {
@@ -156,6 +153,14 @@ export class BatchQueue<Key, Value> {
     const isWaiting = Number.isFinite(waitMs);
     this.#fillTimer = isWaiting ? timers.after(Math.ceil(waitMs), () => this.wake()) : undefined;
     return undefined;
+  }
+
+  #endRound(): void {
+    const feed = this.#round?.feed;
+    this.#round = undefined;
+    if (feed === undefined) return;
+    this.#ready.delete(feed);
+    if (!feed.inbox.isEmpty) this.#ready.add(feed);
   }
 
   /** How much longer a feed's records wait for more. They do not wait if no more can come. */

@@ -15,6 +15,7 @@ export class FeedBatch<Key, Value> implements BatchExtent {
   readonly #origin: RecordOrigin<Key, Value>;
   readonly #runs: RecordRun;
   readonly #generation: number;
+  #isInUse = false;
 
   constructor(feed: Feed, origin: RecordOrigin<Key, Value>, runs: RecordRun) {
     let { end, count } = runs;
@@ -42,8 +43,16 @@ export class FeedBatch<Key, Value> implements BatchExtent {
     return this.#generation === this.feed.generation;
   }
 
+  /** Notes that handlers have all of its records, so the partition may fetch more meanwhile. */
+  markInUse(): void {
+    this.#isInUse = true;
+    for (let run: RecordRun | undefined = this.#runs; run; run = run.next) {
+      run.share.use(run.sizeBytes);
+    }
+  }
+
   /** Frees its part of the fetch buffer, so that the broker may send more. Must be called once. */
   release(): void {
-    releaseRuns(this.#runs);
+    releaseRuns(this.#runs, this.#isInUse);
   }
 }

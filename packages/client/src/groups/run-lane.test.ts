@@ -30,6 +30,7 @@ function laneOf(batchCount: number, order: WorkOrder = "key") {
       end: from + 3,
       reader: { next: read },
       isCurrent: () => true,
+      markInUse: () => {},
       release: () => {
         released[at] = (released[at] ?? 0) + 1;
       },

@@ -133,6 +133,7 @@ export class RunLane<Key, Value> {
       if (held.batch.isCurrent()) this.window.skipTo(held.batch.end);
       this.#waiting.shift();
       held.isExhausted = true;
+      if (held.unfinishedCount > 0) held.batch.markInUse();
       this.#releaseIfDone(held);
     }
     return undefined;

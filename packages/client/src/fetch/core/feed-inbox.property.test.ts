@@ -56,7 +56,7 @@ async function logOf(plans) {
 
 function inboxOf(arrays: readonly Uint8Array[], from: number, end: number) {
   const counts = { heldBytes: 0, recordCount: 0, batchCount: 0 };
-  const share = { release: (sizeBytes) => (counts.heldBytes -= sizeBytes) };
+  const share = { release: (sizeBytes) => (counts.heldBytes -= sizeBytes), want() {} };
   const inbox = new FeedInbox(origin, {
     watchesFetches: false,
     fetched(_at, _sizeBytes, { count }, batchCount) {

@@ -22,6 +22,9 @@ import {
   splitRun,
 } from "./record-run.ts";
 
+/** A run's bytes are freed together, so one slow record must not hold on to many others. */
+const JOINED_BYTES_MAX = 64 * 1024;
+
 /** Stored batches that arrived in one array. Together they cover the offsets in [from, end). */
 export interface FetchedBatches {
   readonly batches: JoinedBatches;
@@ -102,18 +105,24 @@ export class FeedInbox {
    * stored batch that cannot be opened, which stays in the inbox.
    */
   take(size: BatchSize, to: number): RecordRun | undefined {
+    const wasSplit = this.#rest !== undefined;
     const first = this.#nextRun(size.max, to);
     if (first === undefined || first.count === 0 || !size.isExact) return first;
     const head = this.#cut(first, size.max);
     let hole: RecordRun | undefined;
-    for (let last = head, room = size.max - head.count; room > 0; ) {
+    let room = size.max - head.count;
+    let { sizeBytes } = head;
+    for (let last = head; room > 0; ) {
       const run = this.#tryNextRun(room, to);
       if (run === undefined) break;
       hole = run.count === 0 ? run : undefined;
       if (hole !== undefined) continue;
       last = last.next = this.#cut(run, room);
       room -= last.count;
+      sizeBytes += last.sizeBytes;
     }
+    // The rest of a split batch has all of that batch's bytes, and so tells nothing about a record.
+    if (room > 0 && !wasSplit) head.share.want((size.max * sizeBytes) / (size.max - room));
     // A batch ends after its last record, so the reader must still pass a hole behind that.
     this.#rest ??= hole;
     return head;
@@ -163,6 +172,7 @@ export class FeedInbox {
     for (; mayJoin && position < intactBytes && isPlain(bytes, position); batchCount++) {
       const count = recordCountOf(bytes, position);
       if (baseOffsetOf(bytes, position) !== end || end + count > Math.min(to, from + max)) break;
+      if (position - start + totalBytesOf(bytes, position) > JOINED_BYTES_MAX) break;
       end += count;
       storedCount += count;
       position += totalBytesOf(bytes, position);

@@ -51,6 +51,16 @@ test("a partition that is read quickly gets half of the buffer, until it slows d
   expect([buffer.isFull(0), push(0), buffer.isFull(0)]).toEqual([false, SIZE / 32, true]);
 });
 
+test("records in use make room for more, but leave a part of the buffer to the others", () => {
+  const { buffer, held, push } = streamOf(32);
+  for (let round = 0; round < 200; round++) {
+    for (const id of [0, 1]) buffer.receive(id, 0).use(push(id));
+    if (round % 50 === 0) buffer.tick();
+  }
+  expect(held[0] + held[1]).toBeGreaterThan(0.7 * SIZE);
+  expect(push(2, 500)).toBe(500);
+});
+
 test("a buffer that is not shared is open to one partition", () => {
   const { buffer, push } = streamOf(4, false);
   expect([push(0), push(1), buffer.isFull(1)]).toEqual([SIZE, 0, true]);

@@ -8,29 +8,45 @@ export interface CreditChange {
 
 /** A share has at least this part of the buffer, because smaller reads are inefficient. */
 const SHARE_MIN = 1 / 64;
+/** Shares stop making room for their readers' needs once this part of the buffer is held. */
+const CROWDED = 3 / 4;
 const SUBSCRIPTIONS_PER_MESSAGE = 10_000;
 
-/** One subscription's part of a fetch buffer. Only that buffer changes it. */
+/** One subscription's part of a fetch buffer. Only that buffer uses its fields. */
 export class Share implements BufferShare {
   readonly subscription: number;
-  readonly #onReleased: (share: Share, sizeBytes: number) => void;
+  readonly #onChanged: (share: Share, releasedBytes: number) => void;
   /** What the broker may still send. */
   creditBytes = 0;
   /** What has arrived, and is not released. */
   heldBytes = 0;
+  /** The part of that which handlers are working on. */
+  inUseBytes = 0;
+  wantedBytes = 0;
   /** What was released since the last tick, and between the two ticks before. */
   readBytes = 0;
   earlierReadBytes = 0;
   /** Whether the subscription has credit of its own, and has not ended. */
   isLimited = false;
 
-  constructor(subscription: number, onReleased: (share: Share, sizeBytes: number) => void) {
+  constructor(subscription: number, onChanged: (share: Share, releasedBytes: number) => void) {
     this.subscription = subscription;
-    this.#onReleased = onReleased;
+    this.#onChanged = onChanged;
   }
 
-  release(sizeBytes: number): void {
-    this.#onReleased(this, sizeBytes);
+  release(sizeBytes: number, wasInUse = false): void {
+    if (wasInUse) this.inUseBytes -= sizeBytes;
+    this.#onChanged(this, sizeBytes);
+  }
+
+  use(sizeBytes: number): void {
+    this.inUseBytes += sizeBytes;
+    this.#onChanged(this, 0);
+  }
+
+  want(sizeBytes: number): void {
+    this.wantedBytes = sizeBytes;
+    this.#onChanged(this, 0);
   }
 }
 
@@ -41,6 +57,8 @@ export class Share implements BufferShare {
  * In a shared buffer, each subscription also has a limit of its own, so that a slow partition
  * leaves room for the others. Half of the buffer is divided evenly. A partition that is read
  * quickly may exceed its part: it may hold what it reads in one tick, which it will free soon.
+ * Unless the buffer is crowded, the limit also gives way to what the reader needs: it leaves out
+ * the records that handlers are working on, and has room for a batch of the wanted size.
  */
 export class FetchBuffer {
   readonly #sizeBytes: number;
@@ -48,6 +66,7 @@ export class FetchBuffer {
   readonly #send: (change: CreditChange) => void;
   readonly #shares = new Map<number, Share>();
   #creditBytes: number;
+  #heldBytes = 0;
   /** Released, and not yet granted again. */
   #freedBytes = 0;
 
@@ -61,7 +80,7 @@ export class FetchBuffer {
 
   /** Returns the shares of new subscriptions, with their first credit. That is 0 for no limit. */
   add(subscriptions: readonly number[]): readonly Share[] {
-    const shares = subscriptions.map((each) => new Share(each, this.#release));
+    const shares = subscriptions.map((each) => new Share(each, this.#onChanged));
     for (const share of shares) this.#shares.set(share.subscription, share);
     for (const share of this.#isShared ? shares : []) {
       share.isLimited = true;
@@ -79,8 +98,9 @@ export class FetchBuffer {
 
   /** Counts the bytes of a push, and returns the share that they must be released to. */
   receive(subscription: number, sizeBytes: number): BufferShare {
-    const share = this.#shares.get(subscription) ?? new Share(subscription, this.#release);
+    const share = this.#shares.get(subscription) ?? new Share(subscription, this.#onChanged);
     this.#creditBytes -= sizeBytes;
+    this.#heldBytes += sizeBytes;
     share.creditBytes -= sizeBytes;
     share.heldBytes += sizeBytes;
     return share;
@@ -98,12 +118,15 @@ export class FetchBuffer {
     for (const share of this.#isShared ? this.#shares.values() : []) {
       share.earlierReadBytes = share.readBytes;
       share.readBytes = 0;
-      if (usedBy(share) > this.#limitOf(share) || this.#isDue(share)) changed.push(share);
+      if (this.#usedBy(share) > this.#limitOf(share) || this.#isDue(share)) changed.push(share);
     }
+    const isBlocked = this.#isShared && this.#creditBytes <= 0 && this.#freedBytes > 0;
+    if (isBlocked && changed.length === 0) this.#grant([]);
     while (changed.length > 0) this.#grant(changed.splice(0, SUBSCRIPTIONS_PER_MESSAGE));
   }
 
-  readonly #release = (share: Share, sizeBytes: number): void => {
+  readonly #onChanged = (share: Share, sizeBytes: number): void => {
+    this.#heldBytes -= sizeBytes;
     share.heldBytes -= sizeBytes;
     share.readBytes += sizeBytes;
     this.#freedBytes += sizeBytes;
@@ -112,20 +135,34 @@ export class FetchBuffer {
   };
 
   #isDue(share: Share): boolean {
-    return 2 * usedBy(share) <= this.#limitOf(share);
+    return 2 * this.#usedBy(share) <= this.#limitOf(share);
   }
 
-  #limitOf({ readBytes, earlierReadBytes }: Share): number {
+  get #isCrowded(): boolean {
+    return this.#shares.size > 1 && this.#heldBytes > CROWDED * this.#sizeBytes;
+  }
+
+  #usedBy({ creditBytes, heldBytes, inUseBytes }: Share): number {
+    return creditBytes + heldBytes - (this.#isCrowded ? 0 : inUseBytes);
+  }
+
+  #limitOf({ readBytes, earlierReadBytes, wantedBytes }: Share): number {
     const { size: count } = this.#shares;
     const evenBytes = this.#sizeBytes * Math.max(SHARE_MIN, 1 / (2 * count));
     const mostBytes = count === 1 ? this.#sizeBytes : this.#sizeBytes / 2;
-    return Math.ceil(Math.min(mostBytes, Math.max(evenBytes, readBytes, earlierReadBytes)));
+    // Credit is renewed when half of the limit is free, so a full batch needs twice its size.
+    const neededBytes = Math.max(
+      readBytes,
+      earlierReadBytes,
+      this.#isCrowded ? 0 : 2 * wantedBytes,
+    );
+    return Math.ceil(Math.min(mostBytes, Math.max(evenBytes, neededBytes)));
   }
 
   /** Brings the shares to their limits, and returns all freed bytes to the stream's credit. */
   #grant(shares: readonly Share[]): void {
     const subscriptions = shares.map((share) => {
-      const bytes = this.#limitOf(share) - usedBy(share);
+      const bytes = this.#limitOf(share) - this.#usedBy(share);
       share.creditBytes += bytes;
       return { subscription: share.subscription, bytes };
     });
@@ -134,8 +171,4 @@ export class FetchBuffer {
     this.#creditBytes += bytes;
     this.#send({ bytes, subscriptions });
   }
-}
-
-function usedBy({ creditBytes, heldBytes }: Share): number {
-  return creditBytes + heldBytes;
 }

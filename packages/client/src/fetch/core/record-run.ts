@@ -14,7 +14,11 @@ export interface BatchExtent {
 /** The part of the fetch buffer that some bytes have come out of. */
 export interface BufferShare {
   /** Frees bytes that were read or dropped, so that the broker may send more. */
-  release(sizeBytes: number): void;
+  release(sizeBytes: number, wasInUse?: boolean): void;
+  /** Notes that handlers work on the records of these bytes, so that they no longer just wait. */
+  use(sizeBytes: number): void;
+  /** Notes how many bytes the reader would like to get in one batch. */
+  want(sizeBytes: number): void;
 }
 
 /**
@@ -63,6 +67,8 @@ export function splitRun(run: RecordRun, count: number): readonly [RecordRun, Re
 }
 
 /** Frees the fetch buffer of a run, and of those that follow it. */
-export function releaseRuns(first: RecordRun | undefined): void {
-  for (let run = first; run !== undefined; run = run.next) run.share.release(run.sizeBytes);
+export function releaseRuns(first: RecordRun | undefined, wereInUse = false): void {
+  for (let run = first; run !== undefined; run = run.next) {
+    run.share.release(run.sizeBytes, wereInUse);
+  }
 }
