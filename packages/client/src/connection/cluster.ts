@@ -62,6 +62,8 @@ export class Cluster {
   readonly telemetry = new Telemetry();
   readonly firstContact: FirstContact;
   readonly waits: WaitLog;
+  /** Why no broker responded to the last call that tried them all, until one responds again. */
+  outage: CodedError | undefined;
   readonly environment: ClientEnvironment;
   readonly options: ClusterSettings;
   readonly scope: Scope;
@@ -348,10 +350,11 @@ export class Cluster {
       }
     }
     if (refusal === undefined) checkNotReplaced([...failures.values()], attempt);
-    return { ok: false, error: refusal ?? unreachableError(failures) };
+    return { ok: false, error: refusal ?? (this.outage = unreachableError(failures)) };
   }
 
   #markGood(address: string): void {
+    this.outage = undefined;
     this.#order.noteAnswer(address);
     this.firstContact.noteReached();
   }

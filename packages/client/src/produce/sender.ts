@@ -82,7 +82,7 @@ export class Sender {
   }
 
   get obstacle(): CodedError | undefined {
-    return oldestBatchFailure(this.#busy) ?? this.#identities.failure;
+    return oldestBatchFailure(this.#busy) ?? this.#identities.failure ?? this.#cluster.outage;
   }
 
   /** Schedules a queue for dispatch at the end of this turn of the event loop. */
