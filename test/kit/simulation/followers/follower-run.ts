@@ -180,7 +180,13 @@ async function checkWaits(
     frozen: () => node.pause(),
     removed: async () => {
       // The controller refuses the move until it has heard that a full disk has room again.
-      await ending.reach(() => cluster.services.repairs.move(move, CALL).then(() => []));
+      const unlessFull = (error: Error): readonly string[] => {
+        if (!error.message.includes("has room for")) throw error;
+        return [error.message];
+      };
+      await ending.reach(() =>
+        cluster.services.repairs.move(move, CALL).then(() => [], unlessFull),
+      );
       await ending.reach(() => (replicas().includes(follower) ? ["the move hangs"] : []));
     },
   };
