@@ -12,8 +12,8 @@ beforeAll(async () => {
   cluster = await startTestCluster();
   log = cluster.connect();
   await log.admin().createTopic({ name: "orders", partitions: 1 });
-  const producer = log.producer();
-  for (let n = 0; n < 20; n++) await producer.send({ topic: "orders", value: String(n) });
+  const records = Array.from({ length: 2_000 }, (_, n) => ({ value: String(n) }));
+  await log.producer().sendBatch({ topic: "orders", records });
 });
 
 afterAll(async () => {
@@ -40,7 +40,7 @@ async function committedAfterFailure(
 }
 
 it("commits only the records that the sink has written", async () => {
-  expect(await committedAfterFailure("careful", writeLines)).toBe(3n);
+  expect(await committedAfterFailure("careful", writeLines)).toBe(3n * 500n);
 });
 
 it("differs from pipeline, which commits records that are still in the sink's buffer", async () => {
