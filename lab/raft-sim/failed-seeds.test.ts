@@ -12,6 +12,8 @@ const FAILED_SEEDS = [
   { level: "queues", seed: 1_572_609_930 },
   // The run moved a replica before the controller had heard that a full disk had room again.
   { level: "followers", seed: 1_597_138_348 },
+  // The same, while a move from the time of the faults was unfinished.
+  { level: "followers", seed: 865_988_390 },
   // The simulated view did not expect a new leader to refuse a read below the log start.
   { level: "compaction", seed: 1_707_222_940 },
   // A replica on a slow disk was catching up steadily, but for longer than the run allowed.

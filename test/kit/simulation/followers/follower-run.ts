@@ -179,13 +179,14 @@ async function checkWaits(
     behind: () => delayAppends(world, { broker: follower, delayMs: 2 * ESCAPE_MS }, () => !isOver),
     frozen: () => node.pause(),
     removed: async () => {
-      // The controller refuses the move until it has heard that a full disk has room again.
-      const unlessFull = (error: Error): readonly string[] => {
-        if (!error.message.includes("has room for")) throw error;
+      // The controller refuses the move until it has heard that a full disk has room again, and
+      // while a move from the time of the faults is unfinished.
+      const unlessEarly = (error: Error): readonly string[] => {
+        if (!/has room for|are changing/.test(error.message)) throw error;
         return [error.message];
       };
       await ending.reach(() =>
-        cluster.services.repairs.move(move, CALL).then(() => [], unlessFull),
+        cluster.services.repairs.move(move, CALL).then(() => [], unlessEarly),
       );
       await ending.reach(() => (replicas().includes(follower) ? ["the move hangs"] : []));
     },
