@@ -18,6 +18,8 @@ const FAILED_SEEDS = [
   { level: "compaction", seed: 1_707_222_940 },
   // A replica on a slow disk was catching up steadily, but for longer than the run allowed.
   { level: "host log-store", seed: 609_362_440 },
+  // A restarted replica dropped frames that its snapshot had, while Raft was about to replay them.
+  { level: "host log-store", seed: 446_152_607 },
 ];
 
 test.for(FAILED_SEEDS)("seed $seed of $level breaks no rule", async ({ level, seed }) => {

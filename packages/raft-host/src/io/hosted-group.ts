@@ -226,6 +226,7 @@ export class HostedGroup implements RaftGroup {
     if (this.#failure !== undefined || this.#isInstalling) return undefined;
     this.#reads.endTurn();
     if (this.#turn === undefined) {
+      if (this.node.appliedIndex < this.#options.appliedIndex) this.#skipDroppedFrames();
       if (!this.node.hasReady()) return undefined;
       const ready = this.node.ready();
       for (const state of ready.readStates) this.#reads.confirm(state);
@@ -244,6 +245,16 @@ export class HostedGroup implements RaftGroup {
       this.fail(failureOf(error));
       return undefined;
     }
+  }
+
+  /**
+   * After a crash the core replays frames that the listener has applied already. The listener may
+   * drop those from the log at any time, and the core must then not ask for them.
+   */
+  #skipDroppedFrames(): void {
+    const { node, view } = this;
+    const index = Math.min(view.firstIndex - 1, this.#options.appliedIndex, node.commitIndex);
+    if (index > node.appliedIndex) node.skipApplied(index);
   }
 
   /** Second step of a turn, after the storage took the writes and made them visible. */

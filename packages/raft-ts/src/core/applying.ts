@@ -28,7 +28,7 @@ export function handleSnapshotInstalled(state: ReplicaState, index: number): voi
 }
 
 /** `bytes` is the whole size of the entries: the log limits how much it hands out to be applied. */
-function appliedTo(state: ReplicaState, index: number, bytes: number): void {
+export function appliedTo(state: ReplicaState, index: number, bytes: number): void {
   const applied = Math.max(index, state.log.applied);
   state.log.appliedTo(applied, bytes);
   const leader = state.role;

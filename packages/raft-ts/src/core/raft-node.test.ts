@@ -165,6 +165,15 @@ describe("the loop", () => {
     expect(commit?.hardState).toEqual({ term: 1, vote: 1, commit: 1 });
   });
 
+  it("leaves out the committed entries that the application has applied already", () => {
+    const group = new TestGroup(1, { preVote: false });
+    const leader = group.elect(1);
+    leader.proposeBatch([small, small, small]);
+    leader.advance(leader.ready());
+    leader.skipApplied(3);
+    expect(leader.ready().committedEntries.map(({ index }) => index)).toEqual([4]);
+  });
+
   it("has no Ready without an input", () => {
     const group = new TestGroup(3);
     group.elect(1);

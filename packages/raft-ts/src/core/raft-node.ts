@@ -1,3 +1,4 @@
+import { appliedTo } from "./applying.ts";
 import { maybeCampaign, usualCampaign } from "./election.ts";
 import type { StepOutcome } from "./follower.ts";
 import { handleSnapshotOutcome, handleUnreachable, sendCommit, startTransfer } from "./leader.ts";
@@ -237,6 +238,14 @@ export class RaftNode {
     const state = this.#state;
     if (reader === "apply") state.log.applyIsPending = false;
     else if (state.role.name === "leader") retryPendingReads(state, state.role, reader);
+  }
+
+  /**
+   * Counts the committed entries through `index` as applied, so that no Ready hands them out. It is
+   * for an application that started ahead of the option `applied`, and has dropped those entries.
+   */
+  skipApplied(index: number): void {
+    appliedTo(this.#state, index, 0);
   }
 
   /**
