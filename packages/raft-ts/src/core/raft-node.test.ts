@@ -169,7 +169,9 @@ describe("the loop", () => {
     const group = new TestGroup(1, { preVote: false });
     const leader = group.elect(1);
     leader.proposeBatch([small, small, small]);
-    leader.advance(leader.ready());
+    const ready = leader.ready();
+    group.at(1).storage.append(ready.entries);
+    leader.advance(ready);
     leader.skipApplied(3);
     expect(leader.ready().committedEntries.map(({ index }) => index)).toEqual([4]);
   });
