@@ -1,11 +1,13 @@
+import { whenCollected } from "./when-collected.ts";
+
 /**
  * A set that can be iterated, and that does not keep its members in memory. It suits objects that
  * a program may drop without closing them. A member that still has work is reachable through its
  * timers and sockets, and so stays in the set.
  */
 export class WeakMembers<Member extends object> implements Iterable<Member> {
-  readonly #references = new Set<WeakRef<Member>>();
-  readonly #registry = new FinalizationRegistry<WeakRef<Member>>((gone) => this.#remove(gone));
+  /** Each member with the function that removes it. */
+  readonly #references = new Map<WeakRef<Member>, () => void>();
   readonly #onEmpty: (() => void) | undefined;
 
   /** `onEmpty` is called when the last member is removed or collected. */
@@ -21,14 +23,14 @@ export class WeakMembers<Member extends object> implements Iterable<Member> {
   /** Returns a function that removes the member. */
   add(member: Member): () => void {
     const reference = new WeakRef(member);
-    this.#references.add(reference);
-    // An unregister token would make V8 keep a table that never shrinks.
-    this.#registry.register(member, reference);
-    return () => this.#remove(reference);
+    const remove = (): void => this.#remove(reference);
+    this.#references.set(reference, remove);
+    whenCollected(member, remove);
+    return remove;
   }
 
   *[Symbol.iterator](): Iterator<Member> {
-    for (const reference of this.#references) {
+    for (const reference of this.#references.keys()) {
       const member = reference.deref();
       if (member !== undefined) yield member;
     }

@@ -1,8 +1,9 @@
 import type { Cluster } from "../connection/cluster.ts";
+import { whenCollected } from "../runtime/when-collected.ts";
 import type { WriterSession } from "./writer-session.ts";
 
-/** One registry for each client, so that none keeps a client in memory. */
-const REGISTRIES = new WeakMap<Cluster, FinalizationRegistry<WriterSession>>();
+/** The functions that close a client's watched sessions. They live no longer than that client. */
+const CLOSERS = new WeakMap<Cluster, Set<() => void>>();
 /** The coordinator forgets an id after an hour anyway, so releasing it need not try for long. */
 const RELEASE_MS = 5_000;
 
@@ -16,16 +17,12 @@ export function closeWhenDropped(
   owner: object,
   session: WriterSession,
 ): () => void {
-  const registry = REGISTRIES.get(cluster) ?? newRegistry(cluster);
-  registry.register(owner, session, session);
-  return () => void registry.unregister(session);
-}
-
-function newRegistry(cluster: Cluster): FinalizationRegistry<WriterSession> {
-  const registry = new FinalizationRegistry<WriterSession>((session) => {
-    if (cluster.scope.isClosed) return;
+  const closers = CLOSERS.get(cluster) ?? new Set();
+  const close = (): void => {
+    if (!closers.delete(close) || cluster.scope.isClosed) return;
     void session.close({ leftMs: cluster.timeLeft(RELEASE_MS), signal: cluster.scope.signal });
-  });
-  REGISTRIES.set(cluster, registry);
-  return registry;
+  };
+  CLOSERS.set(cluster, closers.add(close));
+  whenCollected(owner, close);
+  return () => void closers.delete(close);
 }
