@@ -61,6 +61,8 @@ def consume(group, session_timeout_ms):
         auto_offset_reset="earliest",
         session_timeout_ms=int(session_timeout_ms),
     )
+    # Metadata that arrives after the first join causes a second one, which the client can lose.
+    consumer.partitions_for_topic(topic)
     show_until_stopped(consumer)
 
 
