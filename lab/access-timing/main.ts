@@ -16,6 +16,11 @@ const { tries, seed = randomInt(2 ** 31) } = toolOptions({ tries: 1_000, seed: N
 const WARM_TRIES = 200;
 /** By chance, one run in a hundred has one of its about twenty rows beyond this score. */
 const Z_MAX = 3.5;
+/**
+ * This request names its topic by id, and a map takes longer to find an id than to miss it.
+ * SECURITY.md lists that limit. The row fails only if its gap exceeds this share of a call.
+ */
+const BY_ID = { title: "Kafka Fetch 13", gapShareMax: 0.05 };
 const TITLES = [
   ...["describeTopic", "describeGroup", "describeUser", "beginLogIn"].flatMap((method) => [
     `gRPC ${method}`,
@@ -23,7 +28,7 @@ const TITLES = [
   ]),
   "gRPC fetch",
   "Kafka Metadata 12",
-  "Kafka Fetch 13",
+  BY_ID.title,
   "Kafka DescribeGroups 5",
   "Kafka DescribeUserScramCredentials 0",
 ];
@@ -55,7 +60,8 @@ async function differs(title: string, askFor: (subject: Subject) => Ask): Promis
     title,
     figures.map((figure) => figure.toFixed(1)),
   );
-  return Math.abs(z) > Z_MAX;
+  const gapUsMax = title === BY_ID.title ? BY_ID.gapShareMax * median(sides[1]!.us) : 0;
+  return Math.abs(z) > Z_MAX && Math.abs(median(gapsUs)) > gapUsMax;
 }
 
 function printRow(title: string, cells: readonly string[]): void {
