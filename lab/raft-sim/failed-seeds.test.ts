@@ -24,6 +24,8 @@ const FAILED_SEEDS = [
   { level: "core", seed: 391_421_517 },
   // The run gave up before the minute had passed in which an interrupted upload may still arrive.
   { level: "erasure", seed: 5_200_364 },
+  // The check expected a late leader of term 3 to have an entry that was committed in term 4.
+  { level: "host memory", seed: 682_545_178 },
 ];
 
 test.for(FAILED_SEEDS)("seed $seed of $level breaks no rule", async ({ level, seed }) => {

@@ -164,7 +164,7 @@ export class PartitionCluster implements ChangingCluster<PartitionMember>, Parti
     this.#commits.members.checkReplica(raft, this.#logOf(member).firstIndex);
     for (const delivered of frames) {
       const frame = this.compaction?.ledger.restore(delivered) ?? delivered;
-      this.#commits.deliver(member.id, frame);
+      this.#commits.deliver(member.id, frame, raft.term);
       if (this.extension === undefined) this.records.commit(frame);
       else this.extension.onCommitted(frame);
     }

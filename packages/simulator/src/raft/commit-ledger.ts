@@ -8,6 +8,8 @@ import { must } from "./violation.ts";
 
 interface Committed {
   readonly term: number;
+  /** The term of the replica that delivered the entry first. It was committed then or earlier. */
+  readonly inTerm: number;
   readonly nextOffset: number;
   /** Digest over everything up to here. */
   readonly digest: number;
@@ -39,8 +41,11 @@ export class CommitLedger {
     return this.#entries.length;
   }
 
-  /** Checks a committed frame (a log entry) that a replica delivered to its state machine. */
-  deliver(replica: number, frame: Frame): void {
+  /**
+   * Checks a committed frame (a log entry) that a replica delivered to its state machine. `inTerm`
+   * is that replica's current term.
+   */
+  deliver(replica: number, frame: Frame, inTerm: number): void {
     const where = `group ${this.#group} index ${frame.index} at replica ${replica}`;
     const known = this.#entries[frame.index - 1];
     const before = this.#entries[frame.index - 2];
@@ -58,7 +63,7 @@ export class CommitLedger {
     );
     this.members.commit(frame);
     const nextOffset = frame.baseOffset + frame.span;
-    this.#entries.push({ term: frame.term, nextOffset, digest });
+    this.#entries.push({ term: frame.term, inTerm, nextOffset, digest });
   }
 
   /** Checks the state of a replica's state machine. */
@@ -69,15 +74,18 @@ export class CommitLedger {
     must(digest === expected, `a state is the fold of its log: ${where}`);
   }
 
-  /** Checks a new leader's log: it must have every committed entry. */
+  /**
+   * Checks a new leader's log: it must have every entry that was committed up to its term. Late
+   * votes can elect it after a later leader has committed old entries that it never had.
+   */
   checkLeader(replica: number, term: number, log: LogFacts): void {
     for (let index = log.firstIndex; index <= this.lastIndex; index++) {
       const entry = present(this.#entries[index - 1], "entry");
-      if (entry.term > term) continue;
+      if (entry.inTerm > term) continue;
       must(
         log.term(index) === entry.term,
         `leader completeness: replica ${replica} leads group ${this.#group} in term ${term} ` +
-          `without index ${index} of term ${entry.term}`,
+          `without index ${index} of term ${entry.term}, committed in term ${entry.inTerm}`,
       );
     }
   }

@@ -229,7 +229,8 @@ export class RaftCluster {
     return {
       onRole: (state) => this.#handleRole(member, group, self, state),
       onCommitted: (frames) => {
-        for (const frame of frames) this.ledger(group).deliver(id, frame);
+        const { term } = present(this.raftOf(member, group), "replica");
+        for (const frame of frames) this.ledger(group).deliver(id, frame, term);
         this.#checkMembership(member, group);
         const last = present(frames[frames.length - 1], "frame");
         this.kernel.note(`commit ${id} ${group} ${last.index}/${last.term}`);
