@@ -38,7 +38,7 @@ export type * from "./gen/streams.ts";
 export type * from "./gen/transactions.ts";
 export { keepAlive } from "./keepalive.ts";
 export { Malformed } from "./malformed.ts";
-export { transferMs } from "./slow-line.ts";
+export { deliveryMs, transferMs } from "./slow-line.ts";
 export type { BidiMethod, Input, UnaryMethod } from "./method.ts";
 export {
   sizeOfParts,

@@ -1,5 +1,5 @@
 import type { Timer, Timers } from "@stratalog/base";
-import { transferMs } from "./slow-line.ts";
+import { deliveryMs } from "./slow-line.ts";
 
 /** The counters of a socket that show incoming and waiting data. */
 export interface ByteCounts {
@@ -26,11 +26,6 @@ export interface KeepaliveOptions {
   readonly answerMs?: number;
 }
 
-/**
- * Largest amount of unsent data that the system buffers for one connection: Linux's default
- * maximum.
- */
-const SYSTEM_BYTES_MAX = 4 * 1024 * 1024;
 const ANSWER_MS = 20_000;
 
 /**
@@ -60,8 +55,7 @@ export function keepAlive(
   };
   const ask = (): void => {
     // The ping queues behind the data written before it, so the timeout allows for sending that.
-    const waitingBytes = Math.min(SYSTEM_BYTES_MAX, socket.bytesWritten - bytesWritten);
-    const timeoutMs = answerMs + transferMs(waitingBytes);
+    const timeoutMs = answerMs + deliveryMs(socket.bytesWritten - bytesWritten);
     session.ping(() => {});
     timer = whileOpen(timeoutMs, () => {
       if (socket.bytesRead !== bytesRead) wait();

@@ -41,7 +41,7 @@ export const limitSettings = {
     .describe(
       "How long a client has to respond to a ping before its connection is closed. Any " +
         "incoming data counts as a response. The time is extended while data is being sent to " +
-        "the client.",
+        "the client. A client gets the same time to close its side of a connection that has ended.",
     ),
   "connection.max.streams": whole(1, 100_000)
     .default(128)

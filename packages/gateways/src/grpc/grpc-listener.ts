@@ -15,6 +15,7 @@ import {
   type Timers,
 } from "@stratalog/base";
 import {
+  deliveryMs,
   PROTOBUF_PACKAGE,
   reflectionDefinition,
   serverDefinition,
@@ -243,7 +244,18 @@ export class GrpcListener implements ClientPort {
       this.#options.logger.debug({ err: error }, "a client's connection broke");
     });
     socket.once("close", () => this.#sockets.delete(socket));
+    socket.once("finish", () => this.#linger(socket));
     this.#injector?.injectConnection(socket);
+  }
+
+  /**
+   * After a graceful close, Node waits without a limit for the client to close its side. The
+   * session is destroyed by then, so neither the keepalive nor the idle time would end the wait.
+   */
+  #linger(socket: Socket): void {
+    const lingerMs = this.#limits.keepaliveTimeoutMs + deliveryMs(socket.bytesWritten);
+    const timer = this.#options.timers.after(lingerMs, () => socket.destroy());
+    socket.once("close", () => timer.cancel());
   }
 
   #scheduleSweep(): void {

@@ -1,5 +1,7 @@
 // Bounds of the client port at their edges: one below or at the bound passes, one above does not.
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
+import { once } from "node:events";
+import { createConnection } from "node:net";
 import { type LogFields, silentLogger } from "@stratalog/base";
 import { callUnary, messageCodec } from "@stratalog/protocol";
 import type { ConsumeRequest } from "@stratalog/protocol";
@@ -11,6 +13,10 @@ import { type RunningPort, startPort } from "../testing/running-port.ts";
 const MIB = 1024 * 1024;
 /** RST_STREAM's "never mind". */
 const CANCEL = 8;
+/** HTTP/2 frames in hex: length, type, flags, stream and payload. */
+const SETTINGS = "000000040000000000";
+const SETTINGS_ACK = "000000040100000000";
+const GOAWAY = "0000080700000000000000000000000000";
 const PRODUCE = "/stratalog.v1.ProduceService/ProduceStream";
 const CONSUME = "/stratalog.v1.FetchService/Consume";
 const METADATA = "/stratalog.v1.MetadataService/GetMetadata";
@@ -111,6 +117,19 @@ describe("connections", () => {
     const closed = new Promise((resolve) => session.once("close", resolve));
     expect(await ending(request(session, METADATA).end(frame(new Uint8Array(0))))).toBe("status 0");
     await closed;
+  });
+
+  it.for([
+    { why: "they are idle", frames: "", idleMs: 150 },
+    { why: "their client says GOAWAY", frames: GOAWAY, idleMs: 600_000 },
+  ])("are released when $why, even if the client keeps its side open", async (row) => {
+    await using api = await startPort({ limits: { idleMs: row.idleMs, keepaliveTimeoutMs: 100 } });
+    const socket = createConnection({ host: "127.0.0.1", port: api.port, allowHalfOpen: true });
+    socket.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+    socket.write(`${SETTINGS}${SETTINGS_ACK}${row.frames}`, "hex");
+    await once(socket.resume(), "end");
+    await settled(() => api.listener.connectionCount === 0);
+    socket.destroy();
   });
 
   it("are ended after their grace when a call outlives their age, and never without an age", async () => {
