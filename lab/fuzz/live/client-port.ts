@@ -14,8 +14,8 @@ import {
 
 const CALL_MS_MAX = 8_000;
 /**
- * A connection that never speaks HTTP/2 is closed after its time for that; one that did, and then
- * closed its side alone, when it does not answer the next ping: 25 seconds.
+ * After an error in HTTP/2, Node stops reading a connection, and so misses its end. The keepalive
+ * closes it after at most two intervals and a timeout, which is 30 seconds for `LiveBroker`.
  */
 const CONNECTION_MS_MAX = 40_000;
 const CONNECTIONS_AT_ONCE = 200;

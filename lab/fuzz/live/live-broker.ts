@@ -38,7 +38,13 @@ export class LiveBroker implements AsyncDisposable {
   }
 
   static async start(): Promise<LiveBroker> {
-    const settings = { "segment.bytes": MIB, "retention.bytes": 16 * MIB, "log.level": "warn" };
+    const settings = {
+      "segment.bytes": MIB,
+      "retention.bytes": 16 * MIB,
+      "connection.keepalive.interval.ms": 5_000,
+      "connection.keepalive.timeout.ms": 20_000,
+      "log.level": "warn",
+    };
     const cluster = await ProcessCluster.start({ brokers: 1, settings });
     const client = connect({ brokers: cluster.addresses, requestTimeoutMs: 10_000 });
     const admin = client.admin();
