@@ -38,6 +38,9 @@ export async function* creationFigures(
   await delay(IDLE_MS);
   const percent = await idlePercent(cluster, IDLE_MS);
   yield costFigure("idle, 10 to 20 s after a record to each", percent, "% of a core");
+  await delay(4 * IDLE_MS);
+  const latePercent = await idlePercent(cluster, IDLE_MS);
+  yield costFigure("idle, 60 to 70 s after a record to each", latePercent, "% of a core");
   // Fresh brokers are no baseline: their code is not compiled yet.
   await client.admin().deleteTopic("first");
   await delay(2 * IDLE_MS);
