@@ -147,6 +147,11 @@ function isBallastWhole({ path }: SmallDisk): boolean {
   return stats?.size === BALLAST_BYTES;
 }
 
+/** A slow filler may still be writing when the broker deletes the ballast, and would take its room. */
+function fillUpToBallast(disk: SmallDisk): void {
+  disk.fill("other", () => !isBallastWhole(disk));
+}
+
 /** What is left of a disk once nothing has changed it for a second. */
 async function quietFreeBytes(disk: SmallDisk): Promise<number> {
   let freeBytes = Number.NaN;
@@ -260,7 +265,7 @@ describe.skipIf(!runs)("a disk that somebody else fills to the last byte", () =>
     await until("the ballast", () => isBallastWhole(disk));
     const { pid } = broker;
 
-    disk.fill("other");
+    fillUpToBallast(disk);
     await until("the ballast overboard", () => disk.freeBytes > BALLAST_BYTES / 2);
     // A batch that was taken before the broker looked at its disk may wait there until it times out.
     await until("producers refused", async () => (await cluster.fill())?.code === "STORAGE_FULL");
@@ -301,7 +306,7 @@ describe.skipIf(!runs)("a disk that somebody else fills to the last byte", () =>
 
     // These are in no segment yet, so the checkpoint that frees space has to write them first.
     await cluster.keep(20);
-    disk.fill("other");
+    fillUpToBallast(disk);
     await until("room for producers", () => disk.freeBytes > RESERVE_BYTES);
     await until("producers welcome", async () => (await cluster.fill(MIB)) === undefined);
     await cluster.keep(20);

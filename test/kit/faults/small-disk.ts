@@ -35,11 +35,11 @@ export class SmallDisk implements Disposable {
     return bavail * bsize;
   }
 
-  /** Another program fills the disk to its last byte. */
-  fill(name: string): void {
+  /** Another program fills the disk to its last byte, or until `isDone`. */
+  fill(name: string, isDone = (): boolean => false): void {
     const file = openSync(join(this.path, name), "w");
     try {
-      for (let bytes = BLOCK_BYTES; bytes >= SMALLEST_BYTES; ) {
+      for (let bytes = BLOCK_BYTES; bytes >= SMALLEST_BYTES && !isDone(); ) {
         try {
           writeSync(file, new Uint8Array(bytes));
         } catch {
