@@ -54,7 +54,7 @@ it("the guide leads from open to enforced", async () => {
     expect(visible).not.toContain(await saved(file));
   }
 
-  expect(JSON.parse(await run("strata access status --json"))).toMatchObject({
+  expect(JSON.parse(await run("strata access status --json 2>/dev/null"))).toMatchObject({
     refusals: [
       {
         event: "denied",
