@@ -7,6 +7,8 @@ import { LimitedBroker, TOPIC } from "./limited-broker.ts";
 
 /** Long enough for a dozen ages of every connection. */
 const WORK_MS = 5_000;
+/** A slow machine sends for longer, until each producer has sent more than this. */
+const RECORDS_MIN = 250;
 const AGE_MS = 400;
 const GROUP = "aged";
 
@@ -37,7 +39,7 @@ async function sendFor(client: Stratalog, name: string, idempotent: boolean): Pr
   await using producer = client.producer({ idempotent });
   const sent: string[] = [];
   const endMs = performance.now() + WORK_MS;
-  while (performance.now() < endMs) {
+  while (performance.now() < endMs || sent.length <= RECORDS_MIN) {
     const values = Array.from({ length: 20 }, (_, index) => `${name} ${sent.length + index}`);
     await Promise.all(
       values.map((value) => producer.send({ topic: TOPIC, partition: sent.length % 2, value })),
@@ -62,7 +64,6 @@ describe("connections that age", () => {
     const sent = (
       await Promise.all([sendFor(client, "once", true), sendFor(client, "plain", false)])
     ).flat();
-    expect(sent.length).toBeGreaterThan(500);
     const endMs = performance.now() + 10_000;
     while (performance.now() < endMs && Math.min(grouped.length, assigned.length) < sent.length) {
       await delay(20);
