@@ -11,7 +11,7 @@ import { installFor } from "./tests/outside-programs.mjs";
 import { durationText, indented } from "./tests/report.mjs";
 import { allStages, PassedStages } from "./tests/stages.mjs";
 
-const STAGE_MINUTES_MAX = 65;
+const STAGE_MINUTES_MAX = 80;
 const LOGS = join(root, "test-results", "test-all");
 /** JVMs, compilers and containers are slow enough without many of them side by side. */
 const OUTSIDE_WORKERS = "2";

@@ -31,7 +31,7 @@ const EXAMPLES = {
 };
 const CHECK_MS_MAX = 10 * 60_000;
 /** Ends a run that hangs. A slow machine needs several times the usual time. */
-const TESTS_MS_MAX = Number(process.env.TEST_MS_MAX ?? 60 * 60_000);
+const TESTS_MS_MAX = Number(process.env.TEST_MS_MAX ?? 75 * 60_000);
 /** Without a terminal, progress is a line after each of this many parts of the files. */
 const PROGRESS_LINES = 10;
 const CLEAR_LINE = "\r\x1b[K";
