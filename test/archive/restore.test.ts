@@ -154,8 +154,8 @@ async function fill(log: Stratalog): Promise<void> {
       for (const topic of ["orders", "prices"]) await tx.send({ topic, key: value, value });
       ending();
     });
-  const abort = () => expect.unreachable("aborted");
-  await expect(both("aborted", abort)).rejects.toThrow("aborted");
+  const abort = () => expect.unreachable("on purpose");
+  await expect(both("aborted", abort)).rejects.toThrow("on purpose");
   await both("committed", () => {});
   await producer.send({ topic: "prices", key: "k", value: null });
   await producer.send({ topic: "payments", value: "paid", id: "payment-1" });

@@ -22,7 +22,9 @@ describe.for(RELEASES)("release $version", ({ version }) => {
         await then();
       });
     const abort = () =>
-      expect(write("aborted", () => Promise.reject(new Error("no")))).rejects.toThrow("no");
+      expect(write("aborted", () => Promise.reject(new Error("on purpose")))).rejects.toThrow(
+        "on purpose",
+      );
     await abort();
     await write("committed");
     await abort();

@@ -104,7 +104,9 @@ async function writeTransactions(log: Stratalog): Promise<() => Promise<void>> {
       await tx.send({ topic: "ledger", value });
       await then();
     });
-  await expect(write("aborted", () => Promise.reject(new Error("no")))).rejects.toThrow("no");
+  await expect(write("aborted", () => Promise.reject(new Error("on purpose")))).rejects.toThrow(
+    "on purpose",
+  );
   await write("committed");
   const [stored, decided] = [deferred<void>(), deferred<void>()];
   const open = write("open", () => (stored.resolve(), decided.promise));

@@ -102,9 +102,9 @@ describe("a message id", { timeout: 60_000 }, () => {
     await using producer = log.producer();
     const failing = producer.transaction(async (tx) => {
       await tx.send({ topic, value: 1, id: "p" });
-      throw new Error("no");
+      throw new Error("on purpose");
     });
-    await expect(failing).rejects.toThrow("no");
+    await expect(failing).rejects.toThrow("on purpose");
     const send = (value: number, id: string) =>
       producer.transaction((tx) => tx.send({ topic, value, id }));
     expect((await send(2, "p")).duplicate).toBe(false);

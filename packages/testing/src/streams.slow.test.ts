@@ -277,9 +277,9 @@ describe("a key index", { timeout: 60_000 }, () => {
     await producer.transaction((tx) => tx.send({ topic: "aborted", key: "a", value: 1 }));
     const failing = producer.transaction(async (tx) => {
       await tx.send({ topic: "aborted", key: "a", value: 2 });
-      throw new Error("no");
+      throw new Error("on purpose");
     });
-    await expect(failing).rejects.toThrow("no");
+    await expect(failing).rejects.toThrow("on purpose");
     await turnOn("aborted");
     expect(await stream.read("a")).toMatchObject({ events: [1], revision: 0n });
   });

@@ -49,12 +49,13 @@ async function send(topic: string, count: number, partition = 0): Promise<void> 
 }
 
 async function transact(topic: string, end: "commit" | "abort"): Promise<void> {
-  await using producer = old.producer({ transactionalId: topic });
+  // Six brokers share this process, and a busy machine can pause it beyond the default timeout.
+  await using producer = old.producer({ transactionalId: topic, transactionTimeoutMs: 60_000 });
   const ended = producer.transaction(async (tx) => {
     await tx.send({ topic, partition: 0, value: end });
-    if (end === "abort") throw new Error(end);
+    if (end === "abort") throw new Error("on purpose");
   });
-  await (end === "abort" ? expect(ended).rejects.toThrow(end) : ended);
+  await (end === "abort" ? expect(ended).rejects.toThrow("on purpose") : ended);
 }
 
 function batchAt(offset: number): Uint8Array {

@@ -105,9 +105,9 @@ it.skipIf(!isPossible)(
     const abort = async () => {
       const ended = transactional.transaction(async (tx) => {
         await tx.send({ topic, partition: 1, value: "aborted" });
-        throw new Error("abort");
+        throw new Error("on purpose");
       });
-      await expect(ended).rejects.toThrow("abort");
+      await expect(ended).rejects.toThrow("on purpose");
     };
     await write("after the switch");
     await abort();
