@@ -26,6 +26,8 @@ const FAILED_SEEDS = [
   { level: "erasure", seed: 5_200_364 },
   // The check expected a late leader of term 3 to have an entry that was committed in term 4.
   { level: "host memory", seed: 682_545_178 },
+  // A removed replica kept raising a learner's term, so the learner ignored the only candidate.
+  { level: "core", seed: 1_475_103_833 },
 ];
 
 test.for(FAILED_SEEDS)("seed $seed of $level breaks no rule", async ({ level, seed }) => {

@@ -130,12 +130,12 @@ function commitHint(state: ReplicaState): { commit?: number; commitTerm?: number
 }
 
 /**
- * Refuses a pre-vote of an earlier term. The refusal carries this replica's term. Without it, a
+ * Refuses a request of an earlier term. The refusal carries this replica's term. Without it, a
  * group in which only some replicas use pre-votes could deadlock.
  */
-export function refusePreVote(state: ReplicaState, request: VoteRequest): void {
+export function refuseOutdatedVote(state: ReplicaState, request: VoteRequest): void {
   const refusal = { to: request.from, term: state.term, reject: true, ...commitHint(state) };
-  sendVote(state, "pre-vote-response", refusal);
+  sendVote(state, request.type === "vote-request" ? "vote-response" : "pre-vote-response", refusal);
 }
 
 /**

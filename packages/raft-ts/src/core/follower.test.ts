@@ -37,6 +37,19 @@ it("a replica that is no voter tells a leader of an earlier term about its own",
   expect(answer(raft, append({ term: 4 }))).toMatchObject({ to: 2, term: 5, index: 0 });
 });
 
+it("without pre-vote, a replica that is no voter refuses a candidate of an earlier term", () => {
+  const answerWith = (preVote: boolean) => {
+    const storage = MemoryStorage.withVoters([2, 3]);
+    storage.setHardState({ term: 5, vote: 0, commit: 0 });
+    const raft = new RaftNode({ id: 1, storage, random: () => 0, preVote });
+    const request = { from: 2, to: 1, term: 4, lastIndex: 0, lastTerm: 0, force: false };
+    return answer(raft, { type: "vote-request", ...request });
+  };
+  const refusal = { type: "vote-response", to: 2, term: 5, reject: true, commit: 0 };
+  expect(answerWith(false)).toMatchObject(refusal);
+  expect(answerWith(true)).toBeUndefined();
+});
+
 describe("a follower", () => {
   it("commits only up to where the message proves that the logs are equal", () => {
     const raft = followerOf([1, 1, 2]);

@@ -5,7 +5,7 @@ import {
   isInLease,
   learnCommit,
   maybeCampaign,
-  refusePreVote,
+  refuseOutdatedVote,
   usualCampaign,
 } from "./election.ts";
 import { stepFollower, type StepOutcome } from "./follower.ts";
@@ -151,7 +151,12 @@ function handleEarlierTerm(state: ReplicaState, message: Message): void {
       }
       return;
     case "pre-vote-request":
-      refusePreVote(state, message);
+      refuseOutdatedVote(state, message);
+      return;
+    case "vote-request":
+      // Without pre-vote, a removed replica can keep a learner's term ahead of the candidate's. A
+      // learner never campaigns, so only this refusal tells the candidate its term and commit index.
+      if (!state.options.preVote && !state.isPromotable) refuseOutdatedVote(state, message);
       return;
     case "storage-append-response":
       // The confirmed entries do not count as durable, because a write of a later term may still
@@ -161,7 +166,6 @@ function handleEarlierTerm(state: ReplicaState, message: Message): void {
       return;
     case "append-response":
     case "heartbeat-response":
-    case "vote-request":
     case "vote-response":
     case "pre-vote-response":
     case "snapshot":
