@@ -28,6 +28,8 @@ const FAILED_SEEDS = [
   { level: "host memory", seed: 682_545_178 },
   // A removed replica kept raising a learner's term, so the learner ignored the only candidate.
   { level: "core", seed: 1_475_103_833 },
+  // Followers on slow disks were storing an earlier term's entries, which the run did not count.
+  { level: "host log-store", seed: 1_475_103_694 },
 ];
 
 test.for(FAILED_SEEDS)("seed $seed of $level breaks no rule", async ({ level, seed }) => {

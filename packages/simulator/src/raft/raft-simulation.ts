@@ -125,21 +125,29 @@ async function checkProgress(cluster: RaftCluster, workload: RaftWorkload): Prom
   const { kernel } = cluster;
   for (const group of cluster.groups) {
     const before = cluster.ledger(group).lastIndex;
-    const slowestIndex = (): number =>
-      Math.min(
-        ...cluster.members.map(({ id, replicas }) => {
-          if (cluster.ledger(group).placements.replicaAt(id) === undefined) return Infinity;
-          return replicas.get(group)?.machine.state.index ?? 0;
-        }),
-      );
+    const placed = () =>
+      cluster.members
+        .filter(({ id }) => cluster.ledger(group).placements.replicaAt(id) !== undefined)
+        .map(({ replicas }) => replicas.get(group));
+    const applied = (): number[] => placed().map((each) => each?.machine.state.index ?? 0);
+    const stored = (): number[] => placed().map((each) => each?.group?.status().lastIndex ?? 0);
     // The workload continues, so a replica need only have applied the first new entry.
     const isDone = (): boolean =>
-      cluster.ledger(group).lastIndex > before && slowestIndex() > before;
-    for (let from = slowestIndex(); !(await kernel.run(PROGRESS_MS, isDone)); ) {
-      const isCatchingUp = slowestIndex() >= from + CATCH_UP_ENTRIES_MIN && from < before;
+      cluster.ledger(group).lastIndex > before && Math.min(...applied()) > before;
+    // A new leader commits nothing until its followers have stored the entries of earlier terms.
+    const longest = Math.max(...stored());
+    for (;;) {
+      const watches = [watchCatchUp(applied, before), watchCatchUp(stored, longest)];
+      if (await kernel.run(PROGRESS_MS, isDone)) break;
+      const isCatchingUp = watches.some((hasGained) => hasGained());
       must(isCatchingUp, `progress: group ${group} makes no progress without faults`);
-      from = slowestIndex();
     }
     workload.propose(group);
   }
+}
+
+/** Returns a check that the lowest index, if it is below `goal` now, has risen enough since. */
+function watchCatchUp(indexes: () => readonly number[], goal: number): () => boolean {
+  const from = Math.min(...indexes());
+  return () => from < goal && Math.min(...indexes()) >= from + CATCH_UP_ENTRIES_MIN;
 }
