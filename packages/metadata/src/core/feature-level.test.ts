@@ -69,6 +69,7 @@ describe("the feature level", () => {
     { level: 3, featureCount: 21 },
     { level: 4, featureCount: 11 },
     { level: 5, featureCount: 8 },
+    { level: 6, featureCount: 9 },
   ])("$level is released, and so gains and loses no feature", ({ level, featureCount }) => {
     expect(Object.values(LEVEL).filter((each) => each === level)).toHaveLength(featureCount);
   });
