@@ -183,9 +183,9 @@ describe("the other rules", () => {
   it("bound the length of files and lines and ask for telling names", () => {
     const check = (path: string, text: string): readonly string[] =>
       problems(checkShape(repository({ [path]: text })));
-    expect(check("packages/log/src/long.ts", "x;\n".repeat(401))[0]).toContain("401 lines");
-    expect(check("packages/log/src/long.ts", "x;\n".repeat(400))).toEqual([]);
-    const long = repository({ "packages/log/src/long.ts": "x;\n".repeat(401) });
+    expect(check("packages/log/src/long.ts", "x;\n".repeat(801))[0]).toContain("801 lines");
+    expect(check("packages/log/src/long.ts", "x;\n".repeat(800))).toEqual([]);
+    const long = repository({ "packages/log/src/long.ts": "x;\n".repeat(801) });
     expect(checkShape(long, { "packages/log/src/long.ts": "one table" })).toEqual([]);
     expect(check("packages/log/src/wide.ts", `${"x".repeat(101)}\n`)[0]).toContain("wider");
     expect(check("packages/log/src/BadName.ts", "x;\n")[0]).toContain("kebab-case");
