@@ -7,6 +7,15 @@ const plain = (count: number) => Array.from({ length: count }, () => ({}));
 const DONE = { action: "done" } as const;
 const REQUEST = { worker: "ann", maxJobs: 9, maxBytes: 1 << 20 };
 
+it("a follower holds only the records of unfinished jobs, so that it can erase the others", async () => {
+  const queue = await QueueHarness.open();
+  await queue.add(plain(3));
+  await queue.settle(await queue.take(), DONE);
+  await queue.add(plain(1));
+  queue.partition.raft.becomeFollower({ leader: 2, truncate: false });
+  expect(queue.queues.firstHeldOffset).toBe(3);
+});
+
 describe("while a command has not committed", () => {
   it("a reset keeps its records from removal", async () => {
     const queue = await QueueHarness.open();

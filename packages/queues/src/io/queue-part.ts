@@ -97,8 +97,9 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     const sets = [this.#committed, this.#leader?.draft ?? this.#committed];
     const offsets = sets.flatMap((set) => holdOf(this.#topic, set)?.offset ?? []);
     if (offsets.length === 0) return undefined;
+    const { isLeader, replication } = this.#context.state;
     // A new leader's log may contain a reset that it has not applied yet.
-    return this.#context.state.replication.isLeaderReady ? Math.min(...offsets) : 0;
+    return isLeader && !replication.isLeaderReady ? 0 : Math.min(...offsets);
   }
 
   /** For each queue, the offset below which all its jobs are done. */
