@@ -1,5 +1,5 @@
 // The check of the suite about erasure: the first seeds of the simulator's level, without a ledger.
-import { runErasure } from "../../test/kit/simulation/erasure/erasure-run.ts";
+import { runErasure } from "../../test/kit/simulation/erasure/erasure-preset.ts";
 
 const SEEDS = 150;
 

@@ -1,5 +1,5 @@
 // The check of the suite about followers: the first seeds of the simulator's level, without a ledger.
-import { runFollowers } from "../../test/kit/simulation/followers/follower-run.ts";
+import { runFollowers } from "../../test/kit/simulation/followers/followers-preset.ts";
 
 const SEEDS = 30;
 

@@ -1,5 +1,5 @@
 // The check of the suite about damaged ranges: the first seeds of the simulator's level, without a ledger.
-import { runMending } from "../../test/kit/simulation/mending/mending-run.ts";
+import { runMending } from "../../test/kit/simulation/mending/mending-preset.ts";
 
 const SEEDS = 60;
 

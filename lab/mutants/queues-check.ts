@@ -1,5 +1,5 @@
 // The check of the suite about queues: the first seeds of the simulator's level, without a ledger.
-import { runQueues } from "../../test/kit/simulation/queues/queue-run.ts";
+import { runQueues } from "../../test/kit/simulation/queues/queues-preset.ts";
 
 const SEEDS = 150;
 

@@ -1,5 +1,5 @@
 // The check of the suite about transfers: the first seeds of the simulator's level, without a ledger.
-import { runTransfers } from "../../test/kit/simulation/streams/transfer-run.ts";
+import { runTransfers } from "../../test/kit/simulation/streams/transfers-preset.ts";
 
 const SEEDS = 30;
 

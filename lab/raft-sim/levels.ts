@@ -132,38 +132,42 @@ function archiveLevel(): SimulationLevel {
 const BROKER_LEVELS = {
   queues: {
     shown: ["job", "done", "leader elected"],
-    load: async () => (await import("../../test/kit/simulation/queues/queue-run.ts")).runQueues,
+    load: async () => (await import("../../test/kit/simulation/queues/queues-preset.ts")).runQueues,
   },
   transactions: {
     shown: ["committed", "aborted", "unknown"],
     load: async () =>
-      (await import("../../test/kit/simulation/transactions/transaction-run.ts")).runTransactions,
+      (await import("../../test/kit/simulation/transactions/transactions-preset.ts"))
+        .runTransactions,
   },
   streams: {
     shown: ["appended", "read", "conflict", "duplicate id"],
-    load: async () => (await import("../../test/kit/simulation/streams/stream-run.ts")).runStreams,
+    load: async () =>
+      (await import("../../test/kit/simulation/streams/streams-preset.ts")).runStreams,
   },
   transfers: {
     shown: ["transferred", "declined", "duplicate", "unknown", "shared batch"],
     load: async () =>
-      (await import("../../test/kit/simulation/streams/transfer-run.ts")).runTransfers,
+      (await import("../../test/kit/simulation/streams/transfers-preset.ts")).runTransfers,
   },
   followers: {
     shown: ["read", "read from a follower during faults", "sent to the leader"],
     load: async () =>
-      (await import("../../test/kit/simulation/followers/follower-run.ts")).runFollowers,
+      (await import("../../test/kit/simulation/followers/followers-preset.ts")).runFollowers,
   },
   clocks: {
     shown: ["jump", "duplicate id", "retry", "expired lock"],
-    load: async () => (await import("../../test/kit/simulation/clocks/clock-run.ts")).runClocks,
+    load: async () => (await import("../../test/kit/simulation/clocks/clocks-preset.ts")).runClocks,
   },
   mending: {
     shown: ["damaged frame", "repaired range", "crash during a repair"],
-    load: async () => (await import("../../test/kit/simulation/mending/mending-run.ts")).runMending,
+    load: async () =>
+      (await import("../../test/kit/simulation/mending/mending-preset.ts")).runMending,
   },
   erasure: {
     shown: ["mark", "erased record", "confirmation", "crash"],
-    load: async () => (await import("../../test/kit/simulation/erasure/erasure-run.ts")).runErasure,
+    load: async () =>
+      (await import("../../test/kit/simulation/erasure/erasure-preset.ts")).runErasure,
   },
 };
 

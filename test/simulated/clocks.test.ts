@@ -3,7 +3,7 @@ import { testSeed, testSeeds } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
 import { CALL } from "../kit/simulation/changing-cluster.ts";
 import { ClockCluster } from "../kit/simulation/clocks/clock-cluster.ts";
-import { runClocks } from "../kit/simulation/clocks/clock-run.ts";
+import { runClocks } from "../kit/simulation/clocks/clocks-preset.ts";
 
 const MINUTE_MS = 60_000;
 

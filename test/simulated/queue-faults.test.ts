@@ -1,6 +1,6 @@
 import { testSeed } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
-import { runQueues } from "../kit/simulation/queues/queue-run.ts";
+import { runQueues } from "../kit/simulation/queues/queues-preset.ts";
 
 const chosenSeed = testSeed("queues");
 

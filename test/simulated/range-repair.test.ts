@@ -4,7 +4,7 @@ import { testSeeds } from "@stratalog/base/testing";
 import { FileSystemError } from "@stratalog/log-store";
 import { describe, expect, it } from "vitest";
 import { CALL } from "../kit/simulation/changing-cluster.ts";
-import { runMending } from "../kit/simulation/mending/mending-run.ts";
+import { runMending } from "../kit/simulation/mending/mending-preset.ts";
 import { agedCluster, AGED_VALUES as VALUES, fetchAt, warningsOf } from "./aged-cluster.ts";
 
 const BROKERS = [1, 2, 3];

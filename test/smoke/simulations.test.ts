@@ -15,17 +15,17 @@ import {
   runRaftSimulation,
 } from "@stratalog/simulator";
 import { describe, expect, it } from "vitest";
-import { runClocks } from "../kit/simulation/clocks/clock-run.ts";
+import { runClocks } from "../kit/simulation/clocks/clocks-preset.ts";
 import { runClusterHistory } from "../kit/simulation/cluster-history.ts";
-import { runErasure } from "../kit/simulation/erasure/erasure-run.ts";
-import { runFollowers } from "../kit/simulation/followers/follower-run.ts";
-import { runMending } from "../kit/simulation/mending/mending-run.ts";
+import { runErasure } from "../kit/simulation/erasure/erasure-preset.ts";
+import { runFollowers } from "../kit/simulation/followers/followers-preset.ts";
+import { runMending } from "../kit/simulation/mending/mending-preset.ts";
 import { MOVE_FAULTS, MOVE_STEPS, runMoveCell } from "../kit/simulation/move-faults.ts";
-import { runQueues } from "../kit/simulation/queues/queue-run.ts";
+import { runQueues } from "../kit/simulation/queues/queues-preset.ts";
 import { runRollback } from "../kit/simulation/rollback/rollback-run.ts";
-import { runStreams } from "../kit/simulation/streams/stream-run.ts";
-import { runTransfers } from "../kit/simulation/streams/transfer-run.ts";
-import { runTransactions } from "../kit/simulation/transactions/transaction-run.ts";
+import { runStreams } from "../kit/simulation/streams/streams-preset.ts";
+import { runTransfers } from "../kit/simulation/streams/transfers-preset.ts";
+import { runTransactions } from "../kit/simulation/transactions/transactions-preset.ts";
 
 const seed = testSeed();
 

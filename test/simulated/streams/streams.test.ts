@@ -1,7 +1,7 @@
 import { testSeeds } from "@stratalog/base/testing";
 import { expect, test } from "vitest";
-import { runStreams } from "../../kit/simulation/streams/stream-run.ts";
-import { runTransfers } from "../../kit/simulation/streams/transfer-run.ts";
+import { runStreams } from "../../kit/simulation/streams/streams-preset.ts";
+import { runTransfers } from "../../kit/simulation/streams/transfers-preset.ts";
 
 const SEEDS = testSeeds(3);
 

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { CALL } from "../../kit/simulation/changing-cluster.ts";
-import { ClientNetwork } from "../../kit/simulation/transactions/client-network.ts";
-import { ClientProcess } from "../../kit/simulation/transactions/client-process.ts";
-import { World } from "../../kit/simulation/transactions/world.ts";
+import { ClientNetwork } from "../../kit/simulation/runner/client-network.ts";
+import { ClientProcess } from "../../kit/simulation/runner/client-process.ts";
+import { World } from "../../kit/simulation/runner/world.ts";
 
 const PARTITIONS = [0, 1, 2];
 const TRANSACTION_COUNT = 5;

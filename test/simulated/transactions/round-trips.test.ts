@@ -3,10 +3,10 @@
 import { BatchBuilder } from "@stratalog/record-batch";
 import { expect, onTestFinished, test } from "vitest";
 import { CALL } from "../../kit/simulation/changing-cluster.ts";
-import { ClientNetwork } from "../../kit/simulation/transactions/client-network.ts";
-import { ClientProcess } from "../../kit/simulation/transactions/client-process.ts";
+import { ClientNetwork } from "../../kit/simulation/runner/client-network.ts";
+import { ClientProcess } from "../../kit/simulation/runner/client-process.ts";
 import { SecondProtocol } from "../../kit/simulation/transactions/second-protocol.ts";
-import { World } from "../../kit/simulation/transactions/world.ts";
+import { World } from "../../kit/simulation/runner/world.ts";
 
 const ROUND_TRIP_MS = 140;
 /** Each broker leads one of them. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { runTransactions } from "../../kit/simulation/transactions/transaction-run.ts";
+import { runTransactions } from "../../kit/simulation/transactions/transactions-preset.ts";
 
 /** Between them they have a pipeline, a queue, compaction and retention. */
 const SEEDS = [19, 36];

@@ -4,12 +4,12 @@ import { type ConsumePush, fromWireError } from "@stratalog/protocol";
 import { decodeBatch } from "@stratalog/record-batch";
 import { ANONYMOUS } from "@stratalog/services";
 import { must, type SimNode } from "@stratalog/simulator";
-import type { Caller, ClientNetwork } from "../transactions/client-network.ts";
-import type { ClientProcess } from "../transactions/client-process.ts";
-import { ClientSlot } from "../transactions/client-slot.ts";
-import type { Coverage } from "../transactions/coverage.ts";
+import type { Caller, ClientNetwork } from "../runner/client-network.ts";
+import type { ClientProcess } from "../runner/client-process.ts";
+import { ClientSlot } from "../runner/client-slot.ts";
+import type { Coverage } from "../runner/coverage.ts";
 import { endAfter } from "../transactions/readers.ts";
-import type { World } from "../transactions/world.ts";
+import type { World } from "../runner/world.ts";
 
 /** The topic that the readers read. */
 export const READ_TOPIC = "events";

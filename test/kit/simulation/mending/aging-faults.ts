@@ -4,7 +4,7 @@ import { type Dice, must } from "@stratalog/simulator";
 import { CALL } from "../changing-cluster.ts";
 import { leftovers } from "../leftovers.ts";
 import type { AgingCluster } from "./aging-cluster.ts";
-import { DiskRot, type ROT_KINDS } from "./disk-rot.ts";
+import { DiskRot, type ROT_KINDS } from "../faults/disk-rot.ts";
 
 /** What the faults count, besides each kind of damage. */
 export const AGING_FAULTS = [

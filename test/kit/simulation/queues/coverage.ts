@@ -1,4 +1,4 @@
-import type { Coverage } from "../transactions/coverage.ts";
+import type { Coverage } from "../runner/coverage.ts";
 
 export const OPTION_FAULTS = ["a crash", "an election", "a replica move", "a clock jump"] as const;
 

@@ -4,7 +4,7 @@ import { topicByName, type TopicImage } from "@stratalog/metadata";
 import type { QueueStatus, ScheduleDefinition } from "@stratalog/queues";
 import { followSchedules } from "@stratalog/services";
 import { must } from "@stratalog/simulator";
-import { expectedCode } from "../transactions/client-process.ts";
+import { expectedCode } from "../runner/client-process.ts";
 import type { QueueReplicas } from "./queue-replicas.ts";
 import { JOBS_TOPIC } from "./queue-shape.ts";
 import type { QueueWorld } from "./queue-world.ts";

@@ -1,6 +1,6 @@
 import { LEVEL } from "@stratalog/metadata";
-import { Coverage } from "../transactions/coverage.ts";
-import { World } from "../transactions/world.ts";
+import { Coverage } from "../runner/coverage.ts";
+import { World } from "../runner/world.ts";
 import { type FaultTally, type QueueCoverage, QUEUES_COVERED } from "./coverage.ts";
 import { drawQueueShape, JOBS_TOPIC, type QueueShape } from "./queue-shape.ts";
 import { AnswerRules } from "./rules/answer-rules.ts";

@@ -1,7 +1,7 @@
 import { CodedError, SeededRandom } from "@stratalog/base";
 import { type EventStream, json, type MaterializedView } from "@stratalog/client";
 import { Dice, must } from "@stratalog/simulator";
-import { expectedCode } from "../transactions/client-process.ts";
+import { expectedCode } from "../runner/client-process.ts";
 import { ACCOUNTS, BANK, OPENING_CENTS, SNAPSHOTS } from "./bank-history.ts";
 import type { Balance, BankEvent, Booking, Outcome, Seen, Transfer } from "./bank-history.ts";
 import type { Actor } from "./stream-history.ts";

@@ -1,6 +1,6 @@
 import { CodedError, SUBCODE } from "@stratalog/base";
 import type { Aggregate, EventStream, ReadResult } from "@stratalog/client";
-import { expectedCode } from "../transactions/client-process.ts";
+import { expectedCode } from "../runner/client-process.ts";
 import { type Actor, ENTITIES, entryOf, type Fact, headOf, KEYS } from "./stream-history.ts";
 import type { Head, ReadEvent } from "./stream-history.ts";
 

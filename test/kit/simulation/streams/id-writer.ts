@@ -1,6 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import type { SendResult } from "@stratalog/client";
-import { expectedCode } from "../transactions/client-process.ts";
+import { expectedCode } from "../runner/client-process.ts";
 import { type Actor, type Fact, HOOKS } from "./stream-history.ts";
 
 /** How a writer of ids works. */

@@ -1,6 +1,6 @@
 import { FileSystemError } from "@stratalog/log-store";
 import { DATA_DIRECTORY, type SimulatedMachine } from "../simulated-machine.ts";
-import type { World } from "../transactions/world.ts";
+import type { World } from "../runner/world.ts";
 
 /** What happens to the files of an index. */
 export const FILE_STEPS = ["run read", "run written", "run removed"] as const;

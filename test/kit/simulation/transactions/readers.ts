@@ -1,6 +1,6 @@
 // The programs that read, all with the SDK but the one that asks for a group's offsets.
 import { type ConsumedRecord, string } from "@stratalog/client";
-import { type ClientProcess, expectedCode } from "./client-process.ts";
+import { type ClientProcess, expectedCode } from "../runner/client-process.ts";
 import { TIMEOUT_MS } from "./transaction-plan.ts";
 import { CONSUMED } from "./wire-writer.ts";
 

@@ -1,6 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import type { Producer } from "@stratalog/client";
-import { type ClientProcess, expectedCode } from "./client-process.ts";
+import { type ClientProcess, expectedCode } from "../runner/client-process.ts";
 import {
   type PlannedRecord,
   planTransaction,

@@ -1,7 +1,7 @@
 import { must } from "@stratalog/simulator";
 import type { BatchRequest, GroupOffset, WriterEnd, WriterRequest } from "@stratalog/services";
 import { CALL } from "../changing-cluster.ts";
-import type { ClientProcess } from "./client-process.ts";
+import type { ClientProcess } from "../runner/client-process.ts";
 import { TIMEOUT_MS } from "./transaction-plan.ts";
 
 type Instance = Pick<WriterRequest, "producerId" | "epoch">;

@@ -1,4 +1,4 @@
-import type { ClientProcess } from "./client-process.ts";
+import type { ClientProcess } from "../runner/client-process.ts";
 
 /** A record that a transaction will send. */
 export interface PlannedRecord {

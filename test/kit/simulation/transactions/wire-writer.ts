@@ -2,7 +2,7 @@ import { CodedError, deferred, encodeUtf8, present } from "@stratalog/base";
 import type { Connection } from "@stratalog/client";
 import { type BatchAppend, fromWireError, type TransactionWriter } from "@stratalog/protocol";
 import { BatchBuilder } from "@stratalog/record-batch";
-import { type ClientProcess, expectedCode } from "./client-process.ts";
+import { type ClientProcess, expectedCode } from "../runner/client-process.ts";
 import { SecondProtocol } from "./second-protocol.ts";
 import {
   type PlannedRecord,

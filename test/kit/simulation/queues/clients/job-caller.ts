@@ -1,7 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import { json, type Stratalog } from "@stratalog/client";
 import { LEVEL } from "@stratalog/metadata";
-import { type ClientProcess, expectedCode } from "../../transactions/client-process.ts";
+import { type ClientProcess, expectedCode } from "../../runner/client-process.ts";
 import type { QueueWorld } from "../queue-world.ts";
 import type { JobQuestion, SimResult } from "../rules/outcome-ledger.ts";
 

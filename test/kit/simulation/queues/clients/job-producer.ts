@@ -1,6 +1,6 @@
 import { present } from "@stratalog/base";
 import { PRIORITY_DEFAULT } from "@stratalog/record-batch";
-import { type ClientProcess, expectedCode } from "../../transactions/client-process.ts";
+import { type ClientProcess, expectedCode } from "../../runner/client-process.ts";
 import { COLLIDING_KEYS } from "../colliding-keys.ts";
 import { JOBS_TOPIC } from "../queue-shape.ts";
 import type { QueueWorld } from "../queue-world.ts";

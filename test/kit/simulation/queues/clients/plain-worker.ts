@@ -1,6 +1,6 @@
 import type { Settlement } from "@stratalog/queues";
 import { ANONYMOUS, type Services } from "@stratalog/services";
-import type { ClientProcess } from "../../transactions/client-process.ts";
+import type { ClientProcess } from "../../runner/client-process.ts";
 
 /**
  * Takes and settles jobs once, with the calls that Kafka's port and plain gRPC make and the SDK

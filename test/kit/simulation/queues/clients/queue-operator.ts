@@ -1,7 +1,7 @@
 import type { JobSelection, Queue, Stratalog } from "@stratalog/client";
 import { PRIORITY_DEFAULT } from "@stratalog/record-batch";
 import { CALL } from "../../changing-cluster.ts";
-import { type ClientProcess, expectedCode } from "../../transactions/client-process.ts";
+import { type ClientProcess, expectedCode } from "../../runner/client-process.ts";
 import { drawQueue, JOBS_TOPIC } from "../queue-shape.ts";
 import type { QueueWorld } from "../queue-world.ts";
 import type { LedgerQueue } from "../rules/ledger-queue.ts";

@@ -1,6 +1,6 @@
 import { type Job, json, type Worker } from "@stratalog/client";
 import { must } from "@stratalog/simulator";
-import { type ClientProcess, expectedCode } from "../../transactions/client-process.ts";
+import { type ClientProcess, expectedCode } from "../../runner/client-process.ts";
 import type { QueueWorld } from "../queue-world.ts";
 import type { HandlerStart } from "../rules/ledger-queue.ts";
 import type { SimResult } from "../rules/outcome-ledger.ts";

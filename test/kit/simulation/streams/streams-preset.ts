@@ -2,16 +2,16 @@ import { CodedError } from "@stratalog/base";
 import { ANONYMOUS } from "@stratalog/services";
 import type { Dice } from "@stratalog/simulator";
 import { CALL } from "../changing-cluster.ts";
-import type { ClientProcess } from "../transactions/client-process.ts";
-import type { Ending } from "../transactions/ending.ts";
-import type { TransactionRunReport } from "../transactions/transaction-run.ts";
-import { World } from "../transactions/world.ts";
+import type { ClientProcess } from "../runner/client-process.ts";
+import type { Ending } from "../runner/ending.ts";
+import type { TransactionRunReport } from "../transactions/transactions-preset.ts";
+import { World } from "../runner/world.ts";
 import { checkStreams } from "./check-streams.ts";
 import { compareIndexes, logStartsOf, unsettled } from "./compare-indexes.ts";
 import { EntityWriter } from "./entity-writer.ts";
 import { writeIds } from "./id-writer.ts";
 import { ENTITIES, HOOKS, replayed, type StreamEvent } from "./stream-history.ts";
-import { StreamStorm, TICK_MS } from "./stream-storm.ts";
+import { StreamStorm, TICK_MS } from "./stream-actors.ts";
 
 const COVERED = [
   ...(["appended", "read", "conflict", "deleted", "known", "refused", "trimmed"] as const),

@@ -1,12 +1,12 @@
 import { present } from "@stratalog/base";
 import { ANONYMOUS } from "@stratalog/services";
 import type { Dice } from "@stratalog/simulator";
-import type { TransactionRunReport } from "../transactions/transaction-run.ts";
-import { World } from "../transactions/world.ts";
+import type { TransactionRunReport } from "../transactions/transactions-preset.ts";
+import { World } from "../runner/world.ts";
 import { BankClient } from "./bank-client.ts";
 import { BANK, BANK_TOPICS, type BankEvent, storedBatches } from "./bank-history.ts";
 import { BANK_COUNTS, checkBank } from "./check-bank.ts";
-import { StreamStorm, TICK_MS } from "./stream-storm.ts";
+import { StreamStorm, TICK_MS } from "./stream-actors.ts";
 
 const TELLERS_PER_PROCESS = 7;
 const COVERED = [...BANK_COUNTS, "election", "fault death", "lost answer", "late batch"];

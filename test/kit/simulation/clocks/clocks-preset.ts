@@ -1,8 +1,8 @@
 import { present } from "@stratalog/base";
 import type { PartitionJobs } from "@stratalog/services/testing";
 import { Dice, must, SimulationFailure } from "@stratalog/simulator";
-import { Coverage } from "../transactions/coverage.ts";
-import type { TransactionRunReport } from "../transactions/transaction-run.ts";
+import { Coverage } from "../runner/coverage.ts";
+import type { TransactionRunReport } from "../transactions/transactions-preset.ts";
 import { ClockCluster } from "./clock-cluster.ts";
 
 const COVERED = [

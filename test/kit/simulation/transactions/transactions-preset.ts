@@ -1,14 +1,14 @@
 import { checkHistory, must, SimulationFailure } from "@stratalog/simulator";
 import { CALL } from "../changing-cluster.ts";
-import { ClientNetwork } from "./client-network.ts";
-import { ClientProcess } from "./client-process.ts";
-import { ClientSlot } from "./client-slot.ts";
-import { Ending } from "./ending.ts";
-import { Faults } from "./faults.ts";
+import { ClientNetwork } from "../runner/client-network.ts";
+import { ClientProcess } from "../runner/client-process.ts";
+import { ClientSlot } from "../runner/client-slot.ts";
+import { Ending } from "../runner/ending.ts";
+import { Faults } from "../faults/faults.ts";
 import { endAfter, follow, PIPELINE, QUEUE, transform, watchPosition, work } from "./readers.ts";
 import { writeWithSdk } from "./sdk-writer.ts";
 import { WireWriter } from "./wire-writer.ts";
-import { World } from "./world.ts";
+import { World } from "../runner/world.ts";
 
 /** What a run did. */
 export interface TransactionRunReport {

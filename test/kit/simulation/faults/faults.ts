@@ -3,9 +3,9 @@ import { ANONYMOUS, type Services } from "@stratalog/services";
 import { must } from "@stratalog/simulator";
 import { CALL } from "../changing-cluster.ts";
 import type { SimulatedMachine } from "../simulated-machine.ts";
-import type { ClientNetwork } from "./client-network.ts";
-import type { ClientSlot } from "./client-slot.ts";
-import { RESERVE_BYTES, type Step, type World } from "./world.ts";
+import type { ClientNetwork } from "../runner/client-network.ts";
+import type { ClientSlot } from "../runner/client-slot.ts";
+import { RESERVE_BYTES, type Step, type World } from "../runner/world.ts";
 
 /** The steps at which a fault may strike. A short delay reaches the proposals and commits between. */
 const STEPS = [

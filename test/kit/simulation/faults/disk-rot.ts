@@ -1,7 +1,7 @@
 import { present } from "@stratalog/base";
 import type { Dice } from "@stratalog/simulator";
 import { FRAME_HEADER_BYTES } from "../../../../packages/log-store/src/core/frame.ts";
-import type { AgingCluster, StoredFrame } from "./aging-cluster.ts";
+import type { AgingCluster, StoredFrame } from "../mending/aging-cluster.ts";
 
 export const ROT_KINDS = [
   "bit in a payload",

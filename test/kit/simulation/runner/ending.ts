@@ -5,7 +5,7 @@ import { decodeBatch } from "@stratalog/record-batch";
 import { ANONYMOUS, type Services } from "@stratalog/services";
 import { must, Violation } from "@stratalog/simulator";
 import { CALL } from "../changing-cluster.ts";
-import { PIPELINE } from "./readers.ts";
+import { PIPELINE } from "../transactions/readers.ts";
 import type { World } from "./world.ts";
 
 interface Place {

@@ -2,12 +2,12 @@ import { present } from "@stratalog/base";
 import type { Producer } from "@stratalog/client";
 import { checkHistory, type Dice, must, SimulationFailure } from "@stratalog/simulator";
 import { CALL } from "../changing-cluster.ts";
-import { ClientNetwork } from "../transactions/client-network.ts";
-import { ClientProcess } from "../transactions/client-process.ts";
-import { ClientSlot } from "../transactions/client-slot.ts";
-import { Coverage } from "../transactions/coverage.ts";
-import type { Ending } from "../transactions/ending.ts";
-import { Faults } from "../transactions/faults.ts";
+import { ClientNetwork } from "../runner/client-network.ts";
+import { ClientProcess } from "../runner/client-process.ts";
+import { ClientSlot } from "../runner/client-slot.ts";
+import { Coverage } from "../runner/coverage.ts";
+import type { Ending } from "../runner/ending.ts";
+import { Faults } from "../faults/faults.ts";
 import { endAfter } from "../transactions/readers.ts";
 import { writeWithSdk } from "../transactions/sdk-writer.ts";
 import {
@@ -15,8 +15,8 @@ import {
   passStorm,
   prepareWorld,
   type TransactionRunReport,
-} from "../transactions/transaction-run.ts";
-import { World } from "../transactions/world.ts";
+} from "../transactions/transactions-preset.ts";
+import { World } from "../runner/world.ts";
 import { RackReaders, rackOfBroker, READ_TOPIC } from "./rack-readers.ts";
 
 const STEPS = ["sent to a follower", "sent to the leader", "push", "batch", "transaction.settle"];

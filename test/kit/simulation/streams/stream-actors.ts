@@ -1,14 +1,14 @@
 import type { Stratalog } from "@stratalog/client";
 import { must, SimulationFailure } from "@stratalog/simulator";
 import { CALL } from "../changing-cluster.ts";
-import { ClientNetwork } from "../transactions/client-network.ts";
-import { ClientProcess } from "../transactions/client-process.ts";
-import { ClientSlot } from "../transactions/client-slot.ts";
-import { Coverage } from "../transactions/coverage.ts";
-import { Ending } from "../transactions/ending.ts";
-import { Faults } from "../transactions/faults.ts";
-import type { TransactionRunReport } from "../transactions/transaction-run.ts";
-import type { World } from "../transactions/world.ts";
+import { ClientNetwork } from "../runner/client-network.ts";
+import { ClientProcess } from "../runner/client-process.ts";
+import { ClientSlot } from "../runner/client-slot.ts";
+import { Coverage } from "../runner/coverage.ts";
+import { Ending } from "../runner/ending.ts";
+import { Faults } from "../faults/faults.ts";
+import type { TransactionRunReport } from "../transactions/transactions-preset.ts";
+import type { World } from "../runner/world.ts";
 import { FILE_STEPS, IndexDisks } from "./index-disks.ts";
 import type { Actor } from "./stream-history.ts";
 

@@ -2,11 +2,11 @@ import { CodedError } from "@stratalog/base";
 import type { GroupLog } from "@stratalog/log-store/testing";
 import { Dice, must, SimulationFailure } from "@stratalog/simulator";
 import { SteadyWriter } from "../steady-writer.ts";
-import { Coverage } from "../transactions/coverage.ts";
-import type { TransactionRunReport } from "../transactions/transaction-run.ts";
+import { Coverage } from "../runner/coverage.ts";
+import type { TransactionRunReport } from "../transactions/transactions-preset.ts";
 import { AgingCluster } from "./aging-cluster.ts";
 import { AGING_FAULTS, AgingFaults } from "./aging-faults.ts";
-import { ROT_KINDS } from "./disk-rot.ts";
+import { ROT_KINDS } from "../faults/disk-rot.ts";
 import { WrittenRecords } from "./written-records.ts";
 
 const COVERED = [
