@@ -71,6 +71,9 @@ export class ScrubRun {
    * pass, so fast producers cannot keep this one from ending.
    */
   async #verifyReplica(replica: ScrubbedReplica, { group, index }: LogPlace) {
+    // A quiet partition may not save a snapshot for years. A start after a power cut would then
+    // need its old frames, and give the replica up over damage that could be repaired.
+    await replica.saveSnapshot();
     for (const { baseIndex, lastIndex } of segmentsFrom(replica, index)) {
       await replica.verifySegment(baseIndex, this.#countingPace);
       this.#advance({ group, index: lastIndex + 1 });

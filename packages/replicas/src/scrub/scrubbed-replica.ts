@@ -5,6 +5,8 @@ import type { DamagedRangeView, RepairedRangeView } from "@stratalog/services";
 /** The files of a running replica. */
 export interface ScrubbedReplica {
   readonly name: string;
+  /** Stores the replica's state, so that no restart needs the entries that it has applied. */
+  saveSnapshot(): Promise<unknown>;
   segments(): readonly Pick<SegmentFacts, "baseIndex" | "lastIndex" | "sizeBytes">[];
   /** Hands any damage to the repair of ranges, and rewrites a damaged index file. */
   verifySegment(baseIndex: number, pace: VerifyPace): Promise<"intact" | "damaged" | "gone">;

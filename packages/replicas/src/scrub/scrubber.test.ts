@@ -84,6 +84,7 @@ class Rig {
         await pace.admit(100);
         return read(`${group}:${baseIndex}`);
       },
+      saveSnapshot: async () => {},
       keyIndexBytes: 0,
       verifyKeyIndex: async () => read(`${group}:keys`),
     };

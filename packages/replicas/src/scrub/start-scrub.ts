@@ -62,6 +62,7 @@ function scrubbedReplicas({ logs }: LocalBroker, replicas: ReplicaRegistry): Scr
       const { keys } = running.replica;
       return {
         name: nameOf(running.wanted),
+        saveSnapshot: async () => await running.replica.saveSnapshot?.(),
         segments: () => log.segments(),
         verifySegment: (baseIndex, pace) => log.verifySegment(baseIndex, pace),
         keyIndexBytes: keys?.status?.diskBytes ?? 0,
