@@ -33,6 +33,11 @@ function check(...folders: readonly string[]): readonly string[] {
   ];
 }
 
+/** The first seeds of a simulation of whole brokers. */
+function seeds(preset: string, count: number): readonly string[] {
+  return ["tsx", "-C", "@stratalog/source", "lab/mutants/preset-check.ts", preset, String(count)];
+}
+
 function packages(...names: readonly string[]): readonly string[] {
   return names.map((name) => `packages/${name}`);
 }
@@ -45,16 +50,9 @@ const ERASURE_STEPS = {
   name: "the steps' tests",
   command: check("log-store/src/io/erasure", "partition/src/io/eraser", "replicas/src/erasure"),
 };
-const TRANSACTIONS_CHECK = ["tsx", "-C", "@stratalog/source", "lab/mutants/transactions-check.ts"];
 
-function withOwnChecks({ seed, test, ...mutant }: TransactionMutant): Mutant {
-  const simulation = { name: `seed ${seed}`, command: [...TRANSACTIONS_CHECK, String(seed)] };
-  const tests = { name: test, command: check(test) };
-  return { ...mutant, checks: seed === undefined ? [tests] : [simulation, tests] };
-}
-
-function distinct(field: "seed" | "test"): readonly string[] {
-  return [...new Set(PLANTED_IN_TRANSACTIONS.flatMap((mutant) => mutant[field] ?? []))].map(String);
+function withOwnChecks({ test, ...mutant }: TransactionMutant): Mutant {
+  return { ...mutant, checks: [{ name: test, command: check(test) }] };
 }
 
 /** The suites that `npm run lab -- mutants NAME` knows; each begins with its quickest check. */
@@ -130,7 +128,7 @@ export const SUITES: readonly MutantSuite[] = [
     ],
     dependsOn: ["packages", "test/kit/simulation", "lab/mutants"],
     checks: [
-      ["tsx", "-C", "@stratalog/source", "lab/mutants/queues-check.ts"],
+      seeds("queues", 150),
       QUEUE_PARTS.command,
       ["vitest", "run", "test/simulated/queues.test.ts", "-t", "a worker waits"],
     ],
@@ -145,7 +143,7 @@ export const SUITES: readonly MutantSuite[] = [
     name: "transactions",
     planted: PLANTED_IN_TRANSACTIONS.map(withOwnChecks),
     dependsOn: ["packages", "test/simulated", "lab/mutants"],
-    checks: [[...TRANSACTIONS_CHECK, ...distinct("seed")], check(...distinct("test"))],
+    checks: [check(...new Set(PLANTED_IN_TRANSACTIONS.map(({ test }) => test)))],
   },
   {
     name: "streams",
@@ -157,19 +155,19 @@ export const SUITES: readonly MutantSuite[] = [
     name: "transfers",
     planted: PLANTED_IN_TRANSFERS,
     dependsOn: ["packages", "test/kit/simulation", "lab/mutants"],
-    checks: [["tsx", "-C", "@stratalog/source", "lab/mutants/transfers-check.ts"]],
+    checks: [seeds("transfers", 30)],
   },
   {
     name: "followers",
     planted: PLANTED_IN_FOLLOWERS,
     dependsOn: ["packages", "test/kit/simulation", "lab/mutants"],
-    checks: [["tsx", "-C", "@stratalog/source", "lab/mutants/followers-check.ts"]],
+    checks: [seeds("followers", 30)],
   },
   {
     name: "mending",
     planted: PLANTED_IN_MENDING,
     dependsOn: ["packages", "test/kit/simulation", "lab/mutants"],
-    checks: [["tsx", "-C", "@stratalog/source", "lab/mutants/mending-check.ts"]],
+    checks: [seeds("mending", 60)],
   },
   {
     name: "erasure",
@@ -178,10 +176,7 @@ export const SUITES: readonly MutantSuite[] = [
       ...PLANTED_IN_ERASURE_STEPS.map((mutant) => ({ ...mutant, checks: [ERASURE_STEPS] })),
     ],
     dependsOn: ["packages", "test/kit/simulation", "lab/mutants"],
-    checks: [
-      ["tsx", "-C", "@stratalog/source", "lab/mutants/erasure-check.ts"],
-      ERASURE_STEPS.command,
-    ],
+    checks: [seeds("erasure", 150), ERASURE_STEPS.command],
   },
   {
     name: "calls",

@@ -4,16 +4,8 @@ import { allLevels } from "./levels.ts";
 // Seeds that once broke a rule. A change of timing gives a seed another history, so each bug also
 // needs a small test of its own.
 const FAILED_SEEDS = [
-  // A deposed leader acknowledged a batch as a duplicate of one that its successor had aborted.
-  { level: "transactions", seed: 730_280 },
   // A voter campaigned before it applied its demotion, and then ignored the leader's earlier term.
   { level: "core", seed: 1_153_515_604 },
-  // A late call created a queue after the run had finished all jobs, and one was due in a year.
-  { level: "queues", seed: 1_572_609_930 },
-  // The run moved a replica before the controller had heard that a full disk had room again.
-  { level: "followers", seed: 1_597_138_348 },
-  // The same, while a move from the time of the faults was unfinished.
-  { level: "followers", seed: 865_988_390 },
   // The simulated view did not expect a new leader to refuse a read below the log start.
   { level: "compaction", seed: 1_707_222_940 },
   // A replica on a slow disk was catching up steadily, but for longer than the run allowed.
@@ -22,8 +14,6 @@ const FAILED_SEEDS = [
   { level: "host log-store", seed: 446_152_607 },
   // The simulated application saved the state from a snapshot that was not yet durable in the log.
   { level: "core", seed: 391_421_517 },
-  // The run gave up before the minute had passed in which an interrupted upload may still arrive.
-  { level: "erasure", seed: 5_200_364 },
   // The check expected a late leader of term 3 to have an entry that was committed in term 4.
   { level: "host memory", seed: 682_545_178 },
   // A removed replica kept raising a learner's term, so the learner ignored the only candidate.

@@ -8,6 +8,7 @@ import {
   runPartitionSimulation,
   runRaftSimulation,
 } from "@stratalog/simulator";
+import type { PresetName } from "../../test/kit/simulation/presets.ts";
 
 /** One way to simulate Raft from a seed, for the command line. */
 export interface SimulationLevel {
@@ -128,61 +129,31 @@ function archiveLevel(): SimulationLevel {
   };
 }
 
-/** Whole brokers take a second to load, which the other levels need not pay. */
-const BROKER_LEVELS = {
-  queues: {
-    shown: ["job", "done", "leader elected"],
-    load: async () => (await import("../../test/kit/simulation/queues/queues-preset.ts")).runQueues,
-  },
-  transactions: {
-    shown: ["committed", "aborted", "unknown"],
-    load: async () =>
-      (await import("../../test/kit/simulation/transactions/transactions-preset.ts"))
-        .runTransactions,
-  },
-  streams: {
-    shown: ["appended", "read", "conflict", "duplicate id"],
-    load: async () =>
-      (await import("../../test/kit/simulation/streams/streams-preset.ts")).runStreams,
-  },
-  transfers: {
-    shown: ["transferred", "declined", "duplicate", "unknown", "shared batch"],
-    load: async () =>
-      (await import("../../test/kit/simulation/streams/transfers-preset.ts")).runTransfers,
-  },
-  followers: {
-    shown: ["read", "read from a follower during faults", "sent to the leader"],
-    load: async () =>
-      (await import("../../test/kit/simulation/followers/followers-preset.ts")).runFollowers,
-  },
-  clocks: {
-    shown: ["jump", "duplicate id", "retry", "expired lock"],
-    load: async () => (await import("../../test/kit/simulation/clocks/clocks-preset.ts")).runClocks,
-  },
-  mending: {
-    shown: ["damaged frame", "repaired range", "crash during a repair"],
-    load: async () =>
-      (await import("../../test/kit/simulation/mending/mending-preset.ts")).runMending,
-  },
-  erasure: {
-    shown: ["mark", "erased record", "confirmation", "crash"],
-    load: async () =>
-      (await import("../../test/kit/simulation/erasure/erasure-preset.ts")).runErasure,
-  },
+/** The presets of whole brokers, each with the counts that describe one of its runs. */
+const BROKER_LEVELS: Record<PresetName, readonly string[]> = {
+  queues: ["job", "done", "leader elected"],
+  transactions: ["committed", "aborted", "unknown"],
+  streams: ["appended", "read", "conflict", "duplicate id"],
+  transfers: ["transferred", "declined", "duplicate", "unknown", "shared batch"],
+  followers: ["read", "read from a follower during faults", "sent to the leader"],
+  clocks: ["fault clock jump", "duplicate id", "retry", "expired lock"],
+  mending: ["damaged frame", "repaired range", "crash in a repair"],
+  erasure: ["mark", "erased record", "confirmation", "fault power cut"],
 };
 
-function brokerLevel(name: keyof typeof BROKER_LEVELS): SimulationLevel {
+function brokerLevel(name: PresetName): SimulationLevel {
   const sums = new CoverageSums();
-  const { shown, load } = BROKER_LEVELS[name];
   return {
     name,
     flags: ` --level ${name}`,
     chunkSeeds: 50,
     dependsOn: ["packages", "test/kit/simulation"],
     run: async (seed) => {
-      const { covered, eventCount, simulatedMs } = await (await load())(seed);
+      // Whole brokers take a second to load, which the other levels need not pay.
+      const { runPreset } = await import("../../test/kit/simulation/presets.ts");
+      const { covered, eventCount, simulatedMs } = await runPreset(name, seed);
       sums.add(covered);
-      const outcomes = shown.map((one) => `${covered.get(one)} ${one}`);
+      const outcomes = BROKER_LEVELS[name].map((one) => `${covered.get(one) ?? 0} ${one}`);
       const seconds = (simulatedMs / 1000).toFixed(1);
       return `seed ${seed}: ${eventCount} events, ${seconds} s simulated, ${outcomes.join(", ")}`;
     },
@@ -221,7 +192,7 @@ export function levelOf(options: {
   if (name === "partition" && !isLogStore) return partitionLevel(changesMembers);
   if (name === "compaction" && !isLogStore) return compaction;
   if (name === "archive" && !isLogStore) return archiveLevel();
-  if (name in BROKER_LEVELS && !isLogStore) return brokerLevel(name as keyof typeof BROKER_LEVELS);
+  if (name in BROKER_LEVELS && !isLogStore) return brokerLevel(name as PresetName);
   throw new RangeError(
     "--level is core, host, partition, compaction, queues, archive, transactions, streams, " +
       "transfers, followers, clocks, mending or erasure, and --log-store goes with host",

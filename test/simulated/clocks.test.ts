@@ -3,14 +3,14 @@ import { testSeed, testSeeds } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
 import { CALL } from "../kit/simulation/changing-cluster.ts";
 import { ClockCluster } from "../kit/simulation/clocks/clock-cluster.ts";
-import { runClocks } from "../kit/simulation/clocks/clocks-preset.ts";
+import { runPreset } from "../kit/simulation/presets.ts";
 
 const MINUTE_MS = 60_000;
 
 it.each(testSeeds(6))(
   "windows, backoffs and locks outlast jumping clocks (seed %i)",
   async (seed) => {
-    const { covered } = await runClocks(seed);
+    const { covered } = await runPreset("clocks", seed);
     expect(covered.get("duplicate id")).toBeGreaterThan(0);
   },
 );
@@ -102,8 +102,8 @@ describe("a backoff of five minutes", () => {
   async function backOff(cluster: ClockCluster): Promise<void> {
     await cluster.open({}, {});
     await cluster.produce(0, ["job"]);
-    const taken = present(await cluster.take(), "a job");
-    await cluster.settle(taken, { action: "retry", delayMs: 5 * MINUTE_MS });
+    const taken = present(await cluster.calls.take(), "a job");
+    await cluster.calls.settle(taken, { action: "retry", delayMs: 5 * MINUTE_MS });
   }
 
   it("counts the time in which the brokers were down", async () => {
@@ -111,7 +111,7 @@ describe("a backoff of five minutes", () => {
     await backOff(cluster);
     await restart(cluster, () => cluster.pass(5 * MINUTE_MS));
     await cluster.pass(3_000);
-    expect(await cluster.take()).toBeDefined();
+    expect(await cluster.calls.take()).toBeDefined();
   });
 
   it("is not cut short when the leader's clock is set back just before it dies", async () => {
@@ -122,7 +122,7 @@ describe("a backoff of five minutes", () => {
     await cluster.pass(2_500);
     cluster.crash(leader);
     await cluster.pass(10_000);
-    expect(await cluster.take()).toBeUndefined();
+    expect(await cluster.calls.take()).toBeUndefined();
   });
 
   it("loses at most a minute when the broker boots with its clock behind", async () => {
@@ -132,9 +132,9 @@ describe("a backoff of five minutes", () => {
     await cluster.settled(cluster.machine(1).stop());
     await restart(cluster, () => cluster.setClocks(-2));
     await cluster.pass(MINUTE_MS);
-    expect(await cluster.take()).toBeUndefined();
+    expect(await cluster.calls.take()).toBeUndefined();
     await cluster.pass(1.5 * MINUTE_MS);
-    expect(await cluster.take()).toBeDefined();
+    expect(await cluster.calls.take()).toBeDefined();
   });
 });
 
@@ -143,11 +143,11 @@ it("stores no history of the clock below feature level 4, and still notices a ju
   cluster.machine(1).featureLevels = { min: 1, max: 3 };
   await cluster.open({ "message.id.window.ms": String(MINUTE_MS) });
   cluster.setClocks(-2);
-  await cluster.send("payment");
+  await cluster.calls.send("payment");
   await write(cluster);
   cluster.setClocks(2);
   await write(cluster);
-  expect(await cluster.send("payment")).toBe(false);
+  expect(await cluster.calls.send("payment")).toBe(false);
   expect(await cluster.diskOf(1).keyValue.get("clock-history")).toBeUndefined();
 });
 
@@ -161,7 +161,7 @@ it.each([
     (await cluster.settled(cluster.services.queues.describe({ name: "mail" }, CALL))).counts;
   cluster.setClocks(hoursBefore);
   await cluster.produce(0, ["bad"]);
-  await cluster.settle(present(await cluster.take(), "a job"), { action: "fail" });
+  await cluster.calls.settle(present(await cluster.calls.take(), "a job"), { action: "fail" });
   cluster.setClocks(hoursAfter);
   await cluster.pass(20_000);
   await restart(cluster);

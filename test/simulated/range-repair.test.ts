@@ -4,18 +4,31 @@ import { testSeeds } from "@stratalog/base/testing";
 import { FileSystemError } from "@stratalog/log-store";
 import { describe, expect, it } from "vitest";
 import { CALL } from "../kit/simulation/changing-cluster.ts";
-import { runMending } from "../kit/simulation/mending/mending-preset.ts";
+import { runPreset } from "../kit/simulation/presets.ts";
 import { agedCluster, AGED_VALUES as VALUES, fetchAt, warningsOf } from "./aged-cluster.ts";
 
 const BROKERS = [1, 2, 3];
 const NAMES_OFFSET = { code: "STORAGE_DAMAGED", message: expect.stringContaining("offset 7 is") };
 
 it.each(testSeeds(4))("all replicas end intact among other faults (seed %i)", async (seed) => {
-  const { covered } = await runMending(seed);
+  const { covered } = await runPreset("mending", seed);
   expect(covered.get("damaged frame")).toBeGreaterThan(0);
 });
 
 describe("a range with a good copy", () => {
+  it("is repaired after a power cut, although only a scrub has saved the partition's state", async () => {
+    using cluster = await agedCluster({ values: [] });
+    await cluster.produce(0, VALUES);
+    await cluster.pass(500);
+    for (const { services } of cluster.serving) services.scrub.start(CALL);
+    await cluster.pass(3_000);
+    cluster.flip(1, 2);
+    cluster.flip(2, 4);
+    await cluster.crashAndRestart();
+    expect(await cluster.read(0)).toEqual(VALUES);
+    expect(cluster.losses).toEqual([]);
+  });
+
   it("is replayed without an error when each replica has another bad bit", async () => {
     using cluster = await agedCluster();
     for (const id of BROKERS) cluster.flip(id, 5 + id);

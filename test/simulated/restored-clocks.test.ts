@@ -29,7 +29,7 @@ class ArchivedCluster extends ClockCluster {
 
   async failJob(): Promise<void> {
     await this.produce(0, ["bad"]);
-    await this.settle(present(await this.take(), "a job"), { action: "fail" });
+    await this.calls.settle(present(await this.calls.take(), "a job"), { action: "fail" });
     await this.pass(6_000);
   }
 
@@ -100,12 +100,12 @@ it.each([2, 20 * 365 * 24])("a restore keeps the ids of a clock %i hours behind"
   using cluster = new ArchivedCluster(1);
   await cluster.open(IDS);
   cluster.setClocks(-hours);
-  await cluster.send("payment");
+  await cluster.calls.send("payment");
   await cluster.write("a", "b");
   cluster.setClocks(0);
   await cluster.write("c", "d");
   await cluster.restore();
-  expect(await cluster.send("payment")).toBe(false);
+  expect(await cluster.calls.send("payment")).toBe(false);
 });
 
 it("a recovery learns from the archive of a slow clock that the survivor has missed", async () => {

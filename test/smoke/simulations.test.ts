@@ -15,17 +15,10 @@ import {
   runRaftSimulation,
 } from "@stratalog/simulator";
 import { describe, expect, it } from "vitest";
-import { runClocks } from "../kit/simulation/clocks/clocks-preset.ts";
+import { PRESETS, runPreset } from "../kit/simulation/presets.ts";
 import { runClusterHistory } from "../kit/simulation/cluster-history.ts";
-import { runErasure } from "../kit/simulation/erasure/erasure-preset.ts";
-import { runFollowers } from "../kit/simulation/followers/followers-preset.ts";
-import { runMending } from "../kit/simulation/mending/mending-preset.ts";
 import { MOVE_FAULTS, MOVE_STEPS, runMoveCell } from "../kit/simulation/move-faults.ts";
-import { runQueues } from "../kit/simulation/queues/queues-preset.ts";
 import { runRollback } from "../kit/simulation/rollback/rollback-run.ts";
-import { runStreams } from "../kit/simulation/streams/streams-preset.ts";
-import { runTransfers } from "../kit/simulation/streams/transfers-preset.ts";
-import { runTransactions } from "../kit/simulation/transactions/transactions-preset.ts";
 
 const seed = testSeed();
 
@@ -38,15 +31,8 @@ describe(`a simulation keeps its rules (seed ${seed})`, () => {
     ["a partition", () => runPartitionSimulation({ seed })],
     ["a partition that moves", () => runPartitionSimulation({ seed, changesMembers: true })],
     ["a compacted partition", () => runPartitionSimulation({ seed, compacts: true })],
-    ["queues", () => runQueues(seed)],
     ["the archive", () => runArchiveSimulation(seed)],
-    ["transactions", () => runTransactions(seed)],
-    ["streams", () => runStreams(seed)],
-    ["transfers between streams", () => runTransfers(seed)],
-    ["readers on followers", () => runFollowers(seed)],
-    ["wall clocks that jump", () => runClocks(seed)],
-    ["damaged ranges on all replicas", () => runMending(seed)],
-    ["erasures among crashes, moves and repairs", () => runErasure(seed)],
+    ...Object.keys(PRESETS).map((name) => [`whole brokers: ${name}`, () => runPreset(name, seed)]),
   ])("%s", async (_, run) => {
     expect((await run()).eventCount).toBeGreaterThan(0);
   });

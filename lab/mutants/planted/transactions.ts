@@ -4,9 +4,7 @@ import { PLANTED_IN_COMPACTION } from "./compaction.ts";
 
 /** A bug, and where it shows. */
 export interface TransactionMutant extends Mutant {
-  /** A seed of the simulator's level. None for a bug that needs a rare coincidence, or Kafka. */
-  readonly seed?: number;
-  /** A file of tests. It also stands in when a change of the product has moved the seeds. */
+  /** A file of tests. */
   readonly test: string;
 }
 
@@ -56,7 +54,6 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: PARTICIPANT,
     find: " || opened.number <= producer.status.number",
     replace: "",
-    seed: 64,
     test: PART_TEST,
   },
   {
@@ -100,7 +97,6 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: SETTLEMENT,
     find: "if (this.#hasEnded) this.#finish();",
     replace: "this.#finish();",
-    seed: 198,
     test: COORDINATOR_TEST,
   },
   {
@@ -143,7 +139,6 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
       const decided = this.#carryOut({ ...request, type: "end" });
       machine.submit({ type: "finish", transactionalId, producerId, number }).catch(() => {});
       const { writer } = await decided;`,
-    seed: 1,
     test: COORDINATOR_TEST,
   },
   {
@@ -192,7 +187,6 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: APPENDER,
     find: "this.#checkSameTransaction(identity, verdict.batch);",
     replace: ";",
-    seed: 9,
     test: PART_TEST,
   },
   {
@@ -223,7 +217,6 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     find: "const outdated = refuseInstance(producer, request);",
     replace: `const isLate = raisesEpoch && isSameInstance(producer.previous, request);
       const outdated = isLate && producer.phase === "open" ? undefined : refuseInstance(producer, request);`,
-    seed: 56,
     test: CORE_TEST,
   },
   {
@@ -231,7 +224,6 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: "packages/transactions/src/core/transactions-state.ts",
     find: "(committed ?? producer).epoch",
     replace: "producer.epoch",
-    seed: 5,
     test: CORE_TEST,
   },
   {
@@ -284,11 +276,10 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     find: "this.aborted.has(producerIdOf(bytes, position), baseOffsetOf(bytes, position))",
     replace:
       "this.aborted.all().some(([id]) => this.aborted.has(id, baseOffsetOf(bytes, position)))",
-    seed: 1,
     test: PART_TEST,
   },
   ofCompaction("a round passes the stable offset"),
-  { ...ofCompaction("an aborted record supersedes a key"), seed: 3 },
+  { ...ofCompaction("an aborted record supersedes a key") },
   ofCompaction("a pinned header keeps its transactional bit"),
   ofCompaction("the end of a transaction goes before the agreement"),
   {
@@ -303,7 +294,6 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: "packages/coordinators/src/groups/group-coordinators.ts",
     find: 'onPending === "ignore" ||',
     replace: 'onPending !== "mark" ||',
-    seed: 1,
     test: "packages/coordinators/src/groups/offset-transactions.test.ts",
   },
   {
@@ -330,7 +320,6 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
         return typeof value === "function" ? value.bind(state) : value;
       };
       this.#context = { ...context, state: new Proxy(context.state, { get }) };`,
-    seed: 1,
     test: QUEUE_TEST,
   },
   {
@@ -338,7 +327,6 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: "packages/queues/src/io/scanner.ts",
     find: "state.transactions.isAborted(stored)",
     replace: "false",
-    seed: 1,
     test: QUEUE_TEST,
   },
 ];

@@ -12,12 +12,14 @@ export function leftovers(cluster: ChangingCluster): readonly string[] {
   if (serving.length === 0) return ["no broker serves"];
   const { image } = cluster;
   const groups = allGroups(image);
+  const mostVoters = Math.min(image.brokers.size, Math.max(3, cluster.founderCount));
+  const voterCount = [5, 3].find((count) => count <= mostVoters) ?? 1;
   const found: string[] = [];
   for (const { name, topic, set } of groups) {
     const running = set.replicas.filter(
       (replica) => serving.includes(replica.brokerId) && !isRetiredReplica(image, replica),
     );
-    const factor = topic?.replicationFactor ?? (image.brokers.size >= 3 ? 3 : 1);
+    const factor = topic?.replicationFactor ?? voterCount;
     if (set.wanted !== undefined) found.push(`${name} has not settled`);
     else if (running.length !== factor || set.replicas.length !== factor)
       found.push(`${name} runs ${running.length} of ${factor} replicas`);

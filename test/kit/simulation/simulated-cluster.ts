@@ -31,6 +31,7 @@ export class SimulatedCluster {
   readonly kernel: SimKernel;
   readonly network: SimNetwork;
   readonly machines: readonly SimulatedMachine[];
+  readonly founderCount: number;
   /** What damaged replicas said to others though they must be silent. */
   readonly promises: string[] = [];
 
@@ -39,6 +40,7 @@ export class SimulatedCluster {
     this.kernel = new SimKernel(seed, world);
     const network = new SimNetwork(this.kernel);
     this.network = network;
+    this.founderCount = count;
     network.tap = (from, to, kind, payload) => {
       if (kind === PEER_MESSAGE.raft) this.#hear(from, to, payload);
     };

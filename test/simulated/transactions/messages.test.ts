@@ -8,7 +8,7 @@ const PARTITIONS = [0, 1, 2];
 const TRANSACTION_COUNT = 5;
 
 test("partitions ask the coordinator only about a producer's first transaction", async () => {
-  const world = new World(1, () => ({ moves: false }));
+  const world = new World(1);
   using cluster = world.cluster;
   await cluster.start(1, 2, 3);
   const { topics, transactions } = cluster.services;

@@ -16,7 +16,7 @@ const WARM_UP_COUNT = 2;
 const MEASURED_COUNT = 5;
 
 async function setUp() {
-  const world = new World(1, () => ({ moves: false }));
+  const world = new World(1);
   const { cluster, kernel } = world;
   onTestFinished(() => cluster[Symbol.dispose]());
   await cluster.start(1, 2, 3);

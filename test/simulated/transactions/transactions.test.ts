@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { runTransactions } from "../../kit/simulation/transactions/transactions-preset.ts";
+import { runPreset } from "../../kit/simulation/presets.ts";
 
 /** Between them they have a pipeline, a queue, compaction and retention. */
 const SEEDS = [19, 36];
@@ -7,7 +7,7 @@ const SEEDS = [19, 36];
 test(`transactions and transform keep their promises through faults (seeds ${SEEDS.join(", ")})`, async () => {
   const seen = new Set<string>();
   for (const seed of SEEDS) {
-    const { covered } = await runTransactions(seed);
+    const { covered } = await runPreset("transactions", seed);
     for (const [name, count] of covered) if (count > 0) seen.add(name);
   }
   const wanted = [

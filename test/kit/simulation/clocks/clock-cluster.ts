@@ -7,10 +7,12 @@ import type { PartitionJobs } from "@stratalog/services/testing";
 import { CALL, ChangingCluster } from "../changing-cluster.ts";
 
 export const HOUR_MS = 3_600_000;
-const QUEUE = { name: "mail" };
+export const QUEUE = { name: "mail" };
 
 /** Brokers whose wall clocks can be set, with message ids and a queue in partition 0 of `orders`. */
 export class ClockCluster extends ChangingCluster {
+  readonly calls = new LeaderCalls(this);
+
   constructor(seed: number, founders: number, settings: readonly string[] = []) {
     super({ seed, founders, joiners: 0, settings, world: "closed" });
   }
@@ -32,10 +34,19 @@ export class ClockCluster extends ChangingCluster {
     this.note(`the clocks of brokers ${ids.join(", ")} are off by ${hours} h`);
     for (const id of ids) this.machine(id).node.skew.wallMs = hours * HOUR_MS;
   }
+}
+
+/** Calls at the leader of `orders/0`. Each lets time pass until it has succeeded. */
+export class LeaderCalls {
+  readonly #cluster: ChangingCluster;
+
+  constructor(cluster: ChangingCluster) {
+    this.#cluster = cluster;
+  }
 
   /** Sends a record with a message id. Resolves with whether it was stored. */
   send(id: string): Promise<boolean> {
-    return this.retried(0, async () => {
+    return this.#cluster.retried(0, async () => {
       const builder = new BatchBuilder();
       const headers = [{ key: MESSAGE_ID_HEADER, value: encodeUtf8(id) }];
       builder.append({ key: null, value: encodeUtf8(id), headers, timestampMs: 1_000 });
@@ -57,7 +68,7 @@ export class ClockCluster extends ChangingCluster {
 
   /** Locks jobs that are ready. */
   take(worker = "ann"): Promise<PartitionJobs | undefined> {
-    return this.retried(0, async () => {
+    return this.#cluster.retried(0, async () => {
       const sources = [{ queue: this.#leading.work.resolve(QUEUE, ANONYMOUS) }];
       const request = { sources, worker, maxJobs: 500, maxBytes: 1 << 20, maxWaitMs: 100 };
       return (await this.#leading.work.take({ ...request, ...CALL }, ANONYMOUS)).taken[0];
@@ -70,13 +81,14 @@ export class ClockCluster extends ChangingCluster {
     how: Pick<Settlement, "action" | "delayMs" | "yields">,
   ) {
     const settlements = jobs.map((range) => ({ ...range, holder: { token }, ...how }));
-    const refused = await this.retried(0, () =>
+    const refused = await this.#cluster.retried(0, () =>
       this.#leading.work.settle(queue, 0, settlements, ANONYMOUS),
     );
     return refused.length === 0;
   }
 
   get #leading() {
-    return present(this.machine(present(this.leaderId(0), "a leader")).services, "services");
+    const cluster = this.#cluster;
+    return present(cluster.machine(present(cluster.leaderId(0), "a leader")).services, "services");
   }
 }

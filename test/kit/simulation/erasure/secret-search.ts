@@ -36,6 +36,11 @@ export class SecretSearch {
     this.#cluster = cluster;
     this.#store = store;
     this.#isErased = isErased;
+    const { onLaunch } = cluster;
+    cluster.onLaunch = (machine, disk) => {
+      onLaunch?.(machine, disk);
+      this.#watchWrites(machine.id, disk);
+    };
     const put = store.put.bind(store);
     store.put = (name, parts, signal) => {
       this.#look(Buffer.concat(parts), `the new object ${name}`);
@@ -44,7 +49,7 @@ export class SecretSearch {
   }
 
   /** Searches all that a process writes, so that no record can come back between two searches. */
-  watchWrites(id: number, { fileSystem, keyValue }: Disk): void {
+  #watchWrites(id: number, { fileSystem, keyValue }: Disk): void {
     const open = fileSystem.open.bind(fileSystem);
     fileSystem.open = async (path, mode, writes) => {
       const file = await open(path, mode, writes);

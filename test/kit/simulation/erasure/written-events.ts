@@ -20,6 +20,8 @@ interface EventPlan {
   readonly keyBytes: number;
   /** One record in so many is an erasure mark. */
   readonly markOdds: number;
+  /** The offset below which records may have been deleted. */
+  readonly deletedBelow: () => number;
   readonly nowMs: () => number;
 }
 
@@ -29,8 +31,6 @@ export class WrittenEvents {
   readonly records: Written[] = [];
   /** False while the topic has no erasure. */
   mayErase = false;
-  /** Records below it may have been deleted. */
-  trimmedOffset = 0;
   readonly #dice: Dice;
   readonly #plan: EventPlan;
   /** The offset of each key's newest mark that the cluster has confirmed. */
@@ -118,14 +118,14 @@ export class WrittenEvents {
   checkRevision(key: string, revision: number | "none", endOffset: number): void {
     const last = this.#offsets(0, endOffset, key).at(-1);
     const expected = last !== undefined && this.#at(last).kind === "event" ? last : "none";
-    const isTrimmed = revision === "none" && (last ?? 0) < this.trimmedOffset;
+    const isTrimmed = revision === "none" && (last ?? 0) < this.#plan.deletedBelow();
     const problem = `${key.trimEnd()} has the revision ${revision} instead of ${expected}`;
     must(revision === expected || isTrimmed, problem);
   }
 
   #mayLack(offset: number, isByKey: boolean): boolean {
     const { key, kind } = this.#at(offset);
-    if (offset < this.trimmedOffset) return true;
+    if (offset < this.#plan.deletedBelow()) return true;
     // The key index of a compacted topic forgets a key's marks like its other tombstones.
     if (kind === "mark") return isByKey && this.#plan.isCompacted;
     const later = this.#offsets(offset + 1, this.records.length, key);

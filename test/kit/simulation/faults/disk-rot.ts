@@ -1,7 +1,7 @@
 import { present } from "@stratalog/base";
 import type { Dice } from "@stratalog/simulator";
 import { FRAME_HEADER_BYTES } from "../../../../packages/log-store/src/core/frame.ts";
-import type { AgingCluster, StoredFrame } from "../mending/aging-cluster.ts";
+import type { InspectedCluster, StoredFrame } from "../inspected-cluster.ts";
 
 export const ROT_KINDS = [
   "bit in a payload",
@@ -10,6 +10,11 @@ export const ROT_KINDS = [
   "misdirected block",
   "unreadable sector",
 ] as const;
+
+export type RotKind = (typeof ROT_KINDS)[number];
+
+/** A misdirected block is a copy of records that no broker has made, and so none can erase. */
+export const ERASABLE_ROT = ROT_KINDS.filter((kind) => kind !== "misdirected block");
 
 const SECTOR_BYTES = 512;
 /** A broker gives up the whole page of an unreadable sector. */
@@ -23,7 +28,7 @@ interface Rot {
 
 /** Damages old frames of intact replicas, but leaves one good copy of each entry. */
 export class DiskRot {
-  readonly #cluster: AgingCluster;
+  readonly #cluster: InspectedCluster;
   readonly #dice: Dice;
   readonly #lastOldIndex: number;
   readonly #frames: ReadonlyMap<number, readonly StoredFrame[]>;
@@ -32,12 +37,12 @@ export class DiskRot {
   readonly #losers = new Map<number, Set<number>>();
 
   /** No time may pass between this call and the last of `strike`. */
-  constructor(cluster: AgingCluster, dice: Dice, lastOldIndex: number) {
+  constructor(cluster: InspectedCluster, name: string, dice: Dice, lastOldIndex: number) {
     this.#cluster = cluster;
     this.#dice = dice;
     this.#lastOldIndex = lastOldIndex;
-    const ids = [...cluster.replicas.keys()];
-    this.#frames = new Map(ids.map((id) => [id, cluster.frames(id)]));
+    const ids = [...cluster.replicasOf(name).keys()];
+    this.#frames = new Map(ids.map((id) => [id, cluster.frames(id, name)]));
     this.#files = new Map(ids.map((id) => [id, cluster.diskOf(id).fileSystem.files()]));
   }
 
@@ -47,7 +52,7 @@ export class DiskRot {
   }
 
   /** Damages a broker's frame of an entry, and returns how many frames that has cost, if any. */
-  strike(id: number, index: number, kind: (typeof ROT_KINDS)[number]): number {
+  strike(id: number, index: number, kind: RotKind): number {
     const frames = present(this.#frames.get(id), "frames");
     const target = frames.find(({ lastIndex }) => lastIndex >= index);
     const rot = target && this.#rotOf(id, target, kind);
@@ -61,7 +66,7 @@ export class DiskRot {
     const indexes = hit.flatMap(({ frame, lastIndex }) =>
       Array.from({ length: lastIndex + 1 - frame.index }, (_, at) => frame.index + at),
     );
-    const losersOf = (at: number) => new Set([id, ...(this.#losers.get(at) ?? [])]);
+    const losersOf = (at: number) => new Set([id, ...(this.#losers.get(at) ?? this.#lacking(at))]);
     const isSpared = (at: number) =>
       at > this.#lastOldIndex || losersOf(at).size === this.#frames.size;
     if (indexes.some(isSpared)) return 0;
@@ -73,7 +78,14 @@ export class DiskRot {
     return hit.length;
   }
 
-  #rotOf(id: number, target: StoredFrame, kind: (typeof ROT_KINDS)[number]): Rot | undefined {
+  /** The brokers whose logs begin after an entry. */
+  #lacking(index: number): readonly number[] {
+    return [...this.#frames].flatMap(([id, [first]]) =>
+      index < (first?.frame.index ?? Infinity) ? id : [],
+    );
+  }
+
+  #rotOf(id: number, target: StoredFrame, kind: RotKind): Rot | undefined {
     const dice = this.#dice;
     const { position: start, endPosition, path, segment, frame } = target;
     const files = present(this.#files.get(id), "files");

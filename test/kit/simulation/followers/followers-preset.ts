@@ -1,22 +1,19 @@
 import { present } from "@stratalog/base";
 import type { Producer } from "@stratalog/client";
-import { checkHistory, type Dice, must, SimulationFailure } from "@stratalog/simulator";
+import { checkHistory, type Dice, must } from "@stratalog/simulator";
 import { CALL } from "../changing-cluster.ts";
-import { ClientNetwork } from "../runner/client-network.ts";
-import { ClientProcess } from "../runner/client-process.ts";
-import { ClientSlot } from "../runner/client-slot.ts";
-import { Coverage } from "../runner/coverage.ts";
+import { weighted } from "../faults/fault-list.ts";
+import { type ClientProcess, endAfter } from "../runner/client-process.ts";
 import type { Ending } from "../runner/ending.ts";
-import { Faults } from "../faults/faults.ts";
-import { endAfter } from "../transactions/readers.ts";
+import type { Plan, Simulation, WorkloadRun } from "../runner/simulation.ts";
+import type { World } from "../runner/world.ts";
 import { writeWithSdk } from "../transactions/sdk-writer.ts";
+import { TransactionsEnding } from "../transactions/transactions-ending.ts";
 import {
-  judgeHistory,
-  passStorm,
-  prepareWorld,
-  type TransactionRunReport,
+  eventsTopic,
+  startCoordinators,
+  TRANSACTION_FAULTS,
 } from "../transactions/transactions-preset.ts";
-import { World } from "../runner/world.ts";
 import { RackReaders, rackOfBroker, READ_TOPIC } from "./rack-readers.ts";
 
 const STEPS = ["sent to a follower", "sent to the leader", "push", "batch", "transaction.settle"];
@@ -29,7 +26,7 @@ const COVERED = [
   "aborted",
   "overtaken by retention",
   "fault isolation",
-  "fault death",
+  "fault power cut",
   "copy adopted",
   ...[...OUTAGES, "removed"].map((how) => `follower ${how}`),
 ];
@@ -37,56 +34,50 @@ const COVERED = [
 const PROMPT_MS = 20;
 /** The time in which a reader must leave a follower that no longer gets records. */
 const ESCAPE_MS = 8_000;
-const EVENTS_MAX = 300_000;
 
-/**
- * Whole brokers serve readers of the SDK in their racks through faults, all drawn from one seed.
- * Throws `SimulationFailure` when a reader gets a wrong record, misses one, or waits too long.
- */
-export async function runFollowers(seed: number): Promise<TransactionRunReport> {
-  const world = new World(seed, shapeOf);
-  const { kernel, dice } = world;
-  using cluster = world.cluster;
-  const coverage = new Coverage(COVERED);
-  kernel.onEvent = () => must(kernel.eventCount < EVENTS_MAX, "something spins");
+/** Readers in the racks of followers get no wrong record, miss none, and never wait too long. */
+export function followersPreset(dice: Dice): Plan {
+  const [trims, hasSpare] = [dice.oneIn(2), dice.oneIn(3)];
+  return {
+    hasSpare,
+    topics: [eventsTopic(trims)],
+    workloads: [{ open: (simulation) => openRackReads(simulation, trims) }],
+    faults: weighted({
+      ...TRANSACTION_FAULTS,
+      "deleted records": trims && 6,
+      move: hasSpare && 20,
+    }),
+    steps: STEPS,
+    lateOdds: 60,
+    stormMs: dice.pick([1_500, 2_000, 3_500]),
+    covered: COVERED,
+  };
+}
+
+function openRackReads(simulation: Simulation, trims: boolean): WorkloadRun {
+  const { world, ending } = simulation;
+  const { cluster, coverage, dice } = world;
   for (const machine of cluster.machines) {
     machine.settings = [...machine.settings, `rack=${rackOfBroker(machine.id)}`];
   }
-  try {
-    await prepareWorld(world);
-    const network = new ClientNetwork(world);
-    const readers = new RackReaders(world, network, coverage);
-    const writers = [
-      new ClientSlot(world, network, "sdk", (process) => writeWithSdk(process, true)),
-      new ClientSlot(world, network, "plain", (process) =>
-        writePlainly(process).catch((error) => endAfter(process, error)),
-      ),
-    ];
-    const clients = [...writers, ...readers.slots];
-    const faults = new Faults(world, network, clients, { steps: STEPS });
-    const slow = { broker: dice.pick(cluster.machines).id, delayMs: dice.pick([100, 300]) };
-    if (dice.oneIn(2)) delayAppends(world, slow, () => world.isStormy);
-    world.isStormy = true;
-    for (const client of clients) client.start();
-    const ending = await passStorm(world, network, faults, writers);
-    coverage.add(await checkWaits(new ClientProcess(world, network, "probe"), readers, ending));
-    // These readers fail when retention overtakes them, so it excuses no skipped record. The
-    // history mentions deletions only after `finish`.
-    const { anomalies } = checkHistory(world.history);
-    for (const { kind, text } of anomalies) must(kind !== "reader-skips", `${kind}: ${text}`);
-    await ending.finish([]);
-    judgeHistory(world);
-  } catch (error) {
-    throw new SimulationFailure(seed, cluster.lines, error);
-  }
-  for (const [name, count] of world.coverage.counts) if (count > 0) coverage.add(name, count);
-  return { eventCount: kernel.eventCount, simulatedMs: world.nowMs, covered: coverage.counts };
-}
-
-function shapeOf(dice: Dice) {
-  const unused = { hasPipeline: false, hasQueue: false, compacts: false, deletesTopic: false };
-  const stormMs = dice.pick([1_500, 2_000, 3_500]);
-  return { ...unused, trims: dice.oneIn(2), moves: dice.oneIn(3), lateOdds: 60, stormMs };
+  simulation.writer("sdk", (process) => writeWithSdk(process, true));
+  simulation.writer("plain", (process) =>
+    writePlainly(process).catch((error) => endAfter(process, error)),
+  );
+  const readers = new RackReaders(simulation, trims);
+  const slow = { broker: dice.pick(cluster.machines).id, delayMs: dice.pick([100, 300]) };
+  if (dice.oneIn(2)) delayAppends(world, slow, () => world.isStormy);
+  return {
+    prepare: () => startCoordinators(world),
+    check: async () => {
+      coverage.add(await checkWaits(simulation.process("probe"), readers, ending));
+      // These readers fail when retention overtakes them, so it excuses no skipped record. The
+      // history mentions deletions only after `finish`.
+      const { anomalies } = checkHistory(world.history);
+      for (const { kind, text } of anomalies) must(kind !== "reader-skips", `${kind}: ${text}`);
+      await new TransactionsEnding(simulation, { trims }).finish([]);
+    },
+  };
 }
 
 /** Makes a broker's followers lag, although heartbeats and calls still reach it in time. */
@@ -191,7 +182,7 @@ async function checkWaits(
       await ending.reach(() => (replicas().includes(follower) ? ["the move hangs"] : []));
     },
   };
-  const how = world.shape.moves ? "removed" : dice.pick(OUTAGES);
+  const how = world.plan.hasSpare ? "removed" : dice.pick(OUTAGES);
   cluster.note(`follower ${follower} is ${how}`);
   await outages[how]();
   await arrivesWithin(ESCAPE_MS, `follower ${how}`);

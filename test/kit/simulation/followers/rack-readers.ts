@@ -4,11 +4,10 @@ import { type ConsumePush, fromWireError } from "@stratalog/protocol";
 import { decodeBatch } from "@stratalog/record-batch";
 import { ANONYMOUS } from "@stratalog/services";
 import { must, type SimNode } from "@stratalog/simulator";
-import type { Caller, ClientNetwork } from "../runner/client-network.ts";
+import type { Caller } from "../runner/client-network.ts";
 import type { ClientProcess } from "../runner/client-process.ts";
-import { ClientSlot } from "../runner/client-slot.ts";
-import type { Coverage } from "../runner/coverage.ts";
-import { endAfter } from "../transactions/readers.ts";
+import type { ClientSlot } from "../runner/client-slot.ts";
+import type { Simulation } from "../runner/simulation.ts";
 import type { World } from "../runner/world.ts";
 
 /** The topic that the readers read. */
@@ -36,22 +35,18 @@ export function rackOfBroker(id: number): string {
 export class RackReaders {
   readonly slots: readonly ClientSlot[];
   readonly #world: World;
-  readonly #coverage: Coverage<string>;
+  readonly #trims: boolean;
   readonly #readers = new Map<SimNode, RackReader>();
   /** The furthest position of any reader in each partition. */
   readonly #furthest = PARTITIONS.map(() => 0);
 
-  constructor(world: World, network: ClientNetwork, coverage: Coverage<string>) {
-    this.#world = world;
-    this.#coverage = coverage;
-    network.onPush = (caller, broker, push) => this.#checkPush(caller, broker, push);
-    this.slots = world.cluster.machines.map(({ id }) => {
-      const slot = new ClientSlot(world, network, `reader-${id}`, (process) =>
-        this.#read(process, id).catch((error) => endAfter(process, error)),
-      );
-      slot.isWanted = () => true;
-      return slot;
-    });
+  constructor(simulation: Simulation, trims: boolean) {
+    this.#world = simulation.world;
+    this.#trims = trims;
+    simulation.network.onPush = (caller, broker, push) => this.#checkPush(caller, broker, push);
+    this.slots = this.#world.cluster.machines.map(({ id }) =>
+      simulation.reader(`reader-${id}`, (process) => this.#read(process, id)),
+    );
   }
 
   get running(): readonly RackReader[] {
@@ -96,7 +91,7 @@ export class RackReaders {
       own.delivered.set(value, own.pushed.get(value));
       this.#furthest[partition] = Math.max(this.#furthest[partition] ?? 0, offset + 1);
       if (world.isStormy && own.pushed.get(value) === home && this.follows(home, partition)) {
-        this.#coverage.add("read from a follower during faults");
+        this.#world.coverage.add("read from a follower during faults");
       }
       if (world.isStormy && world.dice.oneIn(RESTART_ODDS)) return;
       // A slow reader has unread batches, or no credit, when it changes its broker.
@@ -108,7 +103,7 @@ export class RackReaders {
     const reader = this.#readers.get(node);
     const step = (name: string, brokers: readonly number[]): void => {
       this.#world.cluster.note(`${name}: broker ${brokers.join(" to ")}, ${reader?.instance}`);
-      this.#coverage.add(name);
+      this.#world.coverage.add(name);
       this.#world.step({ name, brokers, client });
     };
     if (push.error !== null) {
@@ -117,8 +112,8 @@ export class RackReaders {
       if (code !== "OFFSET_OUT_OF_RANGE") return;
       // Readers ask only for committed offsets, so only a deletion puts one out of range.
       const isDeleted = Number(details.offset) < Number(details.logStartOffset);
-      must(isDeleted && this.#world.shape.trims, `broker ${broker} resets ${client}: ${message}`);
-      return this.#coverage.add("overtaken by retention");
+      must(isDeleted && this.#trims, `broker ${broker} resets ${client}: ${message}`);
+      return this.#world.coverage.add("overtaken by retention");
     }
     if (push.readReplica) step("sent to a follower", [broker, push.readReplica]);
     for (const { offset, value } of push.batches.flatMap((batch) => [...decodeBatch(batch)])) {

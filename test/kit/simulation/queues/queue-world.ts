@@ -1,8 +1,9 @@
 import { LEVEL } from "@stratalog/metadata";
-import { Coverage } from "../runner/coverage.ts";
-import { World } from "../runner/world.ts";
-import { type FaultTally, type QueueCoverage, QUEUES_COVERED } from "./coverage.ts";
-import { drawQueueShape, JOBS_TOPIC, type QueueShape } from "./queue-shape.ts";
+import type { Faults } from "../faults/faults.ts";
+import type { Simulation } from "../runner/simulation.ts";
+import type { World } from "../runner/world.ts";
+import type { FaultTally, QueueCoverage } from "./coverage.ts";
+import type { QueueShape } from "./queue-shape.ts";
 import { AnswerRules } from "./rules/answer-rules.ts";
 import { FiringLedger } from "./rules/firing-ledger.ts";
 import { JobLedger } from "./rules/job-ledger.ts";
@@ -13,13 +14,11 @@ import { OutcomeLedger } from "./rules/outcome-ledger.ts";
 import { RequestBook } from "./rules/request-book.ts";
 import { TopicHistory } from "./rules/topic-history.ts";
 
-const DAY_MS = 86_400_000;
-
 /** The cluster of one run, and the ledgers that judge its queues. */
 export class QueueWorld {
   readonly world: World;
   readonly shape: QueueShape;
-  readonly coverage: QueueCoverage = new Coverage(QUEUES_COVERED);
+  readonly coverage: QueueCoverage;
   readonly topic = new TopicHistory();
   readonly clocks = new LeaderClocks();
   readonly firings: FiringLedger = new FiringLedger(this);
@@ -30,18 +29,16 @@ export class QueueWorld {
   /** The highest feature level that a replica has seen. */
   featureLevel = 0;
   moveCount = 0;
+  readonly #faults: Faults;
   #skewMsMax = 0;
   #hasFailed = false;
 
-  constructor(seed: number) {
-    this.world = new World(seed, (dice) => ({
-      moves: dice.oneIn(5),
-      lateOdds: dice.pick([20, 60]),
-      stormMs: dice.pick([3_000, 4_000, 6_000]),
-    }));
-    const { kernel, dice, topics } = this.world;
-    topics.set(JOBS_TOPIC, 1);
-    this.shape = drawQueueShape(dice);
+  constructor({ world, faults }: Simulation, shape: QueueShape) {
+    this.world = world;
+    this.shape = shape;
+    this.coverage = world.coverage;
+    this.#faults = faults;
+    const { kernel } = world;
     const { limits, keeps } = this.shape;
     this.locks = new LockLedger(kernel);
     this.outcomes = new OutcomeLedger(kernel, this.coverage);
@@ -81,16 +78,12 @@ export class QueueWorld {
 
   /** Does nothing in a run whose clocks are right. */
   jumpClock(broker: number): void {
-    const { cluster, dice, isStormy } = this.world;
+    const { cluster, isStormy } = this.world;
     if (!this.shape.hasClockJumps || !isStormy) return;
-    // Schedules follow the clocks of a majority.
-    const machines = dice.oneIn(2) ? cluster.machines : [cluster.machine(broker)];
-    const skewMs = dice.pick([-DAY_MS, -2000, -1000, 0, 0, 2000, DAY_MS]);
-    for (const { node } of machines) node.skew.wallMs = skewMs;
-    this.#skewMsMax = Math.max(this.#skewMsMax, skewMs);
+    this.#faults.strike("clock jump", broker);
+    this.#skewMsMax = Math.max(this.#skewMsMax, cluster.machine(broker).node.skew.wallMs);
     this.clocks.isSkewed = true;
     this.coverage.add("clock jumped");
-    cluster.note(`the clocks of ${machines.map(({ id }) => id).join()} are off by ${skewMs} ms`);
   }
 
   tallyFaults(): FaultTally {

@@ -5,7 +5,6 @@ import type { Services } from "@stratalog/services";
 import type { SimNode } from "@stratalog/simulator";
 import type { LocalConnection } from "../../../../packages/gateways/src/local/local-connection.ts";
 import { LocalPort } from "../../../../packages/gateways/src/local/local-port.ts";
-import type { Covered } from "./coverage.ts";
 import { LateDeliveries } from "./late-deliveries.ts";
 import type { World } from "./world.ts";
 
@@ -26,7 +25,7 @@ export interface ServicesCall<T> {
 interface Call {
   /** Undefined for a call that no fault is aimed at. */
   readonly step: string | undefined;
-  readonly countsLateAs: Covered;
+  readonly countsLateAs: string;
   readonly send: (line: Line) => Promise<unknown>;
   readonly timeoutMs: number;
 }

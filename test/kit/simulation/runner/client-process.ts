@@ -1,4 +1,4 @@
-import { CodedError, silentLogger } from "@stratalog/base";
+import { CodedError, silentLogger, SUBCODE } from "@stratalog/base";
 import { type Connection, Stratalog } from "@stratalog/client";
 import { SimNode } from "@stratalog/simulator";
 import type { ClientNetwork, ServicesCall } from "./client-network.ts";
@@ -34,7 +34,7 @@ export class ClientProcess {
   sdk(options: { readonly rack?: string } = {}): Stratalog {
     const { clock, timers, random } = this.node;
     const transport = { connect: (address: string) => this.#network.connect(this, address) };
-    const brokers = [1, 2, 3].map((id) => `127.0.0.1:${id}`);
+    const brokers = this.world.cluster.machines.slice(0, 3).map(({ id }) => `127.0.0.1:${id}`);
     return new Stratalog(
       { clock, timers, random, transport, logger: silentLogger },
       { brokers, requestTimeoutMs: REQUEST_TIMEOUT_MS, ...options },
@@ -89,8 +89,17 @@ export class ClientProcess {
 
 /** The code of an error that faults may cause. Throws any other error. */
 export function expectedCode(error: unknown): CodedError["code"] {
+  // A broker's metadata may not have a new setting yet.
+  if (CodedError.is(error) && error.details["subcode"] === SUBCODE.settingMissing)
+    return error.code;
   if (!CodedError.is(error) || error.code === "INTERNAL" || error.code === "INVALID_REQUEST") {
     throw error;
   }
   return error.code;
+}
+
+/** Ends a program as a process ends after an error, if faults may cause that error. */
+export function endAfter({ world, instance }: ClientProcess, error: unknown): void {
+  expectedCode(error);
+  world.cluster.note(`${instance} ends: ${String(error)}`);
 }

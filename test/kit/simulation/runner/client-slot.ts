@@ -7,6 +7,8 @@ const RESTART_MS = 50;
 /** A client that is started again when its newest instance ends, as by a supervisor. */
 export class ClientSlot {
   readonly name: string;
+  /** Whether it is also restarted after the faults. */
+  isLasting = false;
   readonly #world: World;
   readonly #network: ClientNetwork;
   readonly #program: (process: ClientProcess) => Promise<void>;
@@ -29,9 +31,6 @@ export class ClientSlot {
     return this.#running.size > 0;
   }
 
-  /** Whether an instance that ends is followed by another. */
-  isWanted: () => boolean = () => this.#world.isStormy;
-
   /** Starts an instance, beside those that run. */
   start(): void {
     const process = new ClientProcess(this.#world, this.#network, this.name);
@@ -53,8 +52,10 @@ export class ClientSlot {
   #end(process: ClientProcess): void {
     if (!this.#running.delete(process)) return;
     process.kill();
+    if (!this.isLasting && !this.#world.isStormy) return;
     this.#world.kernel.schedule(RESTART_MS, () => {
-      if (this.#newest === process && this.isWanted()) this.start();
+      if (this.#newest === process && (this.isLasting || this.#world.phase !== "ending"))
+        this.start();
     });
   }
 }

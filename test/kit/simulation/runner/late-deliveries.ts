@@ -1,5 +1,4 @@
 import { decodeRequest, decodeResponse, PEER_MESSAGE } from "@stratalog/raft-host/testing";
-import type { Covered } from "./coverage.ts";
 import type { Step, World } from "./world.ts";
 
 interface Held {
@@ -36,11 +35,12 @@ export class LateDeliveries {
 
   /** Draws whether something goes wrong with the next message. */
   isDue(): boolean {
-    return this.#world.isStormy && this.#world.dice.oneIn(this.#world.shape.lateOdds);
+    const { isStormy, dice, plan } = this.#world;
+    return isStormy && plan.lateOdds !== undefined && dice.oneIn(plan.lateOdds);
   }
 
   /** With `client` only that one's transactions count. */
-  hold(what: Covered, name: string, deliver: () => void, client?: string): void {
+  hold(what: string, name: string, deliver: () => void, client?: string): void {
     const { cluster, coverage, dice, kernel } = this.#world;
     cluster.note(`held back: ${name}`);
     const held: Held = {
@@ -72,8 +72,8 @@ export class LateDeliveries {
 
   /** A late announcement does most harm in the short time between two transactions. */
   #repeatAnnouncements(): void {
-    const { coverage, dice, isStormy, kernel } = this.#world;
-    if (!isStormy || dice.oneIn(3)) return;
+    const { coverage, dice, isStormy, kernel, plan } = this.#world;
+    if (!isStormy || plan.lateOdds === undefined || dice.oneIn(3)) return;
     for (const deliver of this.#announcements.slice(-REPEATED_ANNOUNCEMENTS_MAX)) {
       coverage.add("repeated announcement");
       kernel.schedule(0, deliver);

@@ -1,7 +1,9 @@
 import { SeededRandom } from "@stratalog/base";
-import { Dice, type HistoryEvent, type SimKernel } from "@stratalog/simulator";
-import { ChangingCluster } from "../changing-cluster.ts";
-import { Coverage, COVERED, type Covered } from "./coverage.ts";
+import { MemoryObjectStore } from "@stratalog/object-store";
+import { FlakyObjectStore } from "@stratalog/object-store/testing";
+import { Dice, type HistoryEvent, type SimKernel, SimNode } from "@stratalog/simulator";
+import { InspectedCluster } from "../inspected-cluster.ts";
+import { Coverage } from "./coverage.ts";
 
 /** A message of the protocol, seen on its way. Faults and late deliveries are aimed at these. */
 export interface Step {
@@ -12,33 +14,51 @@ export interface Step {
   readonly client?: string;
 }
 
-/** The parts of the product that a run uses. Each has only some, which keeps it short. */
-export interface Shape {
-  /** Retention and an operator delete records of `events`. */
-  readonly trims: boolean;
-  /** `transform` copies `events` to `derived`. */
-  readonly hasPipeline: boolean;
-  /** A queue hands `events` out. */
-  readonly hasQueue: boolean;
-  /** Transactions also write to the compacted topic `table`. */
-  readonly compacts: boolean;
-  /** Transactions also write to `doomed`, which a fault deletes. */
-  readonly deletesTopic: boolean;
-  /** Replicas move to a fourth broker and back. */
-  readonly moves: boolean;
-  /** One of so many calls is held back or loses its answer. */
-  readonly lateOdds: number;
-  /** How long the faults last. */
-  readonly stormMs: number;
+export interface Place {
+  readonly topic: string;
+  readonly partition: number;
 }
+
+/** A topic that the runner creates. */
+export interface TopicPlan {
+  readonly name: string;
+  readonly partitionCount: number;
+  readonly config?: Readonly<Record<string, string>>;
+  /** What a fault may delete on an operator's behalf. */
+  readonly deletable?: "records" | "topic" | undefined;
+}
+
+/** The cluster of one run. */
+export interface WorldPlan {
+  /** Default: 3. */
+  readonly founders?: number;
+  /** Whether one more broker joins, to which replicas can move. */
+  readonly hasSpare?: boolean;
+  readonly settings?: readonly string[];
+  readonly topics?: readonly TopicPlan[];
+  /** One of so many calls is held back or loses its answer. Default: none. */
+  readonly lateOdds?: number | undefined;
+  /** What must happen in a long series of runs. */
+  readonly covered?: readonly string[];
+}
+
+/** In the `outage`, which not every run has, one broker stays unavailable. */
+export type Phase = "set-up" | "faults" | "healing" | "outage" | "ending";
 
 /** Free bytes below which a broker refuses producers. */
 export const RESERVE_BYTES = 20_000;
+export const ARCHIVE_SETTING = "remote.storage.url=file:///archive";
+export const ARCHIVED = { "remote.storage.enable": "true", "remote.upload.interval.ms": "1000" };
+export const COMPACTED = {
+  "cleanup.policy": "compact",
+  "max.compaction.lag.ms": "100",
+  "delete.retention.ms": "0",
+};
 
 /** Everything that takes seconds in production takes less, since idle time costs as much as work. */
 const SETTINGS = [
   "raft.election.ms=450",
-  "repair.after.ms=-1",
+  "repair.after.ms=900000",
   "auto.replica.rebalance.enable=false",
   "auto.leader.rebalance.enable=false",
   "log.cleaner.backoff.ms=300",
@@ -47,50 +67,86 @@ const SETTINGS = [
   "group.heartbeat.interval.ms=500",
   `disk.reserve.bytes=${RESERVE_BYTES}`,
 ];
+const STORE_TIMES = { slowMs: 700, deadlineMs: 2_000, lateMs: 2_000, lateListingMs: 2_000 };
+/** The steps that only a broker's log shows, by a part of their line. */
+const LOGGED_STEPS = Object.entries({
+  "compacted a log": "round of compaction",
+  "copied a replica's segments": "copy adopted",
+  "a file of the key index is damaged": "index made again",
+  "replaced by an intact copy": "repaired range",
+});
 
 /** What the actors of one run share. */
 export class World {
-  readonly cluster: ChangingCluster;
+  readonly plan: WorldPlan;
+  readonly cluster: InspectedCluster;
   readonly kernel: SimKernel;
   readonly dice: Dice;
-  readonly shape: Shape;
-  readonly coverage = new Coverage<Covered>(COVERED);
+  readonly coverage: Coverage;
+  /** The archive's objects, which the brokers reach through `store`. */
+  readonly bucket = new MemoryObjectStore();
+  readonly store: FlakyObjectStore;
   readonly history: HistoryEvent[] = [];
   /** The topics that exist, with their numbers of partitions. */
-  readonly topics = new Map([["events", 2]]);
-  /** Whether faults happen and writers begin transactions. */
-  isStormy = false;
+  readonly topics: Map<string, number>;
+  /** An operator's calls to delete the records below an offset, and when each has succeeded. */
+  readonly deletions: (Place & { readonly offset: number; doneMs?: number })[] = [];
+  phase: Phase = "set-up";
   readonly #listeners: ((step: Step) => void)[] = [];
   #serial = 0;
 
-  /** Another level than that of transactions draws a part of the shape in its own way. */
-  constructor(seed: number, ownShape?: (dice: Dice) => Partial<Shape>) {
-    const dice = new Dice(new SeededRandom(seed).fork("actors"));
-    const hasPipeline = dice.oneIn(3);
-    this.shape = {
-      hasPipeline,
-      trims: !hasPipeline && dice.oneIn(2),
-      hasQueue: !hasPipeline && dice.oneIn(3),
-      compacts: dice.oneIn(2),
-      deletesTopic: dice.oneIn(6),
-      moves: dice.oneIn(4),
-      lateOdds: dice.pick([8, 20, 60]),
-      stormMs: dice.pick([750, 750, 1_500, 1_500, 3_500]),
-      ...ownShape?.(dice),
-    };
-    this.cluster = new ChangingCluster({
+  constructor(seed: number, plan: WorldPlan = {}) {
+    const { founders = 3, hasSpare = false, settings = [], topics = [], covered = [] } = plan;
+    this.plan = plan;
+    this.dice = new Dice(new SeededRandom(seed).fork("actors"));
+    this.coverage = new Coverage(covered);
+    this.topics = new Map(topics.map(({ name, partitionCount }) => [name, partitionCount]));
+    const groups = `groups.topic.num.partitions=${this.dice.pick([1, 1, 2])}`;
+    const size = { founders, joiners: Number(hasSpare) };
+    this.cluster = new InspectedCluster({
       seed,
-      world: "closed",
-      founders: 3,
-      joiners: this.shape.moves ? 1 : 0,
-      settings: [...SETTINGS, `groups.topic.num.partitions=${dice.pick([1, 1, 2])}`],
+      ...size,
+      settings: [...SETTINGS, groups, ...settings],
     });
     this.kernel = this.cluster.kernel;
-    this.dice = dice;
+    const storeNode = new SimNode(this.kernel, 0);
+    storeNode.boot();
+    const { timers } = storeNode;
+    this.store = new FlakyObjectStore(this.bucket, {
+      timers,
+      random: storeNode.random,
+      ...STORE_TIMES,
+    });
+    for (const machine of this.cluster.machines) {
+      const { id, onLine } = machine;
+      machine.store = this.store;
+      machine.onDebugLine = (message) => this.#onLine(id, message);
+      machine.onLine = (fields, message) => {
+        onLine?.(fields, message);
+        this.#onLine(id, message);
+      };
+    }
   }
 
   get nowMs(): number {
     return this.kernel.monotonicMs();
+  }
+
+  get isStormy(): boolean {
+    return this.phase === "faults";
+  }
+
+  /** The partitions of one topic, or of all. */
+  places(only?: string): readonly Place[] {
+    return [...this.topics]
+      .filter(([topic]) => topic === (only ?? topic))
+      .flatMap(([topic, length]) => Array.from({ length }, (_, at) => ({ topic, partition: at })));
+  }
+
+  /** The offset below which an operator may have deleted a partition's records. */
+  deletedBelow(place: Place): number {
+    const own = this.deletions.filter((each) => nameOf(each) === nameOf(place));
+    return Math.max(0, ...own.map(({ offset }) => offset));
   }
 
   /** A number above all earlier ones. */
@@ -115,4 +171,20 @@ export class World {
   spawn(work: Promise<unknown>): void {
     work.catch((error: unknown) => this.kernel.fail(error));
   }
+
+  sleep(delayMs: number): Promise<void> {
+    return new Promise((resolve) => this.kernel.schedule(delayMs, resolve));
+  }
+
+  #onLine(broker: number, message: string): void {
+    const [, name] = LOGGED_STEPS.find(([text]) => message.includes(text)) ?? [];
+    if (name === undefined) return;
+    this.coverage.add(name);
+    this.step({ name, brokers: [broker] });
+  }
+}
+
+/** The name of a partition's Raft group. */
+export function nameOf({ topic, partition }: Place): string {
+  return `${topic}/${partition}`;
 }

@@ -7,7 +7,7 @@ export const ACCOUNTS = Array.from({ length: 36 }, (_, at) => `account-${at}`);
 /** What an account has before its first booking. */
 export const OPENING_CENTS = 100;
 /** The settings of both topics. */
-export const BANK_TOPICS = {
+export const BANK_TOPICS: Record<string, Record<string, string>> = {
   [BANK]: { "index.keys": "true", "message.id.window.ms": "86400000" },
   [SNAPSHOTS]: { "index.keys": "true", "cleanup.policy": "compact" },
 };

@@ -1,53 +1,62 @@
-import { present } from "@stratalog/base";
-import { ANONYMOUS } from "@stratalog/services";
 import type { Dice } from "@stratalog/simulator";
-import type { TransactionRunReport } from "../transactions/transactions-preset.ts";
-import { World } from "../runner/world.ts";
+import { weighted } from "../faults/fault-list.ts";
+import type { Plan, Simulation, WorkloadRun } from "../runner/simulation.ts";
 import { BankClient } from "./bank-client.ts";
 import { BANK, BANK_TOPICS, type BankEvent, storedBatches } from "./bank-history.ts";
 import { BANK_COUNTS, checkBank } from "./check-bank.ts";
-import { StreamStorm, TICK_MS } from "./stream-actors.ts";
+import {
+  actorOf,
+  INDEX_COVERED,
+  INDEX_FAULTS,
+  limitIndexes,
+  STEPS,
+  TICK_MS,
+} from "./stream-actors.ts";
 
 const TELLERS_PER_PROCESS = 7;
-const COVERED = [...BANK_COUNTS, "election", "fault death", "lost answer", "late batch"];
+const COVERED = ["election", "fault power cut", "lost answer", "late batch"];
 
-/**
- * Whole brokers and the SDK transfer money through faults, all drawn from one seed.
- * Throws `SimulationFailure` when the sum changes, a client is misled, or something hangs.
- */
-export function runTransfers(seed: number): Promise<TransactionRunReport> {
-  const world = new World(seed, shapeOf);
-  const storm = new StreamStorm(world, COVERED);
+/** Transfers between accounts never change the sum, and mislead no client. */
+export function transfersPreset(dice: Dice): Plan {
+  const hasSpare = dice.oneIn(8);
+  return {
+    hasSpare,
+    topics: Object.entries(BANK_TOPICS).map(([name, config]) => ({
+      name,
+      partitionCount: 1,
+      config,
+    })),
+    workloads: [{ open: openBank }],
+    faults: weighted({ ...INDEX_FAULTS, move: hasSpare && 20 }),
+    steps: STEPS,
+    lateOdds: dice.pick([12, 40]),
+    stormMs: dice.pick([750, 900, 1_500]),
+    covered: [...BANK_COUNTS, ...INDEX_COVERED, ...COVERED],
+  };
+}
+
+function openBank(simulation: Simulation): WorkloadRun {
+  const { world, ending } = simulation;
   const history: BankEvent[] = [];
-  return storm.report(seed, async () => {
-    world.topics.clear();
-    for (const name of Object.keys(BANK_TOPICS)) world.topics.set(name, 1);
-    await storm.prepare(BANK_TOPICS, [12, 48, 48]);
-    const ending = await storm.run(world.dice.pick([2, 2, 3]), async (process) => {
-      const actor = storm.actorOf(process, TICK_MS, (event: BankEvent) => history.push(event));
+  limitIndexes(world, [12, 48, 48]);
+  for (let left = world.dice.pick([2, 2, 3]); left > 0; left--) {
+    simulation.writer(`writers-${left}`, async (process) => {
+      const actor = actorOf(process, TICK_MS, (event: BankEvent) => history.push(event));
       // The short timeouts do not outlast a lost response or an election, which leaves outcomes unknown.
       await new BankClient(actor, world.dice.pick([50, 400, 1_500])).run(TELLERS_PER_PROCESS);
     });
-    const log = storm.judgeSdk();
-    await ending.reach(async () => {
+  }
+  const check = (): Promise<void> => {
+    const log = simulation.process("judge").sdk();
+    return ending.reach(async () => {
       const problems = ending.unstable(BANK);
       if (problems.length > 0) return problems;
-      const electionCount = leaderEpochOf(world) - 1;
+      const [replica] = ending.replicas({ topic: BANK, partition: 0 });
       const counts = checkBank(history, await storedBatches(log));
-      for (const [name, count] of counts) storm.coverage.add(name, count);
-      storm.coverage.add("election", electionCount);
+      for (const [name, count] of counts) world.coverage.add(name, count);
+      world.coverage.add("election", (replica?.leaderEpoch ?? 1) - 1);
       return [];
     });
-  });
-}
-
-function shapeOf(dice: Dice) {
-  const stormMs = dice.pick([750, 900, 1_500]);
-  return { trims: false, moves: dice.oneIn(8), stormMs, lateOdds: dice.pick([12, 40]) };
-}
-
-function leaderEpochOf({ cluster }: World): number {
-  const id = present(cluster.brokersOf(`${BANK}/0`)[0], "a replica");
-  const { finder } = present(cluster.machine(id).services, "services");
-  return finder.find({ topic: BANK, partition: 0 }, "fetch", ANONYMOUS).leaderEpoch;
+  };
+  return { check };
 }

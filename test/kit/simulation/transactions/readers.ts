@@ -12,19 +12,10 @@ function seen({ topic, partition, offset, value }: ConsumedRecord<unknown, strin
   return { type: "read", topic, partition, offset: Number(offset), value: value ?? "" } as const;
 }
 
-/** Ends a program as a process ends after an error, if faults may cause that error. */
-export function endAfter({ world, instance }: ClientProcess, error: unknown): void {
-  expectedCode(error);
-  world.cluster.note(`${instance} ends: ${String(error)}`);
-}
-
 /** Reads `events` and `table` from their start. */
 export async function follow(process: ClientProcess): Promise<void> {
   const { world, instance: reader } = process;
-  const places = [...world.topics]
-    .filter(([topic]) => topic !== "doomed")
-    .flatMap(([topic, count]) => Array.from({ length: count }, (_, at) => [topic, at] as const))
-    .map(([topic, partition]) => ({ topic, partition }));
+  const places = world.places().filter(({ topic }) => topic !== "doomed");
   for (const place of places) world.record({ type: "seek", reader, ...place, offset: 0 });
   const assign = places.map((place) => ({ ...place, offset: "earliest" as const }));
   const consumer = process.sdk().consumer({ assign, value: string, autoOffsetReset: "earliest" });

@@ -1,149 +1,117 @@
-import { checkHistory, must, SimulationFailure } from "@stratalog/simulator";
+import type { Dice } from "@stratalog/simulator";
 import { CALL } from "../changing-cluster.ts";
-import { ClientNetwork } from "../runner/client-network.ts";
-import { ClientProcess } from "../runner/client-process.ts";
-import { ClientSlot } from "../runner/client-slot.ts";
-import { Ending } from "../runner/ending.ts";
-import { Faults } from "../faults/faults.ts";
-import { endAfter, follow, PIPELINE, QUEUE, transform, watchPosition, work } from "./readers.ts";
+import { USUAL_FAULTS, weighted } from "../faults/fault-list.ts";
+import type { Plan, Simulation, WorkloadRun } from "../runner/simulation.ts";
+import { COMPACTED, type TopicPlan, type World } from "../runner/world.ts";
+import { follow, PIPELINE, QUEUE, transform, watchPosition, work } from "./readers.ts";
 import { writeWithSdk } from "./sdk-writer.ts";
+import { type Shape, TransactionsEnding } from "./transactions-ending.ts";
 import { WireWriter } from "./wire-writer.ts";
-import { World } from "../runner/world.ts";
 
-/** What a run did. */
-export interface TransactionRunReport {
-  readonly eventCount: number;
-  readonly simulatedMs: number;
-  readonly covered: ReadonlyMap<string, number>;
-}
-
-const LOOK_MS = 250;
+const COVERED = [
+  "committed",
+  "aborted",
+  "unknown",
+  "unknown and committed",
+  "timed out or aborted by an operator",
+  "fenced",
+  "batch outside of a transaction",
+  "sequence used again",
+  "second protocol: batch",
+  "second protocol: offset",
+  "second protocol: committed",
+  "second protocol: aborted",
+  "second protocol: abort after a failure",
+  "second protocol: late request",
+  "read",
+  "position",
+  "job",
+  "output of a pipeline",
+  "late call of a client",
+  "late batch",
+  "late call of a broker",
+  "repeated announcement",
+  "lost answer",
+  "round of compaction",
+  "copy adopted",
+  "log start moved",
+  "replicas compared",
+];
+const STEPS = [
+  ...["initTransactions", "addToTransaction", "batch", "commitTransactionOffsets", "endTransaction"]
+    .concat("transaction.announce", "transaction.state", "transaction.settle")
+    .flatMap((name) => [name, `${name} answered`]),
+  "round of compaction",
+  "copy adopted",
+];
 const WIRE = "wire";
-const COMPACTED = {
-  "cleanup.policy": "compact",
-  "max.compaction.lag.ms": "100",
-  "delete.retention.ms": "0",
+
+export const TRANSACTION_FAULTS = {
+  ...USUAL_FAULTS,
+  "second instance": 4,
+  "abort by an operator": 2,
 };
 
-/**
- * Whole brokers and the SDK run transactions through faults, all drawn from one seed. Throws
- * `SimulationFailure` when the history has an anomaly, or something stays open.
- */
-export async function runTransactions(seed: number): Promise<TransactionRunReport> {
-  const world = new World(seed);
-  using cluster = world.cluster;
-  try {
-    await prepareWorld(world);
-    const network = new ClientNetwork(world);
-    const { writers, all } = clientsOf(world, network);
-    const faults = new Faults(world, network, all);
-    world.isStormy = true;
-    for (const client of all) client.start();
-    watchPosition(new ClientProcess(world, network, "watcher"), WIRE);
-    const ending = await passStorm(world, network, faults, writers);
-    await ending.finish(world.shape.hasPipeline ? [WIRE, PIPELINE] : [WIRE]);
-    judgeHistory(world);
-  } catch (error) {
-    throw new SimulationFailure(seed, cluster.lines, error);
-  }
-  const { kernel, nowMs, coverage } = world;
-  return { eventCount: kernel.eventCount, simulatedMs: nowMs, covered: coverage.counts };
-}
-
-/** Starts the brokers, and creates the topics and the queue of the world's shape. */
-export async function prepareWorld(world: World): Promise<void> {
-  const { cluster, shape, topics, coverage } = world;
-  for (const machine of cluster.machines) {
-    const { id, onLine } = machine;
-    const step = (name: "round of compaction" | "copy adopted"): void => {
-      coverage.add(name);
-      world.step({ name, brokers: [id] });
-    };
-    machine.onDebugLine = (message) => message === "compacted a log" && step("round of compaction");
-    machine.onLine = (fields, message) => {
-      onLine?.(fields, message);
-      if (message === "copied a replica's segments") step("copy adopted");
-    };
-  }
-  await cluster.start(...cluster.machines.map(({ id }) => id));
-  if (shape.compacts) topics.set("table", 1);
-  if (shape.deletesTopic) topics.set("doomed", 1);
-  if (shape.hasPipeline) topics.set("derived", 1);
-  if (shape.compacts) world.record({ type: "compacted", topic: "table" });
-  const { services } = cluster;
-  const retention = shape.trims ? { "retention.ms": "500" } : {};
-  const configs: Record<string, Record<string, string>> = { events: retention, table: COMPACTED };
-  const created = Array.from(topics, ([name, partitionCount]) => {
-    const config = configs[name] ?? {};
-    return services.topics.create({ name, partitionCount, config, isDryRun: false }, CALL);
-  });
-  const coordinators = [services.groups, services.transactions].map((service) =>
-    service.findCoordinator(WIRE, CALL),
-  );
-  await cluster.settled(Promise.all([...created, ...coordinators]));
-  if (!shape.hasQueue) return;
-  const queue = { name: QUEUE, topic: "events", lockMs: 1_000, attempts: 100, backoffMs: 0 };
-  await cluster.settled(services.queues.create(queue, CALL));
-}
-
-/** Writers stop with the faults; the others go on to the end of the run. */
-function clientsOf(world: World, network: ClientNetwork) {
-  const { dice, shape } = world;
-  const slot = (name: string, program: (process: ClientProcess) => Promise<void>) =>
-    new ClientSlot(world, network, name, program);
-  const lasting = (name: string, program: (process: ClientProcess) => Promise<void>) => {
-    const one = slot(name, (process) =>
-      program(process).catch((error) => endAfter(process, error)),
-    );
-    one.isWanted = () => true;
-    return one;
+/** Transactions of the SDK and of the bare protocol leave no anomaly, and nothing stays open. */
+export function transactionsPreset(dice: Dice): Plan {
+  const hasPipeline = dice.oneIn(3);
+  const [trims, hasQueue] = [!hasPipeline && dice.oneIn(2), !hasPipeline && dice.oneIn(3)];
+  const [compacts, deletesTopic, hasSpare] = [dice.oneIn(2), dice.oneIn(6), dice.oneIn(4)];
+  const shape = { hasPipeline, trims, hasQueue, compacts };
+  const topics = [eventsTopic(trims)];
+  if (compacts) topics.push({ name: "table", partitionCount: 1, config: COMPACTED });
+  if (deletesTopic) topics.push({ name: "doomed", partitionCount: 1, deletable: "topic" });
+  if (hasPipeline) topics.push({ name: "derived", partitionCount: 1 });
+  return {
+    hasSpare,
+    topics,
+    workloads: [{ open: (simulation) => openTransactions(simulation, shape) }],
+    faults: weighted({
+      ...TRANSACTION_FAULTS,
+      "deleted topic": deletesTopic && 6,
+      "deleted records": trims && 6,
+      move: hasSpare && 20,
+    }),
+    steps: STEPS,
+    lateOdds: dice.pick([8, 20, 60]),
+    stormMs: dice.pick([750, 750, 1_500, 1_500, 3_500]),
+    covered: COVERED,
   };
+}
+
+export function eventsTopic(trims: boolean): TopicPlan {
+  const topic = { name: "events", partitionCount: 2 };
+  return trims ? { ...topic, config: { "retention.ms": "500" }, deletable: "records" } : topic;
+}
+
+/** Creates the internal topics, which would otherwise take much of a short run. */
+export async function startCoordinators({ cluster }: World): Promise<void> {
+  const { groups, transactions } = cluster.services;
+  await cluster.settled(
+    Promise.all([groups, transactions].map((each) => each.findCoordinator(WIRE, CALL))),
+  );
+}
+
+function openTransactions(simulation: Simulation, shape: Shape): WorkloadRun {
+  const { world } = simulation;
+  const { cluster, dice } = world;
   const [isNamed, isStatic] = [!dice.oneIn(3), dice.oneIn(2)];
-  const writers = [
-    slot(WIRE, (process) => new WireWriter(process).run()),
-    slot("sdk", (process) => writeWithSdk(process, isNamed)),
-  ];
-  const readers = [
-    lasting("reader", follow),
-    ...(shape.hasQueue ? [lasting("worker", work)] : []),
-    ...(shape.hasPipeline ? [lasting(PIPELINE, (process) => transform(process, isStatic))] : []),
-  ];
-  return { writers, all: [...writers, ...readers] };
-}
-
-/** Lets the faults strike, and then waits until the brokers are back and the writers have ended. */
-export async function passStorm(
-  world: World,
-  network: ClientNetwork,
-  faults: Faults,
-  writers: readonly ClientSlot[],
-): Promise<Ending> {
-  const { cluster, shape } = world;
-  faults.aim();
-  for (let passedMs = 0; passedMs < shape.stormMs; passedMs += LOOK_MS) {
-    await cluster.pass(LOOK_MS);
-    faults.checkBrokers();
-  }
-  world.isStormy = false;
-  cluster.note("the faults end");
-  faults.cure();
-  network.late.releaseAll();
-  const ending = new Ending(world, () => faults.checkBrokers());
-  await ending.reach(() => [
-    ...cluster.machines.flatMap(({ id, isReady }) => (isReady ? [] : `broker ${id} is not ready`)),
-    ...writers.flatMap(({ name, isRunning }) => (isRunning ? `writer ${name} hangs` : [])),
-  ]);
-  return ending;
-}
-
-/** Throws if the history has an anomaly. */
-export function judgeHistory({ history, coverage }: World): void {
-  const { anomalies, counts } = checkHistory(history);
-  const found = anomalies.slice(0, 3).map(({ kind, text }) => `${kind}: ${text}`);
-  must(found.length === 0, found.join("; "));
-  for (const name of ["committed", "aborted", "unknown", "read"] as const) {
-    coverage.add(name, counts[name]);
-  }
-  coverage.add("unknown and committed", counts.unknownCommitted);
-  coverage.add("output of a pipeline", counts.outputs);
+  simulation.writer(WIRE, (process) => new WireWriter(process).run());
+  simulation.writer("sdk", (process) => writeWithSdk(process, isNamed));
+  simulation.reader("reader", follow);
+  if (shape.hasQueue) simulation.reader("worker", work);
+  if (shape.hasPipeline) simulation.reader(PIPELINE, (process) => transform(process, isStatic));
+  if (shape.compacts) world.record({ type: "compacted", topic: "table" });
+  return {
+    prepare: async () => {
+      await startCoordinators(world);
+      const queue = { name: QUEUE, topic: "events", lockMs: 1_000, attempts: 100, backoffMs: 0 };
+      if (shape.hasQueue) await cluster.settled(cluster.services.queues.create(queue, CALL));
+    },
+    start: () => watchPosition(simulation.process("watcher"), WIRE),
+    check: () =>
+      new TransactionsEnding(simulation, shape).finish(
+        shape.hasPipeline ? [WIRE, PIPELINE] : [WIRE],
+      ),
+  };
 }

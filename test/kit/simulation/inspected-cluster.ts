@@ -1,0 +1,151 @@
+import { present } from "@stratalog/base";
+import { type Frame, FileSystemError, type SegmentFacts } from "@stratalog/log-store";
+import { decodeFrame, GroupLog, type MemoryFileSystem } from "@stratalog/log-store/testing";
+import { must } from "@stratalog/simulator";
+import { segmentFileName } from "../../../packages/log-store/src/core/file-names.ts";
+import { lastIndexOf } from "../../../packages/log-store/src/core/gap-frame.ts";
+import { SEGMENT_HEADER_BYTES } from "../../../packages/log-store/src/core/segment-format.ts";
+import { ChangingCluster } from "./changing-cluster.ts";
+import { DATA_DIRECTORY, type SimulatedMachine } from "./simulated-machine.ts";
+
+const SECTOR_BYTES = 512;
+/** Limits of a log store under which reads come from the disk, and records are soon checkpointed. */
+export const AGING_LIMITS = { tailCacheBytes: 2_048, checkpointIntervalMs: 1_000 };
+/** The only partition of most tests. */
+const ORDERS = "orders/0";
+
+type Opener = ReturnType<ReturnType<NonNullable<SimulatedMachine["wrapPartitions"]>>>;
+
+/** An open replica in a broker's process. */
+export interface OpenReplica {
+  readonly id: number;
+  readonly log: GroupLog;
+  readonly hosted: Awaited<ReturnType<Opener>>;
+}
+
+/** A frame, which is in the bytes [position, endPosition) of a file. */
+export interface StoredFrame {
+  readonly frame: Frame;
+  readonly lastIndex: number;
+  readonly segment: SegmentFacts;
+  readonly path: string;
+  readonly position: number;
+  readonly endPosition: number;
+}
+
+/** A cluster whose replicas and segment files can be looked into, and whose sectors can go bad. */
+export class InspectedCluster extends ChangingCluster {
+  /** The default size of segments, from the next start on. No setting allows one so small. */
+  segmentBytes: number | undefined;
+  readonly #replicas = new Map<string, Map<number, OpenReplica>>();
+  /** The positions of unreadable sectors, by broker and path. They outlast a process. */
+  readonly #badSectors = new Map<string, number[]>();
+
+  constructor(options: ConstructorParameters<typeof ChangingCluster>[0]) {
+    super({ ...options, world: "closed" });
+    for (const machine of this.machines) {
+      machine.wrapPartitions = (opener) => (parts) => {
+        const { segmentBytes } = this;
+        const own = segmentBytes === undefined ? {} : { segmentBytes, segmentMs: segmentBytes / 3 };
+        return this.#watched(
+          machine.id,
+          opener({ ...parts, defaults: { ...parts.defaults, ...own } }),
+        );
+      };
+    }
+    this.onLaunch = ({ id }, { fileSystem }) => this.#failBadSectors(id, fileSystem);
+  }
+
+  #watched(id: number, open: Opener): Opener {
+    return async (place) => {
+      const [hosted, { log }] = [await open(place), place];
+      const replicas = this.replicasOf(`${place.topic.name}/${place.partition.partition}`);
+      must(log instanceof GroupLog, "a broker keeps its logs in a log store");
+      replicas.set(id, { id, log, hosted });
+      const close: typeof hosted.close = (reason) => {
+        if (replicas.get(id)?.log === log) replicas.delete(id);
+        return hosted.close(reason);
+      };
+      return { ...hosted, close };
+    };
+  }
+
+  #failBadSectors(id: number, fileSystem: MemoryFileSystem): void {
+    const open = fileSystem.open.bind(fileSystem);
+    fileSystem.open = async (path, mode, writes) => {
+      const file = await open(path, mode, writes);
+      if (mode === "exclusive") this.#badSectors.delete(`${id}${path}`);
+      const read = file.read.bind(file);
+      file.read = (target, from) => {
+        const isRead = (at: number) => at < from + target.length && from < at + SECTOR_BYTES;
+        if (!this.#badSectors.get(`${id}${path}`)?.some(isRead)) return read(target, from);
+        return Promise.reject(new FileSystemError("EIO", "read", path));
+      };
+      return file;
+    };
+  }
+
+  override crash(id: number): void {
+    for (const replicas of this.#replicas.values()) replicas.delete(id);
+    super.crash(id);
+  }
+
+  /** The replicas of a partition that are open now, by broker. */
+  replicasOf(name: string): Map<number, OpenReplica> {
+    const replicas = this.#replicas.get(name) ?? new Map<number, OpenReplica>();
+    this.#replicas.set(name, replicas);
+    return replicas;
+  }
+
+  get replicas(): ReadonlyMap<number, OpenReplica> {
+    return this.replicasOf(ORDERS);
+  }
+
+  replica(id: number, name = ORDERS): OpenReplica {
+    return present(this.replicasOf(name).get(id), `a replica on broker ${id}`);
+  }
+
+  /** A replica's frames on its disk. Of a damaged segment, those in front of the damage. */
+  frames(id: number, name = ORDERS): readonly StoredFrame[] {
+    const { log } = this.replica(id, name);
+    const { group, replicaEpoch } = log.descriptor;
+    const files = this.diskOf(id).fileSystem.files();
+    const folder = `${DATA_DIRECTORY}/groups/${group}-${replicaEpoch}`;
+    return log.segments().flatMap((segment) => {
+      const path = `${folder}/${segmentFileName(segment.baseIndex, "seg", segment.generation)}`;
+      const bytes = present(files.get(path), path).subarray(0, segment.sizeBytes);
+      const stored: StoredFrame[] = [];
+      for (let [position, lastIndex] = [SEGMENT_HEADER_BYTES, segment.baseIndex - 1]; ; ) {
+        const decoded = decodeFrame(group, bytes, position);
+        if (!decoded.ok || decoded.frame.index !== lastIndex + 1) return stored;
+        const { frame, endPosition } = decoded;
+        lastIndex = lastIndexOf(frame);
+        stored.push({ frame, lastIndex, segment, path, position, endPosition });
+        position = endPosition;
+      }
+    });
+  }
+
+  /** Whether a replica's disk has each entry of its segments, and can read them all. */
+  isIntact(id: number, name = ORDERS): boolean {
+    const frames = this.frames(id, name);
+    const isWhole = (facts: SegmentFacts): boolean =>
+      facts.lastIndex < facts.baseIndex ||
+      frames.some((each) => each.segment === facts && each.endPosition === facts.sizeBytes);
+    const isReadable = frames.every(({ path }) => !this.#badSectors.has(`${id}${path}`));
+    return isReadable && this.replica(id, name).log.segments().every(isWhole);
+  }
+
+  /** Makes the sector that begins at a position unreadable. */
+  loseSector(id: number, path: string, position: number): void {
+    const key = `${id}${path}`;
+    this.#badSectors.set(key, [...(this.#badSectors.get(key) ?? []), position]);
+  }
+
+  /** The brokers' reasons for giving a replica up. */
+  get losses(): readonly string[] {
+    return this.machines.flatMap(({ errors }) =>
+      errors.filter((line) => line.startsWith("damaged replica")),
+    );
+  }
+}
