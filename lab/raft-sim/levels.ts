@@ -131,6 +131,7 @@ function archiveLevel(): SimulationLevel {
 
 /** The presets of whole brokers, each with the counts that describe one of its runs. */
 const BROKER_LEVELS: Record<PresetName, readonly string[]> = {
+  all: ["record", "replay", "batch of a group", "repaired range"],
   queues: ["job", "done", "leader elected"],
   transactions: ["committed", "aborted", "unknown"],
   streams: ["appended", "read", "conflict", "duplicate id"],
@@ -194,7 +195,7 @@ export function levelOf(options: {
   if (name === "archive" && !isLogStore) return archiveLevel();
   if (name in BROKER_LEVELS && !isLogStore) return brokerLevel(name as PresetName);
   throw new RangeError(
-    "--level is core, host, partition, compaction, queues, archive, transactions, streams, " +
+    "--level is all, core, host, partition, compaction, queues, archive, transactions, streams, " +
       "transfers, followers, clocks, mending or erasure, and --log-store goes with host",
   );
 }

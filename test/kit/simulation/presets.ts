@@ -6,10 +6,12 @@ import { queuesPreset } from "./queues/queues-preset.ts";
 import { runSimulation, type SimulationReport } from "./runner/run-simulation.ts";
 import { streamsPreset } from "./streams/streams-preset.ts";
 import { transfersPreset } from "./streams/transfers-preset.ts";
+import { allPreset } from "./together/all-preset.ts";
 import { transactionsPreset } from "./transactions/transactions-preset.ts";
 
 /** Each draws the plan of a run, and is a level of `npm run lab -- raft-sim`. */
 export const PRESETS = {
+  all: allPreset,
   queues: queuesPreset,
   transactions: transactionsPreset,
   streams: streamsPreset,

@@ -1,0 +1,74 @@
+import type { Dice } from "@stratalog/simulator";
+import { ERASABLE_ROT, ROT_KINDS } from "../faults/disk-rot.ts";
+import type { FaultName } from "../faults/fault-list.ts";
+import type { Plan } from "../runner/simulation.ts";
+import { ARCHIVE_SETTING } from "../runner/world.ts";
+import { pairsOf, SharedTopic } from "./shared-topic.ts";
+import { administration } from "./workloads/administration.ts";
+import { entities } from "./workloads/entities.ts";
+import { erasures } from "./workloads/erasures.ts";
+import { groups } from "./workloads/groups.ts";
+import { jobs } from "./workloads/jobs.ts";
+import { replays } from "./workloads/replays.ts";
+import { sends } from "./workloads/sends.ts";
+import { transactions } from "./workloads/transactions.ts";
+import { views } from "./workloads/views.ts";
+
+/** Each runs if it can use one of the topics. */
+const WORKLOADS = [sends, transactions, entities, jobs, erasures];
+/** Each runs in half of the seeds. */
+const READERS = [groups, replays, views];
+
+/** A run has only some of these families, so that each strikes often enough to matter. */
+const FAULT_FAMILIES: readonly (readonly FaultName[])[] = [
+  ["kill", "pause", "crash in an erasure"],
+  ["power cut", "power cut of all", "long outage"],
+  ["clock jump", "boot with a wrong clock"],
+  ["full disk", "slow disk"],
+  ["damaged index", "stalled index", "deleted index"],
+  ["failing archive", "failing archive"],
+  ["deleted records"],
+  ["death of a client", "pause of a client", "broken streams"],
+];
+const FAMILIES_OF_REPLICAS: typeof FAULT_FAMILIES = [
+  ["isolation", "cut link", "isolated leader", "lagging replica", "replaced leader"],
+  ["move", "move", "transfer"],
+  ["replaced disk"],
+  ["damage", "damage", "damage", "scrub of all", "crash in a repair"],
+];
+const STEPS = [
+  "batch",
+  "batch answered",
+  "read",
+  "endTransaction",
+  "round of compaction",
+  "copy adopted",
+];
+const SETTINGS = ["broker.heartbeat.interval.ms=500", "broker.session.timeout.ms=2500"];
+
+/** Any workloads share topics with any features, on any cluster, and everything must finish. */
+export function allPreset(dice: Dice): Plan<SharedTopic> {
+  const founders = dice.pick([1, 3, 3, 3, 3, 5]);
+  const topics = dice.pick([["a"], ["a"], ["a", "b"]]).map((name) => new SharedTopic(name, dice));
+  const families = [...FAULT_FAMILIES, ...(founders > 1 ? FAMILIES_OF_REPLICAS : [])];
+  const faults = dice.oneIn(10) ? [] : families.filter(() => dice.oneIn(3)).flat();
+  return {
+    founders,
+    hasSpare: founders === 3 && faults.includes("move"),
+    settings: topics.some((topic) => topic.has("archive"))
+      ? [...SETTINGS, ARCHIVE_SETTING]
+      : SETTINGS,
+    topics,
+    workloads: [...WORKLOADS, ...READERS.filter(() => dice.oneIn(2)), administration],
+    faults,
+    steps: dice.oneIn(3) ? STEPS : [],
+    // A wrong clock may lengthen a window by as much, and the run waits for windows to end.
+    skewsMs: [-10_000, -2_000, 0, 2_000, 10_000],
+    damage: topics.some((topic) => topic.has("erasure")) ? ERASABLE_ROT : ROT_KINDS,
+    lateOdds: faults.length > 0 && dice.oneIn(2) ? 40 : undefined,
+    historyMs: faults.includes("damage") ? 1_500 : 0,
+    stormMs: dice.pick([2_000, 3_000, 5_000]),
+    hasOutage: founders > 1 && faults.length > 0 && dice.oneIn(2),
+    covered: [...pairsOf(), "damaged frame", "repaired range", "replaced disk", "copy adopted"],
+  };
+}

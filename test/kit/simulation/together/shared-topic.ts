@@ -1,0 +1,89 @@
+import { encodeUtf8 } from "@stratalog/base";
+import { partitionOfKey } from "@stratalog/record-batch";
+import type { Dice } from "@stratalog/simulator";
+import { ARCHIVED, COMPACTED, type TopicPlan } from "../runner/world.ts";
+
+export const ID_WINDOW_MS = 1_000;
+
+/** Each feature with the settings that it may have, in an order in which they can be turned on. */
+const SETTINGS = {
+  transactions: [{}],
+  // With `delete` as well, retention applies too.
+  compaction: [{ ...COMPACTED, "cleanup.policy": "compact,delete" }],
+  "key index": [{ "index.keys": "true" }],
+  "message ids": [{ "message.id.window.ms": String(ID_WINDOW_MS) }],
+  queue: [{}],
+  erasure: [{ "erasure.ms": String(2 * ID_WINDOW_MS) }],
+  archive: [ARCHIVED, { ...ARCHIVED, "local.retention.ms": "300" }],
+  retention: [{ "retention.ms": "2500" }, { "retention.bytes": "4000" }, {}],
+};
+
+export type Feature = keyof typeof SETTINGS;
+
+const FEATURES = Object.keys(SETTINGS) as readonly Feature[];
+const REFUSED_PAIRS: readonly (readonly [Feature, Feature])[] = [
+  ["compaction", "queue"],
+  ["transactions", "key index"],
+  ["transactions", "erasure"],
+];
+/** What cannot be turned on after a feature. */
+const EARLIER: Partial<Record<Feature, readonly Feature[]>> = {
+  erasure: ["key index"],
+  archive: ["compaction", "key index"],
+};
+
+/** The names of all allowed pairs among some features. */
+export function pairsOf(features: Iterable<Feature> = FEATURES): readonly string[] {
+  const sorted = FEATURES.filter((each) => new Set(features).has(each));
+  return sorted.flatMap((first, at) =>
+    sorted
+      .slice(at + 1)
+      .filter((second) => !REFUSED_PAIRS.some(([a, b]) => a === first && b === second))
+      .map((second) => `${first} with ${second}`),
+  );
+}
+
+/** A topic with any allowed combination of features, which several workloads use at once. */
+export class SharedTopic implements TopicPlan {
+  readonly name: string;
+  readonly partitionCount: number;
+  readonly config: Record<string, string> = {};
+  readonly deletable: "records" | undefined;
+  /** The features that an operator has yet to turn on, with their settings. */
+  readonly later = new Map<Feature, Record<string, string>>();
+  /** The features that a workload has seen at work. */
+  readonly acted = new Set<Feature>();
+  readonly #features: ReadonlySet<Feature>;
+
+  constructor(name: string, dice: Dice) {
+    const features = new Set(FEATURES.filter((each) => dice.oneIn(each === "retention" ? 3 : 2)));
+    if (features.has("erasure")) features.add("key index");
+    for (const pair of REFUSED_PAIRS) {
+      if (pair.every((each) => features.has(each))) features.delete(dice.pick(pair));
+      if (!features.has("key index")) features.delete("erasure");
+    }
+    for (const feature of FEATURES.filter((each) => features.has(each))) {
+      const settings = dice.pick(SETTINGS[feature] as readonly Record<string, string>[]);
+      const mustWait = EARLIER[feature]?.some((each) => this.later.has(each)) === true;
+      if (mustWait || dice.oneIn(5)) this.later.set(feature, settings);
+      else Object.assign(this.config, settings);
+    }
+    this.name = name;
+    this.partitionCount = dice.pick([1, 1, 2]);
+    this.deletable = features.has("retention") ? "records" : undefined;
+    this.#features = features;
+  }
+
+  /** Whether the topic has a feature, or will get it. */
+  has(feature: Feature): boolean {
+    return this.#features.has(feature);
+  }
+
+  partitionOf(key: string): number {
+    return partitionOfKey(encodeUtf8(key), this.partitionCount);
+  }
+
+  isOn(feature: Feature): boolean {
+    return this.has(feature) && !this.later.has(feature);
+  }
+}

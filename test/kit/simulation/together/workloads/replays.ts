@@ -1,0 +1,34 @@
+import type { Stratalog } from "@stratalog/client";
+import type { ClientProcess } from "../../runner/client-process.ts";
+import type { Workload } from "../../runner/simulation.ts";
+import { Ledger, type Written } from "../ledger.ts";
+import { repeatCalls } from "../repeated-calls.ts";
+import type { SharedTopic } from "../shared-topic.ts";
+
+/** Replays whole topics. A replay has every record that was stored before it began. */
+export const replays: Workload<SharedTopic> = {
+  open: (simulation, topics) =>
+    repeatCalls(simulation, "replays", (log, process) => async () => {
+      await replay(log, process, process.world.dice.pick(topics));
+      await process.sleep(300);
+    }),
+};
+
+export async function replay(
+  log: Stratalog,
+  { world, instance }: ClientProcess,
+  topic: SharedTopic,
+): Promise<readonly Written[]> {
+  const [ledger, sinceMs] = [Ledger.of(world), world.nowMs];
+  const ends = world.places(topic.name).map(({ partition }) => ledger.end(topic, partition));
+  const got: Written[] = [];
+  for await (const record of log.replay({ topic: topic.name })) {
+    got.push(ledger.onRead(record, instance, sinceMs));
+  }
+  for (const [partition, to] of ends.entries()) {
+    const own = got.filter((record) => record.partition === partition);
+    ledger.onRange({ topic, partition, from: 0, to }, own, instance);
+  }
+  world.coverage.add("replay");
+  return got;
+}

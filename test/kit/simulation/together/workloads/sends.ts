@@ -1,0 +1,48 @@
+import { must } from "@stratalog/simulator";
+import { expectedCode } from "../../runner/client-process.ts";
+import type { Workload } from "../../runner/simulation.ts";
+import { describe, Ledger, type Written } from "../ledger.ts";
+import { repeatCalls } from "../repeated-calls.ts";
+import type { SharedTopic } from "../shared-topic.ts";
+
+/** Sends events and tombstones, several at once. Those of one key keep their order. */
+export const sends: Workload<SharedTopic> = {
+  open: (simulation, topics) =>
+    repeatCalls(simulation, "sends", (log, { world, instance }) => {
+      const [ledger, { dice }] = [Ledger.of(world), world];
+      const producer = log.producer({ deliveryTimeoutMs: dice.pick([1_500, 10_000]) });
+      const send = async (record: Written, isRepeat = false): Promise<void> => {
+        const { topic, key, value, headers, id } = record;
+        const sent = producer.send({ topic: topic.name, key, value, headers, id });
+        const { offset, duplicate } = await ledger.writing([record], sent);
+        if (duplicate === true && isRepeat) return void topic.acted.add("message ids");
+        ledger.onStored(record, offset, instance);
+        if (id === undefined || isRepeat || dice.oneIn(2)) return;
+        await send(Object.assign(ledger.draw(topic, key), { id }), true);
+      };
+      return async () => {
+        const records = Array.from({ length: dice.pick([1, 2, 6]) }, () => {
+          const record = ledger.draw(
+            dice.pick(topics),
+            undefined,
+            dice.oneIn(8) ? "tombstone" : "event",
+          );
+          if (record.topic.isOn("message ids") && dice.oneIn(2)) record.id = `id ${record.serial}`;
+          return record;
+        });
+        const calls = records.map((record) => send(record));
+        await Promise.all(calls.map((call) => call.catch(expectedCode)));
+        await Promise.all(calls);
+        for (const [at, record] of records.entries()) {
+          const { topic, key, offset = 0 } = record;
+          const before = records
+            .slice(0, at)
+            .findLast((each) => each.topic === topic && each.key === key);
+          must(
+            offset > (before?.offset ?? -1),
+            `${describe(record)} has overtaken an earlier send`,
+          );
+        }
+      };
+    }),
+};
