@@ -39,15 +39,17 @@ export function applyPayments(db: Database, batch: ConsumedBatch<Uint8Array, Pay
       nextOffset,
       batch.partition,
     ]);
-    if (sums.size === 0) return;
     // All instances lock customers in the same order, so that they cannot deadlock.
     const customers = [...sums.keys()].sort();
-    const rows = customers.map((_customer, at) => `($${2 * at + 1}, $${2 * at + 2})`);
-    await query(
-      `INSERT INTO customer_totals AS stored VALUES ${rows.join(", ")}
-       ON CONFLICT (customer) DO UPDATE SET cents = stored.cents + excluded.cents`,
-      customers.flatMap((customer) => [customer, sums.get(customer)]),
-    );
+    while (customers.length > 0) {
+      const some = customers.splice(0, 1_000); // a statement has a limit on its parameters
+      const rows = some.map((_customer, at) => `($${2 * at + 1}, $${2 * at + 2})`);
+      await query(
+        `INSERT INTO customer_totals AS stored VALUES ${rows.join(", ")}
+         ON CONFLICT (customer) DO UPDATE SET cents = stored.cents + excluded.cents`,
+        some.flatMap((customer) => [customer, sums.get(customer)]),
+      );
+    }
   });
 }
 
@@ -73,7 +75,9 @@ export async function runReadModel(log: Stratalog, db: Database): Promise<void> 
       consumer.seek({ topic, partition, offset });
     }
   });
-  for await (const batch of consumer.batches({ max: 500 })) await applyPayments(db, batch);
+  for await (const batch of consumer.batches({ max: 500, whole: true })) {
+    await applyPayments(db, batch);
+  }
 }
 
 /** Empties the read model, so that the next run rebuilds it. Stop all of its consumers first. */

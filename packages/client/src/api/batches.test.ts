@@ -47,6 +47,14 @@ describe.each([
     expect(await countsOf(batches, 20)).toEqual([5, 5, 5, 5]);
   });
 
+  test("are joined but not split with whole", async () => {
+    await sendSingly(7);
+    const records = Array(13).fill({ partition: 0, value: "v" });
+    await orders.log.producer().sendBatch({ topic, records });
+    const batches = open().batches({ max: 5, maxWaitMs: FOR_EVER, whole: true });
+    expect(await countsOf(batches, 20)).toEqual([5, 15]);
+  });
+
   test.each([undefined, 50])("are delivered unfilled with a maxWaitMs of %s", async (maxWaitMs) => {
     await sendSingly(1);
     expect(await countsOf(open().batches({ max: 5, maxWaitMs }), 1)).toEqual([1]);
@@ -86,6 +94,19 @@ test("another name for max gets a warning", async () => {
   await using log = connect({ brokers: orders.cluster.addresses, logger });
   log.replay({ topic }).batches({ batchSize: 5 });
   expect(warnings).toEqual([expect.stringContaining('write "max"')]);
+});
+
+test.each(["consumer", "replay"])("a %s warns once of a batch that is read again", async (kind) => {
+  const warnings: string[] = [];
+  const logger = { warn: (_fields, text) => warnings.push(text) };
+  await using log = connect({ brokers: orders.cluster.addresses, logger });
+  await log.producer().sendBatch({ topic, records: Array(2).fill({ partition: 0, value: "v" }) });
+  const reader = kind === "replay" ? log.replay({ topic }) : orders.member({}, log);
+  const { value: batch } = await reader.batches().next();
+  const [[first], [second]] = [batch, batch];
+  expect([first.offset, second.offset, warnings]).toEqual([0n, 1n, []]);
+  expect([...batch, ...batch]).toEqual([]);
+  expect(warnings).toEqual([expect.stringContaining("a batch was iterated again")]);
 });
 
 test("records that wait for their batch are neither delivered nor committed", async () => {

@@ -15,6 +15,7 @@ import { offsetSpecOf } from "../connection/list-offsets.ts";
 import { abortedError, Scope } from "../runtime/scope.ts";
 import { type Closing, closeChecked } from "../connection/shutdown.ts";
 import { takeOptions } from "../runtime/take-options.ts";
+import { warnOnce } from "../runtime/warn-once.ts";
 import { newTransform, type RunParts } from "../transactions/new-transform.ts";
 import type { OffsetClaim, OffsetsToCommit } from "../groups/transactional-offsets.ts";
 import { TRANSFORM_OPTIONS, type TransformOptions } from "../transactions/transform-options.ts";
@@ -355,7 +356,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
    * they stay assigned.
    *
    * A batch that a loop is reading ends early, and its remaining records are delivered after
-   * `resume`.
+   * `resume`. With `whole` batches, the pause begins after the current batch instead.
    */
   pause(partitions?: readonly TopicPartition[]): void {
     this.#controls.pause(partitions);
@@ -401,6 +402,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
 
   #newLoop(): RecordLoop<Key, Value> {
     const owner = this.#owner;
+    const { group = "" } = this.#settings;
     return new RecordLoop({
       source: this.#source,
       table: this.#table,
@@ -409,6 +411,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
       isClosing: () => owner.isClosing,
       commitsAhead: this.#settings.commit === "before",
       isReleased: () => this.#isReleased,
+      warn: (text) => warnOnce(this.#cluster.environment.logger, { group }, text),
       check: () => {
         this.#checkNoRun();
         owner.transform = undefined;

@@ -1,6 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import { ConsumedRecord } from "../core/consumed-record.ts";
 import type { Scope } from "../runtime/scope.ts";
+import { warnOnce } from "../runtime/warn-once.ts";
 import type { OffsetClaim, OffsetsToCommit } from "./transactional-offsets.ts";
 import { type CommitOffset, Committer, innerOffset, offsetAfter } from "./committer.ts";
 import type { ConsumerSettings } from "./consumer-options.ts";
@@ -131,13 +132,31 @@ export class AskedCommits {
   }
 
   #offsetsOf(what: OffsetsToCommit): readonly CommitOffset[] {
-    if (!(what instanceof ConsumedRecord)) return what.map(innerOffset);
+    if (!(what instanceof ConsumedRecord)) {
+      const offsets = what.map(innerOffset);
+      for (const each of offsets) this.#warnOfSkip(each);
+      return offsets;
+    }
     this.#checkDelivery();
     const isMember = this.#parts.settings.assign === undefined;
     if (isMember && this.#parts.table.get(what) === undefined) {
       throw goneError(what, "FENCED_MEMBER_EPOCH");
     }
     return [offsetAfter(what)];
+  }
+
+  #warnOfSkip(next: CommitOffset): void {
+    const { table, delivery } = this.#parts;
+    const position = table.get(next);
+    if (position === undefined || !delivery.skipsRecords(position, next.offset)) return;
+    const { cluster, groupId } = this.#committer();
+    warnOnce(
+      cluster.environment.logger,
+      { group: groupId },
+      `a commit of group ${groupId} skips records that were not delivered, because a rebalance, ` +
+        "pause or seek ended their batch early: read batch.endOffset after your loop over the " +
+        "batch, or use batches({ whole: true })",
+    );
   }
 
   #pass(next: CommitOffset): void {

@@ -18,6 +18,10 @@ export class CurrentDelivery implements PartitionReader {
   #end = 0;
   /** Undefined when the delivery is a single record. */
   #reading: Reading | undefined;
+  /** The loop's batch until it requests the next one. Unlike the delivery, it outlasts a seek. */
+  #held:
+    | { readonly position: PartitionPosition | undefined; readonly reading: Reading }
+    | undefined;
   #isSuspended = false;
   /** True from the end of a loop, or of `Consumer.run`, until a loop requests a record. */
   #isLeft = false;
@@ -71,17 +75,30 @@ export class CurrentDelivery implements PartitionReader {
    */
   read<Read extends { readonly position: number }>(batch: ReadableBatch<Read>): BatchReading<Read> {
     const reading: BatchReading<Read> = new BatchReading(batch, () => {
-      if (this.#reading === reading) this.#end = Math.min(this.#end, reading.to);
+      if (this.#reading === reading) this.#endAt(reading.to);
     });
     this.#reading = reading;
+    this.#held = { position: this.#position, reading };
     return reading;
+  }
+
+  /** Whether committing `offset` would skip records because the loop's batch has ended early. */
+  skipsRecords(position: PartitionPosition, offset: number): boolean {
+    const held = this.#held;
+    // A seek moves `passed`, and skips the records before it on purpose.
+    return (
+      held?.position === position && offset > position.passed && held.reading.skipsRecords(offset)
+    );
   }
 
   /** Marks the whole delivery as done, because the loop requests the next one. */
   complete(): void {
     this.#completedCount++;
     this.#isLeft = false;
+    this.#held = undefined;
     if (this.#position === undefined) return;
+    // The application may still be reading the batch, and done records are not fetched again.
+    this.#reading?.keepTo(this.#end);
     this.#position.pass(this.#end);
     this.clear();
   }
@@ -132,9 +149,13 @@ export class CurrentDelivery implements PartitionReader {
   pause(key: string): void {
     const position = this.#position;
     if (position === undefined || this.#reading === undefined) return;
-    if (partitionName(position) !== key) return;
-    this.#end = Math.min(this.#end, this.#reading.deliveredTo);
-    position.takeBack(this.#end);
+    if (partitionName(position) === key) this.#endAt(this.#reading.deliveredTo);
+  }
+
+  /** Counts the batch's records from `offset` on as not delivered. */
+  #endAt(offset: number): void {
+    this.#end = Math.min(this.#end, offset);
+    this.#position?.takeBack(this.#end);
   }
 
   /** Resolves at once: it is only called while the loop requests a record and so processes none. */

@@ -1,6 +1,7 @@
 // A batch of which a loop has read a part.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { delay, FakeOrders, until } from "../testing/index.ts";
+import { connect } from "../api/connect.ts";
 import type { Consumer } from "../api/consumer.ts";
 
 let orders: FakeOrders;
@@ -65,4 +66,54 @@ describe("a commit while a batch is read", () => {
     await second.close();
     await Promise.all(loops);
   });
+});
+
+const at = { topic: "orders", partition: 1 };
+
+async function firstBatch(consumer: Consumer) {
+  return (await consumer.batches().next()).value ?? expect.unreachable();
+}
+
+describe("a batch that ends early", () => {
+  test.each([
+    ["a pause", (consumer: Consumer) => consumer.pause(), 1],
+    ["a seek back", (consumer: Consumer) => consumer.seek({ ...at, offset: 0n }), 1],
+    ["a seek to its end", (consumer: Consumer) => consumer.seek({ ...at, offset: 10n }), 0],
+  ])("by %s shrinks, and warns of a commit that skips records", async (_name, cut, count) => {
+    const warnings: string[] = [];
+    const logger = { warn: (_fields, text) => warnings.push(text) };
+    await using log = connect({ brokers: orders.cluster.addresses, logger });
+    const consumer = orders.member({ commit: "manual" }, log);
+    const batch = await firstBatch(consumer);
+    for (const { offset } of batch) if (offset === 2n) cut(consumer);
+    expect(batch).toMatchObject({ endOffset: 3n, count: 3 });
+    await consumer.commit([{ ...at, offset: batch.endOffset }]);
+    expect(warnings).toEqual([]);
+    await consumer.commit([{ ...at, offset: 10n }]);
+    expect(warnings).toEqual(Array(count).fill(expect.stringContaining("skips records")));
+    expect(orders.storedOf(1)).toBe(10);
+  });
+
+  test("leaves records that were committed ahead to the next owner", async () => {
+    const [first, second] = [orders.member({ commit: "before" }), orders.member()];
+    const loops: Promise<void>[] = [
+      read(first, async () => {
+        loops.push(read(second, () => {}));
+        await until(() => orders.group.members.size === 2);
+        await delay(50);
+      }),
+    ];
+    await until(() => seen.length === 10);
+    expect(seen).toEqual(numbers);
+    await Promise.all([first.close(), second.close(), ...loops]);
+  });
+});
+
+test("a batch that already counts as done does not end early", async () => {
+  const consumer = orders.member();
+  const batches = consumer.batches({ max: 5 });
+  const { value: first } = await batches.next();
+  await batches.next();
+  consumer.pause();
+  expect([...first]).toHaveLength(5);
 });

@@ -21,6 +21,8 @@ export interface RecordLoopOptions<Key, Value> {
   readonly commitsAhead: boolean;
   /** Throws when `Consumer.run` already reads the consumer. */
   readonly check: () => void;
+  /** Logs a warning about how a batch is used. */
+  readonly warn: (text: string) => void;
 }
 
 /**
@@ -50,6 +52,7 @@ export class RecordLoop<Key, Value> {
   }
 
   async *batches(size: BatchSize): AsyncGenerator<ConsumedBatch<Key, Value>, void, void> {
+    const { warn } = this.#options;
     try {
       this.#completePrevious();
       this.#refetchRest();
@@ -63,10 +66,21 @@ export class RecordLoop<Key, Value> {
         this.#delivery.begin(position, end);
         const { topic, partition, highWatermark } = batch.feed;
         const reading = this.#delivery.read(batch);
+        if (size.isWhole) reading.keepTo(end);
         const next = (): ConsumedRecord<Key, Value> | undefined => reading.next();
         const beginPass = (): typeof next => reading.beginPass();
-        const source = { topic, partition, from, end, count, highWatermark, next, beginPass };
-        yield new ConsumedBatch(source);
+        yield new ConsumedBatch({
+          topic,
+          partition,
+          from,
+          end,
+          count,
+          highWatermark,
+          next,
+          beginPass,
+          extent: reading,
+          warn,
+        });
         this.#completePrevious();
       }
     } finally {

@@ -76,7 +76,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
    * Pass `max` to get batches of that size, however the records were written.
    *
    * With `keys`, a batch's `count` includes records that do not match, but iterating over the batch
-   * skips them.
+   * skips them. With `whole`, the replay scans the topic instead of using its key index.
    */
   batches(options?: BatchOptions): AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void> {
     return this.#batches(batchSizeOf(takeOptions(BATCH_OPTIONS, options, this.#logger)));
@@ -90,7 +90,8 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
         const { feed, from, end, count } = batch;
         const { topic, partition, highWatermark } = feed;
         const next = (): ConsumedRecord<Key, Value> | undefined => this.#nextOf(batch);
-        yield new ConsumedBatch({ topic, partition, from, end, count, highWatermark, next });
+        const warn = (text: string): void => warnOnce(this.#logger, { topic }, text);
+        yield new ConsumedBatch({ topic, partition, from, end, count, highWatermark, next, warn });
       }
     } finally {
       this.#reader.scope.close();

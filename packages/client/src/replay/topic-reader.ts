@@ -129,7 +129,8 @@ export class TopicReader<Key, Value> {
   nextStored(size: BatchSize = ANY_SIZE): Promise<TopicBatch<Key, Value> | undefined> {
     return this.#afterStart(async ({ ranges, indexed }) => {
       this.#finishBatch();
-      if (indexed === undefined) {
+      // The key index does not tell where a stored batch ends.
+      if (indexed === undefined || size.isWhole) {
         this.#current = await this.#awaitStored((this.#stored ??= this.#fetchStored(ranges)), size);
       } else {
         this.#current = await indexed.next(size);
@@ -146,7 +147,8 @@ export class TopicReader<Key, Value> {
   nextLive(size: BatchSize = ANY_SIZE): Promise<TopicBatch<Key, Value>> {
     return this.#afterStart(async (start) => {
       // The key index finds old records much faster than a fetch of everything.
-      const found = start.indexed && !this.#live ? await this.nextStored(size) : undefined;
+      const usesIndex = start.indexed !== undefined && !size.isWhole && !this.#live;
+      const found = usesIndex ? await this.nextStored(size) : undefined;
       if (found !== undefined) return found;
       this.#finishBatch();
       const queue = (this.#live ??= this.#fetchLive(start));

@@ -1,6 +1,6 @@
 import { warn } from "../../core/options/mistakes.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
-import { numberFrom, wholeNumberFrom } from "../../core/options/option-kind.ts";
+import { flag, numberFrom, wholeNumberFrom } from "../../core/options/option-kind.ts";
 
 /** The size of the batches that `batches` delivers. */
 export interface BatchOptions {
@@ -14,18 +14,25 @@ export interface BatchOptions {
    * batch has the records that have already arrived.
    */
   readonly maxWaitMs?: number | undefined;
+  /**
+   * Never splits a stored batch, so the events of one append stay together. A batch may then exceed
+   * `max`, and a rebalance, pause or seek does not end it early. Default: false.
+   */
+  readonly whole?: boolean | undefined;
 }
 
 /** How many records a reader takes at a time. */
 export interface BatchSize {
   readonly max: number;
-  /** Otherwise the reader gets whole stored batches: at least one, however large that is. */
+  /** Whether batches are filled to `max`. Otherwise stored batches are joined only where cheap. */
   readonly isExact: boolean;
+  /** Whether the application relies on getting all of each stored batch, even beyond `max`. */
+  readonly isWhole: boolean;
   readonly maxWaitMs: number;
 }
 
 /** One stored batch at a time. */
-export const AS_STORED: BatchSize = { max: 1, isExact: false, maxWaitMs: 0 };
+export const AS_STORED: BatchSize = { max: 1, isExact: false, isWhole: false, maxWaitMs: 0 };
 
 /**
  * For a reader of single records. It is enough to make the cost of a batch negligible, and lets
@@ -42,7 +49,11 @@ export const BATCH_OPTIONS: OptionSetOf<BatchOptions> = {
   owner: "batches",
   code: "INVALID_REQUEST",
   isOptional: true,
-  rules: { max: { kind: wholeNumberFrom(1) }, maxWaitMs: { kind: numberFrom(0, WAIT_MS_MAX) } },
+  rules: {
+    max: { kind: wholeNumberFrom(1) },
+    maxWaitMs: { kind: numberFrom(0, WAIT_MS_MAX) },
+    whole: { kind: flag },
+  },
   mistakes: warn({
     max: ["size", "batchSize", "limit", "count", "maxRecords", "maxMessages", "maxPollRecords"],
     maxWaitMs: ["maxWait", "maxWaitTimeInMs", "waitMs", "lingerMs", "timeoutMs", "expires"],
@@ -52,7 +63,7 @@ export const BATCH_OPTIONS: OptionSetOf<BatchOptions> = {
 };
 
 /** The size that checked options ask for. */
-export function batchSizeOf({ max, maxWaitMs }: BatchOptions): BatchSize {
-  if (max === undefined && maxWaitMs === undefined) return AS_STORED;
-  return { max: max ?? MAX_DEFAULT, isExact: true, maxWaitMs: maxWaitMs ?? 0 };
+export function batchSizeOf({ max, maxWaitMs, whole: isWhole = false }: BatchOptions): BatchSize {
+  if (max === undefined && maxWaitMs === undefined) return { ...AS_STORED, isWhole };
+  return { max: max ?? MAX_DEFAULT, isExact: true, isWhole, maxWaitMs: maxWaitMs ?? 0 };
 }

@@ -12,23 +12,38 @@ export interface ConsumedBatchSource<Key, Value> extends BatchExtent {
   next(): ConsumedRecord<Key, Value> | undefined;
   /** Starts an iteration, and returns the function that it uses in place of `next`. */
   beginPass?(): () => ConsumedRecord<Key, Value> | undefined;
+  /** The present extent of a batch that can end early. */
+  readonly extent?: BatchExtent;
+  /** Logs a warning about how the batch is used. */
+  warn?(text: string): void;
 }
+
+const READ_AGAIN =
+  "a batch was iterated again after its last record, and gave no records: " +
+  "to retry your work, copy the batch once with const records = [...batch] and reuse the array";
 
 /**
  * Consecutive records of one partition. Iterating over a batch is synchronous, which
  * makes it the fastest way to read.
  *
  * A second iteration continues where the first one stopped. The exception is that records which a
- * failed transaction has read are delivered again.
+ * failed transaction has read are delivered again. To retry other work, copy the batch into an
+ * array first.
+ *
+ * A rebalance, pause or seek ends a consumer's batch early, unless you ask for `whole` batches.
+ * `endOffset` and `count` then shrink to the records that the iteration has delivered.
  */
 export class ConsumedBatch<Key = Uint8Array, Value = Uint8Array, Null extends null = null>
   implements Iterable<ConsumedRecord<Key, Value, Null>>
 {
   readonly #source: ConsumedBatchSource<Key, Value>;
+  readonly #extent: BatchExtent;
+  #hasDelivered = false;
 
   /** Batches are created by consumers and replays. Do not call this yourself. */
   constructor(source: ConsumedBatchSource<Key, Value>) {
     this.#source = source;
+    this.#extent = source.extent ?? source;
   }
 
   /** The name of the batch's topic. */
@@ -46,9 +61,12 @@ export class ConsumedBatch<Key = Uint8Array, Value = Uint8Array, Null extends nu
     return toPublicOffset(this.#source.from);
   }
 
-  /** The offset after the last record. Commit this offset when the whole batch is done. */
+  /**
+   * The offset after the last record, which you commit or store when the batch is done. Read it
+   * after your loop over the batch, because it shrinks if the batch ends early.
+   */
   get endOffset(): bigint {
-    return toPublicOffset(this.#source.end);
+    return toPublicOffset(this.#extent.end);
   }
 
   /** The end offset of the partition at the time when the batch was fetched. */
@@ -58,7 +76,7 @@ export class ConsumedBatch<Key = Uint8Array, Value = Uint8Array, Null extends nu
 
   /** The number of records. In a compacted topic, their offsets may have gaps. */
   get count(): number {
-    return this.#source.count;
+    return this.#extent.count;
   }
 
   static {
@@ -71,9 +89,15 @@ export class ConsumedBatch<Key = Uint8Array, Value = Uint8Array, Null extends nu
   [Symbol.iterator](): Iterator<ConsumedRecord<Key, Value, Null>> {
     const source = this.#source;
     const read = source.beginPass?.() ?? (() => source.next());
+    let isFirst = true;
     return {
-      next(): IteratorResult<ConsumedRecord<Key, Value, Null>> {
+      next: (): IteratorResult<ConsumedRecord<Key, Value, Null>> => {
         const value = read() as ConsumedRecord<Key, Value, Null> | undefined;
+        if (isFirst) {
+          isFirst = false;
+          if (value !== undefined) this.#hasDelivered = true;
+          else if (this.#hasDelivered) source.warn?.(READ_AGAIN);
+        }
         return value === undefined ? { done: true, value: undefined } : { done: false, value };
       },
     };

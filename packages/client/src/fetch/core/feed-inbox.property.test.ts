@@ -29,6 +29,7 @@ const storedBatches = fc.array(storedBatch, { minLength: 1, maxLength: 30 });
 const size = fc.oneof(
   fc.constantFrom(AS_STORED, ANY_SIZE),
   fc.integer({ min: 1, max: 12 }).map((max) => batchSizeOf({ max })),
+  fc.integer({ min: 1, max: 12 }).map((max) => batchSizeOf({ max, whole: true })),
 );
 
 /** Arrays of joined batches, and the offsets of the records in each stored batch. */
@@ -106,7 +107,7 @@ test("every size gives each record of a range once, and frees all bytes", async 
         const { inbox, counts } = inboxOf(arrays, from, end);
         let position = from;
         for (let turn = 0, first; (first = inbox.take(sizes[turn % sizes.length], to)); turn++) {
-          const { max, isExact } = sizes[turn % sizes.length];
+          const { max, isExact, isWhole } = sizes[turn % sizes.length];
           const offsets = offsetsOf(first);
           let count = 0;
           for (let run = first; run; run = run.next)
@@ -114,7 +115,10 @@ test("every size gives each record of a range once, and frees all bytes", async 
           expect(count).toBe(offsets.length);
           releaseRuns(first);
           if (count === 0) continue;
-          if (isExact) expect(count).toBe(Math.min(max, left.length));
+          if (isWhole) {
+            const filledAt = left[Math.min(max, left.length) - 1];
+            expect(offsets.at(-1)).toBe(wanted.find((each) => each.includes(filledAt))?.at(-1));
+          } else if (isExact) expect(count).toBe(Math.min(max, left.length));
           else expect(wanted.map((each) => each.at(-1))).toContain(offsets.at(-1));
           if (max === 1)
             expect(wanted.some((each) => offsets.every((at) => each.includes(at)))).toBe(true);

@@ -108,7 +108,7 @@ export class FeedInbox {
     const wasSplit = this.#rest !== undefined;
     const first = this.#nextRun(size.max, to);
     if (first === undefined || first.count === 0 || !size.isExact) return first;
-    const head = this.#cut(first, size.max);
+    const head = size.isWhole ? first : this.#cut(first, size.max);
     let hole: RecordRun | undefined;
     let room = size.max - head.count;
     let { sizeBytes } = head;
@@ -117,7 +117,7 @@ export class FeedInbox {
       if (run === undefined) break;
       hole = run.count === 0 ? run : undefined;
       if (hole !== undefined) continue;
-      last = last.next = this.#cut(run, room);
+      last = last.next = size.isWhole ? run : this.#cut(run, room);
       room -= last.count;
       sizeBytes += last.sizeBytes;
     }

@@ -11,6 +11,7 @@ export interface ReadableBatch<Read> {
   readonly from: number;
   /** Offset after the last record. */
   readonly end: number;
+  readonly count: number;
   readonly reader: Reader<Read>;
   /** A new reader that begins at an offset. */
   readerFrom(offset: number): Reader<Read>;
@@ -21,6 +22,8 @@ export interface ReadableBatch<Read> {
 /** One iteration over the batch, such as a `for` loop or a spread. */
 interface Pass {
   readonly from: number;
+  /** The number of records before `from`. */
+  readonly readCount: number;
   /** The transaction that is known to have made the pass. */
   owner: TransactionAttempt | undefined;
   /** The transactions that may have made it, because their functions were running at its start. */
@@ -36,28 +39,38 @@ export class BatchReading<Read extends { readonly position: number }> {
   readonly from: number;
   /** Offset after the records that were read. */
   to: number;
+  /** The batch's end and number of records. Both shrink when a pass ends early. */
+  end: number;
+  count: number;
   readonly #batch: ReadableBatch<Read>;
   readonly #onEndedEarly: () => void;
   readonly #attemptsBefore = TransactionAttempt.startedCount;
   readonly #passes: Pass[] = [];
   #reader: Reader<Read>;
-  /** Records before this offset were delivered once, so they stay readable whatever happens. */
-  #repeatTo = 0;
-  /** Whether the batch has ended early and kept records back. */
-  #isCut = false;
+  /** Records before this offset count as delivered, so they stay readable whatever happens. */
+  #keptTo = 0;
+  /** The number of records before `to`. */
+  #readCount = 0;
 
   /** `onEndedEarly` is called when a pass ends because the batch is no longer current. */
   constructor(batch: ReadableBatch<Read>, onEndedEarly: () => void) {
     this.from = batch.from;
     this.to = batch.from;
+    this.end = batch.end;
+    this.count = batch.count;
     this.#batch = batch;
     this.#reader = batch.reader;
     this.#onEndedEarly = onEndedEarly;
   }
 
-  /** Where the batch ends if it is no longer current: `to`, or further during a repeat. */
+  /** Where the batch ends if it is no longer current. */
   get deliveredTo(): number {
-    return Math.max(this.to, this.#repeatTo);
+    return Math.max(this.to, this.#keptTo);
+  }
+
+  /** Keeps the records before `offset` readable, even when the batch is no longer current. */
+  keepTo(offset: number): void {
+    this.#keptTo = Math.max(this.#keptTo, offset);
   }
 
   /** Starts a pass, and returns the function that reads its records. */
@@ -66,7 +79,7 @@ export class BatchReading<Read extends { readonly position: number }> {
     if (this.#passes.at(-1)?.from === this.to) this.#passes.pop();
     const owner = TransactionAttempt.current;
     const candidates = owner ? [] : TransactionAttempt.activeAfter(this.#attemptsBefore);
-    this.#passes.push({ from: this.to, owner, candidates });
+    this.#passes.push({ from: this.to, readCount: this.#readCount, owner, candidates });
     const reader = this.#reader;
     // The function of a transaction that has timed out may still run, and must not take records
     // away from its repeat.
@@ -75,12 +88,15 @@ export class BatchReading<Read extends { readonly position: number }> {
 
   /** The next record; undefined at the end, or after a seek, pause or revocation. */
   next(): Read | undefined {
-    if (this.#batch.isCurrent() || this.to < this.#repeatTo) {
+    if (this.#batch.isCurrent() || this.to < this.#keptTo) {
       const record = this.#reader.next();
-      if (record !== undefined) this.to = record.position + 1;
+      if (record === undefined) return undefined;
+      this.to = record.position + 1;
+      this.#readCount++;
       return record;
     }
-    this.#isCut = this.to < this.#batch.end;
+    this.end = this.to;
+    this.count = this.#readCount;
     this.#onEndedEarly();
     return undefined;
   }
@@ -113,9 +129,14 @@ export class BatchReading<Read extends { readonly position: number }> {
     );
   }
 
-  /** Throws if `offset` passes records that the batch has kept back. */
+  /** Whether `offset` passes records that the batch has kept back by ending early. */
+  skipsRecords(offset: number): boolean {
+    return this.end < this.#batch.end && this.to < offset && offset <= this.#batch.end;
+  }
+
+  /** Throws if `offset` skips records. */
   checkRead(offset: number): void {
-    if (!this.#isCut || offset <= this.to || offset > this.#batch.end) return;
+    if (!this.skipsRecords(offset)) return;
     throw new CodedError(
       "INVALID_TRANSACTION_STATE",
       `the batch ended early at offset ${this.to}, because its partition was paused or is moving, ` +
@@ -128,8 +149,9 @@ export class BatchReading<Read extends { readonly position: number }> {
     const kept = this.#passes.findLastIndex(({ owner }) => owner?.hasFailed !== true) + 1;
     const [first] = this.#passes.splice(kept);
     if (first === undefined) return;
-    this.#repeatTo = this.deliveredTo;
+    this.#keptTo = this.deliveredTo;
     this.to = first.from;
+    this.#readCount = first.readCount;
     this.#reader = this.#batch.readerFrom(first.from);
   }
 }
