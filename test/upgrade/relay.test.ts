@@ -1,5 +1,6 @@
 // Relaying makes brokers behind a firewall reachable, so an upgraded cluster has to opt in.
 import { connect } from "@stratalog/client";
+import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { expect, it } from "vitest";
 import { freePorts } from "../kit/clusters/free-ports.ts";
 import { createAt, relayedBytes } from "../kit/clusters/hidden-cluster.ts";
@@ -50,7 +51,7 @@ it.runIf(OLD)("an upgraded cluster relays after its opt-in, and the SDK says how
       .admin()
       .changeUpgrade("finish")
       .catch(() => undefined);
-    return upgrade?.featureLevel === 6;
+    return upgrade?.featureLevel === BUILD_FEATURE_LEVELS.max;
   });
   expect(await send(4_000)).toMatch(/set listeners.client.relay to true on every broker/);
   expect(await relayedBytes(cluster.broker(1))).toBe(0);

@@ -115,7 +115,8 @@ describe.for(PAIRS)("$name", ({ old, level, isBrokerOld }) => {
         expect(await state()).toEqual(before);
       });
 
-    if (isBrokerOld)
+    // Deleting offsets came with 0.6.0.
+    if (isBrokerOld && level < 6)
       it("ask to delete offsets, which is refused", async () => {
         const [admin, topic] = [log.admin(), "left"];
         await admin.createTopic({ name: topic, partitions: 1 });
