@@ -16,6 +16,8 @@ const PROGRAMS = {
       { async *follow(options) { options?.signal?.throwIfAborted(); } },
       { follow: (options) => stream.follow(options) },
     ];
+    const stored: Stream & { items: S.FollowItem<number>[] } =
+      { items: [], async *follow() { yield* this.items; } };
     const seen: S.JobProgress[] = [];
     const jobs: Job[] =
       [{ progress() {} }, { progress: (it) => seen.push(it) }, { progress: vi.fn() }];
@@ -35,6 +37,23 @@ const PROGRAMS = {
     await fake.follow().start();
     vi.spyOn(stream, "follow").mockReturnValue(following);
     const noOptions: Parameters<Stream["follow"]> = [];
+    declare const names: S.EventStream<string>, mail: S.Job<string, string>;
+    for (const each of [stream, names]) {
+      of(each.follow()).toEqualTypeOf<S.Following<number> | S.Following<string>>();
+      await each.follow({ keys: ["ann"] }).start();
+      for await (const item of each.follow()) of(item.kind).toBeString();
+      await each.load("ann", { to: 1 });
+    }
+    for (const each of [job, mail]) await each.progress(1);
+    const generic = <E>(it: S.EventStream<E>): S.Following<E> => it.follow({ keys: [] });
+    const bounded = <T extends Stream>(it: T): S.Following<number> => it.follow({ keys: [] });
+    class Feed<E> {
+      declare follow: S.EventStream<E>["follow"];
+      async *items(): AsyncGenerator<S.FollowItem<E>> { yield* this.follow({ keys: [] }); }
+    }
+    const { follow } = stream, renamed = { items: stream.follow.bind(stream) };
+    of(follow({ keys: [] })).toEqualTypeOf<S.Following<number>>();
+    of(renamed.items({ keys: [] })).toEqualTypeOf<S.Following<number>>();
     await job.progress(1);
     job.progress(1).then(() => {});
     const reported: PromiseLike<void> = job.progress(1);
@@ -43,9 +62,14 @@ const PROGRAMS = {
     const partial: Partial<S.Worker> = closable;
     vi.spyOn(queue, "work").mockResolvedValue(closable as S.Worker);
   `,
+  "0.6.0": `
+    of(stream.follow<S.Following<number>>()).toEqualTypeOf<S.Following<number>>();
+    // @ts-expect-error
+    const wrong: S.Following<string> = stream.follow();
+  `,
 };
 
-it("calls and test doubles of follow, progress and workers compile as in 0.4.0 and in 0.5.0", async () => {
+it("calls and test doubles of follow, progress and workers compile as in each release since 0.4.0", async () => {
   await using project = await UserProject.create();
   for (const [version, program] of Object.entries(PROGRAMS)) {
     await project.write(`${version}.ts`, GIVEN + program);
