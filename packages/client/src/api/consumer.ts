@@ -19,7 +19,7 @@ import { warnOnce } from "../runtime/warn-once.ts";
 import { newTransform, type RunParts } from "../transactions/new-transform.ts";
 import type { OffsetClaim, OffsetsToCommit } from "../groups/transactional-offsets.ts";
 import { TRANSFORM_OPTIONS, type TransformOptions } from "../transactions/transform-options.ts";
-import { abortGrace } from "../groups/abort-grace.ts";
+import { abortGrace, type ClosedAsked } from "../groups/abort-grace.ts";
 import { AskedCommits } from "../groups/asked-commits.ts";
 import { BatchSource } from "../groups/batch-source.ts";
 import { ConsumerEvents, type ConsumerListener } from "../groups/consumer-events.ts";
@@ -81,17 +81,17 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
   #closing: Closing | undefined;
   /** Whether its signal has closed the consumer, and the application has not. */
   #isReleased = false;
-  /** Whether the application has asked for `closed` since its signal aborted. */
-  #isAwaited = false;
+  #closedAsked: ClosedAsked = "never";
 
   /** Use {@link Stratalog.consumer} instead of calling this. */
-  constructor(cluster: Cluster, options: ConsumerOptions<Key, Value>) {
+  constructor(cluster: Cluster, options: ConsumerOptions<Key, Value>, onClosed?: () => void) {
     this.#cluster = cluster;
     this.#settings = consumerSettings(options, cluster.environment.logger);
     this.#signal = options.signal;
     const settings = this.#settings;
     const scope = new Scope("consumer", cluster.environment.timers, cluster.scope);
     this.#scope = scope;
+    void scope.closed.then(onClosed);
     const fetching = new Scope("consumer", cluster.environment.timers, scope);
     const queue = new BatchQueue<Key, Value>({
       cluster,
@@ -150,10 +150,10 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
 
   /**
    * Resolves when the consumer has closed, for any reason. Awaiting it after the consumer's signal
-   * has aborted ends the wait for a last commit.
+   * has aborted ends the wait for a last commit. Awaiting it earlier limits that wait to 3 seconds.
    */
   get closed(): Promise<void> {
-    this.#isAwaited = this.#signal?.aborted === true;
+    this.#closedAsked = this.#signal?.aborted === true ? "after-abort" : "before-abort";
     return this.#scope.closed;
   }
 
@@ -481,8 +481,8 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     fetching.close();
     await Promise.allSettled([this.#run?.over]);
     const parts = { table: this.#table, delivery: this.#delivery, owner: this.#owner };
-    const isAwaited = (): boolean => this.#isAwaited;
-    await abortGrace({ ...parts, isAwaited, scope: this.#scope, settings: this.#settings }).catch(
+    const closedAsked = (): ClosedAsked => this.#closedAsked;
+    await abortGrace({ ...parts, closedAsked, scope: this.#scope, settings: this.#settings }).catch(
       () => {
         // The application has closed the consumer meanwhile.
       },

@@ -154,9 +154,10 @@ export class Stratalog implements AsyncDisposable {
   ): Consumer<Key, Value, Null> {
     this.#scope.check();
     const taken = takeOptions(CONSUMER_OPTIONS, options, this.#logger);
-    const consumer = new Consumer<Key, Value, Null>(this.#cluster, taken);
+    // Asking for `closed` here would shorten the consumer's wait for a last commit.
+    const forget = (): void => void this.#consumers.delete(consumer);
+    const consumer = new Consumer<Key, Value, Null>(this.#cluster, taken, forget);
     this.#consumers.add(consumer);
-    void consumer.closed.then(() => this.#consumers.delete(consumer));
     return consumer;
   }
 

@@ -1,6 +1,7 @@
 // What a consumer gives back after its signal has aborted, and what its program can still do.
 import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { Scope } from "../runtime/scope.ts";
 import { FakeOrders } from "../testing/fake-orders.ts";
 import type { Consumer } from "../api/consumer.ts";
 
@@ -68,6 +69,20 @@ it("keeps its partitions until a manual commit", async () => {
   await consumer.commit();
   await consumer.closed;
   expect([orders.group.members.size, orders.storedOf(0)]).toEqual([0, 3]);
+});
+
+it("waits only briefly for more metadata if the program already awaits closed", async () => {
+  const consumer = orders.member({ signal: end.signal, commit: "manual" });
+  const { closed } = consumer;
+  const { topic, partition } = (await consumer[Symbol.asyncIterator]().next()).value;
+  consumer.pass();
+  await consumer.commit([{ topic, partition, offset: 1n, metadata: "file-1" }]);
+  using sleep = vi.spyOn(Scope.prototype, "sleep");
+  end.abort();
+  await closed;
+  const waitedMs = 100 * sleep.mock.calls.filter(([ms]) => ms === 100).length;
+  expect(waitedMs).toBeGreaterThanOrEqual(3_000);
+  expect(waitedMs).toBeLessThan(10_000);
 });
 
 it("closes when its signal had aborted from the start", async () => {

@@ -4,6 +4,9 @@ import type { CurrentDelivery } from "./current-delivery.ts";
 import type { PartitionOwner } from "./partition-owner.ts";
 import type { PartitionTable } from "./partition-table.ts";
 
+/** When the program last asked for the promise `closed` of its consumer. */
+export type ClosedAsked = "never" | "before-abort" | "after-abort";
+
 /** The parts of a consumer whose signal has aborted. */
 interface AbortedConsumer {
   readonly scope: Scope;
@@ -11,8 +14,7 @@ interface AbortedConsumer {
   readonly table: PartitionTable;
   readonly delivery: CurrentDelivery;
   readonly owner: PartitionOwner;
-  /** Whether the program waits for the close, and so has nothing more to commit. */
-  readonly isAwaited: () => boolean;
+  readonly closedAsked: () => ClosedAsked;
 }
 
 const CHECK_MS = 100;
@@ -33,12 +35,16 @@ export async function abortGrace(consumer: AbortedConsumer): Promise<void> {
     await consumer.scope.sleep(CHECK_MS);
     waitedMs += CHECK_MS;
   } while (waitedMs < graceMs(consumer));
-  const { scope, settings, owner, isAwaited } = consumer;
+  const { scope, settings, owner, closedAsked } = consumer;
+  // A program that begins to wait for the close after the abort has nothing more to commit.
+  const isAwaited = (): boolean => closedAsked() === "after-abort";
   const { committer } = owner;
   if (committer?.session === undefined || owner.transform !== undefined || isAwaited()) return;
   // The process may end during the wait.
   owner.commitInBackground();
-  const endMs = waitedMs + (committer.hasSentMetadata ? LAST_METADATA_MS : LAST_COMMIT_MS);
+  // A program that was already waiting may still commit, but its exit probably depends on the close.
+  const waitsLong = committer.hasSentMetadata && closedAsked() === "never";
+  const endMs = waitedMs + (waitsLong ? LAST_METADATA_MS : LAST_COMMIT_MS);
   for (; waitedMs < settings.maxPollIntervalMs; waitedMs += CHECK_MS) {
     if ((waitedMs >= endMs || isAwaited()) && !committer.isBusy) return;
     await scope.sleep(CHECK_MS);
