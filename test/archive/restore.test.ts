@@ -116,6 +116,7 @@ test.each(["restore", "recover"])(
       job = await lost.log.queue({ name: topic }).add({ key: "ann", value: "hello" });
       cursor = await lost.log.replay({ topic, from: "latest" }).start();
       await lost.log.materialize(view);
+      await lost.log.materialize({ ...view, name: "late" });
       await archived(lost.log, topic);
       await expect.poll(async () => (await restore()).stdout).toMatch(/mail\/0\s+0 to 0/);
     }
@@ -136,6 +137,12 @@ test.each(["restore", "recover"])(
     expect(await log.queue({ name: topic }).cancel(job.address)).toBe("cancelled");
     const replay = strata("replay", topic, "--from", cursor, "--brokers", broker.address);
     await expect(replay).rejects.toThrow("start without the cursor");
+
+    await log.admin().deleteQueue(topic);
+    await log.admin().deleteRecords(topic, { before: "latest" });
+    await refuses(log.materialize({ ...view, name: "late" }), "snapshot-mismatch");
+    const accepted = await log.materialize({ ...view, name: "late", acceptSnapshot: true });
+    expect(accepted.get("ann")).toBe(1);
   },
 );
 

@@ -5,6 +5,7 @@ import { startTestCluster } from "@stratalog/testing";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { watchOpenStreams } from "./open-streams.ts";
 
+const MISMATCH = { code: "OFFSET_OUT_OF_RANGE", details: { subcode: "snapshot-mismatch" } };
 let cluster, log, writer, topic, logged;
 let topicCount = 0;
 
@@ -78,12 +79,82 @@ describe("a view's snapshot", () => {
     expect(logged.at(-1)).toContain("no longer has its first records");
   });
 
-  it("is resumed with its shared references and -0", async () => {
-    const count = (cart) => {
-      const item = cart?.last ?? { count: 0 };
-      item.count++;
-      return cart ?? { items: [item], last: item, debt: -0 };
+  const count = (cart) => {
+    const item = cart?.last ?? { count: 0 };
+    item.count++;
+    return cart ?? { items: [item], last: item, debt: -0 };
+  };
+
+  it.each([0, 2])("is rebuilt if its store rewrites JSON with an indent of %i", async (indent) => {
+    const store = new MemorySnapshotStore();
+    const save = store.save.bind(store);
+    const rewrite = ([key, bytes]) => [
+      key,
+      Buffer.from(JSON.stringify(json().deserialize(bytes), null, indent)),
+    ];
+    store.save = (name, change) => save(name, { ...change, put: change.put.map(rewrite) });
+    const open = () => log.materialize({ topic, fold: count, store });
+    for (const round of [1, 2, 3]) {
+      await send({ ann: 1 });
+      expect((await open()).get("ann").items).toEqual([{ count: round }]);
+    }
+    expect(logged).toEqual([expect.stringContaining("white space")]);
+    await writer.admin().deleteRecords(topic, { before: "latest" });
+    expect((await open()).get("ann").items).toEqual([{ count: 3 }]);
+    expect(logged.at(-1)).toContain("no longer has its first records");
+  });
+
+  it("is resumed after its last -0 has gone", async () => {
+    const options = {
+      topic,
+      fold: (_debt, record) => -record.json(),
+      store: new MemorySnapshotStore(),
     };
+    for (const ann of [0, 1, 2]) {
+      await send({ ann });
+      expect([(await log.materialize(options)).foldedCount, logged]).toEqual([1, []]);
+    }
+  });
+
+  it("is resumed for more partitions, and is rebuilt or kept for others", async () => {
+    await newTopic({ partitions: 3 });
+    await send({ ann: 1 }, { partition: 0 });
+    await send({ bob: 2 }, { partition: 1 });
+    const store = new MemorySnapshotStore();
+    const open = async (partitions, further) => {
+      await using view = await live({ store, partitions, ...further });
+      return [view.resumedKeys, Object.fromEntries(view)];
+    };
+    await open([0]);
+    expect(await open([1])).toEqual([0, { bob: 2 }]);
+    expect(await open([0, 1, 2])).toEqual([1, { ann: 1, bob: 2 }]);
+    await writer.admin().deleteRecords(topic, { before: "latest" });
+    for (const others of [[1], [2]]) await expect(open(others)).rejects.toMatchObject(MISMATCH);
+    expect(await open([0, 1])).toEqual([2, { ann: 1, bob: 2 }]);
+    expect(await open([1], { acceptSnapshot: true })).toEqual([2, { ann: 1, bob: 2 }]);
+    expect(await open([1], { version: 2 })).toEqual([0, {}]);
+  });
+
+  it("is kept after a restore, and continues at the restored end once it is accepted", async () => {
+    const store = new MemorySnapshotStore();
+    const options = { topic, fold: sum, store };
+    await send({ ann: 990 });
+    await log.materialize(options);
+    await writer.admin().deleteRecords(topic, { before: "latest" });
+    // The lost cluster had more records, and one more partition.
+    const header = json().serialize({
+      ...json().deserialize((await store.load(topic)).header),
+      origin: "lost",
+      positions: [0, 1].map((partition) => ({ partition, offset: 5 })),
+    });
+    await store.save(topic, { header: Buffer.from(header), put: [], delete: [] });
+    await expect(log.materialize(options)).rejects.toMatchObject(MISMATCH);
+    await log.materialize({ ...options, acceptSnapshot: true });
+    await send({ ann: 10 });
+    expect((await log.materialize(options)).get("ann")).toBe(1000);
+  });
+
+  it("is resumed with its shared references and -0", async () => {
     const options = { topic, fold: count, store: new MemorySnapshotStore() };
     for (const round of [1, 2, 3]) {
       await send({ ann: 1 });
@@ -112,6 +183,18 @@ describe("two views with one name in a store", () => {
       expect(first.foldedCount).toBe(1);
     }
     expect(logged).toEqual([expect.stringContaining("the option name")]);
+  });
+
+  it("do not let the second start from a part of the history", async () => {
+    const store = new MemorySnapshotStore();
+    await send({ ann: 1 });
+    await using first = await live({ store });
+    await writer.admin().deleteRecords(topic, { before: "latest" });
+    await expect(live({ store, fold: tenfold })).rejects.toMatchObject(MISMATCH);
+    await first.waitFor(await send({ ann: 1 }));
+    await first.close();
+    await using next = await live({ store });
+    expect([next.get("ann"), next.foldedCount]).toEqual([2, 0]);
   });
 
   it("go on saving if one replaces the other", async () => {

@@ -44,6 +44,8 @@ export const SUBCODE = {
   cursorBeyondEnd: "cursor-beyond-end",
   /** A write or a job belongs to another topic or cluster, such as the one before a restore. */
   otherOrigin: "other-origin",
+  /** A snapshot may not fit its view, and the topic no longer has the records to rebuild it. */
+  snapshotMismatch: "snapshot-mismatch",
   /** A running job was cancelled with `abort`. */
   jobCancelled: "job-cancelled",
   /** QUEUE_FULL on a produce stream, where SDKs before 0.3.0 would take that code for INTERNAL. */

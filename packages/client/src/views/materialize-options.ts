@@ -67,6 +67,11 @@ export interface MaterializeOptions<
    * discarded. Default: 1.
    */
   readonly version?: number;
+  /**
+   * Resumes from a snapshot that is from before a restore or seems to be another view's, if the
+   * topic no longer has the records to rebuild it. Otherwise such a view fails. Default: false.
+   */
+  readonly acceptSnapshot?: boolean;
   /** The serde for saving states in snapshots. Default: JSON. */
   readonly state?: Serde<State>;
   /**
@@ -124,6 +129,7 @@ export const MATERIALIZE_OPTIONS: OptionSetOf<MaterializeOptions<unknown>> = {
     store: { kind: objectWith("a snapshot store", "load", "save") },
     name: { kind: aText },
     version: { kind: numberFrom(0) },
+    acceptSnapshot: { kind: flag },
     state: { kind: objectWith("a serde", "serialize", "deserialize") },
     snapshotEvery: { kind: numberFrom(1) },
   },

@@ -55,10 +55,15 @@ export class ViewReader<State, Key, Value> {
   async load(): Promise<void> {
     const { topic, signal } = this.#options;
     const { folded } = this.states;
-    this.#topic = await newestTopic(this.#cluster, topic, signal);
-    const hasAllRecords = async (): Promise<boolean> =>
-      (await this.bounds({}, signal)).every(({ earliest }) => earliest === 0);
-    const positions = await this.#snapshots.load(this.#topic, folded.states, hasAllRecords);
+    const known = await newestTopic(this.#cluster, topic, signal);
+    this.#topic = known;
+    const positions = await this.#snapshots.load(known, folded.states, async (wanted) => {
+      // A restored topic may have fewer partitions than the snapshot.
+      const partitions = wanted?.filter((partition) => partition < known.leaders.length);
+      return partitions?.length === 0
+        ? []
+        : await this.bounds({ ...(partitions && { partitions }) }, signal);
+    });
     for (const [partition, offset] of positions) folded.positions.set(partition, offset);
     this.states.resumedKeys = folded.states.size;
   }
@@ -73,9 +78,9 @@ export class ViewReader<State, Key, Value> {
     this.#checkSameTopic();
   }
 
-  /** Looks up a range in the view's partitions. */
+  /** Looks up a range, by default in the view's partitions. */
   async bounds(
-    range: Pick<ReplayOptions, "from" | "to">,
+    range: Pick<ReplayOptions, "from" | "to" | "partitions">,
     signal: AbortSignal | undefined,
   ): Promise<readonly ReplayPartition[]> {
     const { topic, partitions } = this.#options;

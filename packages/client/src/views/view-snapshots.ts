@@ -1,16 +1,18 @@
-import { type Clock, CodedError, encodeUtf8, type Logger } from "@stratalog/base";
-import { type JsonLinks, relinked, withLinks } from "./core/json-links.ts";
+import { type Clock, CodedError, encodeUtf8, type Logger, SUBCODE } from "@stratalog/base";
+import { hasLinks, type JsonLinks, relinked, withLinks } from "./core/json-links.ts";
 import type { KnownTopic } from "../connection/core/metadata-cache.ts";
 import { roundTrips } from "../core/serdes/schema-writer.ts";
 import { json, type Serde } from "../core/serdes/serde.ts";
 import { atField } from "../core/serdes/standard-schema.ts";
 import { lossInCopy, lossInJson } from "../states/core/state-loss.ts";
 import { firstDifference } from "../core/serdes/value-shape.ts";
-import { decodeViewHeader, encodeViewHeader } from "./core/view-header.ts";
+import { decodeViewHeader, encodeViewHeader, type ViewHeader } from "./core/view-header.ts";
+import type { ReplayPartition } from "../replay/core/replay-plan.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import type { LiveViewOptions, MaterializeOptions } from "./materialize-options.ts";
 import { SnapshotClaim, type ViewDefinition } from "./snapshot-claim.ts";
+import type { StoredSnapshot } from "./snapshot-store.ts";
 
 const SNAPSHOT_EVERY = 10_000;
 /** Without it, retention could overtake the snapshot of a live view that gets few records. */
@@ -20,12 +22,22 @@ const TOLERANCE = { ignoresUndefined: true };
 
 type Options<State> = Pick<
   MaterializeOptions<State>,
-  "topic" | "store" | "name" | "version" | "state" | "snapshotEvery" | "follow"
+  "topic" | "store" | "name" | "version" | "state" | "snapshotEvery" | "acceptSnapshot" | "follow"
 > &
   Omit<ViewDefinition, "version">;
 
 /** The topic that a view's positions belong to. */
 export type ViewedTopic = Pick<KnownTopic, "topicId" | "origin">;
+
+/** Looks up which offsets the topic has in some partitions, by default in those of the view. */
+type BoundsLookup = (partitions?: readonly number[]) => Promise<readonly ReplayPartition[]>;
+
+/** Why a snapshot of the right topic and version may not fit a view. */
+const MISMATCH = {
+  otherView: "seems to belong to another open view",
+  otherPartitions: "includes partitions that the view does not read",
+  restored: "is from before a restore or recovery of the cluster",
+} as const;
 
 /**
  * Saves and loads the snapshots of one view. A snapshot has a state for each key, and a position
@@ -44,7 +56,8 @@ export class ViewSnapshots<State> {
   #claim: SnapshotClaim | undefined;
   #isSaved = true;
   #isInexact = false;
-  #hasLinks = false;
+  /** The keys whose saved states have links. */
+  readonly #linked = new Set<string>();
   /** The store still has the states of the view from which this one has inherited the name. */
   #isForeign = false;
   /** Records folded or skipped since the last attempt to save. */
@@ -93,50 +106,27 @@ export class ViewSnapshots<State> {
   }
 
   /**
-   * Loads the states and returns the snapshot's positions. A snapshot of another origin, or of
-   * another version of the fold function, is deleted. So is an inexact or inherited one, unless it
-   * is all that is left of some records.
+   * Loads the states and returns the snapshot's positions. A snapshot of another topic, or of
+   * another version of the fold function, is deleted. So is any other that the view cannot trust,
+   * unless it is all that is left of some records.
    */
   async load(
-    { topicId, origin }: ViewedTopic,
+    topic: ViewedTopic,
     into: Map<string, State>,
-    hasAllRecords: () => Promise<boolean>,
+    boundsOf: BoundsLookup,
   ): Promise<ReadonlyMap<number, number>> {
-    this.#claim?.take(origin);
-    const rival = this.#claim?.rival;
-    if (rival !== undefined) {
+    this.#claim?.take(topic.origin);
+    if (this.#claim?.rival !== undefined) {
       this.#warnOfSharedName();
-      if (rival === "other-code" || (await hasAllRecords())) return new Map();
+      if (hasFirstRecords(await boundsOf())) return new Map();
     }
     const stored = await this.#options.store?.load(this.#name);
     if (stored === undefined) return new Map();
-    const header = decodeViewHeader(stored.header, this.#name);
-    const isOther = header.topicId !== topicId || header.foldVersion !== this.#foldVersion;
-    const isRestored = !isOther && (header.origin ?? origin) !== origin;
-    if (isRestored) {
-      this.#warn(
-        `the snapshot of the view ${this.#name} is from before a restore or recovery of the ` +
-          "cluster, so the view is rebuilt from the records that its topic has now",
-      );
-    }
-    this.#hasLinks = header.isExactWithLinks && this.#options.state === undefined;
-    this.#isInexact = header.isInexact && !this.#hasLinks;
-    const isDoubtful = this.#isInexact || header.isInherited;
-    if (isOther || isRestored || (isDoubtful && (await hasAllRecords()))) {
-      await this.clear();
-      return new Map();
-    }
-    if (this.#isInexact) {
-      this.#warn(
-        `the view ${this.#name} resumes from states that their serde has changed, because the ` +
-          "topic no longer has its first records: check the states, and the option state",
-      );
-    }
-    for await (const [key, bytes] of stored.states) {
-      const state = await this.#serde.deserialize(bytes);
-      into.set(key, this.#hasLinks ? relinked(state, bytes) : state);
-    }
-    return header.positions;
+    const positions = await this.#resume(stored, topic, into, boundsOf);
+    if (positions !== undefined) return positions;
+    into.clear();
+    await this.clear();
+    return new Map();
   }
 
   /** Deletes the snapshot, and forgets the changes since. */
@@ -146,7 +136,7 @@ export class ViewSnapshots<State> {
     this.#recordCount = 0;
     this.#isSaved = true;
     this.#isInexact = false;
-    this.#hasLinks = false;
+    this.#linked.clear();
   }
 
   async save(
@@ -168,6 +158,7 @@ export class ViewSnapshots<State> {
     const gone: string[] = [];
     for (const key of this.#changed) {
       const state = states.get(key);
+      this.#linked.delete(key);
       if (state === undefined) gone.push(key);
       else put.push([key, await this.#checkedBytes(key, state)]);
     }
@@ -176,8 +167,8 @@ export class ViewSnapshots<State> {
       origin,
       foldVersion: this.#foldVersion,
       positions,
-      isInexact: this.#isInexact || this.#hasLinks,
-      isExactWithLinks: !this.#isInexact && this.#hasLinks,
+      isInexact: this.#isInexact || this.#linked.size > 0,
+      isExactWithLinks: !this.#isInexact && this.#linked.size > 0,
       isInherited: claim?.hasInherited === true,
     });
     if (store === undefined || claim?.mayWrite !== true) {
@@ -200,6 +191,86 @@ export class ViewSnapshots<State> {
     } catch {
       return { loss: lossInJson(state, TOLERANCE) ?? "the state" };
     }
+  }
+
+  /** Returns undefined if the view has to be rebuilt instead. */
+  async #resume(
+    stored: StoredSnapshot,
+    topic: ViewedTopic,
+    into: Map<string, State>,
+    boundsOf: BoundsLookup,
+  ): Promise<ReadonlyMap<number, number> | undefined> {
+    const header = decodeViewHeader(stored.header, this.#name);
+    if (header.topicId !== topic.topicId || header.foldVersion !== this.#foldVersion)
+      return undefined;
+    let { positions } = header;
+    const folded = [...positions.keys()].filter((partition) => positions.get(partition) !== 0);
+    const canRebuild = async (): Promise<boolean> => hasFirstRecords(await boundsOf(folded));
+    const mismatch = this.#mismatchOf(header, topic, folded);
+    if (mismatch !== undefined) {
+      const problem = `the snapshot of the view ${this.#name} ${mismatch}`;
+      const bounds = await boundsOf(folded);
+      if (hasFirstRecords(bounds)) {
+        this.#warn(`${problem}, so the view is rebuilt from the records that its topic has now`);
+        return undefined;
+      }
+      if (!this.#options.acceptSnapshot) throw this.#onlyCopyError(problem);
+      this.#warn(`${problem}, and is used because of the option acceptSnapshot`);
+      positions = limitedToEnds(positions, bounds);
+      // The new origin has to be saved even if no record follows.
+      this.note([], 0);
+    }
+    const needsLinks = header.isExactWithLinks && this.#options.state === undefined;
+    this.#isInexact = header.isInexact && !needsLinks;
+    if ((this.#isInexact || header.isInherited) && (await canRebuild())) return undefined;
+    for await (const [key, bytes] of stored.states) {
+      const state = await this.#serde.deserialize(bytes);
+      const isLinked = needsLinks && hasLinks(bytes);
+      if (isLinked) this.#linked.add(key);
+      into.set(key, isLinked ? relinked(state, bytes) : state);
+    }
+    const hasLostLinks = needsLinks && this.#linked.size === 0;
+    if (hasLostLinks) {
+      this.#warn(
+        `the snapshot of the view ${this.#name} seems to have lost shared references or -0: ` +
+          "make its store return the bytes of each state unchanged, including white space",
+      );
+      if (await canRebuild()) return undefined;
+    }
+    if (this.#isInexact || hasLostLinks) {
+      this.#warn(
+        `the view ${this.#name} resumes from states that their serde or store has changed, because ` +
+          "the topic no longer has its first records: check the states, and the option state",
+      );
+    }
+    return positions;
+  }
+
+  #mismatchOf(
+    header: ViewHeader,
+    { origin }: ViewedTopic,
+    folded: readonly number[],
+  ): string | undefined {
+    if (this.#claim?.rival === "other-code") return MISMATCH.otherView;
+    const read = new Set(this.#options.partitions ?? folded);
+    if (folded.some((partition) => !read.has(partition))) return MISMATCH.otherPartitions;
+    return (header.origin ?? origin) === origin ? undefined : MISMATCH.restored;
+  }
+
+  #onlyCopyError(problem: string): CodedError {
+    const { topic } = this.#options;
+    // Discarding the snapshot would take it from the other view too.
+    const discard =
+      this.#claim?.rival === "other-code"
+        ? ""
+        : ", or increase its version to discard the snapshot";
+    return new CodedError(
+      "OFFSET_OUT_OF_RANGE",
+      `${problem}, and ${topic} no longer has the records to rebuild it, so it was kept. ` +
+        "To resume from it, pass acceptSnapshot: true. " +
+        `To start from the remaining records, give the view another name${discard}`,
+      { details: { topic, name: this.#name, subcode: SUBCODE.snapshotMismatch } },
+    );
   }
 
   /** Makes one save replace the whole snapshot, because a crash after `clear` would leave none. */
@@ -232,7 +303,7 @@ export class ViewSnapshots<State> {
       );
     }
     if (this.#isInexact || links.size === 0) return bytes;
-    this.#hasLinks = true;
+    this.#linked.add(key);
     return withLinks(bytes, links);
   }
 
@@ -270,4 +341,22 @@ export class ViewSnapshots<State> {
   #warn(text: string): void {
     warnOnce(this.#logger, { topic: this.#options.topic }, text);
   }
+}
+
+/** Compaction is no loss here, because any view of a compacted topic may be rebuilt at any time. */
+function hasFirstRecords(bounds: readonly ReplayPartition[]): boolean {
+  return bounds.every(({ earliest }) => earliest === 0);
+}
+
+/** A restore may have lost the last records of a snapshot, and new records will get their offsets. */
+function limitedToEnds(
+  positions: ReadonlyMap<number, number>,
+  bounds: readonly ReplayPartition[],
+): ReadonlyMap<number, number> {
+  return new Map(
+    bounds.map(({ partition, latest }) => [
+      partition,
+      Math.min(positions.get(partition) ?? 0, latest),
+    ]),
+  );
 }

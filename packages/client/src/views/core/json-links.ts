@@ -15,6 +15,11 @@ export function withLinks(json: Uint8Array, links: JsonLinks): Uint8Array {
   return encodeUtf8(decodeUtf8(json) + lines.join("").replaceAll("0", " ").replaceAll("1", "\t"));
 }
 
+/** Whether a state has links. JSON that a store has indented has no line of only white space. */
+export function hasLinks(bytes: Uint8Array): boolean {
+  return /\n[ \t]+\n/.test(decodeUtf8(bytes));
+}
+
 /** Applies the links in `bytes` to the value that was parsed from them. */
 export function relinked<Value>(parsed: Value, bytes: Uint8Array): Value {
   const lines = decodeUtf8(bytes).split("\n");
