@@ -49,8 +49,11 @@ export function writtenPlaces(written: Written, instead?: "marks"): readonly Rea
     if (typeof value === "string") add(parsed(value), depth + 1);
     else if (typeof value !== "object" || value === null) throw notAWrite();
     else if (Array.isArray(value)) for (const each of value) add(each, depth + 1);
-    else if (instead !== undefined && instead in value) add(value[instead], depth + 1);
-    else if (instead !== undefined && "revision" in value) throw notAnErasure();
+    else if (instead !== undefined && instead in value) {
+      const countBefore = places.length;
+      add(value[instead], depth + 1);
+      if (places.length === countBefore) throw droppedAsDuplicate();
+    } else if (instead !== undefined && "revision" in value) throw notAnErasure();
     // A transaction that wrote nothing names the newest record that it has read instead.
     else if ("written" in value && !("partition" in value && "offset" in value))
       add(value.written, depth + 1);
@@ -83,6 +86,13 @@ function notAWrite(): CodedError {
     "the write to wait for needs a topic, a partition and an offset: pass the awaited result of " +
       "send, append, update, delete or updateStreams, or a list of them",
   );
+}
+
+function droppedAsDuplicate(): CodedError {
+  const message =
+    "this result has no erasure marks, because its call had the message id of an earlier call " +
+    "that did not erase the same entities: erase them again, with a new id";
+  return new CodedError("INVALID_REQUEST", message);
 }
 
 function notAnErasure(): CodedError {

@@ -16,10 +16,13 @@ export function asErasureMark<Value>(
   return { ...tombstone, headers: [...encodeHeaders(tombstone.headers ?? []), header] };
 }
 
-/** The place of a key's newest erasure mark, if it has one. */
+/**
+ * The place of a key's newest erasure mark, if it has one. A mark below `sinceOffset` is from an
+ * earlier erasure, so it counts only if the key has no later record.
+ */
 export async function findErasureMark(
   { cluster, topic }: { readonly cluster: Cluster; readonly topic: string },
-  key: Uint8Array,
+  { key, sinceOffset }: { readonly key: Uint8Array; readonly sinceOffset: number },
   signal: AbortSignal | undefined,
 ): Promise<SendResult | undefined> {
   const { origin } = await cluster.topic(topic, signal);
@@ -31,7 +34,11 @@ export async function findErasureMark(
       ({ valueBytes, headers }) =>
         valueBytes === null && headers.some((h) => h.key === ERASE_HEADER),
     );
-    if (mark !== undefined) return new StoredPlace(topic, mark.partition, mark.position, origin);
+    if (mark !== undefined) {
+      const isNewest = fromOffset === undefined && mark === page.records[0];
+      if (mark.position < sinceOffset && !isNewest) return undefined;
+      return new StoredPlace(topic, mark.partition, mark.position, origin);
+    }
     fromOffset = page.nextOffset;
   } while (fromOffset !== undefined);
   return undefined;

@@ -48,6 +48,8 @@ class TransactionEnding {
   readonly #entities: readonly DraftEntity[];
   /** The offset of the newest record that the checks have read. */
   #seenOffset = -1;
+  /** For a duplicate: the offset of the first record that has one of its ids. */
+  #idOffset = Infinity;
 
   constructor(draft: TransactionDraft, stream: StreamParts, signal: AbortSignal | undefined) {
     this.#draft = draft;
@@ -124,7 +126,10 @@ class TransactionEnding {
       eraseSnapshots(erased, storing),
       this.#forgetDeleted(storing),
     ]);
-    if (duplicate) return await this.#asDuplicate();
+    if (duplicate) {
+      this.#idOffset = lowestOffset(places);
+      return await this.#asDuplicate();
+    }
     const offsets = new Map<unknown, unknown>(given.map((one, at) => [one, places[at]?.offset]));
     const offsetOf = (record: unknown): number => Number(present(offsets.get(record), "an offset"));
     for (const call of calls) {
@@ -189,7 +194,8 @@ class TransactionEnding {
         ids.filter((id) => id !== first).map((id) => find(entity, id)),
       ),
     ]);
-    return originals.some((original) => original !== undefined);
+    this.#idOffset = lowestOffset(originals.filter((original) => original !== undefined));
+    return this.#idOffset < Infinity;
   }
 
   /** The original may have events that this run did not get to, so a wait needs the log's end. */
@@ -211,8 +217,12 @@ class TransactionEnding {
   /** The original may have failed before it marked the snapshots, so a repeat marks them again. */
   async #marksOfOriginal(): Promise<readonly SendResult[]> {
     const erased = this.#erased;
+    const records = this.#draft.calls.flatMap((call) => call.records);
+    const idIndex = records.findIndex(({ id }) => id !== undefined);
+    // A transaction's records are adjacent, so the place of the id tells where the original began.
+    const sinceOffset = this.#idOffset - (idIndex < 0 ? records.length : idIndex);
     const found = await Promise.all(
-      erased.map(({ key }) => findErasureMark(this.#stream, key, this.#signal)),
+      erased.map(({ key }) => findErasureMark(this.#stream, { key, sinceOffset }, this.#signal)),
     );
     // An original that erased less must not be confirmed in the name of this call.
     if (found.includes(undefined)) return [];
@@ -255,6 +265,10 @@ function withEachIdOnce(records: Records, firstId: string | undefined): Records 
     return record;
   });
   return seen.size > 0 ? once : once.with(0, { ...present(once[0], "a record"), id: firstId });
+}
+
+function lowestOffset(places: readonly SendResult[]): number {
+  return places.reduce((lowest, { offset }) => Math.min(lowest, Number(offset)), Infinity);
 }
 
 function hasSameEvents({ history: one }: Folded, { history: other }: Folded): boolean {

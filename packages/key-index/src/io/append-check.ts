@@ -2,12 +2,13 @@ import { CodedError } from "@stratalog/base";
 import type { PartContext } from "@stratalog/partition";
 import { baseOffsetOf, partitionOfKey, producerIdOf, recordCountOf } from "@stratalog/record-batch";
 import type { BatchPostings } from "../core/batch-postings.ts";
-import { compareHashes, isMessageId, isOfKey, type KeyHash } from "../core/key-hash.ts";
+import { compareHashes, isMessageId, isOfKey, type KeyHash, MARKS_HASH } from "../core/key-hash.ts";
 import { isFlagged, offsetOfPosting, type Posting } from "../core/posting.ts";
 import type { KeyCondition, KeyedRequest, KeyRevision } from "../ports/partition-keys.ts";
 import {
   FailedConditions,
   idOfOtherKey,
+  idOfOtherRecord,
   KnownMessageIds,
   orNotReady,
   wrongPartition,
@@ -126,14 +127,31 @@ export class AppendCheck {
     const newestByKey = this.#newestDuplicates(offsets);
     for (const { hash } of this.#conditions) {
       const newest = newestByKey.get(hash.join());
-      if (newest === undefined) continue;
-      const span = { fromOffset: newest.offset, endOffset: newest.offset + 1 };
-      const lookup = this.#index.store.lookUp(hash, span, 1);
-      await orNotReady(name, lookup.ready);
-      if (lookup.postings(span).length > 0) continue;
+      if (newest === undefined || (await this.#hasPosting(hash, newest.offset))) continue;
       if (this.#request.conditions === undefined) throw idOfOtherKey(name, newest.offset);
       ofOtherKeys.add(newest.recordIndex);
     }
+  }
+
+  /**
+   * Throws if the batch is a single erasure mark, and its message id is not that of a mark of the
+   * same key. The writer would take the original's offset for the receipt of its own erasure.
+   */
+  async checkSameErasure({ offsets }: KnownMessageIds): Promise<void> {
+    const [all, offset] = [this.#postings, offsets.get(0)];
+    const isSingleMark = all.hasErasureMark && recordCountOf(this.#request.batch, 0) === 1;
+    if (!isSingleMark || offset === undefined) return;
+    const hashes = Array.from({ length: all.count }, (_, row) => all.hashAt(row));
+    for (const hash of [MARKS_HASH, ...hashes.filter(isOfKey)]) {
+      if (!(await this.#hasPosting(hash, offset))) throw idOfOtherRecord(this.#state.name, offset);
+    }
+  }
+
+  async #hasPosting(hash: KeyHash, offset: number): Promise<boolean> {
+    const span = { fromOffset: offset, endOffset: offset + 1 };
+    const lookup = this.#index.store.lookUp(hash, span, 1);
+    await orNotReady(this.#state.name, lookup.ready);
+    return lookup.postings(span).length > 0;
   }
 
   /** For each key of the batch, the duplicate whose original is the newest. */

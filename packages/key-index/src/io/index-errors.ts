@@ -62,6 +62,14 @@ export class FailedConditions extends CodedError {
   }
 }
 
+/** The error for an erasure mark whose message id was stored with something else. */
+export function idOfOtherRecord(name: string, offset: number): CodedError {
+  const message =
+    `this message id belongs to the record at offset ${offset} of ${name}, which is not an ` +
+    "erasure of this key; nothing was erased. Give each erasure its own id";
+  return new CodedError("MESSAGE_ID_CONFLICT", message);
+}
+
 /** The error for a conditional append whose message id was stored under another key. */
 export function idOfOtherKey(name: string, offset: number): CodedError {
   const message = `another key has this message id, at offset ${offset} of ${name}`;

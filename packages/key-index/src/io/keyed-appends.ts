@@ -164,7 +164,10 @@ export class KeyedAppends {
     if (appendCheck === undefined) return result;
     return result.catch(async (error: unknown) => {
       if (appendCheck.seenOffset >= 0) await this.#committed(appendCheck.seenOffset, term, request);
-      if (error instanceof KnownMessageIds) await appendCheck.checkSameKey(error);
+      if (error instanceof KnownMessageIds) {
+        await appendCheck.checkSameErasure(error);
+        await appendCheck.checkSameKey(error);
+      }
       throw error;
     });
   }
