@@ -191,8 +191,8 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
     key: Stream.StreamKey,
     options: Stream.DeleteOptions = {},
   ): Promise<Stream.DeleteResult> {
-    const taken = this.#takeWrite(DELETE_OPTIONS, options);
-    if (options.erase === true) return await this.#erase(new Uint8Array(streamKey(key)), taken);
+    const taken: Stream.DeleteOptions = this.#takeWrite(DELETE_OPTIONS, options);
+    if (taken.erase === true) return await this.#erase(new Uint8Array(streamKey(key)), taken);
     const deletion = this.#appender.delete(streamKey(key), taken);
     const forgotten = this.parts.states?.forget(streamKey(key), deletion);
     const [{ duplicate, place }] = await Promise.all([deletion, forgotten]);
