@@ -45,6 +45,8 @@ export class JobRecords {
   /** By base offset, with the most recently used batch last. */
   readonly #kept = new Map<number, KeptBatch>();
   readonly #excerpts = new BatchExcerpts();
+  /** The log's erased offset when the kept batches were read. */
+  #erasedOffset: number | undefined;
 
   constructor(state: PartContext["state"], inflate: Inflate) {
     this.#state = state;
@@ -63,6 +65,7 @@ export class JobRecords {
   /** A batch without compression; synchronous when it has none. */
   plain(stored: Uint8Array): Uint8Array | Promise<Uint8Array> {
     if (compressionTypeOf(stored, 0) === "none") return stored;
+    this.#forgetErased();
     const kept = this.#keep(stored);
     kept.plain ??= this.#inflate(stored).catch((error: unknown) => {
       this.#kept.delete(baseOffsetOf(stored, 0));
@@ -81,6 +84,7 @@ export class JobRecords {
     maxBytes: number,
     isScattered = false,
   ): Promise<ReadRecords> {
+    this.#forgetErased();
     const batches: Uint8Array[] = [];
     let bytes = 0;
     let stopOffset: number | undefined;
@@ -116,6 +120,13 @@ export class JobRecords {
   forget(): void {
     this.#kept.clear();
     this.#excerpts.clear();
+  }
+
+  /** A kept batch may have records that an erasure has since removed from the log. */
+  #forgetErased(): void {
+    const { erasedOffset } = this.#state.log;
+    if (erasedOffset !== this.#erasedOffset) this.forget();
+    this.#erasedOffset = erasedOffset;
   }
 
   #result(batches: readonly Uint8Array[], stopOffset: number | undefined): ReadRecords {
