@@ -151,8 +151,8 @@ export const PLANTED_IN_ERASURE_STEPS: readonly Mutant[] = [
   {
     id: "an erasure removes unfinished jobs",
     path: ERASER,
-    find: "Math.min(request.stableOffset, replica.firstHeldOffset)",
-    replace: "request.stableOffset",
+    find: "...request, policy",
+    replace: "...request, stableOffset: replica.stableOffset, policy",
   },
   {
     id: "the write-ahead log of a replica that has left counts as purged",

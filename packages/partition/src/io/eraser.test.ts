@@ -35,7 +35,7 @@ function setUp({
       steps.push("confirm");
     },
   };
-  const holds = { compactableOffset: Infinity, firstHeldOffset: Infinity };
+  const holds = { compactableOffset: Infinity };
   const replica = { logStartOffset: 0, stableOffset: 10, highWatermark: 10, ...holds, ...changes };
   const mark = { offset: markOffset, timestampMs: time.wallMs() + aheadMs };
   const findMark = async (fromOffset) => (mark.offset >= fromOffset ? mark : undefined);
@@ -107,13 +107,11 @@ test("a pass also waits until the commit of that segment is stored", async () =>
 });
 
 test("an unfinished job postpones a pass, and is named as the reason", async () => {
-  const { steps, replica, pass, pending } = setUp({ firstHeldOffset: 2 });
+  const compactionHold = { reason: "queue mail has the dead job 0/2" };
+  const { steps, replica, pass, pending } = setUp({ compactableOffset: 2, compactionHold });
   await pass(2 * WITHIN_MS);
-  expect([steps, pending()?.obstacle]).toEqual([
-    ["seal"],
-    "a queue has not finished its job at offset 2",
-  ]);
-  replica.firstHeldOffset = Infinity;
+  expect([steps, pending()?.obstacle]).toEqual([["seal"], compactionHold.reason]);
+  replica.compactableOffset = Infinity;
   await pass(SWEEP_MS);
   expect(steps).toEqual(PASS);
 });

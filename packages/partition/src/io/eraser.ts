@@ -19,7 +19,7 @@ export interface ErasedReplica {
   readonly withinMs: number;
   readonly mergeSpanMs: number;
   readonly log: LogEraser;
-  readonly replica: RewrittenReplica & Pick<PartitionReplica, "logStartOffset" | "firstHeldOffset">;
+  readonly replica: RewrittenReplica & Pick<PartitionReplica, "logStartOffset">;
   /** The first committed mark from an offset on. Missing one only delays its erasure. */
   findMark(fromOffset: number): Promise<ErasureMark | undefined>;
 }
@@ -89,14 +89,15 @@ export class Eraser {
     this.#replicas.delete(group);
   }
 
-  pendingOf({ log, replica, withinMs }: ErasedReplica): PendingErasure | undefined {
+  pendingOf(erased: ErasedReplica): PendingErasure | undefined {
+    const { log, withinMs } = erased;
     const mark = this.#marks.get(log);
     if (mark === undefined || mark.fromOffset !== log.erasedOffset) return undefined;
     const { clock } = this.#options.time;
     const waitedMs = clock.monotonicMs() - mark.foundMs;
     const ageMs = Math.max(waitedMs, clock.wallMs() - mark.timestampMs);
     const isDue = ageMs >= withinMs / 2;
-    const obstacle = mark.failure?.reason ?? (isDue ? holdOf(replica, mark.offset) : undefined);
+    const obstacle = isDue ? obstacleOf(erased, mark) : undefined;
     return { offset: mark.offset, ageMs, waitedMs, obstacle };
   }
 
@@ -186,20 +187,25 @@ export class Eraser {
     const dueOffset = Math.max(mark.offset, lastOffset);
     const isSifted = await this.#options.turns.run(() => {
       const request = roundRequest(this.#options, replica, isWanted);
-      const stableOffset = Math.min(request.stableOffset, replica.firstHeldOffset);
-      return log.sift({ ...request, stableOffset, policy: { mergeSpanMs } }, dueOffset);
+      return log.sift({ ...request, policy: { mergeSpanMs } }, dueOffset);
     });
     mark.failure = undefined;
     if (isSifted) this.counts.passes++;
   }
 }
 
-/** A segment is rewritten as a whole, so a record after the mark can hold it back too. */
-function holdOf(replica: ErasedReplica["replica"], offset: number): string | undefined {
-  const { stableOffset, compactableOffset, firstHeldOffset, highWatermark } = replica;
-  const limit = Math.min(stableOffset, compactableOffset, firstHeldOffset);
+function obstacleOf(
+  { log, replica }: ErasedReplica,
+  { offset, failure }: DueMark,
+): string | undefined {
+  if (log.damagedEndOffset !== undefined) {
+    return `the segment before offset ${log.damagedEndOffset} has a damaged range without a good copy so far`;
+  }
+  if (failure !== undefined) return failure.reason;
+  const { stableOffset, compactableOffset, highWatermark } = replica;
+  const limit = Math.min(stableOffset, compactableOffset);
+  // A segment is rewritten as a whole, so a record after the mark can hold it back too.
   if (limit >= highWatermark && limit > offset) return undefined;
   if (limit === compactableOffset) return replica.compactionHold?.reason;
-  if (limit === firstHeldOffset) return `a queue has not finished its job at offset ${limit}`;
   return `a transaction is open at offset ${limit}`;
 }

@@ -194,14 +194,9 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     return Math.max(this.logStartOffset, Math.min(archived, this.#parts.firstNeededOffset()));
   }
 
-  /** Compaction leaves the records from this offset on, because a part still needs them. */
+  /** Compaction and erasure leave the records from this offset on, because a part needs them. */
   get compactableOffset(): number {
     return this.#parts.compactableOffset;
-  }
-
-  /** Retention and erasure leave the records from this offset on, such as unfinished jobs. */
-  get firstHeldOffset(): number {
-    return this.#parts.firstHeldOffset();
   }
 
   get compactionHold(): CompactionHold | undefined {

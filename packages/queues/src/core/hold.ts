@@ -1,4 +1,5 @@
 import { type RetentionPolicy, type RetentionSegment, retentionStart } from "@stratalog/partition";
+import { shownState } from "./job-run.ts";
 import type { TopicQueues } from "./queue-definition.ts";
 import type { QueueSet } from "./queue-set.ts";
 
@@ -22,6 +23,22 @@ export function holdOf(topic: TopicQueues, set: QueueSet | undefined): RecordHol
     if (offset < (hold?.offset ?? Infinity)) hold = { offset, queue };
   }
   return hold;
+}
+
+/** Names the oldest job that holds records, by the address that `strata queue cancel` takes. */
+export function holdReason(
+  topic: TopicQueues,
+  set: QueueSet | undefined,
+  { partition, highWatermark }: { readonly partition: number; readonly highWatermark: number },
+): string {
+  const hold = holdOf(topic, set);
+  const name = topic.queues.find(({ number }) => number === hold?.queue)?.name;
+  const jobs = hold && set?.queues.get(hold.queue)?.jobs;
+  if (!hold || !jobs || name === undefined || hold.offset >= highWatermark) {
+    return "a queue is being opened";
+  }
+  const state = shownState(jobs.runOf(hold.offset)?.state ?? "waiting");
+  return `queue ${name} has the ${state} job ${partition}/${hold.offset}; finish or cancel it`;
 }
 
 /**

@@ -2,6 +2,7 @@ import { assert, CodedError } from "@stratalog/base";
 import {
   checkLeader,
   type Chunks,
+  type CompactionHold,
   type KeyedPart,
   offsetOutOfRange,
   type PartContext,
@@ -13,7 +14,7 @@ import { abortedJobs } from "../core/aborted-jobs.ts";
 import { QUEUES_PART } from "../core/initial-queues.ts";
 import { isQueueCommand, readChanges } from "../core/command-codec.ts";
 import { finishingJobs } from "../core/finishing-jobs.ts";
-import { hasKnownHolder, holdOf } from "../core/hold.ts";
+import { hasKnownHolder, holdOf, holdReason } from "../core/hold.ts";
 import type {
   AbortedJob,
   CancelOptions,
@@ -100,6 +101,15 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     const { isLeader, replication } = this.#context.state;
     // A new leader's log may contain a reset that it has not applied yet.
     return isLeader && !replication.isLeaderReady ? 0 : Math.min(...offsets);
+  }
+
+  /** Erasure leaves the records of unfinished jobs. */
+  get compactableOffset(): number {
+    return this.firstHeldOffset ?? Infinity;
+  }
+
+  get compactionHold(): CompactionHold {
+    return { reason: holdReason(this.#topic, this.#committed, this.#context.state), expectedMs: 0 };
   }
 
   /** For each queue, the offset below which all its jobs are done. */

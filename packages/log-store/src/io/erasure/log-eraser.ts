@@ -40,6 +40,11 @@ export class LogEraser {
     return state.damage !== undefined || damage.damagedSegments.length > 0;
   }
 
+  /** The end of the newest segment with a damaged range. No pass runs while there is one. */
+  get damagedEndOffset(): number | undefined {
+    return this.#entry.damage.damagedSegments.at(-1)?.facts.nextOffset;
+  }
+
   /** Seals the active segment if it begins at or below an offset. Resolves with whether it did. */
   async seal(offset: number): Promise<boolean> {
     const { writer, segments, isDropped } = this.#entry;

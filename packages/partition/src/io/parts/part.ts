@@ -49,7 +49,7 @@ export interface Part<State> {
   readonly firstNeededOffset?: number | undefined;
   /** Retention leaves the records from this offset on. A user may still delete them. */
   readonly firstHeldOffset?: number | undefined;
-  /** Compaction leaves the records from this offset on. */
+  /** Compaction and erasure leave the records from this offset on. */
   readonly compactableOffset?: number;
   /** Why compaction stops at `compactableOffset`. */
   readonly compactionHold?: CompactionHold;
