@@ -18,6 +18,8 @@ async function filled(topic: string): Promise<Bank> {
 }
 
 const only = (text: string) => (waits: string[]) => waits.length === 1 && waits[0].includes(text);
+const onAll = (text: string) => (waits: string[]) =>
+  waits.filter((wait) => wait.includes(text)).length === 3;
 
 async function restart(brokerId: number, settings: object): Promise<void> {
   const broker = cluster.processes.broker(brokerId);
@@ -45,6 +47,18 @@ test("no file and no object has an erased entity's events or snapshots", async (
   await cluster.expectErased(written, [...bank.texts, inState]);
   await bank.expectNeighboursOnly(log);
   expect(await cluster.placesOf("bob's none event in bank")).toHaveLength(EVERYWHERE);
+});
+
+test("every replica erases in a topic with a queue and message ids, once the jobs are done", async () => {
+  await cluster.createTopic("mailed", { ...QUICK, "message.id.window.ms": "1000" });
+  await cluster.log.admin().createQueue({ name: "mail", topic: "mailed" });
+  const bank = await Bank.fill(cluster, "mailed", EVERYWHERE);
+  const written = await bank.erase(cluster.log);
+  await cluster.waitFor(written, "the job", onAll("queue mail has the waiting job 0/0"));
+
+  await using _worker = await cluster.log.queue({ name: "mail" }).work({ handler: () => {} });
+  await cluster.expectErased(written, bank.texts);
+  await bank.expectNeighboursOnly(cluster.log);
 });
 
 test("a replica that was down holds the confirmation back, and erases when it returns", async () => {
@@ -101,4 +115,23 @@ test("a range that is repaired from a replica that has not erased is erased agai
   await restart(3, BACKOFF);
   await cluster.expectErased(written, bank.texts);
   await bank.expectNeighboursOnly(cluster.log);
+});
+
+test("a range without a good copy is named, and holds it back until its segment is deleted", async () => {
+  const admin = cluster.log.admin();
+  const [lost, secret] = ["an event that every replica loses", "the secret after the damage"];
+  await admin.createTopic({ name: "damaged", partitions: 1, keyIndex: true, config: QUICK });
+  await using accounts = cluster.log.stream({ topic: "damaged" });
+  await accounts.append("bob", [lost]);
+  // This pass seals the segment, and removes its copy from the write-ahead log.
+  await cluster.expectErased(await accounts.delete("cy", { erase: true }), []);
+  // A broker would repair the others from its cache.
+  await Promise.all([1, 2, 3].map((id) => restart(id, {})));
+  await accounts.append("ann", [secret]);
+  for (const id of [1, 2, 3]) await flipStoredBit(cluster.dataDirectory(id), lost);
+  const written = await accounts.delete("ann", { erase: true });
+  await cluster.waitFor(written, "the damage", onAll("before offset 2 has a damaged range"));
+
+  await admin.deleteRecords("damaged", { before: { offset: 2 } });
+  await cluster.expectErased(written, [secret]);
 });

@@ -125,6 +125,19 @@ describe("delete with erase", { timeout: 90_000 }, () => {
       .toEqual([1n, 3n, 5n, 6n]);
   });
 
+  it('takes "true" for true, as its warning says', async () => {
+    await using stream = await newStream("text");
+    await stream.append("ann", [1]);
+    await untilErased(await stream.delete("ann", { erase: "true" }));
+    expect(await stored("text")).toEqual(["1 ann null"]);
+  });
+
+  it('refuses a key that never existed if it expects "some"', async () => {
+    await using stream = await newStream("misspelt");
+    const erasure = stream.delete("nobody", { erase: true, expected: "some" });
+    await expect(erasure).rejects.toMatchObject({ code: "WRONG_EXPECTED_REVISION" });
+  });
+
   it("keeps its place among appends that are not awaited", async () => {
     await using stream = log.stream(await withSnapshots("ordered"));
     await Promise.all([
@@ -133,6 +146,83 @@ describe("delete with erase", { timeout: 90_000 }, () => {
       stream.append("ann", [2]),
     ]);
     expect((await stream.read("ann")).events).toEqual([2]);
+  });
+});
+
+describe("an erasure with a known message id", { timeout: 90_000 }, () => {
+  const CONFLICT = { code: "MESSAGE_ID_CONFLICT" };
+
+  it("is a duplicate only of an erasure of the same entity", async () => {
+    await using stream = await newStream("ids", { deduplication: true });
+    await stream.delete("bob", { erase: true });
+    await stream.append("bob", [1], { id: "of-an-event" });
+    await stream.delete("bob", { id: "of-a-deletion" });
+    const first = await stream.delete("ann", { erase: true, id: "of-ann" });
+    await stream.append("ann", [2]);
+    const before = await stored("ids");
+    await using producer = log.producer();
+    for (const id of ["of-ann", "of-an-event", "of-a-deletion"]) {
+      await expect(stream.delete("bob", { erase: true, id })).rejects.toMatchObject(CONFLICT);
+      const sent = producer.send({ topic: "ids", key: "bob", ...MARK, id });
+      await expect(sent).rejects.toMatchObject(CONFLICT);
+    }
+    const repeat = await stream.delete("ann", { erase: true, id: "of-ann", expected: "some" });
+    expect(repeat).toMatchObject({ duplicate: true, marks: [{ offset: first.offset }] });
+    expect(await stored("ids")).toEqual(before);
+  });
+
+  it.each(["delete", "append"])("on tx.%s gives no receipt for another entity", async (call) => {
+    await using stream = await newStream(`id-on-${call}`, { deduplication: true });
+    const carryOver = (key: string, id: string) =>
+      log.updateStreams((tx) => {
+        tx.delete(stream, key, { erase: true, ...(call === "delete" && { id }) });
+        tx.append(stream, key, [1, 2], call === "append" ? { id } : {});
+      });
+    await stream.append("cy", [1]);
+    await carryOver("bob", "year-1");
+    const first = await carryOver("ann", "year-2");
+    expect(await carryOver("ann", "year-2")).toMatchObject({ duplicate: true, marks: first.marks });
+    // Bob has the mark of an earlier erasure, and cy has none.
+    for (const key of ["bob", "cy"]) {
+      const receipts = [first, JSON.stringify(await carryOver(key, "year-2"))];
+      await expect(log.admin().describeErasure(receipts)).rejects.toThrow("with a new id");
+    }
+  });
+});
+
+describe("an unfinished job", { timeout: 90_000 }, () => {
+  async function withJob(name: string, state: string, options = {}) {
+    await using stream = await newStream(name);
+    await log.admin().createQueue({ name, topic: name, attempts: 1, ...options });
+    const queue = log.queue({ name });
+    const delayMs = state === "delayed" ? 100 * DAY_MS : 0;
+    // Reading one job of several keeps their batch in the leader's memory.
+    await queue.addBatch([
+      { key: "ann", value: "secret", delayMs },
+      { key: "bob", value: "other" },
+    ]);
+    const written = await stream.delete("ann", { erase: true });
+    const handler = (job) => (job.offset === 0n ? Promise.reject(new Error("failed")) : undefined);
+    await using _worker = await queue.work({ handler, onError: () => {} });
+    await expect.poll(() => queue.peek(), WITHIN).toMatchObject([{ state }]);
+    return { queue, written };
+  }
+
+  it.each(["dead", "delayed"])("that is %s is named until it is cancelled", async (state) => {
+    const { queue, written } = await withJob(state, state);
+    await cluster.advance(7 * DAY_MS);
+    const waits = async () => (await log.admin().describeErasure(written)).waitsFor.join();
+    await expect.poll(waits, WITHIN).toContain(`queue ${state} has the ${state} job 0/0`);
+    await queue.cancel("0/0");
+    await untilErased(written);
+  });
+
+  it("loses its record in a queue that holds none, also from the leader's memory", async () => {
+    const { queue, written } = await withJob("unheld", "dead", { holdsRecords: false });
+    const texts = async () => (await queue.peek()).map((job) => job.record?.text());
+    expect(await texts()).toEqual(["secret"]);
+    await untilErased(written);
+    expect(await texts()).not.toContain("secret");
   });
 });
 
