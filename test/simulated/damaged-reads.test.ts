@@ -1,6 +1,6 @@
 // Brokers leave the checksums of a replay to the SDK, and must still learn of damage on their disks.
 import { present, silentLogger } from "@stratalog/base";
-import { type Connection, Stratalog } from "@stratalog/client";
+import { type Connection, type ReplayOptions, Stratalog } from "@stratalog/client";
 import { MemoryObjectStore } from "@stratalog/object-store";
 import { expect, test } from "vitest";
 import { LocalPort } from "../../packages/gateways/src/local/local-port.ts";
@@ -36,9 +36,12 @@ async function damage(cluster: OperatedCluster, brokers: () => readonly number[]
   }
 }
 
-async function replay(cluster: OperatedCluster): Promise<unknown[]> {
+async function replay(
+  cluster: OperatedCluster,
+  range: Pick<ReplayOptions, "partitions" | "from" | "to"> = {},
+): Promise<unknown[]> {
   const values = [];
-  for await (const record of connectTo(cluster).replay({ topic: "orders" })) {
+  for await (const record of connectTo(cluster).replay({ topic: "orders", ...range })) {
     values.push(record.text());
   }
   return values;
@@ -74,9 +77,19 @@ test("the archive repairs a batch that is damaged on every replica", async () =>
   expect(await cluster.settled(replay(cluster))).toEqual(VALUES);
 });
 
-test("a replay names the offset of which no replica has an intact copy", async () => {
+test("a replay names the offset of which no replica has an intact copy, and can read around it", async () => {
   using cluster = await OperatedCluster.found(3, 0);
   for (const value of VALUES) await cluster.produce(0, [value]);
   await damage(cluster, () => [1, 2, 3]);
-  await expect(cluster.settled(replay(cluster))).rejects.toThrow("0: offset 12 is damaged in ");
+  await expect(cluster.settled(replay(cluster))).rejects.toMatchObject({
+    code: "STORAGE_DAMAGED",
+    message: expect.stringContaining("0: offset 12 is damaged in "),
+  });
+  // The manual saves the intact records in this way.
+  expect(await cluster.settled(replay(cluster, { partitions: [0], to: { offset: 12 } }))).toEqual(
+    VALUES.slice(0, 12),
+  );
+  expect(await cluster.settled(replay(cluster, { partitions: [0], from: { offset: 13 } }))).toEqual(
+    VALUES.slice(13),
+  );
 });

@@ -372,7 +372,7 @@ export class TopicReader<Key, Value> {
     const feed = [...this.feeds.values()].find((one) => one.lastError?.code === "STORAGE_DAMAGED");
     const cause = feed?.lastError;
     return new CodedError(
-      "REQUEST_TIMED_OUT",
+      cause?.code ?? "REQUEST_TIMED_OUT",
       `the replay of ${topic} received nothing for ${this.#cluster.options.requestTimeoutMs} ms: ` +
         (cause ? `partition ${feed.partition}: ${cause.message}` : "are its brokers running?"),
       { details: { topic }, cause },
