@@ -8,6 +8,7 @@ import { runPreset } from "../kit/simulation/presets.ts";
 import { agedCluster, AGED_VALUES as VALUES, fetchAt, warningsOf } from "./aged-cluster.ts";
 
 const BROKERS = [1, 2, 3];
+const UNREPAIRED = "damaged entries cannot be repaired yet";
 const NAMES_OFFSET = { code: "STORAGE_DAMAGED", message: expect.stringContaining("offset 7 is") };
 
 it.each(testSeeds(4))("all replicas end intact among other faults (seed %i)", async (seed) => {
@@ -130,6 +131,65 @@ describe("a range with a good copy", () => {
     expect(await warningsOf(cluster)).toContain("has to compact its log first");
     await cluster.mended(1);
     expect(Math.max(cleanOffsetOf(2), cleanOffsetOf(3))).toBeGreaterThanOrEqual(needed);
+    expect(cluster.countLines(UNREPAIRED)).toBeGreaterThan(0);
+    expect(cluster.machine(1).errors.join()).not.toContain(UNREPAIRED);
+  });
+});
+
+describe("a hole with a record and the note of an upload", () => {
+  async function tieredCluster(founders: number, values: readonly string[]) {
+    const cluster = await agedCluster({
+      founders,
+      config: {
+        "remote.storage.enable": "true",
+        "remote.upload.interval.ms": "1000",
+        "segment.bytes": "16384",
+        "segment.ms": "86400000",
+      },
+      settingsOf: () => ["remote.storage.url=file:///archive"],
+      values: [],
+    });
+    for (const part of [values.slice(0, 2), values.slice(2, 8), values.slice(8)]) {
+      await cluster.produce(0, part);
+      await cluster.pass(5_000);
+    }
+    await cluster.age();
+    for (const id of cluster.replicas.keys()) {
+      const frames = cluster.frames(id);
+      const at = frames.findLastIndex(({ frame }) => frame.baseOffset === 7);
+      const { path, endPosition } = present(frames[at], "a frame");
+      expect(frames[at + 1]).toMatchObject({ path, frame: { span: 0 } });
+      cluster.diskOf(id).fileSystem.damage(path, endPosition - 16, new Uint8Array(32));
+    }
+    return cluster;
+  }
+
+  it.each([
+    [1, 60],
+    [3, 60],
+    [1, 8],
+  ])("is left to the archive (%i replicas, %i records)", async (founders, count) => {
+    const values = [...VALUES, ...VALUES].slice(0, count);
+    using cluster = await tieredCluster(founders, values);
+    await cluster.scrubAll();
+    expect(await cluster.read(0)).toEqual(values);
+    expect(await warningsOf(cluster)).not.toContain("damaged");
+    expect(cluster.replica(1).log.logStartOffset).toBeLessThan(40);
+    await cluster.crashAndRestart();
+    await cluster.mended(...cluster.replicas.keys());
+    expect(await cluster.read(0)).toEqual(values);
+    expect(cluster.losses).toEqual([]);
+  });
+
+  it("does not cost earlier records that the archive cannot return", async () => {
+    using cluster = await tieredCluster(1, VALUES);
+    const archive = present(cluster.replica(1).hosted.archive, "an archive");
+    const read = archive.read.bind(archive);
+    archive.read = (range) =>
+      range.fromOffset < 2 ? Promise.reject(new Error("an object is missing")) : read(range);
+    await cluster.scrubAll();
+    expect(await warningsOf(cluster)).toContain("an object is missing");
+    expect(cluster.replica(1).log.logStartOffset).toBe(0);
   });
 });
 
@@ -147,6 +207,17 @@ describe("a range without a good copy", () => {
       await cluster.crashAndRestart();
     }
     expect(cluster.losses).toEqual([]);
+  });
+
+  it("is logged as an error once it has lasted", async () => {
+    using cluster = await agedCluster({ founders: 1 });
+    const errors = () => cluster.machine(1).errors.filter((line) => line.includes(UNREPAIRED));
+    cluster.flip(1, 7);
+    await cluster.scrubAll();
+    await cluster.pass(60_000);
+    expect(errors()).toEqual([]);
+    await cluster.pass(600_000);
+    expect(errors()).toHaveLength(1);
   });
 
   it("keeps a new replica from joining", async () => {

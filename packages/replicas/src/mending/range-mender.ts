@@ -12,10 +12,16 @@ import type { DamagedRangeView, OffsetRangeView, RepairedRangeView } from "@stra
 import type { RunningReplica } from "../hosting/hosting.ts";
 import type { ReplicaRegistry } from "../hosting/replica-registry.ts";
 import type { LocalBroker } from "../local-broker.ts";
+import { dropArchived } from "./drop-archived.ts";
 import { FailingDisk } from "./failing-disk.ts";
 import { archiveSource, PeerSource, serveRanges } from "./range-sources.ts";
 
 const RETRY_MS = { first: 250, max: 10_000 };
+/**
+ * A source that restarts, lags, compacts or uploads can help a little later. So only this many
+ * failed attempts, which take about ten minutes, are an error.
+ */
+const FAILURES_MAX = 64;
 const WARNINGS_MAX = 5;
 const NOT_TRIED = "its repair has not ended yet";
 
@@ -38,6 +44,7 @@ export interface RangeMenderParts {
 interface Patient {
   retryMs: number;
   problem: string;
+  failureCount: number;
   /** Whether the replica has stored its state since the last damage was found. */
   isSaved: boolean;
   timer: Timer | undefined;
@@ -67,7 +74,7 @@ export class RangeMender {
       const known = this.#patients.get(group);
       if (known === undefined || known.timer !== undefined) {
         const untried = { retryMs: RETRY_MS.first, problem: NOT_TRIED, isSaved: false };
-        this.#queue(group, { ...untried, timer: undefined });
+        this.#queue(group, { ...untried, failureCount: 0, timer: undefined });
         return;
       }
       // A queued attempt will see the new damage, and a running one is followed by another.
@@ -85,7 +92,7 @@ export class RangeMender {
   status(): MenderStatus {
     const damaged = [...this.#patients].flatMap(([group, { problem }]) => {
       const running = this.#parts.replicas.runningReplica(group);
-      const holes = this.#local.logs.menders.of(group)?.holes ?? [];
+      const holes = this.#reportedHoles(group);
       return running ? holes.map((hole) => ({ ...recordRange(running, hole), problem })) : [];
     });
     return { repairedCount: this.#repairedCount, repairedBytes: this.#repairedBytes, damaged };
@@ -113,6 +120,14 @@ export class RangeMender {
       if (patient.timer !== undefined) this.#queue(group, patient);
     }
     return this.#attempts.run(() => Promise.resolve());
+  }
+
+  /** A log that has dropped all its records keeps its newest segment only until the next append. */
+  #reportedHoles(group: GroupNumber): LogMender["holes"] {
+    const { logs } = this.#local;
+    const { logStartOffset = 0, nextOffset } = logs.group(group) ?? {};
+    const isDropped = logStartOffset > 0 && logStartOffset === nextOffset;
+    return isDropped ? [] : (logs.menders.of(group)?.holes ?? []);
   }
 
   #queue(group: GroupNumber, patient: Patient): void {
@@ -156,14 +171,41 @@ export class RangeMender {
     const verdict = this.#judgeDisk(group, result) ?? this.#judgeErasure(running, mender, patient);
     if (verdict !== undefined) await this.#giveUp(group, verdict, peers);
     if (!mender.isNeeded) return;
-    if (result.rewrittenCount > 0) patient.retryMs = 0;
+    const intact = peers.filter(({ isIntact }) => isIntact).map(({ broker }) => broker);
+    const lacksCopy =
+      result.rewrittenCount === 0 && result.problems.size > 0 && intact.length === 0;
+    const hasDropped = lacksCopy && (await this.#dropArchived(running, mender, result));
+    if (result.rewrittenCount > 0 || hasDropped) patient.retryMs = 0;
+    if (hasDropped) return;
     // Without a problem, what is left was found during the attempt, or exceeded its size.
     if (result.problems.size > 0 || sources.length === 0) {
-      this.#report(running, mender, patient, result);
+      this.#report(running, patient, result);
     }
-    const intact = peers.filter(({ isIntact }) => isIntact).map(({ broker }) => broker);
     const isStuck = result.rewrittenCount === 0 && running.group.role === "leader";
     if (isStuck && intact.length > 0) await this.#parts.handTo(group, intact);
+  }
+
+  /** The archive cannot fill a hole that has an internal entry, but it can serve the readers. */
+  async #dropArchived(
+    running: RunningReplica,
+    mender: LogMender,
+    { problems }: MendResult,
+  ): Promise<boolean> {
+    const log = this.#local.logs.group(running.group.group);
+    if (log === undefined) return false;
+    const fromOffset = log.logStartOffset;
+    try {
+      if (!(await dropArchived(running.replica, log, mender))) return false;
+    } catch (error) {
+      problems.add(`the archive cannot help: ${CodedError.from(error).message}`);
+      return false;
+    }
+    const range = recordRange(running, { fromOffset, toOffset: log.logStartOffset });
+    this.#parts.logger.warn(
+      { ...range },
+      "the log is damaged, so the archive now serves these records",
+    );
+    return true;
   }
 
   #note(running: RunningReplica, { patches }: MendResult): void {
@@ -177,12 +219,14 @@ export class RangeMender {
     }
   }
 
-  #report(running: RunningReplica, log: LogMender, patient: Patient, result: MendResult): void {
+  #report(running: RunningReplica, patient: Patient, result: MendResult): void {
     const problem = [...result.problems].join("; ") || "there is no other replica and no archive";
-    const [hole] = log.holes;
-    if (hole !== undefined && problem !== patient.problem) {
+    const [hole] = this.#reportedHoles(running.group.group);
+    const failureCount = ++patient.failureCount;
+    if (hole !== undefined && (problem !== patient.problem || failureCount === FAILURES_MAX)) {
       const fields = { ...recordRange(running, hole), problem };
-      this.#parts.logger.error(fields, "damaged entries cannot be repaired yet");
+      const level = failureCount < FAILURES_MAX ? "warn" : "error";
+      this.#parts.logger[level](fields, "damaged entries cannot be repaired yet");
     }
     patient.problem = problem;
   }
