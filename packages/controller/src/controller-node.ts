@@ -118,6 +118,7 @@ export class ControllerNode {
       dropLogPrefix: (index) => log.dropPrefix(index),
       onFatal: (error) => this.#options.onFatal(error),
     });
+    log.attachState?.(() => machine.coverLog());
     const { state, appliedIndex } = machine;
     void this.#feed.add({ state, index: appliedIndex, afterIndex: 0, records: undefined });
     machine.onChange((change) => void this.#feed.add(change));

@@ -86,6 +86,7 @@ export class CoordinatorHost<Settings, Replica extends CoordinatorReplica = Coor
     });
     this.#replicas.set(partition, replica);
     const { machine } = replica;
+    place.log.attachState?.(() => machine.coverLog());
     return {
       listener: machine,
       appliedIndex: machine.appliedIndex,

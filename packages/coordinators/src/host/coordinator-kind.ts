@@ -43,7 +43,7 @@ export interface CoordinatorContext {
 /** What the host needs of a state machine, whatever its state and commands are. */
 export type HostedMachine = Pick<
   ReplicatedStateMachine<never, never, never, never>,
-  "appliedIndex" | "role" | "attach" | "saveSnapshot" | "close"
+  "appliedIndex" | "role" | "attach" | "saveSnapshot" | "coverLog" | "close"
 > &
   GroupListener;
 

@@ -77,6 +77,19 @@ export class GroupLog {
     return this.#damage.verify(baseIndex, admit);
   }
 
+  /**
+   * Lets the log of a state machine survive damage to applied entries. `save` stores a snapshot, and
+   * resolves with the last index that it covers.
+   */
+  attachState(save: () => Promise<number>): void {
+    this.#damage.saveState = save;
+  }
+
+  /** Stores a snapshot of the attached state machine, if there is one. */
+  async saveState(): Promise<void> {
+    await this.#damage.saveState?.();
+  }
+
   get hardState(): StoredHardState {
     return this.#state.hardState;
   }

@@ -43,9 +43,8 @@ export async function cutGroup(
   const cutFrom = plan.reset === undefined ? plan.cutIndex + 1 : 0;
   const kept = segments.list.filter((segment) => segment.facts.baseIndex < cutFrom);
   if (kept.length === 0) await context.fileSystem.makeDirectory(context.directory);
-  const mayMend = checkpoint.descriptor.kind === "partition" && parts.settings.mayMend();
   const anyTerm = { termAt: () => undefined, admit: () => Promise.resolve() };
-  const surveyOf = mayMend
+  const surveyOf = parts.settings.mayMend()
     ? (segment: Segment) => SegmentSurvey.take(context, segment, anyTerm)
     : undefined;
   const fileBytes = await verifyKept(plan, kept, surveyOf).catch((error: unknown) => {

@@ -326,6 +326,16 @@ export class HostedGroup implements RaftGroup {
     return this.#failure === undefined ? this.#storage.takeCommitWrite() : undefined;
   }
 
+  /**
+   * Handles a read that met damaged entries, and returns whether the replica can go on. A partition
+   * waits for their repair. A state machine gets none, and sends a snapshot in their place.
+   */
+  passHole({ for: reader, from }: Want): boolean {
+    if (this.listener.createSnapshot === undefined) return true;
+    if (from <= this.node.appliedIndex) this.#adapter.markUnreadable(from);
+    return reader !== "apply";
+  }
+
   /** Takes the frames that were read from disk for the core. */
   acceptFetched(reader: Want["for"], frames: readonly Frame[] | "compacted"): void {
     if (this.#failure !== undefined) return;

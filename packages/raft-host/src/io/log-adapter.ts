@@ -33,6 +33,7 @@ export class LogAdapter implements LogStorage {
   readonly #view: LogView;
   readonly #fetched = new Map<FrameReader, readonly Frame[]>();
   #rewriteCount: number | undefined;
+  #unreadableIndex = 0;
 
   constructor(options: LogAdapterOptions) {
     this.#options = options;
@@ -67,6 +68,7 @@ export class LogAdapter implements LogStorage {
     const frames = this.#view.frames(from, to, maxBytes);
     if (frames === "compacted") return frames;
     if (frames !== "pending") return frames.map(entryOf);
+    if (from <= this.#unreadableIndex) return "compacted";
     this.#dropRewritten();
     for (const [reader, run] of this.#fetched) {
       const found = cut(run, from, { to, maxBytes });
@@ -80,6 +82,11 @@ export class LogAdapter implements LogStorage {
 
   snapshot(): Snapshot | "pending" {
     return this.#options.snapshot();
+  }
+
+  /** Makes the core send a snapshot to each follower that needs this applied entry. */
+  markUnreadable(index: number): void {
+    this.#unreadableIndex = Math.max(this.#unreadableIndex, index);
   }
 
   /** Keeps a fetched run for its reader and drops its previous one. */
@@ -132,6 +139,8 @@ export interface LogFetch {
   /** The range to read, and its reader (`want.for`). */
   readonly want: Want;
   readonly onFrames: (frames: readonly Frame[] | "compacted") => void;
+  /** Called when the entries are in a hole of the log. Returns whether the replica can go on. */
+  readonly onHole?: () => boolean;
   readonly onError: (error: unknown) => void;
 }
 
@@ -195,7 +204,7 @@ export class FetchQueue {
   }
 
   #fail(request: LogFetch, error: unknown): void {
-    if (!isRepairableDamage(error)) return request.onError(error);
+    if (!isRepairableDamage(error) || request.onHole?.() === false) return request.onError(error);
     // Only a follower that lags needs such entries, so the group goes on. Without frames, the core
     // asks again.
     this.#timers.after(DAMAGE_RETRY_MS, () => request.onFrames([]));

@@ -356,6 +356,7 @@ export class RaftHost {
       onFrames: (frames) => {
         if (isHere()) hosted.acceptFetched(want.for, frames);
       },
+      onHole: () => hosted.passHole(want),
       onError: (error) => {
         if (!isHere()) return;
         const isDamaged = CodedError.is(error) && error.code === "STORAGE_DAMAGED";

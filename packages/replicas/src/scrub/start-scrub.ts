@@ -6,7 +6,7 @@ import type { ReplicaRegistry } from "../hosting/replica-registry.ts";
 import type { LocalBroker } from "../local-broker.ts";
 import { scrubPace } from "./scrub-pace.ts";
 import { StoredScrub } from "./scrub-state.ts";
-import type { RangeRepairs, ScrubbedReplicas } from "./scrubbed-replica.ts";
+import type { RangeRepairs, ScrubbedReplica, ScrubbedReplicas } from "./scrubbed-replica.ts";
 import { type ScrubConfig, Scrubber } from "./scrubber.ts";
 
 export interface StartScrubOptions {
@@ -42,23 +42,39 @@ export async function startScrub(
   return scrubber;
 }
 
-/**
- * The logs of the controller and the coordinators are left out. Damage there costs the replica, so
- * a pass could close a majority over old frames that snapshots have replaced and no read needs.
- */
+/** The controller or a coordinator needs no frame that its snapshot covers, so a pass reads none. */
+function scrubbedStateMachine(
+  group: GroupNumber,
+  saveSnapshot: () => Promise<void>,
+): ScrubbedReplica {
+  return {
+    name: `group ${group}`,
+    saveSnapshot,
+    segments: () => [],
+    verifySegment: () => Promise.resolve("gone"),
+    keyIndexBytes: 0,
+    verifyKeyIndex: () => Promise.resolve("intact"),
+  };
+}
+
 function scrubbedReplicas({ logs }: LocalBroker, replicas: ReplicaRegistry): ScrubbedReplicas {
   return {
     isComplete: () => replicas.isComplete,
     groups: () =>
       logs
         .groups()
-        .flatMap(({ group, descriptor }) => (descriptor.kind === "partition" ? group : [])),
+        .flatMap(({ group, descriptor, state }) =>
+          descriptor.kind === "partition" || state !== "damaged" ? group : [],
+        ),
     find: (number) => {
       // The cast is safe: the number is only looked up.
       const group = number as GroupNumber;
       if (replicas.damaged.has(group)) return "damaged";
       const [running, log] = [replicas.runningReplica(group), logs.group(group)];
-      if (running === undefined || log?.descriptor.kind !== "partition") return undefined;
+      if (log === undefined) return undefined;
+      if (log.descriptor.kind !== "partition")
+        return scrubbedStateMachine(group, () => log.saveState());
+      if (running === undefined) return undefined;
       const { keys } = running.replica;
       return {
         name: nameOf(running.wanted),

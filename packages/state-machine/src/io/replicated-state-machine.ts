@@ -44,6 +44,7 @@ export class ReplicatedStateMachine<State, Command, StateRecord, Response>
   #state: State;
   #appliedIndex: number;
   #appliedTerm: number;
+  #savedIndex: number;
   #role: GroupRole = { role: "follower", term: 0, leader: undefined };
   #leadingSinceMs = 0;
   #confirmation: Promise<number> | undefined;
@@ -68,6 +69,7 @@ export class ReplicatedStateMachine<State, Command, StateRecord, Response>
     this.#state = start.state;
     this.#appliedIndex = start.index;
     this.#appliedTerm = start.term;
+    this.#savedIndex = start.index;
     this.#snapshotSizeBytes = start.sizeBytes;
     this.#proposer = new Proposer(options, () => this.#state);
   }
@@ -238,6 +240,18 @@ export class ReplicatedStateMachine<State, Command, StateRecord, Response>
     if (dropIndex > 0) this.#options.dropLogPrefix(dropIndex);
   }
 
+  /**
+   * Stores a snapshot for a log that cannot rely on its old entries. Resolves with the last index
+   * that no restart needs. Rejects with BROKER_NOT_AVAILABLE if the replica has stopped.
+   */
+  async coverLog(): Promise<number> {
+    const index = this.#appliedIndex;
+    // The snapshot of a deleted replica must not be stored after its keys were removed.
+    if (index > this.#savedIndex && !this.#isClosed) await this.#saveOrStop();
+    if (index <= this.#savedIndex) return index;
+    throw new CodedError("BROKER_NOT_AVAILABLE", `${this.#options.definition.name} has stopped`);
+  }
+
   /** Rejects all pending and later commands. */
   close(): void {
     this.#isClosed = true;
@@ -283,9 +297,14 @@ export class ReplicatedStateMachine<State, Command, StateRecord, Response>
     const bytesDue = Math.max(snapshotBytes, 2 * this.#snapshotSizeBytes);
     const isDue =
       this.#entriesSinceSnapshot >= snapshotEntries || this.#bytesSinceSnapshot >= bytesDue;
-    if (!isDue || this.#isSaving) return;
-    // A store that cannot sync must not acknowledge anything afterwards.
-    this.saveSnapshot().catch((error: unknown) => this.#options.onFatal(CodedError.from(error)));
+    if (isDue && !this.#isSaving) void this.#saveOrStop();
+  }
+
+  /** A store that cannot sync must not acknowledge anything afterwards. */
+  #saveOrStop(): Promise<void> {
+    return this.saveSnapshot().catch((error: unknown) =>
+      this.#options.onFatal(CodedError.from(error)),
+    );
   }
 
   /** A state is immutable, so entries may be applied between the steps of a large one. */
@@ -317,6 +336,7 @@ export class ReplicatedStateMachine<State, Command, StateRecord, Response>
       const snapshot = await make();
       this.#snapshotSizeBytes = snapshot.data.length;
       await this.#snapshots.save(snapshot);
+      this.#savedIndex = snapshot.index;
     } finally {
       this.#isSaving = false;
     }

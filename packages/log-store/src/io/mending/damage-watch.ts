@@ -13,6 +13,7 @@ const REPAIR_WAIT_MS = 3_000;
 /** Reads that keep failing have a segment with known holes surveyed at most this often. */
 const SURVEY_INTERVAL_MS = 10_000;
 const SEAL_RETRY_MS = 50;
+const REPLACED_BY_SNAPSHOT = "old entries are damaged, and a snapshot takes their place";
 
 /** "gone": the segment has left the log, by retention or because it was rewritten. */
 export type SegmentVerdict = "intact" | "damaged" | "gone";
@@ -41,9 +42,12 @@ interface DamageWatchParts {
 
 /**
  * Decides what damage in one log's segments means: holes that wait for a repair while the replica
- * goes on, or the end of the replica. `decisions/range-repair.md` has the reasons.
+ * goes on, or the end of the replica. The holes of a state machine need no repair, because a
+ * snapshot takes their place. `decisions/range-repair.md` has the reasons.
  */
 export class DamageWatch {
+  /** See `GroupLog.attachState`. */
+  saveState: (() => Promise<number>) | undefined;
   readonly #parts: DamageWatchParts;
   readonly #surveys = new Map<Segment, Promise<SegmentVerdict>>();
   readonly #waiting = new Set<() => void>();
@@ -83,7 +87,7 @@ export class DamageWatch {
     error: CodedError,
     { mayWait, isRepeated }: { readonly mayWait: boolean; readonly isRepeated: boolean },
   ): Promise<void> {
-    const { state, segments, onDamage } = this.#parts;
+    const { state, segments, onDamage, isPartition } = this.#parts;
     const segment = segments.list.find(({ path }) => path === error.details["file"]);
     if (segment === undefined || !this.#mayMend) {
       onDamage(error.message);
@@ -101,7 +105,8 @@ export class DamageWatch {
       if (hole === undefined) throw error;
       reported = rangeDamage(segment.path, hole);
     }
-    if (mayWait && !this.#isStuck && segments.list.includes(segment)) await this.#nextAttempt();
+    const expectsRepair = isPartition && !this.#isStuck;
+    if (mayWait && expectsRepair && segments.list.includes(segment)) await this.#nextAttempt();
     if (segments.list.includes(segment)) throw reported;
   }
 
@@ -190,8 +195,9 @@ export class DamageWatch {
     const last = holes.at(-1);
     const lastIndex = (last?.toIndex ?? 1) - 1;
     const isEmpty = facts.lastIndex < facts.baseIndex;
+    const appliedIndex = (await this.saveState?.()) ?? this.#parts.state.appliedIndex;
     // The replica never needs an applied entry again, nor does recovery need a checkpointed one.
-    const isApplied = this.#mayMend && !isEmpty && lastIndex <= this.#parts.state.appliedIndex;
+    const isApplied = this.#mayMend && !isEmpty && lastIndex <= appliedIndex;
     if (isApplied && (await this.checkpointThrough(lastIndex))) return undefined;
     return last === undefined ? `${path} is damaged` : `${describeRange(last)} damaged in ${path}`;
   }
@@ -209,7 +215,7 @@ export class DamageWatch {
   }
 
   #note(segment: Segment, survey: SegmentSurvey | undefined): SegmentVerdict {
-    const { store, state, writer, segments } = this.#parts;
+    const { store, state, writer, segments, isPartition } = this.#parts;
     const isNew = survey?.holes.length !== segment.survey?.holes.length;
     segment.survey = survey;
     if (survey === undefined) {
@@ -221,7 +227,8 @@ export class DamageWatch {
     if (isNew) {
       this.#isStuck = false;
       writer.factsChanged();
-      store.onHoles(state.group);
+      if (isPartition) store.onHoles(state.group);
+      else store.settings.logger.warn({ file: segment.path }, REPLACED_BY_SNAPSHOT);
     }
     return "damaged";
   }
@@ -246,8 +253,10 @@ export class DamageWatch {
   get #mayMend(): boolean {
     const { store, isPartition, state } = this.#parts;
     // Until its replica is open, the store does not know how much of a log is applied.
-    const isRunning = Number.isFinite(state.appliedIndex) && state.damage === undefined;
-    return isPartition && isRunning && store.settings.mayMend();
+    const isRunning = isPartition
+      ? Number.isFinite(state.appliedIndex)
+      : this.saveState !== undefined;
+    return isRunning && state.damage === undefined && store.settings.mayMend();
   }
 
   get #hasJustSurveyed(): boolean {
