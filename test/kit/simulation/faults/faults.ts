@@ -13,6 +13,8 @@ export interface FaultPlan {
   readonly faults: readonly FaultName[];
   /** The steps at which they strike. Without any, they strike at random times. */
   readonly steps?: readonly string[];
+  /** The longest pause between two of them. Default: 600. */
+  readonly pauseMsMax?: number;
   readonly skewsMs?: readonly number[];
   /** Default: all kinds. */
   readonly damage?: readonly RotKind[];
@@ -22,7 +24,6 @@ export interface FaultPlan {
 const DELAY_MS_MAX = 12;
 /** Time after which any step will do, since the drawn one has not come. */
 const AIM_MS = 400;
-const PAUSE_MS_MAX = 600;
 
 /** Decides when a fault strikes, which one, and whom. */
 export class Faults implements FaultTools {
@@ -35,6 +36,7 @@ export class Faults implements FaultTools {
   readonly #clients: readonly ClientSlot[];
   readonly #names: readonly FaultName[];
   readonly #steps: readonly string[];
+  readonly #pauseMsMax: number;
   #aim: { readonly step: string; readonly untilMs: number } | undefined;
 
   constructor(
@@ -52,6 +54,7 @@ export class Faults implements FaultTools {
     this.#clients = clients;
     this.#names = plan.faults;
     this.#steps = plan.steps ?? [];
+    this.#pauseMsMax = plan.pauseMsMax ?? 600;
     world.onStep((step) => {
       const aim = this.#aim;
       if (aim === undefined || !this.#steps.includes(step.name)) return;
@@ -62,7 +65,7 @@ export class Faults implements FaultTools {
   drawNext(): void {
     const { dice, kernel } = this.world;
     if (this.#names.length === 0) return;
-    kernel.schedule(dice.below(PAUSE_MS_MAX), () => {
+    kernel.schedule(dice.below(this.#pauseMsMax), () => {
       if (this.#steps.length === 0) this.#strikeAt({ name: "any time", brokers: [] });
       else this.#aim = { step: dice.pick(this.#steps), untilMs: this.world.nowMs + AIM_MS };
     });

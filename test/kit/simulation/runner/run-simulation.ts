@@ -92,6 +92,7 @@ async function passFaults(
   if (historyMs > 0) {
     await world.cluster.pass(historyMs);
     await world.cluster.settled(faults.loss.age());
+    faults.strike("damage");
   }
   faults.drawNext();
   for (const untilMs = world.nowMs + stormMs; world.nowMs < untilMs; ) {

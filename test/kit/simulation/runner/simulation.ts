@@ -36,7 +36,7 @@ export interface WorkloadRun {
 export interface Plan<Topic extends TopicPlan = TopicPlan> extends WorldPlan, FaultPlan {
   readonly topics: readonly Topic[];
   readonly workloads: readonly Workload<Topic>[];
-  /** How long the clients write before the faults. Those records then age, and can go bad. */
+  /** How long the clients write before the faults. Those records then age, and some go bad. */
   readonly historyMs?: number;
   /** How long the faults last. */
   readonly stormMs: number;

@@ -27,14 +27,14 @@ const FAULT_FAMILIES: readonly (readonly FaultName[])[] = [
   ["full disk", "slow disk"],
   ["damaged index", "stalled index", "deleted index"],
   ["failing archive", "failing archive"],
-  ["deleted records"],
+  ["deleted records", "deleted records"],
   ["death of a client", "pause of a client", "broken streams"],
 ];
 const FAMILIES_OF_REPLICAS: typeof FAULT_FAMILIES = [
   ["isolation", "cut link", "isolated leader", "lagging replica", "replaced leader"],
   ["move", "move", "transfer"],
   ["replaced disk"],
-  ["damage", "damage", "damage", "scrub of all", "crash in a repair"],
+  ["damage", "scrub of all", "crash in a repair"],
 ];
 const STEPS = [
   "batch",
@@ -62,6 +62,7 @@ export function allPreset(dice: Dice): Plan<SharedTopic> {
     workloads: [...WORKLOADS, ...READERS.filter(() => dice.oneIn(2)), administration],
     faults,
     steps: dice.oneIn(3) ? STEPS : [],
+    pauseMsMax: dice.pick([200, 400, 800]),
     // A wrong clock may lengthen a window by as much, and the run waits for windows to end.
     skewsMs: [-10_000, -2_000, 0, 2_000, 10_000],
     damage: topics.some((topic) => topic.has("erasure")) ? ERASABLE_ROT : ROT_KINDS,

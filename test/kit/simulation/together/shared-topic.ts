@@ -15,7 +15,7 @@ const SETTINGS = {
   queue: [{}],
   erasure: [{ "erasure.ms": String(2 * ID_WINDOW_MS) }],
   archive: [ARCHIVED, { ...ARCHIVED, "local.retention.ms": "300" }],
-  retention: [{ "retention.ms": "2500" }, { "retention.bytes": "4000" }, {}],
+  retention: [{ "retention.ms": "1000" }, { "retention.bytes": "2000" }],
 };
 
 export type Feature = keyof typeof SETTINGS;
@@ -56,7 +56,7 @@ export class SharedTopic implements TopicPlan {
   readonly #features: ReadonlySet<Feature>;
 
   constructor(name: string, dice: Dice) {
-    const features = new Set(FEATURES.filter((each) => dice.oneIn(each === "retention" ? 3 : 2)));
+    const features = new Set(FEATURES.filter(() => dice.oneIn(2)));
     if (features.has("erasure")) features.add("key index");
     for (const pair of REFUSED_PAIRS) {
       if (pair.every((each) => features.has(each))) features.delete(dice.pick(pair));
