@@ -16,6 +16,7 @@ import { PLANTED_IN_REPAIR } from "./planted/repair.ts";
 import { PLANTED_IN_ROLLBACK } from "./planted/rollback.ts";
 import { PLANTED_IN_STORAGE } from "./planted/storage.ts";
 import { PLANTED_IN_STREAMS, PLANTED_IN_TRANSFERS } from "./planted/streams.ts";
+import { PLANTED_TOGETHER } from "./planted/together.ts";
 import { PLANTED_IN_TRANSACTIONS, type TransactionMutant } from "./planted/transactions.ts";
 
 const COMPACTION_CHECK = ["tsx", "-C", "@stratalog/source", "lab/mutants/compaction-check.ts"];
@@ -177,6 +178,12 @@ export const SUITES: readonly MutantSuite[] = [
     ],
     dependsOn: ["packages", "test/kit/simulation", "lab/mutants"],
     checks: [seeds("erasure", 150), ERASURE_STEPS.command],
+  },
+  {
+    name: "together",
+    planted: PLANTED_TOGETHER,
+    dependsOn: ["packages", "test/kit/simulation", "lab/mutants"],
+    checks: [seeds("all", 100)],
   },
   {
     name: "calls",

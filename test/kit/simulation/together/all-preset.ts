@@ -34,7 +34,7 @@ const FAMILIES_OF_REPLICAS: typeof FAULT_FAMILIES = [
   ["isolation", "cut link", "isolated leader", "lagging replica", "replaced leader"],
   ["move", "move", "transfer"],
   ["replaced disk"],
-  ["damage", "scrub of all", "crash in a repair"],
+  ["damage", "scrub of all", "crash in a repair", "power cut of all"],
 ];
 const STEPS = [
   "batch",

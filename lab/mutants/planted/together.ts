@@ -1,0 +1,23 @@
+import type { Mutant } from "../mutant.ts";
+
+/** Bugs where two features meet, which the level `all` must find without a script for them. */
+export const PLANTED_TOGETHER: readonly Mutant[] = [
+  {
+    id: "a queue holds every record on followers",
+    path: "packages/queues/src/io/queue-part.ts",
+    find: "isLeader && !replication.isLeaderReady",
+    replace: "!replication.isLeaderReady",
+  },
+  {
+    id: "a scrub saves no snapshot",
+    path: "packages/replicas/src/scrub/scrub-run.ts",
+    find: "await replica.saveSnapshot();",
+    replace: "",
+  },
+  {
+    id: "a whole batch is cut at its size",
+    path: "packages/client/src/fetch/core/feed-inbox.ts",
+    find: "size.isWhole ? first :",
+    replace: "false ? first :",
+  },
+];
