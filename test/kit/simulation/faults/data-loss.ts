@@ -28,8 +28,8 @@ export class DataLoss {
   }
 
   /**
-   * Makes the present records old. Disks go bad over weeks, and each week has a scrub. A broker that
-   * restarts before the next checkpoint is left out, and so its partitions are not damaged.
+   * Makes the present records old. Disks go bad over weeks, and each week has a scrub. A broker
+   * that restarts before the next checkpoint is left out, and so its partitions are not damaged.
    */
   async age(): Promise<void> {
     const world = this.#world;
