@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
-import { Malformed, serverDefinition, type ServiceName } from "@stratalog/protocol";
+import { CodedError } from "@stratalog/base";
+import { decodeRequest, methodAt } from "@stratalog/protocol";
 import { mutated, oneOf, spliced } from "../mutation.ts";
 import { sampledMethods } from "../request-samples.ts";
 import { type FuzzTarget, must } from "../target.ts";
@@ -7,19 +8,12 @@ import { protobufNoise } from "../wire-noise.ts";
 
 /** Requests of clients, as the server's decoders see them. */
 export function requestTarget(): FuzzTarget {
-  const methods = sampledMethods().map((method) => {
-    const [, service = "", name = ""] = method.path.split("/");
-    // The path is that of a definition of ours.
-    const definition = serverDefinition(service.split(".").at(-1) as ServiceName);
-    const found = Object.values(definition).find(({ path }) => path === method.path);
-    if (found === undefined) throw new Error(`no definition of ${name}`);
-    return { ...method, definition: found };
-  });
+  const methods = sampledMethods();
   return {
     name: "requests",
     casesPerRound: 30_000,
     run(random) {
-      const { samples, definition } = oneOf(methods, random);
+      const { samples, path } = oneOf(methods, random);
       const sample = oneOf(samples, random);
       const shape = random.below(3);
       const bytes =
@@ -28,18 +22,18 @@ export function requestTarget(): FuzzTarget {
           : shape === 1
             ? spliced(sample, protobufNoise(random), random)
             : mutated(sample, random);
-      const request: unknown = definition.requestDeserialize(Buffer.from(bytes));
-      if (request instanceof Malformed) {
-        must(request.reason.length < 1_000, "a refusal without an end");
+      let request: unknown;
+      try {
+        ({ request } = decodeRequest(path, Buffer.from(bytes)));
+      } catch (error) {
+        if (!CodedError.is(error)) throw error;
+        must(error.message.length < 1_000, "a refusal without an end");
         return;
       }
       // Methods refuse such a number. Rounded up to 2^64 it has no encoding.
       if (hasRoundedNumber(request)) return;
       // What was understood must mean the same when it is said again.
-      const again: unknown = definition.requestDeserialize(
-        definition.requestSerialize(request as object),
-      );
-      must(!(again instanceof Malformed), "a request cannot be said again");
+      const again = decodeRequest(path, methodAt(path).requestSerialize(request)).request;
       must(isDeepStrictEqual(normal(again), normal(request)), "a request changes");
     },
   };

@@ -1,7 +1,7 @@
 import type { MethodDefinition, ServiceDefinition } from "@grpc/grpc-js";
 import { loadFileDescriptorSetFromBuffer } from "@grpc/proto-loader";
 import type { MessageTypeDefinition, PackageDefinition } from "@grpc/proto-loader";
-import { assert, messageOf, present } from "@stratalog/base";
+import { assert, present } from "@stratalog/base";
 import type { AccessService } from "./gen/access.ts";
 import type { AdminService } from "./gen/admin.ts";
 import { DESCRIPTOR_SET_BASE64 } from "./gen/descriptor-set.ts";
@@ -12,7 +12,6 @@ import type { ProduceService } from "./gen/produce.ts";
 import type { QueueService } from "./gen/queues.ts";
 import type { StreamService } from "./gen/streams.ts";
 import type { TransactionService } from "./gen/transactions.ts";
-import { Malformed } from "./malformed.ts";
 import type { Input } from "./method.ts";
 
 /** The protobuf package of every service. */
@@ -84,14 +83,6 @@ export function methodAt(path: string): MethodDefinition<unknown, unknown> {
   return present(serviceDefinition(service as WireServiceName)[method], "a method of the contract");
 }
 
-const SMALL_BYTES = 16 * 1024;
-const sizes = new WeakMap<object, number>();
-
-/** The uncompressed size of a unary request that a server has decoded; 0 for one of up to 16 KiB. */
-export function largeRequestBytes(request: object): number {
-  return sizes.get(request) ?? 0;
-}
-
 const encodings = new WeakMap<object, { bytes?: Buffer }>();
 
 /** Marks a response that answers many calls and never changes, so that it is encoded only once. */
@@ -107,18 +98,10 @@ export function encodedResponse(bytes: Buffer): object {
   return response;
 }
 
-/** The definition for our servers: a malformed request becomes a {@link Malformed} value. */
+/** The definition for our servers: a request stays encoded, so that its caller is checked first. */
 export function serverDefinition(name: WireServiceName): ServiceDefinition {
   const methods = Object.entries(serviceDefinition(name)).map(([key, method]) => {
-    const requestDeserialize = (bytes: Buffer): unknown => {
-      try {
-        const request = method.requestDeserialize(bytes) as object;
-        if (!method.requestStream && bytes.length > SMALL_BYTES) sizes.set(request, bytes.length);
-        return request;
-      } catch (error) {
-        return new Malformed(messageOf(error));
-      }
-    };
+    const requestDeserialize = (bytes: Buffer): Buffer => bytes;
     const responseSerialize = (response: object): Buffer => {
       const shared = encodings.get(response);
       if (shared === undefined) return method.responseSerialize(response);

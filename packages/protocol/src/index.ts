@@ -1,6 +1,5 @@
 export {
   encodedResponse,
-  largeRequestBytes,
   methodAt,
   messageCodec,
   PROTOBUF_PACKAGE,
@@ -37,7 +36,7 @@ export type * from "./gen/scrub.ts";
 export type * from "./gen/streams.ts";
 export type * from "./gen/transactions.ts";
 export { keepAlive } from "./keepalive.ts";
-export { Malformed } from "./malformed.ts";
+export { decodeRequest, REQUEST_ELEMENTS_MAX, SMALL_REQUEST_BYTES } from "./decode-request.ts";
 export { deliveryMs, transferMs } from "./slow-line.ts";
 export type { BidiMethod, Input, UnaryMethod } from "./method.ts";
 export {

@@ -1,9 +1,9 @@
 import { CodedError } from "@stratalog/base";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { messageCodec, serverDefinition, serviceDefinition } from "./definitions.ts";
+import { messageCodec, serviceDefinition } from "./definitions.ts";
 import type { BatchAppend, ProduceStreamRequest, WireRecord } from "./index.ts";
-import { Malformed } from "./malformed.ts";
+import { decodeRequest } from "./decode-request.ts";
 import { acksFromWire, acksToWire } from "./wire-acks.ts";
 import { checkCount, numberFromWire, offsetFromWire } from "./wire-number.ts";
 import { recordFromWire, recordToWire } from "./wire-record.ts";
@@ -57,14 +57,14 @@ describe("messages", () => {
     );
   });
 
-  it("that are not protobuf become values on the server, whatever the bytes", () => {
+  it("that are not protobuf are invalid requests on the server, whatever the bytes", () => {
     const plain = serviceDefinition("ProduceService")["ProduceStream"];
-    const guarded = serverDefinition("ProduceService")["ProduceStream"];
+    const guarded = (bytes) => codeOf(() => decodeRequest(plain.path, Buffer.from(bytes)));
     expect(() => plain?.requestDeserialize(Buffer.from([0x0a, 0xff]))).toThrow();
-    expect(guarded?.requestDeserialize(Buffer.from([0x0a, 0xff]))).toBeInstanceOf(Malformed);
+    expect(guarded([0x0a, 0xff])).toBe("INVALID_REQUEST");
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
-        expect(() => guarded?.requestDeserialize(Buffer.from(bytes))).not.toThrow();
+        expect([guarded([]), "INVALID_REQUEST"]).toContain(guarded(bytes));
       }),
       { numRuns: 2_000 },
     );

@@ -14,11 +14,10 @@ import {
   type CreateTopicRequest,
   type DescribeTopicRequest,
   type Input,
-  Malformed,
   type ProduceStreamRequest,
   type ProduceStreamResponse,
   type ServiceName,
-  serverDefinition,
+  serviceDefinition,
   toCallStatus,
   toWireError,
 } from "@stratalog/protocol";
@@ -153,7 +152,7 @@ export class FakeBroker {
     unary: Readonly<Record<string, Unary>>,
     streams: Readonly<Record<string, (call: ServerDuplexStream<unknown, unknown>) => void>> = {},
   ): void {
-    const definition = serverDefinition(name);
+    const definition = serviceDefinition(name);
     const handlers = Object.keys(definition).map((path) => {
       // The definition has the names of the .proto file; the generated types begin in lower case.
       const method = `${path.charAt(0).toLowerCase()}${path.slice(1)}`;
@@ -217,15 +216,11 @@ export class FakeBroker {
 
   #produce(call: ServerDuplexStream<unknown, unknown>): void {
     // The definition's decoder made these messages.
-    const typed = call as ServerDuplexStream<
-      ProduceStreamRequest | Malformed,
-      Input<ProduceStreamResponse>
-    >;
+    const typed = call as ServerDuplexStream<ProduceStreamRequest, Input<ProduceStreamResponse>>;
     this.#produceStreams.add(call);
     typed.on("error", () => this.#produceStreams.delete(call));
     typed.on("end", () => typed.end());
-    typed.on("data", (message: ProduceStreamRequest | Malformed) => {
-      assert(!(message instanceof Malformed), "the SDK sends well-formed messages");
+    typed.on("data", (message: ProduceStreamRequest) => {
       const results: Input<AppendResult>[] = [];
       const answer = (): void => {
         if (results.length > 0) typed.write({ results });

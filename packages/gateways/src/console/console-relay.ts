@@ -8,7 +8,7 @@ import {
   type Logger,
   shape,
 } from "@stratalog/base";
-import { invalidRequest } from "@stratalog/protocol";
+import { decodeRequest, invalidRequest } from "@stratalog/protocol";
 import type { Principal } from "@stratalog/services";
 import { type ContractMethods, contractMethods } from "../grpc/methods/contract-methods.ts";
 import type { Answer, MethodEnvironment } from "../grpc/methods/method.ts";
@@ -94,7 +94,9 @@ export class ConsoleRelay {
     );
     const call = { principal, timeoutMs, signal: new AbortController().signal };
     try {
-      return codec.responseSerialize(await answer(codec.requestDeserialize(request), call));
+      return codec.responseSerialize(
+        await answer(decodeRequest(codec.path, request).request, call),
+      );
     } catch (error) {
       if (CodedError.is(error)) throw error;
       this.#options.logger.error({ err: error, method: name }, "a call failed because of a bug");

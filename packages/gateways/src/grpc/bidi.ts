@@ -1,6 +1,6 @@
 import type { handleBidiStreamingCall, ServerDuplexStream } from "@grpc/grpc-js";
 import { type CodedError, type ErrorCode, present } from "@stratalog/base";
-import { type Input, invalidRequest, Malformed, toCallStatus } from "@stratalog/protocol";
+import { decodeRequest, type Input, toCallStatus } from "@stratalog/protocol";
 import type { Principal } from "@stratalog/services";
 import { type CallEnvironment, failure } from "./call-environment.ts";
 import type { Identify } from "./connection-principals.ts";
@@ -13,16 +13,16 @@ export function bidi<Request, Response>(
   environment: CallEnvironment,
   identify: Identify,
   serve: Serve<Request, Response>,
-): handleBidiStreamingCall<Request | Malformed, Input<Response>> {
+): handleBidiStreamingCall<Buffer, Input<Response>> {
   return (call) => {
-    new BidiCall(environment, call).run(identify, serve);
+    new BidiCall<Request, Response>(environment, call).run(identify, serve);
   };
 }
 
 /** One stream from opening to end. */
 class BidiCall<Request, Response> implements OpenStream<Response> {
   readonly #environment: CallEnvironment;
-  readonly #call: ServerDuplexStream<Request | Malformed, Input<Response>>;
+  readonly #call: ServerDuplexStream<Buffer, Input<Response>>;
   readonly #writer: StreamWriter<Input<Response>>;
   /** Counts the call's memory and pauses its reads. */
   readonly #guard: CallGuard;
@@ -35,10 +35,7 @@ class BidiCall<Request, Response> implements OpenStream<Response> {
   /** Removes the stream from the listener's open calls. */
   #unregister: () => void = () => {};
 
-  constructor(
-    environment: CallEnvironment,
-    call: ServerDuplexStream<Request | Malformed, Input<Response>>,
-  ) {
+  constructor(environment: CallEnvironment, call: ServerDuplexStream<Buffer, Input<Response>>) {
     this.#environment = environment;
     this.#call = call;
     this.#method = call.getPath();
@@ -87,7 +84,8 @@ class BidiCall<Request, Response> implements OpenStream<Response> {
     this.#tryOrFail(() => {
       this.#handler = serve(this);
     });
-    call.on("data", (message: Request | Malformed) => {
+    if (this.#isOver) return;
+    call.on("data", (message: Buffer) => {
       this.#tryOrFail(() => this.#receive(message));
     });
     call.on("end", () => this.#tryOrFail(() => this.#handler?.onEnd()));
@@ -95,7 +93,7 @@ class BidiCall<Request, Response> implements OpenStream<Response> {
       connection: this.#guard.connection,
       end: (reason) => this.drain(reason),
     });
-    // `serve` may have ended the stream before it was registered.
+    // A listener that is stopping ends the stream while it is registered.
     if (this.#isOver) this.#unregister();
   }
 
@@ -138,10 +136,10 @@ class BidiCall<Request, Response> implements OpenStream<Response> {
     this.#tryOrFail(() => this.#handler?.onEnd());
   }
 
-  #receive(message: Request | Malformed): void {
+  #receive(message: Buffer): void {
     if (this.#isOver) return;
-    if (message instanceof Malformed) throw invalidRequest(`not protobuf: ${message.reason}`);
-    this.#handler?.onMessage(message);
+    // The method's path decides the type of its requests.
+    this.#handler?.onMessage(decodeRequest(this.#method, message).request as Request);
   }
 
   /** Runs the handler's code. An exception ends the stream and never the process. */

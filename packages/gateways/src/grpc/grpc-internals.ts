@@ -51,9 +51,9 @@ export function tryReplaceDecoder(call: object, decoder: CallDecoder): void {
   if (isObject(own) && typeof own["write"] === "function") Reflect.set(call, "decoder", decoder);
 }
 
-/** Whether a call is known to have named no compression in `grpc-encoding`. */
-export function lacksEncoding(call: object): boolean {
-  return privateField(call, "incomingEncoding") === "identity";
+/** A call's `grpc-encoding`, which is "identity" if it has named none. */
+export function encodingOf(call: object): string {
+  return String(privateField(call, "incomingEncoding"));
 }
 
 function isStream(value: unknown): value is CallStream {

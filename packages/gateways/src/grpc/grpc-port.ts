@@ -4,8 +4,10 @@ import type { ListenerTls } from "../sockets/listener-tls.ts";
 import type { CallEnvironment, CallMetrics } from "./call-environment.ts";
 import type { CallMemory } from "../sockets/call-memory.ts";
 import { ConnectionCounter } from "../sockets/connection-counter.ts";
+import { ConnectionPrincipals } from "./connection-principals.ts";
 import { GrpcListener, LISTENER_LIMITS, type ListenerLimits } from "./grpc-listener.ts";
 import { GuardedCalls } from "./guarded-calls.ts";
+import { largeRequestChecks } from "./large-request-checks.ts";
 import { bindMethods } from "./method-binding.ts";
 import { contractMethods } from "./methods/contract-methods.ts";
 import type { MethodEnvironment } from "./methods/method.ts";
@@ -54,11 +56,12 @@ export function createGrpcPort(options: GrpcPortOptions): ClientPort {
   const { clock, timers } = options.steadyTime;
   const { name, logger, metrics, random, host, port, tls, services } = options;
   const limits = { ...LISTENER_LIMITS, ...options.limits };
-  const guards = new GuardedCalls({
+  const guards: GuardedCalls = new GuardedCalls({
     clock,
     logger,
     memory: options.callMemory,
     messageBytes: limits.messageBytes,
+    checkOf: (path) => checkOf(path),
   });
   const calls = new OpenCalls();
   const environment: CallEnvironment = {
@@ -72,6 +75,8 @@ export function createGrpcPort(options: GrpcPortOptions): ClientPort {
     calls,
     timeoutMs: options.requestTimeoutMs ?? TIMEOUT_MS_DEFAULT,
   };
+  const principals = new ConnectionPrincipals(environment);
+  const checkOf = largeRequestChecks(environment, principals);
   const counter = new ConnectionCounter(limits, new RefusalLog(logger, clock));
   const { relayLanes: lanes, relays: isEnabled } = options;
   const relay = new Relay(environment, { lanes, isEnabled, tls, counter, limits });
@@ -84,7 +89,7 @@ export function createGrpcPort(options: GrpcPortOptions): ClientPort {
     host,
     port,
     tls,
-    services: bindMethods(environment, relay, methods, limits),
+    services: bindMethods(environment, methods, { relay, principals, limits }),
     guards,
     calls,
     counter,

@@ -17,7 +17,13 @@ async function echo(requests: Buffer[], change = (_call) => {}) {
   const logger = { warn: vi.fn() };
   const encode = vi.fn((response) => Buffer.from(codec.encode(response)));
   const memory = new CallMemory({ connectionBytes: 2 ** 27, totalBytes: 2 ** 28, stalledMs: 1e6 });
-  const guards = new GuardedCalls({ clock: machineClock, logger, memory, messageBytes: 2 ** 20 });
+  const guards = new GuardedCalls({
+    clock: machineClock,
+    logger,
+    memory,
+    messageBytes: 2 ** 20,
+    checkOf: () => undefined,
+  });
   const intercept = (method, call) => {
     change(call);
     return guards.interceptor(method, call);

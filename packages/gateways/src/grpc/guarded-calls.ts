@@ -5,16 +5,20 @@ import {
   type ServerInterceptor,
   status,
 } from "@grpc/grpc-js";
-import type { Clock, Logger } from "@stratalog/base";
+import { type Clock, type Logger, messageOf } from "@stratalog/base";
 import { reuseReads } from "@stratalog/protocol";
 import { CallGuard } from "../sockets/call-guard.ts";
 import type { CallMemory } from "../sockets/call-memory.ts";
 import { CONSUME_PATH, tryWriteUncopied } from "./batch-messages.ts";
-import { type CallStream, lacksEncoding, streamOf, tryReplaceDecoder } from "./grpc-internals.ts";
+import { type CallStream, encodingOf, streamOf, tryReplaceDecoder } from "./grpc-internals.ts";
 import { RequestDecoder } from "./request-decoder.ts";
+import { type CallRefusal, WithheldRequests } from "./withheld-requests.ts";
 
 /** HTTP/2 error code for excessive load. */
 const ENHANCE_YOUR_CALM = 11;
+
+/** Why the caller with this metadata may not send a large request; undefined if it may. */
+export type LargeRequestCheck = (metadata: Metadata) => Promise<CallRefusal | undefined>;
 
 type Call = Parameters<ServerInterceptor>[1];
 type Responder = ConstructorParameters<typeof ServerInterceptingCall>[1];
@@ -78,6 +82,7 @@ export class GuardedCalls {
   readonly #reported = new Set<string>();
   readonly #memory: CallMemory;
   readonly #messageBytes: number;
+  readonly #checkOf: (path: string) => LargeRequestCheck | undefined;
   readonly #guards = new WeakMap<Metadata, CallGuard>();
 
   constructor(options: {
@@ -85,11 +90,13 @@ export class GuardedCalls {
     readonly logger: Logger;
     readonly memory: CallMemory;
     readonly messageBytes: number;
+    readonly checkOf: (path: string) => LargeRequestCheck | undefined;
   }) {
     this.#clock = options.clock;
     this.#logger = options.logger;
     this.#memory = options.memory;
     this.#messageBytes = options.messageBytes;
+    this.#checkOf = options.checkOf;
   }
 
   get memory(): CallMemory {
@@ -97,15 +104,25 @@ export class GuardedCalls {
   }
 
   /** Creates a guard for every call. */
-  readonly interceptor: ServerInterceptor = ({ path, requestStream }, call) => {
+  readonly interceptor: ServerInterceptor = ({ path, requestStream, requestDeserialize }, call) => {
     const stream = streamOf(call);
     const guard = this.forStream(stream);
     if (stream === undefined) this.#report("hides its streams, so calls fail");
+    const [encoding, check] = [encodingOf(call), this.#checkOf(path)];
+    let headers: Metadata;
+    const refuseLarge = check && (() => check(headers));
+    const withheld = new WithheldRequests({
+      encoding,
+      messageBytes: this.#messageBytes,
+      refuseLarge,
+    });
     const decoder = new RequestDecoder(guard, this.#messageBytes, () => {
-      if (!lacksEncoding(call)) return;
+      if (encoding !== "identity") return;
       throw failFraming(call, "a request is marked as compressed, but grpc-encoding is missing");
     });
-    tryReplaceDecoder(call, decoder);
+    tryReplaceDecoder(call, {
+      write: (bytes) => decoder.write(bytes).map((one) => withheld.add(one)),
+    });
     // The decoder of grpc-js keeps the chunks that it gets, and reused reads would overwrite them.
     if (requestStream && stream instanceof Readable) {
       reuseReads(stream, (sizeBytes) => decoder.totalBytes === sizeBytes);
@@ -115,11 +132,20 @@ export class GuardedCalls {
         next({
           onReceiveMetadata: (metadata, pass) => {
             this.#guards.set(metadata, guard);
+            headers = metadata;
             pass(metadata);
           },
           onReceiveMessage: (message, pass) => {
             if (decoder.totalBytes === 0) this.#report("hides the memory of incomplete requests");
-            pass(message);
+            const opening = withheld.next();
+            if (opening === undefined) return pass(message);
+            opening
+              .then((body) =>
+                Buffer.isBuffer(body) ? pass(requestDeserialize(body)) : call.sendStatus(body),
+              )
+              .catch((error: unknown) =>
+                failFraming(call, `cannot read a request: ${messageOf(error)}`),
+              );
           },
           onReceiveHalfClose: (pass) => {
             if (decoder.isInsideRequest) failFraming(call, "the call ended inside a request");

@@ -2,7 +2,7 @@ import { callUnary } from "@stratalog/protocol";
 import { expect, it } from "vitest";
 import { startPort } from "../testing/running-port.ts";
 
-it("holds few large proofs while their answers are delayed", async () => {
+it("holds no large proofs while answers are delayed", async () => {
   await using port = await startPort();
   const client = port.client("AccessService");
   const limits = { deadlineMs: Date.now() + 20_000 };
@@ -19,5 +19,5 @@ it("holds few large proofs while their answers are delayed", async () => {
   for (let count = 0; count < 10; count++) await codeOfProof("wrong");
   const large = "x".repeat(1024 * 1024);
   const codes = await Promise.all([large, large, large].map(codeOfProof));
-  expect(new Set(codes)).toEqual(new Set(["AUTHENTICATION_FAILED", "THROTTLED"]));
+  expect(new Set(codes)).toEqual(new Set(["INVALID_REQUEST"]));
 });

@@ -1,5 +1,5 @@
 import { CodedError, type ErrorCode } from "@stratalog/base";
-import { type Input, invalidRequest, Malformed } from "@stratalog/protocol";
+import type { Input } from "@stratalog/protocol";
 import type { Principal } from "@stratalog/services";
 import { type CallEnvironment, failure } from "./call-environment.ts";
 import type { Answer } from "./methods/method.ts";
@@ -8,7 +8,8 @@ import { stoppingError } from "./open-calls.ts";
 /** A call of a unary method, from an HTTP/2 stream of its own or from a call stream. */
 interface ReceivedCall<Request> {
   readonly path: string;
-  readonly request: Request | Malformed;
+  /** Gives the request, or refuses it with a CodedError. */
+  readonly decode: () => Request;
   readonly timeoutMs: number;
   /** The transport aborts it when the client cancels the call or its time is over. */
   readonly controller: AbortController;
@@ -20,7 +21,7 @@ interface ReceivedCall<Request> {
 export async function runCall<Request, Response>(
   environment: CallEnvironment,
   answer: Answer<Request, Response>,
-  { path, request, timeoutMs, controller, admit }: ReceivedCall<Request>,
+  { path, decode, timeoutMs, controller, admit }: ReceivedCall<Request>,
 ): Promise<Input<Response>> {
   const { clock, calls, metrics } = environment;
   const { signal } = controller;
@@ -28,8 +29,8 @@ export async function runCall<Request, Response>(
   const forget = calls.add({ end: () => controller.abort() });
   let code: ErrorCode | "OK" = "OK";
   try {
-    if (request instanceof Malformed) throw invalidRequest(`not protobuf: ${request.reason}`);
-    return await answer(request, { principal: await admit(), timeoutMs, signal });
+    const principal = await admit();
+    return await answer(decode(), { principal, timeoutMs, signal });
   } catch (error) {
     // The error of a stop tells the client that its call had no effect.
     const isUnknown = CodedError.is(error) && error.outcomeUnknown;

@@ -1,6 +1,6 @@
 import { type handleUnaryCall, Metadata, type ServerUnaryCall } from "@grpc/grpc-js";
 import { type ByteBudget, CodedError } from "@stratalog/base";
-import { largeRequestBytes, toCallStatus } from "@stratalog/protocol";
+import { decodeRequest, SMALL_REQUEST_BYTES, toCallStatus } from "@stratalog/protocol";
 import type { CallEnvironment } from "./call-environment.ts";
 import type { Identify } from "./connection-principals.ts";
 import type { UnaryAnswer } from "./methods/method.ts";
@@ -10,10 +10,13 @@ import { runCall } from "./run-call.ts";
 
 /** Longest duration of a unary call, whatever deadline the client sets. */
 export const CALL_TIMEOUT_MS_MAX = 300_000;
+/** About what one decoded element of a request takes of the heap. */
+const ELEMENT_BYTES = 100;
 
 interface UnaryParts {
   readonly identify: Identify;
   readonly requestMemory: ByteBudget;
+  readonly heap: ByteBudget;
   readonly relay: Relay;
 }
 
@@ -21,33 +24,40 @@ interface UnaryParts {
 export function unary(
   environment: CallEnvironment,
   method: UnaryAnswer<unknown, unknown>,
-  { identify, requestMemory, relay }: UnaryParts,
-): handleUnaryCall<unknown, unknown> {
+  { identify, requestMemory, heap, relay }: UnaryParts,
+): handleUnaryCall<Buffer, unknown> {
   return (call, callback) => {
     const controller = new AbortController();
     call.once("cancelled", () => controller.abort());
-    // A large request counts until its work has ended, which may be after the client has cancelled.
-    const bytes = largeRequestBytes(call.request as object);
-    const hasRoom = bytes === 0 || !requestMemory.isExhausted;
-    const heldBytes = hasRoom ? bytes : 0;
-    requestMemory.take(heldBytes);
     const [path, trailers] = [call.getPath(), new Metadata()];
-    const answer = followingHints(environment, relay, method, {
-      metadata: call.metadata,
-      path,
-      trailers,
-    });
+    const { metadata, request: bytes } = call;
+    const isSmall = bytes.length <= SMALL_REQUEST_BYTES;
+    // A large request counts until its work has ended, which may be after the client has cancelled.
+    let [heldBytes, heapBytes] = [0, 0];
+    const decode = (): unknown => {
+      if (isSmall) return decodeRequest(path, bytes).request;
+      if (requestMemory.isExhausted || heap.isExhausted) {
+        throw new CodedError("THROTTLED", "too many large requests wait on this broker; retry");
+      }
+      const { request, elementCount } = decodeRequest(path, bytes);
+      [heldBytes, heapBytes] = [bytes.length, elementCount * ELEMENT_BYTES];
+      requestMemory.take(heldBytes);
+      heap.take(heapBytes);
+      return request;
+    };
+    const mayAskForIdentity = isSmall && path.endsWith("/GetMetadata");
+    const answer = followingHints(environment, relay, method, { metadata, path, trailers });
     runCall(environment, answer, {
       path,
-      request: call.request,
+      decode,
       timeoutMs: timeLeftMs(environment, call),
       controller,
-      admit: () => {
-        if (hasRoom) return identify(call);
-        throw new CodedError("THROTTLED", "too many large requests wait on this broker; retry");
-      },
+      admit: () => identify({ metadata, request: mayAskForIdentity ? decode() : undefined }),
     })
-      .finally(() => requestMemory.release(heldBytes))
+      .finally(() => {
+        requestMemory.release(heldBytes);
+        heap.release(heapBytes);
+      })
       .then(
         (response) => callback(null, response, trailers),
         (error: unknown) => callback(toCallStatus(error)),

@@ -8,7 +8,6 @@ import {
   type Input,
   invalidRequest,
   isStreamed,
-  type Malformed,
   type ServiceName,
   serverDefinition,
 } from "@stratalog/protocol";
@@ -28,10 +27,7 @@ export function callService(
   principals: ConnectionPrincipals,
   contract: ContractMethods,
   limits: CallStreamLimits,
-): Record<
-  keyof CallService,
-  handleBidiStreamingCall<CallsRequest | Malformed, Input<CallsResponse>>
-> {
+): Record<keyof CallService, handleBidiStreamingCall<Buffer, Input<CallsResponse>>> {
   const methods = new Map(streamedMethods(contract));
   // Further streams would multiply the calls that one connection may have in flight.
   const connections = new Set<object | undefined>();

@@ -4,6 +4,7 @@ import {
   type CallAnswer,
   type CallsRequest,
   type CallsResponse,
+  decodeRequest,
   type Input,
   invalidRequest,
   STREAMED_REQUEST_BYTES_MAX,
@@ -89,10 +90,11 @@ export class CallSession implements StreamHandler<CallsRequest> {
       this.#finish(id, outcome);
     };
     this.#running.set(id, controller);
+    // A view would keep the whole message in memory.
+    const bytes = Buffer.from(call.request);
     runCall(environment, answer, {
       path: definition.path,
-      // A view would keep the whole message in memory, which unknown fields can make large.
-      request: definition.requestDeserialize(Buffer.from(call.request)),
+      decode: () => decodeRequest(definition.path, bytes).request,
       timeoutMs,
       controller,
       admit: () => this.#options.identify(authorization),
