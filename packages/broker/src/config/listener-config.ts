@@ -255,7 +255,7 @@ function tlsOf(
     keyFile,
     caFile: values[`listeners.${listener}.tls.ca.file`],
     clientAuth: values[`listeners.${listener}.tls.client.auth`],
-    ...((listener === "kafka" || listener === "kafka.external") && {
+    ...(listener !== "peer" && {
       minVersion: values[`listeners.${listener}.tls.min.version`],
     }),
     ...(listener === "peer" && { brokerNames: brokerNamesOf(values) }),

@@ -6,15 +6,12 @@ export const port = () => whole(0, 65_535);
 /** A port that others connect to, so never 0. */
 export const advertisedPort = () => whole(1, 65_535).optional();
 
-/** The oldest TLS of a port for Kafka's clients, many of which are set to 1.2. */
-export function minTlsVersion() {
+/** The oldest TLS of a port. Many of Kafka's clients are set to 1.2, so their ports default to it. */
+export function minTlsVersion(byDefault: "TLSv1.2" | "TLSv1.3") {
   return z
     .enum(["TLSv1.2", "TLSv1.3"])
-    .default("TLSv1.2")
-    .describe(
-      "The oldest TLS version that clients may use on this port. Ports other than the Kafka " +
-        "ports always require TLSv1.3.",
-    );
+    .default(byDefault)
+    .describe("The oldest TLS version that clients may use on this port.");
 }
 
 /** Whether clients of the listener may, or must, show a certificate. */

@@ -119,6 +119,7 @@ export const brokerSettings = z.object({
     .optional()
     .describe("The CA certificates that verify client certificates, as a PEM file."),
   "listeners.client.tls.client.auth": clientAuth(),
+  "listeners.client.tls.min.version": minTlsVersion("TLSv1.3"),
   "listeners.client.relay": relay(),
   ...optionalListener("external", {
     port:
@@ -127,13 +128,14 @@ export const brokerSettings = z.object({
     bind: "The address on which the external port listens.",
     clients: "clients of the external port",
   }),
+  "listeners.external.tls.min.version": minTlsVersion("TLSv1.3"),
   "listeners.external.relay": relay(),
   ...optionalListener("kafka", {
     port: "The port for Kafka clients, which usually expect 9092. It is closed unless you set it.",
     bind: "The address on which to listen for Kafka clients.",
     clients: "Kafka clients",
   }),
-  "listeners.kafka.tls.min.version": minTlsVersion(),
+  "listeners.kafka.tls.min.version": minTlsVersion("TLSv1.2"),
   ...optionalListener("kafka.external", {
     port:
       "A second port for Kafka clients that reach the broker at a different address. It is " +
@@ -141,7 +143,7 @@ export const brokerSettings = z.object({
     bind: "The address on which the second Kafka port listens.",
     clients: "clients of this port",
   }),
-  "listeners.kafka.external.tls.min.version": minTlsVersion(),
+  "listeners.kafka.external.tls.min.version": minTlsVersion("TLSv1.2"),
   "auto.create.topics.enable": z
     .preprocess(parseScalar, z.boolean())
     .default(true)
@@ -194,6 +196,7 @@ export const brokerSettings = z.object({
     .optional()
     .describe("The CA certificates that verify client certificates, as a PEM file."),
   "listeners.http.tls.client.auth": clientAuth(),
+  "listeners.http.tls.min.version": minTlsVersion("TLSv1.3"),
   ...consoleSettings,
 
   "raft.heartbeat.ms": whole(10, 60_000)

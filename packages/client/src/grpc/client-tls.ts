@@ -69,7 +69,7 @@ export type SecurityOf = (address: string) => ChannelSecurity;
 const NO_NAME = "brokers.invalid";
 
 /**
- * TLS for every broker; brokers only accept TLS 1.3. `true` trusts Node's authorities. Throws
+ * TLS for every broker. `true` trusts Node's authorities. Throws
  * INVALID_CONFIG for text that is no PEM, or a key without its certificate.
  */
 export function channelSecurity(
