@@ -37,3 +37,11 @@ it("holds a lock until the calls have ended, even by a failure", async () => {
   expect(JSON.parse(await running)).toHaveProperty("outcomes.length", 1);
   await ask({ calls: [], lock: "a" });
 });
+
+it("refuses bytes that are given as a length, which the encoder would allocate", async () => {
+  const request = { records: [{ value: { length: 1_000_000 } }] };
+  const answer = await serve(() => Promise.resolve({}))({
+    calls: [{ method: "produce", request }],
+  });
+  expect(answer).toContain("the request of produce is malformed");
+});

@@ -223,8 +223,15 @@ function withBase64(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, withBase64(each)]));
 }
 
+/** The encoder takes any object with a `length` for bytes, and allocates that many. */
+function statesLength(value: unknown): boolean {
+  if (typeof value !== "object" || value === null) return false;
+  return (!Array.isArray(value) && "length" in value) || Object.values(value).some(statesLength);
+}
+
 function encoded({ name, codec }: ConsoleMethod, request: unknown): Buffer {
   try {
+    if (statesLength(request)) throw new Error("bytes must be given as base64");
     return codec.requestSerialize(request);
   } catch (error) {
     throw invalidRequest(`the request of ${name} is malformed: ${CodedError.from(error).message}`);
