@@ -56,7 +56,7 @@ export function allStages() {
     optIn("kafka-clients", "kafka-clients", "Kafka's clients in other languages", clients),
     optIn("kafka-tools", "kafka-clients", "Apache Kafka's tools and share consumers", tools),
     optIn("kafka-import", "kafka-clients", "an import from Apache Kafka", imports),
-    optIn("proxies", "proxies", "the manual's configurations of nginx and Traefik"),
+    optIn("proxies", "proxies", "the manual's configurations of nginx, Traefik and Caddy"),
     {
       name: "containers",
       about: "the image, the Compose files and the guide to production on a container engine",

@@ -59,12 +59,12 @@ async function tokenOf(user: string) {
   return await rig.access.createToken({ user });
 }
 
-it("a connection serves one user, with any of its tokens", async () => {
+it("a connection serves each valid token, and no call without one", async () => {
   const [one, other] = [await tokenOf("one"), await tokenOf("other")];
   const second = await rig.access.createToken({ user: "one" });
   const session = dial();
   expect(await statusOf(session, one.token)).toMatchObject(OK);
-  expect(await statusOf(session, other.token)).toMatchObject(UNAUTHENTICATED);
+  expect(await statusOf(session, other.token)).toMatchObject(OK);
   expect(await statusOf(session)).toMatchObject(UNAUTHENTICATED);
   expect(await statusOf(session, second.token)).toMatchObject(OK);
   expect(await statusOf(dial(), other.token)).toMatchObject(OK);

@@ -15,7 +15,7 @@ export const PUBLIC_NAME = "log.example.com";
 
 /** How to run a proxy of the manual. */
 export interface ProxyKind {
-  readonly program: "nginx" | "traefik" | "envoy";
+  readonly program: "nginx" | "traefik" | "caddy" | "envoy";
   /** By file name: the comment with which its code block begins. */
   readonly files: Readonly<Record<string, string>>;
   readonly args: (directory: string) => readonly string[];
@@ -38,6 +38,12 @@ const traefik = (router: string): ProxyKind => ({
 });
 export const TRAEFIK_TCP = traefik("a TCP");
 export const TRAEFIK_HTTP = traefik("an HTTP");
+
+export const CADDY: ProxyKind = {
+  program: "caddy",
+  files: { Caddyfile: "Caddyfile" },
+  args: () => ["run"],
+};
 
 export const ENVOY: ProxyKind = {
   program: "envoy",
@@ -84,7 +90,9 @@ export class ManualProxy {
   async start(): Promise<void> {
     const { program, args } = this.#kind;
     const cwd = this.#directory;
-    const child = spawn(condaProgram(program, program) ?? program, args(cwd), { cwd });
+    // Caddy would write to the home directory.
+    const env = { ...process.env, XDG_CONFIG_HOME: cwd, XDG_DATA_HOME: cwd };
+    const child = spawn(condaProgram(program, program) ?? program, args(cwd), { cwd, env });
     this.#child = child;
     let output = "";
     const keep = (text: unknown): void => void (output = `${output}${String(text)}`.slice(-2_000));
@@ -110,6 +118,7 @@ function printed(title: string): string {
 
 function localized(text: string, plan: ProxyPlan, own: string): string {
   return text
+    .replace("https://:443 {", `https://:${plan.port} {\n  bind 127.0.0.1`)
     .replace(/0\.0\.0\.0(:|, port_value: )443/g, `127.0.0.1$1${plan.port}`)
     .replace(/log-(\d)(:|, port_value: )9095/g, (_, id: string, between: string) => {
       return `127.0.0.1${between}${plan.brokerPorts[Number(id) - 1]}`;

@@ -1,7 +1,12 @@
-// The manual's configurations of nginx, Traefik and Envoy, in front of three broker processes.
+// The manual's configurations of nginx, Traefik, Caddy and Envoy, in front of three broker processes.
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { silentLogger } from "@stratalog/base";
 import { connect, type ConnectOptions } from "@stratalog/client";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, describe, expect, it, onTestFinished } from "vitest";
+import { startGuardedBroker } from "../kit/access-matrix/guarded-broker.ts";
+import { testMatrix } from "../kit/access-matrix/matrix.ts";
 import { makeCertificates, pemOf, tlsSettings } from "../kit/clusters/certificates.ts";
 import { PASSWORD } from "../kit/clusters/enforced-cluster.ts";
 import { freePorts } from "../kit/clusters/free-ports.ts";
@@ -11,6 +16,7 @@ import { condaProgram } from "../kit/outside/conda-program.ts";
 import { canRun, isRequired } from "../kit/skips.ts";
 import { eventually } from "../kit/waits/eventually.ts";
 import {
+  CADDY,
   ENVOY,
   ManualProxy,
   NGINX,
@@ -81,7 +87,7 @@ async function startBehind(kind: ProxyKind, layout: Layout, edit?: ProxyPlan["ed
   const grants = [{ right: "manage", resource: "cluster" }] as const;
   await writer.access().createUser({ name: "reader", password: PASSWORD, grants });
   await writer.access().setMode("enforce");
-  const reader = logIn(kind === TRAEFIK_HTTP ? "writer" : "reader");
+  const reader = logIn("reader");
   return { cluster, proxies, writer, reader, warnings };
 }
 
@@ -100,6 +106,7 @@ describe.skipIf(!runs)("behind a proxy", () => {
     ["Traefik's TCP router", "one address", TRAEFIK_TCP],
     ["Traefik's HTTP router", "one address", TRAEFIK_HTTP],
     ["Traefik's HTTP router", "a port for each broker", TRAEFIK_HTTP],
+    ["Caddy", "one address", CADDY],
     ...(hasEnvoy ? [["Envoy", "one address", ENVOY] as const] : []),
   ])(
     "a service outlasts restarts of %s with %s, and of each broker",
@@ -122,7 +129,7 @@ describe.skipIf(!runs)("behind a proxy", () => {
         await broker.start();
         await expectRound(`broker ${broker.plan.id}`);
       }
-      expect(warnings.filter((line) => /413|another user/.test(line))).toEqual([]);
+      expect(warnings.filter((line) => line.includes("413"))).toEqual([]);
     },
   );
 
@@ -142,4 +149,24 @@ describe.skipIf(!runs)("behind a proxy", () => {
       () => setup.warnings.some((line) => line.includes("client_max_body_size")),
     );
   });
+});
+
+describe.skipIf(!runs)("the access matrix behind Caddy, which shares its connections", () => {
+  let directory: string;
+  let proxy: ManualProxy | undefined;
+  afterAll(async () => {
+    await proxy?.kill();
+    rmSync(directory, { recursive: true });
+  });
+  testMatrix(() => {
+    directory = mkdtempSync(join(tmpdir(), "stratalog-matrix-"));
+    makeCertificates(directory, ["127.0.0.1", PUBLIC_NAME]);
+    const startProxy = async (entry: number) => {
+      const [port = 0] = await freePorts(1);
+      proxy = new ManualProxy(CADDY, { port, brokerPorts: [entry, entry, entry], directory });
+      await proxy.start();
+      return port;
+    };
+    return startGuardedBroker({ certificates: directory, startProxy });
+  }, "gRPC");
 });

@@ -18,7 +18,7 @@ import { freePorts } from "../kit/clusters/free-ports.ts";
 import { metricOf } from "../kit/clusters/hidden-cluster.ts";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 import { eventually } from "../kit/waits/eventually.ts";
-import { RawConnection } from "./raw-connection.ts";
+import { RawConnection } from "../kit/clusters/raw-connection.ts";
 
 describe.runIf(canMakeCertificates("the identity of relayed clients"))("with TLS", () => {
   let directory: string;

@@ -10,7 +10,7 @@ import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 import { start } from "../kit/faults/broker-faults.ts";
 import { releasedClient, releasedProgram } from "../kit/repository/releases.ts";
 import { eventually } from "../kit/waits/eventually.ts";
-import { endOf, RawConnection } from "./raw-connection.ts";
+import { endOf, RawConnection } from "../kit/clusters/raw-connection.ts";
 
 const RELEASED = releasedProgram("0.5.0", "the calls of a released SDK are not relayed");
 const MIB = 1024 * 1024;

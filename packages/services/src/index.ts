@@ -84,3 +84,4 @@ export { recordsOfRead } from "./streams/stream-service.ts";
 export type { ResultEntry } from "./ports/result-log.ts";
 export { LocalResultLog } from "./queues/results/local-result-log.ts";
 export { RESULT_FACTS, withResultValue } from "./queues/results/result-record.ts";
+export { notLoggedIn } from "./access/access-errors.ts";

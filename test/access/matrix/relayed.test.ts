@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, describe } from "vitest";
 import { startGuardedBroker } from "../../kit/access-matrix/guarded-broker.ts";
 import { canMakeCertificates, makeCertificates } from "../../kit/clusters/certificates.ts";
-import { testMatrix } from "./matrix.ts";
+import { testMatrix } from "../../kit/access-matrix/matrix.ts";
 
 const name = "through one entry to three brokers, with TLS";
 

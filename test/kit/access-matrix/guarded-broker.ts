@@ -14,7 +14,11 @@ export type GuardedBroker = Awaited<ReturnType<typeof startGuardedBroker>>;
  * One broker in this process, in mode enforce, with all three listeners for clients. With
  * `relayed`, it has TLS and is the entry to two more, and all three advertise a dead address.
  */
-export async function startGuardedBroker(relayed?: { readonly certificates: string }) {
+export async function startGuardedBroker(relayed?: {
+  readonly certificates: string;
+  /** Puts a proxy between the visitors and the entry's port, and returns its own port. */
+  readonly startProxy?: (entry: number) => Promise<number>;
+}) {
   const settings = { "group.initial.rebalance.delay.ms": 0 };
   const cluster = await startTestCluster(
     relayed === undefined
@@ -27,6 +31,7 @@ export async function startGuardedBroker(relayed?: { readonly certificates: stri
     kafka: portOf(cluster.kafkaAddresses[0]),
     http: portOf(cluster.consoleUrls[0]),
   };
+  if (relayed?.startProxy) ports.client = await relayed.startProxy(ports.client);
   const tls = relayed && { ca: pemOf(relayed.certificates, "ca.crt") };
   const options = { brokers: cluster.addresses.slice(0, 1), tls, logger: silentLogger };
   const visitor = (token?: string) =>

@@ -3,14 +3,15 @@ import type { Socket } from "node:net";
 import type { ServerUnaryCall } from "@grpc/grpc-js";
 import { CodedError, type Timers } from "@stratalog/base";
 import { CLUSTER_HEADER } from "@stratalog/protocol";
-import { anonymousAt, hasLoggedIn, type Principal, type Services } from "@stratalog/services";
+import { anonymousAt, type Principal, type Services } from "@stratalog/services";
 import { clientAddress } from "../sockets/client-address.ts";
 import type { CallEnvironment } from "./call-environment.ts";
 import { asksForIdentity, checkCluster } from "./methods/cluster-identity.ts";
 import { clientNames } from "./relay/relayed-client.ts";
+import { LAST_ANSWERS_MS } from "./run-call.ts";
 
-/** Time for the last answers of a connection that is closed. */
-const CLOSE_GRACE_MS = 1_000;
+/** Tokens that one connection recognises by their text. Any other is checked again. */
+const KNOWN_TOKENS_MAX = 256;
 
 /** The parts of a call that say who makes it. */
 export type IdentifiedCall = Pick<ServerUnaryCall<unknown, unknown>, "metadata"> & {
@@ -21,10 +22,7 @@ export type IdentifiedCall = Pick<ServerUnaryCall<unknown, unknown>, "metadata">
 export type Identify = (call: IdentifiedCall) => Principal | Promise<Principal>;
 
 /** The principal of a connection before any login: its client's certificate, or anonymous. */
-export function socketPrincipal(
-  { services, listener }: CallEnvironment,
-  socket: Socket,
-): Principal {
+function socketPrincipal({ services, listener }: CallEnvironment, socket: Socket): Principal {
   const [names, origin] = [clientNames(socket), { peer: clientAddress(socket), listener }];
   return names === undefined ? anonymousAt(origin) : services.logIns.byCertificate(names, origin);
 }
@@ -57,7 +55,11 @@ export class ConnectionPrincipals {
     // Every kind of call passes here first, so one for another cluster has no effect at all.
     for (const id of call.metadata.get(CLUSTER_HEADER)) checkCluster(services, String(id));
     // A guard's key for its connection is the HTTP/2 session.
-    const session = guards.of(call.metadata).connection as Http2Session | undefined;
+    return this.of(guards.of(call.metadata).connection as Http2Session | undefined);
+  }
+
+  /** Who is on a connection. Throws ABORTED if it has closed. */
+  of(session: Http2Session | undefined): Connection {
     if (session === undefined || session.destroyed) throw closed();
     let connection = this.#connections.get(session);
     if (connection === undefined) {
@@ -69,10 +71,17 @@ export class ConnectionPrincipals {
   }
 }
 
+/** A user for whom a connection counts, with the login of that user's latest call. */
+interface Member {
+  readonly principal: Principal;
+  readonly releaseQuota: () => void;
+  readonly stopWatching: () => void;
+}
+
 /**
- * Who is on one connection. A token is checked once, and then recognised by its text. After a call
- * with a token, the connection belongs to that user: it counts towards the user's quota, and closes
- * when the login is revoked.
+ * Who is on one connection. Each call acts as the user of its own token, and the connection counts
+ * once towards the quota of each user. While it has had only one user, it closes when that user's
+ * login is revoked or quota is full. Once it is shared, as by a proxy, only that user's calls fail.
  */
 class Connection {
   /** The principal of calls without a token. */
@@ -80,10 +89,13 @@ class Connection {
   readonly #services: Services;
   readonly #timers: Timers;
   readonly #session: Http2Session;
-  #latest: { readonly header: string; readonly principal: Principal } | undefined;
+  /** By `authorization` header, oldest first. */
+  readonly #tokens = new Map<string, Principal>();
+  /** By user name. */
+  readonly #members = new Map<string, Member>();
+  #firstUser: string | undefined;
+  #isShared = false;
   #isClosing = false;
-  #releaseQuota = (): void => {};
-  #stopWatching = (): void => {};
 
   constructor({ services, timers }: CallEnvironment, session: Http2Session, ofSocket: Principal) {
     this.#services = services;
@@ -91,54 +103,95 @@ class Connection {
     this.#session = session;
     this.ofSocket = ofSocket;
     session.once("close", () => {
-      this.#releaseQuota();
-      this.#stopWatching();
+      for (const user of this.#members.keys()) this.#leave(user);
     });
   }
 
+  get isShared(): boolean {
+    return this.#isShared;
+  }
+
+  /** The principal of a call that this broker serves. */
   identify(header: string): Principal | Promise<Principal> {
-    if (header === this.#latest?.header) return this.#latest.principal;
-    if (header === "") return this.#adopt(header, this.ofSocket);
-    const checking = this.#services.logIns.byHeader(header, this.ofSocket);
-    return checking.then((principal) => this.#adopt(header, principal ?? this.ofSocket));
+    const found = this.authenticate(header);
+    return found instanceof Promise ? found.then((one) => this.#join(one)) : this.#join(found);
   }
 
-  #adopt(header: string, principal: Principal): Principal {
-    if (this.#session.destroyed) throw closed();
-    const before = this.#latest?.principal;
-    if (before?.user !== principal.user) {
-      if (before !== undefined && hasLoggedIn(before)) {
-        const message = "this connection belongs to another user: open one for each user";
-        throw new CodedError("AUTHENTICATION_FAILED", message);
-      }
-      this.#countFor(principal);
-    }
-    this.#latest = { header, principal };
-    this.#stopWatching();
-    this.#stopWatching = this.#services.access.watch(principal, {
-      // The streams end by their own watch.
-      onRevoked: () => this.#close(),
-      onExpired: () => {},
+  /** The principal of a call, without counting the connection towards its quota. */
+  authenticate(header: string): Principal | Promise<Principal> {
+    const { access, logIns } = this.#services;
+    if (header === "") return this.#noteUser(this.ofSocket);
+    const known = this.#tokens.get(header);
+    if (known !== undefined && !access.isLockedOut(known)) return known;
+    return logIns.byHeader(header, this.ofSocket).then((principal) => {
+      if (principal !== undefined) this.#tokens.set(header, principal);
+      const [oldest = ""] = this.#tokens.keys();
+      if (this.#tokens.size > KNOWN_TOKENS_MAX) this.#tokens.delete(oldest);
+      return this.#noteUser(principal ?? this.ofSocket);
     });
+  }
+
+  #noteUser(principal: Principal): Principal {
+    if (this.#services.access.isLockedOut(principal)) return principal;
+    this.#firstUser ??= principal.user;
+    this.#isShared ||= principal.user !== this.#firstUser;
     return principal;
   }
 
-  /** A client can keep its side of a stream open, and with it the connection, until it is cut. */
-  #close(): void {
+  #join(principal: Principal): Principal {
+    const { access } = this.#services;
+    const { user } = principal;
+    const member = this.#members.get(user);
+    if (member?.principal === principal) return principal;
+    if (this.#session.destroyed) throw closed();
+    // A stranger's call will be refused, and must not close the connection of a user.
+    if (this.#firstUser !== undefined && access.isLockedOut(principal)) return principal;
+    const releaseQuota = member?.releaseQuota ?? this.#countFor(principal);
+    member?.stopWatching();
+    // A client that logs in stops counting as the user that it was before.
+    const before = this.#members.get(this.ofSocket.user)?.principal;
+    if (member === undefined && this.#members.size === 1 && before === this.ofSocket) {
+      this.#leave(before.user);
+    }
+    const stopWatching = access.watch(principal, {
+      // Streams and running calls end by their own watch.
+      onRevoked: () => this.#dismiss(user),
+      onExpired: () => {},
+    });
+    this.#members.set(user, { principal, releaseQuota, stopWatching });
+    return principal;
+  }
+
+  #leave(user: string): void {
+    const member = this.#members.get(user);
+    this.#members.delete(user);
+    member?.releaseQuota();
+    member?.stopWatching();
+  }
+
+  #hasOthersThan(user: string): boolean {
+    return this.#isShared || (this.#firstUser ?? user) !== user;
+  }
+
+  /** Ends a user's part in the connection, and the connection too if it has no other user. */
+  #dismiss(user: string): void {
+    if (this.#hasOthersThan(user)) return this.#leave(user);
     if (this.#isClosing) return;
     this.#isClosing = true;
-    const timer = this.#timers.after(CLOSE_GRACE_MS, () => this.#session.destroy());
+    // A client can keep its side of a stream open, and with it the connection, until it is cut.
+    const timer = this.#timers.after(LAST_ANSWERS_MS, () => {
+      // The first call of another user may have been on its way.
+      if (!this.#hasOthersThan(user)) this.#session.destroy();
+    });
     this.#session.once("close", () => timer.cancel());
     this.#session.close();
   }
 
-  #countFor(principal: Principal): void {
+  #countFor(principal: Principal): () => void {
     try {
-      const release = this.#services.quotas.connect(principal);
-      this.#releaseQuota();
-      this.#releaseQuota = release;
+      return this.#services.quotas.connect(principal);
     } catch (error) {
-      this.#close();
+      this.#dismiss(principal.user);
       throw error;
     }
   }

@@ -79,7 +79,7 @@ export function createGrpcPort(options: GrpcPortOptions): ClientPort {
   const checkOf = largeRequestChecks(environment, principals);
   const counter = new ConnectionCounter(limits, new RefusalLog(logger, clock));
   const { relayLanes: lanes, relays: isEnabled } = options;
-  const relay = new Relay(environment, { lanes, isEnabled, tls, counter, limits });
+  const relay = new Relay(environment, { lanes, isEnabled, tls, counter, limits, principals });
   const relayObstacle = (): string | undefined => relay.obstacle();
   const methods = contractMethods(
     { listener: name, clock: options.clock, timers: options.timers, services, relayObstacle },

@@ -4,8 +4,8 @@ import type { UnaryMethod } from "../method.ts";
 
 /**
  * Authentication, users, permissions, tokens and quotas. A call to any service identifies its user
- * by the metadata `authorization: Bearer TOKEN`, or else by the connection's certificate. A
- * connection serves one user. Except in mode open, calls about other users need an administrator.
+ * by the metadata `authorization: Bearer TOKEN`, or else by the connection's certificate.
+ * Except in mode open, calls about other users need an administrator.
  */
 export interface AccessService {
   /** Sends the first message of SCRAM (RFC 5802). Needs no authentication. */

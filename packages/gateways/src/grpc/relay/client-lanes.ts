@@ -31,7 +31,7 @@ export function notRelayed(target: number | string, reason: string): CodedError 
 
 /**
  * The lanes of one client connection, one for each target. A target therefore sees one connection
- * of this client, and applies its limits and its rule of one user per connection to that.
+ * of this client, and applies its limits to that.
  */
 export class ClientLanes {
   readonly #connection: Http2Session;
@@ -39,8 +39,8 @@ export class ClientLanes {
   readonly #client: RelayedClient;
   readonly #byTarget = new Map<BrokerId, Promise<ClientHttp2Session>>();
   readonly #open = new Set<ClientHttp2Session>();
-  /** Whether a call has named its broker. Its client then expects that broker's GOAWAY too. */
-  passesGoaway = false;
+  /** A client that names its broker expects that broker's GOAWAY, but other users do not. */
+  passesGoaway = (): boolean => false;
 
   constructor(connection: Http2Session, parts: LaneParts) {
     this.#connection = connection;
@@ -104,7 +104,7 @@ export class ClientLanes {
     const { keepaliveMs: silentMs, keepaliveTimeoutMs: answerMs } = limits;
     const stopWatching = keepAlive(lane, socket, { timers, silentMs, answerMs });
     lane.once("goaway", () => {
-      if (this.passesGoaway) this.#connection.close();
+      if (this.passesGoaway()) this.#connection.close();
     });
     lane.once("close", () => {
       stopWatching();

@@ -12,7 +12,7 @@ import { checkFormed } from "@stratalog/services";
 import type { ConnectionCounter } from "../../sockets/connection-counter.ts";
 import type { ListenerTls } from "../../sockets/listener-tls.ts";
 import { type CallEnvironment, failure } from "../call-environment.ts";
-import { socketPrincipal } from "../connection-principals.ts";
+import type { ConnectionPrincipals } from "../connection-principals.ts";
 import type { SessionLimits } from "../http2-sessions.ts";
 import { checkCluster } from "../methods/cluster-identity.ts";
 import { refuseStream } from "../refuse-calls.ts";
@@ -33,6 +33,7 @@ export interface RelayOptions {
   readonly tls: ListenerTls | undefined;
   readonly counter: ConnectionCounter;
   readonly limits: SessionLimits;
+  readonly principals: ConnectionPrincipals;
 }
 
 /**
@@ -98,22 +99,19 @@ export class Relay {
     const cluster = headers[CLUSTER_HEADER];
     if (cluster !== undefined) checkCluster(services, String(cluster));
     const target = [...services.metadata.image.brokers.keys()].find((id) => String(id) === named);
-    if (target === undefined || this.#byConnection.get(connection)?.has(target) !== true) {
-      await this.#refuseStranger(connection, headers.authorization ?? "");
-    }
+    // Relayed calls also show whether the connection is shared. Quotas are left to the target.
+    const users = this.#options.principals.of(connection);
+    const caller = Promise.resolve(users.authenticate(headers.authorization ?? ""));
+    const hasLane = target !== undefined && this.#byConnection.get(connection)?.has(target);
+    // Only users may make the broker open connections. On an open lane, the target refuses others.
+    if (hasLane) caller.catch(() => {});
+    else services.access.refuseStranger(await caller, "connect");
     if (target === undefined) throw notRelayed(named, "the cluster has no such broker");
     const onward = await this.request(connection, target, headers);
     if (stream.destroyed) return void onward.on("error", () => {}).destroy();
-    this.#lanesOf(connection, target).passesGoaway = true;
+    this.#lanesOf(connection, target).passesGoaway = () => !users.isShared;
     const onRelayed = (sizeBytes: number): void => metrics.relayed(sizeBytes);
     pipeCall(stream, onward, { guard: guards.forStream(stream), onRelayed });
-  }
-
-  /** Only users may make the broker open connections. Their quotas are left to the target. */
-  async #refuseStranger(connection: Http2Session, authorization: string): Promise<void> {
-    const { logIns, access } = this.#environment.services;
-    const ofSocket = socketPrincipal(this.#environment, connection.socket);
-    access.refuseStranger((await logIns.byHeader(authorization, ofSocket)) ?? ofSocket, "connect");
   }
 
   #lanesOf(connection: Http2Session, target: number): ClientLanes {

@@ -1,10 +1,10 @@
 // Every request, by every kind of caller, for every form of grant.
 import { grantsOf } from "@stratalog/services/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import type { GuardedBroker } from "../../kit/access-matrix/guarded-broker.ts";
-import { questionsAbout } from "../../kit/access-matrix/questions.ts";
-import { type Question, type Rule, RULES } from "../../kit/access-matrix/row.ts";
-import type { Answer } from "../../kit/access-matrix/visitor.ts";
+import type { GuardedBroker } from "./guarded-broker.ts";
+import { questionsAbout } from "./questions.ts";
+import { type Question, type Rule, RULES } from "./row.ts";
+import type { Answer } from "./visitor.ts";
 
 const NAME = "pay.eu";
 /** By name, by prefix, and for all. */
