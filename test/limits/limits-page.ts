@@ -43,6 +43,13 @@ The brokers assign a group's partitions without regard to its members' racks (KI
 racks than replicas, a member may get a partition that has no replica in its rack, and then reads it
 from the leader.
 
+## The size of gRPC requests
+
+A broker checks a call's login before it decompresses or decodes more than 32 KiB of it. It then
+counts the request's elements. A number, a text or a byte string in a list is one element, and a
+nested message is one for each field of its type. A record in \`Produce\` therefore counts as five,
+and each header as two. A record batch is one value, however many records it has.
+
 ## The size of gRPC responses
 
 Most gRPC libraries refuse a response above 4 MiB by default. \`Fetch\`, \`Read\`, \`Take\` and \`PeekJobs\`

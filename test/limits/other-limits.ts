@@ -1,13 +1,33 @@
 import { PARTITIONS_PER_TOPIC_MAX } from "@stratalog/metadata";
 import { BROKERS_MAX, PARTITIONS_MAX } from "@stratalog/metadata/testing";
+import { REQUEST_ELEMENTS_MAX, SMALL_REQUEST_BYTES } from "@stratalog/protocol";
 import type { OtherLimit } from "./limit.ts";
 
 const COUNTS = "test/limits/cluster-counts.test.ts";
+const LARGEST = "test/limits/largest-requests.test.ts";
 const CLASSIC = "packages/groups/src/core/classic/classic-group.test.ts";
 const PAGES = "packages/gateways/src/http/http-listener.test.ts";
 
 /** Limits without a setting that one request cannot try. Each names the test that proves it. */
 export const OTHER_LIMITS: readonly OtherLimit[] = [
+  {
+    what: "[elements](#the-size-of-grpc-requests) of one gRPC request, or of one message of a stream",
+    bound: REQUEST_ELEMENTS_MAX.toLocaleString("en-US"),
+    beyond: "INVALID_REQUEST",
+    proof: { file: LARGEST, claim: "at the bound on elements" },
+  },
+  {
+    what: "gRPC request for a login, health or reflection, and one message of `Calls`",
+    bound: `${SMALL_REQUEST_BYTES.toLocaleString("en-US")} bytes`,
+    beyond: "INVALID_REQUEST",
+    proof: { file: LARGEST, claim: "takes only small requests where it needs no login" },
+  },
+  {
+    what: "unanswered unary requests above 32 KiB, on each port for clients",
+    bound: "256 MiB, and a third of the heap once decoded",
+    beyond: "THROTTLED",
+    proof: { file: LARGEST, claim: "throttles those for which its heap is too small" },
+  },
   {
     what: "partitions of a topic, and of a cluster",
     bound: [PARTITIONS_PER_TOPIC_MAX, PARTITIONS_MAX]
