@@ -8,7 +8,7 @@ export interface RequestList {
   readonly title: string;
   readonly path: string;
   /** The request with the most items that fit into both limits. A full item has all its scalars. */
-  fill(item: "empty" | "full", maxBytes: number, maxElements?: number): Buffer;
+  readonly fill: (item: "empty" | "full", maxBytes: number, maxElements?: number) => Buffer;
 }
 
 /** Room for the messages around a list, in bytes and in elements. */

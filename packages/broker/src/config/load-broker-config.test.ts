@@ -243,6 +243,7 @@ describe("listeners", () => {
       keyFile: "c.key",
       caFile: undefined,
       clientAuth: "none",
+      minVersion: "TLSv1.3",
       advertisedHost: "192.0.2.7",
     });
     expect(listeners.external).toBeUndefined();

@@ -6,7 +6,7 @@ import {
   type ServerUnaryCall,
   status as Status,
 } from "@grpc/grpc-js";
-import { assert, CodedError } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import {
   type AppendResult,
   type ConsumeRequest,
