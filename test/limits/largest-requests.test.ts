@@ -1,7 +1,8 @@
 // A broker process with the heap of a container of 1 GiB, and the largest requests of every kind.
 import { deflateSync, gzipSync } from "node:zlib";
 import { connect, type Stratalog } from "@stratalog/client";
-import { methodAt, REQUEST_ELEMENTS_MAX, SMALL_REQUEST_BYTES } from "@stratalog/protocol";
+import { methodAt, SMALL_REQUEST_BYTES } from "@stratalog/protocol";
+import { REQUEST_ELEMENTS_MAX } from "@stratalog/protocol/testing";
 import { afterAll, afterEach, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { grants, PASSWORD } from "../kit/clusters/enforced-cluster.ts";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";

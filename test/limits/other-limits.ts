@@ -1,6 +1,7 @@
 import { PARTITIONS_PER_TOPIC_MAX } from "@stratalog/metadata";
 import { BROKERS_MAX, PARTITIONS_MAX } from "@stratalog/metadata/testing";
-import { REQUEST_ELEMENTS_MAX, SMALL_REQUEST_BYTES } from "@stratalog/protocol";
+import { SMALL_REQUEST_BYTES } from "@stratalog/protocol";
+import { REQUEST_ELEMENTS_MAX } from "@stratalog/protocol/testing";
 import type { OtherLimit } from "./limit.ts";
 
 const COUNTS = "test/limits/cluster-counts.test.ts";

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { CodedError } from "@stratalog/base";
-import { decodeRequest, methodAt } from "@stratalog/protocol";
+import { decodeGrpcRequest, methodAt } from "@stratalog/protocol";
 import { mutated, oneOf, spliced } from "../mutation.ts";
 import { sampledMethods } from "../request-samples.ts";
 import { type FuzzTarget, must } from "../target.ts";
@@ -24,7 +24,7 @@ export function requestTarget(): FuzzTarget {
             : mutated(sample, random);
       let request: unknown;
       try {
-        ({ request } = decodeRequest(path, Buffer.from(bytes)));
+        ({ request } = decodeGrpcRequest(path, Buffer.from(bytes)));
       } catch (error) {
         if (!CodedError.is(error)) throw error;
         must(error.message.length < 1_000, "a refusal without an end");
@@ -33,7 +33,7 @@ export function requestTarget(): FuzzTarget {
       // Methods refuse such a number. Rounded up to 2^64 it has no encoding.
       if (hasRoundedNumber(request)) return;
       // What was understood must mean the same when it is said again.
-      const again = decodeRequest(path, methodAt(path).requestSerialize(request)).request;
+      const again = decodeGrpcRequest(path, methodAt(path).requestSerialize(request)).request;
       must(isDeepStrictEqual(normal(again), normal(request)), "a request changes");
     },
   };

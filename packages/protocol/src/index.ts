@@ -36,7 +36,7 @@ export type * from "./gen/scrub.ts";
 export type * from "./gen/streams.ts";
 export type * from "./gen/transactions.ts";
 export { keepAlive } from "./keepalive.ts";
-export { decodeRequest, REQUEST_ELEMENTS_MAX, SMALL_REQUEST_BYTES } from "./decode-request.ts";
+export { decodeGrpcRequest, SMALL_REQUEST_BYTES } from "./decode-grpc-request.ts";
 export { deliveryMs, transferMs } from "./slow-line.ts";
 export type { BidiMethod, Input, UnaryMethod } from "./method.ts";
 export {

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { messageCodec, serviceDefinition } from "./definitions.ts";
 import type { BatchAppend, ProduceStreamRequest, WireRecord } from "./index.ts";
-import { decodeRequest } from "./decode-request.ts";
+import { decodeGrpcRequest } from "./decode-grpc-request.ts";
 import { acksFromWire, acksToWire } from "./wire-acks.ts";
 import { checkCount, numberFromWire, offsetFromWire } from "./wire-number.ts";
 import { recordFromWire, recordToWire } from "./wire-record.ts";
@@ -59,7 +59,7 @@ describe("messages", () => {
 
   it("that are not protobuf are invalid requests on the server, whatever the bytes", () => {
     const plain = serviceDefinition("ProduceService")["ProduceStream"];
-    const guarded = (bytes) => codeOf(() => decodeRequest(plain.path, Buffer.from(bytes)));
+    const guarded = (bytes) => codeOf(() => decodeGrpcRequest(plain.path, Buffer.from(bytes)));
     expect(() => plain?.requestDeserialize(Buffer.from([0x0a, 0xff]))).toThrow();
     expect(guarded([0x0a, 0xff])).toBe("INVALID_REQUEST");
     fc.assert(

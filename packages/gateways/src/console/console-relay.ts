@@ -8,7 +8,7 @@ import {
   type Logger,
   shape,
 } from "@stratalog/base";
-import { decodeRequest, invalidRequest } from "@stratalog/protocol";
+import { decodeGrpcRequest, invalidRequest } from "@stratalog/protocol";
 import type { Principal } from "@stratalog/services";
 import { type ContractMethods, contractMethods } from "../grpc/methods/contract-methods.ts";
 import type { Answer, MethodEnvironment } from "../grpc/methods/method.ts";
@@ -95,7 +95,7 @@ export class ConsoleRelay {
     const call = { principal, timeoutMs, signal: new AbortController().signal };
     try {
       return codec.responseSerialize(
-        await answer(decodeRequest(codec.path, request).request, call),
+        await answer(decodeGrpcRequest(codec.path, request).request, call),
       );
     } catch (error) {
       if (CodedError.is(error)) throw error;

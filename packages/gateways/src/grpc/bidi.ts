@@ -1,6 +1,6 @@
 import type { handleBidiStreamingCall, ServerDuplexStream } from "@grpc/grpc-js";
 import { type CodedError, type ErrorCode, present } from "@stratalog/base";
-import { decodeRequest, type Input, toCallStatus } from "@stratalog/protocol";
+import { decodeGrpcRequest, type Input, toCallStatus } from "@stratalog/protocol";
 import type { Principal } from "@stratalog/services";
 import { type CallEnvironment, failure } from "./call-environment.ts";
 import type { Identify } from "./connection-principals.ts";
@@ -139,7 +139,7 @@ class BidiCall<Request, Response> implements OpenStream<Response> {
   #receive(message: Buffer): void {
     if (this.#isOver) return;
     // The method's path decides the type of its requests.
-    this.#handler?.onMessage(decodeRequest(this.#method, message).request as Request);
+    this.#handler?.onMessage(decodeGrpcRequest(this.#method, message).request as Request);
   }
 
   /** Runs the handler's code. An exception ends the stream and never the process. */

@@ -1,6 +1,6 @@
 import { type handleUnaryCall, Metadata, type ServerUnaryCall } from "@grpc/grpc-js";
 import { type ByteBudget, CodedError } from "@stratalog/base";
-import { decodeRequest, SMALL_REQUEST_BYTES, toCallStatus } from "@stratalog/protocol";
+import { decodeGrpcRequest, SMALL_REQUEST_BYTES, toCallStatus } from "@stratalog/protocol";
 import type { CallEnvironment } from "./call-environment.ts";
 import type { Identify } from "./connection-principals.ts";
 import type { UnaryAnswer } from "./methods/method.ts";
@@ -35,11 +35,11 @@ export function unary(
     // A large request counts until its work has ended, which may be after the client has cancelled.
     let [heldBytes, heapBytes] = [0, 0];
     const decode = (): unknown => {
-      if (isSmall) return decodeRequest(path, bytes).request;
+      if (isSmall) return decodeGrpcRequest(path, bytes).request;
       if (requestMemory.isExhausted || heap.isExhausted) {
         throw new CodedError("THROTTLED", "too many large requests wait on this broker; retry");
       }
-      const { request, elementCount } = decodeRequest(path, bytes);
+      const { request, elementCount } = decodeGrpcRequest(path, bytes);
       [heldBytes, heapBytes] = [bytes.length, elementCount * ELEMENT_BYTES];
       requestMemory.take(heldBytes);
       heap.take(heapBytes);

@@ -22,7 +22,7 @@ interface WithheldOptions {
 
 /**
  * Keeps the large and the compressed requests of one call from grpc-js, which would decompress and
- * decode all of them as they arrive, whoever sent them. It gets an empty message in place of each,
+ * decode all of them as they arrive, before any check. It gets an empty message in place of each,
  * and the real one is opened when the call reads that.
  */
 export class WithheldRequests {

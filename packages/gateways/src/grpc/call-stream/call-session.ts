@@ -4,7 +4,7 @@ import {
   type CallAnswer,
   type CallsRequest,
   type CallsResponse,
-  decodeRequest,
+  decodeGrpcRequest,
   type Input,
   invalidRequest,
   STREAMED_REQUEST_BYTES_MAX,
@@ -94,7 +94,7 @@ export class CallSession implements StreamHandler<CallsRequest> {
     const bytes = Buffer.from(call.request);
     runCall(environment, answer, {
       path: definition.path,
-      decode: () => decodeRequest(definition.path, bytes).request,
+      decode: () => decodeGrpcRequest(definition.path, bytes).request,
       timeoutMs,
       controller,
       admit: () => this.#options.identify(authorization),

@@ -4,7 +4,7 @@ import { countElements, type Layout, layoutOf, type MessageDescriptor } from "./
 import { methodAt } from "./definitions.ts";
 import { invalidRequest } from "./wire-number.ts";
 
-/** A request of up to this size is cheap to decode, whatever it contains and whoever sends it. */
+/** A request of up to this size is cheap to decode, whatever it contains. */
 export const SMALL_REQUEST_BYTES = 32 * 1024;
 /** The largest `Produce`, with 10,000 records of 64 headers each, has 1,330,000 elements. */
 export const REQUEST_ELEMENTS_MAX = 2_000_000;
@@ -20,7 +20,7 @@ const typesByPath = new Map<string, RequestType>();
  * Decodes a request for a method of the contract. Throws INVALID_REQUEST if it is malformed or has
  * too many elements. The elements of a small request are not counted, and are given as 0.
  */
-export function decodeRequest(
+export function decodeGrpcRequest(
   path: string,
   bytes: Buffer,
 ): { readonly request: unknown; readonly elementCount: number } {
