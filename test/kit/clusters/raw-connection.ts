@@ -6,6 +6,7 @@ import {
   type IncomingHttpHeaders,
   type SecureClientSessionOptions,
 } from "node:http2";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import {
   messageCodec,
   type ServiceName,
@@ -23,7 +24,11 @@ export class RawConnection {
   constructor(port: number, options: SecureClientSessionOptions & { localAddress?: string } = {}) {
     const scheme = options.ca === undefined ? "http" : "https";
     this.session = connect(`${scheme}://127.0.0.1:${port}`, options).on("error", () => {});
-    onTestFinished(() => this.session.destroy());
+    onTestFinished(async () => {
+      // Node 20 can corrupt its memory if a session is destroyed while it reports a stream's end.
+      await nextTurn();
+      this.session.destroy();
+    });
   }
 
   /** Opens a stream, and writes the requests. */
