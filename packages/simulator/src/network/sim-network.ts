@@ -137,6 +137,10 @@ export class SimNetwork {
     }
   }
 
+  isCut(from: number, to: number): boolean {
+    return this.#cuts.has(keyOf(from, to));
+  }
+
   isUp(from: number, to: number): boolean {
     return this.#connection(from, to).state === "up";
   }

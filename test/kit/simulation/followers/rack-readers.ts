@@ -4,7 +4,7 @@ import { type ConsumePush, fromWireError } from "@stratalog/protocol";
 import { decodeBatch } from "@stratalog/record-batch";
 import { ANONYMOUS } from "@stratalog/services";
 import { must, type SimNode } from "@stratalog/simulator";
-import type { Caller } from "../runner/client-network.ts";
+import type { Caller } from "../runner/client-routes.ts";
 import type { ClientProcess } from "../runner/client-process.ts";
 import type { ClientSlot } from "../runner/client-slot.ts";
 import type { Simulation } from "../runner/simulation.ts";

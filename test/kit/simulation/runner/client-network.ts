@@ -5,15 +5,9 @@ import type { Services } from "@stratalog/services";
 import type { SimNode } from "@stratalog/simulator";
 import type { LocalConnection } from "../../../../packages/gateways/src/local/local-connection.ts";
 import { LocalPort } from "../../../../packages/gateways/src/local/local-port.ts";
+import { type Caller, ClientRoutes } from "./client-routes.ts";
 import { LateDeliveries } from "./late-deliveries.ts";
 import type { World } from "./world.ts";
-
-/** A client's process. */
-export interface Caller {
-  /** The same for all instances of a client. */
-  readonly name: string;
-  readonly node: SimNode;
-}
 
 /** A request that goes straight to a broker's services, as those of Kafka's port do. */
 export interface ServicesCall<T> {
@@ -64,6 +58,8 @@ const brokerAt = (address: string): number => Number(address.split(":").at(-1));
  */
 export class ClientNetwork {
   readonly late: LateDeliveries;
+  /** Undefined if the SDK reaches each broker without its router. */
+  readonly routes: ClientRoutes | undefined;
   /** Sees each push of a consume stream before the client does. */
   onPush: ((caller: Caller, broker: number, push: ConsumePush) => void) | undefined;
   readonly #world: World;
@@ -76,6 +72,9 @@ export class ClientNetwork {
     this.#stepServices = stepServices;
     this.#world = world;
     this.late = new LateDeliveries(world);
+    this.routes =
+      world.plan.connects &&
+      new ClientRoutes(world, (caller, id) => this.connect(caller, `127.0.0.1:${id}`));
   }
 
   connect(caller: Caller, address: string): Connection {
@@ -143,7 +142,16 @@ export class ClientNetwork {
       lastMs = Math.max(lastMs + 0.000_1, nowMs + random.fraction() * LATENCY_MS_MAX);
       if (node.runNumber === runNumber) node.schedule(lastMs - nowMs, task);
     };
-    const port = new LocalPort({ listener: "client", clock, timers, services, port: 0, carry });
+    const relay = this.routes && { relayObstacle: () => undefined };
+    const port = new LocalPort({
+      ...relay,
+      listener: "client",
+      clock,
+      timers,
+      services,
+      port: 0,
+      carry,
+    });
     void port.start();
     const line = { services, connection: port.connect("client"), carry };
     this.#lines.set(services, line);

@@ -2,6 +2,7 @@ import { CodedError, silentLogger, SUBCODE } from "@stratalog/base";
 import { type Connection, Stratalog } from "@stratalog/client";
 import { SimNode } from "@stratalog/simulator";
 import type { ClientNetwork, ServicesCall } from "./client-network.ts";
+import { BALANCER } from "./client-routes.ts";
 import type { World } from "./world.ts";
 
 /** Short, so that an outage leaves some outcomes unknown. */
@@ -33,11 +34,18 @@ export class ClientProcess {
   /** The SDK as it ships. */
   sdk(options: { readonly rack?: string } = {}): Stratalog {
     const { clock, timers, random } = this.node;
-    const transport = { connect: (address: string) => this.#network.connect(this, address) };
+    const { routes } = this.#network;
+    const connect = (address: string, guard?: object): Connection =>
+      routes?.connect(this, address, guard) ?? this.#network.connect(this, address);
+    const background = routes && { backgroundTimers: timers };
+    const balanced = routes?.isBalanced === true && {
+      brokers: [BALANCER],
+      route: this.world.dice.pick(["auto", "auto", "entry"] as const),
+    };
     const brokers = this.world.cluster.machines.slice(0, 3).map(({ id }) => `127.0.0.1:${id}`);
     return new Stratalog(
-      { clock, timers, random, transport, logger: silentLogger },
-      { brokers, requestTimeoutMs: REQUEST_TIMEOUT_MS, ...options },
+      { clock, timers, ...background, random, transport: { connect }, logger: silentLogger },
+      { brokers, requestTimeoutMs: REQUEST_TIMEOUT_MS, ...balanced, ...options },
     );
   }
 

@@ -28,6 +28,13 @@ export interface TopicPlan {
   readonly deletable?: "records" | "topic" | undefined;
 }
 
+/** The last two use one balanced address. The advertised ones are dead, or another cluster's. */
+export const WAYS_TO_CONNECT = [
+  "directly",
+  "through a balancer",
+  "beside another cluster",
+] as const;
+
 /** The cluster of one run. */
 export interface WorldPlan {
   /** Default: 3. */
@@ -36,6 +43,8 @@ export interface WorldPlan {
   readonly hasSpare?: boolean;
   readonly settings?: readonly string[];
   readonly topics?: readonly TopicPlan[];
+  /** How the SDK reaches the brokers. Default: directly, and without its router. */
+  readonly connects?: (typeof WAYS_TO_CONNECT)[number];
   /** One of so many calls is held back or loses its answer. Default: none. */
   readonly lateOdds?: number | undefined;
   /** What must happen in a long series of runs. */

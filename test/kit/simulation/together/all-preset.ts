@@ -2,7 +2,7 @@ import type { Dice } from "@stratalog/simulator";
 import { ERASABLE_ROT, ROT_KINDS } from "../faults/disk-rot.ts";
 import type { FaultName } from "../faults/fault-list.ts";
 import type { Plan } from "../runner/simulation.ts";
-import { ARCHIVE_SETTING } from "../runner/world.ts";
+import { ARCHIVE_SETTING, WAYS_TO_CONNECT } from "../runner/world.ts";
 import { pairsOf, SharedTopic } from "./shared-topic.ts";
 import { administration } from "./workloads/administration.ts";
 import { entities } from "./workloads/entities.ts";
@@ -70,6 +70,14 @@ export function allPreset(dice: Dice): Plan<SharedTopic> {
     historyMs: faults.includes("damage") ? 1_500 : 0,
     stormMs: dice.pick([2_000, 3_000, 5_000]),
     hasOutage: founders > 1 && faults.length > 0 && dice.oneIn(2),
-    covered: [...pairsOf(), "damaged frame", "repaired range", "replaced disk", "copy adopted"],
+    connects: dice.pick(["directly", "through a balancer", ...WAYS_TO_CONNECT] as const),
+    covered: [
+      ...pairsOf(),
+      ...WAYS_TO_CONNECT.map((way) => `clients connect ${way}`),
+      "damaged frame",
+      "repaired range",
+      "replaced disk",
+      "copy adopted",
+    ],
   };
 }
