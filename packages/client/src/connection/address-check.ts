@@ -1,8 +1,10 @@
-import { CodedError, present, SUBCODE, type Time } from "@stratalog/base";
+import { CodedError, present, type Random, SUBCODE, type Time } from "@stratalog/base";
 import type { GetMetadataResponse } from "@stratalog/protocol";
 import { AddressTrust } from "./core/address-trust.ts";
 import { isForeign, otherClusterError, unknownClusterError } from "./core/foreign-address.ts";
+import type { MetadataCache } from "./core/metadata-cache.ts";
 import type { Responder } from "./core/route-texts.ts";
+import { isUnreachable } from "./core/unreachable-error.ts";
 import type { CheckableConnection, ConnectionGuard } from "../ports/checkable-connection.ts";
 import type { CallLimits } from "../ports/transport.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
@@ -14,9 +16,10 @@ export interface OwnCluster {
   readonly time: Time;
   /** With timers that do not keep the process running. */
   readonly backgroundTime: Time;
+  readonly random: Random;
   readonly requestTimeoutMs: number;
   /** The first broker that names its cluster sets the id. */
-  readonly cache: { clusterId: string | undefined };
+  readonly cache: MetadataCache;
   /**
    * Whether the brokers would list an anonymous probe as a violation, which their operator could
    * not tell from a real one. Those before 0.6.0 do so in the mode "report".
@@ -40,6 +43,8 @@ const BRIEF_PROBE_MS = 1_000;
 const BRIEF_PROBE_MARGIN = 3;
 /** The least time between two probes that `probeIfDue` begins. */
 const PROBE_PAUSE_MS = 5_000;
+/** A retry otherwise takes three sockets, and three is the most common number of brokers. */
+const PAIR_CHANCE = 0.8;
 const GRPC_PERMISSION_DENIED = 7;
 const GRPC_UNAUTHENTICATED = 16;
 
@@ -57,6 +62,7 @@ export class AddressCheck implements ConnectionGuard {
   readonly #connection: () => CheckableConnection;
   readonly #trust = new AddressTrust();
   #probing: SharedProbe | undefined;
+  #hasFailedSinceProbe = false;
   #nextProbeMs = Number.NEGATIVE_INFINITY;
 
   constructor(address: string, own: OwnCluster, connection: () => CheckableConnection) {
@@ -131,7 +137,7 @@ export class AddressCheck implements ConnectionGuard {
     const timeoutMs = this.#own.requestTimeoutMs;
     const ask = (each: AbortSignal): Promise<Responder> =>
       connection.probeCluster({ timeoutMs, signal: each }, "session");
-    return overlapAttempts(ask, this.#own.backgroundTime.timers, signal);
+    return this.#overlap(ask, signal);
   }
 
   noteOpened(socket: object): void {
@@ -142,6 +148,10 @@ export class AddressCheck implements ConnectionGuard {
     this.#trust.noteClosed(socket);
   }
 
+  noteSilent(): void {
+    this.isReachable = false;
+  }
+
   noteBroken(): void {
     this.#trust.revoke();
   }
@@ -149,6 +159,7 @@ export class AddressCheck implements ConnectionGuard {
   /** Learns from a failed call or stream, and returns the error to report. */
   noteFailure(error: CodedError): CodedError {
     this.#trust.noteFailedCall();
+    this.#hasFailedSinceProbe ||= isUnreachable(error);
     // Only the transport's own errors have a cause, and this code then means a failed dial.
     if (error.code === "BROKER_NOT_AVAILABLE" && error.cause !== undefined)
       this.isReachable = false;
@@ -236,9 +247,7 @@ export class AddressCheck implements ConnectionGuard {
       this.#probe({ timeoutMs, signal });
     // Only an address at which brokers relay can be a load balancer that works.
     const asking =
-      this.identity?.relays === true
-        ? overlapAttempts(ask, this.#own.backgroundTime.timers, abandoned.signal)
-        : ask(abandoned.signal);
+      this.identity?.relays === true ? this.#overlap(ask, abandoned.signal) : ask(abandoned.signal);
     const outcome = this.examine(asking)
       .catch((thrown: unknown) => {
         if (!this.isConfirmed) this.isReachable = false;
@@ -248,6 +257,25 @@ export class AddressCheck implements ConnectionGuard {
         if (this.#probing?.abandoned === abandoned) this.#probing = undefined;
       });
     return { outcome, abandoned, callerCount: 0 };
+  }
+
+  /**
+   * If every retry took the same number of sockets, a round-robin balancer could give each to the
+   * same bad broker. So a probe takes a second socket at random after a failure, and always once it
+   * has been silent twice.
+   */
+  #overlap<T>(ask: (signal: AbortSignal) => Promise<T>, signal: AbortSignal): Promise<T> {
+    const beginsWithPair = this.#hasFailedSinceProbe && this.#own.random.fraction() < PAIR_CHANCE;
+    this.#hasFailedSinceProbe = false;
+    const { cache } = this.#own;
+    const isOneBroker = cache.addresses().includes(this.#address) && !cache.isShared(this.#address);
+    let count = 0;
+    const attempt = (each: AbortSignal): Promise<T> => {
+      const first = ask(each);
+      const isPair = ++count === 1 ? beginsWithPair : count > 2;
+      return isPair ? Promise.race([first, ask(each).catch(() => first)]) : first;
+    };
+    return overlapAttempts(isOneBroker ? ask : attempt, this.#own.backgroundTime.timers, signal);
   }
 
   async #probe(limits: CallLimits): Promise<GetMetadataResponse> {

@@ -1,7 +1,16 @@
-import { CodedError, type Deferred, deferred, SUBCODE } from "@stratalog/base";
+import { CodedError, type Deferred, deferred, present, SUBCODE } from "@stratalog/base";
 import type { ServiceName } from "@stratalog/protocol";
-import { isAccessError } from "./core/access-errors.ts";
-import { asOutage, isForeign } from "./core/foreign-address.ts";
+import {
+  lastEntryOf,
+  type Route,
+  type RouteEffect,
+  type RouteEvent,
+  type RouteFacts,
+  searchError,
+  stepRoute,
+  wasDirect,
+  wayOf,
+} from "./core/route.ts";
 import { noRelayError, withObstacle } from "./core/route-texts.ts";
 import { brief, isUnreachable } from "./core/unreachable-error.ts";
 import type {
@@ -16,30 +25,24 @@ import type {
 } from "../ports/transport.ts";
 import { type CheckedConnection, leftAfter, openAfter } from "./checked-connection.ts";
 import type { Entries } from "./entries.ts";
-import { EntryRoute } from "./entry-route.ts";
-import { type SearchResult, searchRoute } from "./route-search.ts";
+import { EntryConnection } from "./entry-connection.ts";
+import { searchRoute } from "./route-search.ts";
 
-/** A broker that was reached directly and is now down is looked for at the entries this often. */
-const DOWN_SEARCH_MS = 1_000;
-
-/**
- * The connection to one broker. Its calls and streams take the advertised address if a probe there
- * has found that broker, and otherwise go through an entry.
- */
+/** The connection to one broker. It holds the `Route`, runs its searches and applies its effects. */
 export class BrokerRoute implements Connection {
   readonly brokerId: number;
   /** The advertised address. */
   readonly address: string;
   readonly #entries: Entries;
   /** Those that are open, including the ones that only finish their calls and streams. */
-  readonly #detours = new Set<EntryRoute>();
-  /** The last way that worked. With "shared", the advertised address may lead to any broker. */
-  #way: EntryRoute | "direct" | "shared" | undefined;
+  readonly #detours = new Set<EntryConnection>();
+  /** The newest of them. */
+  #detour: EntryConnection | undefined;
+  #route: Route = { state: "unknown" };
   /** Gives the waiting calls their connection. A failure may come before the search ends. */
   #verdict: Deferred<Connection> | undefined;
   /** What an entry has last said when it could not relay to this broker. */
   #relayRefusal: string | undefined;
-  #nextDownSearchMs = Number.NEGATIVE_INFINITY;
 
   constructor(brokerId: number, address: string, entries: Entries) {
     this.brokerId = brokerId;
@@ -47,9 +50,13 @@ export class BrokerRoute implements Connection {
     this.#entries = entries;
   }
 
-  /** The route through an entry, if that is how the broker was last reached. */
-  get detour(): EntryRoute | undefined {
-    return this.#way instanceof EntryRoute ? this.#way : undefined;
+  get entry(): string | undefined {
+    return lastEntryOf(this.#route);
+  }
+
+  /** Whether a call would go through an entry at once. */
+  get isRelayed(): boolean {
+    return this.#route.state === "relayed" && this.#facts().entryLeadsThere;
   }
 
   /** Whether the advertised address is known to lead to this broker alone. */
@@ -69,8 +76,8 @@ export class BrokerRoute implements Connection {
 
   /** Why no entry helps, unless the advertised address is known to be right. */
   get obstacle(): string | undefined {
-    const isRight = this.#way === "direct" || this.#entries.given.includes(this.address);
-    if (isRight || this.detour !== undefined) return undefined;
+    const isRight = wasDirect(this.#route) || this.#entries.given.includes(this.address);
+    if (isRight || this.entry !== undefined) return undefined;
     return this.#entries.obstacle ?? this.#relayRefusal;
   }
 
@@ -98,19 +105,10 @@ export class BrokerRoute implements Connection {
     return openAfter((limits) => this.#await(limits), { open, onFailure }, this.#entries.scope);
   }
 
-  /** Sends later calls to the advertised address, and asks the streams to follow. */
-  leaveEntries(): void {
-    this.#way = "direct";
-    for (const detour of this.#detours) {
-      detour.retire();
-      // The caller may be the owner of one of these streams, in the middle of its own work.
-      this.#entries.time.timers.endOfTurn(() => detour.moveStreams());
-    }
-  }
-
-  /** Ends what goes through an entry, so that its owners look for another way. */
-  breakOff(entry: string): void {
-    for (const detour of this.#detours) if (detour.address === entry) detour.breakOff();
+  handle(event: RouteEvent): void {
+    const [next, ...effects] = stepRoute(this.#route, event, this.#facts());
+    this.#route = next;
+    for (const effect of effects) this.#apply(effect);
   }
 
   close(): void {
@@ -118,13 +116,48 @@ export class BrokerRoute implements Connection {
     this.#entries.closeAt(this.address);
   }
 
-  #ready(): Connection | undefined {
-    if (this.#way !== undefined && this.isDirect) {
-      if (this.#way !== "direct") this.leaveEntries();
-      return this.direct;
+  #facts(): RouteFacts {
+    const { relays, isOnlyWay, time } = this.#entries;
+    const { isConfirmed, identity } = this.#entries.at(this.entry ?? this.address).check;
+    const other = this.direct.check.isConfirmed ? "some broker" : "unknown";
+    return {
+      advertisedLeadsTo: this.isDirect ? "this broker" : other,
+      entryLeadsThere: isConfirmed && (identity?.relays || identity?.brokerId === this.brokerId),
+      entriesRelay: relays,
+      usesOnlyEntries: isOnlyWay,
+      nowMs: time.clock.monotonicMs(),
+    };
+  }
+
+  #apply(effect: RouteEffect): void {
+    const { timers } = this.#entries.time;
+    switch (effect.type) {
+      case "connect": {
+        const detour = new EntryConnection(this.#entries.through(effect.entry, this.brokerId), {
+          onFailure: (error) => this.handle({ type: "relayedCallFailed", error }),
+          onClosed: (): void => void this.#detours.delete(detour),
+        });
+        this.#detour = detour;
+        return void this.#detours.add(detour);
+      }
+      case "retire":
+        return this.#detours.forEach((detour) => detour.retire());
+      case "moveStreams":
+        // The caller may be the owner of one of these streams, in the middle of its own work.
+        return this.#detours.forEach((detour) => timers.endOfTurn(() => detour.moveStreams()));
+      case "breakOff":
+        for (const detour of this.#detours) if (detour.address === effect.entry) detour.breakOff();
+        return;
+      case "failCalls":
+        return this.#verdict?.reject(effect.error);
     }
-    if (this.#way !== "shared") return this.detour?.isReady === true ? this.detour : undefined;
-    return this.direct.check.isConfirmed && !this.#entries.relays ? this.direct : undefined;
+  }
+
+  #ready(): Connection | undefined {
+    if (this.#route.state === "direct" && this.isDirect) return this.direct;
+    const way = wayOf(this.#route, this.#facts());
+    if (way === "direct") this.handle({ type: "foundDirect" });
+    return way === "none" ? undefined : way === "entry" ? this.#detour : this.direct;
   }
 
   async #await(limits: CallLimits): Promise<Connection> {
@@ -147,7 +180,7 @@ export class BrokerRoute implements Connection {
   #beginSearch(): Deferred<Connection> {
     const verdict = deferred<Connection>();
     this.#verdict = verdict;
-    void this.#search(verdict)
+    void this.#search()
       .finally(() => (this.#verdict = undefined))
       .then(
         (value) => verdict.resolve(value),
@@ -156,14 +189,14 @@ export class BrokerRoute implements Connection {
     return verdict;
   }
 
-  async #search(verdict: Deferred<Connection>): Promise<Connection> {
+  async #search(): Promise<Connection> {
     const entries = this.#entries;
     const { clock } = entries.time;
     const listing = entries.listBrokers();
     const { check } = this.direct;
     if (listing !== undefined && this.mayBeDirect && !check.isConfirmed) void check.probeBriefly();
     await listing;
-    if (this.#way === "direct" && clock.monotonicMs() < this.#nextDownSearchMs) {
+    if (this.#route.state === "down" && clock.monotonicMs() < this.#route.untilMs) {
       await this.direct.confirm(entries.scope.signal);
       if (this.isDirect) return this.direct;
     }
@@ -172,29 +205,27 @@ export class BrokerRoute implements Connection {
         direct: this.mayBeDirect ? (signal) => this.#probeDirect(signal) : undefined,
         entries: entries.toward(this.address),
         probeEntry: (entry, signal) => this.#probeEntry(entry, signal),
-        wasRelayed: this.detour !== undefined,
-        onDirectFailure: (error) => {
-          // The broker is probably down, and failover must not wait for the entries to say so.
-          const isDown =
-            isUnreachable(error) && !isForeign(error) && !this.direct.check.isConfirmed;
-          if (this.#way === "direct" && isDown) verdict.reject(error);
-        },
+        wasRelayed: this.entry !== undefined,
+        onDirectFailure: (error) => this.handle({ type: "directProbeFailed", error }),
       },
       entries.backgroundTime,
       entries.scope,
     );
-    const chosen = result.way === "entry" ? this.#detourThrough(result.entry) : undefined;
-    if (result.way === "none") return await this.#withoutRoute(result);
-    if (result.way === "direct" || chosen === undefined) {
-      this.leaveEntries();
-      return this.direct;
+    if (result.way === "entry") {
+      const { entry, direct } = result;
+      this.handle({ type: "foundEntry", entry: entry.address });
+      const silence = this.mayBeDirect ? "no response" : "several brokers advertise it";
+      entries.noteDetour(this, entry, direct === undefined ? silence : brief(direct));
+      return present(this.#detour, "the connection of a relayed route");
     }
-    for (const detour of this.#detours) if (detour !== chosen) detour.retire();
-    chosen.isInDoubt = false;
-    this.#way = chosen;
-    const silence = this.mayBeDirect ? "no response" : "several brokers advertise it";
-    entries.noteDetour(this, chosen, result.direct === undefined ? silence : brief(result.direct));
-    return chosen;
+    this.handle({ type: result.way === "direct" ? "foundDirect" : "foundNothing" });
+    if (result.way === "direct") return this.direct;
+    const error = searchError(this.#route, result, this.#facts());
+    if (error !== undefined) throw error;
+    const { brokerId } = await this.direct.confirm(entries.scope.signal);
+    if (brokerId !== this.brokerId) entries.noteMisdirection(this, brokerId);
+    this.handle({ type: "foundShared" });
+    return this.direct;
   }
 
   async #probeDirect(signal: AbortSignal): Promise<CodedError | undefined> {
@@ -218,7 +249,7 @@ export class BrokerRoute implements Connection {
       if (!leadsThere) return noRelayError({ address: entry.address, identity });
       this.#entries.scope.check(signal);
       // A connection of its own, because a failed call may close the broker's route meanwhile.
-      const through = this.#entries.through(entry, this.brokerId);
+      const through = this.#entries.through(entry.address, this.brokerId);
       const { brokerId } = await through.probeTarget(signal).finally(() => through.close());
       return brokerId === this.brokerId ? undefined : otherBroker(brokerId);
     } catch (thrown) {
@@ -226,40 +257,6 @@ export class BrokerRoute implements Connection {
       if (error.details["subcode"] === SUBCODE.notRelayed) this.#relayRefusal = error.message;
       return error;
     }
-  }
-
-  #detourThrough(entry: CheckedConnection): EntryRoute {
-    for (const detour of this.#detours) {
-      if (detour.inner.check === entry.check && !detour.isRetired) return detour;
-    }
-    const inner = this.#entries.through(entry, this.brokerId);
-    const detour: EntryRoute = new EntryRoute(inner, this.brokerId, () => {
-      this.#detours.delete(detour);
-    });
-    this.#detours.add(detour);
-    return detour;
-  }
-
-  /** Throws the most telling failure, unless the advertised address leads to some other broker. */
-  async #withoutRoute(result: SearchResult<unknown> & { way: "none" }): Promise<Connection> {
-    const entries = this.#entries;
-    const { direct, ofEntries } = result;
-    this.#nextDownSearchMs = entries.time.clock.monotonicMs() + DOWN_SEARCH_MS;
-    // An entry that is down may relay when it is back, so its failure comes before an obstacle.
-    const ofEntry = ofEntries.find(({ details }) => details["relayObstacle"] === undefined);
-    if (entries.isOnlyWay) throw ofEntry ?? ofEntries[0];
-    if (ofEntry !== undefined && this.detour !== undefined) throw ofEntry;
-    if (ofEntry !== undefined && entries.relays) {
-      if (direct === undefined || isAccessError(ofEntry)) throw ofEntry;
-      // Another cluster at the advertised address is no reason to give up while the entries may help.
-      throw isForeign(direct) && !direct.retriable ? asOutage(direct) : direct;
-    }
-    if (direct !== undefined && !this.direct.check.isConfirmed) throw direct;
-    // The address leads to the right cluster, and perhaps to the right broker.
-    const { brokerId } = await this.direct.confirm(entries.scope.signal);
-    if (brokerId !== this.brokerId) entries.noteMisdirection(this, brokerId);
-    this.#way = "shared";
-    return this.direct;
   }
 }
 

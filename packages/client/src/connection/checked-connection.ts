@@ -23,7 +23,7 @@ const STREAM_PROBE_MS = 30_000;
 interface CheckedOptions extends Pick<OwnCluster, "time"> {
   /** Returns the error for a call whose address does not lead to the client's cluster. */
   readonly onForeign: (refusal: CodedError) => CodedError;
-  /** Whether the calls name a broker. The check then belongs to the entry, and is shared. */
+  /** Whether this is a further connection to an entry, which shares that entry's check. */
   readonly isThroughEntry?: boolean;
 }
 

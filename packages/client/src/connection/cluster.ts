@@ -323,6 +323,7 @@ export class Cluster {
         const limits = { timeoutMs, totalMs, signal };
         const value = await connection.call(service, method, request, limits);
         adaptive?.noteAnswer(askedMs, clock.monotonicMs());
+        if (call.isLookUp === true) this.#router.noteDoubt(candidate, "lookUp");
         this.#markGood(candidate);
         this.firstContact.noteUp();
         this.waits.end("brokers");
@@ -336,6 +337,8 @@ export class Cluster {
         }
         const error = CodedError.from(thrown);
         if (error.code === "QUEUE_NOT_FOUND") this.firstContact.noteUp();
+        if (error.retriable || error.outcomeUnknown)
+          this.#router.noteDoubt(candidate, isChange ? "failedChange" : "failedRead");
         if (isChange && error.outcomeUnknown) throw error;
         if (isUnreachable(error)) {
           this.#router.noteFailure(candidate);

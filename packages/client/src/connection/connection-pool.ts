@@ -1,6 +1,5 @@
 import type { CodedError } from "@stratalog/base";
 import { asOutage } from "./core/foreign-address.ts";
-import type { MetadataCache } from "./core/metadata-cache.ts";
 import type {
   CheckableConnection,
   ConnectionGuard,
@@ -11,7 +10,6 @@ import { AddressCheck, type OwnCluster } from "./address-check.ts";
 import { CheckedConnection } from "./checked-connection.ts";
 
 interface PoolOwner extends OwnCluster {
-  readonly cache: MetadataCache;
   /** Tries one address after another, until the client's cluster responds with its brokers. */
   refreshBrokers(): Promise<void>;
 }
@@ -43,8 +41,8 @@ export class ConnectionPool {
     return connection;
   }
 
-  /** A new connection whose calls name a broker to the entry. The caller closes it. */
-  through({ address, check }: CheckedConnection, brokerId: number): CheckedConnection {
+  /** A new connection to an entry, whose calls may name a broker. The caller closes it. */
+  through({ address, check }: CheckedConnection, brokerId?: number): CheckedConnection {
     const guard: ConnectionGuard = {
       brokerId,
       clusterId: check.clusterId,

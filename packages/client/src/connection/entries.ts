@@ -56,7 +56,7 @@ export class Entries {
 
   /** Whether an entry has said that it relays. */
   get relays(): boolean {
-    return this.#known().some(({ identity }) => identity.relays);
+    return this.given.some((address) => this.#options.pool.checkOf(address)?.identity?.relays);
   }
 
   /** An entry that has responded, unless one of them relays. */
@@ -81,9 +81,9 @@ export class Entries {
     this.#options.pool.closeAt(address);
   }
 
-  /** A new connection to a broker through an entry. */
-  through(entry: CheckedConnection, brokerId: number): CheckedConnection {
-    return this.#options.pool.through(entry, brokerId);
+  /** A new connection to an entry, or through it to a broker. */
+  through(entry: string, brokerId?: number): CheckedConnection {
+    return this.#options.pool.through(this.at(entry), brokerId);
   }
 
   /**
@@ -124,7 +124,7 @@ export class Entries {
     ]);
     this.backgroundTime.timers.after(TEST_PAUSE_MS, () => this.#tested.delete(address));
     const isSilent = !responds && helps.includes(true);
-    if (isSilent) check.isReachable = false;
+    if (isSilent) check.noteSilent();
     return isSilent;
   }
 

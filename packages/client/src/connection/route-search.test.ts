@@ -63,6 +63,11 @@ it("stays direct when the broker starts between the two probes", async () => {
   expect(await search(starting, [takes(30)])).toMatchObject({ way: "direct" });
 });
 
+it("stays direct when a broker that has just started is slower to respond directly", async () => {
+  const starting: Way = (nowMs) => (nowMs === 0 ? [10, REFUSED] : [nowMs + 100]);
+  expect(await search(starting, [takes(30)])).toMatchObject({ way: "direct" });
+});
+
 it("finds no way to a broker that is down, as soon as both have failed", async () => {
   const outcome = await search(takes(10, REFUSED), [takes(10, NOT_RELAYED)]);
   expect(outcome).toMatchObject({ way: "none", direct: REFUSED, atMs: 20 });

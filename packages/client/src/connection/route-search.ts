@@ -1,5 +1,6 @@
 import { CodedError, deferred, type Time } from "@stratalog/base";
 import { isForeign } from "./core/foreign-address.ts";
+import type { SearchFailures } from "./core/route.ts";
 import { isUnreachable } from "./core/unreachable-error.ts";
 import { Scope } from "../runtime/scope.ts";
 
@@ -23,11 +24,7 @@ export interface SearchPlan<Entry> {
 export type SearchResult<Entry> =
   | { readonly way: "direct" }
   | { readonly way: "entry"; readonly entry: Entry; readonly direct: CodedError | undefined }
-  | {
-      readonly way: "none";
-      readonly direct: CodedError | undefined;
-      readonly ofEntries: readonly CodedError[];
-    };
+  | ({ readonly way: "none" } & SearchFailures);
 
 /** How long one way is tried alone, before the next is tried as well. */
 const HEAD_START_MS = 250;
@@ -77,7 +74,8 @@ export async function searchRoute<Entry>(
       if (found !== undefined && "entry" in found) {
         // A broker that has just started or woken up responds on both ways at about the same time.
         const graceMs = Math.min(HEAD_START_MS, clock.monotonicMs() - startMs);
-        await scope.waitFor(direct instanceof CodedError ? probeDirect() : probing, graceMs);
+        if (direct instanceof CodedError) await scope.waitFor(probeDirect(), HEAD_START_MS);
+        else await scope.waitFor(probing, graceMs);
       }
       const state = direct as CodedError | "works" | undefined;
       parent.check();

@@ -1,6 +1,6 @@
 import type { Timer, Timers } from "@stratalog/base";
 import type { GetMetadataResponse } from "@stratalog/protocol";
-import { AddressOrder, type Standing } from "./core/address-order.ts";
+import { AddressOrder, type Doubt, type Standing } from "./core/address-order.ts";
 import type { MetadataCache } from "./core/metadata-cache.ts";
 import { noRelayError } from "./core/route-texts.ts";
 import type { ClientEnvironment } from "../ports/environment.ts";
@@ -9,6 +9,7 @@ import type { Scope } from "../runtime/scope.ts";
 import { BrokerRoute } from "./broker-route.ts";
 import { ConnectionPool } from "./connection-pool.ts";
 import { Entries } from "./entries.ts";
+import { EntryConnection } from "./entry-connection.ts";
 
 /** Which addresses a client may use to reach a particular broker. */
 export type RouteChoice = "auto" | "direct" | "entry";
@@ -45,12 +46,14 @@ export class Router {
   readonly #order: AddressOrder;
   /** By broker id and advertised address. */
   readonly #routes = new Map<string, BrokerRoute>();
+  /** By address: the connections that replace the pool's for calls that any broker can serve. */
+  readonly #redialled = new Map<string, EntryConnection>();
   #recheckTimer: Timer | undefined;
 
   constructor(environment: ClientEnvironment, options: RouterOptions) {
     const { clock, timers, backgroundTimers = timers, transport, logger } = environment;
     const backgroundTime = { clock, timers: backgroundTimers };
-    const shared = { ...options, time: environment, backgroundTime };
+    const shared = { ...options, time: environment, backgroundTime, random: environment.random };
     this.#environment = environment;
     this.#options = options;
     this.#order = new AddressOrder(options.brokers);
@@ -78,7 +81,7 @@ export class Router {
     for (const brokerId of cache.brokerIds()) {
       const address = cache.address(brokerId) ?? "";
       const known = this.#routes.get(keyOf(brokerId, address));
-      const isRelayed = known?.detour?.isReady === true;
+      const isRelayed = known?.isRelayed === true;
       if (isRelayed) detours.set(nameOf(known), known);
       if (isRelayed || route !== "entry") names.set(brokerId, isRelayed ? nameOf(known) : address);
     }
@@ -103,9 +106,24 @@ export class Router {
     if (cache.clusterId !== undefined && (wish.rotates || avoidsUnproven || first !== undefined)) {
       skipped.some((address) => this.#entries.at(address).check.probeIfDue());
     }
-    return ordered.map(
-      (name): Candidate => ({ name, connection: () => detours.get(name) ?? this.#pool.get(name) }),
-    );
+    const connectionTo = (name: string): Connection =>
+      detours.get(name) ?? this.#redialled.get(name) ?? this.#pool.get(name);
+    return ordered.map((name): Candidate => ({ name, connection: () => connectionTo(name) }));
+  }
+
+  /**
+   * Dials a load balancer again if the broker behind it does not seem to help. One that is cut off
+   * from its peers still responds, but names no new leader, and a balancer keeps open connections.
+   */
+  noteDoubt({ name }: Candidate, doubt: Doubt): void {
+    const nowMs = this.#environment.clock.monotonicMs();
+    if (!this.#order.noteDoubt(name, doubt, nowMs) || !this.#dependsOnBalancer(name)) return;
+    const onClosed = this.#options.scope.onClose(() => connection.close());
+    const connection: EntryConnection = new EntryConnection(this.#entries.through(name), {
+      onClosed,
+    });
+    this.#redialled.get(name)?.retire();
+    this.#redialled.set(name, connection);
   }
 
   noteAnswer({ name }: Candidate): void {
@@ -114,23 +132,22 @@ export class Router {
 
   noteFailure({ name }: Pick<Candidate, "name">): void {
     this.#order.noteFailure(name, this.#environment.clock.monotonicMs());
-    const uses = (route: BrokerRoute): boolean =>
-      [nameOf(route), route.detour?.address].includes(name);
-    const entry = this.#relayed().find(uses)?.detour?.address;
+    const uses = (route: BrokerRoute): boolean => [nameOf(route), route.entry].includes(name);
+    const entry = this.#relayed().find(uses)?.entry;
     if (entry !== undefined) void this.#leaveIfSilent(entry);
   }
 
   /** Notes that a broker has not responded. If it is relayed, the entry may be to blame. */
   suspect(brokerId: number, address: string): void {
     const route = this.#routes.get(keyOf(brokerId, address));
-    if (route?.detour !== undefined) route.detour.isInDoubt = true;
+    if (route?.entry !== undefined) route.handle({ type: "brokerSilent" });
     this.noteFailure({ name: route === undefined ? address : nameOf(route) });
   }
 
   /** Where the client looks for a broker, and why no entry helps if none does. */
   describe(brokerId: number, address: string): { place: string; obstacle: string | undefined } {
     const route = this.#routes.get(keyOf(brokerId, address));
-    const entry = route?.detour?.address;
+    const entry = route?.entry;
     return { place: entry ? `through ${entry}` : `at ${address}`, obstacle: route?.obstacle };
   }
 
@@ -153,6 +170,15 @@ export class Router {
     return this.#options.route !== "direct" && this.#pool.canProbe(address);
   }
 
+  /** Whether an address may be a load balancer, and the advertised ones are no substitute. */
+  #dependsOnBalancer(address: string): boolean {
+    const { cache, scope } = this.#options;
+    const relays = this.#pool.checkOf(address)?.identity?.relays === true;
+    const own = cache.addresses().filter((each) => !cache.isShared(each));
+    if (!relays || own.includes(address) || cache.brokerCount === 1 || scope.isClosed) return false;
+    return this.#relayed().length > 0 || !own.some((at) => this.#pool.checkOf(at)?.isReachable);
+  }
+
   #route(brokerId: number, address: string): BrokerRoute {
     const key = keyOf(brokerId, address);
     let route = this.#routes.get(key);
@@ -171,11 +197,11 @@ export class Router {
   /** No new leader ends the wait for a frozen entry, and the keepalive takes half a minute. */
   async #leaveIfSilent(entry: string): Promise<void> {
     if (this.#options.scope.isClosed || !(await this.#entries.hasFallenSilent(entry))) return;
-    for (const route of this.#routes.values()) route.breakOff(entry);
+    for (const route of this.#routes.values()) route.handle({ type: "entrySilent", entry });
   }
 
   #relayed(): BrokerRoute[] {
-    return [...this.#routes.values()].filter(({ detour }) => detour !== undefined);
+    return [...this.#routes.values()].filter(({ entry }) => entry !== undefined);
   }
 
   #recheckAfter(pauseMs: number): void {
@@ -202,11 +228,14 @@ export class Router {
       const isGone = cache.brokerCount > 0 && cache.address(route.brokerId) === undefined;
       if (!isGone && current.mayBeDirect && !current.isDirect)
         await current.direct.check.probeBriefly();
-      if (isGone || current.isDirect) route.leaveEntries();
+      if (isGone || current.isDirect) route.handle({ type: "foundDirect" });
     };
     await Promise.all(this.#relayed().map(recheck));
     this.#recheckTimer = undefined;
-    if (this.#relayed().length > 0) this.#recheckAfter(Math.min(RECHECK_MS.max, 2 * pauseMs));
+    if (this.#relayed().length > 0)
+      return this.#recheckAfter(Math.min(RECHECK_MS.max, 2 * pauseMs));
+    for (const connection of this.#redialled.values()) connection.retire();
+    this.#redialled.clear();
   }
 }
 
@@ -214,6 +243,6 @@ function keyOf(brokerId: number, address: string): string {
   return `${brokerId} ${address}`;
 }
 
-function nameOf({ brokerId, address, detour }: BrokerRoute): string {
-  return detour === undefined ? address : `broker ${brokerId} through ${detour.address}`;
+function nameOf({ brokerId, address, entry }: BrokerRoute): string {
+  return entry === undefined ? address : `broker ${brokerId} through ${entry}`;
 }

@@ -1,6 +1,7 @@
 import { connect } from "node:http2";
 import type { Socket } from "node:net";
 import { backgroundTimers, type Clock } from "@stratalog/base";
+import { overlapAttempts } from "../connection/overlapping-attempts.ts";
 import {
   ANY_URL,
   type BulkChannelOptions,
@@ -19,8 +20,7 @@ interface ProbeOptions extends Pick<BulkChannelOptions, "address" | "tls"> {
 export class BrokerProbe {
   readonly #options: ProbeOptions;
   #running: Promise<boolean> | undefined;
-  #socket: Socket | undefined;
-  #isClosed = false;
+  readonly #closed = new AbortController();
 
   constructor(options: ProbeOptions) {
     this.#options = options;
@@ -34,25 +34,27 @@ export class BrokerProbe {
     const watch = new DropWatch({ session, socket, probe }, { clock, timers: backgroundTimers });
     watches.add(watch);
     socket.once("close", () => watches.delete(watch));
+    void watch.awaitGreeting();
     return watch;
   }
 
   close(): void {
-    this.#isClosed = true;
-    this.#socket?.destroy();
+    this.#closed.abort();
   }
 
   async #probe(): Promise<boolean> {
-    if (this.#isClosed) return false;
-    const responds = await this.#ping().catch(() => false);
+    const { signal } = this.#closed;
+    if (signal.aborted) return false;
+    const pings = overlapAttempts((each) => this.#ping(each), backgroundTimers, signal);
+    const responds = await pings.catch(() => false);
     // Connections are usually dropped together, and one call may need several of them in turn.
     if (responds) for (const watch of this.#options.watches) void watch.check();
     return responds;
   }
 
-  async #ping(): Promise<boolean> {
+  async #ping(signal: AbortSignal): Promise<boolean> {
     const socket = dialSocket(this.#options.address, this.#options.tls).unref();
-    this.#socket = socket;
+    signal.addEventListener("abort", () => socket.destroy());
     const session = connect(ANY_URL, { createConnection: () => socket });
     const timer = backgroundTimers.after(CONNECT_TIMEOUT_MS, () => socket.destroy());
     const responds = await new Promise<boolean>((resolve) => {

@@ -30,7 +30,7 @@ export interface CheckableConnection extends Connection {
   probeAccessMode?(limits: CallLimits): Promise<string>;
 }
 
-/** A transport as the client uses it. A simulated one ignores the guard, and cannot be probed. */
+/** A transport as the client uses it. A custom one ignores the guard, and cannot be probed. */
 export interface GuardedTransport {
   connect(address: string, guard?: ConnectionGuard): Connection | CheckableConnection;
 }

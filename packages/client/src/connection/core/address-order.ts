@@ -16,6 +16,13 @@ const IN_DOUBT = new Set<Standing>(["untried", "failed", "unproven"]);
 /** What is known of an address. An "unproven" one must respond to a probe before it is tried. */
 export type Standing = keyof typeof RANKS;
 
+/** A client that keeps looking things up is not getting on, whatever the responses say. */
+const DOUBT_WEIGHTS = { lookUp: 1, failedRead: 1, failedChange: 5 };
+const REDIAL = { weight: 5, pauseMs: 1_000 };
+
+/** A sign that the broker at an address may be unable to help. */
+export type Doubt = keyof typeof DOUBT_WEIGHTS;
+
 interface OrderWish {
   readonly first: string | undefined;
   readonly rotates: boolean;
@@ -31,6 +38,7 @@ export class AddressOrder {
   #rotation = 0;
   /** When each address last failed to answer. */
   readonly #failedMs = new Map<string, number>();
+  readonly #doubts = new Map<string, { weight: number; readonly sinceMs: number }>();
 
   constructor(given: readonly string[]) {
     this.#given = given;
@@ -44,6 +52,15 @@ export class AddressOrder {
   noteFailure(address: string, nowMs: number): void {
     this.#failedMs.set(address, nowMs);
     if (this.#lastGood === address) this.#lastGood = undefined;
+  }
+
+  /** Returns whether it is time for a new connection to the address, and then resets its sum. */
+  noteDoubt(address: string, doubt: Doubt, nowMs: number): boolean {
+    const sum = this.#doubts.get(address) ?? { weight: 0, sinceMs: nowMs };
+    sum.weight += DOUBT_WEIGHTS[doubt];
+    const isDue = sum.weight >= REDIAL.weight && nowMs - sum.sinceMs >= REDIAL.pauseMs;
+    this.#doubts.set(address, isDue ? { weight: 0, sinceMs: nowMs } : sum);
+    return isDue;
   }
 
   /**
