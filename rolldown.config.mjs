@@ -81,6 +81,7 @@ export default [
       testing: "testing/index",
       level: "level/index",
       opentelemetry: "opentelemetry/index",
+      postgres: "postgres/index",
     },
     format: "cjs",
     plugins: [protoFiles],

@@ -67,7 +67,8 @@ consumers, queues and everything else.
 ${rows.join("\n")}
 
 Import the names on the testing page from \`@stratalog/testing\`, the LevelDB snapshot store from
-\`@stratalog/client/level\`, \`openTelemetry\` and its types from \`@stratalog/client/opentelemetry\`, and everything else from
+\`@stratalog/client/level\`, \`openTelemetry\` and its types from \`@stratalog/client/opentelemetry\`,
+\`postgresOffsets\` and its types from \`@stratalog/client/postgres\`, and everything else from
 \`@stratalog/client\`.
 
 [Client options](../client-options.md) lists the values that each option accepts, and

@@ -19,6 +19,7 @@ const ENTRY_POINTS = [
   "client/src/index.ts",
   "client/src/level/index.ts",
   "client/src/opentelemetry/index.ts",
+  "client/src/postgres/index.ts",
   "testing/src/index.ts",
 ];
 

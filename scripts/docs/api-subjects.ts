@@ -38,9 +38,9 @@ export const API_SUBJECTS: readonly ApiSubject[] = [
   {
     name: "replaying",
     title: "Replaying",
-    summary: "Replays, materialized views and their snapshot stores.",
+    summary: "Replays, materialized views, projections and their stores.",
     guide: "guides/replaying.md",
-    declarations: /^client\/src\/(?:replay|views|level)\/|\/core\/written/,
+    declarations: /^client\/src\/(?:replay|views|level|projections|postgres)\/|\/core\/written/,
   },
   {
     name: "queues",

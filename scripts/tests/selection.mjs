@@ -22,6 +22,7 @@ export const FEATURES = {
     sources: [`${SDK}transactions/`, "packages/transactions/"],
     calls: /\.(?:transaction|transform)[(<]/,
   },
+  projections: { sources: [`${SDK}projections/`, `${SDK}postgres/`], calls: /\.project[(<]/ },
   tracing: { sources: [`${SDK}tracing/`, `${SDK}opentelemetry/`], calls: /telemetry/i },
 };
 

@@ -11,6 +11,7 @@ import { CONSUMER_OPTIONS } from "../src/groups/consumer-options.ts";
 import { RUN_OPTIONS } from "../src/groups/run-options.ts";
 import { MATERIALIZE_OPTIONS } from "../src/views/materialize-options.ts";
 import { PRODUCER_OPTIONS } from "../src/produce/producer-options.ts";
+import { PROJECT_OPTIONS } from "../src/projections/project-options.ts";
 import { PEEK_OPTIONS, SELECTION_RULES } from "../src/queues/job-filter.ts";
 import { NEW_QUEUE_OPTIONS } from "../src/queues/new-queue-options.ts";
 import { QUEUE_OPTIONS } from "../src/queues/queue-options.ts";
@@ -78,6 +79,11 @@ const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly s
     "log.materialize(options)",
     MATERIALIZE_OPTIONS,
     ["views/materialize-options.ts", "replay/replay-options.ts"],
+  ],
+  [
+    "log.project(options)",
+    PROJECT_OPTIONS,
+    ["projections/project-options.ts", "groups/consumer-options.ts", "groups/run-options.ts"],
   ],
   ["log.admin().createTopic(options)", NEW_TOPIC_OPTIONS, ["admin/topic-change-types.ts", DRY_RUN]],
   [

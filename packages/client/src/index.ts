@@ -89,6 +89,9 @@ export type { SendResult } from "./core/send-result.ts";
 export { PartialBatchError, type SendOutcome } from "./produce/core/partial-batch-error.ts";
 export type { ProducerOptions } from "./produce/producer-options.ts";
 export type { HeadersInput, ProducerRecord, RecordContent } from "./produce/producer-record.ts";
+export type * from "./projections/offset-store.ts";
+export type { ProjectOptions } from "./projections/project-options.ts";
+export type { Projection, ProjectionStatus } from "./projections/projection.ts";
 export type { JobError } from "./queues/core/job-error.ts";
 export type { JobProgress } from "./queues/core/job-progress.ts";
 export type {

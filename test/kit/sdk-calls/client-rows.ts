@@ -1,5 +1,6 @@
 import { type Consumer, connect, type Job, jobHeaders, type Transaction } from "@stratalog/client";
 import { vi } from "vitest";
+import { MemoryDatabase } from "../loads/memory-database.ts";
 import {
   type CallRow,
   changes,
@@ -92,6 +93,14 @@ export const CLIENT_ROWS: Readonly<Record<string, CallRow>> = {
   "Stratalog.replay": reads((o, { log }) => log.replay({ topic, ...o }), ["signal", "from"]),
   "Stratalog.materialize": reads((o, { log }) =>
     log.materialize({ topic: "accounts", fold: handler, ...o }),
+  ),
+  "Stratalog.project": changes(
+    async (o, { log }) => {
+      const store = new MemoryDatabase();
+      const options = { group: "totals", topics: ["accounts"], store, apply: handler };
+      await (await log.project({ ...options, ...o })).close();
+    },
+    ["from", "retry", "signal", "timeoutMs"],
   ),
   "Stratalog.connection": reads((o, { log }) => log.connection(o)),
   "Stratalog.close": changes(

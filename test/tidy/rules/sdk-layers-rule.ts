@@ -13,8 +13,8 @@ const SDK_LAYERS: Readonly<Record<string, readonly string[]>> = {
   connection: ["connection", "grpc"],
   "producing and fetching": ["produce", "fetch", "tracing", "handlers", "admin", "access"],
   "groups and replays": ["replay", "groups"],
-  features: ["states", "queues", "streams", "views", "transactions"],
-  "public classes": ["api", "level", "opentelemetry"],
+  features: ["states", "queues", "streams", "views", "transactions", "projections"],
+  "public classes": ["api", "level", "opentelemetry", "postgres"],
 };
 
 const ORDER = Object.values(SDK_LAYERS).flat();

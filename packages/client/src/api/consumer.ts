@@ -9,7 +9,7 @@ import { publicResult } from "../core/public-result.ts";
 import { partitionName, type TopicPartition } from "../core/topic-partition.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
 import type { Cluster } from "../connection/cluster.ts";
-import { BatchQueue } from "../fetch/batch-queue.ts";
+import type { BatchQueue } from "../fetch/batch-queue.ts";
 import { BATCH_OPTIONS, type BatchOptions, batchSizeOf } from "../fetch/core/batch-size.ts";
 import { offsetSpecOf } from "../connection/list-offsets.ts";
 import { abortedError, Scope } from "../runtime/scope.ts";
@@ -32,14 +32,15 @@ import {
   consumerSettings,
   type SeekTime,
 } from "../groups/consumer-options.ts";
+import { consumerParts } from "../groups/consumer-parts.ts";
 import { type ConsumerStatus, consumerStatus } from "../groups/consumer-status.ts";
 import { DeadLetterSink } from "../groups/dead-letter-sink.ts";
 import { CurrentDelivery } from "../groups/current-delivery.ts";
 import { HandlerRun } from "../groups/handler-run.ts";
 import { resetFeed } from "../groups/out-of-range.ts";
-import { PartitionOwner } from "../groups/partition-owner.ts";
-import { PartitionTable } from "../groups/partition-table.ts";
-import { ReadingControls } from "../groups/reading-controls.ts";
+import type { PartitionOwner } from "../groups/partition-owner.ts";
+import type { PartitionTable } from "../groups/partition-table.ts";
+import type { ReadingControls } from "../groups/reading-controls.ts";
 import { RecordLoop } from "../groups/record-loop.ts";
 import { RUN_OPTIONS, type RunOptions, runSettings } from "../groups/run-options.ts";
 import { startSpecOf } from "../groups/start-offsets.ts";
@@ -93,39 +94,22 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     this.#scope = scope;
     void scope.closed.then(onClosed);
     const fetching = new Scope("consumer", cluster.environment.timers, scope);
-    const queue = new BatchQueue<Key, Value>({
-      cluster,
+    this.#delivery = new CurrentDelivery(cluster.environment.clock);
+    const { queue, table, controls, owner } = consumerParts<Key, Value>(cluster, {
+      settings,
       scope,
       fetching,
-      bufferBytes: settings.bufferBytes,
-      isShared: true,
       serdes: { key: options.key, value: options.value },
-      endOf: () => Number.POSITIVE_INFINITY,
-      onData: () => {},
-      isUncommitted: settings.isUncommitted,
+      events: this.#events,
+      reader: this.#delivery,
       onOutOfRange: (feed, error) => {
         const moveTo = controls.moveTo.bind(controls);
         void resetFeed(feed, error, { cluster, scope, settings, table, queue, moveTo });
       },
     });
     this.#queue = queue;
-    const table = new PartitionTable(queue.fetcher);
     this.#table = table;
-    const reader = (): PartitionOwner["reader"] => this.#owner.reader;
-    const hasStarted = (): boolean => this.#owner.hasStarted;
-    const controls = new ReadingControls(cluster, { settings, scope, table, reader, hasStarted });
     this.#controls = controls;
-    this.#delivery = new CurrentDelivery(cluster.environment.clock);
-    const owner = new PartitionOwner(cluster, {
-      settings,
-      scope,
-      table,
-      controls,
-      events: this.#events,
-      reader: this.#delivery,
-      wake: () => queue.wake(),
-      fail: (error) => queue.fail(error),
-    });
     this.#owner = owner;
     const commitsAhead = settings.commit === "before";
     const { environment } = cluster;
@@ -138,10 +122,6 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
       delivery: this.#delivery,
       committer: owner.committer,
       checkDone: (offsets) => this.#run?.reader.check(offsets),
-    });
-    scope.onClose(() => {
-      table.abortAll(scope.closedError());
-      queue.wake();
     });
     const release = (): void => void this.#release(fetching);
     if (this.#signal?.aborted === true) release();

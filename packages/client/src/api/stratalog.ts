@@ -27,6 +27,8 @@ import {
 import { MaterializedView } from "../views/materialized-view.ts";
 import { Producer } from "./producer.ts";
 import { PRODUCER_OPTIONS, type ProducerOptions } from "../produce/producer-options.ts";
+import { PROJECT_OPTIONS, type ProjectOptions } from "../projections/project-options.ts";
+import { type Projection, RunningProjection } from "../projections/projection.ts";
 import { Queue } from "../queues/queue.ts";
 import { QUEUE_OPTIONS, type QueueOptions } from "../queues/queue-options.ts";
 import { Replay } from "../replay/replay.ts";
@@ -101,7 +103,7 @@ export class Stratalog implements AsyncDisposable {
   readonly #logger: Logger;
   /** Weak, because a program may make a part for each request and never close it. */
   readonly #parts = new WeakMembers<ClientPart>();
-  /** Consumers stay in memory until they are closed. */
+  /** Consumers and projections stay in memory until they are closed. */
   readonly #consumers = new Set<ClientPart>();
   #streamTransactions: StreamTransactions | undefined;
   #closing: Promise<void> | undefined;
@@ -295,6 +297,28 @@ export class Stratalog implements AsyncDisposable {
     );
     await view.load();
     return view;
+  }
+
+  /**
+   * Starts a projection, which applies each record of its topics to a database exactly once.
+   * Projections with the same `group` share the partitions.
+   *
+   * Resolves when it has joined its group and read the stored positions, or has begun to wait for
+   * its database. To wait until it has caught up, use `admin().waitForGroup`.
+   */
+  async project<Tx, Key = Uint8Array, Value = Uint8Array, Null extends null = null>(
+    options: ProjectOptions<Tx, Key, Value, Uninferred<Null>> & InferNull<Null>,
+  ): Promise<Projection> {
+    const taken = takeOptions(PROJECT_OPTIONS, options, this.#logger);
+    this.#scope.check(taken.signal);
+    const projection = new RunningProjection(
+      this.#cluster,
+      taken as ProjectOptions<unknown, Key, Value>,
+    );
+    this.#consumers.add(projection);
+    void Promise.allSettled([projection.finished]).then(() => this.#consumers.delete(projection));
+    await projection.started;
+    return projection;
   }
 
   /** Returns this client's counters, counted since it was created. */

@@ -193,6 +193,7 @@ export class PartitionOwner {
         onApplied: () => {
           this.hasStarted = true;
           this.#stuckError = undefined;
+          this.#options.wake();
         },
         lose: (error) => this.#onLost(error.message),
         fail: (error) => this.#options.fail(error),

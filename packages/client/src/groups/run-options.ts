@@ -117,7 +117,8 @@ export interface RunOptions<Key = Uint8Array, Value = Uint8Array, Null extends n
   readonly signal?: AbortSignal | undefined;
 }
 
-const RETRY_OPTIONS: OptionSetOf<RetryOptions> = {
+/** The rules of the option `retry`. */
+export const RETRY_OPTIONS: OptionSetOf<RetryOptions> = {
   owner: "run, retry",
   code: "INVALID_CONFIG",
   rules: {

@@ -1,0 +1,72 @@
+import type { CodedError } from "@stratalog/base";
+import type { Cluster } from "../connection/cluster.ts";
+import type { ConsumerSerdes } from "../core/consumed-record.ts";
+import { BatchQueue } from "../fetch/batch-queue.ts";
+import type { Feed } from "../fetch/feed.ts";
+import type { Scope } from "../runtime/scope.ts";
+import type { ConsumerEvents } from "./consumer-events.ts";
+import type { ConsumerSettings } from "./consumer-options.ts";
+import { PartitionOwner } from "./partition-owner.ts";
+import type { PartitionReader } from "./partition-reader.ts";
+import { PartitionTable } from "./partition-table.ts";
+import { ReadingControls } from "./reading-controls.ts";
+
+/** What gets a consumer its partitions and fetches them, however the records are then read. */
+export interface ConsumerParts<Key, Value> {
+  readonly queue: BatchQueue<Key, Value>;
+  readonly table: PartitionTable;
+  readonly controls: ReadingControls;
+  readonly owner: PartitionOwner;
+}
+
+interface PartsOptions<Key, Value> {
+  readonly settings: ConsumerSettings;
+  readonly scope: Scope;
+  /** Ends the streams to the brokers when it closes. */
+  readonly fetching: Scope;
+  readonly serdes: ConsumerSerdes<Key, Value>;
+  readonly events: ConsumerEvents;
+  readonly reader: PartitionReader;
+  readonly onOutOfRange: (feed: Feed, error: CodedError) => void;
+}
+
+/** Connects the parts. They call no broker until `owner.begin`. */
+export function consumerParts<Key, Value>(
+  cluster: Cluster,
+  options: PartsOptions<Key, Value>,
+): ConsumerParts<Key, Value> {
+  const { settings, scope, events, reader, ...fetch } = options;
+  const queue = new BatchQueue<Key, Value>({
+    ...fetch,
+    cluster,
+    scope,
+    bufferBytes: settings.bufferBytes,
+    isShared: true,
+    endOf: () => Number.POSITIVE_INFINITY,
+    onData: () => {},
+    isUncommitted: settings.isUncommitted,
+  });
+  const table = new PartitionTable(queue.fetcher);
+  const controls = new ReadingControls(cluster, {
+    settings,
+    scope,
+    table,
+    reader: () => owner.reader,
+    hasStarted: () => owner.hasStarted,
+  });
+  const owner: PartitionOwner = new PartitionOwner(cluster, {
+    settings,
+    scope,
+    table,
+    controls,
+    events,
+    reader,
+    wake: () => queue.wake(),
+    fail: (error) => queue.fail(error),
+  });
+  scope.onClose(() => {
+    table.abortAll(scope.closedError());
+    queue.wake();
+  });
+  return { queue, table, controls, owner };
+}

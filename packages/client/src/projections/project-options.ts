@@ -1,0 +1,88 @@
+import type { ConsumedRecord } from "../core/consumed-record.ts";
+import { forbid, guard, warn } from "../core/options/mistakes.ts";
+import type { OptionSetOf } from "../core/options/option-check.ts";
+import { aFunction, objectWith, oneOf, wholeNumberFrom } from "../core/options/option-kind.ts";
+import { CONSUMER_OPTIONS, type GroupConsumerOptions } from "../groups/consumer-options.ts";
+import {
+  type HandlerContext,
+  RETRY_OPTIONS,
+  type RetryOptions,
+  RUN_OPTIONS,
+} from "../groups/run-options.ts";
+import type { OffsetStore } from "./offset-store.ts";
+
+/** The options of {@link Stratalog.project}. */
+export interface ProjectOptions<
+  Tx = unknown,
+  Key = Uint8Array,
+  Value = Uint8Array,
+  Null extends null = null,
+> extends Pick<
+    GroupConsumerOptions<Key, Value>,
+    "group" | "key" | "value" | "instanceId" | "sessionTimeoutMs" | "bufferBytes"
+  > {
+  /** The topics to read. They do not have to exist yet. */
+  readonly topics: readonly string[];
+  /** Keeps the positions, such as `postgresOffsets(pool)` of `@stratalog/client/postgres`. */
+  readonly store: OffsetStore<Tx>;
+  /**
+   * Applies consecutive records of one partition, including tombstones. What it changes through
+   * `tx` happens exactly once. Its other effects may repeat.
+   */
+  readonly apply: (
+    records: ConsumedRecord<Key, Value, Null>[],
+    tx: Tx,
+    context: HandlerContext,
+  ) => unknown;
+  /** The most records in one transaction, except that no stored batch is split. Default: 500. */
+  readonly max?: number | undefined;
+  /**
+   * With "earliest", a partition of which nothing has been applied starts at its oldest remaining
+   * record. Default: offset 0, so the projection fails if the first records were deleted.
+   */
+  readonly from?: "earliest" | undefined;
+  /** How a failed transaction is retried. Default: as in `run`, but with unlimited attempts. */
+  readonly retry?: RetryOptions | undefined;
+  /** How long one transaction may take before it is retried, in milliseconds. Default: 60,000. */
+  readonly timeoutMs?: number | undefined;
+  /** Aborting this signal closes the projection. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+const { group, topics, key, value, instanceId, sessionTimeoutMs, bufferBytes, signal } =
+  CONSUMER_OPTIONS.rules;
+
+/** The rules of the options, with the names that other calls use for them. */
+export const PROJECT_OPTIONS: OptionSetOf<ProjectOptions> = {
+  owner: "project",
+  code: "INVALID_CONFIG",
+  refusesDryRun: true,
+  rules: {
+    group: { ...group, isRequired: true },
+    topics: { ...topics, isRequired: true },
+    store: {
+      kind: objectWith("an offset store, such as postgresOffsets(pool)", "advance"),
+      isRequired: true,
+    },
+    apply: { kind: aFunction, isRequired: true },
+    max: { kind: wholeNumberFrom(1) },
+    from: { kind: oneOf("earliest") },
+    retry: { ...RUN_OPTIONS.rules.retry, parts: { ...RETRY_OPTIONS, owner: "project, retry" } },
+    timeoutMs: { kind: wholeNumberFrom(1, 2 ** 31 - 1) },
+    key,
+    value,
+    instanceId,
+    sessionTimeoutMs,
+    bufferBytes,
+    signal,
+  },
+  mistakes: {
+    ...warn({
+      max: ["batchSize", "maxRecords"],
+      timeoutMs: ["maxPollIntervalMs"],
+      concurrency: "start several projections with the same group",
+    }),
+    ...forbid({ deadLetter: "a projection skips no record, unless apply catches the error" }),
+    ...guard({ group: ["groupId"], topics: ["topic"], apply: ["handler", "eachBatch"] }),
+  },
+};

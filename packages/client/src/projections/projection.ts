@@ -1,0 +1,116 @@
+import { CodedError, isError } from "@stratalog/base";
+import type { Cluster } from "../connection/cluster.ts";
+import { type ClientPart, type Closing, closeChecked } from "../connection/shutdown.ts";
+import { errorFields } from "../core/error-chain.ts";
+import { publicResult } from "../core/public-result.ts";
+import { consumerStatus } from "../groups/consumer-status.ts";
+import { onAbort } from "../runtime/abort-watch.ts";
+import { type CloseTimes, closeTimes } from "../runtime/core/close-times.ts";
+import { Scope } from "../runtime/scope.ts";
+import type { ProjectOptions } from "./project-options.ts";
+import { withRestoreAdvice } from "./projection-errors.ts";
+import { ProjectionLoop } from "./projection-loop.ts";
+
+const DEFAULT_TIMES: CloseTimes = { drainMs: 3_000, totalMs: 5_000 };
+
+/** The value of {@link Projection.status}. */
+export interface ProjectionStatus {
+  /** It is "retrying" while the store or `apply` fails. The other states are a consumer's. */
+  readonly state: "connecting" | "running" | "retrying" | "disconnected" | "closed";
+  /** Why it is not running. The error of the store or of `apply` is the `cause`. */
+  readonly error: Error | undefined;
+}
+
+/** Keeps a read model in a database up to date. Created by {@link Stratalog.project}. */
+export interface Projection extends AsyncDisposable {
+  /** Resolves when the projection has closed. Rejects, and logs the error, if it cannot continue. */
+  readonly finished: Promise<void>;
+  /** The state at this moment, for a readiness probe. Reading it calls no broker or database. */
+  readonly status: ProjectionStatus;
+  /**
+   * Stops the projection and leaves its group. A running transaction gets all but the last second
+   * of `timeoutMs`, or 3 seconds without a timeout. After that it is rolled back.
+   */
+  close(options?: { readonly timeoutMs?: number }): Promise<void>;
+}
+
+/** A projection from its start to its close. */
+export class RunningProjection<Key, Value> implements Projection, ClientPart {
+  readonly finished: Promise<void>;
+  readonly started: Promise<void>;
+  readonly #cluster: Cluster;
+  readonly #scope: Scope;
+  readonly #loop: ProjectionLoop<Key, Value>;
+  readonly #running: Promise<void>;
+  #closing: Closing | undefined;
+  #failure: Error | undefined;
+
+  constructor(cluster: Cluster, options: ProjectOptions<unknown, Key, Value>) {
+    const { group, signal } = options;
+    const { logger, timers } = cluster.environment;
+    const scope = new Scope("projection", timers, cluster.scope);
+    this.#cluster = cluster;
+    this.#scope = scope;
+    this.#loop = new ProjectionLoop(cluster, scope, options);
+    const { parts, started } = this.#loop;
+    this.#running = this.#loop.run().catch((thrown: unknown) => {
+      if (parts.owner.isClosing) return;
+      const error = withRestoreAdvice(isError(thrown) ? thrown : CodedError.from(thrown));
+      this.#failure = error;
+      logger.error(
+        { group, ...errorFields(error) },
+        `projection ${group} has stopped: ${error.message}`,
+      );
+      this.#close(undefined);
+    });
+    if (signal) scope.onClose(onAbort(signal, () => void this.#close(undefined)));
+    this.finished = scope.closed.then(() => this.#failure && Promise.reject(this.#failure));
+    // The race also handles a rejection of `finished`, which the application need not await.
+    const ended = this.finished.then(() => scope.check());
+    this.started = cluster.scope.race(Promise.race([started.promise, ended]), signal);
+  }
+
+  get status(): ProjectionStatus {
+    const { owner, table } = this.#loop.parts;
+    const retried = this.#loop.transactions.error;
+    if (retried && !owner.isClosing) return publicResult({ state: "retrying", error: retried });
+    return consumerStatus({
+      cluster: this.#cluster,
+      owner,
+      feeds: table.feeds(),
+      hasFixedPartitions: false,
+      isClosing: owner.isClosing,
+      isPaused: false,
+      failure: this.#failure,
+    }) as ProjectionStatus;
+  }
+
+  close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
+    return closeChecked(options, this.#cluster.environment.logger, (ms) => this.#close(ms).closed);
+  }
+
+  drain(timeoutMs: number | undefined): Promise<void> {
+    return this.#close(timeoutMs).drained;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** A further close with a `timeoutMs` runs beside the first, and the earlier deadline counts. */
+  #close(timeoutMs: number | undefined): Closing {
+    if (this.#closing !== undefined && timeoutMs === undefined) return this.#closing;
+    const { drainMs, totalMs } = closeTimes(
+      { timeoutMs, drainTimeoutMs: undefined },
+      DEFAULT_TIMES,
+    );
+    const [scope, { owner, table }] = [this.#scope, this.#loop.parts];
+    owner.close();
+    const drained = scope
+      .waitFor(this.#running, drainMs)
+      .then(() => table.abortAll(scope.closedError()));
+    const left = this.#closing?.closed ?? drained.then(() => owner.leave(totalMs));
+    this.#closing = { drained, closed: scope.waitFor(left, totalMs).then(() => scope.close()) };
+    return this.#closing;
+  }
+}

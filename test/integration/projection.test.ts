@@ -1,0 +1,212 @@
+/// <reference lib="esnext.disposable" />
+// The rules of log.project, with a store in memory. test/postgres has the real database.
+import { deferred, silentLogger } from "@stratalog/base";
+import { json, type Stratalog } from "@stratalog/client";
+import { startTestCluster, type TestCluster } from "@stratalog/testing";
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vitest";
+import { MemoryDatabase } from "../kit/loads/memory-database.ts";
+
+const PATIENT = { timeout: 30_000 };
+let cluster: TestCluster;
+let log: Stratalog;
+let store: MemoryDatabase<unknown>;
+let lines: string[];
+let topic: string;
+let testCount = 0;
+
+beforeAll(async () => {
+  cluster = await startTestCluster();
+});
+afterAll(() => cluster.stop());
+beforeEach(async () => {
+  testCount += 1;
+  [store, lines, topic] = [new MemoryDatabase(), [], `bank-${testCount}`];
+  const note = (_fields, text) => void lines.push(text);
+  log = cluster.connect({ logger: { ...silentLogger, warn: note, error: note } });
+  await log.admin().createTopic({ name: topic, partitions: 2 });
+});
+afterEach(() => log.close());
+
+const apply = (records, tx) => tx.push(...records.map(({ value }) => value));
+const project = (options = {}, client = log) =>
+  client.project({
+    group: topic,
+    topics: [topic],
+    value: json(),
+    store,
+    apply,
+    retry: { backoffMs: 1 },
+    ...options,
+  });
+const failureOf = (options = {}) =>
+  project(options)
+    .then(({ finished }) => finished)
+    .catch((error) => error);
+const send = (...values) =>
+  log.producer().sendBatch({ topic, records: values.map((value) => ({ partition: 0, value })) });
+const caughtUp = () => log.admin().waitForGroup(topic, { topic, to: "end" });
+const fail = () => Promise.reject(new Error("no such column"));
+
+it("applies whole batches with their tombstones, and continues after a restart", async () => {
+  await send(1, 2, null);
+  await send(3);
+  const options = { max: 1, apply: (records, tx) => tx.push(records.map(({ value }) => value)) };
+  const first = await project(options);
+  await caughtUp();
+  expect(first.status).toEqual({ state: "running", error: undefined });
+  await first.close();
+  await send(4);
+  await project(options);
+  await caughtUp();
+  expect(store.rows).toEqual([[1, 2, null], [3], [4]]);
+  expect(lines).toEqual([]);
+});
+
+it("moves the store and the group past an aborted transaction at the end", async () => {
+  const aborted = log.producer().transaction(async (tx) => {
+    await tx.send({ topic, partition: 0, value: 1 });
+    await fail();
+  });
+  await expect(aborted).rejects.toThrow("no such column");
+  await project();
+  await caughtUp();
+  expect(store.partitions.get(`${topic}/0`)).toMatchObject({ offset: 1n, rows: [] });
+});
+
+it("has moved the group back to an emptied store when it resolves", async () => {
+  await send(1, 2);
+  const first = await project();
+  await caughtUp();
+  await first.close();
+  store.partitions.clear();
+  await project({ apply: fail });
+  const { offsets } = await log.admin().describeGroup(topic);
+  expect(offsets.map(({ offset }) => offset)).toEqual([0n, 0n]);
+});
+
+it("reports an apply that keeps throwing, and retries all of its records", async () => {
+  await send(1, 2);
+  const broken = vi.fn((records, _tx) => records.pop() && fail());
+  const projection = await project({ apply: broken });
+  await expect.poll(() => broken.mock.calls.length, PATIENT).toBeGreaterThan(6);
+  const text = `applying offsets 0 to 1 of ${topic}/0 has failed`;
+  expect(projection.status.state).toBe("retrying");
+  expect(projection.status.error).toMatchObject({
+    message: expect.stringContaining(text),
+    details: { topic, partition: 0, firstOffset: 0, lastOffset: 1 },
+    cause: { message: "no such column" },
+  });
+  expect(lines[0]).toContain(`${text} in attempt 1: Error: no such column`);
+  broken.mockImplementation(apply);
+  await caughtUp();
+  expect([store.rows, projection.status.state]).toEqual([[1, 2], "running"]);
+});
+
+it("hands partitions over while it retries", async () => {
+  for (const partition of [0, 1]) await log.producer().send({ topic, partition, value: 1 });
+  const broken = await project({
+    apply: fail,
+    retry: { backoffMs: 600_000, maxBackoffMs: 600_000 },
+  });
+  await project();
+  await expect.poll(() => store.rows, PATIENT).toEqual([1]);
+  await broken.close();
+  await caughtUp();
+  expect(store.rows).toEqual([1, 1]);
+});
+
+it("stops at a record that cannot be parsed, and after its last attempt", async () => {
+  await send(1, Buffer.from("{"), 3);
+  expect(await failureOf()).toMatchObject({
+    code: "SERDE_FAILED",
+    details: { topic, partition: 0, offset: 1, firstOffset: 0, lastOffset: 2 },
+  });
+  expect(lines).toEqual([expect.stringContaining(`value of ${topic}/0 at 1`)]);
+  const error = await failureOf({ apply: fail, retry: { attempts: 2 } });
+  expect(error.message).toMatch(/offsets 0 to 2 .*no such column/);
+  expect(store.partitions.get(`${topic}/0`)).toMatchObject({ offset: 0n, rows: [] });
+});
+
+it("stops at deleted records, and goes on in the ways that it names", async () => {
+  for (const value of [1, 2, 3]) await send(value);
+  await log.admin().deleteRecords(topic, { partitions: [0], before: { offset: 2 } });
+  expect((await failureOf()).message).toMatch(/offsets 0 to 1 .* pass from: "earliest"/);
+  store.setOffset(`${topic}/0`, 1);
+  expect((await failureOf({ from: "earliest" })).message).toContain("set its stored offset to 2");
+  store.setOffset(`${topic}/0`, 9);
+  expect((await failureOf()).message).toMatch(/beyond the end .* rebuild/);
+  store.partitions.clear();
+  await project({ from: "earliest" });
+  await caughtUp();
+  expect(store.rows).toEqual([3]);
+});
+
+it("stops when its topic is created again, and does not start on another cluster", async () => {
+  await send(1);
+  const failure = failureOf();
+  await caughtUp();
+  await log.admin().deleteTopic(topic);
+  await log.admin().createTopic({ name: topic, partitions: 2 });
+  await send(2, 3);
+  const refusal = {
+    details: { subcode: "other-origin" },
+    message: expect.stringContaining("rebuild"),
+  };
+  expect(await failure).toMatchObject(refusal);
+  await using other = await startTestCluster();
+  await using client = other.connect({ logger: silentLogger });
+  await client.admin().createTopic({ name: topic });
+  await expect(project({}, client)).rejects.toMatchObject(refusal);
+  expect(store.rows).toEqual([1]);
+});
+
+it("does not count an apply that returns because its time is over", async () => {
+  await send(1);
+  await project({
+    timeoutMs: 50,
+    apply: (records, tx, { attempt, signal }) =>
+      attempt > 1
+        ? apply(records, tx)
+        : new Promise((resolve) => void signal.addEventListener("abort", resolve)),
+  });
+  await caughtUp();
+  expect(store.rows).toEqual([1]);
+  expect(lines[0]).toContain("did not finish within timeoutMs");
+});
+
+it("finishes its transaction when its signal aborts", async () => {
+  await send(1);
+  const [stop, gate] = [new AbortController(), deferred()];
+  const held = vi.fn((records, tx) => gate.promise.then(() => apply(records, tx)));
+  const projection = await project({ signal: stop.signal, apply: held });
+  await expect.poll(() => held, PATIENT).toHaveBeenCalled();
+  stop.abort();
+  expect(projection.status.state).toBe("closed");
+  gate.resolve();
+  await projection.finished;
+  await caughtUp();
+  expect(store.rows).toEqual([1]);
+});
+
+it("starts before its topic exists, and gives each transaction with records a span", async () => {
+  topic = "later";
+  const startSpan = vi.fn(() => ({ headers: () => ({}), run: (work) => work(), end() {} }));
+  await using traced = cluster.connect({ telemetry: { startSpan }, logger: silentLogger });
+  await project({}, traced);
+  await log.admin().createTopic({ name: topic });
+  await send(1, 2);
+  await caughtUp();
+  expect(startSpan.mock.calls).toMatchObject([
+    [{ type: "process", topic, group: topic, recordCount: 2 }],
+  ]);
+});
+
+it.for([
+  [{ deadLetter: true }, "skips no record"],
+  [{ from: "latest" }, '"earliest"'],
+  [{ store: {} }, "an offset store"],
+  [{ store: { advance: async () => {} } }, "must await work"],
+  [{ store: { advance: (_key, work) => work([], { next_offset: 1 }) } }, "must be a bigint"],
+])("refuses %o", async ([options, text]) => {
+  await expect(project(options)).rejects.toThrow(text);
+});

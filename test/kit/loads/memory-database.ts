@@ -1,0 +1,34 @@
+import type { OffsetStore, PositionKey, StoredPosition } from "@stratalog/client";
+
+/** What a projection has made of one partition. */
+export interface PartitionRows<Row> extends StoredPosition {
+  readonly rows: readonly Row[];
+}
+
+/**
+ * The store of one projection, whose transaction is a list of rows to add. It has no locks that a
+ * killed client could keep: of two concurrent transactions, the second fails at its commit.
+ */
+export class MemoryDatabase<Row> implements OffsetStore<Row[]> {
+  /** By "topic/partition". A copy of the map is a backup. */
+  partitions = new Map<string, PartitionRows<Row>>();
+
+  get rows(): readonly Row[] {
+    return [...this.partitions.values()].flatMap(({ rows }) => rows);
+  }
+
+  async advance(key: PositionKey, work: Parameters<OffsetStore<Row[]>["advance"]>[1]) {
+    const name = `${key.topic}/${key.partition}`;
+    const before = this.partitions.get(name);
+    const rows = [...(before?.rows ?? [])];
+    const position = await work(rows, before);
+    if (this.partitions.get(name) !== before) throw new Error("could not serialize access");
+    this.partitions.set(name, { ...position, rows });
+  }
+
+  /** Sets an offset by hand, as an operator would. */
+  setOffset(name: string, offset: number): void {
+    const rows = this.partitions.get(name)?.rows ?? [];
+    this.partitions.set(name, { rows, offset: BigInt(offset), origin: null });
+  }
+}
