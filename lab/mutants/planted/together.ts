@@ -20,4 +20,16 @@ export const PLANTED_TOGETHER: readonly Mutant[] = [
     find: "size.isWhole ? first :",
     replace: "false ? first :",
   },
+  {
+    id: "a projection applies a batch again after a lost answer",
+    path: "packages/client/src/projections/store-transactions.ts",
+    find: "Number(stored.offset) === step.from",
+    replace: "step.from >= 0 && Number(stored.offset) >= step.from",
+  },
+  {
+    id: "a projection overlooks that its database has gone back",
+    path: "packages/client/src/projections/store-transactions.ts",
+    find: "Number(stored.offset) === step.from",
+    replace: "Number(stored.offset) <= step.from",
+  },
 ];

@@ -9,6 +9,7 @@ import { entities } from "./workloads/entities.ts";
 import { erasures } from "./workloads/erasures.ts";
 import { groups } from "./workloads/groups.ts";
 import { jobs } from "./workloads/jobs.ts";
+import { projections } from "./workloads/projections.ts";
 import { replays } from "./workloads/replays.ts";
 import { sends } from "./workloads/sends.ts";
 import { transactions } from "./workloads/transactions.ts";
@@ -17,7 +18,7 @@ import { views } from "./workloads/views.ts";
 /** Each runs if it can use one of the topics. */
 const WORKLOADS = [sends, transactions, entities, jobs, erasures];
 /** Each runs in half of the seeds. */
-const READERS = [groups, replays, views];
+const READERS = [groups, replays, views, projections];
 
 /** A run has only some of these families, so that each strikes often enough to matter. */
 const FAULT_FAMILIES: readonly (readonly FaultName[])[] = [
