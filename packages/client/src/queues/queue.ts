@@ -10,6 +10,7 @@ import { PRODUCER_OPTIONS, type ProducerOptions } from "../produce/producer-opti
 import type { ProducerRecord } from "../produce/producer-record.ts";
 import { abortedError, type Scope } from "../runtime/scope.ts";
 import { closeChecked } from "../connection/shutdown.ts";
+import { interruptible } from "../runtime/interruptible.ts";
 import { takeOptions } from "../runtime/take-options.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import {
@@ -263,8 +264,13 @@ export class Queue<
    * iteration or later. Locks are renewed for as long as the loop runs. The loop ends when this
    * queue object is closed.
    */
-  async *jobs(
-    options: JobsOptions = {},
+  jobs(options: JobsOptions = {}): AsyncGenerator<Job<Key, Value, Null, ResultInput>, void, void> {
+    return interruptible((left) => this.#jobs(options, left));
+  }
+
+  async *#jobs(
+    options: JobsOptions,
+    left: AbortSignal,
   ): AsyncGenerator<Job<Key, Value, Null, ResultInput>, void, void> {
     const taken = takeOptions(JOBS_OPTIONS, options, this.#cluster.environment.logger);
     const { signal } = taken;
@@ -273,17 +279,19 @@ export class Queue<
       // A close ends the loop, also while it waits for its queue.
       if (!this.#isDraining || CodedError.from(error).code !== "CLOSED") throw error;
     });
-    if (supply === undefined || this.#isDraining) return;
+    if (supply === undefined || this.#isDraining || left.aborted) return;
     const loop = new JobLoop(supply, taken.timeoutMs);
     this.#keep(loop, loop.supply.ended);
     const forget = signal && onAbort(signal, () => void loop.abort(abortedError(signal)));
     void loop.supply.ended.then(forget);
+    const unwatch = onAbort(left, () => void loop.leave());
     try {
       for (let job = await loop.next(signal); job !== undefined; job = await loop.next(signal)) {
         yield job as Job<Key, Value, Null, ResultInput>;
       }
     } finally {
-      void loop.leave();
+      unwatch();
+      if (!left.aborted) void loop.leave();
     }
   }
 

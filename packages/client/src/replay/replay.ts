@@ -9,12 +9,14 @@ import {
   type BatchSize,
   batchSizeOf,
 } from "../fetch/core/batch-size.ts";
+import { onAbort } from "../runtime/abort-watch.ts";
+import { interruptible } from "../runtime/interruptible.ts";
 import { takeOptions } from "../runtime/take-options.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import type { ReplayOptions } from "./replay-options.ts";
 import type { ReplayProgress } from "./replay-progress.ts";
 import type { TopicBatch } from "./topic-batch.ts";
-import { TopicReader } from "./topic-reader.ts";
+import { isInterruption, TopicReader } from "./topic-reader.ts";
 
 /**
  * Reads the existing records of a topic, and then ends or, with `follow`, waits for new ones.
@@ -79,10 +81,15 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
    * skips them. With `whole`, the replay scans the topic instead of using its key index.
    */
   batches(options?: BatchOptions): AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void> {
-    return this.#batches(batchSizeOf(takeOptions(BATCH_OPTIONS, options, this.#logger)));
+    const size = batchSizeOf(takeOptions(BATCH_OPTIONS, options, this.#logger));
+    return interruptible((left) => this.#batches(size, left));
   }
 
-  async *#batches(size: BatchSize): AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void> {
+  async *#batches(
+    size: BatchSize,
+    left: AbortSignal,
+  ): AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void> {
+    onAbort(left, () => this.#reader.scope.close());
     try {
       for (;;) {
         const batch = this.#reader.take(size) ?? (await this.#next(size));
@@ -93,6 +100,8 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
         const warn = (text: string): void => warnOnce(this.#logger, { topic }, text);
         yield new ConsumedBatch({ topic, partition, from, end, count, highWatermark, next, warn });
       }
+    } catch (error) {
+      if (!left.aborted || !isInterruption(error)) throw error;
     } finally {
       this.#reader.scope.close();
     }

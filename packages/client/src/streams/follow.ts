@@ -7,6 +7,8 @@ import type { CursorOffsets } from "../replay/core/topic-cursor.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { KeyFollower } from "../replay/key-follower.ts";
 import { isInterruption, TopicReader } from "../replay/topic-reader.ts";
+import { onAbort } from "../runtime/abort-watch.ts";
+import { interruptible } from "../runtime/interruptible.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { streamKey } from "../fetch/read-key.ts";
 import type { EventRecord, Following, FollowItem, FollowOptions } from "./stream-types.ts";
@@ -33,7 +35,11 @@ export function follow<Event>(
     shared?.updatePositions();
     return reader.cursor;
   };
-  return Object.defineProperties(itemsOf(reader, shared ?? reader, filterOf(options)), {
+  const items = interruptible((left) => {
+    onAbort(left, () => reader.scope.close());
+    return itemsOf(reader, shared ?? reader, filterOf(options));
+  });
+  return Object.defineProperties(items, {
     cursor: { get: cursor },
     start: { value: () => reader.start() },
   }) as Following<Event>;
