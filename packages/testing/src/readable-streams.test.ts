@@ -355,3 +355,39 @@ describe("the options of streams and views", { timeout: 60_000 }, () => {
     ]);
   });
 });
+
+describe("a time in place of a revision", () => {
+  it("gets a warning as milliseconds, and an error that mentions a Date as text", async () => {
+    const stream = await newStream("milliseconds", sum);
+    const { revision } = await stream.append("a", [1]);
+    const before = warnings.length;
+    for (const to of [revision, 99, Number.MAX_SAFE_INTEGER]) await stream.load("a", { to });
+    expect(warnings.slice(before)).toEqual([]);
+    await stream.load("a", { to: Date.parse("2024-06-30") });
+    await stream.read("a", { from: Date.parse("2024-06-30") });
+    expect(warnings.slice(before)).toEqual([
+      expect.stringMatching(/^load: to looks like a time.*new Date/),
+      expect.stringMatching(/^read: from looks like a time/),
+    ]);
+    await expect(stream.load("a", { to: "2024-06-01" })).rejects.toMatchObject({
+      code: "INVALID_REQUEST",
+      message: expect.stringContaining("pass a Date"),
+    });
+  });
+});
+
+describe("a fold that returns undefined", () => {
+  it.each([
+    ["last", ["Added", "Renamed"]],
+    ["earlier", ["Renamed", "Added"]],
+  ])("gets one warning with the type of the %s event", async (name, types) => {
+    const fold = (cart, { type }) => (type === "Added" ? { ...cart, isEmpty: false } : undefined);
+    const stream = await newStream(`unfolded-${name}`, { initial: () => ({}), fold });
+    const before = warnings.length;
+    await stream.update("a", { decide: () => types.map((type) => ({ type })) });
+    await stream.load("a");
+    expect(warnings.slice(before)).toEqual([
+      expect.stringContaining('returned undefined for an event of type "Renamed"'),
+    ]);
+  });
+});

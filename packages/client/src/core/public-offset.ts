@@ -16,13 +16,13 @@ export function toPublicOffset(offset: number): bigint {
  * The inner form of an offset from the application; text, as in JSON, is accepted too. Throws
  * INVALID_REQUEST for anything else.
  */
-export function fromPublicOffset(offset: bigint | number, what = "offset"): number {
+export function fromPublicOffset(offset: bigint | number, what = "offset", advice = ""): number {
   // `Number` converts null, false and "" to 0.
   const isGiven = /^\s*\d+\s*$/.test(String(offset)) && typeof offset !== "object";
   const value = isGiven ? Number(offset) : Number.NaN;
   if (Number.isSafeInteger(value)) return value;
   throw new CodedError(
     "INVALID_REQUEST",
-    `${what} ${String(offset)} is not an integer from 0 to 2^53 - 1`,
+    `${what} ${String(offset)} is not an integer from 0 to 2^53 - 1${advice}`,
   );
 }

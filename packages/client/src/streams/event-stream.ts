@@ -24,7 +24,7 @@ import { EventReader } from "./event-reader.ts";
 import { follow } from "./follow.ts";
 import { LIST_OPTIONS, listPage } from "./list-page.ts";
 import type { ListOptions, ListResult } from "./list-types.ts";
-import { loadRangeOf } from "./load-range.ts";
+import { loadRangeOf, warnIfTime } from "./load-range.ts";
 import { LogStartWatch } from "./log-start-watch.ts";
 import { Precedence } from "./precedence.ts";
 import { readKey, streamKey } from "../fetch/read-key.ts";
@@ -136,7 +136,9 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
     key: Stream.StreamKey,
     options: Stream.ReadOptions = {},
   ): Promise<Stream.ReadResult<Event>> {
-    const taken = takeOptions(READ_OPTIONS, options, this.#cluster.environment.logger);
+    const { logger } = this.#cluster.environment;
+    const taken = takeOptions(READ_OPTIONS, options, logger);
+    warnIfTime(logger, Number(taken.from), "read: from");
     return await this.#reader.read(streamKey(key), taken);
   }
 
@@ -212,7 +214,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
   ): Promise<Stream.LoadResult<State>> {
     const taken = takeOptions(LOAD_OPTIONS, options, this.#cluster.environment.logger);
     this.#scope.check(taken.signal);
-    const range = loadRangeOf(taken);
+    const range = loadRangeOf(taken, this.#cluster.environment.logger);
     const { state, folded } = await statesOf(this.parts, "load").load(streamKey(key), range);
     const count = folded.history?.count ?? 0;
     return withOrigin({ state, revision: revisionAt(folded), count }, folded.origin);

@@ -40,9 +40,24 @@ export class StateFolder<Event, State> {
       const next = metadata
         ? options.fold(state, event, present(metadata[at++], "an event's metadata"))
         : plain.fold(state, event);
+      const hadState = state !== undefined;
       state = (isPromiseLike(next) ? await next : next) as State;
+      if (state === undefined && hadState) this.#warnOfUndefined(event);
     }
     return state;
+  }
+
+  #warnOfUndefined(event: Event): void {
+    const { topic, state: serde } = this.#options;
+    // A serde that restores undefined shows that it is meant as a state.
+    if (this.#hasWarnedOfLoss || packState(undefined as State, serde).loss === undefined) return;
+    this.#hasWarnedOfLoss = true;
+    const { type } = Object(event) as { type?: unknown };
+    const which = typeof type === "string" ? `an event of type "${type}"` : "an event";
+    const text =
+      `the fold of the stream ${topic} returned undefined for ${which}, which discards the ` +
+      "state: return the state also for events that do not change it, or null for an empty state";
+    warnOnce(this.#logger, { topic }, text);
   }
 
   /** Copies the initial state where it can, because `initial` may give one object to all entities. */
