@@ -54,8 +54,19 @@ describe("a member without partitions waits", () => {
     });
   });
 
-  it("for its topics, when no member has partitions", () => {
-    expect(whyIdle(groupOf(self), "me")).toMatchObject({ isWait: true });
+  it("for the coordinator, when no member has partitions", () => {
+    const text = "the coordinator has not assigned any yet";
+    expect(whyIdle(groupOf(self), "me")).toEqual({ isWait: true, text });
+  });
+
+  it("for partitions that the coordinator has already given it", () => {
+    const [assigned, other] = [
+      member("me", { target: one }),
+      member("a", { owned: one, target: one }),
+    ];
+    for (const group of [groupOf(assigned), groupOf(assigned, other)]) {
+      expect(whyIdle(group, "me")).toEqual({ isWait: true, text: "its assignment is on the way" });
+    }
   });
 
   it("for nothing, when the other members own all partitions", () => {

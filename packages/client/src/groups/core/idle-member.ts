@@ -27,7 +27,12 @@ export function whyIdle(group: DescribeGroupResponse, memberId: string): IdleRea
     const text = `${nameOf(busy)} must hand over partitions, but is still busy with a record`;
     return { isWait: true, text };
   }
-  if (owners.length === 0) return { isWait: true, text: "none of its topics exists yet" };
+  if (group.members.some((one) => one.memberId === memberId && countOf(one.target) > 0)) {
+    return { isWait: true, text: "its assignment is on the way" };
+  }
+  if (owners.length === 0) {
+    return { isWait: true, text: "the coordinator has not assigned any yet" };
+  }
   return { isWait: false, text: "other members own all of them, and this one is on standby" };
 }
 
