@@ -307,5 +307,10 @@ describe("a key index", { timeout: 60_000 }, () => {
     const read = await broker.call("StreamService", "read", { ...name, backwards: true }, CALL);
     expect(read.records.map(({ value }) => String(value))).toEqual(["2", "1"]);
     expect(read.revision).toBe(1);
+    // After a tombstone, the next append expects `none`, and not the revision of the response.
+    const { revision } = await append({ events: [{}] });
+    const again = (expected: object) => append({ events: events.slice(1), expected });
+    await expect(again({ revision })).rejects.toMatchObject({ code: "WRONG_EXPECTED_REVISION" });
+    expect(await again({ none: true })).toMatchObject({ revision: 3 });
   });
 });

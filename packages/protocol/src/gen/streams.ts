@@ -137,7 +137,10 @@ export interface StreamEvent {
 export interface AppendStreamResponse {
   /** Number of the key's partition. */
   readonly partition: number;
-  /** Offset of the last event: the expected revision of the next append. */
+  /**
+   * Offset of the last event, which the next append can expect as the revision. If that event is a
+   * tombstone, the key has no revision, and the next append must expect `none` instead.
+   */
   readonly revision: number;
   /**
    * True when the message ids were known. Nothing was stored, and the revision is the original's.
