@@ -22,14 +22,14 @@ function withdrawing(cents: number) {
 /**
  * Opens a bank whose accounts are never overdrawn, even when many processes withdraw at once. It
  * uses optimistic concurrency: a withdrawal is stored only if the account has not changed since its
- * balance was read. A payment that is repeated with the same `id` within a week counts once.
+ * balance was read. A payment that is repeated with the same `id` within 3 days counts once.
  */
 export async function openBank(log: Stratalog) {
   await log.admin().createTopic({
     name: "accounts",
     partitions: 1,
     keyIndex: true,
-    deduplication: { windowMs: 7 * 86_400_000 },
+    deduplication: { windowMs: 3 * 86_400_000 },
     ifNotExists: true,
   });
   const accounts = log.stream({

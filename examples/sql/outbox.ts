@@ -20,7 +20,7 @@ export async function setUpOutbox(log: Stratalog, db: Database): Promise<void> {
     topic text NOT NULL,
     key text NOT NULL,
     value text NOT NULL)`);
-  const deduplication = { windowMs: 7 * 86_400_000 };
+  const deduplication = { windowMs: 3 * 86_400_000 };
   await log.admin().createTopic({ name: "orders", deduplication, ifNotExists: true });
 }
 

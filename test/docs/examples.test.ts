@@ -20,6 +20,17 @@ const examples = pages()
   .flatMap(({ path, text }) => examplesOf(path, text));
 const files = readSourceTree(join(repositoryRoot, "examples")).files.map(({ text }) => text);
 
+it("one topic can have any deduplication window and any erasure deadline of the examples", () => {
+  const text = [...pages().map((page) => page.text), ...files].join("\n");
+  const daysOf = (option: string): number[] =>
+    [...text.matchAll(new RegExp(`${option}: (\\d+) \\* (?:DAY_MS|86_400_000)`, "g"))].map(
+      ([, days]) => Number(days),
+    );
+  const [windows, deadlines] = [daysOf("windowMs"), daysOf("withinMs")];
+  expect(Math.min(windows.length, deadlines.length)).toBeGreaterThan(0);
+  expect(2 * Math.max(...windows)).toBeLessThanOrEqual(Math.min(...deadlines));
+});
+
 it("a `typescript` block of the manual is a copy from examples/", () => {
   const copies = examples.filter(({ language }) => language === "typescript");
   const differing = copies.filter(({ code }) => !files.some((text) => text.includes(code)));
