@@ -52,6 +52,7 @@ catalog:
   "@opentelemetry/sdk-trace-node": 2.12.2
   "@peculiar/x509": 3.1.0
   "@platformatic/kafka": 1.34.0
+  "@types/express": 5.0.6
   "@types/node": 20.19.43
   "@types/pg": 8.23.1
   "@types/pg-copy-streams": 1.2.5
@@ -61,6 +62,7 @@ catalog:
   "@bufbuild/buf": 1.76.0
   "@bufbuild/protobuf": 2.17.0
   "@cfworker/json-schema": 4.1.8
+  "@electric-sql/pglite": 0.6.4
   arktype: 3.0.7
   avsc: 5.7.9
   aws4fetch: 1.0.20
@@ -70,6 +72,7 @@ catalog:
   commander: 14.0.3
   croner: 11.2.0
   csv-parse: 7.0.3
+  express: 5.3.0
   fast-check: 4.10.2
   fzstd: 0.1.1
   grpc-health-check: 2.1.0

@@ -16,7 +16,8 @@ ARG NPM_REGISTRY=""
 WORKDIR /src
 COPY . .
 RUN if [ -n "$NPM_REGISTRY" ]; then export npm_config_registry="$NPM_REGISTRY"; fi \
-  && npm run setup \
+  && npm run setup
+RUN if [ -n "$NPM_REGISTRY" ]; then export npm_config_registry="$NPM_REGISTRY"; fi \
   && CI=true npx --yes "$(node -p 'require("./package.json").packageManager')" \
     --filter @stratalog/cli --prod deploy --legacy /app \
   && cp cluster/health.mjs /app/health.mjs

@@ -37,7 +37,7 @@ export async function prepareBaseImage(): Promise<BaseImage> {
   return { reference, description: `a Debian ${DEBIAN} root with Node ${version}` };
 }
 
-async function hasImage(reference: string): Promise<boolean> {
+export async function hasImage(reference: string): Promise<boolean> {
   try {
     await execute(["docker", "image", "inspect", reference]);
     return true;

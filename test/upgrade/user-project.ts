@@ -15,9 +15,17 @@ const DEPENDENCIES: Readonly<Record<string, string>> = {
   zod: "test/node_modules/zod",
   // The libraries that the manual and the examples use.
   ...Object.fromEntries(
-    ["@nestjs", "@opentelemetry", "@types/pg", "node-sqlite3-wasm", "pg", "reflect-metadata"].map(
-      (name) => [name, `examples/node_modules/${name}`],
-    ),
+    [
+      "@electric-sql",
+      "@nestjs",
+      "@opentelemetry",
+      "@types/express",
+      "@types/pg",
+      "express",
+      "node-sqlite3-wasm",
+      "pg",
+      "reflect-metadata",
+    ].map((name) => [name, `examples/node_modules/${name}`]),
   ),
 };
 

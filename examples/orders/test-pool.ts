@@ -1,0 +1,24 @@
+import { Duplex } from "node:stream";
+import type { PGlite } from "@electric-sql/pglite";
+import pg from "pg";
+
+/** Connects `pg` to PGlite, a PostgreSQL that runs inside the process and has only one session. */
+export function testPool(database: PGlite): pg.Pool {
+  return new pg.Pool({ max: 1, user: "postgres", ssl: false, stream: () => socketTo(database) });
+}
+
+function socketTo(database: PGlite): Duplex {
+  const socket = new Duplex({
+    read() {},
+    writev(messages, done) {
+      const request = Buffer.concat(messages.map(({ chunk }) => chunk));
+      database.execProtocolRaw(request).then((reply) => {
+        socket.push(Buffer.from(reply));
+        done();
+      }, done);
+    },
+    final: () => void socket.destroy(),
+  });
+  const connect = () => process.nextTick(() => socket.emit("connect"));
+  return Object.assign(socket, { connect, setNoDelay() {}, ref() {} });
+}
