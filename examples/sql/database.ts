@@ -12,15 +12,20 @@ export interface Database {
 
 /** A `Database` on a connection pool of the `pg` package. */
 export function postgres(pool: Pool): Database {
+  // `pg` also emits a lost connection as an event, which ends the process unless it has a listener.
+  // The pool replaces the connection, and any query that needed it rejects.
+  const ignore = (): void => {};
+  pool.on("error", ignore);
   return {
     query: queryOn(pool),
     async transaction(work) {
       const connection = await pool.connect();
+      connection.on("error", ignore);
       try {
         await connection.query("BEGIN");
         const result = await work(queryOn(connection));
         await connection.query("COMMIT");
-        connection.release();
+        connection.off("error", ignore).release();
         return result;
       } catch (error) {
         // Discarding the connection rolls the transaction back, even if the connection is broken.

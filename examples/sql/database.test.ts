@@ -1,0 +1,37 @@
+import { PGlite } from "@electric-sql/pglite";
+import { startTestCluster } from "@stratalog/testing";
+import type { Client } from "pg";
+import { expect, onTestFinished, test } from "vitest";
+import { testPool } from "../orders/test-pool.ts";
+import { postgres } from "./database.ts";
+import { placeOrder, runRelay, setUpOutbox } from "./outbox.ts";
+
+// An uncaught exception, which would end a service, fails the run.
+test("a lost connection fails only the call that uses it", async () => {
+  await using cluster = await startTestCluster();
+  await using log = cluster.connect();
+  const server = await PGlite.create();
+  const pool = testPool(server);
+  onTestFinished(() => pool.end().then(() => server.close()));
+  let drop = (): void => {};
+  pool.on("connect", (client) => {
+    drop = () => void (client as unknown as Client).connection.stream.destroy();
+  });
+  const db = postgres(pool);
+  await setUpOutbox(log, db);
+  await placeOrder(db, "o-1", 1200);
+
+  drop();
+  await expect.poll(() => pool.totalCount).toBe(0);
+
+  const errors: unknown[] = [];
+  const stop = new AbortController();
+  pool.once("acquire", () => drop());
+  const running = runRelay(log, db, { signal: stop.signal, onError: (e) => errors.push(e) });
+  await expect.poll(() => db.query("SELECT * FROM outbox")).toEqual([]);
+  stop.abort();
+  await running;
+  expect(errors).toMatchObject([{ message: "Connection terminated unexpectedly" }]);
+
+  await expect(db.transaction(async () => drop())).rejects.toThrow(/connection/i);
+});
