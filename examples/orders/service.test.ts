@@ -81,7 +81,9 @@ afterAll(async () => {
 
 test("a query shows the caller's own write, and a repeated command counts once", async () => {
   const id = randomUUID();
-  expect(await list((await place(id)).text)).toMatchObject([{ id, item: "tea", quantity: 2 }]);
+  const { text: token } = await place(id);
+  expect(Buffer.from(token, "base64url").toString()).not.toContain(email);
+  expect(await list(token)).toMatchObject([{ id, item: "tea", quantity: 2 }]);
   await Promise.all([place(id), place(id.toUpperCase()), deliver("d-1")]);
   await reaches(id, "reserved");
   for (const { text } of await Promise.all([pay(id), pay(id)])) {
