@@ -41,7 +41,7 @@ jobs:
         # Shorter than the job's limit, so that the log of a run that hangs is uploaded too.
         timeout-minutes: 90
         env:
-          STRATALOG_REQUIRE: browser,s3,node-26,release
+          STRATALOG_REQUIRE: browser,s3,postgres,node-26,release
         run: .ci/run 2>&1 | tee "$RUNNER_TEMP/ci.log"
       - name: Upload the log, which has the brokers' logs of each failed test
         if: failure()

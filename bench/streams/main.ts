@@ -1,7 +1,7 @@
 /**
  * Streams of entities on Stratalog and on PostgreSQL, in turn: `npm run bench -- streams`. It takes
  * about 15 minutes and needs Linux and 8 GiB of temporary space. PostgreSQL is skipped where it
- * is not on the PATH. Progress goes to standard error, and the tables for docs/reference/performance.md to
+ * is not installed. Progress goes to standard error, and the tables for docs/reference/performance.md to
  * standard output.
  *
  *   stratalog  three brokers; an append is synced on a majority

@@ -1,15 +1,11 @@
-import { type ChildProcess, execFile, spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
-import { chown, mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import process from "node:process";
 import { pipeline } from "node:stream/promises";
-import { promisify } from "node:util";
 import pg from "pg";
 import { from as copyFrom } from "pg-copy-streams";
-import { eventually } from "../../test/kit/waits/eventually.ts";
-import { freePorts } from "../../test/kit/clusters/free-ports.ts";
+import {
+  NO_POSTGRES,
+  POSTGRES_VERSION,
+  PostgresServer,
+} from "../../test/kit/outside/postgres-server.ts";
 import {
   type EventStore,
   FOLDING,
@@ -18,15 +14,9 @@ import {
   type OrderEvent,
 } from "./event-store.ts";
 
-const LOOPBACK = "127.0.0.1";
-const USER = "bench";
 const CONNECTIONS = 64;
-/** The server refuses to run as root, so root starts it as an unprivileged user. */
-const OWNER = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined;
 
 const SETTINGS = {
-  listen_addresses: LOOPBACK,
-  unix_socket_directories: "",
   synchronous_commit: "on",
   // With the defaults the index does not fit, and a load is mostly checkpoints.
   shared_buffers: "1GB",
@@ -40,33 +30,22 @@ const READ = { name: "read", text: "SELECT data FROM events WHERE stream = $1 OR
 
 /** One server without a replica. A second writer of a version fails at the table's key. */
 export class PostgresStore implements EventStore {
-  readonly title: string;
+  readonly title = `PostgreSQL ${POSTGRES_VERSION}`;
   readonly directory: string;
-  readonly #port: number;
-  #server: { readonly child: ChildProcess; readonly ended: Promise<unknown> } | undefined;
+  readonly #server: PostgresServer;
   #pool: pg.Pool;
 
-  private constructor(version: string, directory: string, port: number) {
-    this.title = `PostgreSQL ${version}`;
-    this.directory = directory;
-    this.#port = port;
-    this.#pool = poolOf(port);
+  private constructor(server: PostgresServer) {
+    this.directory = server.directory;
+    this.#server = server;
+    this.#pool = poolOf(server);
   }
 
   /** Resolves with a sentence when the programs are missing. */
   static async start(): Promise<PostgresStore | string> {
-    const [version, initdbVersion] = ["postgres", "initdb"].map(versionOf);
-    if (version === undefined || initdbVersion === undefined) {
-      return "postgres and initdb are not on the PATH; Debian has them in /usr/lib/postgresql/*/bin";
-    }
-    const [port = 0] = await freePorts(1);
-    const directory = await mkdtemp(join(tmpdir(), "stratalog-peer-"));
-    const store = new PostgresStore(version, directory, port);
+    if (POSTGRES_VERSION === undefined) return NO_POSTGRES;
+    const store = new PostgresStore(await PostgresServer.start(SETTINGS));
     try {
-      if (OWNER !== undefined) await chown(directory, OWNER.uid, OWNER.gid);
-      const args = ["-D", directory, "-U", USER, "--auth=trust", "--locale=C", "--encoding=UTF8"];
-      await promisify(execFile)("initdb", args, { ...OWNER, cwd: directory });
-      await store.#startServer();
       await store.#pool.query(TABLE);
     } catch (error) {
       await store[Symbol.asyncDispose]();
@@ -76,7 +55,7 @@ export class PostgresStore implements EventStore {
   }
 
   get pids(): readonly number[] {
-    const pid = this.#server?.child.pid;
+    const { pid } = this.#server;
     return pid === undefined ? [] : [pid];
   }
 
@@ -115,9 +94,10 @@ export class PostgresStore implements EventStore {
   }
 
   async restart(): Promise<void> {
-    await this.#stopServer("SIGTERM");
-    this.#pool = poolOf(this.#port);
-    await this.#startServer();
+    await this.#pool.end();
+    await this.#server.stop("SIGTERM");
+    this.#pool = poolOf(this.#server);
+    await this.#server.startAgain();
   }
 
   async indexBytes(): Promise<number> {
@@ -128,37 +108,13 @@ export class PostgresStore implements EventStore {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#stopServer("SIGQUIT");
-    await rm(this.directory, { recursive: true, force: true });
-  }
-
-  async #startServer(): Promise<void> {
-    const settings = Object.entries({ ...SETTINGS, port: this.#port });
-    const args = ["-D", this.directory, ...settings.map(([name, value]) => `--${name}=${value}`)];
-    const child = spawn("postgres", args, { ...OWNER, cwd: this.directory, stdio: "ignore" });
-    this.#server = { child, ended: once(child, "exit") };
-    await eventually("postgres answers", async () => {
-      if (child.exitCode !== null) throw new Error(`postgres ${args.join(" ")} has failed`);
-      return (await this.#pool.query("SELECT 1").catch(() => undefined)) !== undefined;
-    });
-  }
-
-  /** SIGTERM ends with a checkpoint, and SIGQUIT at once. */
-  async #stopServer(signal: "SIGTERM" | "SIGQUIT"): Promise<void> {
     if (!this.#pool.ending) await this.#pool.end();
-    this.#server?.child.kill(signal);
-    await this.#server?.ended;
+    await this.#server[Symbol.asyncDispose]();
   }
 }
 
-function poolOf(port: number): pg.Pool {
-  const server = { host: LOOPBACK, port, user: USER, database: "postgres" };
-  const pool = new pg.Pool({ ...server, max: CONNECTIONS, idleTimeoutMillis: 0 });
+function poolOf({ url }: PostgresServer): pg.Pool {
+  const pool = new pg.Pool({ connectionString: url, max: CONNECTIONS, idleTimeoutMillis: 0 });
   // A connection that is still closing hears of the server's end. Queries report their own failures.
   return pool.on("error", () => {});
-}
-
-function versionOf(program: string): string | undefined {
-  const { error, stdout } = spawnSync(program, ["--version"], { encoding: "utf8" });
-  return error === undefined ? /\d+\.\d+/.exec(stdout)?.[0] : undefined;
 }

@@ -18,6 +18,7 @@ export const NEEDS = /** @type {const} */ ([
   // Only .ci/run reads this one.
   "node-26",
   "openssl",
+  "postgres",
   "promtool",
   "proxies",
   "python",

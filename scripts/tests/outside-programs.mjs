@@ -56,6 +56,7 @@ const INSTALLERS = {
     advice: "run `node scripts/install-runtimes.mjs` to see why it fails",
   },
   s3: { script: "install-seaweedfs.mjs", advice: "install micromamba, or SeaweedFS as `weed`" },
+  postgres: { script: "install-postgres.mjs", advice: "install micromamba, or PostgreSQL" },
   minio: { script: "install-minio.mjs", advice: "install micromamba, or MinIO as `minio`" },
   promtool: { script: "install-promtool.mjs", advice: "run `apt-get update`, or install promtool" },
   proxies: { script: "install-proxies.mjs", advice: "install micromamba" },
