@@ -117,6 +117,9 @@ catalogs:
     knip:
       specifier: 6.49.0
       version: 6.49.0
+    kysely:
+      specifier: 0.28.21
+      version: 0.28.21
     level:
       specifier: 10.0.0
       version: 10.0.0
@@ -365,6 +368,9 @@ importers:
       express:
         specifier: 'catalog:'
         version: 5.3.0
+      kysely:
+        specifier: 'catalog:'
+        version: 0.28.21
       node-sqlite3-wasm:
         specifier: 'catalog:'
         version: 0.8.62
@@ -1347,6 +1353,9 @@ importers:
       '@stratalog/testing':
         specifier: workspace:*
         version: link:../packages/testing
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
       arktype:
         specifier: 'catalog:'
         version: 3.0.7
@@ -1359,9 +1368,18 @@ importers:
       kafkajs-snappy:
         specifier: 'catalog:'
         version: 1.1.0
+      kysely:
+        specifier: 'catalog:'
+        version: 0.28.21
       lz4-napi:
         specifier: 'catalog:'
         version: 2.10.0
+      node-sqlite3-wasm:
+        specifier: 'catalog:'
+        version: 0.8.62
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
       playwright-core:
         specifier: 'catalog:'
         version: 1.66.1
@@ -3476,6 +3494,10 @@ packages:
     resolution: {integrity: sha512-8Gf4R0xcJx1NdNKfr6gOGgSVBE1flB+KHPKPybDTKJ/hPtnswxyFE7Zpsk71kBvzAKReezakbe3DbQ0qAT4vzA==}
     engines: {node: ^20.19.0 || >=22.12.0}
     hasBin: true
+
+  kysely@0.28.21:
+    resolution: {integrity: sha512-W24mElsohe6sKcJrTXGynjRx/mMtRLTGS7FiIYJOue1ODSUmu/Wj8HaQmEo994VXRK+S7kaRBVKs7nfAtGBiXQ==}
+    engines: {node: '>=20.0.0'}
 
   level-supports@6.2.0:
     resolution: {integrity: sha512-QNxVXP0IRnBmMsJIh+sb2kwNCYcKciQZJEt+L1hPCHrKNELllXhvrlClVHXBYZVT+a7aTSM6StgNXdAldoab3w==}
@@ -6018,6 +6040,8 @@ snapshots:
       yaml: 2.9.1
     transitivePeerDependencies:
       - '@clack/prompts'
+
+  kysely@0.28.21: {}
 
   level-supports@6.2.0: {}
 

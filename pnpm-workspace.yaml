@@ -80,6 +80,7 @@ catalog:
   jose: 5.10.0
   kafkajs: 2.2.4
   kafkajs-snappy: 1.1.0
+  kysely: 0.28.21
   level: 10.0.0
   lz4-napi: 2.10.0
   knip: 6.49.0

@@ -3,7 +3,7 @@ import type { Pool, PoolClient } from "pg";
 /** Runs one SQL statement with the parameters $1, $2 and so on, and returns its rows. */
 export type Query = <Row>(sql: string, parameters?: readonly unknown[]) => Promise<Row[]>;
 
-/** All that the outbox and the read model need from a SQL database. */
+/** All that the outbox needs from a SQL database. */
 export interface Database {
   readonly query: Query;
   /** Commits when `work` resolves, and rolls back when it rejects. */

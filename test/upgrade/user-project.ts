@@ -12,6 +12,7 @@ const DEPENDENCIES: Readonly<Record<string, string>> = {
   vitest: "node_modules/vitest",
   arktype: "test/node_modules/arktype",
   valibot: "test/node_modules/valibot",
+  kysely: "test/node_modules/kysely",
   zod: "test/node_modules/zod",
   // The libraries that the manual and the examples use.
   ...Object.fromEntries(

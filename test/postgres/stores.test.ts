@@ -1,0 +1,180 @@
+/// <reference lib="esnext.disposable" />
+// postgresOffsets, and the stores and SQL of docs/recipes/sql-read-model.md.
+import { readFileSync } from "node:fs";
+import { silentLogger } from "@stratalog/base";
+import { connect, json, type Stratalog } from "@stratalog/client";
+import { postgresOffsets } from "@stratalog/client/postgres";
+import { startTestCluster } from "@stratalog/testing";
+import { Kysely, PostgresDialect } from "kysely";
+import sqlite from "node-sqlite3-wasm";
+import pg from "pg";
+import { beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { kyselyOffsets } from "../../examples/sql/kysely-offsets.ts";
+import { sqliteOffsets } from "../../examples/sql/sqlite-offsets.ts";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { hasPostgres, PostgresServer } from "../kit/outside/postgres-server.ts";
+import { LAST_RELEASE, releasedProgram } from "../kit/repository/releases.ts";
+import { repositoryRoot } from "../kit/skips.ts";
+
+const guide = readFileSync(`${repositoryRoot}docs/recipes/sql-read-model.md`, "utf8");
+const [MIGRATION, REBUILD, CARRY_OVER] = [...guide.matchAll(/```sql\n([^`]+)/g)].map(
+  ([, sql]) => sql,
+);
+const TOTALS = "CREATE TABLE totals (cents integer)";
+const SUM = "SELECT cast(sum(cents) AS integer) AS sum FROM totals";
+const [group, topic] = ["customer-totals", "payments"];
+const key = { group, topic, partition: 0 };
+const limits = { signal: new AbortController().signal, timeoutMs: 30_000 };
+const increment = async (_tx, { offset }) => ({ offset: offset + 1n, origin: "here" });
+
+async function newClient(): Promise<Stratalog> {
+  const cluster = await startTestCluster();
+  onTestFinished(() => cluster.stop());
+  return cluster.connect({ logger: silentLogger });
+}
+
+/** Sends a payment, and projects the topic to its end. Every first attempt fails after its writes. */
+async function pay(log: Stratalog, cents: number, { store, insert, name = group }) {
+  await log.admin().createTopic({ name: topic, partitions: 1, ifNotExists: true });
+  await log.producer().send({ topic, value: cents });
+  const projection = await log.project({
+    group: name,
+    topics: [topic],
+    value: json(),
+    store,
+    retry: { backoffMs: 1, attempts: 3 },
+    async apply(records, tx, { attempt }) {
+      for (const { value } of records) await insert(tx, value, attempt);
+      if (attempt === 1) throw new Error("not yet");
+    },
+  });
+  await Promise.race([projection.finished, log.admin().waitForGroup(name, { topic, to: "end" })]);
+  return projection;
+}
+
+async function payTwice(log: Stratalog, database): Promise<void> {
+  for (const cents of [1, 10]) await (await pay(log, cents, database)).close();
+}
+
+it("the store for SQLite rolls back, and continues after a restart", async () => {
+  await using log = await newClient();
+  const db = new sqlite.Database();
+  onTestFinished(() => db.close());
+  db.exec(MIGRATION + TOTALS);
+  const insert = (tx, cents) => tx.run("INSERT INTO totals VALUES (?)", cents);
+  await payTwice(log, { store: sqliteOffsets(db), insert });
+  expect(db.get(SUM)).toEqual({ sum: 11 });
+});
+
+describe.skipIf(!hasPostgres("offset stores on PostgreSQL"))("on PostgreSQL", () => {
+  let server: PostgresServer;
+  let pool: pg.Pool;
+  const insert = (sql, cents) => sql.query("INSERT INTO totals VALUES ($1)", [cents]);
+  const sum = async () => (await pool.query(SUM)).rows[0].sum;
+  const offsets = async (table = "stratalog_offsets") =>
+    (await pool.query(`SELECT next_offset::int FROM ${table}`)).rows.map((row) => row.next_offset);
+
+  beforeAll(async () => {
+    server = await PostgresServer.start();
+    return () => server[Symbol.asyncDispose]();
+  });
+  beforeEach(async () => {
+    pool = new pg.Pool({ connectionString: server.url });
+    await pool.query(`DROP SCHEMA public CASCADE; CREATE SCHEMA public; ${TOTALS}`);
+    return () => pool.end();
+  });
+
+  it("instances that start together create one table, and take turns at a new row", async () => {
+    const table = 'public."My Offsets"';
+    const tenTimes = (call) => Promise.all(Array.from({ length: 10 }, call));
+    await tenTimes(() => pool.query("SELECT 1"));
+    await tenTimes(() => postgresOffsets(pool, { table }).advance(key, increment, limits));
+    expect(await offsets(table)).toEqual([10]);
+  });
+
+  it("a migration's table serves a user who may not create one", async () => {
+    await pool.query(`${MIGRATION} CREATE USER app; GRANT USAGE ON SCHEMA public TO app;
+      GRANT SELECT, INSERT, UPDATE ON stratalog_offsets TO app`);
+    const limited = new pg.Pool({ connectionString: server.url.replace("postgres@", "app@") });
+    onTestFinished(() => limited.end());
+    await postgresOffsets(limited).advance(key, increment, limits);
+    expect(await offsets()).toEqual([1]);
+  });
+
+  it.for([
+    ["SELECT 1 / 0", /transaction is aborted/],
+    ["ROLLBACK", /must not run COMMIT or ROLLBACK/],
+    ["SELECT pg_terminate_backend(pg_backend_pid())", /terminat|ECONNRESET|EPIPE/],
+  ])("the position stays when apply hides a %s", async ([statement, message]) => {
+    const store = postgresOffsets(pool);
+    await store.advance(key, increment, limits);
+    const work = (sql, stored) =>
+      Promise.allSettled([sql.query(statement)]).then(() => increment(sql, stored));
+    await expect(store.advance(key, work, limits)).rejects.toThrow(message);
+    expect(await offsets()).toEqual([1]);
+  });
+
+  it("a close rolls back an apply that hangs, and frees its connection", async () => {
+    await using log = await newClient();
+    await (await pay(log, 1, { store: postgresOffsets(pool), insert })).close();
+    await log.producer().send({ topic, value: 10 });
+    let isHanging = false;
+    const apply = (_records, sql) =>
+      insert(sql, 10).then(() => new Promise(() => void (isHanging = true)));
+    await log.project({ group, topics: [topic], store: postgresOffsets(pool), apply });
+    await expect.poll(() => isHanging, { timeout: 30_000 }).toBe(true);
+    await log.close({ timeoutMs: 100 });
+    expect([await sum(), pool.totalCount - pool.idleCount]).toEqual([1, 0]);
+  });
+
+  it("a single client is refused", () => {
+    expect(() => postgresOffsets(new pg.Client(server.url))).toThrow("pass a Pool");
+  });
+
+  it("offsets are carried over, and the table is rebuilt in place and beside", async () => {
+    await using log = await newClient();
+    await log.admin().createTopic({ name: topic, partitions: 1 });
+    await log.producer().send({ topic, value: 1 });
+    await pool.query(`CREATE TABLE customer_totals_offsets (partition_id integer, next_offset bigint);
+      INSERT INTO customer_totals_offsets VALUES (0, 1); ${MIGRATION} ${CARRY_OVER}`);
+    const store = postgresOffsets(pool);
+    await pay(log, 10, { store, insert });
+    expect(await sum()).toBe(10);
+    await pool.query(`${REBUILD} CREATE TABLE totals_v2 (cents integer)`);
+    const insertV2 = (sql, cents) => sql.query("INSERT INTO totals_v2 VALUES ($1)", [cents]);
+    await pay(log, 100, { store, insert: insertV2, name: "totals-v2" });
+    expect((await pool.query(`${SUM}_v2`)).rows).toEqual([{ sum: 111 }]);
+    await log.admin().waitForGroup(group, { topic, to: "end" });
+    expect(await sum()).toBe(111);
+  });
+
+  it("the store for Kysely rolls back, survives a lost connection, and locks", async () => {
+    await using log = await newClient();
+    const own = new pg.Pool({ connectionString: server.url });
+    own.on("error", () => {}).on("connect", (connection) => connection.on("error", () => {}));
+    onTestFinished(() => own.end());
+    await pool.query(MIGRATION);
+    const store = kyselyOffsets(new Kysely({ dialect: new PostgresDialect({ pool: own }) }));
+    await payTwice(log, {
+      store,
+      async insert(tx, cents, attempt) {
+        await tx.insertInto("totals").values({ cents }).execute();
+        if (attempt !== 2) return;
+        await pool.query(`SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity
+          WHERE state = 'idle in transaction'`);
+      },
+    });
+    await Promise.all([1, 2, 3].map(() => store.advance(key, increment, limits)));
+    expect([await sum(), await offsets()]).toEqual([11, [5]]);
+  });
+
+  const program = releasedProgram(LAST_RELEASE.version, "a projection on released brokers");
+  it.skipIf(!program)(`a projection works with a broker of ${LAST_RELEASE.version}`, async () => {
+    await using cluster = await ProcessCluster.create({ brokers: 1 });
+    cluster.broker(1).program = program;
+    await cluster.startAll();
+    await using log = connect({ brokers: cluster.addresses, logger: silentLogger });
+    await payTwice(log, { store: postgresOffsets(pool), insert });
+    expect(await sum()).toBe(11);
+  });
+});
