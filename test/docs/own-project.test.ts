@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { hasPostgres, PostgresServer } from "../kit/outside/postgres-server.ts";
 import { canRun, isRequired, repositoryRoot } from "../kit/skips.ts";
 import { codeOf } from "../kit/repository/told-commands.ts";
 import { followTutorial, TUTORIAL } from "./tutorial-steps.ts";
@@ -29,6 +30,32 @@ await using ofCluster = cluster.connect();
 await pay(ofCluster);
 await using log = connect({ brokers: cluster.addresses });
 for await (const record of log.replay({ topic: "payments" })) console.log(amountOf(record));
+`;
+
+/** The compiler turns its imports into `require` calls in a .cts file. */
+const PROJECTION = `import { json, nonNull } from "@stratalog/client";
+import { postgresOffsets } from "@stratalog/client/postgres";
+import { startTestCluster } from "@stratalog/testing";
+import { Pool } from "pg";
+
+async function main(connectionString: string, group: string): Promise<void> {
+  await using cluster = await startTestCluster();
+  await using log = cluster.connect();
+  await log.admin().createTopic({ name: "payments" });
+  await log.project({
+    group,
+    topics: ["payments"],
+    value: nonNull(json<{ amount: number }>()),
+    store: postgresOffsets(new Pool({ connectionString, allowExitOnIdle: true })),
+    apply: async ([{ value }], sql) => {
+      const { rows } = await sql.query<{ sum: number }>("SELECT 1 + $1 AS sum", [value.amount]);
+      console.log(rows[0].sum);
+    },
+  });
+  const to = await log.producer().send({ topic: "payments", value: { amount: 12 } });
+  await log.admin().waitForGroup(group, { to });
+}
+void main(process.argv[2], process.argv[3]);
 `;
 
 /** Both runners allow a test five seconds, which a busy machine can exceed. */
@@ -102,7 +129,9 @@ describe.skipIf(!hasRegistry)("a project with the archives", () => {
     // The reader's clone, beside which the tutorial creates the project.
     await mkdir(join(home, "stratalog"));
     await symlink(join(repositoryRoot, "archives"), join(home, "stratalog/archives"));
-    await run("sh", ["-ec", `${install}npm install jest`], { cwd: join(home, "stratalog") });
+    await run("sh", ["-ec", `${install}npm install jest pg @types/pg`], {
+      cwd: join(home, "stratalog"),
+    });
   }, 600_000);
 
   it("is installed as the installation page says", () => {
@@ -119,6 +148,18 @@ describe.skipIf(!hasRegistry)("a project with the archives", () => {
 
   it("has a program that type-checks and runs", async () => {
     expect(await printed(project)).toBe("12\n");
+  });
+
+  const skip = !hasPostgres("a projection from the archives");
+  it("has a projection, with import and with require", { skip }, async () => {
+    await using server = await PostgresServer.start();
+    const files = ["totals.mts", "totals.cts"];
+    for (const file of files) await writeFile(join(project, file), PROJECTION);
+    await compile(project, ["--types", "node", ...files]);
+    for (const file of ["totals.mjs", "totals.cjs"]) {
+      const { stdout } = await run(process.execPath, [file, server.url, file], { cwd: project });
+      expect(stdout).toBe("13\n");
+    }
   });
 
   it("has a test by jest, without a configuration", async () => {

@@ -22,6 +22,7 @@ const ENTRY_POINTS = [
   ["@stratalog/client", "client/lib/index.d.cts", "client/dist/index.d.ts"],
   ["@stratalog/client/level", "client/lib/level.d.cts", "client/dist/level/index.d.ts"],
   ["@stratalog/client/opentelemetry", "client/lib/opentelemetry.d.cts", ""],
+  ["@stratalog/client/postgres", "client/lib/postgres.d.cts", ""],
   ["@stratalog/client/testing", "client/lib/testing.d.cts", "client/dist/testing/index.d.ts"],
   ["@stratalog/testing", "testing/lib/index.d.cts", "testing/dist/index.d.ts"],
 ] as const;
