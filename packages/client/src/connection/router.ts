@@ -99,7 +99,8 @@ export class Router {
     };
     const first = wish.brokerId === undefined ? undefined : names.get(wish.brokerId);
     const { ordered, skipped } = this.#order.candidates(
-      [...names.values()],
+      // The entries take turns too, because the only relayed broker may be cut off from its peers.
+      [...names.values(), ...(avoidsUnproven ? brokers : [])],
       { first, rotates: wish.rotates, standingOf },
       this.#environment.clock.monotonicMs(),
     );

@@ -22,3 +22,31 @@ it("clients behind a balancer leave an entry that is cut off from its peers", as
     3, 4, 5,
   ]);
 });
+
+it.each([
+  ["reads", "through a balancer", (admin) => admin.listOffsets({ topic: "orders", at: "latest" })],
+  ["changes", "directly", (admin) => admin.alterConfig("orders", { reset: ["retention.ms"] })],
+])(
+  "%s of clients that connect %s get past any broker that is cut off",
+  async (_, connects, call) => {
+    const simulation = new Simulation(1, { topics: [], workloads: [], faults: [], connects });
+    const { outages } = simulation.faults;
+    using cluster = simulation.world.cluster;
+    await cluster.start(1, 2, 3);
+    const newAdmin = () => simulation.process("operator").sdk().admin();
+    await cluster.settled(newAdmin().createTopic({ name: "orders", partitions: 1 }));
+    for (const id of [1, 2, 3]) {
+      const admins = Array.from({ length: 6 }, newAdmin);
+      await cluster.settled(Promise.all(admins.map(call)));
+      outages.cut(id, outages.others(id), Infinity);
+      const waiting = new Set(admins);
+      for (let round = 0; round < 10; round++) {
+        const calls = [...waiting].map((admin) => call(admin).then(() => waiting.delete(admin)));
+        await cluster.settled(Promise.allSettled(calls));
+      }
+      expect(waiting.size, `clients that stay with broker ${id}`).toBe(0);
+      outages.end();
+      await cluster.pass(5_000);
+    }
+  },
+);
