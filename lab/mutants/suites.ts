@@ -162,7 +162,7 @@ export const SUITES: readonly MutantSuite[] = [
     name: "followers",
     planted: PLANTED_IN_FOLLOWERS,
     dependsOn: ["packages", "test/kit/simulation", "lab/mutants"],
-    checks: [seeds("followers", 30)],
+    checks: [seeds("followers", 60)],
   },
   {
     name: "mending",
@@ -183,7 +183,7 @@ export const SUITES: readonly MutantSuite[] = [
     name: "together",
     planted: PLANTED_TOGETHER,
     dependsOn: ["packages", "test/kit/simulation", "lab/mutants"],
-    checks: [seeds("all", 100)],
+    checks: [seeds("all", 150)],
   },
   {
     name: "calls",

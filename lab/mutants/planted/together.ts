@@ -9,6 +9,12 @@ export const PLANTED_TOGETHER: readonly Mutant[] = [
     replace: "!replication.isLeaderReady",
   },
   {
+    id: "a client stays with an entry that is cut off",
+    path: "packages/client/src/connection/router.ts",
+    find: "this.#redialled.get(name) ?? this.#pool.get(name)",
+    replace: "this.#pool.get(name)",
+  },
+  {
     id: "a scrub saves no snapshot",
     path: "packages/replicas/src/scrub/scrub-run.ts",
     find: "await replica.saveSnapshot();",

@@ -66,7 +66,7 @@ function openRackReads(simulation: Simulation, trims: boolean): WorkloadRun {
   );
   const readers = new RackReaders(simulation, trims);
   const slow = { broker: dice.pick(cluster.machines).id, delayMs: dice.pick([100, 300]) };
-  if (dice.oneIn(2)) delayAppends(world, slow, () => world.isStormy);
+  if (!dice.oneIn(3)) delayAppends(world, slow, () => world.isStormy);
   return {
     prepare: () => startCoordinators(world),
     check: async () => {

@@ -13,7 +13,7 @@ import type { World } from "../runner/world.ts";
 /** The topic that the readers read. */
 export const READ_TOPIC = "events";
 const PARTITIONS = [0, 1];
-const RESTART_ODDS = 40;
+const RESTART_ODDS = 15;
 const STALL_ODDS = 20;
 const STALL_MS = 300;
 
