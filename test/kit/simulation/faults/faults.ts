@@ -81,12 +81,20 @@ export class Faults implements FaultTools {
 
   /** Does what an operator does after the faults, and says what has not healed yet. */
   heal(): readonly string[] {
-    const { machines, serving, losses } = this.world.cluster;
-    must(losses.length === 0, losses.join());
+    const { machines, serving } = this.world.cluster;
+    this.checkLosses();
     const missing = machines.filter((machine) => !serving.includes(machine));
     return missing.length > 0
       ? missing.map(({ id }) => `broker ${id} is not ready`)
       : this.loss.heal();
+  }
+
+  /** Throws if a broker has given up a replica that it should have repaired. */
+  checkLosses(): void {
+    const { losses } = this.world.cluster;
+    // No replica can lend deleted records, so replacing one is the intended repair for those.
+    const needless = losses.filter((reason) => !reason.includes("damage among deleted records"));
+    must(needless.length === 0, needless.join());
   }
 
   #strikeAt({ name, brokers, client }: Step): void {

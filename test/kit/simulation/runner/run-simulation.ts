@@ -67,7 +67,7 @@ async function play(simulation: Simulation, plan: Plan): Promise<void> {
     ...behind(),
   ]);
   for (const run of runs) await run.check?.();
-  must(cluster.losses.length === 0, cluster.losses.join());
+  faults.checkLosses();
   // A violation in the last event has only been scheduled so far.
   await cluster.pass(1);
 }
