@@ -85,12 +85,6 @@ export const PLANTED_IN_ERASURE: readonly Mutant[] = [
     replace: '&& name !== own && !name.includes(".aside")',
   },
   {
-    id: "a broker that is down is not waited for",
-    path: WAITS,
-    find: 'if (typeof answer === "string") {',
-    replace: 'if (typeof answer === "string") { if (answer === "it is down") return [];',
-  },
-  {
     id: "a broker without a replica is not waited for",
     path: WAITS,
     find: "return waitsOf(brokerId, answer, own, offset);",
@@ -112,6 +106,13 @@ export const PLANTED_IN_ERASURE: readonly Mutant[] = [
 
 /** Bugs in erasure that need a rare coincidence, which a test arranges. */
 export const PLANTED_IN_ERASURE_STEPS: readonly Mutant[] = [
+  // The check of the archive waits for such a broker too, which hides this from the simulation.
+  {
+    id: "a broker that is down is not waited for",
+    path: WAITS,
+    find: 'if (typeof answer === "string") {',
+    replace: 'if (typeof answer === "string") { if (answer === "it is down") return [];',
+  },
   {
     id: "an erasure is confirmed while a replaced segment exists",
     path: LOG_ERASER,

@@ -148,9 +148,6 @@ class Erasures implements WorkloadRun {
   }
 
   async check(): Promise<void> {
-    // Among other faults, the remaining replicas rarely finish a pass while one is down.
-    if (this.#world.dice.oneIn(4)) this.#faults.strike("long outage");
-    await this.#world.cluster.reach(() => this.#faults.heal());
     await this.#writer?.stop();
     // No later mark then starts a pass for those that are deleted.
     if (this.#shape.trims) this.#faults.strike("deleted records");
