@@ -5,7 +5,12 @@ const INDEX = "docs/README.md";
 /** The generated pages of the API have an index of their own. */
 const GENERATED = "docs/reference/api/";
 /** Released messages name these pages, which only point to where their text is now. */
-const POINTERS = new Set(["docs/running.md", "docs/kubernetes.md", "docs/operations.md"]);
+const POINTERS = new Set([
+  "docs/running.md",
+  "docs/kubernetes.md",
+  "docs/operations.md",
+  "docs/recipes/order-shop.md",
+]);
 
 /** The manual's index links to each of its pages. */
 export function checkIndex(tree: SourceTree): readonly Violation[] {
