@@ -7,17 +7,16 @@ import {
 } from "@grpc/grpc-js";
 import { type ServiceName, type Contract, serviceDefinition } from "./definitions.ts";
 import type { ServiceClient } from "./method.ts";
-import { type SessionListener, WatchedCredentials } from "./watched-credentials.ts";
+import { type DialListener, WatchedCredentials } from "./watched-credentials.ts";
 
 /** Address and options of a connection. */
-interface DialOptions {
+interface DialOptions extends DialListener {
   /** "host:port". */
   readonly address: string;
   /** Default: no encryption. */
   readonly credentials?: ChannelCredentials;
   /** Overrides {@link CLIENT_CHANNEL_OPTIONS}. */
   readonly channelOptions?: ChannelOptions;
-  readonly onSession?: SessionListener;
 }
 
 /** Interval of keepalive pings to a broker. */
@@ -71,9 +70,7 @@ export function createServiceClient<Name extends ServiceName>(
   }
   const plain = options.credentials ?? credentials.createInsecure();
   const isWatched = WatchedCredentials.canWrap(plain);
-  const secrets = isWatched
-    ? new WatchedCredentials(plain, KEEPALIVE_MS, options.onSession)
-    : plain;
+  const secrets = isWatched ? new WatchedCredentials(plain, KEEPALIVE_MS, options) : plain;
   const channelOptions = {
     ...CLIENT_CHANNEL_OPTIONS,
     // In effect no timeout: `WatchedCredentials` closes silent connections instead.

@@ -10,8 +10,12 @@ type Session = AskedSession & {
   once(event: "goaway", listener: () => void): unknown;
 };
 
-/** Receives each HTTP/2 connection that grpc-js opens. */
-export type SessionListener = (session: Session, socket: Socket) => void;
+/** Receives each connection that grpc-js opens. */
+export interface DialListener {
+  /** Called with the TCP socket, before any handshake. */
+  readonly onSocket?: (socket: Socket) => void;
+  readonly onSession?: (session: Session, socket: Socket) => void;
+}
 
 /**
  * Credentials that watch their connections. grpc-js closes a connection whose ping is not answered
@@ -22,14 +26,14 @@ export type SessionListener = (session: Session, socket: Socket) => void;
 export class WatchedCredentials extends ChannelCredentials {
   readonly #inner: ChannelCredentials;
   readonly #silentMs: number;
-  readonly #onSession: SessionListener | undefined;
+  readonly #listener: DialListener;
 
   /** `silentMs`: interval of the pings of grpc-js. */
-  constructor(inner: ChannelCredentials, silentMs: number, onSession?: SessionListener) {
+  constructor(inner: ChannelCredentials, silentMs: number, listener: DialListener = {}) {
     super();
     this.#inner = inner;
     this.#silentMs = silentMs;
-    this.#onSession = onSession;
+    this.#listener = listener;
   }
 
   /** False with a version of grpc-js whose credentials have other private methods than these. */
@@ -55,6 +59,7 @@ export class WatchedCredentials extends ChannelCredentials {
     return {
       connect: async (socket) => {
         this.#watch(socket);
+        this.#listener.onSocket?.(socket);
         const connected = await connector.connect(socket);
         // grpc-js creates the session as soon as it has this result.
         backgroundTimers.endOfTurn(() => this.#reportSession(connected.socket));
@@ -75,7 +80,7 @@ export class WatchedCredentials extends ChannelCredentials {
     const session = Reflect.ownKeys(socket)
       .map((key) => Reflect.get(socket, key) as Session | undefined)
       .find((value) => typeof value?.ping === "function");
-    if (session !== undefined && !socket.destroyed) this.#onSession?.(session, socket);
+    if (session !== undefined && !socket.destroyed) this.#listener.onSession?.(session, socket);
   }
 
   #watch(socket: Socket): void {

@@ -1,10 +1,10 @@
-import { CodedError, present, type Random, SUBCODE, type Time } from "@stratalog/base";
+import { CodedError, present, SUBCODE, type Time } from "@stratalog/base";
 import type { GetMetadataResponse } from "@stratalog/protocol";
 import { AddressTrust } from "./core/address-trust.ts";
 import { isForeign, otherClusterError, unknownClusterError } from "./core/foreign-address.ts";
 import type { MetadataCache } from "./core/metadata-cache.ts";
 import type { Responder } from "./core/route-texts.ts";
-import { isUnreachable } from "./core/unreachable-error.ts";
+import { wasNeverGreeted } from "./core/unreachable-error.ts";
 import type { CheckableConnection, ConnectionGuard } from "../ports/checkable-connection.ts";
 import type { CallLimits } from "../ports/transport.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
@@ -16,7 +16,6 @@ export interface OwnCluster {
   readonly time: Time;
   /** With timers that do not keep the process running. */
   readonly backgroundTime: Time;
-  readonly random: Random;
   readonly requestTimeoutMs: number;
   /** The first broker that names its cluster sets the id. */
   readonly cache: MetadataCache;
@@ -43,8 +42,6 @@ const BRIEF_PROBE_MS = 1_000;
 const BRIEF_PROBE_MARGIN = 3;
 /** The least time between two probes that `probeIfDue` begins. */
 const PROBE_PAUSE_MS = 5_000;
-/** A retry otherwise takes three sockets, and three is the most common number of brokers. */
-const PAIR_CHANCE = 0.8;
 const GRPC_PERMISSION_DENIED = 7;
 const GRPC_UNAUTHENTICATED = 16;
 
@@ -62,7 +59,6 @@ export class AddressCheck implements ConnectionGuard {
   readonly #connection: () => CheckableConnection;
   readonly #trust = new AddressTrust();
   #probing: SharedProbe | undefined;
-  #hasFailedSinceProbe = false;
   #nextProbeMs = Number.NEGATIVE_INFINITY;
 
   constructor(address: string, own: OwnCluster, connection: () => CheckableConnection) {
@@ -98,6 +94,11 @@ export class AddressCheck implements ConnectionGuard {
 
   get #nowMs(): number {
     return this.#own.time.clock.monotonicMs();
+  }
+
+  isOneBroker(): boolean {
+    const { cache } = this.#own;
+    return cache.addresses().includes(this.#address) && !cache.isShared(this.#address);
   }
 
   admit(limits: CallLimits, isForNewSocket = false): Promise<void> | undefined {
@@ -159,9 +160,12 @@ export class AddressCheck implements ConnectionGuard {
   /** Learns from a failed call or stream, and returns the error to report. */
   noteFailure(error: CodedError): CodedError {
     this.#trust.noteFailedCall();
-    this.#hasFailedSinceProbe ||= isUnreachable(error);
     // Only the transport's own errors have a cause, and this code then means a failed dial.
-    if (error.code === "BROKER_NOT_AVAILABLE" && error.cause !== undefined)
+    if (
+      error.code === "BROKER_NOT_AVAILABLE" &&
+      error.cause !== undefined &&
+      !wasNeverGreeted(error)
+    )
       this.isReachable = false;
     const { clusterId } = error.details;
     if (typeof clusterId !== "string" || isForeign(error)) return error;
@@ -259,23 +263,15 @@ export class AddressCheck implements ConnectionGuard {
     return { outcome, abandoned, callerCount: 0 };
   }
 
-  /**
-   * If every retry took the same number of sockets, a round-robin balancer could give each to the
-   * same bad broker. So a probe takes a second socket at random after a failure, and always once it
-   * has been silent twice.
-   */
+  /** A probe that was silent twice takes two sockets, which round robin gives to two brokers. */
   #overlap<T>(ask: (signal: AbortSignal) => Promise<T>, signal: AbortSignal): Promise<T> {
-    const beginsWithPair = this.#hasFailedSinceProbe && this.#own.random.fraction() < PAIR_CHANCE;
-    this.#hasFailedSinceProbe = false;
-    const { cache } = this.#own;
-    const isOneBroker = cache.addresses().includes(this.#address) && !cache.isShared(this.#address);
     let count = 0;
     const attempt = (each: AbortSignal): Promise<T> => {
       const first = ask(each);
-      const isPair = ++count === 1 ? beginsWithPair : count > 2;
-      return isPair ? Promise.race([first, ask(each).catch(() => first)]) : first;
+      if (++count <= 2 || this.isOneBroker()) return first;
+      return Promise.race([first, ask(each).catch(() => first)]);
     };
-    return overlapAttempts(isOneBroker ? ask : attempt, this.#own.backgroundTime.timers, signal);
+    return overlapAttempts(attempt, this.#own.backgroundTime.timers, signal);
   }
 
   async #probe(limits: CallLimits): Promise<GetMetadataResponse> {

@@ -157,6 +157,8 @@ export class BrokerRoute implements Connection {
     if (this.#route.state === "direct" && this.isDirect) return this.direct;
     const way = wayOf(this.#route, this.#facts());
     if (way === "direct") this.handle({ type: "foundDirect" });
+    if (way === "entry" && this.#route.state === "redialling")
+      this.handle({ type: "foundEntry", entry: this.#route.entry });
     return way === "none" ? undefined : way === "entry" ? this.#detour : this.direct;
   }
 

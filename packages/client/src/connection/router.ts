@@ -53,7 +53,7 @@ export class Router {
   constructor(environment: ClientEnvironment, options: RouterOptions) {
     const { clock, timers, backgroundTimers = timers, transport, logger } = environment;
     const backgroundTime = { clock, timers: backgroundTimers };
-    const shared = { ...options, time: environment, backgroundTime, random: environment.random };
+    const shared = { ...options, time: environment, backgroundTime };
     this.#environment = environment;
     this.#options = options;
     this.#order = new AddressOrder(options.brokers);

@@ -9,11 +9,19 @@ import {
   dialSocket,
 } from "./bulk-channel.ts";
 import { DropWatch, type WatchedConnection } from "./drop-watch.ts";
+import type { GreetingWatch } from "./greeting-watch.ts";
 
-interface ProbeOptions extends Pick<BulkChannelOptions, "address" | "tls"> {
-  readonly clock: Clock;
+/** What all connections of one client share. */
+export interface SocketWatches {
   /** The watches of the client's connections to all brokers. */
   readonly watches: Set<DropWatch>;
+  readonly greetings: GreetingWatch;
+}
+
+interface ProbeOptions
+  extends SocketWatches,
+    Pick<BulkChannelOptions, "address" | "tls" | "guard"> {
+  readonly clock: Clock;
 }
 
 /** Tries a new connection to one broker, on behalf of all its connections that have gone silent. */
@@ -26,20 +34,29 @@ export class BrokerProbe {
     this.#options = options;
   }
 
+  /** Watches a socket from before its TLS handshake, which a frozen broker never completes. */
+  awaitGreeting(socket: Socket): void {
+    const { address, guard, greetings } = this.#options;
+    if (guard?.isOneBroker?.() !== true)
+      void greetings.watch(address, socket, () => this.#shareProbe());
+  }
+
   /** Watches a connection to the broker until it closes. */
   watch(session: WatchedConnection["session"], socket: Socket): DropWatch {
     const { clock, watches } = this.#options;
-    const probe = (): Promise<boolean> =>
-      (this.#running ??= this.#probe().finally(() => (this.#running = undefined)));
+    const probe = (): Promise<boolean> => this.#shareProbe();
     const watch = new DropWatch({ session, socket, probe }, { clock, timers: backgroundTimers });
     watches.add(watch);
     socket.once("close", () => watches.delete(watch));
-    void watch.awaitGreeting();
     return watch;
   }
 
   close(): void {
     this.#closed.abort();
+  }
+
+  #shareProbe(): Promise<boolean> {
+    return (this.#running ??= this.#probe().finally(() => (this.#running = undefined)));
   }
 
   async #probe(): Promise<boolean> {

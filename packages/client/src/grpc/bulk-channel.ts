@@ -37,7 +37,10 @@ export interface BulkChannelOptions {
   readonly explainHangUp?: ((error: CodedError) => CodedError) | undefined;
   readonly guard?: Partial<ConnectionGuard>;
   /** Watches each new connection. Default: only the keepalive does. */
-  readonly probe?: { watch(session: ClientHttp2Session, socket: Socket): DropWatch };
+  readonly probe?: {
+    awaitGreeting(socket: Socket): void;
+    watch(session: ClientHttp2Session, socket: Socket): DropWatch;
+  };
 }
 
 /** Time without received bytes before the client sends a keepalive ping. */
@@ -153,6 +156,7 @@ export class BulkChannel<Request, Response> {
   #dial(): Dialled {
     const { address, timers, tls, guard = {} } = this.#options;
     const socket = dialSocket(address, tls);
+    socket.once("connect", () => this.#options.probe?.awaitGreeting(socket));
     const session = connect(ANY_URL, {
       createConnection: () => socket,
       settings: { enablePush: false, initialWindowSize: WINDOW_BYTES },

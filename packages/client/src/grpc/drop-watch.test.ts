@@ -54,18 +54,6 @@ it.each([
   expect(time.pendingCount).toBe(0);
 });
 
-it.each([
-  ["closes a new connection that a later one overtakes", { probeMs: 10 }, 0, 1],
-  ["keeps a new connection to a broker that is silent on all", {}, 0, 0],
-  ["keeps a new connection on a slow line", { probeMs: 2_000 }, 9, 0],
-])("%s", async (_, times, bytesAfterTwoSeconds, closeCount) => {
-  const { time, socket, watch } = watched(times);
-  void watch.awaitGreeting();
-  time.after(2_000, () => (socket.bytesRead += bytesAfterTwoSeconds));
-  await time.advanceAsync(10_000);
-  expect(socket.destroy).toHaveBeenCalledTimes(closeCount);
-});
-
 it("sends no ping after a call that was answered", async () => {
   const { time, ping, watch } = watched({});
   watch.noteArrived(watch.noteSend());

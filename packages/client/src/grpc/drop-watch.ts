@@ -18,8 +18,6 @@ export interface WatchedConnection {
 
 /** The silence before a ping is sent, and again before the probe. */
 const SILENT_MS = 750;
-/** How long a new connection may be silent before the probe, and again after it. */
-const GREETING_MS = 500;
 /** After a probe, the connection has this long to respond, plus a multiple of the probe's time. */
 const LAST_CHANCE_MS = 1_000;
 const PROBE_TIMES = 4;
@@ -73,17 +71,6 @@ export class DropWatch {
     return (await this.#ping?.over.promise) ?? false;
   }
 
-  /**
-   * Closes a new connection that has not received a byte although a later one has. A load balancer
-   * has then given it to a frozen broker.
-   */
-  async awaitGreeting(): Promise<void> {
-    const { socket, probe } = this.#connection;
-    const isOvertaken = (await this.#receivesNothing(0, GREETING_MS)) && (await probe());
-    if (isOvertaken && (await this.#receivesNothing(0, GREETING_MS)))
-      socket.destroy(new Error("the broker has not responded on this connection"));
-  }
-
   async #watch(): Promise<void> {
     const { session, socket } = this.#connection;
     this.#isWatching = true;
@@ -114,12 +101,8 @@ export class DropWatch {
     return await this.#staysSilent(bytesRead, LAST_CHANCE_MS + PROBE_TIMES * probeMs);
   }
 
-  async #staysSilent(bytesRead: number, durationMs: number): Promise<boolean> {
-    return (await this.#receivesNothing(bytesRead, durationMs)) && this.#isInDoubt;
-  }
-
   /** Waits, and resolves with whether the connection is open and has received nothing more. */
-  async #receivesNothing(bytesRead: number, durationMs: number): Promise<boolean> {
+  async #staysSilent(bytesRead: number, durationMs: number): Promise<boolean> {
     const { timers } = this.#time;
     const { session, socket } = this.#connection;
     await sleep(timers, durationMs);
@@ -129,7 +112,7 @@ export class DropWatch {
     });
     if (session.destroyed) return false;
     this.#noteWritten();
-    return socket.bytesRead === bytesRead;
+    return socket.bytesRead === bytesRead && this.#isInDoubt;
   }
 
   /** Adds the bytes that were written since the last call to the backlog. */

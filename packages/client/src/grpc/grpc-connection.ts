@@ -1,5 +1,6 @@
 import { type Client, connectivityState } from "@grpc/grpc-js";
 import {
+  backgroundTimers,
   type Clock,
   CodedError,
   type Logger,
@@ -31,7 +32,7 @@ import type {
   StreamName,
   UnaryName,
 } from "../ports/transport.ts";
-import { BrokerProbe } from "./broker-probe.ts";
+import { BrokerProbe, type SocketWatches } from "./broker-probe.ts";
 import { BulkChannel, type BulkChannelOptions, CONNECT_TIMEOUT_MS } from "./bulk-channel.ts";
 import { CONSUME, GROUP_SESSION, PRODUCE_STREAM, WORK } from "./bulk-methods.ts";
 import { CallChannel } from "./call-channel.ts";
@@ -39,6 +40,7 @@ import { CallTurns } from "./call-turns.ts";
 import { type ClientSockets, SOCKET_OF } from "./client-sockets.ts";
 import type { ChannelSecurity, SecurityOf } from "./client-tls.ts";
 import type { DropWatch } from "./drop-watch.ts";
+import { GreetingWatch } from "./greeting-watch.ts";
 import { callIdentity } from "./identity-call.ts";
 import { isEarlyHangUp } from "./refused-certificate.ts";
 import { lateTlsError } from "./renewed-tls.ts";
@@ -91,7 +93,7 @@ class GrpcConnection implements TokenConnection, CheckableConnection {
   constructor(
     address: string,
     options: GrpcTransportOptions,
-    watches: Set<DropWatch>,
+    watches: SocketWatches,
     guard: Partial<ConnectionGuard> = {},
   ) {
     this.address = address;
@@ -107,7 +109,7 @@ class GrpcConnection implements TokenConnection, CheckableConnection {
     this.#timers = timers;
     this.#telemetry = options.telemetry;
     this.#scope = new Scope(`connection to ${address}`, timers);
-    this.#probe = new BrokerProbe({ address, tls, clock: options.clock, watches });
+    this.#probe = new BrokerProbe({ address, tls, guard, clock: options.clock, ...watches });
     const channel = { address, timers, logger, tls, explainHangUp, guard, probe: this.#probe };
     this.#channelOptions = channel;
     this.#bulk = new Map<string, BulkChannel<unknown, unknown>>([
@@ -336,6 +338,7 @@ class GrpcConnection implements TokenConnection, CheckableConnection {
       client = createServiceClient(service, {
         address,
         ...this.#security,
+        onSocket: (socket) => this.#probe.awaitGreeting(socket),
         onSession: (session, socket) => {
           sockets.newest = session;
           reportSocket(this.#guard, session, socket);
@@ -387,6 +390,7 @@ export interface GrpcTransportOptions {
 
 /** The SDK's transport. */
 export function grpcTransport(options: GrpcTransportOptions): TokenTransport {
-  const watches = new Set<DropWatch>();
+  const greetings = new GreetingWatch({ clock: options.clock, timers: backgroundTimers });
+  const watches = { watches: new Set<DropWatch>(), greetings };
   return { connect: (address, guard) => new GrpcConnection(address, options, watches, guard) };
 }

@@ -7,6 +7,8 @@ export interface ConnectionGuard {
   readonly clusterId: string | undefined;
   /** The broker that each call names, if the address is an entry. Logins never name it. */
   readonly brokerId?: number | undefined;
+  /** Whether exactly one broker advertises the address, which is then no load balancer. */
+  isOneBroker?(): boolean;
   /** Resolves when a call may be sent. Returns undefined if it need not wait. */
   admit(limits: CallLimits, isForNewSocket?: boolean): Promise<void> | undefined;
   noteOpened(socket: object): void;

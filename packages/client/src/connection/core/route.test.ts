@@ -1,6 +1,7 @@
 import { CodedError, SUBCODE } from "@stratalog/base";
 import { expect, it } from "vitest";
 import { type Route, type RouteEvent, stepRoute } from "./route.ts";
+import { NEVER_GREETED } from "./unreachable-error.ts";
 
 const FACTS = {
   advertisedLeadsTo: "unknown",
@@ -24,6 +25,13 @@ function after(...events: RouteEvent[]): string {
 it("keeps its sockets if only the broker has failed", () => {
   expect(after(found, { type: "relayedCallFailed", error: down })).toBe("doubted");
   expect(after(found, { type: "brokerSilent" }, found)).toBe("relayed");
+});
+
+it("does not doubt a route because of a socket that was never greeted", () => {
+  const error = new CodedError(down.code, "", { cause: new Error(NEVER_GREETED) });
+  const failed = { type: "relayedCallFailed", error } as const;
+  expect(after(found, failed, { type: "brokerSilent" })).toBe("redialling");
+  expect(after(found, failed, found)).toBe("relayed");
 });
 
 it.each<RouteEvent>([

@@ -1,7 +1,7 @@
 import { type CodedError, SUBCODE } from "@stratalog/base";
 import { isAccessError } from "./access-errors.ts";
 import { asOutage, isForeign } from "./foreign-address.ts";
-import { isUnreachable } from "./unreachable-error.ts";
+import { isUnreachable, wasNeverGreeted } from "./unreachable-error.ts";
 
 /** How a client reaches one broker. A call for which `wayOf` has no way waits for a search. */
 export type Route =
@@ -15,7 +15,9 @@ export type Route =
   | { readonly state: "shared" }
   /** A connection through the entry works. */
   | { readonly state: "relayed"; readonly entry: string }
-  /** That connection has failed. It is kept, because the broker may be to blame. */
+  /** One socket got to a frozen broker behind the entry. The next call dials without a search. */
+  | { readonly state: "redialling"; readonly entry: string }
+  /** The connection has failed. It is kept, because the broker may be to blame. */
   | { readonly state: "doubted"; readonly entry: string }
   /** The entry was to blame, and the connection is given up. */
   | { readonly state: "abandoned"; readonly entry: string };
@@ -77,6 +79,9 @@ export function stepRoute(route: Route, event: RouteEvent, facts: RouteFacts): S
       // Behind a load balancer, new sockets may get to an entry that does relay.
       if ("entry" in route && event.error.details["subcode"] === SUBCODE.notRelayed)
         return [{ ...route, state: "abandoned" }, { type: "retire" }];
+      // With probes in between, round robin could give every replacement to the same broker.
+      if ("entry" in route && route.state !== "abandoned" && wasNeverGreeted(event.error))
+        return [{ ...route, state: "redialling" }];
       return [isUnreachable(event.error) ? doubted(route) : route];
     case "brokerSilent":
       return [doubted(route)];
@@ -91,7 +96,7 @@ export function stepRoute(route: Route, event: RouteEvent, facts: RouteFacts): S
 /** The way that a call can take without a search. */
 export function wayOf({ state }: Route, facts: RouteFacts): "direct" | "shared" | "entry" | "none" {
   if (state !== "unknown" && facts.advertisedLeadsTo === "this broker") return "direct";
-  if (state === "relayed" && facts.entryLeadsThere) return "entry";
+  if ((state === "relayed" || state === "redialling") && facts.entryLeadsThere) return "entry";
   const isShared = state === "shared" && facts.advertisedLeadsTo === "some broker";
   return isShared && !facts.entriesRelay ? "shared" : "none";
 }

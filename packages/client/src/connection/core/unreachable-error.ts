@@ -1,4 +1,4 @@
-import { CodedError, SUBCODE } from "@stratalog/base";
+import { CodedError, messageOf, SUBCODE } from "@stratalog/base";
 import { isForeign } from "./foreign-address.ts";
 
 /** Subcodes that the error of all brokers takes over from one, the more telling first. */
@@ -30,6 +30,14 @@ export function brief(error: CodedError): string {
 /** Whether a call has not got a response from the client's cluster. */
 export function isUnreachable(error: CodedError): boolean {
   return ["BROKER_NOT_AVAILABLE", "REQUEST_TIMED_OUT"].includes(error.code) || isForeign(error);
+}
+
+/** Why the client closes a socket that a load balancer has given to a frozen broker. */
+export const NEVER_GREETED = "the broker has not responded on this connection";
+
+/** Whether only the call's socket is to blame. grpc-js passes on nothing but an error's text. */
+export function wasNeverGreeted({ cause }: CodedError): boolean {
+  return messageOf(cause).includes(NEVER_GREETED);
 }
 
 /** Whether a broker has refused a connection because of one of its limits. */
