@@ -4,7 +4,7 @@ import { AddressTrust } from "./core/address-trust.ts";
 import { isForeign, otherClusterError, unknownClusterError } from "./core/foreign-address.ts";
 import type { MetadataCache } from "./core/metadata-cache.ts";
 import type { Responder } from "./core/route-texts.ts";
-import { wasNeverGreeted } from "./core/unreachable-error.ts";
+import { isFailedDial, wasNeverGreeted } from "./core/unreachable-error.ts";
 import type { CheckableConnection, ConnectionGuard } from "../ports/checkable-connection.ts";
 import type { CallLimits } from "../ports/transport.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
@@ -160,13 +160,7 @@ export class AddressCheck implements ConnectionGuard {
   /** Learns from a failed call or stream, and returns the error to report. */
   noteFailure(error: CodedError): CodedError {
     this.#trust.noteFailedCall();
-    // Only the transport's own errors have a cause, and this code then means a failed dial.
-    if (
-      error.code === "BROKER_NOT_AVAILABLE" &&
-      error.cause !== undefined &&
-      !wasNeverGreeted(error)
-    )
-      this.isReachable = false;
+    if (isFailedDial(error) && !wasNeverGreeted(error)) this.isReachable = false;
     const { clusterId } = error.details;
     if (typeof clusterId !== "string" || isForeign(error)) return error;
     return this.#compare(clusterId) ?? error;

@@ -50,3 +50,23 @@ it.each([
     }
   },
 );
+
+it.each([1, 2, 3])(
+  "a lone client gets past broker %i, which is down behind round robin",
+  async (id) => {
+    const plan = { topics: [], workloads: [], faults: [], connects: "through a balancer" };
+    const simulation = new Simulation(1, plan);
+    using cluster = simulation.world.cluster;
+    await cluster.start(1, 2, 3);
+    const log = simulation.process("sender").sdk();
+    await cluster.settled(log.admin().createTopic({ name: "orders", partitions: 3 }));
+    simulation.faults.outages.crash(id, Infinity);
+    await cluster.pass(2_000);
+    const producer = log.producer({ deliveryTimeoutMs: 10_000 });
+    for (const partition of [0, 1, 2]) {
+      await cluster.settled(producer.send({ topic: "orders", partition, value: 1 }));
+    }
+    const ends = await cluster.settled(log.admin().listOffsets({ topic: "orders", at: "latest" }));
+    expect(ends.map(({ offset }) => offset)).toEqual([1n, 1n, 1n]);
+  },
+);

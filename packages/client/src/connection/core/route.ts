@@ -1,7 +1,7 @@
 import { type CodedError, SUBCODE } from "@stratalog/base";
 import { isAccessError } from "./access-errors.ts";
 import { asOutage, isForeign } from "./foreign-address.ts";
-import { isUnreachable, wasNeverGreeted } from "./unreachable-error.ts";
+import { isFailedDial, isUnreachable, wasNeverGreeted } from "./unreachable-error.ts";
 
 /** How a client reaches one broker. A call for which `wayOf` has no way waits for a search. */
 export type Route =
@@ -13,9 +13,9 @@ export type Route =
   | { readonly state: "down"; readonly untilMs: number }
   /** Nothing relays, and the advertised address may lead to any broker. */
   | { readonly state: "shared" }
-  /** A connection through the entry works. */
-  | { readonly state: "relayed"; readonly entry: string }
-  /** One socket got to a frozen broker behind the entry. The next call dials without a search. */
+  /** A connection through the entry works. One that is redialled has had no search since. */
+  | { readonly state: "relayed"; readonly entry: string; readonly isRedialled?: true }
+  /** One socket got to a failed broker behind the entry. The next call dials without a search. */
   | { readonly state: "redialling"; readonly entry: string }
   /** The connection has failed. It is kept, because the broker may be to blame. */
   | { readonly state: "doubted"; readonly entry: string }
@@ -62,6 +62,8 @@ export function stepRoute(route: Route, event: RouteEvent, facts: RouteFacts): S
       return [{ state: "shared" }, { type: "retire" }];
     case "foundEntry": {
       const { entry } = event;
+      if (route.state === "redialling" && route.entry === entry)
+        return [{ state: "relayed", entry, isRedialled: true }];
       if (lastEntryOf(route) === entry && route.state !== "abandoned")
         return [{ state: "relayed", entry }];
       return [{ state: "relayed", entry }, { type: "retire" }, { type: "connect", entry }];
@@ -80,8 +82,8 @@ export function stepRoute(route: Route, event: RouteEvent, facts: RouteFacts): S
       if ("entry" in route && event.error.details["subcode"] === SUBCODE.notRelayed)
         return [{ ...route, state: "abandoned" }, { type: "retire" }];
       // With probes in between, round robin could give every replacement to the same broker.
-      if ("entry" in route && route.state !== "abandoned" && wasNeverGreeted(event.error))
-        return [{ ...route, state: "redialling" }];
+      if ("entry" in route && mayRedial(route, event.error, facts))
+        return [{ state: "redialling", entry: route.entry }];
       return [isUnreachable(event.error) ? doubted(route) : route];
     case "brokerSilent":
       return [doubted(route)];
@@ -96,7 +98,8 @@ export function stepRoute(route: Route, event: RouteEvent, facts: RouteFacts): S
 /** The way that a call can take without a search. */
 export function wayOf({ state }: Route, facts: RouteFacts): "direct" | "shared" | "entry" | "none" {
   if (state !== "unknown" && facts.advertisedLeadsTo === "this broker") return "direct";
-  if ((state === "relayed" || state === "redialling") && facts.entryLeadsThere) return "entry";
+  if (state === "redialling" && (facts.entriesRelay || facts.entryLeadsThere)) return "entry";
+  if (state === "relayed" && facts.entryLeadsThere) return "entry";
   const isShared = state === "shared" && facts.advertisedLeadsTo === "some broker";
   return isShared && !facts.entriesRelay ? "shared" : "none";
 }
@@ -109,6 +112,12 @@ export function lastEntryOf(route: Route): string | undefined {
 /** Whether the broker was last reached at its advertised address. */
 export function wasDirect({ state }: Route): boolean {
   return state === "direct" || state === "down";
+}
+
+/** A refused dial gets only one more try, because the entry itself may be down. */
+function mayRedial(route: Route, error: CodedError, { entriesRelay }: RouteFacts): boolean {
+  if (wasNeverGreeted(error)) return route.state !== "abandoned";
+  return entriesRelay && isFailedDial(error) && route.state === "relayed" && !route.isRedialled;
 }
 
 function doubted(route: Route): Route {

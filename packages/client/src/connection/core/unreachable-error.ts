@@ -32,6 +32,11 @@ export function isUnreachable(error: CodedError): boolean {
   return ["BROKER_NOT_AVAILABLE", "REQUEST_TIMED_OUT"].includes(error.code) || isForeign(error);
 }
 
+/** Only the transport's own errors have a cause, and this code then means a failed dial. */
+export function isFailedDial({ code, cause }: CodedError): boolean {
+  return code === "BROKER_NOT_AVAILABLE" && cause !== undefined;
+}
+
 /** Why the client closes a socket that a load balancer has given to a frozen broker. */
 export const NEVER_GREETED = "the broker has not responded on this connection";
 
