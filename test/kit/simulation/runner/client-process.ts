@@ -7,6 +7,8 @@ import type { World } from "./world.ts";
 
 /** Short, so that an outage leaves some outcomes unknown. */
 const REQUEST_TIMEOUT_MS = 1_200;
+/** Behind a balancer, each socket that gets to a frozen broker costs a second or more. */
+const BALANCED_TIMEOUT_MS = 8_000;
 const ATTEMPTS_MAX = 12;
 const BACKOFF_MS = 80;
 
@@ -43,9 +45,11 @@ export class ClientProcess {
       route: this.world.dice.pick(["auto", "auto", "entry"] as const),
     };
     const brokers = this.world.cluster.machines.slice(0, 3).map(({ id }) => `127.0.0.1:${id}`);
+    const { connects = "directly" } = this.world.plan;
+    const requestTimeoutMs = connects === "directly" ? REQUEST_TIMEOUT_MS : BALANCED_TIMEOUT_MS;
     return new Stratalog(
       { clock, timers, ...background, random, transport: { connect }, logger: silentLogger },
-      { brokers, requestTimeoutMs: REQUEST_TIMEOUT_MS, ...balanced, ...options },
+      { brokers, requestTimeoutMs, ...balanced, ...options },
     );
   }
 

@@ -1,6 +1,7 @@
 import { CodedError, deferred } from "@stratalog/base";
 import type { Connection } from "@stratalog/client";
 import { type SimNode, Violation } from "@stratalog/simulator";
+import { NEVER_GREETED } from "../../../../packages/client/src/connection/core/unreachable-error.ts";
 import { WaitingStream } from "../../../../packages/client/src/connection/waiting-stream.ts";
 import type {
   CheckableConnection,
@@ -31,11 +32,15 @@ interface Socket {
   /** Messages that wait at a frozen broker or a cut link, in both directions. */
   readonly held: (() => void)[];
   stalledMs: number;
+  /** Whether the entry has run since the dial. */
+  isGreeted: boolean;
 }
 
 const TICK_MS = 50;
 /** About as long as an entry needs to give up a silent target, and the SDK a silent socket. */
 const SILENT_MS = 2_500;
+/** About as long as the SDK waits for the first byte of a new socket. */
+const GREETING_MS = 1_000;
 
 /** The transport's own errors have a cause. */
 const failure = (code: CodedError["code"], message: string): CodedError =>
@@ -164,7 +169,15 @@ export class ClientRoutes {
     const { id: entry, isReady, node } = machines[at % machines.length]!;
     if (!isReady || node.state === "down") return undefined;
     const way = { entry, entryRun: node.runNumber, target: guard.brokerId ?? entry };
-    const socket: Socket = { caller, guard, ...way, ends: new Set(), held: [], stalledMs: 0 };
+    const socket: Socket = {
+      caller,
+      guard,
+      ...way,
+      ends: new Set(),
+      held: [],
+      stalledMs: 0,
+      isGreeted: node.state === "running",
+    };
     if (way.target !== entry) this.#world.coverage.add("relayed connection");
     this.#sockets.add(socket);
     guard.noteOpened?.(socket);
@@ -216,7 +229,10 @@ export class ClientRoutes {
       socket.stalledMs = isWaiting ? socket.stalledMs + TICK_MS : 0;
       // The SDK drops a silent socket only if a new one at the same address gets a response.
       const isDropped = this.isBalanced && state === "paused" && socket.stalledMs > SILENT_MS;
-      if (isDropped || state === "down" || runNumber !== socket.entryRun) {
+      socket.isGreeted ||= state === "running";
+      if (this.isBalanced && !socket.isGreeted && socket.stalledMs > GREETING_MS) {
+        this.#close(socket, failure("BROKER_NOT_AVAILABLE", NEVER_GREETED));
+      } else if (isDropped || state === "down" || runNumber !== socket.entryRun) {
         this.#close(socket, broken());
         socket.guard.noteBroken?.();
       } else if (this.#hasLostTarget(socket)) for (const end of ends) end(broken());
