@@ -14,9 +14,18 @@ import { SecretSearch } from "./secret-search.ts";
 import { WrittenEvents } from "./written-events.ts";
 
 const COVERED = [
-  ...["crash in a rewrite", "crash in a purge of the WAL", "crash in a confirmation"],
-  ...["fault kill", "fault lagging replica", "fault slow disk", "deleted records", "read of a key"],
-  ...["mark", "erased record", "confirmation", "confirmation during faults"],
+  "crash in a rewrite",
+  "crash in a purge of the WAL",
+  "crash in a confirmation",
+  "fault kill",
+  "fault lagging replica",
+  "fault slow disk",
+  "deleted records",
+  "read of a key",
+  "mark",
+  "erased record",
+  "confirmation",
+  "confirmation during faults",
 ];
 const WAITS = {
   broker: "wait for a broker",

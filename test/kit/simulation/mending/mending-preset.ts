@@ -11,8 +11,15 @@ import { SteadyWriter } from "../steady-writer.ts";
 import { WrittenRecords } from "./written-records.ts";
 
 export const DAMAGE_COVERED = [
-  ...["damaged frame", "entry with one good copy", "crash in a repair", "repaired range"],
-  ...["fault power cut", "fault isolated leader", "fault move", "copy adopted", "read"],
+  "damaged frame",
+  "entry with one good copy",
+  "crash in a repair",
+  "repaired range",
+  "fault power cut",
+  "fault isolated leader",
+  "fault move",
+  "copy adopted",
+  "read",
 ];
 export const DAMAGE_FAULTS = {
   damage: 1,

@@ -21,9 +21,20 @@ import {
 } from "./stream-actors.ts";
 
 const COVERED = [
-  ...["appended", "read", "conflict", "deleted", "known", "refused", "deleted records"],
-  ...["sent", "duplicate id", "round of compaction", "copy adopted"],
-  ...["index made again", "index built under load", ...INDEX_COVERED],
+  "appended",
+  "read",
+  "conflict",
+  "deleted",
+  "known",
+  "refused",
+  "deleted records",
+  "sent",
+  "duplicate id",
+  "round of compaction",
+  "copy adopted",
+  "index made again",
+  "index built under load",
+  ...INDEX_COVERED,
 ];
 const [PROCESS_COUNT, WRITERS_PER_PROCESS] = [2, 16];
 const TIMEOUT_MS = 1_500;
