@@ -235,6 +235,16 @@ describe("a range without a good copy", () => {
   });
 });
 
+it("stops warning of a range without a good copy once its records are deleted", async () => {
+  using cluster = await agedCluster();
+  for (const id of BROKERS) cluster.flip(id, 1);
+  await cluster.scrubAll();
+  expect(await warningsOf(cluster)).toContain("offset 1");
+  await cluster.retried(0, (leader) => leader.deleteRecords({ before: 2, timeoutMs: 5_000 }));
+  expect(await warningsOf(cluster)).toBe("");
+  expect(await cluster.read(0)).toEqual(VALUES.slice(2));
+});
+
 describe("a whole replica is still replaced", () => {
   it("when a hole among deleted records, which no other has, keeps it from erasing", async () => {
     const config = { "index.keys": "true", "erasure.ms": "86400000", "segment.ms": "86400000" };

@@ -126,10 +126,11 @@ export class InspectedCluster extends ChangingCluster {
     });
   }
 
-  /** Whether a replica's disk has each entry of its segments, and can read them all. */
-  isIntact(id: number, name = ORDERS): boolean {
-    const frames = this.frames(id, name);
+  /** Whether a replica's disk has and can read each entry of its segments from an offset on. */
+  isIntact(id: number, name = ORDERS, fromOffset = 0): boolean {
+    const frames = this.frames(id, name).filter(({ segment }) => segment.baseOffset >= fromOffset);
     const isWhole = (facts: SegmentFacts): boolean =>
+      facts.baseOffset < fromOffset ||
       facts.lastIndex < facts.baseIndex ||
       frames.some((each) => each.segment === facts && each.endPosition === facts.sizeBytes);
     const isReadable = frames.every(({ path }) => !this.#badSectors.has(`${id}${path}`));

@@ -122,12 +122,17 @@ export class RangeMender {
     return this.#attempts.run(() => Promise.resolve());
   }
 
-  /** A log that has dropped all its records keeps its newest segment only until the next append. */
+  /**
+   * Damage among deleted records harms no reader, and goes with its segment. A log that has dropped
+   * all its records keeps its newest segment only until the next append.
+   */
   #reportedHoles(group: GroupNumber): LogMender["holes"] {
     const { logs } = this.#local;
-    const { logStartOffset = 0, nextOffset } = logs.group(group) ?? {};
-    const isDropped = logStartOffset > 0 && logStartOffset === nextOffset;
-    return isDropped ? [] : (logs.menders.of(group)?.holes ?? []);
+    const { logStartOffset: start = 0, nextOffset } = logs.group(group) ?? {};
+    const holes = start > 0 && start === nextOffset ? [] : (logs.menders.of(group)?.holes ?? []);
+    const running = this.#parts.replicas.runningReplica(group);
+    if (running !== undefined && rewritingOf(running) !== undefined) return holes;
+    return holes.filter(({ fromOffset, toOffset }) => fromOffset >= start || toOffset > start);
   }
 
   #queue(group: GroupNumber, patient: Patient): void {
@@ -168,7 +173,7 @@ export class RangeMender {
     const sources = [...peers, ...archive.map(archiveSource)];
     const result = await mender.mend({ sources, isCompacted });
     this.#note(running, result);
-    const verdict = this.#judgeDisk(group, result) ?? this.#judgeErasure(running, mender, patient);
+    const verdict = this.#judgeDisk(group, result) ?? this.#judgeDeleted(running, mender, patient);
     if (verdict !== undefined) await this.#giveUp(group, verdict, peers);
     if (!mender.isNeeded) return;
     const intact = peers.filter(({ isIntact }) => isIntact).map(({ broker }) => broker);
@@ -243,14 +248,15 @@ export class RangeMender {
 
   /**
    * The other replicas may have dropped a segment of deleted records, and can then never fill a
-   * hole in it. Such a hole harms no reader, but would keep this replica from erasing.
+   * hole in it. Such a hole harms no reader, but would keep this replica from rewriting its log.
    */
-  #judgeErasure({ wanted }: RunningReplica, { holes }: LogMender, { retryMs }: Patient) {
-    const startOffset = this.#local.logs.group(wanted.partition.group)?.logStartOffset ?? 0;
+  #judgeDeleted(running: RunningReplica, { holes }: LogMender, { retryMs }: Patient) {
+    const startOffset = this.#local.logs.group(running.group.group)?.logStartOffset ?? 0;
     const isLasting = retryMs === RETRY_MS.max && holes.length > 0;
-    if (!isLasting || erasureMsOf(wanted.topic.config) === undefined) return undefined;
+    const rewriting = rewritingOf(running);
+    if (!isLasting || rewriting === undefined) return undefined;
     const isDeleted = holes.every(({ toOffset }) => toOffset <= startOffset);
-    return isDeleted ? "damage among deleted records keeps it from erasing" : undefined;
+    return isDeleted ? `damage among deleted records keeps it from ${rewriting}` : undefined;
   }
 
   /** Has a replica replaced, but only while all others are known to be whole. */
@@ -263,6 +269,12 @@ export class RangeMender {
     await Promise.allSettled(peers.map((peer) => peer.fetch({ ...probe, cleanOffset: 0 })));
     if (peers.every(({ isIntact }) => isIntact)) log.markDamaged(reason);
   }
+}
+
+/** The work that a replica cannot do while it has any hole. */
+function rewritingOf({ wanted, replica }: RunningReplica): "erasing" | "compacting" | undefined {
+  if (erasureMsOf(wanted.topic.config) !== undefined) return "erasing";
+  return replica.isCompacted?.() === true ? "compacting" : undefined;
 }
 
 function recordRange(

@@ -113,7 +113,9 @@ export class DataLoss {
         startScrub(this.#world, id);
       }
     }
-    const troubles = [...this.#damaged].flatMap((name) => this.#troubles(name));
+    const troubles = [...this.#damaged].flatMap((name) =>
+      this.#troubles(name, (replica) => this.#isHarmless(replica, name)),
+    );
     return troubles.length > 0 ? troubles : leftovers(cluster);
   }
 
@@ -122,11 +124,23 @@ export class DataLoss {
     return cluster.serving.length === cluster.machines.length && leftovers(cluster).length === 0;
   }
 
-  #troubles(name: string): readonly string[] {
+  /** Damage may stay in the segment in which a log begins, if a scrub has nothing to report of it. */
+  #isHarmless({ id, log }: OpenReplica, name: string): boolean {
+    const { cluster } = this.#world;
+    const scrub = cluster.machine(id).services?.scrub.describe(CALL);
+    const isClean = this.#scrubbed.has(log) && !scrub?.runningPass && scrub?.damaged.length === 0;
+    return isClean && cluster.isIntact(id, name, log.logStartOffset);
+  }
+
+  #troubles(
+    name: string,
+    isExcused = (_replica: OpenReplica): boolean => false,
+  ): readonly string[] {
     const { cluster } = this.#world;
     return cluster.brokersOf(name).flatMap((id) => {
       if (!cluster.replicasOf(name).has(id)) return `${name} is not open on broker ${id}`;
-      return cluster.isIntact(id, name) ? [] : `${name} is damaged on broker ${id}`;
+      const isFine = cluster.isIntact(id, name) || isExcused(cluster.replica(id, name));
+      return isFine ? [] : `${name} is damaged on broker ${id}`;
     });
   }
 }
