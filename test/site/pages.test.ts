@@ -97,11 +97,11 @@ describe("the site of this repository", () => {
     const isSearched = (path: string) => pages.get(path).text.startsWith("---\nsearch: true");
     const wanted = /^(?:docs|decisions)\/.*\.md$|^packages\/[^/]+\/(?:README|ERRORS|METRICS)\.md$/;
     const paths = files.map(({ path }) => path).filter((path) => wanted.test(path));
-    const topOfDocs = ["README", "kubernetes", "operations", "running"].map(
+    const pointers = ["README", "kubernetes", "operations", "recipes/order-shop", "running"].map(
       (name) => `docs/${name}.md`,
     );
-    expect(paths.filter((path) => !isInMenu(path)).toSorted()).toEqual(topOfDocs);
-    expect(paths.filter((path) => !isSearched(path)).toSorted()).toEqual(topOfDocs);
+    expect(paths.filter((path) => !isInMenu(path)).toSorted()).toEqual(pointers);
+    expect(paths.filter((path) => !isSearched(path)).toSorted()).toEqual(pointers);
   });
 
   it("has its generator outside of the workspace, at exact versions with a reason", () => {
