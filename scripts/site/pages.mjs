@@ -21,6 +21,8 @@ const LINK = /\\.|(`+)[\s\S]*?(?<!`)\1(?!`)|\]\(([^)\s]+)\)/g;
 const IMAGE = /\.(?:png|jpe?g|gif|svg|webp)$/;
 /** Beside the index, the top of `docs` has only pages that say where their text has moved. */
 const TOP_OF_DOCS = /^docs\/[^/]+\.md$/;
+/** Other such pages, which keep a released address although no link leads to them. */
+const MOVED = ["docs/recipes/order-shop.md"];
 /** The source that users copy from. Highlighting the rest would double the time of a build. */
 const FOR_USERS = /^(?:examples|proto)\/.*\.(?:ts|mjs|js|py|go|proto)$|\.ya?ml$/;
 
@@ -32,6 +34,7 @@ const FOR_USERS = /^(?:examples|proto)\/.*\.(?:ts|mjs|js|py|go|proto)$|\.ya?ml$/
 export function collectPages(repository) {
   const topOfDocs = repository.list("docs").map((name) => `docs/${name}`);
   const reached = new Set(["README.md", ...topOfDocs.filter((path) => TOP_OF_DOCS.test(path))]);
+  for (const path of MOVED) if (repository.kindOf(path) === "file") reached.add(path);
   const site = { pages: new Map(), images: new Set(), problems: [] };
   // The loop also visits the paths that it adds.
   for (const path of reached) {
@@ -53,7 +56,7 @@ export function collectPages(repository) {
       const href = posix.relative(`/${folder}`, `/${sitePathOf(repository, target)}`);
       return `](${href}${anchor === undefined ? "" : `#${anchor}`})`;
     });
-    const isSearched = path.endsWith(".md") && !TOP_OF_DOCS.test(path);
+    const isSearched = path.endsWith(".md") && !(TOP_OF_DOCS.test(path) || MOVED.includes(path));
     // The theme would end each page outside of the menu with a link to the menu's first page.
     const next = path.endsWith(".md") ? "" : "next: false\n";
     const text = `---\nsearch: ${isSearched}\n${next}---\n\n${body}`;
