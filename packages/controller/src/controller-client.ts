@@ -85,10 +85,12 @@ export class RetryingControllerClient implements Controller {
   ): Promise<ControllerResponseOf<C>> {
     const { clock, timers } = this.#options;
     const deadlineMs = clock.monotonicMs() + options.timeoutMs;
+    // A command that cannot be sent again gains nothing from giving up early.
+    const attemptMs = NOT_REPEATABLE.has(command.type) ? Infinity : ATTEMPT_MS;
     const attempt = async (): Promise<ControllerResponse> => {
       const leftMs = deadlineMs - clock.monotonicMs();
       try {
-        return await this.#attempt(command, Math.max(1, Math.min(leftMs, ATTEMPT_MS)));
+        return await this.#attempt(command, Math.max(1, Math.min(leftMs, attemptMs)));
       } catch (error) {
         const failure = CodedError.from(error);
         this.#chooseNextTarget(failure);
