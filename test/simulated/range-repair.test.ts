@@ -246,28 +246,51 @@ it("stops warning of a range without a good copy once its records are deleted", 
 });
 
 describe("a whole replica is still replaced", () => {
-  it("when a hole among deleted records, which no other has, keeps it from erasing", async () => {
-    const config = { "index.keys": "true", "erasure.ms": "86400000", "segment.ms": "86400000" };
-    // Broker 2 makes no pass, so only the others seal the first segment, and then drop it.
-    const settingsOf = (id: number) => [`log.cleaner.backoff.ms=${id === 2 ? 86_400_000 : 100}`];
-    using cluster = await agedCluster({ config, settingsOf, values: VALUES.slice(0, 3) });
-    const deleteBefore = (before: number) =>
-      cluster.retried(0, (leader) => leader.deleteRecords({ before, timeoutMs: 5_000 }));
-    await deleteBefore(1);
-    await cluster.until(() => [1, 3].every((id) => cluster.replica(id).log.erasedOffset === 3));
+  it.for([{ ids: [2] }, { ids: [2, 3] }])(
+    "when holes among deleted records keep brokers $ids from erasing",
+    async ({ ids }) => {
+      const others = BROKERS.filter((id) => !ids.includes(id));
+      const config = { "index.keys": "true", "erasure.ms": "86400000", "segment.ms": "86400000" };
+      // These brokers make no pass, so only the others seal the first segment, and then drop it.
+      const settingsOf = (id: number) => [
+        `log.cleaner.backoff.ms=${ids.includes(id) ? 86_400_000 : 100}`,
+      ];
+      using cluster = await agedCluster({ config, settingsOf, values: VALUES.slice(0, 3) });
+      const deleteBefore = (before: number) =>
+        cluster.retried(0, (leader) => leader.deleteRecords({ before, timeoutMs: 5_000 }));
+      await deleteBefore(1);
+      await cluster.until(() => others.every((id) => cluster.replica(id).log.erasedOffset === 3));
+      await cluster.produce(0, ["later"]);
+      await deleteBefore(3);
+      await cluster.until(
+        () => others.every((id) => cluster.replica(id).log.firstIndex > 3),
+        120_000,
+      );
+      await cluster.age();
+      for (const id of ids) cluster.flip(id, 1);
+      await cluster.scrubAll();
+      await cluster.until(() => cluster.countLines("orders/0 aside") === ids.length, 120_000);
+      expect(cluster.losses).toEqual(
+        ids.map(() => expect.stringContaining("keeps it from erasing")),
+      );
+      await cluster.mended(...ids);
+      expect(await cluster.read(0)).toEqual(["later"]);
+    },
+  );
+
+  it("unless it is one of two, because the other is no majority", async () => {
+    using cluster = await agedCluster();
+    const change = { name: "orders", replicationFactor: 2, isDryRun: false };
+    await cluster.settled(cluster.services.repairs.alterReplicationFactor(change, CALL));
+    await cluster.until(() => cluster.brokersOf("orders/0").length === 2);
+    const id = present(cluster.leaderId(0), "a leader");
+    for (let count = 1; count <= 20; count++) {
+      cluster.flip(id, count);
+      await cluster.settled(cluster.scrub(id));
+      await cluster.pass(300);
+    }
     await cluster.produce(0, ["later"]);
-    await deleteBefore(3);
-    await cluster.until(
-      () => [1, 3].every((id) => cluster.replica(id).log.firstIndex > 3),
-      120_000,
-    );
-    await cluster.age();
-    cluster.flip(2, 1);
-    await cluster.settled(cluster.scrub(2));
-    await cluster.until(() => cluster.losses.length > 0, 60_000);
-    expect(cluster.losses).toEqual([expect.stringContaining("keeps it from erasing")]);
-    await cluster.until(() => cluster.countLines("orders/0 aside") > 0);
-    await cluster.mended(2);
+    expect(await cluster.read(0)).toEqual([...VALUES, "later"]);
   });
 
   it("when its disk keeps failing", async () => {

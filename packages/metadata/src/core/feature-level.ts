@@ -122,6 +122,8 @@ export const LEVEL = {
   pieceTables: 6,
   /** The setting `erasure.ms`, erasure marks, and the call that confirms an erasure. */
   erasure: 6,
+  /** Whether a replica's damage is all among deleted records, in its answer to a range's fetch. */
+  deletedDamage: 7,
 } as const;
 
 /** The release that introduced each level, the first one first. */

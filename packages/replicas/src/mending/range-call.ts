@@ -21,8 +21,10 @@ const factsShape = shape.object({
   erasedOffset: count,
   tombstonesRemovedBelow: count,
   endsRemovedBelow: count,
-  /** Whether the source waits for a repair itself. */
+  /** Whether the source waits for a repair itself, or has not finished joining. */
   isDamaged: shape.flag,
+  /** Set if the source lacks only deleted records. */
+  isDamageDeleted: shape.optional(shape.flag),
 });
 
 export type RangeAnswer = LentFrames & Shaped<typeof factsShape>;

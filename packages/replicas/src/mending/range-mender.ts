@@ -250,24 +250,30 @@ export class RangeMender {
    * The other replicas may have dropped a segment of deleted records, and can then never fill a
    * hole in it. Such a hole harms no reader, but would keep this replica from rewriting its log.
    */
-  #judgeDeleted(running: RunningReplica, { holes }: LogMender, { retryMs }: Patient) {
-    const startOffset = this.#local.logs.group(running.group.group)?.logStartOffset ?? 0;
-    const isLasting = retryMs === RETRY_MS.max && holes.length > 0;
+  #judgeDeleted(running: RunningReplica, { isDamageDeleted }: LogMender, { retryMs }: Patient) {
     const rewriting = rewritingOf(running);
-    if (!isLasting || rewriting === undefined) return undefined;
-    const isDeleted = holes.every(({ toOffset }) => toOffset <= startOffset);
-    return isDeleted ? `damage among deleted records keeps it from ${rewriting}` : undefined;
+    if (retryMs < RETRY_MS.max || !isDamageDeleted || rewriting === undefined) return undefined;
+    return `damage among deleted records keeps it from ${rewriting}`;
   }
 
-  /** Has a replica replaced, but only while all others are known to be whole. */
+  /**
+   * Has a replica replaced, but only while the others are a majority and are known to have every
+   * record. Replicas that lack only deleted records go one at a time, the lowest broker id first.
+   */
   async #giveUp(group: GroupNumber, reason: string, peers: readonly PeerSource[]): Promise<void> {
-    const log = this.#local.logs.group(group);
-    if (log === undefined || peers.length === 0) return;
+    const { brokerId, logs } = this.#local;
+    const log = logs.group(group);
+    if (log === undefined || peers.length < 2) return;
     // Any entries will do: the answer says whether the peer knows of damage.
     const fromIndex = log.firstIndex;
     const probe = { fromIndex, toIndex: log.lastIndex + 1, fromOffset: 0, toOffset: 0 };
     await Promise.allSettled(peers.map((peer) => peer.fetch({ ...probe, cleanOffset: 0 })));
-    if (peers.every(({ isIntact }) => isIntact)) log.markDamaged(reason);
+    const damaged = peers.filter(({ isIntact }) => !isIntact);
+    const isFirst =
+      logs.menders.of(group)?.isDamageDeleted === true &&
+      damaged.every((peer) => peer.isDamageDeleted && peer.broker > brokerId);
+    // The new replica needs an intact one to copy from.
+    if (damaged.length === 0 || (isFirst && damaged.length < peers.length)) log.markDamaged(reason);
   }
 }
 

@@ -5,7 +5,7 @@ import {
   type RangeRequest,
   type RangeSource,
 } from "@stratalog/log-store";
-import { placedReplicas } from "@stratalog/metadata";
+import { joiningReplicas, LEVEL, placedReplicas } from "@stratalog/metadata";
 import type { ArchiveChecks } from "@stratalog/partition";
 import { baseOffsetOf } from "@stratalog/record-batch";
 import type { RunningReplica } from "../hosting/hosting.ts";
@@ -20,7 +20,7 @@ const ARCHIVED_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Lends this broker's intact entries to the other replicas of their partitions. */
 export function serveRanges(
-  { calls, logs }: LocalBroker,
+  { brokerId, calls, logs, view }: LocalBroker,
   replicas: Pick<ReplicaRegistry, "runningReplica">,
 ): void {
   LEND_RANGE.serve(calls, async ({ group, replicaEpoch, ...request }, from) => {
@@ -33,7 +33,13 @@ export function serveRanges(
     if (!placed.some((one) => one.brokerId === from && one.replicaEpoch === replicaEpoch)) {
       throw new CodedError("BROKER_NOT_AVAILABLE", "it does not know this replica yet");
     }
-    return { ...(await mender.lend(request)), isDamaged: mender.isNeeded };
+    const lent = await mender.lend(request);
+    if (joiningReplicas(running.wanted.partition).some((one) => one.brokerId === brokerId)) {
+      return { ...lent, isDamaged: true };
+    }
+    const isDamageDeleted =
+      mender.isDamageDeleted && view.image.featureLevel >= LEVEL.deletedDamage;
+    return { ...lent, isDamaged: mender.isNeeded, ...(isDamageDeleted && { isDamageDeleted }) };
   });
 }
 
@@ -43,6 +49,8 @@ export class PeerSource implements RangeSource {
   readonly name: string;
   /** Whether it has answered with frames, and knows of no damage in its own log. */
   isIntact = false;
+  /** Whether it has answered that all its damage is among deleted records. */
+  isDamageDeleted = false;
   readonly #local: LocalBroker;
   readonly #asker: RunningReplica;
 
@@ -56,11 +64,13 @@ export class PeerSource implements RangeSource {
   async fetch(request: RangeRequest): Promise<LentFrames> {
     const { calls, logs, isUp } = this.#local;
     this.isIntact = false;
+    this.isDamageDeleted = false;
     if (!isUp(this.broker)) throw new CodedError("BROKER_NOT_AVAILABLE", "it is down");
     const { group } = this.#asker.group;
     const asked = { ...request, group, replicaEpoch: logs.view(group).descriptor.replicaEpoch };
     const answer = await LEND_RANGE.ask(calls, this.broker, asked, { timeoutMs: CALL_TIMEOUT_MS });
     this.isIntact = answer.frames.length > 0 && !answer.isDamaged;
+    this.isDamageDeleted = answer.isDamageDeleted === true;
     return answer;
   }
 }

@@ -134,7 +134,7 @@ class Erasures implements WorkloadRun {
 
   async prepare(): Promise<void> {
     const { cluster, dice } = this.#world;
-    const { beginsLate, erasure, trims } = this.#shape;
+    const { beginsLate, erasure } = this.#shape;
     this.#events.mayErase = !beginsLate;
     this.#writer = new BatchWriter(cluster, 0, this.#events.batchAt);
     await cluster.until(() => this.#count >= 25);
@@ -144,8 +144,7 @@ class Erasures implements WorkloadRun {
       this.#events.mayErase = true;
     }
     this.#keepAsking();
-    // Two replicas with damage among deleted records may each wait for the other to be whole.
-    if (trims || dice.oneIn(2)) return;
+    if (dice.oneIn(2)) return;
     await cluster.settled(this.#faults.loss.age());
     this.#faults.strike("damage");
   }

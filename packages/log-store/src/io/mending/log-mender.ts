@@ -60,6 +60,12 @@ export class LogMender {
     return this.#entry.damage.holes;
   }
 
+  /** Whether the log has holes, and all of them are among deleted records. */
+  get isDamageDeleted(): boolean {
+    const { logStartOffset } = this.#entry.log;
+    return this.holes.length > 0 && this.holes.every(({ toOffset }) => toOffset <= logStartOffset);
+  }
+
   /** The first intact entries of a range that this replica has applied. Never waits for a repair. */
   async lend(request: RangeRequest): Promise<LentFrames> {
     const { state, log } = this.#entry;
