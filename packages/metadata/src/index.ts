@@ -46,6 +46,7 @@ export { metadataFormat, recordsOf } from "./core/snapshot.ts";
 export { queueValueOf } from "./core/share-group-settings.ts";
 export * from "./core/stored-settings.ts";
 export * from "./core/topic-config.ts";
+export { isCompacted, topicLosses } from "./core/topic-losses.ts";
 export { checkQueueName, checkTopicName, nameForMetrics } from "./core/topic-name.ts";
 export {
   type BrokerSupport,

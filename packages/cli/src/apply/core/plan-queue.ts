@@ -1,10 +1,9 @@
 import { QUEUE_SETTINGS, type QueueSetting } from "@stratalog/base";
-import { checkQueueName, LEVEL, queueRetention } from "@stratalog/metadata";
+import { checkQueueName, isCompacted, LEVEL, queueRetention } from "@stratalog/metadata";
 import { type QueueInCluster, ownSettings } from "./cluster-state.ts";
 import { valuesOf } from "./read-fields.ts";
 import { type Loss, type Planning, requireLevel, type PlanStep } from "./plan-step.ts";
 import { finalOption, hasQueueLimit, type QueueGoal, type TopicGoal } from "./topic-goal.ts";
-import { isCompacted } from "./topic-losses.ts";
 
 /** How much a value keeps. A change that lowers this number causes the loss. */
 const LOSS_RULES: Partial<

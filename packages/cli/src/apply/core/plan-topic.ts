@@ -1,9 +1,8 @@
-import { LEVEL, refuseConfig, wantsKeyIndex } from "@stratalog/metadata";
+import { isCompacted, LEVEL, refuseConfig, topicLosses, wantsKeyIndex } from "@stratalog/metadata";
 import type { WantedSetting } from "./cluster-file.ts";
 import { type TopicInCluster, ownSettings } from "./cluster-state.ts";
 import { type Difference, type Planning, requireLevel, type PlanStep } from "./plan-step.ts";
 import { currentValue, hasQueueLimit, type TopicGoal } from "./topic-goal.ts";
-import { isCompacted, topicLosses } from "./topic-losses.ts";
 
 type ExistingGoal = TopicGoal & { readonly found: TopicInCluster };
 

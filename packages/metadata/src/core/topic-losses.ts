@@ -1,5 +1,5 @@
+import { archiveFlag } from "./archive-topic-config.ts";
 import {
-  archiveFlag,
   erasureMsOf,
   hasCleanupPolicy,
   idWindowMsOf,
@@ -7,7 +7,7 @@ import {
   resolveTopicConfig,
   type TopicConfigOverrides,
   wantsKeyIndex,
-} from "@stratalog/metadata";
+} from "./topic-config.ts";
 
 type Settings = TopicConfigOverrides;
 
