@@ -196,6 +196,28 @@ describe.skipIf(!runs)("a disk at its reserve", () => {
   });
 });
 
+describe.skipIf(!runs)("partitions that have only one segment", () => {
+  test.for(["at its reserve", "without a free byte"])(
+    "free a disk %s when their records are deleted",
+    async (state) => {
+      await using cluster = await SmallCluster.start(3, {
+        settings: { "segment.bytes": 1024 * MIB },
+      });
+      await cluster.keep(20);
+      expect(await cluster.fill()).toMatchObject({ code: "STORAGE_FULL" });
+      if (state === "without a free byte") fillUpToBallast(cluster.disks[2]!);
+      const freeBytes = cluster.disks.map((disk) => disk.freeBytes);
+      await cluster.client.admin().deleteRecords("filler", { before: "latest" });
+      await until("room on every disk", () =>
+        cluster.disks.every((disk, at) => disk.freeBytes > freeBytes[at]! + RESERVE_BYTES / 2),
+      );
+      await cluster.keep(20);
+      await cluster.store(2 * MIB);
+      expect(await cluster.readKept()).toEqual(cluster.kept);
+    },
+  );
+});
+
 describe.skipIf(!runs)("a follower's disk that is fuller than the others", () => {
   test("keeps half of its reserve while the others take writes, and has everything in the end", async () => {
     await using cluster = await SmallCluster.start(3);

@@ -260,7 +260,9 @@ describe("a whole replica is still replaced", () => {
         cluster.retried(0, (leader) => leader.deleteRecords({ before, timeoutMs: 5_000 }));
       await deleteBefore(1);
       await cluster.until(() => others.every((id) => cluster.replica(id).log.erasedOffset === 3));
+      // This record must be in the first segment before the deletion seals it.
       await cluster.produce(0, ["later"]);
+      await cluster.pass(2_000);
       await deleteBefore(3);
       await cluster.until(
         () => others.every((id) => cluster.replica(id).log.firstIndex > 3),

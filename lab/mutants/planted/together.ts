@@ -27,6 +27,12 @@ export const PLANTED_TOGETHER: readonly Mutant[] = [
     replace: "false ? first :",
   },
   {
+    id: "the newest segment stays when its records are deleted",
+    path: "packages/log-store/src/io/group-log.ts",
+    find: "this.#writer.sealSoon();",
+    replace: "",
+  },
+  {
     id: "a projection applies a batch again after a lost answer",
     path: "packages/client/src/projections/store-transactions.ts",
     find: "Number(stored.offset) === step.from",

@@ -268,7 +268,7 @@ export const brokerSettings = z.object({
   "retention.ms": wholeOrUnlimited(1, retentionMs.max)
     .default(-1)
     .describe(
-      "Records older than this are deleted, except in a partition's newest segment. -1 " +
+      "Records older than this are deleted. Without tiered storage, a partition's newest segment stays. -1 " +
         "means no limit.",
     ),
   "retention.bytes": wholeOrUnlimited(1, retentionBytes.max)

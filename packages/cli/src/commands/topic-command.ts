@@ -235,8 +235,8 @@ Examples:
   strata topic alter orders --replication-factor 3
   strata topic alter __groups --replication-factor 5 --dry-run
 
-Retention never deletes a partition's newest segment. To empty a topic, use "strata topic
-delete-records".
+Retention deletes whole segments and keeps a partition's newest one. With tiered storage, it deletes
+archived records in that segment too. To empty a topic, use "strata topic delete-records".
 
 With --replication-factor, the command waits until every partition has its replicas. With
 index.keys=true, it waits until the key index is ready, and exits with code 1 if a key is in the

@@ -1,3 +1,4 @@
+import type { SegmentFacts } from "./checkpoint-format.ts";
 import { SEGMENT_BYTES_MAX } from "./segment-format.ts";
 
 /** Limits of one segment. Topic configuration may change them at any time. */
@@ -52,4 +53,20 @@ export function rollReason(
   const { segmentMs } = limits;
   const isOld = segmentMs !== undefined && limits.nowMs - segment.createdMs >= segmentMs;
   return isOld ? "age" : undefined;
+}
+
+/** 1 MiB by default. A queue that deletes each finished job must not begin a segment each time. */
+const WORTH_FREEING_SHARE = 1 / 1024;
+
+/**
+ * Whether to seal an open segment early because most of its records are deleted, so that its file
+ * can go with the last of them. Not all need to be: producers go on writing during a deletion.
+ */
+export function isMostlyDeleted(
+  { baseOffset, nextOffset, sizeBytes }: SegmentFacts,
+  logStartOffset: number,
+  { segmentBytes }: SegmentLimits,
+): boolean {
+  const isMost = logStartOffset - baseOffset > nextOffset - logStartOffset;
+  return isMost && sizeBytes >= WORTH_FREEING_SHARE * segmentBytes;
 }

@@ -62,7 +62,7 @@ export class Checkpointer {
     for (const { isDropped, log, writer } of this.#groups.values()) {
       if (isDropped) continue;
       log.removeDroppable();
-      isFound ||= writer.hasDetached;
+      isFound ||= writer.canFreeSpace;
     }
     return isFound;
   }

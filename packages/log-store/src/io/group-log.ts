@@ -5,6 +5,7 @@ import type { GroupDescriptor } from "../core/group-descriptor.ts";
 import type { GroupState } from "../core/group-state.ts";
 import type { StoredHardState } from "../core/hard-state.ts";
 import type { StoredMembership } from "../core/membership.ts";
+import { isMostlyDeleted } from "../core/roll-policy.ts";
 import type { BatchRange, BatchRead } from "./batch-collector.ts";
 import { CopySource } from "./copy-source.ts";
 import { GroupReader, type Patience } from "./group-reader.ts";
@@ -40,6 +41,8 @@ export class GroupLog {
    * has set `appliedIndex` or the log start.
    */
   keptFromIndex = Number.POSITIVE_INFINITY;
+  /** The last index of a segment whose records are deleted. It goes once a snapshot covers this. */
+  deletedThroughIndex = 0;
   #isStartSet = false;
 
   constructor(parts: {
@@ -289,15 +292,24 @@ export class GroupLog {
     this.removeDroppable();
   }
 
-  /** Removes segments that are no longer needed from the log. The newest one always stays. */
+  /**
+   * Removes segments that are no longer needed from the log. The newest one goes only if its records
+   * are deleted, and is sealed first.
+   */
   removeDroppable(): void {
     const { logStartOffset, droppableIndex, flushedIndex, hardState, appliedIndex } = this.#state;
     const hasOwner = this.#isStartSet || Number.isFinite(appliedIndex);
     const keptFromIndex = hasOwner ? this.keptFromIndex : 0;
-    let first: SegmentFacts | undefined;
-    const segments = this.#segments.list;
-    for (let at = 0; at + 1 < segments.length; at++) {
-      const { lastIndex, baseOffset, nextOffset } = (segments[at] as Segment).facts;
+    let last: SegmentFacts | undefined;
+    const newest = this.#segments.list.at(-1)?.facts;
+    if (
+      newest?.isSealed === false &&
+      isMostlyDeleted(newest, logStartOffset, this.#context.limits)
+    ) {
+      this.#writer.sealSoon();
+    }
+    for (const { facts } of this.#segments.list) {
+      const { lastIndex, baseOffset, nextOffset, isSealed } = facts;
       // Only frames that are committed, applied and on disk may be removed, whatever the log start
       // is.
       const isSafe = lastIndex <= Math.min(flushedIndex, hardState.commit, appliedIndex);
@@ -305,15 +317,17 @@ export class GroupLog {
       // `dropPrefix` only.
       const isBelowStart = nextOffset <= logStartOffset && baseOffset < logStartOffset;
       const isUnwanted = (isBelowStart && lastIndex < keptFromIndex) || lastIndex <= droppableIndex;
-      if (!isSafe || !isUnwanted) break;
+      if (!isSafe || (facts === newest && !(isSealed && isBelowStart))) break;
+      if (isBelowStart) this.deletedThroughIndex = lastIndex;
+      if (!isUnwanted) break;
       // A configuration frame is the only record of a change until its membership is stored.
       if (lastIndex >= this.#writer.unappliedConfigIndex) break;
-      first = (segments[at + 1] as Segment).facts;
+      last = facts;
     }
     // Segments from before a reset may still be in the list. They end below the log and are removed
     // with the reset.
-    if (first === undefined || first.baseIndex <= this.firstIndex) return;
-    this.#writer.detachPrefix(first.baseIndex, first.baseOffset);
+    if (last === undefined || last.lastIndex < this.firstIndex) return;
+    this.#writer.detachPrefix(last.lastIndex + 1, last.nextOffset);
   }
 
   /** Facts about each segment, oldest first, for retention by time and size. */

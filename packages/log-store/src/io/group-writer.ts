@@ -63,7 +63,7 @@ export class GroupWriter {
   #hasLeftovers = false;
   #isCutting = false;
   #failure: unknown;
-  /** `sealNewest` met staged frames. The flush that takes them seals the segment. */
+  /** The next flush seals the newest segment, once it has taken the staged frames. */
   #isSealDue = false;
   /** The frames of this WAL batch are synced behind the end of this segment. */
   #staged: { readonly batch: number; readonly segment: Segment } | undefined;
@@ -106,9 +106,9 @@ export class GroupWriter {
     return this.#dirtyFrom !== undefined || this.#hasNewFacts;
   }
 
-  /** Whether the next checkpoint removes files. */
-  get hasDetached(): boolean {
-    return this.#detached.length > 0;
+  /** Whether the next checkpoint removes files, or seals one so that it can be removed. */
+  get canFreeSpace(): boolean {
+    return this.#detached.length > 0 || this.#isSealDue;
   }
 
   /** A change of the group was added to a WAL batch. */
@@ -335,6 +335,11 @@ export class GroupWriter {
   /** Seals the newest segment, so that it can be compacted. */
   sealNewest(): Promise<void> {
     return this.#run(() => this.#seal());
+  }
+
+  /** Seals the newest segment with the next flush or checkpoint, before it takes more frames. */
+  sealSoon(): void {
+    this.#isSealDue = this.#hasNewFacts = true;
   }
 
   async #seal(): Promise<void> {

@@ -337,6 +337,46 @@ describe("reads", () => {
   });
 });
 
+describe("a newest segment", () => {
+  /** A log of one segment with 20 records, of which those below `start` are deleted. */
+  async function deleted(start: number, segmentBytes = 100_000) {
+    const fixture = await StoreFixture.open({ flushBytes: 100, segmentBytes });
+    const group = await fixture.group(1);
+    await fixture.appendData(group, 10, 200);
+    await fixture.time.advanceAsync(500);
+    const log = fixture.store.view(group);
+    log.setLogStart(start);
+    const fileCount = async (): Promise<number> => {
+      await fixture.time.advanceAsync(70_000);
+      return [...fixture.fileSystem.files().keys()].filter((name) => name.endsWith(".seg")).length;
+    };
+    return { fixture, group, log, fileCount };
+  }
+
+  test("leaves the disk when its records are deleted, and the log goes on after a restart", async () => {
+    const { fixture, group, fileCount } = await deleted(20);
+    expect(await fileCount()).toBe(0);
+    const restarted = await fixture.restart();
+    await restarted.appendData(group, 1, 200);
+    expect(await offsetsOf(restarted.store.view(group), 20)).toEqual([20, 21]);
+  });
+
+  test("that is mostly deleted takes no more records, so that the next deletion frees it", async () => {
+    const { fixture, group, log, fileCount } = await deleted(18);
+    await fixture.appendData(group, 2, 200);
+    expect(await fileCount()).toBe(2);
+    log.setLogStart(21);
+    expect(await fileCount()).toBe(1);
+    expect(await offsetsOf(log, 21)).toEqual(range(20, 24));
+  });
+
+  test("stays open while it is small", async () => {
+    const { log, fileCount } = await deleted(20, 2 ** 30);
+    expect(await fileCount()).toBe(1);
+    expect(log.segments()).toMatchObject([{ isSealed: false }]);
+  });
+});
+
 describe("a dropped prefix", () => {
   test("is asked for: a log of commands alone keeps all its segments", async () => {
     const fixture = await StoreFixture.open({ flushBytes: 100, segmentBytes: 600 });

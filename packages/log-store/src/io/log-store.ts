@@ -392,7 +392,7 @@ export class LogStore {
     this.#checkpointTimer = timers.after(checkpointIntervalMs, () => {
       if (this.#parts.isClosed || this.#parts.hasFailed) return;
       const needsOne = [...this.#groups.values()].some((entry) => entry.writer.needsCheckpoint);
-      if (needsOne) this.#checkpointSoon();
+      if (needsOne || this.#checkpointer.findRemovable()) this.#checkpointSoon();
       this.#setCheckpointTimer();
     });
   }

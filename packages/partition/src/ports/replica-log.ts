@@ -29,6 +29,8 @@ export interface ReplicaLog {
   appliedIndex: number;
   /** Set by the replica: entries from this index on stay, even below the log start. */
   keptFromIndex: number;
+  /** The last index of a segment whose records are deleted. It goes once a snapshot covers this. */
+  readonly deletedThroughIndex?: number;
   /** Bytes on disk and in memory. */
   readonly sizeBytes: number;
   /** Gives up the segments that only a lower `keptFromIndex` has kept. */

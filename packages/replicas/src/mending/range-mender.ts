@@ -124,7 +124,7 @@ export class RangeMender {
 
   /**
    * Damage among deleted records harms no reader, and goes with its segment. A log that has dropped
-   * all its records keeps its newest segment only until the next append.
+   * all its records keeps its newest segment at most until the next append.
    */
   #reportedHoles(group: GroupNumber): LogMender["holes"] {
     const { logs } = this.#local;

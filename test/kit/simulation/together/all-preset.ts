@@ -5,6 +5,7 @@ import type { Plan } from "../runner/simulation.ts";
 import { ARCHIVE_SETTING, WAYS_TO_CONNECT } from "../runner/world.ts";
 import { pairsOf, SharedTopic } from "./shared-topic.ts";
 import { administration } from "./workloads/administration.ts";
+import { emptying } from "./workloads/emptying.ts";
 import { entities } from "./workloads/entities.ts";
 import { erasures } from "./workloads/erasures.ts";
 import { groups } from "./workloads/groups.ts";
@@ -60,7 +61,7 @@ export function allPreset(dice: Dice): Plan<SharedTopic> {
       ? [...SETTINGS, ARCHIVE_SETTING]
       : SETTINGS,
     topics,
-    workloads: [...WORKLOADS, ...READERS.filter(() => dice.oneIn(2)), administration],
+    workloads: [...WORKLOADS, ...READERS.filter(() => dice.oneIn(2)), administration, emptying],
     faults,
     steps: dice.oneIn(3) ? STEPS : [],
     pauseMsMax: dice.pick([200, 400, 800]),
@@ -78,6 +79,7 @@ export function allPreset(dice: Dice): Plan<SharedTopic> {
       "damaged frame",
       "repaired range",
       "replaced disk",
+      "emptied topic",
       "copy adopted",
     ],
   };

@@ -50,6 +50,8 @@ export class FrameHold {
   }
 
   maintain(): void {
+    // Commands may have followed the deletion into its segment before that was sealed.
+    this.#wantedIndex = Math.max(this.#wantedIndex, this.#log.deletedThroughIndex ?? 0);
     if (!this.wantsSnapshot || this.#hasKeyedState || !this.#isDiskFull()) return;
     if (++this.#fullDiskCount >= FULL_DISK_CHECKS_MAX) this.#log.keptFromIndex = Infinity;
   }

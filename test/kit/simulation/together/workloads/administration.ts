@@ -10,7 +10,7 @@ import { replay } from "./replays.ts";
 
 /**
  * Turns features on under load. In the end the cluster must be healthy, the uploads must catch up,
- * and a replay of each topic must agree with the ledger. So this workload comes last.
+ * and a replay of each topic must agree with the ledger. So this workload follows those that write.
  */
 export const administration: Workload<SharedTopic> = {
   open: (simulation, topics) => {
