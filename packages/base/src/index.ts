@@ -25,6 +25,14 @@ export * from "./ids.ts";
 export { inertLine, inertText } from "./inert-text.ts";
 export { isError, messageOf } from "./is-error.ts";
 export { fnv1a } from "./fnv1a.ts";
+export {
+  type Measure,
+  measureOf,
+  parseAmount,
+  settingInWords,
+  unitAdvice,
+  withoutUnit,
+} from "./amounts.ts";
 export { formatBytes } from "./format-bytes.ts";
 export { groupBy } from "./group-by.ts";
 export {

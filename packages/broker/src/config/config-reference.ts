@@ -57,6 +57,18 @@ without starting the broker, run \`strata broker --check\`.
   In other strings they cause a warning.
 - If a file has a setting twice, the last value wins and the broker warns you.
 
+### Durations and sizes
+
+A plain number is in milliseconds or bytes. You can add a unit instead, as in \`retention.ms=30d\` or \`retention.bytes=1.5GiB\`.
+This works for broker settings, and for topic settings on the command line and in a cluster file. The SDK and Kafka's tools take
+only plain numbers.
+
+| value | units |
+| --- | --- |
+| duration | \`ms\`, \`s\`, \`m\` (minutes), \`h\`, \`d\` |
+| size | \`B\`; \`kB\`, \`MB\`, \`GB\`, \`TB\` (powers of 1,000); \`KiB\`, \`MiB\`, \`GiB\`, \`TiB\` (powers of 1,024) |
+| bytes per second | a size, with or without \`/s\` |
+
 ${SETTING_SUBJECTS.map(subjectSection).join("\n\n")}
 
 ${topicSettingsReference()}

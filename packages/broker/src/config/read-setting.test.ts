@@ -149,3 +149,18 @@ describe("a setting of Kafka", () => {
     },
   );
 });
+
+describe("a duration or a size", () => {
+  it("may have a unit in a file, a variable and a flag", () => {
+    const { topicDefaults, explained } = load("retention.ms: 30d", {
+      environment: { STRATALOG_RETENTION_BYTES: "10GiB" },
+      flags: ["node.id=1", "segment.ms=2h"],
+    });
+    expect(topicDefaults).toMatchObject({ retentionBytes: 10 * 1024 ** 3, segmentMs: 7_200_000 });
+    expect(explained.find(({ name }) => name === "retention.ms")?.value).toBe("2592000000");
+  });
+
+  it("is refused with the list of units if its own is unknown", () => {
+    expect(() => load("retention.ms: 6M")).toThrow("a duration takes ms, s, m, h or d");
+  });
+});

@@ -1,3 +1,4 @@
+import { measureOf, parseAmount, unitAdvice } from "@stratalog/base";
 import { mayHoldKeys } from "./archive-settings.ts";
 import { environmentName, type GivenValue } from "./config-sources.ts";
 import { settingRule } from "./setting-rules.ts";
@@ -29,7 +30,8 @@ export function readSetting(
   const holdsVariable = typeof value === "string" && UNEXPANDED.test(value);
   const advice = `variables and ~ are not expanded: write the value out, or give it as ${environmentName(key)}`;
   if (!isValid) {
-    const rule = `${subject}; it must be ${settingRule(key).allowed}`;
+    const units = typeof value === "string" ? unitAdvice(measureOf(key), value) : "";
+    const rule = `${subject}; it must be ${settingRule(key).allowed}${units}`;
     return { problem: holdsVariable ? `${rule}; ${advice}` : rule };
   }
   const isPath = /\.(?:dir|file)$/.test(key);
@@ -48,13 +50,14 @@ export function readSetting(
   };
 }
 
-/** A text keeps its characters, which a number would round, and a choice may have capitals. */
+/** A text keeps its characters, which a number would round. A choice may have capitals, and a number a unit. */
 function meantValue(key: SettingName, { value, written }: GivenValue): unknown {
   if (value === null) return value;
   const { isText, choices } = settingRule(key);
   const meant = isText ? (written ?? value) : value;
   if (typeof meant !== "string") return meant;
-  return choices.find((choice) => choice.toLowerCase() === meant.toLowerCase()) ?? meant;
+  const choice = choices.find((each) => each.toLowerCase() === meant.toLowerCase());
+  return choice ?? parseAmount(measureOf(key), meant) ?? meant;
 }
 
 /** The path without the folders below the last name that looks like a variable. */

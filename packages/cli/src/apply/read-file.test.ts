@@ -67,6 +67,23 @@ describe("a cluster file", () => {
     });
   });
 
+  it("takes durations and sizes with units", () => {
+    const text = (day: string, size: string): string => `
+      topics:
+        - { name: a, config: { retention.ms: ${day}, retention.bytes: ${size} } }
+        - { name: b, deduplication: { windowMs: ${day} } }
+        - { name: c, tieredStorage: { localRetentionBytes: ${size} } }
+      queues:
+        - name: 1d
+          keepDeadMs: ${day}
+          retry: { maxBackoffMs: ${day} }
+          rate: { max: 1, perMs: ${day} }
+          schedules: [{ name: s, everyMs: ${day}, value: 1d }]
+      quotas: [{ user: u, produce: ${size} }]`;
+    const { file } = read(text("86400000", "10485760"));
+    expect(read(text("1d", "10MiB"))).toEqual({ file, problems: [] });
+  });
+
   it("shares options through anchors, and grants through roles", () => {
     const { file } = read(`
       queues:
@@ -143,7 +160,11 @@ describe("a cluster file", () => {
       "roles: [{ name: reader }]\nusers:\n- { name: u, roles: [raeder] }",
       '3: there is no role "raeder": did you mean "reader"?',
     ],
-    ["quotas:\n- { user: u, produce: 10MB }", "it must be an integer of at least 0"],
+    [
+      "quotas:\n- { user: u, produce: 10Mb }",
+      "it must be an integer of at least 0, or null; a rate takes",
+    ],
+    ["topics:\n- { name: a, config: { retention.ms: 6M } }", "a duration takes ms, s, m, h or d"],
     ["topics: []\n---\nqueues: []", "2: the file must have one YAML document"],
     ["topics: &a [*a]", "nested or repeated too often"],
     [

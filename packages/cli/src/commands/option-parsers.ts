@@ -1,3 +1,4 @@
+import { withoutUnit } from "@stratalog/base";
 import { InvalidArgumentError } from "commander";
 import { durationAsFlag, parseDuration } from "../records/duration-text.ts";
 import { isEncodingName } from "../records/encoding-name.ts";
@@ -64,12 +65,15 @@ export function collectPairs(
   return [...previous, ...pairs];
 }
 
-/** Collects `name=value` options into one record. */
+/** Collects `name=value` settings into one record, with durations and sizes as plain numbers. */
 export function collectSetting(
   text: string,
   previous: Readonly<Record<string, string>> = {},
 ): Readonly<Record<string, string>> {
-  return { ...previous, ...Object.fromEntries(collectPairs(text)) };
+  const pairs = collectPairs(text).map(
+    ([name, value]) => [name, withoutUnit(name, value)] as const,
+  );
+  return { ...previous, ...Object.fromEntries(pairs) };
 }
 
 /** Validates a comma-separated list of broker addresses. */

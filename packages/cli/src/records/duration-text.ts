@@ -1,3 +1,5 @@
+import { parseAmount } from "@stratalog/base";
+
 /** The largest first. */
 const UNITS_MS = new Map([
   ["d", 86_400_000],
@@ -9,10 +11,7 @@ const UNITS_MS = new Map([
 
 /** Reads 250ms, 90s, 30m, 2h or 7d as milliseconds. Only 0 needs no unit. */
 export function parseDuration(text: string): number | undefined {
-  if (text === "0") return 0;
-  const [, count = "", unit = ""] = /^(\d+)([a-z]+)$/.exec(text) ?? [];
-  const unitMs = UNITS_MS.get(unit);
-  return unitMs === undefined ? undefined : Number(count) * unitMs;
+  return text === "0" ? 0 : parseAmount("duration", text);
 }
 
 /** A duration as flags take it, in the largest unit that keeps it exact. */

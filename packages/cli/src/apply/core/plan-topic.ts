@@ -1,4 +1,5 @@
 import { isCompacted, LEVEL, refuseConfig, topicLosses, wantsKeyIndex } from "@stratalog/metadata";
+import { changeInWords } from "./change-in-words.ts";
 import type { WantedSetting } from "./cluster-file.ts";
 import { type TopicInCluster, ownSettings } from "./cluster-state.ts";
 import { type Difference, type Planning, requireLevel, type PlanStep } from "./plan-step.ts";
@@ -15,7 +16,7 @@ export function planTopic(goal: TopicGoal, planning: Planning): readonly PlanSte
   return [
     ...replicaChange(existing, planning),
     ...growth(existing, planning),
-    ...settingsChange(existing),
+    ...settingsChange(existing, planning),
   ];
 }
 
@@ -115,7 +116,7 @@ function growth(goal: ExistingGoal, { state, problems }: Planning): PlanStep[] {
 }
 
 /** All settings change in one call, because some are valid only together. */
-function settingsChange(goal: ExistingGoal): PlanStep[] {
+function settingsChange(goal: ExistingGoal, { notes }: Planning): PlanStep[] {
   const { wanted, found, changes } = goal;
   const [first] = changes.values();
   if (first === undefined) return [];
@@ -124,6 +125,13 @@ function settingsChange(goal: ExistingGoal): PlanStep[] {
   const set = Object.entries(goal.settings).filter(([name]) => changes.has(name));
   const reset = [...values.keys()].filter((name) => values.get(name) === null);
   const addsReplicas = (wanted.replicationFactor?.value ?? 0) > found.replicationFactor;
+  const losses = topicLosses(effective, values).map(({ setting, loss }) => {
+    const line = changes.get(setting)?.line ?? wanted.line;
+    const after = values.get(setting) ?? "the default";
+    const change = changeInWords(setting, effective[setting], after);
+    notes.push({ value: `topic ${wanted.name}: ${change}`, line });
+    return { value: loss, line };
+  });
   return [
     {
       phase: settingsPhase(goal),
@@ -132,10 +140,7 @@ function settingsChange(goal: ExistingGoal): PlanStep[] {
       name: wanted.name,
       line: changes.size === 1 ? first.line : wanted.line,
       differences: [...changes].map(([name, setting]) => differenceOf(name, setting, found)),
-      losses: topicLosses(effective, values).map(({ setting, loss }) => ({
-        value: loss,
-        line: changes.get(setting)?.line ?? wanted.line,
-      })),
+      losses,
       isDependent: addsReplicas && changes.has("min.insync.replicas"),
       call: { type: "alterConfig", changes: { set: Object.fromEntries(set), reset } },
     },

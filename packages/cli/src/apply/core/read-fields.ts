@@ -1,5 +1,5 @@
 // Reads lists, maps and options of the file. Unlike the SDK, it refuses every unknown name.
-import { nearestName } from "@stratalog/base";
+import { type Measure, measureOf, nearestName, parseAmount, unitAdvice } from "@stratalog/base";
 import { optionDeclarations } from "@stratalog/client";
 import type { NamedEntry } from "./cluster-file.ts";
 import { type FileNode, type Given, isBlank, isNull, shownNode } from "./file-node.ts";
@@ -130,10 +130,16 @@ export function readOptions(
       options.set(name, { value, line });
     } else {
       const allowed = `${rule.kind.allowed}${takesNull(name) ? ", or null" : ""}`;
-      problems.add(line, `${name} is ${shownNode(node)}; it must be ${allowed}`);
+      const units = node.type === "scalar" ? unitAdvice(measureOfOption(name), node.text) : "";
+      problems.add(line, `${name} is ${shownNode(node)}; it must be ${allowed}${units}`);
     }
   }
   return options;
+}
+
+/** The limits of a quota have no unit in their names. */
+function measureOfOption(name: string): Measure | undefined {
+  return name === "produce" || name === "fetch" ? "rate" : measureOf(name);
 }
 
 /** Undefined if the rule does not take the node. */
@@ -146,7 +152,8 @@ function valueOf(
   if (node.type === "scalar") {
     if (node.value === null || node.text === "" || node.value instanceof Uint8Array)
       return undefined;
-    const forms = [node.value, node.text, kind.convert?.(node.value)];
+    const amount = parseAmount(measureOfOption(name), node.text);
+    const forms = [amount, node.value, node.text, kind.convert?.(node.value)];
     return forms.find((form) => form === null || (form !== undefined && kind.accepts(form)));
   }
   if (parts === undefined) return undefined;

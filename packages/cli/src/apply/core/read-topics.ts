@@ -1,4 +1,4 @@
-import { nearestName } from "@stratalog/base";
+import { measureOf, nearestName, unitAdvice, withoutUnit } from "@stratalog/base";
 import { optionDeclarations } from "@stratalog/client";
 import {
   ALL_TOPIC_SETTINGS,
@@ -104,13 +104,14 @@ function readConfig(
   const settings = new Map<string, WantedSetting>();
   if (field === undefined || isBlank(field.value)) return settings;
   if (field.value.type !== "map") {
-    problems.add(field.line, "config must be a map, such as { retention.ms: 86400000 }");
+    problems.add(field.line, "config must be a map, such as { retention.ms: 7d }");
     return settings;
   }
   for (const [name, { value: node, line }] of field.value.fields) {
-    const value = isNull(node) ? null : settingText(node);
+    const text = isNull(node) ? null : settingText(node);
+    const value = text && withoutUnit(name, text);
     const wrong = checkName(name) ?? (value === null ? undefined : checkValue(name, value, node));
-    if (wrong !== undefined) problems.add(line, wrong);
+    if (wrong !== undefined) problems.add(line, wrong + unitAdvice(measureOf(name), value ?? ""));
     else if (value !== undefined) settings.set(name, { value, line, option: name });
   }
   return settings;
