@@ -65,6 +65,8 @@ function addAdd(profile: Command, context: CliContext): void {
       addressList,
     )
     .addOption(routeOption())
+    .option("--confirm", "ask before a change of settings that loses records")
+    .option("--no-confirm", "stop asking, if the profile that is replaced did")
     .addHelpText(
       "after",
       `

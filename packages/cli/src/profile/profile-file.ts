@@ -6,6 +6,7 @@ import { CodedError, decodeJson, type Shaped, shape, utf8OfFile } from "@stratal
 const PROFILE = shape.object({
   brokers: shape.text,
   route: shape.optional(shape.oneOf(["auto", "direct", "entry"])),
+  confirm: shape.optional(shape.flag),
   tls: shape.optional(shape.flag),
   tlsCa: shape.optional(shape.text),
   tlsCert: shape.optional(shape.text),

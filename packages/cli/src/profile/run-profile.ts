@@ -23,6 +23,7 @@ import {
 export interface ProfileOptions extends TlsOptions, AuthOptions, RegistryOptions {
   readonly brokers: string;
   readonly route?: Profile["route"];
+  readonly confirm?: boolean;
   readonly schemaRegistry?: string;
 }
 
@@ -32,13 +33,14 @@ export async function listProfiles(options: FormatOptions, context: CliContext):
   const rows = [...profiles].toSorted(([a], [b]) => (a < b ? -1 : 1));
   await printFacts(context, options, {
     json: rows.map(([name, profile]) => ({ name, isCurrent: name === current, ...profile })),
-    headings: ["profile", "used", "brokers", "tls", "login"],
+    headings: ["profile", "used", "brokers", "tls", "login", "confirm"],
     rows: rows.map(([name, profile]) => [
       name,
       name === current ? "yes" : "",
       profile.brokers,
       tlsText(profile),
       profile.user ?? (profile.tokenFile === undefined ? "" : "token"),
+      profile.confirm === true ? "yes" : "",
     ]),
   });
 }
@@ -63,8 +65,11 @@ export async function addProfile(
   if (tokenFile !== undefined) await readSecret(tokenFile, "--token-file");
   await registryOf(options);
   const { schemaRegistry, schemaRegistryAuthFile: authFile, schemaRegistryCa: ca } = options;
+  // New addresses or certificates must not remove the safeguard.
+  const confirm = options.confirm ?? content.profiles.get(name)?.confirm;
   const profile: Profile = {
     brokers,
+    ...(confirm === true ? { confirm } : {}),
     ...(route === undefined ? {} : { route }),
     ...(tls === undefined ? {} : { tls }),
     ...(tlsCa === undefined ? {} : { tlsCa: resolve(tlsCa) }),
