@@ -70,7 +70,10 @@ export function addApplyCommand(program: Command, context: CliContext): void {
     .action(async (path: string, options: ApplyCommandOptions) => {
       const { loadFile } = await import("../apply/load-file.ts");
       const { runApply } = await import("../apply/run-apply.ts");
-      context.setExitCode(await runApply(await loadFile(path, context), options, context));
+      const { withIntendedProfile } = await import("../apply/intended-profile.ts");
+      const file = await loadFile(path, context);
+      const intended = await withIntendedProfile(options, file, context.output);
+      context.setExitCode(await runApply(file, intended, context));
     });
 }
 

@@ -4,6 +4,8 @@ import type { ScheduleRequest } from "@stratalog/services";
 import type { Given } from "./file-node.ts";
 
 export interface ClusterFile {
+  /** The profile of the cluster that the file is meant for. */
+  readonly profile: Given<string> | undefined;
   readonly topics: readonly WantedTopic[];
   readonly queues: readonly WantedQueue[];
   readonly users: readonly WantedUser[];

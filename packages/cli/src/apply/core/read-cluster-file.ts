@@ -1,14 +1,14 @@
 import type { ClusterFile } from "./cluster-file.ts";
 import { type FileNode, isBlank } from "./file-node.ts";
 import type { Problems } from "./problems.ts";
-import { type Form, readFields, readList } from "./read-fields.ts";
+import { type Form, readFields, readList, readText } from "./read-fields.ts";
 import { readQueues } from "./read-queues.ts";
 import { readTopics } from "./read-topics.ts";
 import { readQuotas, readUsers } from "./read-users.ts";
 
 const FILE: Form = {
   what: "the file",
-  keys: ["topics", "queues", "roles", "users", "quotas"],
+  keys: ["topics", "queues", "roles", "users", "quotas", "profile"],
   advice: {
     schedules: "list each schedule under its queue",
     grants: "list each grant under its user or role",
@@ -19,6 +19,7 @@ const FILE: Form = {
 export function readClusterFile(root: FileNode, nowMs: number, problems: Problems): ClusterFile {
   const fields = (isBlank(root) ? undefined : readFields(root, FILE, problems)) ?? new Map();
   return {
+    profile: readText(fields, "profile", problems),
     topics: readTopics(readList(fields, "topics", problems), problems),
     queues: readQueues(readList(fields, "queues", problems), nowMs, problems),
     users: readUsers(fields, problems),
