@@ -15,7 +15,8 @@ export interface BatchImport {
   readonly expectedOffset: bigint | number;
   /**
    * Complete batches in Kafka's RecordBatch v2 format, in ascending order of offsets. Each must
-   * have records and no producer id.
+   * have records and no producer id. With a key index, every key must belong in this partition,
+   * which the brokers do not check.
    */
   readonly batches: readonly Uint8Array[];
   /** The offset at which the partition ends after the import. */

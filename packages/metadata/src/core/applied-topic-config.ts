@@ -191,8 +191,8 @@ export const TOPIC_CONFIG = {
     default: "",
     isUnlisted: true,
     meaning:
-      "Set by `strata import` while it fills a new topic. In the meantime producers are " +
-      "refused, and retention and compaction are paused.",
+      "Set while `strata import` or `strata topic restore` fills a new topic. In the meantime " +
+      "producers are refused, and retention and compaction are paused.",
   },
 } as const satisfies Record<string, TopicSettingRule>;
 

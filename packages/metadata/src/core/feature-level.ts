@@ -124,6 +124,8 @@ export const LEVEL = {
   erasure: 6,
   /** Whether a replica's damage is all among deleted records, in its answer to a range's fetch. */
   deletedDamage: 7,
+  /** Imports into a topic that is created with its key index, and so the restore of one topic. */
+  topicRestore: 7,
 } as const;
 
 /** The release that introduced each level, the first one first. */

@@ -1,12 +1,17 @@
 import { accept, refuse, shape, type Shaped } from "@stratalog/base";
 import { textMapShape } from "../fields.ts";
 import type { MetadataImage } from "../image.ts";
-import { hasCleanupPolicy, isImporting, type TopicConfigOverrides } from "../topic-config.ts";
+import {
+  hasCleanupPolicy,
+  isImporting,
+  type TopicConfigOverrides,
+  wantsKeyIndex,
+} from "../topic-config.ts";
 import { beginKeyIndex } from "./build-key-index.ts";
 import { changeTopicArchive } from "./change-archive.ts";
 import { changeableTopic } from "./change-topic.ts";
 import type { CommandResult } from "./command-result.ts";
-import { refuseConfig } from "./create-topic.ts";
+import { refuseConfig, refuseIndexOfImport } from "./create-topic.ts";
 import { refuseErasureChange } from "./erasure-rules.ts";
 
 /** Sets some of a topic's settings and resets others to their defaults. */
@@ -43,6 +48,9 @@ export function handleAlterTopicConfig(
   if (isImporting(config) && config["import.source"] !== topic.config["import.source"]) {
     const message = `import.source is set only when a topic is created, and ${topic.name} exists`;
     return refuse("INVALID_CONFIG", message, { name: "import.source" });
+  }
+  if (isImporting(config) && wantsKeyIndex(config) && !wantsKeyIndex(topic.config)) {
+    return refuseIndexOfImport();
   }
   const archive = changeTopicArchive(image, topic, config);
   if ("code" in archive) return archive;

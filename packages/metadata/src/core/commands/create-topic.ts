@@ -202,11 +202,8 @@ export function refuseConfig(
       { name: "cleanup.policy" },
     );
   }
-  if (isImporting(config) && wantsKeyIndex(config)) {
-    const message =
-      "an import does not check which partition each key is in: set index.keys after it has " +
-      "finished";
-    return refuse("INVALID_CONFIG", message, { name: "index.keys" });
+  if (featureLevel < LEVEL.topicRestore && isImporting(config) && wantsKeyIndex(config)) {
+    return refuseIndexOfImport();
   }
   const ofErasure = refuseErasureConfig(featureLevel, config);
   if (ofErasure !== undefined) return ofErasure;
@@ -221,6 +218,13 @@ export function refuseConfig(
       `the cluster is at ${featureLevel}: finish the upgrade first`,
     { name },
   );
+}
+
+/** An import can have a key index only if the importer asked for one when it created the topic. */
+export function refuseIndexOfImport(): Refusal {
+  const message =
+    "an import does not check which partition each key is in: set index.keys after it has finished";
+  return refuse("INVALID_CONFIG", message, { name: "index.keys" });
 }
 
 /** All registered brokers are fenced, so none can lead a new partition. */

@@ -34,3 +34,13 @@ it("turns erasure on only once the key index is built, because a build can fail"
   finishBuild();
   expect(alter(ERASURE)).toBe("60000");
 });
+
+it("gives an import its index and erasure only at its creation, and from its feature level on", () => {
+  const importing = { "import.source": "old" };
+  const all = { ...importing, ...INDEX, ...ERASURE };
+  expect(bank(LEVEL.topicRestore, all).alter({ "segment.ms": "5000" })).toBe("60000");
+  expect(() => bank(LEVEL.topicRestore - 1, all)).toThrow("an import does not check");
+  expect(() => bank(LEVEL.topicRestore, importing).alter(INDEX)).toThrow(
+    "an import does not check",
+  );
+});
