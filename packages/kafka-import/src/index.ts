@@ -1,7 +1,13 @@
+export { committedBatches } from "./core/committed-batches.ts";
 export { parseEmptyEnd } from "./core/empty-end.ts";
+export { importError } from "./core/import-error.ts";
 export type { ImportPlan, TopicPlan } from "./core/import-plan.ts";
+export { SOURCE_SETTING } from "./core/kept-settings.ts";
+export { settingIn } from "./core/topic-state.ts";
 export { finishKafkaImport } from "./io/finish-import.ts";
 export type { ImportOptions, ImportProgress } from "./io/import-session.ts";
+export { ImportTarget } from "./io/import-target.ts";
+export { PartitionWriter } from "./io/partition-writer.ts";
 export { planKafkaImport } from "./io/plan-import.ts";
 export { runKafkaImport } from "./io/run-import.ts";
 export type { SourceOptions } from "./kafka/source-cluster.ts";

@@ -1,8 +1,8 @@
-import { CodedError, sleep } from "@stratalog/base";
+import { sleep } from "@stratalog/base";
 import { importError } from "../core/import-error.ts";
-import { keptSettings, SOURCE_SETTING } from "../core/kept-settings.ts";
+import { keptSettings } from "../core/kept-settings.ts";
 import { isChosen } from "../core/selection.ts";
-import { labelOf, type SourceGroup, type SourceTopic } from "../core/source-facts.ts";
+import { labelOf, type SourceTopic } from "../core/source-facts.ts";
 import { checkIdle, activityBetween, type SourceSnapshot } from "../core/source-activity.ts";
 import {
   missingTopicNote,
@@ -38,8 +38,6 @@ export interface FinishedImport {
   readonly groups: readonly { readonly groupId: string; readonly offsetCount: number }[];
 }
 
-/** A commit can carry 256 KiB of metadata, and each offset may have 4 KiB. */
-const OFFSETS_PER_COMMIT = 64;
 const PASS_INTERVAL_MS = 1_000;
 
 /**
@@ -81,8 +79,8 @@ export function finishKafkaImport(options: FinishImportOptions): Promise<Finishe
     await checkNoActivity("stop them, and finish again");
     const topics = verifiers.conclude();
     await inParallel(copies.topics, (topic) => noteChangedSettings(session, topic));
-    await inParallel(snapshot.groups, (group) => copyGroup(session, group));
-    await inParallel(copies.topics, (topic) => open(session, topic));
+    await inParallel(snapshot.groups, (group) => session.commitGroup(group, "finish again"));
+    await inParallel(copies.topics, ({ name }) => session.open(name));
     await checkNoActivity("the topics are open here, and lack the latest changes");
     const groups = snapshot.groups.map(({ groupId, offsets }) => {
       return { groupId, offsetCount: offsets.length };
@@ -157,25 +155,4 @@ async function noteChangedSettings(session: ImportSession, topic: SourceTopic): 
       `${topic.name}: ${name} is ${value} in the source, and stays ${here} here`,
     );
   }
-}
-
-async function copyGroup(session: ImportSession, { groupId, offsets }: SourceGroup): Promise<void> {
-  const { admin, retrier, call } = session;
-  try {
-    for (let from = 0; from < offsets.length; from += OFFSETS_PER_COMMIT) {
-      const some = offsets.slice(from, from + OFFSETS_PER_COMMIT);
-      await retrier.retry(() => admin.commitOffsets(groupId, some, call));
-    }
-  } catch (thrown) {
-    const { code, message } = CodedError.from(thrown);
-    if (code === "UNKNOWN_MEMBER" || code === "GROUP_NOT_EMPTY") {
-      const problem = `group ${groupId} has members in this cluster: stop them, and finish again`;
-      throw importError("GROUP_NOT_EMPTY", problem);
-    }
-    throw new CodedError(code, `group ${groupId} cannot be copied: ${message}`, { cause: thrown });
-  }
-}
-
-async function open({ admin, retrier, call }: ImportSession, topic: SourceTopic): Promise<void> {
-  await retrier.retry(() => admin.alterConfig(topic.name, { reset: [SOURCE_SETTING] }, call));
 }

@@ -1,6 +1,4 @@
-import { setMaxListeners } from "node:events";
-import { CodedError, machineTime, type Time } from "@stratalog/base";
-import type { Admin, Stratalog, TopicDescription } from "@stratalog/client";
+import { CodedError } from "@stratalog/base";
 import type { PartitionTail } from "../core/empty-end.ts";
 import { importError } from "../core/import-error.ts";
 import type { PlanFacts } from "../core/import-plan.ts";
@@ -17,7 +15,8 @@ import { sourceAcls } from "../kafka/source-acls.ts";
 import { SourceCluster, type SourceOptions } from "../kafka/source-cluster.ts";
 import { type SourceGroups, sourceGroups } from "../kafka/source-groups.ts";
 import { ignoreRefusal, sourceRanges, sourceSettings } from "../kafka/source-topics.ts";
-import { Retrier, type RetryPacer } from "./retrier.ts";
+import { ImportTarget, type TargetOptions } from "./import-target.ts";
+import type { RetryPacer } from "./retrier.ts";
 
 /**
  * The progress of copying or of verification ("proof"). Offsets count from this command's start.
@@ -30,46 +29,30 @@ export interface ImportProgress {
 }
 
 /** What every step of an import takes. */
-export interface ImportOptions extends ImportSelection {
+export interface ImportOptions extends ImportSelection, TargetOptions {
   readonly source: SourceOptions;
-  /** A client of the target cluster. */
-  readonly client: Stratalog;
   /** The replication factor of new topics. Default: the target cluster's. */
   readonly replicationFactor?: number | undefined;
   /** Ends of compacted partitions that become offset gaps if the source sends nothing for them. */
   readonly emptyEnds?: readonly PartitionTail[];
-  /** Aborts the step at once. The work that it has done stays valid. */
-  readonly signal: AbortSignal;
-  /** Receives notes and warnings for the operator. */
-  readonly note: (text: string) => void;
   readonly onProgress?: (progress: ImportProgress) => void;
   /** How often topics, partitions and leaders of the source are looked up. Default 5,000. */
   readonly roundMs?: number;
-  /** How long a step retries without any progress before it fails. Default 120,000. */
-  readonly retryTimeoutMs?: number;
 }
 
 /** Access to the source and the target during one step. Its requests retry temporary failures. */
-export class ImportSession {
+export class ImportSession extends ImportTarget {
   readonly options: ImportOptions;
   readonly source: SourceCluster;
-  readonly admin: Admin;
-  readonly retrier: Retrier;
   /** Counts the time without progress across the rounds of reading. */
   readonly paceRounds: RetryPacer;
-  readonly time: Time = machineTime;
-  /** The options for every call to the target cluster. */
-  readonly call: { readonly signal: AbortSignal };
   #view: SourceView;
 
   private constructor(options: ImportOptions, source: SourceCluster, view: SourceView) {
-    const { signal, note, retryTimeoutMs = 120_000 } = options;
+    super(options);
     this.options = options;
     this.source = source;
-    this.admin = options.client.admin();
-    this.retrier = new Retrier({ time: this.time, signal, note, retryTimeoutMs });
     this.paceRounds = this.retrier.pacer();
-    this.call = { signal };
     this.#view = view;
   }
 
@@ -83,8 +66,6 @@ export class ImportSession {
   ): Promise<T> {
     const { signal } = options;
     signal.throwIfAborted();
-    // Every waiting partition adds an abort listener.
-    setMaxListeners(0, signal);
     const source = new SourceCluster(options.source);
     const close = (): void => source.close();
     signal.addEventListener("abort", close);
@@ -168,28 +149,6 @@ export class ImportSession {
       sourceAcls(this.source, brokerId),
     );
     return asking.catch(ignoreRefusal);
-  }
-
-  /** Describes the target cluster's topic of that name, if there is one. */
-  describeTarget(name: string): Promise<TopicDescription | undefined> {
-    return this.retrier.retry(() =>
-      this.admin.describeTopic(name, this.call).catch((error: unknown) => {
-        const { code } = CodedError.from(error);
-        if (code === "UNKNOWN_TOPIC_OR_PARTITION" || code === "INVALID_TOPIC") return undefined;
-        throw error;
-      }),
-    );
-  }
-
-  /** Returns the start or end offsets of a target topic's partitions. */
-  async targetOffsets(
-    topic: string,
-    partitions: readonly number[],
-    at: "earliest" | "latest",
-  ): Promise<readonly number[]> {
-    const lookup = { topic, partitions, at };
-    const found = await this.retrier.retry(() => this.admin.listOffsets(lookup, this.call));
-    return found.map(({ offset }) => Number(offset));
   }
 
   async #checkEmptyEnds(): Promise<void> {

@@ -1,30 +1,17 @@
-import { CodedError, present } from "@stratalog/base";
-import { baseOffsetOf, batchTasks, endOffsetOf, recordCountOf } from "@stratalog/record-batch";
-import { importError } from "../core/import-error.ts";
 import { labelOf, type SourceRange, type SourceTopic } from "../core/source-facts.ts";
 import type { ImportSession } from "./import-session.ts";
 import type { PartitionRead, SourceChunk } from "./partition-read.ts";
+import { PartitionWriter, type WriterStart } from "./partition-writer.ts";
 import { checkImporting } from "./target-topics.ts";
 
 /** Where the copy of a partition begins. */
-export interface CopyStart {
+export interface CopyStart extends Omit<WriterStart, "topic" | "checkTopic"> {
   readonly sourceTopic: SourceTopic;
-  readonly partition: number;
   readonly range: SourceRange;
-  readonly targetStartOffset: number;
-  readonly targetEndOffset: number;
-  /** Called for each stored part. */
-  readonly onStored: (recordCount: number, sizeBytes: number) => void;
 }
 
-const CALL_BYTES_MAX = 8 * 1024 * 1024;
-/** The largest batch that a topic can hold. */
-const BATCH_BYTES_MAX = 16 * 1024 * 1024;
-
 /** Stores one partition's chunks at their original offsets, and deletes what the source deletes. */
-export class PartitionCopy implements PartitionRead {
-  readonly topic: string;
-  readonly partition: number;
+export class PartitionCopy extends PartitionWriter implements PartitionRead {
   readonly sourceTopic: SourceTopic;
   /** The offset at which this process began to copy. */
   readonly firstOffset: number;
@@ -33,121 +20,32 @@ export class PartitionCopy implements PartitionRead {
   startOffset: number;
   stableOffset: number;
   endOffset: number;
-  /** The target partition ends at or above this offset. */
-  storedOffset: number;
   readonly #session: ImportSession;
-  readonly #onStored: CopyStart["onStored"];
-  #targetStartOffset: number;
 
   constructor(session: ImportSession, start: CopyStart) {
     const { sourceTopic, range, targetEndOffset } = start;
+    super(session, {
+      ...start,
+      topic: sourceTopic.name,
+      checkTopic: (found) => checkImporting(session, sourceTopic, found),
+    });
     this.#session = session;
-    this.#onStored = start.onStored;
-    this.#targetStartOffset = start.targetStartOffset;
-    this.topic = sourceTopic.name;
-    this.partition = start.partition;
     this.sourceTopic = sourceTopic;
     this.firstOffset = Math.max(targetEndOffset, range.startOffset);
-    this.offset = this.storedOffset = targetEndOffset;
+    this.offset = targetEndOffset;
     this.startOffset = range.startOffset;
     this.stableOffset = this.endOffset = range.stableOffset;
   }
 
   async take(chunk: SourceChunk): Promise<void> {
-    const { retrier, options } = this.#session;
-    const { fromOffset, nextOffset } = chunk;
+    const { options } = this.#session;
+    const { fromOffset } = chunk;
     const missedOffset = this.storedOffset === 0 ? this.firstOffset : this.storedOffset;
     if (fromOffset > missedOffset) {
       const what = `offsets ${missedOffset} to ${fromOffset - 1} of ${labelOf(this)}`;
       options.note(`the source has deleted ${what} before they were copied`);
     }
-    const lowestOffset = this.storedOffset;
-    // Each part has its own time limit, so that a copy which advances does not give up.
-    while (this.storedOffset < nextOffset) {
-      let attemptCount = 0;
-      await retrier.retry(async () => {
-        if (attemptCount++ > 0) await this.#findEnd(lowestOffset);
-        if (this.storedOffset < nextOffset) await this.#storeSome(chunk);
-      });
-    }
+    await this.store(chunk);
     await this.trim(chunk.startOffset);
-  }
-
-  /** Deletes the target's records below the source's start offset. */
-  async trim(sourceStartOffset: number): Promise<void> {
-    const { admin, retrier, call } = this.#session;
-    const offset = Math.min(sourceStartOffset, this.storedOffset);
-    if (offset <= this.#targetStartOffset) return;
-    const deletion = { ...call, before: { offset }, partitions: [this.partition] };
-    await retrier.retry(async () => {
-      // If the topic has been opened meanwhile, clearing its source must not delete its records.
-      checkImporting(this.#session, this.sourceTopic, await admin.describeTopic(this.topic, call));
-      await admin.deleteRecords(this.topic, deletion);
-    });
-    this.#targetStartOffset = offset;
-  }
-
-  /**
-   * Looks up the target's committed end. The end that an error reports may still be lost in a
-   * failover.
-   */
-  async #findEnd(lowestOffset: number): Promise<void> {
-    const [found] = await this.#session.targetOffsets(this.topic, [this.partition], "latest");
-    const endOffset = present(found, "the partition's end");
-    if (endOffset < lowestOffset) {
-      const problem = `${labelOf(this)} had reached ${lowestOffset} here, and now ends at`;
-      throw importError("WRONG_EXPECTED_OFFSET", `${problem} ${endOffset}: run the import again`);
-    }
-    this.storedOffset = endOffset;
-  }
-
-  async #storeSome(chunk: SourceChunk): Promise<void> {
-    const { admin, call } = this.#session;
-    const { topic, partition, storedOffset: expectedOffset } = this;
-    const { batches, nextOffset } = await this.#partOf(chunk);
-    try {
-      await admin.importBatches({ topic, partition, expectedOffset, batches, nextOffset }, call);
-    } catch (thrown) {
-      const { code, message } = CodedError.from(thrown);
-      // An earlier attempt, or another importer, has stored some of the same batches.
-      if (code === "WRONG_EXPECTED_OFFSET") throw importError("OUTCOME_UNKNOWN", message);
-      throw thrown;
-    }
-    this.storedOffset = nextOffset;
-    this.#onStored(
-      batches.reduce((sum, batch) => sum + recordCountOf(batch, 0), 0),
-      batches.reduce((sum, { length }) => sum + length, 0),
-    );
-  }
-
-  /** Returns as much of a chunk as one call can store, beginning at the target's end. */
-  async #partOf(chunk: SourceChunk): Promise<Pick<SourceChunk, "batches" | "nextOffset">> {
-    const batches: Uint8Array[] = [];
-    let sizeBytes = 0;
-    for (const batch of chunk.batches) {
-      if (endOffsetOf(batch, 0) <= this.storedOffset) continue;
-      const baseOffset = baseOffsetOf(batch, 0);
-      if (baseOffset < this.storedOffset) return await this.#restOf(batch);
-      sizeBytes += batch.length;
-      if (batches.length > 0 && sizeBytes > CALL_BYTES_MAX) {
-        return { batches, nextOffset: baseOffset };
-      }
-      if (batch.length > BATCH_BYTES_MAX) {
-        const what = `the batch at offset ${baseOffset} of ${labelOf(this)}`;
-        const message = `${what} has ${batch.length} bytes; a topic here accepts at most ${BATCH_BYTES_MAX}`;
-        throw importError("MESSAGE_TOO_LARGE", message);
-      }
-      batches.push(batch);
-    }
-    return { batches, nextOffset: chunk.nextOffset };
-  }
-
-  /**
-   * Returns the part of a batch above the target's end. The target ends inside a batch when the
-   * source had deleted its beginning and had not delivered the rest yet.
-   */
-  async #restOf(batch: Uint8Array): Promise<Pick<SourceChunk, "batches" | "nextOffset">> {
-    const range = { fromOffset: this.storedOffset, plainBytesMax: CALL_BYTES_MAX / 4 };
-    return await batchTasks.makeDense(batch, range);
   }
 }

@@ -1,0 +1,89 @@
+import { setMaxListeners } from "node:events";
+import { CodedError, machineTime, type Time } from "@stratalog/base";
+import type { Admin, Stratalog, TopicDescription } from "@stratalog/client";
+import { importError } from "../core/import-error.ts";
+import { SOURCE_SETTING } from "../core/kept-settings.ts";
+import type { SourceGroup } from "../core/source-facts.ts";
+import { Retrier } from "./retrier.ts";
+
+/** Options of `ImportTarget`. */
+export interface TargetOptions {
+  /** A client of the target cluster. */
+  readonly client: Stratalog;
+  /** Aborts the step at once. The work that it has done stays valid. */
+  readonly signal: AbortSignal;
+  /** Receives notes and warnings for the operator. */
+  readonly note: (text: string) => void;
+  /** How long a step retries without any progress before it fails. Default 120,000. */
+  readonly retryTimeoutMs?: number;
+}
+
+/** A commit can carry 256 KiB of metadata, and each offset may have 4 KiB. */
+const OFFSETS_PER_COMMIT = 64;
+
+/** The cluster that an import fills, whatever its source. Requests retry temporary failures. */
+export class ImportTarget {
+  readonly admin: Admin;
+  readonly retrier: Retrier;
+  readonly time: Time = machineTime;
+  /** The options for every call to the target cluster. */
+  readonly call: { readonly signal: AbortSignal };
+
+  constructor({ client, signal, note, retryTimeoutMs = 120_000 }: TargetOptions) {
+    // Every waiting partition adds an abort listener.
+    setMaxListeners(0, signal);
+    this.admin = client.admin();
+    this.retrier = new Retrier({ time: this.time, signal, note, retryTimeoutMs });
+    this.call = { signal };
+  }
+
+  /** Describes the target cluster's topic of that name, if there is one. */
+  describeTarget(name: string): Promise<TopicDescription | undefined> {
+    return this.retrier.retry(() =>
+      this.admin.describeTopic(name, this.call).catch((error: unknown) => {
+        const { code } = CodedError.from(error);
+        if (code === "UNKNOWN_TOPIC_OR_PARTITION" || code === "INVALID_TOPIC") return undefined;
+        throw error;
+      }),
+    );
+  }
+
+  /** Returns the start or end offsets of a target topic's partitions. */
+  async targetOffsets(
+    topic: string,
+    partitions: readonly number[],
+    at: "earliest" | "latest",
+  ): Promise<readonly number[]> {
+    const lookup = { topic, partitions, at };
+    const found = await this.retrier.retry(() => this.admin.listOffsets(lookup, this.call));
+    return found.map(({ offset }) => Number(offset));
+  }
+
+  /** Commits a group's offsets. `nextStep` is what the operator does after stopping its members. */
+  async commitGroup(
+    { groupId, offsets }: Pick<SourceGroup, "groupId" | "offsets">,
+    nextStep: string,
+  ): Promise<void> {
+    try {
+      for (let from = 0; from < offsets.length; from += OFFSETS_PER_COMMIT) {
+        const some = offsets.slice(from, from + OFFSETS_PER_COMMIT);
+        await this.retrier.retry(() => this.admin.commitOffsets(groupId, some, this.call));
+      }
+    } catch (thrown) {
+      const { code, message } = CodedError.from(thrown);
+      if (code === "UNKNOWN_MEMBER" || code === "GROUP_NOT_EMPTY") {
+        const problem = `group ${groupId} has members in this cluster: stop them, and ${nextStep}`;
+        throw importError("GROUP_NOT_EMPTY", problem);
+      }
+      throw new CodedError(code, `group ${groupId} cannot be copied: ${message}`, {
+        cause: thrown,
+      });
+    }
+  }
+
+  /** Opens a topic to producers, and applies the settings in `set` with the same change. */
+  async open(topic: string, set: Readonly<Record<string, string>> = {}): Promise<void> {
+    const change = { set, reset: [SOURCE_SETTING] };
+    await this.retrier.retry(() => this.admin.alterConfig(topic, change, this.call));
+  }
+}
