@@ -15,11 +15,13 @@ export { checkCertificates } from "./node/check-certificates.ts";
 export { readMemoryLimit } from "./node/memory-limit.ts";
 export {
   type ArchivedRange,
+  type ArchivedTopic,
   type ArchiveProgress,
   type ArchiveSource,
   decodeSurveys,
   directoryContent,
   encodeSurveys,
+  findArchivedTopic,
   localDirectory,
   readOnlyStore,
   recoverCluster,

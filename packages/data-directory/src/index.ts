@@ -10,6 +10,7 @@ export {
 } from "./recover/recover-cluster.ts";
 export { endRecovery } from "./recover/recovery-note.ts";
 export type { RecoveredLog, RecoveryReport } from "./recover/recovery-report.ts";
+export { type ArchivedTopic, findArchivedTopic } from "./restore/archived-topic.ts";
 export { readOnlyStore } from "./restore/read-only-store.ts";
 export { directoryContent, successorsOf } from "./restore/earlier-restores.ts";
 export { restoreCluster } from "./restore/restore-cluster.ts";

@@ -1,11 +1,5 @@
-import {
-  readBackup,
-  readTwice,
-  skipGap,
-  type StoredObject,
-  StoredPartition,
-} from "@stratalog/archive";
-import { CodedError, present } from "@stratalog/base";
+import { readBackup, skipGap, type StoredObject, StoredPartition } from "@stratalog/archive";
+import { present } from "@stratalog/base";
 import { backupOfProgress, groupsBackupShape, snapshotOfBackup } from "@stratalog/coordinators";
 import {
   type BatchRun,
@@ -16,11 +10,10 @@ import {
 import { idWindowMsOf, resolveTopicConfig, type TopicImage } from "@stratalog/metadata";
 import { rebuiltSnapshot } from "@stratalog/replicas";
 import { type ArchivedPartition, queueOffsetIn, type SurveyedBackup } from "./archive-survey.ts";
+import { downloadObjects } from "./download-objects.ts";
 import { idWindow, type ObjectFilter, type RestoreTime } from "./id-window.ts";
 import type { ArchiveSource } from "./survey-archive.ts";
 
-/** Objects that travel side by side. They bound the memory. */
-const AHEAD_OBJECTS = 4;
 const SEGMENT_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Brings what a plan takes from the archive into data directories. */
@@ -80,34 +73,19 @@ export class ArchiveDownload {
 
   async *#runs(topic: TopicImage, archived: ArchivedPartition): AsyncGenerator<BatchRun> {
     const { topicId, partition, state, localOffset } = archived;
-    let offset = skipGap(state, localOffset);
-    if (offset >= state.endOffset) return;
+    if (skipGap(state, localOffset) >= state.endOffset) return;
     const { store } = present(this.#source, "the store");
     const stored = new StoredPartition(store, { topicId, partition, generation: state.turn });
-    const objects = () => stored.baseAndChain({ ...state, startOffset: localOffset });
-    const isRenewed = await this.#idWindow(topic, objects(), state.endOffset);
-    const download = async (object: StoredObject, fromOffset: number): Promise<BatchRun> => {
-      const { batches } = (await readTwice(() => stored.readAll(object))).read(fromOffset);
+    const local = { ...state, startOffset: localOffset };
+    const isRenewed = await this.#idWindow(topic, stored.baseAndChain(local), state.endOffset);
+    for await (const { object, block, fromOffset } of downloadObjects(stored, local, topic.name)) {
       this.#count(object.sizeBytes);
       // The records of the last deduplication window count as stored now, so that every replica
       // knows their ids while the lost work is repeated.
       const renewedMs = isRenewed(object) ? this.#time.nowMs : 0;
-      return { batches, closedMs: Math.max(object.closedMs, renewedMs) };
-    };
-    const ahead: Promise<BatchRun>[] = [];
-    for await (const object of objects()) {
-      const run = download(object, offset);
-      // The failure is reported in its turn.
-      run.catch(() => {});
-      offset = skipGap(state, object.endOffset);
-      if (ahead.push(run) === AHEAD_OBJECTS) yield* ahead.splice(0, 1);
-      if (offset >= state.endOffset) break;
+      const { batches } = block.read(fromOffset);
+      yield { batches, closedMs: Math.max(object.closedMs, renewedMs) };
     }
-    if (offset !== state.endOffset) {
-      const message = `the archive no longer has offset ${offset} of ${topic.name}/${partition}`;
-      throw new CodedError("STORAGE_DAMAGED", message);
-    }
-    yield* ahead;
   }
 
   async #idWindow(

@@ -56,6 +56,8 @@ interface SurveyOptions {
   readonly backupsAtMs?: number | undefined;
   /** Whether a partition continues after a lost object. Otherwise it ends there. */
   readonly allowsGaps?: boolean | undefined;
+  /** The only topic to survey. All of its records count as downloads. */
+  readonly onlyTopic?: TopicImage;
 }
 
 /**
@@ -70,7 +72,7 @@ export async function surveyArchive(
   const { backupsAtMs = Infinity } = options;
   const earlier = image.archive?.earlier.map(({ clusterId }) => clusterId) ?? [];
   const clusterIds = [present(image.clusterId, "the cluster's id"), ...earlier];
-  const places = topicsByName(image)
+  const places = (options.onlyTopic ? [options.onlyTopic] : topicsByName(image))
     .filter(({ config }) => isArchived(config))
     .flatMap((topic) => topic.partitions.map(({ partition }) => ({ topic, partition })));
   const clockBackups = await latestSeries(store, clusterIds, "clocks");
@@ -139,7 +141,8 @@ async function surveyPartition(
   const guessed =
     written === undefined ? await inferRestorePoint(stored, clusterIds, blank) : undefined;
   const mark = { ...(written ?? guessed ?? blank), isWhole };
-  const isLocal = isWhole ? () => true : await idWindowOf(stored, mark, topic, options);
+  const isAllLocal = isWhole || options.onlyTopic !== undefined;
+  const isLocal = isAllLocal ? () => true : await idWindowOf(stored, mark, topic, options);
   const skipped = allowsGaps ? await findLostObjects(stored, mark, isLocal) : [];
   const run = await followObjects(stored, withGaps(mark, skipped), isLocal);
   const { last, state, isContinued, localOffset, downloadBytes } = run;

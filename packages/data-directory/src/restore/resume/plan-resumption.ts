@@ -1,4 +1,9 @@
-import { type BackedUpGroup, listBackups, readBackup } from "@stratalog/archive";
+import {
+  type BackedUpGroup,
+  listBackups,
+  type ProgressBackup,
+  readBackup,
+} from "@stratalog/archive";
 import { groupBy, type GroupId, present } from "@stratalog/base";
 import { groupsBackupShape, progressInBackup } from "@stratalog/coordinators";
 import { coordinatorPartition, GROUPS_TOPIC } from "@stratalog/groups";
@@ -50,7 +55,7 @@ export async function planResumption(
     choiceFor(choices, name) ?? (history.isVerified ? "verified" : "unverified");
   const firstInputOf = firstInputsOf(history, restored);
   const evidence: Evidence = { image, archive, restored, history, firstInputOf, fromOf };
-  const newest = await newestGroups(store, evidence);
+  const newest = await newestGroups(store, archive, history.backups.at(-1));
   const { groups, resumedGroups } = planGroups(newest, evidence);
   const { partitions, resumedQueues } = planQueues(evidence);
   const pipeline = { image, groups: newest, backups: history.backups };
@@ -67,8 +72,12 @@ export async function planResumption(
 }
 
 /** The coordinators' own backups may know groups and commits that the last progress does not. */
-async function newestGroups(store: ObjectStore, { archive, history }: Evidence) {
-  const groups = new Map(history.backups.at(-1)?.groups.map((one) => [one.groupId, one]));
+export async function newestGroups(
+  store: ObjectStore,
+  archive: ArchiveSurvey,
+  progress: ProgressBackup | undefined,
+): Promise<readonly BackedUpGroup[]> {
+  const groups = new Map(progress?.groups.map((one) => [one.groupId, one]));
   for (const { backup } of archive.groups) {
     for (const one of progressInBackup(await readBackup(store, backup.name, groupsBackupShape))) {
       groups.set(one.groupId, withLaterCommits(groups.get(one.groupId) ?? one, one));
