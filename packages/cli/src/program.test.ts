@@ -88,6 +88,7 @@ describe("the command line", () => {
       .map(pathOf),
   )("%s refuses --dry-run together with --execute", async (path) => {
     const args = [...path.split(" ").slice(1), "a", "--dry-run", "--execute"];
+    if (path === "strata topic restore") args.push("--at", "-1h");
     await expect(program().root.parseAsync(args, { from: "user" })).rejects.toMatchObject({
       code: "commander.conflictingOption",
     });

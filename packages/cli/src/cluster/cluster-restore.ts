@@ -25,7 +25,8 @@ export async function runRestore(
   context: CliContext,
 ): Promise<void> {
   const { output } = context;
-  const metadataAtMs = options.metadataAt === undefined ? undefined : timeOf(options.metadataAt);
+  const metadataAtMs =
+    options.metadataAt === undefined ? undefined : timeOfFlag("--metadata-at", options.metadataAt);
   const report = await useStore(options, context, (source, config) =>
     restoreCluster({
       ...source,
@@ -40,15 +41,20 @@ export async function runRestore(
       isDryRun: options.execute !== true,
     }),
   );
-  const rows = report.partitions.map((one) => [
+  if (options.output === "json") output.line(JSON.stringify(report, null, 2));
+  else output.line(rangeTable(report.partitions));
+  for (const note of notesOf(report)) output.note(note);
+}
+
+/** The table of a plan: what the archive gives back of each partition. */
+export function rangeTable(partitions: RestoreReport["partitions"]): string {
+  const rows = partitions.map((one) => [
     `${one.topic}/${one.partition}`,
     one.endOffset > one.startOffset ? `${one.startOffset} to ${one.endOffset - 1}` : "none",
     one.upToMs === undefined ? "-" : timeText(one.upToMs),
     one.downloadBytes === 0 ? "-" : formatBytes(one.downloadBytes),
   ]);
-  if (options.output === "json") output.line(JSON.stringify(report, null, 2));
-  else output.line(formatTable(["partition", "offsets", "up to", "download"], rows));
-  for (const note of notesOf(report)) output.note(note);
+  return formatTable(["partition", "offsets", "up to", "download"], rows);
 }
 
 /** What is wrong with the part of a partition that the archive gives back. */
@@ -73,10 +79,10 @@ export function timeText(timeMs: number): string {
   return new Date(timeMs).toISOString();
 }
 
-function timeOf(text: string): number {
+export function timeOfFlag(flag: string, text: string): number {
   const timeMs = parseTime(text, machineTime.clock.wallMs());
   if (timeMs !== undefined) return timeMs;
-  const message = `--metadata-at ${text} is not a time: write it like -2h or 2027-01-05T08:00:00Z`;
+  const message = `${flag} ${text} is not a time: write it like -2h or 2027-01-05T08:00:00Z`;
   throw new CodedError("INVALID_REQUEST", message);
 }
 

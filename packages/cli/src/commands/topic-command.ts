@@ -24,6 +24,7 @@ import { formatCounted } from "../output/figures.ts";
 import { addDeleteRecords } from "./delete-records-command.ts";
 import { addDescribeTopic, printConfig, queuesOf } from "./describe-topic-command.ts";
 import { collect, collectSetting, partitionCount, replicaCount } from "./option-parsers.ts";
+import { addRestoreTopic } from "./restore-topic-command.ts";
 
 /** Adds `strata topic`. */
 export function addTopicCommand(program: Command, context: CliContext): void {
@@ -59,6 +60,7 @@ Examples:
   addDeleteRecords(topic, context);
   addAddPartitions(topic, context);
   addAlter(topic, context);
+  addRestoreTopic(topic, context);
 }
 
 /** Configuration of a topic; `--set` and `--config` are synonyms. */

@@ -12,12 +12,10 @@ import type { CliContext } from "../commands/cli-context.ts";
 import { printFacts, useClient } from "../commands/client-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCount, formatCounted, formatDuration, shareBar } from "../output/figures.ts";
+import { loggedProgress } from "../output/logged-progress.ts";
 import type { Output } from "../output/output.ts";
 import { type ImportFlags, readSource } from "./import-flags.ts";
 import { planText } from "./plan-text.ts";
-
-/** How often progress gets a line of its own where there is no terminal. */
-const LOG_INTERVAL_MS = 10_000;
 
 /** What the subcommands of `strata import kafka` do. */
 export const IMPORT_STEPS = { plan: showPlan, run: copy, finish };
@@ -93,16 +91,11 @@ async function withClusters<T>(
 }
 
 function progressShower(output: Output): (progress: ImportProgress) => void {
-  let logged = { atMs: machineClock.monotonicMs(), text: "" };
+  const show = loggedProgress(output);
   return ({ phase, doneOffsets, totalOffsets, sizeBytes }) => {
     const bar = shareBar(totalOffsets === 0 ? 1 : doneOffsets / totalOffsets, 20);
     const behind = `${formatCount(totalOffsets - doneOffsets)} offsets behind`;
-    const text = `${phase} ${bar}  ${formatBytes(sizeBytes)}, ${behind}`;
-    if (process.stderr.isTTY) return output.progress(text);
-    const atMs = machineClock.monotonicMs();
-    if (atMs - logged.atMs < LOG_INTERVAL_MS || text === logged.text) return;
-    logged = { atMs, text };
-    output.note(text);
+    show(`${phase} ${bar}  ${formatBytes(sizeBytes)}, ${behind}`);
   };
 }
 

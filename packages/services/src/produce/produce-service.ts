@@ -243,7 +243,9 @@ export class ProduceService {
 
 /** The subcode makes the SDK ask again: this broker may be the last to hear that it has finished. */
 function stillImporting(topic: string): CodedError {
-  const message = `topic ${topic} is being imported, and accepts producers after strata import kafka finish`;
+  const message =
+    `topic ${topic} is being imported, and accepts producers after strata import kafka finish, ` +
+    "or when strata topic restore is done";
   const details = { topic, subcode: SUBCODE.settingMissing };
   return new CodedError("INVALID_REQUEST", message, { details });
 }

@@ -1,0 +1,74 @@
+import { CodedError, machineClock } from "@stratalog/base";
+import { type ArchiveSource, findArchivedTopic } from "@stratalog/broker";
+import type { Stratalog } from "@stratalog/client";
+import { ImportTarget } from "@stratalog/kafka-import";
+import { LEVEL } from "@stratalog/metadata";
+import { rangeTable, timeOfFlag } from "../cluster/cluster-restore.ts";
+import { useStore } from "../cluster/use-store.ts";
+import type { CliContext } from "../commands/cli-context.ts";
+import { useClient } from "../commands/client-command.ts";
+import type { RestoreTopicOptions } from "../commands/restore-topic-command.ts";
+import { formatCount, shareBar } from "../output/figures.ts";
+import { loggedProgress } from "../output/logged-progress.ts";
+import { TopicRestore } from "./topic-restore.ts";
+import { planNotes, planTopicRestore, type TopicRestorePlan } from "./topic-restore-plan.ts";
+
+/** Runs `strata topic restore`. */
+export async function runTopicRestore(
+  name: string,
+  options: RestoreTopicOptions,
+  context: CliContext,
+): Promise<void> {
+  const { output, signal } = context;
+  const { clusterId, allowGaps: allowsGaps = false, execute: isExecuted = false } = options;
+  const metadataAtMs = timeOfFlag("--at", options.at);
+  const run = async (source: ArchiveSource, client: Stratalog): Promise<void> => {
+    const note = (text: string): void => output.note(text);
+    const target = new ImportTarget({ client, signal, note });
+    await checkLevel(target);
+    const { clusterId: defaultClusterId } = await target.admin.describeCluster({ signal });
+    const nowMs = Math.floor(machineClock.wallMs());
+    const choice = { name, clusterId, defaultClusterId, metadataAtMs, nowMs, allowsGaps };
+    const archived = await findArchivedTopic(source, choice);
+    const plan = planTopicRestore(archived, options);
+    if (options.output !== "json") output.line(rangeTable(plan.partitions));
+    for (const text of planNotes(archived, plan)) note(text);
+    checkRecords(plan, allowsGaps);
+    const restore = new TopicRestore(target, archived, plan, metadataAtMs);
+    if ((await restore.check()) === "begun") note("this continues an unfinished restore");
+    if (isExecuted) {
+      const show = loggedProgress(output);
+      await restore.run((done, total) => {
+        const bar = shareBar(Math.min(1, done / total), 20);
+        show(`restoring ${bar} ${formatCount(done)} of ${formatCount(total)} offsets`);
+      });
+    }
+    if (options.output === "json") output.line(JSON.stringify({ ...plan, isExecuted }, null, 2));
+    note(
+      isExecuted ? `done: ${plan.name} accepts producers` : "nothing was changed: add --execute",
+    );
+  };
+  await useStore(options, context, (source) => useClient(options, (client) => run(source, client)));
+}
+
+async function checkLevel({ admin, call }: ImportTarget): Promise<void> {
+  const { featureLevel } = await admin.describeUpgrade(call);
+  if (featureLevel >= LEVEL.topicRestore) return;
+  const message =
+    `restoring a topic needs feature level ${LEVEL.topicRestore}, and the cluster is at ` +
+    `${featureLevel}: upgrade it first, or use \`strata cluster restore\``;
+  throw new CodedError("UNSUPPORTED_VERSION", message);
+}
+
+/** A topic that is open cannot be completed later, so it is never restored in part by default. */
+function checkRecords({ partitions }: TopicRestorePlan, allowsGaps: boolean): void {
+  if (!allowsGaps && partitions.some(({ missingFromOffset }) => missingFromOffset !== undefined)) {
+    const message = "objects are missing: put them back, or add --allow-gaps to restore the rest";
+    throw new CodedError("STORAGE_DAMAGED", message);
+  }
+  if (partitions.some(({ startOffset, endOffset }) => startOffset < endOffset)) return;
+  const message =
+    "the archive has no records of this topic for that time. It keeps a deleted topic for " +
+    "remote.delete.delay.ms, and deleted records for remote.backup.retention.ms";
+  throw new CodedError("INVALID_REQUEST", message);
+}

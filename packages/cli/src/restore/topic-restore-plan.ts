@@ -1,0 +1,116 @@
+import { CodedError, formatBytes } from "@stratalog/base";
+import type { ArchivedTopic, RestoreReport } from "@stratalog/broker";
+import { type ImportTarget, SOURCE_SETTING } from "@stratalog/kafka-import";
+import {
+  checkReplicaMinimum,
+  erasureMsOf,
+  keyIndexState,
+  type TopicConfigOverrides,
+  type TopicImage,
+} from "@stratalog/metadata";
+import { faultsOf, timeText } from "../cluster/cluster-restore.ts";
+import type { RestoreTopicOptions } from "../commands/restore-topic-command.ts";
+import { formatCounted } from "../output/figures.ts";
+
+/** What the restore of one topic creates. */
+export interface TopicRestorePlan {
+  readonly name: string;
+  /** Undefined for the cluster's default. */
+  readonly replicationFactor: number | undefined;
+  readonly config: TopicConfigOverrides;
+  readonly partitions: RestoreReport["partitions"];
+  readonly groups: readonly Parameters<ImportTarget["commitGroup"]>[0][];
+}
+
+/** Both are set, because the brokers' defaults could delete the records again. */
+const NO_RETENTION = { "retention.ms": "-1", "retention.bytes": "-1" };
+/** These would delete records, pause the new backup, or describe work on the former topic. */
+const LEFT_OUT = new Set([
+  "remove.done",
+  "remote.log.copy.disable",
+  "leader.replication.throttled.replicas",
+  "follower.replication.throttled.replicas",
+  SOURCE_SETTING,
+]);
+
+/** Throws INVALID_REQUEST for a group that had no offsets in the topic. */
+export function planTopicRestore(
+  { topic, ranges, groups }: ArchivedTopic,
+  options: Pick<RestoreTopicOptions, "as" | "group" | "replicationFactor">,
+): TopicRestorePlan {
+  const { as: name = topic.name, group: wanted = [] } = options;
+  const known = groups.map(({ groupId }) => groupId);
+  const unknown = wanted.find((groupId) => groupId !== "*" && !known.includes(groupId));
+  if (unknown !== undefined) {
+    const problem = `the backup has no offsets of group ${unknown} in ${topic.name}`;
+    const others = known.length > 0 ? `, only of ${known.join(", ")}` : "";
+    throw new CodedError("INVALID_REQUEST", problem + others);
+  }
+  const formerFactor = topic.growsWithCluster === true ? undefined : topic.replicationFactor;
+  const replicationFactor = options.replicationFactor ?? formerFactor;
+  const chosen = groups.filter(({ groupId }) => wanted.includes("*") || wanted.includes(groupId));
+  return {
+    name,
+    replicationFactor,
+    config: restoredSettings(topic, replicationFactor ?? 1),
+    partitions: ranges.map((range, partition) => ({ topic: name, partition, ...range })),
+    groups: chosen.map(({ groupId, offsets }) => ({
+      groupId,
+      offsets: offsets.flatMap(({ partition, offset, metadata }) => {
+        const range = ranges[partition];
+        if (range === undefined || offset < 0) return [];
+        // New records reuse the offsets of those that were never uploaded, and must not be skipped.
+        const within = Math.min(Math.max(offset, range.startOffset), range.endOffset);
+        return { topic: name, partition, offset: within, metadata };
+      }),
+    })),
+  };
+}
+
+function restoredSettings(topic: TopicImage, replicationFactor: number): TopicConfigOverrides {
+  const kept = Object.entries(topic.config).filter(([name, value]) => {
+    // Only a finished build has checked that every key is in its partition.
+    if (name === "index.keys") return keyIndexState(topic) !== "building";
+    const problem = checkReplicaMinimum({ [name]: value }, replicationFactor);
+    return problem === undefined && !LEFT_OUT.has(name);
+  });
+  return { ...Object.fromEntries(kept), ...NO_RETENTION };
+}
+
+/** What the operator must know about a plan besides its offsets. */
+export function planNotes(archived: ArchivedTopic, plan: TopicRestorePlan): readonly string[] {
+  const { topic, clusterId, metadataAtMs, damagedBackups, lastPartitionCount } = archived;
+  const { name, partitions, config } = plan;
+  const list = (what: string, items: readonly string[]): string | false =>
+    items.length > 0 && `${what}: ${items.join(", ")}`;
+  const settings = (isKept: boolean): readonly string[] =>
+    Object.entries(topic.config)
+      .filter(([setting, value]) => (config[setting] === value) === isKept)
+      .map((entry) => entry.join("="));
+  const restored = plan.groups.map(({ groupId }) => groupId);
+  const others = archived.groups
+    .map(({ groupId }) => groupId)
+    .filter((id) => !restored.includes(id));
+  const sizeBytes = partitions.reduce((sum, { downloadBytes }) => sum + downloadBytes, 0);
+  const addedCount = lastPartitionCount - partitions.length;
+  const notes = [
+    `topic ${topic.name} of cluster ${clusterId} as of ${timeText(metadataAtMs)}: ${formatBytes(sizeBytes)} before replication`,
+    list("newer backups that are damaged and were skipped", damagedBackups),
+    ...partitions.flatMap((one) => faultsOf(`${name}/${one.partition}`, one)),
+    partitions.some(({ startOffset }) => startOffset > 0) &&
+      "earlier offsets were deleted: an earlier --at gets them back only within remote.backup.retention.ms",
+    addedCount > 0 &&
+      `not restored: ${formatCounted(addedCount, "partition")} that the topic got after that time`,
+    list("settings", settings(true)),
+    list("settings that are not restored", settings(false)),
+    `${name} has no retention until you set one`,
+    `${name} gets a new origin: earlier cursors are refused, and snapshots are rebuilt`,
+    erasureMsOf(config) !== undefined &&
+      "an erasure in the restored topic does not reach the original or its archive, nor the reverse",
+    "queues and schedules are not restored",
+    list("groups whose offsets are restored", restored),
+    list("groups whose offsets are restored only with --group", others),
+    archived.groups.length === 0 && "the backup has no offsets of groups in this topic",
+  ];
+  return notes.filter((note) => note !== false);
+}

@@ -1,0 +1,232 @@
+import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { deferred } from "@stratalog/base";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { type EnforcedCluster, PASSWORD, startEnforced } from "../kit/clusters/enforced-cluster.ts";
+import { runStrata } from "../kit/strata/in-process-strata.ts";
+import { eventually } from "../kit/waits/eventually.ts";
+
+const ARCHIVED = { "remote.storage.enable": "true", "remote.upload.interval.ms": "1000" };
+let archive: string;
+let enforced: EnforcedCluster;
+let log, admin;
+
+beforeAll(async () => {
+  archive = await mkdtemp(join(tmpdir(), "stratalog-topic-restore-"));
+  enforced = await startEnforced({ archive, settings: { "log.cleaner.backoff.ms": 100 } });
+  log = enforced.root;
+  admin = log.admin();
+});
+
+afterAll(async () => {
+  await enforced.stop();
+  await rm(archive, { recursive: true, force: true });
+});
+
+/** Runs the command for the present time, unless the line has another. */
+function restore(line: string, user = "adm") {
+  const places = `--from ${pathToFileURL(archive).href} --brokers ${enforced.cluster.addresses[0]}`;
+  return runStrata(`topic restore --at -0s ${line} ${places} --user ${user}`, {
+    STRATALOG_PASSWORD: PASSWORD,
+  });
+}
+
+async function expectDone(line: string, user?: string): Promise<void> {
+  const { code, stderr } = await restore(`${line} --execute`, user);
+  expect(code, stderr).toBe(0);
+}
+
+async function expectRefusal(line: string, reason: string, user?: string): Promise<void> {
+  const { code, stderr } = await restore(`${line} --execute`, user);
+  expect(stderr).toContain(reason);
+  expect(code).not.toBe(0);
+}
+
+/** Waits until the plan has a text, and returns the time. */
+async function planned(topic: string, text: string): Promise<number> {
+  let plan = "";
+  const hasText = async () => {
+    const { stdout, stderr } = await restore(topic);
+    plan = stdout + stderr;
+    return plan.includes(text);
+  };
+  await eventually(() => `"${text}" in ${plan}`, hasText, { pollMs: 250 });
+  return Date.now();
+}
+
+function create(name: string, config = {}) {
+  return admin.createTopic({ name, partitions: 1, config: { ...ARCHIVED, ...config } });
+}
+
+async function send(topic: string, ...keys: string[]): Promise<void> {
+  await using producer = log.producer({ compression: "gzip" });
+  await producer.sendBatch({ topic, records: keys.map((key) => ({ key, value: "1" })) });
+}
+
+async function recordsOf(topic: string): Promise<string[]> {
+  const lines = [];
+  for await (const record of log.replay({ topic }))
+    lines.push(`${record.offset} ${record.keyText()}`);
+  return lines;
+}
+
+async function settingsOf(topic: string) {
+  const { config } = await admin.describeTopic(topic);
+  return Object.fromEntries(config.map(({ name, value }) => [name, value]));
+}
+
+/** Uploads one object for each key, and returns their paths. */
+async function objectsOf({ name, topicId }, keys: string[]): Promise<string[]> {
+  for (const [offset, key] of keys.entries()) {
+    await send(name, key);
+    await planned(name, `0 to ${offset}`);
+  }
+  const folder = join(archive, (await admin.describeCluster()).clusterId, topicId, "0");
+  const names = (await readdir(folder)).filter((each) => each.startsWith("0"));
+  return names.toSorted().map((each) => join(folder, each));
+}
+
+/** Damages an object, and returns the function that repairs it. */
+async function damage(path: string) {
+  const bytes = await readFile(path);
+  await writeFile(path, bytes.with(-1, bytes.at(-1) ^ 1));
+  return () => writeFile(path, bytes);
+}
+
+test("a topic keeps its first offset, its gaps and its message ids, but not its retention", async () => {
+  const topic = "orders";
+  await create(topic, { "retention.ms": "86400000", "max.message.bytes": "5000" });
+  await send(topic, "deleted", "a", "b");
+  await admin.deleteRecords(topic, { before: { offset: 1 } });
+  await admin.alterConfig(topic, { set: { "message.id.window.ms": "3600000" } });
+  await using producer = log.producer({ transactionTimeoutMs: 120_000 });
+  const transact = (key, end = async () => {}) =>
+    producer.transaction(async (tx) => {
+      await tx.send({ topic, key, value: "1" });
+      await end();
+    });
+  await producer.send({ topic, key: "c", value: "1", id: "once" });
+  await expect(transact("aborted", () => Promise.reject(new Error("no")))).rejects.toThrow("no");
+  await transact("committed");
+  const before = await recordsOf(topic);
+  const ending = deferred();
+  const open = transact("open", () => ending.promise);
+  await planned(topic, "1 to 5");
+  await planned(topic, "message.id.window.ms");
+  await expectDone("orders --as orders-copy");
+  ending.resolve();
+  await open;
+
+  expect(before).toEqual(["1 a", "2 b", "3 c", "5 committed"]);
+  await producer.send({ topic: "orders-copy", key: "c", value: "1", id: "once" });
+  await send("orders-copy", "new");
+  expect(await recordsOf("orders-copy")).toEqual([...before, "6 new"]);
+  expect(await settingsOf("orders-copy")).toMatchObject({
+    "retention.ms": "-1",
+    "max.message.bytes": "5000",
+  });
+  await planned("orders-copy", "1 to 6");
+});
+
+test("refusals say what would work, and change nothing", async () => {
+  await objectsOf(await create("taken"), ["a"]);
+  await create("empty");
+  await create("local", { "remote.storage.enable": "false" });
+  await create("imported", { "import.source": "old" });
+  await enforced.user("reader", "describe cluster", "read topic copy");
+  await planned("local", "has no tiered storage");
+  const topics = await admin.listTopics();
+  expect(await restore("taken --as copy")).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining("add --execute"),
+  });
+  await expectRefusal("taken", "choose another name with --as");
+  await expectRefusal("taken --as empty", "topic empty exists");
+  await expectRefusal("taken --as imported", "is being imported");
+  await expectRefusal("taken --as a/b", "INVALID_TOPIC");
+  await expectRefusal("taken --as copy -r 3", "fewer replicas with --replication-factor");
+  await expectRefusal("taken --as copy --group nobody", "no offsets of group nobody");
+  await expectRefusal("taken --as copy", "ACCESS_DENIED", "reader");
+  await expectRefusal("taken --at yesterday", "--at yesterday is not a time");
+  await expectRefusal("taken --at -9d", "give a later time");
+  await expectRefusal("empty --as copy", "the archive has no records");
+  await expectRefusal("never", "No backup has an archived topic of that name");
+  expect(await admin.listTopics()).toEqual(topics);
+
+  await admin.deleteTopic("taken");
+  await planned("taken", "there is no topic taken");
+  const [, from, to] = /a time from (\S+) to (\S+)/.exec((await restore("taken")).stderr);
+  await enforced.user("operator", "describe cluster", "manage topic taken");
+  await expectDone(`taken --at ${from} --as copy`);
+  await expectDone(`taken --at ${to}`, "operator");
+  await expectRefusal(`taken --at ${to}`, "that restore has finished");
+  expect(await recordsOf("taken")).toEqual(["0 a"]);
+});
+
+test("a damaged object interrupts a restore, which continues after a repair or with a gap", async () => {
+  const config = { "cleanup.policy": "compact" };
+  const [, second] = await objectsOf(await create("prices", config), ["a", "b", "c"]);
+  const repair = await damage(second);
+  for (const name of ["repaired", "gapped", "abandoned"])
+    await expectRefusal(`prices --as ${name}`, "--allow-gaps");
+  expect(await recordsOf("repaired")).toEqual(["0 a"]);
+  await expect(send("repaired", "early")).rejects.toThrow("strata topic restore");
+  await admin.deleteTopic("abandoned");
+  await expectDone("prices --as gapped --allow-gaps");
+  expect(await recordsOf("gapped")).toEqual(["0 a", "2 c"]);
+  await rm(second);
+  await expectRefusal("prices --as repaired", "objects are missing");
+  await repair();
+  await expectDone("prices --as repaired");
+  expect(await recordsOf("repaired")).toEqual(["0 a", "1 b", "2 c"]);
+  expect(await settingsOf("repaired")).toMatchObject(config);
+});
+
+test("erasures count even if erasure was turned on after the chosen time", async () => {
+  const [, second] = await objectsOf(await create("people", { "index.keys": "true" }), [
+    "ann",
+    "bob",
+  ]);
+  const at = `people --at ${Date.now()}`;
+  await admin.alterConfig("people", { set: { "erasure.ms": "2000" } });
+  await planned("people", "erasure.ms");
+  const repair = await damage(second);
+  await expectRefusal(`${at} --as stale`, "STORAGE_DAMAGED");
+  await repair();
+  const written = await log.stream({ topic: "people" }).delete("ann", { erase: true });
+  await eventually("the erasure", async () => (await admin.describeErasure(written)).isErased);
+  await expectRefusal(`${at} --as stale`, "delete the topic and begin again");
+  await expectDone(`${at} --as fresh`);
+  expect(await recordsOf("fresh")).toEqual(["1 bob", "2 ann"]);
+  expect(await settingsOf("fresh")).toMatchObject({ "erasure.ms": "2000" });
+});
+
+test("a pending erasure is carried out in the restored topic", async () => {
+  await create("patients", { "index.keys": "true", "erasure.ms": "86400000" });
+  await send("patients", "ann", "bob");
+  await log.stream({ topic: "patients" }).delete("ann", { erase: true });
+  await planned("patients", "0 to 2");
+  await expectDone("patients --as pending");
+  expect((await log.stream({ topic: "pending" }).last("ann")).revision).toBe("none");
+  await admin.alterConfig("pending", { set: { "erasure.ms": "2000" } });
+  await expect.poll(() => recordsOf("pending"), { timeout: 30_000 }).toEqual(["1 bob", "2 ann"]);
+});
+
+test("groups get their offsets only on request, and never beyond the restored records", async () => {
+  const topic = "clicks";
+  await objectsOf(await create(topic), ["a", "b"]);
+  await admin.alterConfig(topic, { set: { "remote.log.copy.disable": "true" } });
+  await planned(topic, "not restored: remote.log.copy.disable");
+  await send(topic, "never uploaded");
+  const groups = { ahead: 3, behind: 1, other: 1 };
+  for (const [group, offset] of Object.entries(groups))
+    await admin.commitOffsets(group, [{ topic, partition: 0, offset }]);
+  const atMs = await planned(topic, "only with --group: ahead, behind, other");
+  await admin.deleteTopic(topic);
+  await expectDone(`clicks --at ${atMs} --group ahead --group behind`);
+  const offsetsOf = async (group) =>
+    (await admin.describeGroup(group)).offsets.map(({ offset }) => offset);
+  expect(await Promise.all(Object.keys(groups).map(offsetsOf))).toEqual([[2n], [1n], []]);
+});
