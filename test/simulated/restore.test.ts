@@ -301,6 +301,131 @@ describe("the objects of a deleted topic", () => {
   });
 });
 
+describe("with a backup retention", () => {
+  const DAY_MS = 86_400_000;
+  const KEPT = [`remote.backup.retention.ms=${30 * DAY_MS}`];
+  const nowOf = (cluster: OperatedCluster) => cluster.machine(1).node.clock.wallMs();
+  const deleteBefore = (cluster: OperatedCluster, before: number) =>
+    cluster.retried(0, () =>
+      cluster.services.finder
+        .find({ topic: "orders", partition: 0 }, "fetch", ANONYMOUS)
+        .deleteRecords({ before, timeoutMs: 1_000 }),
+    );
+  const alter = (cluster: OperatedCluster, set: Record<string, string>) =>
+    cluster.settled(
+      cluster.services.topics.alterConfig(
+        { name: "orders", set, reset: [], isDryRun: false },
+        CALL,
+      ),
+    );
+
+  it.each([{}, { "index.keys": "true" }])(
+    "a restore undoes the deletions after its time, and passes what was never uploaded: %j",
+    async (config) => {
+      using rig = await found(1, 0, config, KEPT);
+      const { cluster, store } = rig;
+      await rig.archive("a", "b");
+      await deleteBefore(cluster, 1);
+      await rig.archive("c");
+      const metadataAtMs = nowOf(cluster);
+      await cluster.produce(0, ["never uploaded"]);
+      await deleteBefore(cluster, 4);
+      await rig.archive("e");
+      rig.wipeAll();
+      const rangeOf = async (options = {}) =>
+        (await rig.restore({ isDryRun: true, ...options })).partitions[0];
+      const gaps = [{ fromOffset: 3, endOffset: 4 }];
+      const then = { startOffset: 1, deletedEndOffset: 4, endOffset: 5, gaps };
+      const mark = rig.objectsOf("/mark-")[0]!;
+      const bytes = store.objects.get(mark)!;
+      for (const change of [() => store.delete(mark), () => store.put(mark, [bytes])]) {
+        await change();
+        expect(await rangeOf()).toMatchObject({ startOffset: 4, endOffset: 5 });
+        expect(await rangeOf({ metadataAtMs })).toMatchObject(then);
+      }
+    },
+  );
+
+  it.each([{}, { "index.keys": "true" }])(
+    "a restored cluster serves the records that came back, and its take-over spares them: %j",
+    async (config) => {
+      using rig = await found(1, 0, config, ["remote.backup.retention.ms=20000"]);
+      const { cluster } = rig;
+      await rig.archive("a");
+      const metadataAtMs = nowOf(cluster);
+      await cluster.produce(0, ["never uploaded"]);
+      await deleteBefore(cluster, 2);
+      await cluster.pass(3_000);
+      rig.wipeAll();
+      const { formerClusterId } = await rig.restore({ metadataAtMs, takesOver: true });
+      await cluster.start(1);
+      await rig.archive("c");
+      await cluster.pass(30_000);
+      expect(await cluster.read(0)).toEqual(["a", "c"]);
+      expect(rig.objectsOf("/0/0")).toHaveLength(2);
+      expect(rig.objectsOf("/start-").join()).not.toContain(formerClusterId);
+    },
+  );
+
+  it("a wrong retention is undone, even after a start with a clock far ahead", async () => {
+    using rig = await found(1, 0, {}, KEPT);
+    const { cluster } = rig;
+    await rig.archive("a");
+    await commit(cluster, 1);
+    await rig.archive("b");
+    const metadataAtMs = nowOf(cluster);
+    await cluster.produce(0, ["not uploaded yet"]);
+    await alter(cluster, { "retention.ms": "30" });
+    await commit(cluster, 3);
+    await cluster.pass(15_000);
+    cluster.crash(1);
+    cluster.machine(1).aheadMs = 40 * DAY_MS;
+    await cluster.start(1);
+    await cluster.pass(5_000);
+    rig.wipeAll();
+    cluster.machine(1).aheadMs = 0;
+    expect((await rig.restore({ isDryRun: true })).partitions[0]).toMatchObject({ startOffset: 3 });
+    await rig.restore({ metadataAtMs });
+    await cluster.start(1);
+    expect(await cluster.read(0)).toEqual(["a", "b", "not uploaded yet"]);
+    expect(await committed(cluster)).toBe(1);
+  });
+
+  it("brokers warn until the cluster is upgraded", async () => {
+    const settings = ["remote.storage.url=file:///archive", ...KEPT];
+    using cluster = new OperatedCluster({ seed: testSeed(), founders: 1, joiners: 0, settings });
+    const store = new MemoryObjectStore();
+    Object.assign(cluster.machine(1), { store, featureLevels: { min: 1, max: 6 } });
+    await cluster.start(1);
+    await cluster.pass(2_000);
+    await cluster.createTopic(ARCHIVED);
+    await cluster.pass(4_000);
+    expect(cluster.lines.join()).toContain("remote.backup.retention.ms needs feature level 7");
+    expect(store.names().join()).toContain("/mark-");
+    expect(store.names().join()).not.toContain("/start-");
+  });
+
+  it("a take-over without a time leaves the earlier cluster restorable", async () => {
+    using rig = await found(1, 0, {}, KEPT);
+    const { cluster } = rig;
+    await rig.archive("a");
+    const metadataAtMs = nowOf(cluster);
+    await deleteBefore(cluster, 1);
+    await rig.archive("b");
+    rig.wipeAll();
+    const { formerClusterId: clusterId } = await rig.restore({ takesOver: true });
+    await cluster.start(1);
+    await rig.archive("c");
+    cluster.machine(1).aheadMs = 10 * DAY_MS;
+    await cluster.pass(65_000);
+    rig.wipeAll();
+    cluster.machine(1).aheadMs = 0;
+    await rig.restore({ clusterId, metadataAtMs });
+    await cluster.start(1);
+    expect(await cluster.read(0)).toEqual(["a", "b"]);
+  });
+});
+
 describe("a recovery with an archive", () => {
   it("takes from it what the survivor lacks, and says so when it cannot look", async () => {
     using rig = await found(3);

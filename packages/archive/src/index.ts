@@ -12,6 +12,7 @@ export { ARCHIVE_PART, archiveChunks, ArchivePart } from "./io/archive-part.ts";
 export { Bucket, idName } from "./io/bucket.ts";
 export { RetriedTask } from "./io/retried-task.ts";
 export { inferRestorePoint } from "./io/infer-restore-point.ts";
+export { restorePointAt } from "./io/restore-point-at.ts";
 export { removeObjects } from "./io/remove-objects.ts";
 export { restoredState, StoredPartition } from "./io/stored-partition.ts";
 export { type Backup, type BackupSeries, backupsFolder, keptSinceMs } from "./core/backup-name.ts";

@@ -43,7 +43,7 @@ export function parseBackupName(prefix: string, name: string): Backup | undefine
   return { name, number: at(1), term: at(2), takenMs: at(3) };
 }
 
-/** The longest time for which a backup is kept after a newer one was made. */
+/** Without a backup retention, the longest time for which a backup outlives the next one's creation. */
 export const BACKUP_KEPT_MS_MAX = (KEPT_DAYS + 1) * DAY_MS;
 
 /** Returns the earliest time for which a backup is kept. It is always a midnight in UTC. */
@@ -53,13 +53,17 @@ export function keptSinceMs(nowMs: number): number {
 
 /**
  * Picks the backups to delete from a sorted series. A backup is kept if it was the newest one at
- * any time in the last day, or at a midnight in the last week. Its age alone cannot decide: if
- * nothing has changed since, an old backup is still the current one.
+ * any time in the last day or after `restorableSinceMs`, or at a midnight in the last week. Its age
+ * alone cannot decide: if nothing has changed since, an old backup is still the current one.
  */
-export function expiredBackups(backups: readonly Backup[], nowMs: number): readonly Backup[] {
+export function expiredBackups(
+  backups: readonly Backup[],
+  nowMs: number,
+  restorableSinceMs = Infinity,
+): readonly Backup[] {
   return backups.filter(({ takenMs }, at) => {
     const replacedMs = backups[at + 1]?.takenMs ?? Infinity;
     const midnightMs = Math.max(keptSinceMs(nowMs), Math.ceil(takenMs / DAY_MS) * DAY_MS);
-    return replacedMs <= Math.min(nowMs - DAY_MS, midnightMs);
+    return replacedMs <= Math.min(nowMs - DAY_MS, midnightMs, restorableSinceMs);
   });
 }

@@ -76,7 +76,7 @@ export function nameAfter(folder: string, offset: number): string {
 }
 
 /**
- * Returns undefined for other names. Restore points and bases sort after the objects of records.
+ * Returns undefined for other names. Those in a partition's folder sort after the objects of records.
  */
 export function parseObjectName(
   folder: string,

@@ -83,7 +83,8 @@ export class BackupWriter<State> {
     }
     this.oldestMs = backups[0]?.takenMs ?? Infinity;
     this.#reviewAtMs = nowMs + (this.#reviewAtMs === -Infinity ? FIRST_REVIEW_MS : REVIEW_MS);
-    return expiredBackups(backups, slowestWallMs(options.clock, BACKUP_KEPT_MS_MAX));
+    const wallMs = slowestWallMs(options.clock, BACKUP_KEPT_MS_MAX);
+    return expiredBackups(backups, wallMs, this.#bucket.restorableSinceMs);
   }
 
   async #write(source: BackupSource<State>): Promise<void> {

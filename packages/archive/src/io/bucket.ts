@@ -6,6 +6,7 @@ import {
   messageOf,
   type Random,
   Semaphore,
+  slowestWallMs,
   type Timers,
 } from "@stratalog/base";
 import { type ObjectStore, StoreFailure } from "@stratalog/object-store";
@@ -31,6 +32,10 @@ export interface BucketOptions {
   readonly takenOverIds: () => readonly string[];
   /** The id of the store, if it has replaced a lost one. */
   readonly storeId?: () => string | undefined;
+  /** How far back in time a restore can go. Default: 0. */
+  readonly backupRetentionMs?: number;
+  /** Whether every broker keeps the objects that start notes ask for. Default: true. */
+  readonly canNoteStarts?: () => boolean;
   readonly limits?: Partial<ArchiveLimits> | undefined;
 }
 
@@ -88,6 +93,19 @@ export class Bucket {
   get answerMs(): number {
     const { startMs, endMs } = this.#probe;
     return Math.round(Math.min(endMs, this.options.clock.monotonicMs()) - startMs);
+  }
+
+  get backupRetentionMs(): number {
+    return this.options.backupRetentionMs ?? 0;
+  }
+
+  /**
+   * The backup retention keeps what a restore to any later time needs. Downtime does not count,
+   * because a broker cannot tell it from a clock that was set forward meanwhile.
+   */
+  get restorableSinceMs(): number {
+    const { backupRetentionMs: windowMs, options } = this;
+    return windowMs === 0 ? Infinity : slowestWallMs(options.clock, windowMs, "ignored") - windowMs;
   }
 
   /** The cluster ids under which this cluster may delete. */

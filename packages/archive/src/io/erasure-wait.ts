@@ -8,6 +8,7 @@ import {
   partitionFolder,
 } from "../core/object-name.ts";
 import { baseFolder, restorePointName, restorePointsPrefix } from "../core/restore-points.ts";
+import { startNotesPrefix } from "../core/start-notes.ts";
 import type { Bucket } from "./bucket.ts";
 
 /** A partition's archive, as its leader sees it. */
@@ -48,7 +49,9 @@ export async function erasureWaitIn(
   for (const prefix of generationPrefixes(bucket.clusterId, place)) {
     for await (const { name } of listAll(bucket.store, prefix)) {
       if (name.startsWith(restorePointsPrefix(bucket.clusterId, place))) restorePoint = name;
-      if (!holdsRecords(name) || isErased(archive, offset, name)) continue;
+      // A start note may lead a restore to deleted records under an earlier cluster id.
+      const isNote = name.startsWith(startNotesPrefix(bucket.clusterId, place));
+      if (!isNote && (!holdsRecords(name) || isErased(archive, offset, name))) continue;
       archive.sweep();
       return objectWait(archive, name);
     }

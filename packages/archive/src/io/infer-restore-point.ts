@@ -50,6 +50,7 @@ async function namedStart(stored: StoredPartition, clusterIds: readonly string[]
     for await (const { name } of stored.names(prefix)) {
       startOffset = startOfRestorePoint(prefix, name) ?? startOffset;
     }
+    startOffset ??= await stored.notedStart(clusterId, Infinity);
     if (startOffset !== undefined) return startOffset;
   }
   return undefined;

@@ -19,6 +19,7 @@ import {
 } from "../core/object-name.ts";
 import { ArchivedBlock } from "../core/archived-block.ts";
 import { damagedObject, sealedBytesOf, unsealJson } from "../core/sealed-json.ts";
+import { parseStartNote, startNotesPrefix } from "../core/start-notes.ts";
 
 /** Enough for a head unless the topic has hundreds of queues. */
 const HEAD_BYTES = 8 * 1024;
@@ -47,6 +48,22 @@ export class StoredPartition {
       if (name !== undefined) return unsealJson(name, await this.#get(name), archiveStateShape);
     }
     return undefined;
+  }
+
+  /**
+   * Where the partition began at some time, according to the start notes. For a time before them
+   * all, that is the oldest start whose objects are kept. Undefined if there is no note.
+   */
+  async notedStart(clusterId: string, atMs: number): Promise<number | undefined> {
+    const prefix = startNotesPrefix(clusterId, this.place);
+    let startOffset: number | undefined;
+    for await (const { name } of this.names(prefix)) {
+      const note = parseStartNote(prefix, name);
+      if (note === undefined) continue;
+      if (note.notedMs > atMs) return startOffset ?? note.startOffset;
+      startOffset = note.startOffset;
+    }
+    return startOffset;
   }
 
   /**

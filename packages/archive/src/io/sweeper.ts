@@ -9,6 +9,8 @@ import {
 import { parseObjectName, partitionFolder } from "../core/object-name.ts";
 import { OldestObjects } from "../core/oldest-objects.ts";
 import { sealJson } from "../core/sealed-json.ts";
+import { startNotesPrefix } from "../core/start-notes.ts";
+import { KeptObjects, type KeptRange } from "./kept-objects.ts";
 import { RetriedTask } from "./retried-task.ts";
 import type { ArchiveContext } from "./archive-context.ts";
 import { removeObjects } from "./remove-objects.ts";
@@ -19,8 +21,8 @@ const LISTING_PAUSE_MS = 2_000;
 
 /**
  * Brings a partition's folders in line with its committed state. It first writes the restore point,
- * and then deletes the objects that neither this state nor any later one needs. A late sweep by a
- * deposed leader is therefore harmless.
+ * and then deletes the objects that neither this state nor any later one needs, unless they are
+ * kept for a restore. A late sweep by a deposed leader is therefore harmless.
  */
 export class Sweeper {
   readonly task: RetriedTask;
@@ -34,6 +36,7 @@ export class Sweeper {
   erasedOffset = 0;
   readonly #context: ArchiveContext;
   readonly #term: number;
+  readonly #kept: KeptObjects;
   /** Identifies the state that the last sweep covered. A change causes a new sweep. */
   #swept: string | undefined;
   #resweepAtMs = Infinity;
@@ -42,6 +45,7 @@ export class Sweeper {
   constructor(context: ArchiveContext) {
     this.#context = context;
     this.#term = context.replica.replication.term;
+    this.#kept = new KeptObjects(context);
     this.task = new RetriedTask(context.bucket.options);
   }
 
@@ -51,7 +55,9 @@ export class Sweeper {
     const state = this.#context.state();
     const nowMs = bucket.options.clock.monotonicMs();
     const owned = state.homes.filter(({ clusterId }) => bucket.mayDeleteUnder(clusterId)).length;
-    const wanted = `${restorePointName("", stored.place, state)} ${owned} ${firstOpenAttempt}`;
+    const restorePoint = restorePointName("", stored.place, state);
+    const wanted = `${restorePoint} ${owned} ${firstOpenAttempt} ${this.#kept.mode}`;
+    if (this.#kept.isDue) this.repeat();
     const startLimited = (work: () => Promise<void>): void =>
       this.task.start(() => bucket.upkeep.run(work));
     if (wanted !== this.#swept || nowMs >= this.#resweepAtMs) {
@@ -81,8 +87,24 @@ export class Sweeper {
     const { lostEndOffset: _, ...restorable } = state;
     if (!hasIt) await bucket.put(restorePoint, [sealJson(restorable)], signal);
     this.hasRestorePoint = true;
+    const kept = await this.#kept.update(state.startOffset);
     await this.#listOldest(state);
-    const [floor, base] = [obsoleteEndOf(state), state.base && baseFolder(place, state.base)];
+    // Delete old restore points first. One whose objects are gone would restore too little.
+    const prefix = restorePointsPrefix(bucket.clusterId, place);
+    await removeObjects(bucket.store, signal, prefix, ({ name }) => name < restorePoint);
+    if (kept !== "everything") await this.#removeBelow(kept, state, firstOpenAttempt);
+  }
+
+  async #removeBelow(
+    { startOffset, firstNote }: KeptRange,
+    state: ArchiveState,
+    firstOpenAttempt: number,
+  ): Promise<void> {
+    const { bucket, stored, signal } = this.#context;
+    const { place } = stored;
+    const remove = removeObjects.bind(undefined, bucket.store, signal);
+    const floor = obsoleteEndOf({ ...state, startOffset });
+    const base = state.base && baseFolder(place, state.base);
     const open = { clusterId: bucket.clusterId, term: this.#term, attempt: firstOpenAttempt };
     // An upload that was never committed may begin in the base and end beyond it. No state needs
     // it, unless the base is from before a restore, and it may have erased records.
@@ -93,11 +115,9 @@ export class Sweeper {
       if (!bucket.mayDeleteUnder(clusterId)) continue;
       const isOwn = clusterId === bucket.clusterId;
       const folder = partitionFolder(clusterId, place);
-      const remove = removeObjects.bind(undefined, bucket.store, signal);
-      // Delete old restore points first. One whose objects are gone would restore too little.
-      await remove(
-        restorePointsPrefix(clusterId, place),
-        ({ name }) => !isOwn || name < restorePoint,
+      if (!isOwn) await remove(restorePointsPrefix(clusterId, place));
+      await remove(startNotesPrefix(clusterId, place), ({ name }) =>
+        isOwn && firstNote !== undefined && name >= firstNote ? "stop" : true,
       );
       await remove(folder, (listed) => {
         const object = parseObjectName(folder, listed);
@@ -110,7 +130,7 @@ export class Sweeper {
         if (base === undefined || !listed.name.startsWith(base)) {
           return !isOwn || listed.name < baseFolder(place, open);
         }
-        return (parseObjectName(base, listed)?.endOffset ?? floor) <= state.startOffset;
+        return (parseObjectName(base, listed)?.endOffset ?? floor) <= startOffset;
       });
     }
   }

@@ -27,6 +27,8 @@ interface ArchiveHarnessOptions extends HarnessOptions {
   readonly clusterId?: string;
   readonly takenOver?: readonly string[];
   readonly cacheBytes?: number;
+  readonly backupRetentionMs?: number;
+  readonly canNoteStarts?: () => boolean;
   readonly settings?: Partial<ArchiveSettings>;
   readonly archiveLimits?: Partial<ArchiveLimits>;
 }
@@ -63,6 +65,8 @@ export class ArchiveHarness {
       store: this.store,
       clusterId: options.clusterId ?? "cluster",
       cacheBytes: options.cacheBytes ?? 1e6,
+      backupRetentionMs: options.backupRetentionMs ?? 0,
+      canNoteStarts: options.canNoteStarts ?? (() => true),
       takenOverIds: () => takenOver,
       limits: { ...LIMITS, ...options.archiveLimits },
     });

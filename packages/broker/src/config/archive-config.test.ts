@@ -22,7 +22,19 @@ it.runIf(runsOn("POSIX", "paths without a drive"))("a directory needs nothing bu
     ignoredClusters: [],
     cacheBytes: 268_435_456,
     deleteDelayMs: 604_800_000,
+    backupRetentionMs: 0,
   });
+});
+
+it("a backup retention needs a store, and raises only the default delay for deleted topics", () => {
+  const delayOf = (retentionMs: number, ...flags: string[]) =>
+    loadBrokerConfig({
+      flags: ["node.id=1", "data.dir=d", `remote.backup.retention.ms=${retentionMs}`, ...flags],
+    }).archive?.deleteDelayMs;
+  const url = `remote.storage.${S3}`;
+  expect([delayOf(1, url), delayOf(1e10, url)]).toEqual([604_800_000, 1e10]);
+  expect(delayOf(1e10, url, "remote.delete.delay.ms=5")).toBe(5);
+  expect(() => delayOf(1)).toThrow("remote.backup.retention.ms needs remote.storage.url");
 });
 
 it.each([

@@ -22,8 +22,19 @@ export function archiveConfigOf(
     isDefault: values["remote.storage.default"],
     cacheBytes: values["remote.storage.cache.bytes"],
     deleteDelayMs: values["remote.delete.delay.ms"],
+    backupRetentionMs: values["remote.backup.retention.ms"],
     ignoredClusters: values["remote.storage.ignored.clusters"],
   };
+}
+
+/** By default, a deleted topic can be restored for at least as long as deleted records. */
+export function withDeleteDelay(
+  values: SettingValues,
+  isGiven: (key: string) => boolean,
+): SettingValues {
+  const key = "remote.delete.delay.ms";
+  if (isGiven(key)) return values;
+  return { ...values, [key]: Math.max(values[key], values["remote.backup.retention.ms"]) };
 }
 
 /** Problems of the archive's settings, one line each. None quotes an address. */
@@ -50,6 +61,9 @@ export function archiveProblems(values: SettingValues): string[] {
   }
   if (location === undefined && values["remote.storage.ignored.clusters"].length > 0) {
     problems.push("remote.storage.ignored.clusters needs remote.storage.url");
+  }
+  if (location === undefined && values["remote.backup.retention.ms"] > 0) {
+    problems.push("remote.backup.retention.ms needs remote.storage.url");
   }
   if (location === undefined && values["remote.storage.default"]) {
     problems.push("remote.storage.default needs remote.storage.url");

@@ -86,9 +86,19 @@ export const archiveSettings = {
       "The ids of other clusters that have a backup in the same store, separated by commas. The " +
         "broker warns of any unrelated cluster that is not listed, because it may be a lost one.",
     ),
+  "remote.backup.retention.ms": whole(0, Number.MAX_SAFE_INTEGER)
+    .default(0)
+    .describe(
+      "How long the archive keeps records after retention or `delete-records` has removed them, " +
+        "so that a restore to an earlier time gets them back. It does not apply to topics with " +
+        "erasure or compaction. Set the same value on all brokers.",
+    ),
   "remote.delete.delay.ms": whole(0, Number.MAX_SAFE_INTEGER)
     .default(7 * DAY_MS)
-    .describe("How long the archive of a deleted topic is kept."),
+    .describe(
+      "How long the archive of a deleted topic is kept. The default rises to " +
+        "`remote.backup.retention.ms` if that is longer.",
+    ),
 };
 
 /** Whether a message must not quote this setting: people put keys into such addresses. */

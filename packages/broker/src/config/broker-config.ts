@@ -194,6 +194,8 @@ export interface ArchiveConfig {
   readonly cacheBytes: number;
   /** Time for which the objects of a deleted topic are kept. */
   readonly deleteDelayMs: number;
+  /** Time for which the objects of deleted records, and all backups, are kept. */
+  readonly backupRetentionMs: number;
   /** The ids of other clusters whose backups in the store cause no warning. */
   readonly ignoredClusters: readonly string[];
 }

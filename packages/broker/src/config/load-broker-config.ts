@@ -2,7 +2,12 @@ import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { CodedError, nearestName, SUBCODE } from "@stratalog/base";
 import { accessConfigOf, accessProblems } from "./access-config.ts";
-import { archiveConfigOf, archiveProblems, archiveWarnings } from "./archive-config.ts";
+import {
+  archiveConfigOf,
+  archiveProblems,
+  archiveWarnings,
+  withDeleteDelay,
+} from "./archive-config.ts";
 import { mayHoldKeys } from "./archive-settings.ts";
 import type { BrokerConfig, LimitsConfig } from "./broker-config.ts";
 import {
@@ -76,7 +81,9 @@ export function loadBrokerConfig(sources: ConfigSources): BrokerConfig {
     if (reading.warning !== undefined) warnings.push(reading.warning);
   }
   refuse(problems);
-  const fit = fitToMemory(brokerSettings.parse(raw), (key) => key in raw, sources.memoryLimitBytes);
+  const isGiven = (key: string): boolean => key in raw;
+  const parsed = withDeleteDelay(brokerSettings.parse(raw), isGiven);
+  const fit = fitToMemory(parsed, isGiven, sources.memoryLimitBytes);
   const { values, buffers } = fit;
   refuse(contradictions(values));
   const risks = [...(found ? [found.warning] : []), ...fit.warnings];

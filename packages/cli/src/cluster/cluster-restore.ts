@@ -57,7 +57,7 @@ export function rangeTable(partitions: RestoreReport["partitions"]): string {
   return formatTable(["partition", "offsets", "up to", "download"], rows);
 }
 
-/** What is wrong with the part of a partition that the archive gives back. */
+/** What is wrong or unusual in the part of a partition that the archive gives back. */
 export function faultsOf(name: string, range: ArchivedRange): readonly string[] {
   const { missingFromOffset: from, missingToOffset: to = 0, isInconsistent, isGuessed } = range;
   const missing = `${name}: an object is missing, so offsets ${from} to ${to - 1} cannot be restored`;
@@ -67,7 +67,11 @@ export function faultsOf(name: string, range: ArchivedRange): readonly string[] 
   const guessed =
     `${name}: its mark is lost or damaged, so its offsets are derived from the object ` +
     "names: deleted records may reappear";
+  const undeleted =
+    `${name}: the records below offset ${range.deletedEndOffset} were deleted after that time, ` +
+    "and come back as far as they had been uploaded";
   return [
+    range.deletedEndOffset !== undefined && undeleted,
     from !== undefined && missing,
     ...gapNotes(name, range),
     isInconsistent && inconsistent,

@@ -73,7 +73,10 @@ export function addRestore(cluster: Command, context: CliContext): void {
         "only shows what would be restored.",
     )
     .option("--cluster-id <id>", "the cluster to restore, if the archive has several")
-    .option("--metadata-at <time>", "restore topics, users and groups as of this time, such as -2h")
+    .option(
+      "--metadata-at <time>",
+      "restore topics, deleted records, users and groups as of this time, such as -2h",
+    )
     .option(
       "--broker-id <id>",
       "id of the broker that will use the directory (default: node.id, or 1)",

@@ -17,6 +17,8 @@ export interface ArchivedRange {
   /** Present when an object is missing there. The offsets from it to `missingToOffset` are lost. */
   readonly missingFromOffset?: number;
   readonly missingToOffset?: number;
+  /** The records below it were deleted after the chosen time, and come back. */
+  readonly deletedEndOffset?: number;
   readonly lostObjects?: readonly LostObject[];
   /** Offsets within the range whose records this restore or an earlier one has given up. */
   readonly gaps?: readonly ArchiveGap[];
@@ -94,6 +96,7 @@ export function rangeOf(archived: ArchivedPartition): ArchivedRange {
     ...(upToMs !== undefined && { upToMs }),
     downloadBytes,
     ...(knownEndOffset > endOffset && missing),
+    ...(archived.deletedEndOffset !== undefined && { deletedEndOffset: archived.deletedEndOffset }),
     ...(archived.lostObjects && { lostObjects: archived.lostObjects }),
     ...(gaps.length > 0 && { gaps }),
     ...(isInconsistent && { isInconsistent }),

@@ -12,6 +12,7 @@ import {
   partitionFolder,
   readNewestIntact,
   restoredState,
+  restorePointAt,
   skipGap,
   slowClocksAt,
   type StoredObject,
@@ -52,7 +53,7 @@ export interface ArchiveSource {
 
 interface SurveyOptions {
   readonly nowMs: number;
-  /** Later backups of offsets are passed over. */
+  /** Later backups of offsets are passed over, and records that were deleted later come back. */
   readonly backupsAtMs?: number | undefined;
   /** Whether a partition continues after a lost object. Otherwise it ends there. */
   readonly allowsGaps?: boolean | undefined;
@@ -130,7 +131,7 @@ async function surveyPartition(
   clusterIds: readonly string[],
   options: SurveyOptions & RestoreTime,
 ): Promise<ArchivedPartition> {
-  const { nowMs, allowsGaps = false } = options;
+  const { nowMs, backupsAtMs, allowsGaps = false } = options;
   const { topicId, partition, generation } = stored.place;
   const isWhole = staysWhole(topic.config);
   // A cluster that still runs may have replaced the mark between the listing and the read.
@@ -140,7 +141,9 @@ async function surveyPartition(
   const blank = initialRestorePoint(present(clusterIds[0], "an id"), generation, nowMs);
   const guessed =
     written === undefined ? await inferRestorePoint(stored, clusterIds, blank) : undefined;
-  const mark = { ...(written ?? guessed ?? blank), isWhole };
+  const current = { ...(written ?? guessed ?? blank), isWhole };
+  const mark =
+    backupsAtMs === undefined ? current : await restorePointAt(stored, current, backupsAtMs);
   const isAllLocal = isWhole || options.onlyTopic !== undefined;
   const isLocal = isAllLocal ? () => true : await idWindowOf(stored, mark, topic, options);
   const skipped = allowsGaps ? await findLostObjects(stored, mark, isLocal) : [];
@@ -164,6 +167,7 @@ async function surveyPartition(
     downloadBytes,
     ...(upToMs < Infinity && { upToMs }),
     knownEndOffset,
+    ...(startOffset < current.startOffset && { deletedEndOffset: current.startOffset }),
     ...(lostObjects.length > 0 && { lostObjects }),
     isInconsistent: isCompacted && startOffset < endOffset && mayBeIncomplete,
     ...(guessed && { isGuessed: true }),

@@ -126,6 +126,8 @@ export const LEVEL = {
   deletedDamage: 7,
   /** Imports into a topic that is created with its key index, and so the restore of one topic. */
   topicRestore: 7,
+  /** Objects that outlive their records, and the notes in the store of where a partition began. */
+  backupRetention: 7,
 } as const;
 
 /** The release that introduced each level, the first one first. */

@@ -59,7 +59,8 @@ export class ArchiveDeletions {
         for (const folder of folders) this.#againAtMs.delete(folder);
       }
       const keptMs = nowMs - keptSinceMs(nowMs);
-      if (oldestBackupMs <= keptSinceMs(slowestWallMs(clock, keptMs))) {
+      const lastWeekMs = keptSinceMs(slowestWallMs(clock, keptMs));
+      if (oldestBackupMs <= Math.min(lastWeekMs, bucket.restorableSinceMs)) {
         await this.#empty(takenOver.map(backupsFolder), nowMs, Infinity);
       }
     });

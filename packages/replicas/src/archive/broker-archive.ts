@@ -24,6 +24,9 @@ const TICK_MS = 1_000;
 const SUBMIT_TIMEOUT_MS = 5_000;
 /** Below this share of free space, archived records leave the disk. */
 const FREE_SHARE_MIN = 0.2;
+const RETENTION_AWAITS_UPGRADE =
+  `remote.backup.retention.ms needs feature level ${LEVEL.backupRetention}: until you finish the ` +
+  "upgrade, deleted records leave the archive at once";
 
 /** A broker's object store, with its settings. */
 export interface ConfiguredStore {
@@ -32,6 +35,7 @@ export interface ConfiguredStore {
   readonly cacheBytes: number;
   /** For how long the objects of a deleted topic stay. */
   readonly deleteDelayMs: number;
+  readonly backupRetentionMs: number;
   readonly ignoredClusters: readonly string[];
   readonly limits?: Partial<ArchiveLimits> | undefined;
 }
@@ -70,6 +74,7 @@ export class BrokerArchive implements ReplicaArchives {
   readonly #stopping = new AbortController();
   #deletions: ArchiveDeletions | undefined;
   #isDiskShort = false;
+  #hasWarnedOfLevel = false;
   #timer: Timer | undefined;
 
   constructor(local: LocalBroker, options: BrokerArchiveOptions) {
@@ -84,7 +89,8 @@ export class BrokerArchive implements ReplicaArchives {
         .map((one) => one.clusterId);
     const storeId = () => local.view.image.archive?.storeId;
     const { configured } = options;
-    this.bucket = configured && new Bucket({ ...options, ...configured, takenOverIds, storeId });
+    const ofCluster = { takenOverIds, storeId, canNoteStarts: () => !this.#awaitsUpgrade };
+    this.bucket = configured && new Bucket({ ...options, ...configured, ...ofCluster });
     serveProgress(local.calls, options.progress);
     const collector = new ProgressCollector(local, options.progress.groupsTopic);
     this.#others = configured && new OtherClusters({ ...options, ...configured });
@@ -111,7 +117,14 @@ export class BrokerArchive implements ReplicaArchives {
   }
 
   get warnings(): readonly string[] {
-    return this.#others?.warnings ?? [];
+    const ofLevel = this.#awaitsUpgrade ? [RETENTION_AWAITS_UPGRADE] : [];
+    return [...ofLevel, ...(this.#others?.warnings ?? [])];
+  }
+
+  /** Whether a backup retention is set that older brokers would not respect. */
+  get #awaitsUpgrade(): boolean {
+    const isSet = (this.#options.configured?.backupRetentionMs ?? 0) > 0;
+    return isSet && this.#local.view.image.featureLevel < LEVEL.backupRetention;
   }
 
   start(): void {
@@ -144,6 +157,10 @@ export class BrokerArchive implements ReplicaArchives {
     const leads = this.#local.controller.group?.role === "leader";
     if (leads && this.#differs()) this.#metadata.start(() => this.#publish());
     if (bucket === undefined || archive === undefined) return;
+    if (this.#awaitsUpgrade && !this.#hasWarnedOfLevel) {
+      this.#options.logger.warn({}, RETENTION_AWAITS_UPGRADE);
+      this.#hasWarnedOfLevel = true;
+    }
     this.#space.start(() => this.#measureDisk());
     if (archive.claimedBy === this.clusterId) bucket.maintain();
     else if (leads) {
