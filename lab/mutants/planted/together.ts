@@ -15,6 +15,18 @@ export const PLANTED_TOGETHER: readonly Mutant[] = [
     replace: "this.#pool.get(name)",
   },
   {
+    id: "the objects of deleted records are not kept for their time",
+    path: "packages/archive/src/io/sweeper.ts",
+    find: "obsoleteEndOf({ ...state, startOffset })",
+    replace: "obsoleteEndOf(state)",
+  },
+  {
+    id: "kept objects stay until the next deletion",
+    path: "packages/archive/src/io/sweeper.ts",
+    find: "if (this.#kept.isDue) this.repeat();",
+    replace: "",
+  },
+  {
     id: "a scrub saves no snapshot",
     path: "packages/replicas/src/scrub/scrub-run.ts",
     find: "await replica.saveSnapshot();",

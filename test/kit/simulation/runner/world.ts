@@ -76,7 +76,7 @@ const SETTINGS = [
   "group.heartbeat.interval.ms=500",
   `disk.reserve.bytes=${RESERVE_BYTES}`,
 ];
-const STORE_TIMES = { slowMs: 700, deadlineMs: 2_000, lateMs: 2_000, lateListingMs: 2_000 };
+export const STORE_TIMES = { slowMs: 700, deadlineMs: 2_000, lateMs: 2_000, lateListingMs: 2_000 };
 /** The steps that only a broker's log shows, by a part of their line. */
 const LOGGED_STEPS = Object.entries({
   "compacted a log": "round of compaction",

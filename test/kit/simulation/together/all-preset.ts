@@ -10,6 +10,7 @@ import { entities } from "./workloads/entities.ts";
 import { erasures } from "./workloads/erasures.ts";
 import { groups } from "./workloads/groups.ts";
 import { jobs } from "./workloads/jobs.ts";
+import { keptObjects } from "./workloads/kept-objects.ts";
 import { projections } from "./workloads/projections.ts";
 import { replays } from "./workloads/replays.ts";
 import { sends } from "./workloads/sends.ts";
@@ -54,12 +55,10 @@ export function allPreset(dice: Dice): Plan<SharedTopic> {
   const topics = dice.pick([["a"], ["a"], ["a", "b"]]).map((name) => new SharedTopic(name, dice));
   const families = [...FAULT_FAMILIES, ...(founders > 1 ? FAMILIES_OF_REPLICAS : [])];
   const faults = dice.oneIn(10) ? [] : families.filter(() => dice.oneIn(3)).flat();
-  return {
+  const plan: Plan<SharedTopic> = {
     founders,
     hasSpare: founders === 3 && faults.includes("move"),
-    settings: topics.some((topic) => topic.has("archive"))
-      ? [...SETTINGS, ARCHIVE_SETTING]
-      : SETTINGS,
+    settings: SETTINGS,
     topics,
     workloads: [...WORKLOADS, ...READERS.filter(() => dice.oneIn(2)), administration, emptying],
     faults,
@@ -81,6 +80,14 @@ export function allPreset(dice: Dice): Plan<SharedTopic> {
       "replaced disk",
       "emptied topic",
       "copy adopted",
+      "kept object expired",
     ],
+  };
+  if (!topics.some((topic) => topic.has("archive"))) return plan;
+  const keptMs = dice.pick([0, 2_000, 6_000]);
+  return {
+    ...plan,
+    settings: [...SETTINGS, ARCHIVE_SETTING, `remote.backup.retention.ms=${keptMs}`],
+    workloads: [...plan.workloads, keptObjects(keptMs, faults.includes("failing archive"))],
   };
 }
