@@ -1,15 +1,14 @@
 import {
   ALL_TOPIC_SETTINGS,
   allowedValues,
-  ARCHIVE_TOPIC_CONFIG,
-  TOPIC_CONFIG,
+  EFFECTIVE_TOPIC_SETTINGS,
   topicSettingRule,
 } from "@stratalog/metadata";
 import { readableAmount } from "./readable-amount.ts";
 
 /** Reference of the settings of topics as Markdown. */
 export function topicSettingsReference(): string {
-  const names = Object.keys({ ...TOPIC_CONFIG, ...ARCHIVE_TOPIC_CONFIG });
+  const names = EFFECTIVE_TOPIC_SETTINGS;
   const withoutEffect = ALL_TOPIC_SETTINGS.filter((name) => !names.includes(name));
   return `## Settings of topics
 

@@ -1,8 +1,11 @@
-import { LONG_MAX, type TopicSettingRule } from "./topic-setting-rule.ts";
+import { LEVEL } from "./feature-level.ts";
+import { LONG_MAX, type TopicSettingRow } from "./topic-setting-rule.ts";
 
 const YEARS_100_MS = 3_155_760_000_000;
 const MIB = 1_048_576;
 const INTEGER_MAX = 2_147_483_647;
+/** The level of the rows that name none. A new row must name its own. */
+const level = LEVEL.firstRelease;
 
 /** The settings that partitions apply, with default, limits and meaning. */
 export const TOPIC_CONFIG = {
@@ -14,6 +17,7 @@ export const TOPIC_CONFIG = {
     max: YEARS_100_MS,
     accepted: { min: 0, max: Number.MAX_SAFE_INTEGER },
     unlimited: -1,
+    level: LEVEL.firstRelease,
     meaning: "How long records are kept, in milliseconds. -1 keeps them forever.",
   },
   "retention.bytes": {
@@ -24,6 +28,7 @@ export const TOPIC_CONFIG = {
     max: Number.MAX_SAFE_INTEGER,
     accepted: { min: Number.MIN_SAFE_INTEGER, max: Number.MAX_SAFE_INTEGER },
     unlimited: -1,
+    level: LEVEL.firstRelease,
     meaning: "How many bytes each partition keeps. A negative value means no limit.",
   },
   "segment.bytes": {
@@ -33,6 +38,7 @@ export const TOPIC_CONFIG = {
     min: 16_384,
     max: INTEGER_MAX,
     accepted: { min: 14, max: INTEGER_MAX },
+    level: LEVEL.firstRelease,
     meaning:
       "The size at which a partition starts a new segment. Values below 16384 count as 16384.",
   },
@@ -43,6 +49,7 @@ export const TOPIC_CONFIG = {
     min: 1_000,
     max: YEARS_100_MS,
     accepted: { min: 1, max: Number.MAX_SAFE_INTEGER },
+    level: LEVEL.firstRelease,
     meaning:
       "The age at which a partition starts a new segment file, in milliseconds. Values " +
       "below 1000 count as 1000.",
@@ -54,6 +61,7 @@ export const TOPIC_CONFIG = {
     min: 1_024,
     max: 16 * MIB,
     accepted: { min: 0, max: INTEGER_MAX },
+    level: LEVEL.firstRelease,
     meaning: "The maximum size of a batch after compression. Values above 16 MiB count as 16 MiB.",
   },
   "compression.type": {
@@ -61,6 +69,7 @@ export const TOPIC_CONFIG = {
     type: "text",
     default: "producer",
     choices: ["producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"],
+    level: LEVEL.firstRelease,
     meaning:
       "Batches are stored as the producer compressed them, whatever the value. Readers " +
       "receive the same records either way.",
@@ -70,6 +79,7 @@ export const TOPIC_CONFIG = {
     type: "list",
     default: "delete",
     choices: ["delete", "compact"],
+    level: LEVEL.firstRelease,
     meaning:
       "delete removes old segments by age or size, if a retention is set. compact keeps the " +
       "last record of each key and ignores retention. compact,delete does both; empty does neither.",
@@ -80,6 +90,7 @@ export const TOPIC_CONFIG = {
     default: 0,
     min: 0,
     max: Number.MAX_SAFE_INTEGER,
+    level: LEVEL.firstRelease,
     meaning: "Records younger than this many milliseconds are not compacted.",
   },
   "max.compaction.lag.ms": {
@@ -88,6 +99,7 @@ export const TOPIC_CONFIG = {
     default: LONG_MAX,
     min: 1,
     max: Number.MAX_SAFE_INTEGER,
+    level: LEVEL.firstRelease,
     meaning: "An uncompacted record that reaches this age, in milliseconds, triggers a compaction.",
   },
   "delete.retention.ms": {
@@ -96,6 +108,7 @@ export const TOPIC_CONFIG = {
     default: 86_400_000,
     min: 0,
     max: Number.MAX_SAFE_INTEGER,
+    level: LEVEL.firstRelease,
     meaning: "How long a tombstone is kept after its first compaction, in milliseconds.",
   },
   "min.cleanable.dirty.ratio": {
@@ -104,6 +117,7 @@ export const TOPIC_CONFIG = {
     default: 0.5,
     min: 0,
     max: 1,
+    level: LEVEL.firstRelease,
     meaning: "A partition is compacted once this fraction of its bytes is uncompacted.",
   },
   "message.timestamp.type": {
@@ -111,6 +125,7 @@ export const TOPIC_CONFIG = {
     type: "text",
     default: "CreateTime",
     choices: ["CreateTime", "LogAppendTime"],
+    level: LEVEL.firstRelease,
     meaning:
       "With CreateTime, records keep the producer's timestamp. With LogAppendTime, new " +
       "records get the time at which the leader appended them.",
@@ -128,6 +143,7 @@ export const TOPIC_CONFIG = {
       "Kafka 3's fallback for message.timestamp.before.max.ms and " +
         "message.timestamp.after.max.ms, used for whichever of them is not set.",
     ),
+    level: LEVEL.kafkaTopicSettings,
     isUnlisted: true,
   },
   "remove.done": {
@@ -135,6 +151,7 @@ export const TOPIC_CONFIG = {
     type: "boolean",
     default: "false",
     choices: ["true", "false"],
+    level: LEVEL.kafkaTopicSettings,
     isUnlisted: true,
     meaning:
       "Deletes records once every queue that holds records on this topic has finished them. " +
@@ -147,6 +164,7 @@ export const TOPIC_CONFIG = {
     min: 0,
     max: Number.MAX_SAFE_INTEGER,
     unlimited: -1,
+    level: LEVEL.kafkaTopicSettings,
     isUnlisted: true,
     meaning:
       "How many bytes each partition may keep only because a queue still needs them. Beyond " +
@@ -157,6 +175,7 @@ export const TOPIC_CONFIG = {
     type: "boolean",
     default: "false",
     choices: ["true", "false"],
+    level: LEVEL.kafkaTopicSettings,
     isUnlisted: true,
     meaning:
       "Maintains a key index, for reads by key and optimistic concurrency. The topic then " +
@@ -168,6 +187,7 @@ export const TOPIC_CONFIG = {
     default: 0,
     min: 0,
     max: YEARS_100_MS,
+    level: LEVEL.kafkaTopicSettings,
     isUnlisted: true,
     meaning:
       "The deduplication window, in milliseconds. During it, a message id is not stored " +
@@ -180,6 +200,7 @@ export const TOPIC_CONFIG = {
     min: 1_000,
     max: YEARS_100_MS,
     unlimited: -1,
+    level: LEVEL.erasure,
     isUnlisted: true,
     meaning:
       "Turns erasure on for good, and sets the time in milliseconds within which the records of " +
@@ -189,14 +210,15 @@ export const TOPIC_CONFIG = {
     kind: "text",
     type: "text",
     default: "",
+    level: LEVEL.kafkaTopicSettings,
     isUnlisted: true,
     meaning:
       "Set while `strata import` or `strata topic restore` fills a new topic. In the meantime " +
       "producers are refused, and retention and compaction are paused.",
   },
-} as const satisfies Record<string, TopicSettingRule>;
+} as const satisfies Record<string, TopicSettingRow>;
 
 function timestampBound(meaning: string) {
   const max = Number.MAX_SAFE_INTEGER;
-  return { kind: "number", type: "long", default: LONG_MAX, min: 0, max, meaning } as const;
+  return { kind: "number", type: "long", default: LONG_MAX, min: 0, max, level, meaning } as const;
 }

@@ -28,7 +28,7 @@ export function settingBeyondSecondRelease(
 
 function wasAccepted(name: string, value: string): boolean {
   const rule = topicSettingRule(name);
-  if (rule === undefined || rule.isUnlisted === true) return false;
+  if (rule === undefined) return false;
   if (ONLY_VALUES.has(name)) return value === ONLY_VALUES.get(name);
   if (name === "unclean.leader.election.enable") return value.toLowerCase() === "false";
   switch (rule.kind) {

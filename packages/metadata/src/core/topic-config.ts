@@ -1,7 +1,7 @@
 import { TOPIC_CONFIG } from "./applied-topic-config.ts";
 import { ARCHIVE_TOPIC_CONFIG } from "./archive-topic-config.ts";
 import { KEPT_TOPIC_CONFIG } from "./kept-topic-config.ts";
-import { checkSetting, type TopicSettingRule } from "./topic-setting-rule.ts";
+import { checkSetting, type TopicSettingRow } from "./topic-setting-rule.ts";
 
 export { TOPIC_CONFIG } from "./applied-topic-config.ts";
 export { allowedValues } from "./topic-setting-rule.ts";
@@ -64,23 +64,29 @@ export const TOPIC_CONFIG_NAMES: readonly TopicConfigName[] =
     return !("isUnlisted" in TOPIC_CONFIG[name]);
   });
 
-const RULES: ReadonlyMap<string, TopicSettingRule> = new Map(
+const RULES: ReadonlyMap<string, TopicSettingRow> = new Map(
   Object.entries({ ...TOPIC_CONFIG, ...ARCHIVE_TOPIC_CONFIG, ...KEPT_TOPIC_CONFIG }),
 );
 
 /** Names of all settings that a topic accepts, sorted. */
 export const ALL_TOPIC_SETTINGS: readonly string[] = [...RULES.keys()].toSorted();
 
+/** Names of the settings that have an effect, in the order of their tables. */
+export const EFFECTIVE_TOPIC_SETTINGS: readonly string[] = Object.keys({
+  ...TOPIC_CONFIG,
+  ...ARCHIVE_TOPIC_CONFIG,
+});
+
 /** Type, default and meaning of a setting; undefined when there is none of this name. */
-export function topicSettingRule(name: string): TopicSettingRule | undefined {
+export function topicSettingRule(name: string): TopicSettingRow | undefined {
   return RULES.get(name);
 }
 
 /** Why there is no setting of this name, or undefined when there is one. */
 export function checkTopicSettingName(name: string): string | undefined {
   if (RULES.has(name)) return undefined;
-  // The list leaves out the settings that only Kafka's tools need: it would be three times as long.
-  const names = TOPIC_CONFIG_NAMES.join(", ");
+  // The list leaves out the settings that only Kafka's tools need.
+  const names = EFFECTIVE_TOPIC_SETTINGS.join(", ");
   return `unknown topic configuration "${name}"; settings with an effect: ${names}`;
 }
 

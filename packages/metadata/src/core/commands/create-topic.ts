@@ -11,6 +11,7 @@ import {
   checkTopicSetting,
   hasCleanupPolicy,
   isImporting,
+  topicSettingRule,
   wantsKeyIndex,
 } from "../topic-config.ts";
 import { checkClientTopicName, checkTopicName } from "../topic-name.ts";
@@ -190,9 +191,18 @@ export function refuseConfig(
   config: Readonly<Record<string, string>>,
   replicationFactor: number,
 ): Refusal | undefined {
+  const tooEarly = (name: string, level: number): Refusal =>
+    refuse(
+      "INVALID_CONFIG",
+      `${name}=${config[name]} is accepted from feature level ${level} on, and the cluster is at ` +
+        `${featureLevel}: finish the upgrade first`,
+      { name },
+    );
   for (const [name, value] of Object.entries(config)) {
     const wrong = checkTopicSetting(name, value);
     if (wrong !== undefined) return refuse("INVALID_CONFIG", wrong, { name });
+    const level = topicSettingRule(name)?.level ?? featureLevel;
+    if (featureLevel < level) return tooEarly(name, level);
   }
   if (featureLevel < LEVEL.compaction && hasCleanupPolicy(config, "compact")) {
     return refuse(
@@ -205,19 +215,13 @@ export function refuseConfig(
   if (featureLevel < LEVEL.topicRestore && isImporting(config) && wantsKeyIndex(config)) {
     return refuseIndexOfImport();
   }
-  const ofErasure = refuseErasureConfig(featureLevel, config);
+  const ofErasure = refuseErasureConfig(config);
   if (ofErasure !== undefined) return ofErasure;
   const impossible = checkReplicaMinimum(config, replicationFactor) ?? checkCompactionLags(config);
   if (impossible !== undefined) return refuse("INVALID_CONFIG", impossible);
   if (featureLevel >= LEVEL.kafkaTopicSettings) return undefined;
   const name = settingBeyondSecondRelease(config, replicationFactor);
-  if (name === undefined) return undefined;
-  return refuse(
-    "INVALID_CONFIG",
-    `${name}=${config[name]} is accepted from feature level ${LEVEL.kafkaTopicSettings} on, and ` +
-      `the cluster is at ${featureLevel}: finish the upgrade first`,
-    { name },
-  );
+  return name === undefined ? undefined : tooEarly(name, LEVEL.kafkaTopicSettings);
 }
 
 /** An import can have a key index only if the importer asked for one when it created the topic. */

@@ -1,5 +1,4 @@
 import { refuse } from "@stratalog/base";
-import { LEVEL } from "../feature-level.ts";
 import type { TopicImage } from "../image.ts";
 import { keyIndexState } from "../key-index-build.ts";
 import {
@@ -12,14 +11,7 @@ import {
 const NAME = "erasure.ms";
 
 /** Refuses settings with which a topic could not erase in time. */
-export function refuseErasureConfig(featureLevel: number, config: TopicConfigOverrides) {
-  // Older brokers do not know this setting, so even the value -1 is refused.
-  if (config[NAME] !== undefined && featureLevel < LEVEL.erasure) {
-    return refused(
-      `erasure needs feature level ${LEVEL.erasure}, and the cluster is at ${featureLevel}: ` +
-        "finish the upgrade first",
-    );
-  }
+export function refuseErasureConfig(config: TopicConfigOverrides) {
   const [withinMs, windowMs] = [erasureMsOf(config), idWindowMsOf(config)];
   if (withinMs === undefined) return undefined;
   if (!wantsKeyIndex(config)) {
