@@ -34,7 +34,7 @@ test("a waiting group and queue continue once the lost store is replaced", async
   await using log = connect({ brokers: cluster.addresses, logger: silentLogger });
   const admin = log.admin();
   await admin.createTopic({ name: "orders", partitions: 1, replicationFactor: 1, config: CONFIG });
-  await admin.createQueue({ name: "mail", topic: "orders" });
+  await admin.createQueue({ name: "mail", topic: "orders", deletionProtection: true });
   await using producer = log.producer();
   const send = () => producer.send({ topic: "orders", value: JSON.stringify("x".repeat(20_000)) });
   for (let count = 0; count < RECORD_COUNT; count++) await send();
@@ -58,6 +58,8 @@ test("a waiting group and queue continue once the lost store is replaced", async
     .work({ handler: (job) => void worked.add(Number(job.offset)) });
 
   expect((await strata("archive replace")).stderr).toContain("nothing was changed");
+  expect((await strata("archive replace --execute")).stderr).toContain("has deletion protection");
+  await admin.alterConfig("orders", { deletionProtection: false });
   const { stdout } = await strata("archive replace --execute");
   const [, lastGone, firstKept] = /orders\/0 +0 to (\d) +(\d) to 6/.exec(stdout) ?? [];
   const kept = [...Array(RECORD_COUNT + 1).keys()].slice(Number(lastGone) + 1);

@@ -4,7 +4,7 @@ import { BROKER_HEADER } from "@stratalog/protocol";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 import { eventually } from "../kit/waits/eventually.ts";
-import { type PlainAnswer, plainCall } from "./plain-client.ts";
+import { type PlainAnswer, plainCall } from "../kit/clusters/plain-client.ts";
 
 let cluster: ProcessCluster;
 let client: Stratalog;

@@ -27,6 +27,12 @@ export const PLANTED_TOGETHER: readonly Mutant[] = [
     replace: "",
   },
   {
+    id: "a leader deletes the records of a protected topic",
+    path: "packages/services/src/topics/check-unprotected.ts",
+    find: "isProtected(topic?.config ?? {})",
+    replace: "false",
+  },
+  {
     id: "a scrub saves no snapshot",
     path: "packages/replicas/src/scrub/scrub-run.ts",
     find: "await replica.saveSnapshot();",

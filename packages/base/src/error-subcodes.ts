@@ -54,6 +54,8 @@ export const SUBCODE = {
   wrongPartition: "wrong-partition",
   /** The topic's settings, as the leader knows them, do not allow this append. */
   settingMissing: "setting-missing",
+  /** The call would lose records of a topic that has `deletion.protection`. */
+  topicProtected: "topic-protected",
   /** An import has failed over its source, or over how the two clusters differ. */
   ofImport: "of-import",
 } as const;

@@ -76,3 +76,4 @@ export { holdsToken, withoutTokens } from "./token-text.ts";
 export { boundUnnamedId, newUnnamedId, userOfUnnamed } from "./unnamed-id.ts";
 export { withTimeout } from "./with-timeout.ts";
 export { Semaphore } from "./semaphore.ts";
+export { protectionRefusal } from "./protection-refusal.ts";

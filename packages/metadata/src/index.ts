@@ -27,6 +27,7 @@ export {
   refuseBuild,
 } from "./core/feature-level.ts";
 export * from "./core/broker-state.ts";
+export { PINNED_SETTINGS, pinnedDefaults } from "./core/deletion-protection.ts";
 export * from "./core/image.ts";
 export {
   machineAt,

@@ -85,3 +85,4 @@ export type { ResultEntry } from "./ports/result-log.ts";
 export { LocalResultLog } from "./queues/results/local-result-log.ts";
 export { RESULT_FACTS, withResultValue } from "./queues/results/result-record.ts";
 export { notLoggedIn } from "./access/access-errors.ts";
+export { checkUnprotected } from "./topics/check-unprotected.ts";

@@ -131,13 +131,13 @@ export interface Services extends AccessControl {
 export function createServices(options: ServicesOptions): Services {
   const { brokerId, metrics, replicas, metadata, leaders, controller } = options;
   const accessControl = createAccessControl(options);
-  const { access, quotas } = accessControl;
+  const { access, audit, quotas } = accessControl;
   const clients = new ConnectedClients();
   const finder = new PartitionFinder({ access, replicas, metadata });
   const budget = new ByteBudget(options.produceInflightBytes);
   const refusals = new TopicRefusals(options.accessHost);
   const topicOptions = { ...options, access, refusals, defaults: options.topicDefaults };
-  const topicConfig = new TopicConfigService(topicOptions);
+  const topicConfig = new TopicConfigService({ ...topicOptions, audit });
   const recodedReads = new RecodedReads(metrics, options.recoder);
   const topics = new TopicService({ ...topicOptions, topicConfig, finder });
   const queueFinder = new QueueFinder({ access, replicas, metadata });
@@ -162,7 +162,7 @@ export function createServices(options: ServicesOptions): Services {
     erasures: new ErasureService({ ...options, finder }),
     fetch: new FetchService({ ...options, finder, access, quotas, recodedReads }),
     recodedReads,
-    offsets: new OffsetsService(finder, transactionRights),
+    offsets: new OffsetsService(finder, transactionRights, options),
     groups,
     kafkaGroups,
     transactions: new TransactionService({

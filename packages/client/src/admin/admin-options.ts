@@ -160,7 +160,12 @@ export const CONFIG_CHANGES: OptionSet = {
   owner: "alterConfig",
   code: "INVALID_REQUEST",
   isOptional: true,
-  rules: { set: { kind: orAsGiven(objectWith("an object")) }, reset: NAMES, ...DRY_RUN_RULES },
+  rules: {
+    set: { kind: orAsGiven(objectWith("an object")) },
+    reset: NAMES,
+    deletionProtection: { kind: flag },
+    ...DRY_RUN_RULES,
+  },
   mistakes: warn({
     set: ["config", "configEntries", "settings"],
     reset: ["unset", "delete", "remove"],

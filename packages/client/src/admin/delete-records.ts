@@ -1,4 +1,4 @@
-import { CodedError, present } from "@stratalog/base";
+import { CodedError, present, protectionRefusal, refusalError } from "@stratalog/base";
 import { placeOf } from "../core/options/option-kind.ts";
 import { fromPublicOffset, toPublicOffset } from "../core/public-offset.ts";
 import { publicResult } from "../core/public-result.ts";
@@ -8,6 +8,7 @@ import { listOffsets, offsetSpecOf } from "../connection/list-offsets.ts";
 import type { TakenChange } from "./admin-call.ts";
 import type { DeleteRecordsOptions, PartitionOffset, TopicDescription } from "./admin-types.ts";
 import { askForTopic } from "./topic-changes.ts";
+import { hasProtection } from "./topic-settings.ts";
 
 const END = placeOf(["latest"], ["offset", "timestamp"]);
 
@@ -69,7 +70,11 @@ async function planDeletions(
   deletions: readonly Deletion[],
   signal: AbortSignal | undefined,
 ): Promise<readonly LogStart[]> {
-  refuseCompacted(await askForTopic(cluster, topic, signal));
+  const described = await askForTopic(cluster, topic, signal);
+  if (hasProtection(described)) {
+    throw refusalError(protectionRefusal(topic, "its records cannot be deleted"));
+  }
+  refuseCompacted(described);
   const ask = (at: "earliest" | "latest"): Promise<readonly LogStart[]> => {
     const questions = deletions.map(({ partition }) => ({ topic, partition, at }));
     return listOffsets(cluster, questions, signal);

@@ -42,6 +42,11 @@ export interface NewTopic extends DryRunOptions {
    */
   readonly tieredStorage?: boolean | TieredStorageOptions | undefined;
   /**
+   * Makes brokers refuse to delete the topic or its records, and refuse changes that would lose
+   * records. Its retention still applies. Sets `deletion.protection`. Default: false.
+   */
+  readonly deletionProtection?: boolean | undefined;
+  /**
    * Returns an existing topic of this name unchanged, instead of rejecting with
    * TOPIC_ALREADY_EXISTS. A warning names any settings that differ. Default: false.
    */
@@ -87,4 +92,6 @@ export interface ConfigChanges extends DryRunOptions {
   readonly set?: Readonly<Record<string, string>>;
   /** Names of the settings that return to their defaults. */
   readonly reset?: readonly string[];
+  /** Protects the topic or removes its protection. Sets `deletion.protection`. */
+  readonly deletionProtection?: boolean | undefined;
 }

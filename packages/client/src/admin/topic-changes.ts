@@ -16,7 +16,7 @@ import type {
 import { topicDescription } from "./describe.ts";
 import { NEW_TOPIC_OPTIONS } from "./new-topic-options.ts";
 import { warnOfDifferences, warnOfRisks } from "./setting-warnings.ts";
-import { compareTopic, newTopicSettings, settingEntries } from "./topic-settings.ts";
+import { compareTopic, newTopicSettings } from "./topic-settings.ts";
 
 type Method = UnaryName<"AdminService">;
 
@@ -97,9 +97,10 @@ export async function alterConfig(
   const { logger } = cluster.environment;
   const [changes, options] = gatherSettings(CONFIG_CHANGES, given, givenOptions);
   refuseBareSettings(changes);
-  const { set, reset } = takeOptions(CONFIG_CHANGES, changes, logger);
+  const { set, reset, deletionProtection } = takeOptions(CONFIG_CHANGES, changes, logger);
   const { signal, isDryRun } = takeChange(cluster, ADMIN_OPTIONS.alterConfig, options, changes);
-  const request = { name, set: settingEntries(set), reset };
+  const entries = newTopicSettings({ name, config: set ?? {}, deletionProtection }, "alterConfig");
+  const request = { name, set: entries, reset };
   const response = isDryRun
     ? await validate(cluster, { alterTopicConfig: request }, signal)
     : await call(cluster, "alterTopicConfig", request, signal);

@@ -15,7 +15,7 @@ export interface SettingEntry {
 }
 
 /** Settings as strings for the wire. JavaScript programs may also pass numbers and booleans. */
-export function settingEntries(
+function settingEntries(
   config: Readonly<Record<string, string>> | undefined,
 ): readonly SettingEntry[] {
   return Object.entries(config ?? {}).map(([name, value]: [string, unknown]) => {
@@ -26,7 +26,7 @@ export function settingEntries(
 }
 
 /** The settings of a new topic: its `config` and its typed options, which must not contradict it. */
-export function newTopicSettings(topic: NewTopic): readonly SettingEntry[] {
+export function newTopicSettings(topic: NewTopic, owner = "createTopic"): readonly SettingEntry[] {
   const entries = [...settingEntries(topic.config)];
   for (const [option, name, value] of typedSettings(topic)) {
     if (value === undefined) continue;
@@ -35,7 +35,7 @@ export function newTopicSettings(topic: NewTopic): readonly SettingEntry[] {
     else if (normalForm(given.value) !== `${value}`) {
       throw new CodedError(
         "INVALID_CONFIG",
-        `createTopic: ${option} means "${name}": "${value}", but config sets it to ` +
+        `${owner}: ${option} means "${name}": "${value}", but config sets it to ` +
           `"${given.value}"; set only one of the two`,
       );
     }
@@ -68,11 +68,18 @@ export function typedSettings(topic: NewTopic): readonly TypedSetting[] {
     ["erasure.withinMs", "erasure.ms", topic.erasure?.withinMs],
     ["deduplication", "message.id.window.ms", windowMsOf(deduplication)],
     ["removeDone", "remove.done", removeDone],
+    ["deletionProtection", "deletion.protection", topic.deletionProtection],
     ["tieredStorage", "remote.storage.enable", typeof tieredStorage === "object" || tieredStorage],
     ["tieredStorage.localRetentionMs", "local.retention.ms", tiers.localRetentionMs],
     ["tieredStorage.localRetentionBytes", "local.retention.bytes", tiers.localRetentionBytes],
     ["tieredStorage.uploadIntervalMs", "remote.upload.interval.ms", tiers.uploadIntervalMs],
   ];
+}
+
+export function hasProtection({ config }: TopicDescription): boolean {
+  return config.some(
+    ({ name, value }) => name === "deletion.protection" && normalForm(value) === "true",
+  );
 }
 
 /** The value of `message.id.window.ms` that the option stands for. */

@@ -110,7 +110,10 @@ export const ALTER_QUEUE_OPTIONS: OptionSetOf<QueueSettings & DryRunOptions> = {
   mistakes: {
     ...SETTING_MISTAKES,
     ...warn(mapQueueSettings(FIXED_QUEUE_SETTINGS, "option", () => FIXED)),
-    ...forbid({ unique: FIXED }),
+    ...forbid({
+      unique: FIXED,
+      deletionProtection: "pass it to alterConfig for the queue's topic",
+    }),
     ...guard({ orderBy: FIXED, from: FIXED, paused: "call pauseQueue or resumeQueue" }),
   },
 };
@@ -126,6 +129,7 @@ export const NEW_QUEUE_OPTIONS: OptionSetOf<NewQueue> = {
     replicationFactor: { kind: wholeNumberFrom(1, 65_535) },
     from: { kind: oneOf("earliest", "latest") },
     deduplication: { kind: either(flag, objectWith("an object")), parts: DEDUPLICATION_OPTIONS },
+    deletionProtection: { kind: flag },
     ...mapQueueSettings(FIXED_QUEUE_SETTINGS, "option", ruleOf),
     ...ALTER_QUEUE_OPTIONS.rules,
     ifNotExists: { kind: flag },

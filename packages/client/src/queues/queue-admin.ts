@@ -32,7 +32,7 @@ import type {
 } from "../admin/admin-types.ts";
 import { warnOfDifferences, warnOfRisks } from "../admin/setting-warnings.ts";
 import { askForTopic } from "../admin/topic-changes.ts";
-import { windowMsOf } from "../admin/topic-settings.ts";
+import { hasProtection, windowMsOf } from "../admin/topic-settings.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { takeOptions } from "../runtime/take-options.ts";
 import { NEW_QUEUE_OPTIONS, ALTER_QUEUE_OPTIONS, withRetrySettings } from "./new-queue-options.ts";
@@ -45,7 +45,11 @@ import {
   nameFields,
   needsLevel,
 } from "./queue-calls.ts";
-import { applyDeduplication, compareDeduplication } from "./queue-deduplication.ts";
+import {
+  applyTopicOptions,
+  compareDeduplication,
+  requireProtectionLevel,
+} from "./queue-topic-options.ts";
 import { hasQueueLevel, requireQueueLevel } from "./queue-level.ts";
 import type {
   BusyKey,
@@ -90,12 +94,13 @@ export class QueueAdmin {
     };
     const need = levelNeedOf(wanted);
     if (need !== undefined) await this.#requireLevelToCreate(request, need, signal);
+    if (wanted.deletionProtection === true) await requireProtectionLevel(cluster, wanted, signal);
     try {
       const response = isDryRun
         ? await this.#validate({ createQueue: request }, signal)
         : await callQueue(cluster, "createQueue", request, signal);
       const created = summaryOf(response.queue);
-      if (!isDryRun) await applyDeduplication(cluster, wanted, created.topic, signal);
+      if (!isDryRun) await applyTopicOptions(cluster, wanted, created.topic, signal);
       await this.#warnOfRisks(created, signal);
       return { ...created, isNew: true };
     } catch (error) {
@@ -236,7 +241,8 @@ export class QueueAdmin {
     found: QueueSummary,
     signal: AbortSignal | undefined,
   ): Promise<void> {
-    const needsTopic = (wanted.replicationFactor ?? wanted.deduplication) !== undefined;
+    const needsTopic =
+      (wanted.replicationFactor ?? wanted.deduplication ?? wanted.deletionProtection) !== undefined;
     const topic = needsTopic ? await this.#topicIfKnown(found, signal) : undefined;
     warnOfDifferences(this.#cluster.environment.logger, { kind: "queue", name: found.name }, [
       ["partitions", wanted.partitions, found.partitionCount],
@@ -244,6 +250,7 @@ export class QueueAdmin {
       // A queue that was created with its topic says "earliest", whatever was asked for.
       ["from", wanted.from === "earliest" ? wanted.from : undefined, found.from],
       compareDeduplication(wanted, topic),
+      ["deletionProtection", wanted.deletionProtection, topic && hasProtection(topic)],
       ...compareQueueSettings(wanted, found),
     ]);
   }

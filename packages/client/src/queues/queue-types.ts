@@ -123,6 +123,11 @@ export interface NewQueue extends QueueSettings, DryRunOptions {
    */
   readonly deduplication?: boolean | DeduplicationOptions | undefined;
   /**
+   * Protects the queue's topic against deletion, as in `createTopic`. `false` does not remove a
+   * protection that the topic has. Default: false.
+   */
+  readonly deletionProtection?: boolean | undefined;
+  /**
    * Returns an existing queue of this name unchanged, instead of rejecting with
    * QUEUE_ALREADY_EXISTS. A warning names any settings that differ. Default: false.
    */

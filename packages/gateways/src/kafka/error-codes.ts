@@ -1,4 +1,4 @@
-import { CodedError, type ErrorCode, type Logger } from "@stratalog/base";
+import { CodedError, type ErrorCode, type Logger, SUBCODE } from "@stratalog/base";
 import { KAFKA_ERRORS, type KafkaError } from "@stratalog/kafka-protocol";
 import type { ClassicRefusalCode, OffsetRefusalCode, PollRefusalCode } from "@stratalog/services";
 
@@ -80,6 +80,9 @@ export function kafkaErrorOf(error: unknown, { logger }: { readonly logger: Logg
   const isKnown = CodedError.is(error);
   if (!isKnown) logger.error({ err: error }, "a request failed because of a bug");
   if (isKnown && error.code === "ACCESS_DENIED") return KAFKA_ERRORS[denialOf(error)];
+  if (isKnown && error.details["subcode"] === SUBCODE.topicProtected) {
+    return KAFKA_ERRORS.POLICY_VIOLATION;
+  }
   const name = isKnown ? ERRORS[error.code] : undefined;
   return KAFKA_ERRORS[name ?? "UNKNOWN_SERVER_ERROR"];
 }

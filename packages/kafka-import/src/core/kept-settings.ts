@@ -67,7 +67,9 @@ function decideSetting(
   if (rule === undefined) return leftOut("there is no such setting here");
   if (name in ARCHIVE_TOPIC_CONFIG)
     return leftOut("tiered storage is configured separately in this cluster");
-  if (SET_AFTERWARDS.has(name)) return leftOut("set it once the import has finished");
+  // A protected topic could not follow the deletions in its source.
+  if (SET_AFTERWARDS.has(name) || name === "deletion.protection")
+    return leftOut("set it once the import has finished");
   if (name.endsWith(".throttled.replicas")) return leftOut("it names brokers of the source");
   const problem =
     checkTopicSetting(name, value) ?? checkReplicaMinimum({ [name]: value }, replicationFactor);

@@ -206,6 +206,17 @@ export const TOPIC_CONFIG = {
       "Turns erasure on for good, and sets the time in milliseconds within which the records of " +
       "an erased key leave all disks and the archive. It needs index.keys. -1 means no erasure.",
   },
+  "deletion.protection": {
+    kind: "choice",
+    type: "boolean",
+    default: "false",
+    choices: ["true", "false"],
+    level: LEVEL.deletionProtection,
+    isUnlisted: true,
+    meaning:
+      "Refuses to delete the topic or its records, and refuses changes that would lose records. " +
+      "The topic's present retention becomes its own setting, and still applies.",
+  },
   "import.source": {
     kind: "text",
     type: "text",

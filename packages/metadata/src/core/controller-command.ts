@@ -73,6 +73,7 @@ import { handleRaiseFeatureLevel, raiseFeatureLevelShape } from "./commands/rais
 import { handleRegisterBroker, registerBrokerShape } from "./commands/register-broker.ts";
 import { withResultsTopics } from "./commands/results-topics.ts";
 import { textMapShape, topicIdShape } from "./fields.ts";
+import { refuseProtectedLoss } from "./deletion-protection.ts";
 import type { MetadataImage } from "./image.ts";
 import { type QueueImage, queueImageShape } from "./queue-image.ts";
 import type { TopicConfigOverrides } from "./topic-config.ts";
@@ -203,7 +204,10 @@ export function handleControllerCommand(
   command: ControllerCommand,
   context: ControllerContext,
 ): CommandResult<ControllerResponse> {
-  return withResultsTopics(image, decide(image, command, context), context);
+  const result = withResultsTopics(image, decide(image, command, context), context);
+  // A failed build must turn the key index off again, also on a protected topic.
+  if (!result.ok || command.type === "report-key-index") return result;
+  return refuseProtectedLoss(image, result.records) ?? result;
 }
 
 function decide(

@@ -128,6 +128,8 @@ export const LEVEL = {
   topicRestore: 7,
   /** Objects that outlive their records, and the notes in the store of where a partition began. */
   backupRetention: 7,
+  /** The topic setting `deletion.protection`. */
+  deletionProtection: 7,
 } as const;
 
 /** The release that introduced each level, the first one first. */

@@ -9,6 +9,21 @@ import {
 } from "./topic-config.ts";
 
 describe("topic configuration", () => {
+  it("adds no setting to a released feature level, whose brokers would ignore it", () => {
+    const levels = ALL_TOPIC_SETTINGS.map((name) => topicSettingRule(name)?.level);
+    const counts = [1, 2, 3, 4, 5, 6].map(
+      (level) => levels.filter((each) => each === level).length,
+    );
+    expect(counts).toEqual([33, 0, 10, 0, 0, 1]);
+  });
+
+  it.each(["index.keys", "erasure.ms", "remote.storage.enable"])(
+    "names %s when it is misspelt",
+    (name) => {
+      expect(checkTopicSetting(name.slice(1), "1")).toContain(name);
+    },
+  );
+
   it("keeps records for ever unless asked, and follows Kafka's other defaults", () => {
     expect(resolveTopicConfig({})).toEqual({
       retentionMs: -1,

@@ -147,6 +147,10 @@ export function wantsKeyIndex(overrides: TopicConfigOverrides): boolean {
   return flagSetting(overrides, "index.keys");
 }
 
+export function isProtected(overrides: TopicConfigOverrides): boolean {
+  return flagSetting(overrides, "deletion.protection");
+}
+
 export function isImporting(overrides: TopicConfigOverrides): boolean {
   return topicSetting(overrides, "import.source") !== "";
 }

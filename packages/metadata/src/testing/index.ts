@@ -1,3 +1,3 @@
 export { BROKERS_MAX } from "../core/commands/register-broker.ts";
 export { PARTITIONS_MAX } from "../core/commands/create-topic.ts";
-export { modelOf } from "./model-cluster.ts";
+export { ModelCluster, modelOf } from "./model-cluster.ts";

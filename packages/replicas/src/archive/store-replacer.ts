@@ -10,11 +10,12 @@ import {
 import { isArchived, type MetadataImage, topicByName, topicsByName } from "@stratalog/metadata";
 import { StoreFailure } from "@stratalog/object-store";
 import { declareCall, jsonBody } from "@stratalog/raft-host";
-import type {
-  Controller,
-  PartitionRemains,
-  StoreReplacement,
-  StoreReplacements,
+import {
+  checkUnprotected,
+  type Controller,
+  type PartitionRemains,
+  type StoreReplacement,
+  type StoreReplacements,
 } from "@stratalog/services";
 import type { LocalBroker } from "../local-broker.ts";
 import { type AskLocalRanges, survivingOffsets } from "./local-ranges.ts";
@@ -73,7 +74,11 @@ export class StoreReplacer implements StoreReplacements {
     }
     const partitions = await this.#plan(image);
     await this.#checkGone(image, lost, partitions).catch(refuseStoreFailure);
-    if (!isDryRun) await this.#commit(image, lost).catch(refuseStoreFailure);
+    if (!isDryRun) {
+      // The plan is not refused, because an operator needs it to decide about the protection.
+      await this.#checkProtection(partitions);
+      await this.#commit(image, lost).catch(refuseStoreFailure);
+    }
     return { url, isNeeded: true, partitions };
   }
 
@@ -168,6 +173,16 @@ export class StoreReplacer implements StoreReplacements {
       .filter((one) => one.startOffset < one.firstKeptOffset)
       .slice(0, SAMPLED_PARTITIONS);
     await Promise.all(sample.map((one) => upkeep.run(() => check(one))));
+  }
+
+  /** A store that seems lost may only be unmounted, and the replacement cannot be undone. */
+  async #checkProtection(partitions: readonly PartitionRemains[]): Promise<void> {
+    const sources = { metadata: this.#local.view, controller: this.#options.controller };
+    const losing = partitions.filter((one) => one.startOffset < one.firstKeptOffset);
+    const refused = "its records in the old store cannot be given up";
+    for (const topic of new Set(losing.map((one) => one.topic))) {
+      await checkUnprotected(sources, topic, refused, { timeoutMs: SUBMIT_TIMEOUT_MS });
+    }
   }
 
   async #commit(image: MetadataImage, { storeId: lostStoreId }: StoreIdentity): Promise<void> {

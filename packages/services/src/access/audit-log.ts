@@ -23,6 +23,13 @@ export interface RefusalTally extends Lack {
   readonly count: number;
 }
 
+/** A topic setting with its old and its new value. */
+export interface SettingChange {
+  readonly setting: string;
+  readonly before: string;
+  readonly after: string;
+}
+
 interface Entry {
   readonly tally: RefusalTally;
   /** When the entry last got a line, and its count at that time. */
@@ -113,6 +120,17 @@ export class AuditLog {
     this.counts.changed++;
     const fields = { event: "changed", ...callerOf(principal), change: shown(change), outcome };
     this.#logger.info(fields, "access changed");
+  }
+
+  /** Logs a change of a topic's settings that the controller has committed, or may have. */
+  altered(
+    principal: Principal,
+    topic: string,
+    changes: readonly SettingChange[],
+    outcome: "done" | "unknown",
+  ): void {
+    const caller = { event: "altered", ...callerOf(principal), operation: "alterTopic" };
+    this.#logger.info({ ...caller, topic, changes, outcome }, "topic settings changed");
   }
 
   /** Logs that a quota has begun to slow a user. */

@@ -14,6 +14,7 @@ import type {
 } from "@stratalog/partition";
 import type { Principal } from "../access/principal.ts";
 import type { Call } from "../call.ts";
+import { checkUnprotected, type ProtectionSources } from "../topics/check-unprotected.ts";
 import type { LocalReplica, PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
 import type { TransactionRights } from "../transactions/transaction-rights.ts";
 
@@ -47,8 +48,14 @@ export type PartitionAnswer<Result> =
 export class OffsetsService {
   readonly #finder: PartitionFinder;
   readonly #transactionRights: TransactionRights;
+  readonly #sources: ProtectionSources;
 
-  constructor(finder: PartitionFinder, transactionRights: TransactionRights) {
+  constructor(
+    finder: PartitionFinder,
+    transactionRights: TransactionRights,
+    sources: ProtectionSources,
+  ) {
+    this.#sources = sources;
     this.#transactionRights = transactionRights;
     this.#finder = finder;
   }
@@ -96,7 +103,13 @@ export class OffsetsService {
     { principal, timeoutMs }: Pick<Call, "principal" | "timeoutMs">,
   ): Promise<readonly PartitionAnswer<number>[]> {
     const access = { operation: "deleteRecords", principal } as const;
-    return this.#each(deletions, access, ({ replica }, { topic, before }) => {
+    const checks = new Map<string, Promise<void>>();
+    return this.#each(deletions, access, async ({ replica }, { topic, before }) => {
+      const check =
+        checks.get(topic) ??
+        checkUnprotected(this.#sources, topic, "its records cannot be deleted", { timeoutMs });
+      checks.set(topic, check);
+      await check;
       // The oldest record of a compacted topic is as current as the newest.
       if (
         !this.#finder.hasPolicy(topic, "delete") &&
@@ -109,7 +122,7 @@ export class OffsetsService {
           { details: { topic, cleanupPolicy: "compact" } },
         );
       }
-      return replica.deleteRecords({ before, timeoutMs }).catch((error: unknown) => {
+      return await replica.deleteRecords({ before, timeoutMs }).catch((error: unknown) => {
         throw this.#inIdWindow(topic, CodedError.from(error)) ?? error;
       });
     });

@@ -15,6 +15,7 @@ import {
   LEVEL,
   type PlacedQueue,
   type QueueChangeFields,
+  queueRetention,
   topicByName,
   type TopicImage,
 } from "@stratalog/metadata";
@@ -27,6 +28,7 @@ import { checkGroupId } from "../groups/group-service.ts";
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
 import type { ClusterMetadata, Controller } from "../ports/cluster.ts";
 import type { ActivityCounts, ActivityWindow, QueueActivity } from "../ports/queue-activity.ts";
+import { checkUnprotected } from "../topics/check-unprotected.ts";
 import { existingTopic } from "../topics/partition-finder.ts";
 import type { TopicService } from "../topics/topic-service.ts";
 import type { JobAddress, JobChoice, JobListing, JobPage, JobTally } from "./job-query.ts";
@@ -217,7 +219,7 @@ export class QueueService {
 
   /** Removes jobs that no worker holds. */
   async purge(name: QueueName, choice: JobChoice, call: Call): Promise<JobTally> {
-    return await this.#whole(name, "manageQueue", call).purge(choice);
+    return await (await this.#toDropJobs(name, call)).purge(choice);
   }
 
   /** Removes one job, unless a worker has it. "not-found": it is done, or there is no such record. */
@@ -276,7 +278,7 @@ export class QueueService {
     to: QueueReset,
     call: Call,
   ): Promise<{ readonly failures: readonly PartitionFailure[] }> {
-    return await this.#whole(name, "manageQueue", call).reset(to);
+    return await (await this.#toDropJobs(name, call)).reset(to);
   }
 
   /** Answers when the leaders have opened the queue, so that "latest" misses no later record. */
@@ -331,6 +333,17 @@ export class QueueService {
   #whole(name: QueueName, operation: QueueOperation, call: Call): WholeQueue {
     const placed = this.#options.finder.named(name, operation, call.principal);
     return new WholeQueue(placed, new QueuePartitions(this.#options, placed.topic.name, call));
+  }
+
+  /** With `remove.done`, a job that its queue drops loses its record too. */
+  async #toDropJobs(name: QueueName, call: Call): Promise<WholeQueue> {
+    const { topic, queue } = this.#options.finder.named(name, "manageQueue", call.principal);
+    const partitions = new QueuePartitions(this.#options, topic.name, call);
+    if (queue.holdsRecords && queueRetention(topic.config).removesDone) {
+      const refused = `queue ${queue.name} cannot drop jobs (remove.done would delete their records)`;
+      await checkUnprotected(this.#options, topic.name, refused, call);
+    }
+    return new WholeQueue({ topic, queue }, partitions);
   }
 
   #targeted(placed: PlacedQueue, target: JobTarget, call: Call): TargetedJob {

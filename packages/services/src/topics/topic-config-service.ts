@@ -2,11 +2,13 @@ import { CodedError, type Timers, type Random } from "@stratalog/base";
 import {
   ALL_TOPIC_SETTINGS,
   checkTopicSettingName,
+  pinnedDefaults,
   topicByName,
   type TopicConfigOverrides,
   topicSettingRule,
 } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
+import type { AuditLog, SettingChange } from "../access/audit-log.ts";
 import type { Call } from "../call.ts";
 import { dryRun } from "../cluster/dry-run.ts";
 import { checkFormed, followChange } from "../cluster/metadata-wait.ts";
@@ -47,6 +49,7 @@ export interface TopicEdits {
 
 export interface TopicConfigServiceOptions {
   readonly access: Access;
+  readonly audit: AuditLog;
   readonly metadata: ClusterMetadata;
   readonly controller: Controller;
   readonly random: Random;
@@ -81,7 +84,7 @@ export class TopicConfigService {
     });
   }
 
-  /** Sets the given settings and resets all others. */
+  /** Sets the given settings and resets all others, except the deletion protection. */
   replace(
     topic: {
       readonly name: string;
@@ -91,7 +94,9 @@ export class TopicConfigService {
     call: Call,
   ): Promise<void> {
     const { name, config: set, isDryRun } = topic;
-    const reset = ALL_TOPIC_SETTINGS.filter((setting) => !Object.hasOwn(set, setting));
+    const reset = ALL_TOPIC_SETTINGS.filter(
+      (setting) => !Object.hasOwn(set, setting) && setting !== "deletion.protection",
+    );
     return this.#watch(name, call, () => this.#change({ name, set, reset, isDryRun }, call));
   }
 
@@ -126,7 +131,7 @@ export class TopicConfigService {
   }
 
   async #change(change: TopicConfigChange, call: Call): Promise<void> {
-    const { access, metadata, controller, timers } = this.#options;
+    const { access, audit, defaults, metadata, controller, timers } = this.#options;
     checkFormed(metadata);
     const { name, set, reset, isDryRun = false } = change;
     access.demand(call.principal, "alterTopic", name);
@@ -135,14 +140,45 @@ export class TopicConfigService {
     if (both !== undefined) {
       throw new CodedError("INVALID_REQUEST", `${both} is both set and reset`);
     }
-    const command = { type: "alter-topic-config", name, set, reset } as const;
+    const command = changeCommand(change, defaults.config);
     if (isDryRun) return void dryRun(this.#options, command);
-    await controller.submit(command, { timeoutMs: call.timeoutMs });
+    const shown = (): TopicConfigOverrides => topicByName(metadata.image, name)?.config ?? {};
+    const changes = settingChanges(shown(), change);
+    try {
+      await controller.submit(command, { timeoutMs: call.timeoutMs });
+    } catch (error) {
+      if (CodedError.from(error).outcomeUnknown)
+        audit.altered(call.principal, name, changes, "unknown");
+      throw error;
+    }
+    audit.altered(call.principal, name, changes, "done");
+    const unset = reset.filter((setting) => command.pinned?.[setting] === undefined);
     // Waits until this broker's metadata has the change, so that the client's next read sees it.
-    await followChange(metadata, { ...call, timers }, () => {
-      return showsChange(topicByName(metadata.image, name)?.config ?? {}, change);
-    });
+    await followChange(metadata, { ...call, timers }, () =>
+      showsChange(shown(), { set, reset: unset }),
+    );
   }
+}
+
+/** The controller's command for a change. `defaults` are this broker's. */
+export function changeCommand(
+  { name, set, reset }: TopicConfigChange,
+  defaults: TopicConfigOverrides,
+) {
+  const pinned = pinnedDefaults(set, defaults);
+  return { type: "alter-topic-config", name, set, reset, ...(pinned && { pinned }) } as const;
+}
+
+function settingChanges(
+  config: TopicConfigOverrides,
+  { set, reset }: TopicConfigChange,
+): readonly SettingChange[] {
+  const names = [...Object.keys(set), ...reset.filter((name) => Object.hasOwn(config, name))];
+  return names.map((setting) => ({
+    setting,
+    before: config[setting] ?? "default",
+    after: set[setting] ?? "default",
+  }));
 }
 
 /** Refuses values that are too long to store. */

@@ -14,6 +14,7 @@ import {
   idWindowMsOf,
   type MetadataImage,
   type PartitionImage,
+  pinnedDefaults,
   resolveTopicConfig,
   topicByName,
   type TopicConfigOverrides,
@@ -30,6 +31,7 @@ import { checkFormed, followChange, waitForChange } from "../cluster/metadata-wa
 import type { ClusterMetadata, Controller, Leaders } from "../ports/cluster.ts";
 import { existingTopic, type PartitionFinder } from "./partition-finder.ts";
 import {
+  changeCommand,
   checkSettingSizes,
   type TopicConfigChange,
   type TopicConfigService,
@@ -153,15 +155,15 @@ export class TopicService {
       topicId: randomUuid(random) as TopicId,
       name,
       ...layoutOf(creation, defaults),
-      config,
+      config: { ...pinnedDefaults(config, defaults.config), ...config },
     } as const;
   }
 
   async #create(creation: TopicCreation, call: Call): Promise<NewTopicDetails> {
     const { metadata, controller, leaders, defaults } = this.#options;
-    const { config } = creation;
     const deadlineMs = this.#deadlineMs(call);
     const command = this.creationCommand(creation, call);
+    const { config } = command;
     if (creation.isDryRun)
       return this.#basicDetails(dryRun(this.#options, command).response, config);
     const created = await controller.submit(command, { timeoutMs: call.timeoutMs });
@@ -265,11 +267,11 @@ export class TopicService {
   /** Sets and resets configuration. A dry run describes the topic as it would be. */
   async alterConfig(change: TopicConfigChange, call: Call): Promise<TopicDetails> {
     await this.#options.topicConfig.change(change, call);
-    const { name, set, reset, isDryRun = false } = change;
+    const { name, isDryRun = false } = change;
     if (!isDryRun) return this.#describe(name);
     return this.#preview(
       name,
-      dryRun(this.#options, { type: "alter-topic-config", name, set, reset }),
+      dryRun(this.#options, changeCommand(change, this.#options.defaults.config)),
     );
   }
 

@@ -11,6 +11,7 @@ import { erasures } from "./workloads/erasures.ts";
 import { groups } from "./workloads/groups.ts";
 import { jobs } from "./workloads/jobs.ts";
 import { keptObjects } from "./workloads/kept-objects.ts";
+import { mistakes } from "./workloads/mistakes.ts";
 import { projections } from "./workloads/projections.ts";
 import { replays } from "./workloads/replays.ts";
 import { sends } from "./workloads/sends.ts";
@@ -18,7 +19,7 @@ import { transactions } from "./workloads/transactions.ts";
 import { views } from "./workloads/views.ts";
 
 /** Each runs if it can use one of the topics. */
-const WORKLOADS = [sends, transactions, entities, jobs, erasures];
+const WORKLOADS = [sends, transactions, entities, jobs, erasures, mistakes];
 /** Each runs in half of the seeds. */
 const READERS = [groups, replays, views, projections];
 
@@ -75,6 +76,7 @@ export function allPreset(dice: Dice): Plan<SharedTopic> {
     covered: [
       ...pairsOf(),
       ...WAYS_TO_CONNECT.map((way) => `clients connect ${way}`),
+      "refused deletion",
       "damaged frame",
       "repaired range",
       "replaced disk",

@@ -49,6 +49,8 @@ export class SharedTopic implements TopicPlan {
   readonly partitionCount: number;
   readonly config: Record<string, string> = {};
   readonly deletable: "records" | undefined;
+  /** A topic that has yet to get features is protected only after those. */
+  readonly protection: "none" | "from the start" | "later" = "none";
   /** The features that an operator has yet to turn on, with their settings. */
   readonly later = new Map<Feature, Record<string, string>>();
   /** The features that a workload has seen at work. */
@@ -70,7 +72,10 @@ export class SharedTopic implements TopicPlan {
     }
     this.name = name;
     this.partitionCount = dice.pick([1, 1, 2]);
-    this.deletable = features.has("retention") ? "records" : undefined;
+    if (dice.oneIn(3)) this.protection = this.later.size > 0 ? "later" : "from the start";
+    const isProtected = this.protection === "from the start";
+    if (isProtected) this.config["deletion.protection"] = "true";
+    this.deletable = features.has("retention") && !isProtected ? "records" : undefined;
     this.#features = features;
   }
 

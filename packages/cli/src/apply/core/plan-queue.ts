@@ -1,5 +1,11 @@
 import { QUEUE_SETTINGS, type QueueSetting } from "@stratalog/base";
-import { checkQueueName, isCompacted, LEVEL, queueRetention } from "@stratalog/metadata";
+import {
+  checkQueueName,
+  isCompacted,
+  isProtected,
+  LEVEL,
+  queueRetention,
+} from "@stratalog/metadata";
 import { type QueueInCluster, ownSettings } from "./cluster-state.ts";
 import { valuesOf } from "./read-fields.ts";
 import { type Loss, type Planning, requireLevel, type PlanStep } from "./plan-step.ts";
@@ -49,7 +55,14 @@ function creation(queue: QueueGoal, topic: TopicGoal, planning: Planning): PlanS
   const { name, line, options } = queue.wanted;
   const wrong = checkQueueName(name);
   if (wrong !== undefined) return planning.problems.add(line, wrong) ?? [];
-  const given = [...options].filter(([, { value }]) => value !== null);
+  // Brokers refuse to skip the records of such a topic, and cannot tell that it has none yet.
+  const startsAtZero =
+    isProtected(topic.settings) &&
+    queueRetention(topic.settings).removesDone &&
+    (topic.found === undefined || topic.found.isUnused === true);
+  const given = [...options].filter(
+    ([option, { value }]) => value !== null && !(startsAtZero && option === "from"),
+  );
   const on = topic.wanted.name;
   const skipsRecords =
     finalOption(queue, "from") === "latest" && finalOption(queue, "holdsRecords") !== false;

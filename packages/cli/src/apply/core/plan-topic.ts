@@ -1,4 +1,12 @@
-import { isCompacted, LEVEL, refuseConfig, topicLosses, wantsKeyIndex } from "@stratalog/metadata";
+import {
+  isCompacted,
+  isProtected,
+  LEVEL,
+  PINNED_SETTINGS,
+  refuseConfig,
+  topicLosses,
+  wantsKeyIndex,
+} from "@stratalog/metadata";
 import { changeInWords } from "./change-in-words.ts";
 import type { WantedSetting } from "./cluster-file.ts";
 import { type TopicInCluster, ownSettings } from "./cluster-state.ts";
@@ -29,6 +37,12 @@ function checkSettings(goal: TopicGoal, { state, problems }: Planning): void {
   const lineOf = (name: unknown): number => changes.get(String(name))?.line ?? wanted.line;
   if (refusal !== undefined) {
     problems.add(lineOf(refusal.details?.["name"]), refusal.message, refusal.code);
+  }
+  for (const name of isProtected(settings) ? PINNED_SETTINGS : []) {
+    const given = wanted.settings.get(name);
+    if (given?.value !== null) continue;
+    const message = `topic ${wanted.name} has deletion protection, so ${name} cannot follow the brokers' default`;
+    problems.add(given.line, `${message}; give it a value, or leave it out`);
   }
   const queue = goal.queues[0]?.wanted;
   const hasQueue = queue !== undefined || state.queues.some(({ topic }) => topic === wanted.name);

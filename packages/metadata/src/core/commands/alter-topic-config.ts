@@ -20,18 +20,22 @@ export const alterTopicConfigShape = shape.object({
   set: textMapShape,
   /** Names to reset to their defaults. Names that are not set are ignored. */
   reset: shape.list(shape.text),
+  /** Values to store for settings that the topic would otherwise not have. */
+  pinned: shape.optional(textMapShape),
 });
 export type AlterTopicConfig = Shaped<typeof alterTopicConfigShape>;
 
-/** Returns all settings that are set afterwards. */
+/** Returns all settings that are set afterwards. A command without changes only reads them. */
 export function handleAlterTopicConfig(
   image: MetadataImage,
   command: AlterTopicConfig,
 ): CommandResult<{ readonly config: TopicConfigOverrides }> {
   const topic = changeableTopic(image, command.name);
   if ("code" in topic) return topic;
+  const isRead = command.reset.length === 0 && Object.keys(command.set).length === 0;
+  if (isRead) return accept([], { config: topic.config });
   const kept = Object.entries(topic.config).filter(([name]) => !command.reset.includes(name));
-  const config = { ...Object.fromEntries(kept), ...command.set };
+  const config = { ...command.pinned, ...Object.fromEntries(kept), ...command.set };
   const wrong = refuseConfig(image, config, topic.replicationFactor);
   // A missing key index is explained better by the rules for changes.
   if (wrong !== undefined && wrong.details?.["name"] !== "index.keys") return wrong;

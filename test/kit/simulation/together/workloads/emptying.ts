@@ -5,14 +5,15 @@ import type { SharedTopic } from "../shared-topic.ts";
 /** Deletes all records after the other workloads' checks. Their files must leave every disk. */
 export const emptying: Workload<SharedTopic> = {
   // The window of message ids refuses the deletion of its records.
-  canUse: (topic) => topic.deletable === "records" && !topic.has("message ids"),
+  canUse: (topic) => topic.has("retention") && !topic.has("message ids"),
   open: (simulation, topics) => {
     const { world, ending } = simulation;
     const admin = simulation.process("emptier").sdk().admin();
     return {
       check: async () => {
-        for (const { name } of topics) {
+        for (const { name, protection } of topics) {
           await ending.reach(async () => {
+            if (protection !== "none") await admin.alterConfig(name, { deletionProtection: false });
             await admin.deleteRecords(name, { before: "latest" });
             return notFreed(world, name);
           });

@@ -1,0 +1,40 @@
+import { expect, it } from "vitest";
+import { ModelCluster } from "../testing/model-cluster.ts";
+import { LEVEL } from "./feature-level.ts";
+import { topicByName } from "./image.ts";
+
+const PROTECTED = { "deletion.protection": "true" };
+
+function bank(featureLevel: number = LEVEL.deletionProtection) {
+  const model = new ModelCluster([undefined], { featureLevel });
+  model.createTopic("bank", 1);
+  const alter = (set: Record<string, string>) =>
+    model.run({ type: "alter-topic-config", name: "bank", set, reset: [] });
+  return { model, alter, topic: () => topicByName(model.image, "bank") };
+}
+
+it.each(["true", "false"])("refuses deletion.protection=%s below its feature level", (value) => {
+  expect(() => bank(6).alter({ "deletion.protection": value })).toThrow("feature level 7");
+});
+
+it("lets a protected topic keep more, and refuses a loss that is prepared in two steps", () => {
+  const { alter } = bank();
+  alter({ ...PROTECTED, "retention.ms": "1000" });
+  alter({ "retention.ms": "2000" });
+  alter({ "cleanup.policy": "", "retention.ms": "1" });
+  expect(() => alter({ "cleanup.policy": "delete" })).toThrow("deletion protection");
+});
+
+it("turns the key index of a protected topic off when its build fails", () => {
+  const { model, alter, topic } = bank();
+  alter({ ...PROTECTED, "index.keys": "true" });
+  const misplaced = { key: "a", partition: 0, offset: 0, rightPartition: 1 };
+  model.run({
+    type: "report-key-index",
+    topicId: topic().topicId,
+    build: 1,
+    partitions: [],
+    misplaced,
+  });
+  expect(topic()?.config).toEqual(PROTECTED);
+});
