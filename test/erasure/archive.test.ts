@@ -32,6 +32,14 @@ async function expectIntactArchive({ processes }: ErasingCluster): Promise<void>
   expect(verified).toMatchObject({ code: 0 });
 }
 
+function storeFlags({ storeSettings }: ErasingCluster): readonly string[] {
+  const flags = { url: "--from", endpoint: "--endpoint", "keys.file": "--keys-file" };
+  return Object.entries(flags).flatMap(([name, flag]) => [
+    flag,
+    storeSettings[`remote.storage.${name}`],
+  ]);
+}
+
 /** Starts a cluster from the archive of one that has stopped, and takes that archive over. */
 function restore({ storeSettings }: ErasingCluster): Promise<ErasingCluster> {
   return ErasingCluster.start(1, storeSettings, async ({ brokers: [{ plan }] }) => {
@@ -152,5 +160,32 @@ test.skipIf(!canRun(needsS3Server("an erasure in an S3 bucket")))(
     await cluster.expectErased(await bank.erase(cluster.log), bank.texts);
     await bank.expectNeighboursOnly(cluster.log);
     await expectIntactArchive(cluster);
+  },
+);
+
+test.skipIf(!canRun(needsS3Server("an erasure of kept records in an S3 bucket")))(
+  "deleted events that the backup retention has kept are gone once their erasure is confirmed",
+  async () => {
+    await using server = await S3Server.start();
+    const settings = { ...server.settings(), "remote.backup.retention.ms": "7d" };
+    await using cluster = await ErasingCluster.start(1, settings);
+    const admin = cluster.log.admin();
+    await cluster.createTopic("bank", { "remote.upload.interval.ms": "1000" });
+    const bank = await Bank.fill(cluster, "bank", EVERYWHERE);
+    await cluster.archived("bank");
+    const then = ["--metadata-at", new Date().toISOString()];
+    const directory = `${cluster.processes.directory}/restored`;
+    const planOf = (...flags: string[]) =>
+      strata(["cluster", "restore", ...storeFlags(cluster), directory, ...flags]);
+    await admin.deleteRecords("bank", { before: "latest" });
+    await eventually("the sweep", async () => /bank\/0 +none/.test((await planOf()).stdout));
+    expect(await planOf(...then)).toMatchObject({
+      stdout: expect.stringMatching(/bank\/0 +0 to 11/),
+      stderr: expect.stringContaining("the records below offset 12 were deleted after that time"),
+    });
+
+    await admin.alterConfig("bank", { set: QUICK });
+    await cluster.expectErased(await bank.erase(cluster.log), bank.texts);
+    expect((await planOf(...then)).stdout).toMatch(/bank\/0 +12 to 12/);
   },
 );
