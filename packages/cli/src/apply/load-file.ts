@@ -1,7 +1,6 @@
-import { readFile } from "node:fs/promises";
+import { createReadStream } from "node:fs";
 import { dirname } from "node:path";
 import { addAbortSignal } from "node:stream";
-import { buffer } from "node:stream/consumers";
 import { CodedError, inertLine, machineClock } from "@stratalog/base";
 import type { CliContext } from "../commands/cli-context.ts";
 import { formatCounted } from "../output/figures.ts";
@@ -11,6 +10,8 @@ import { readClusterFile } from "./core/read-cluster-file.ts";
 import { parseYaml } from "./parse-yaml.ts";
 
 const PROBLEMS_SHOWN = 50;
+/** That is over 600 bytes for each of the 100,000 topics that a cluster can have. */
+const FILE_MIB_MAX = 64;
 
 /** A valid cluster file, and where it is from. */
 export interface LoadedFile {
@@ -26,9 +27,13 @@ export async function loadFile(path: string, { output, signal }: CliContext): Pr
   const isInput = path === "-";
   const name = isInput ? "stdin" : path;
   if (isInput && process.stdin.isTTY) output.note("reading standard input; Ctrl-D ends it");
-  const bytes = isInput
-    ? await buffer(addAbortSignal(signal, process.stdin))
-    : await readBytes(path);
+  const bytes = await (isInput
+    ? readLimited(addAbortSignal(signal, process.stdin))
+    : readBytes(path));
+  if (bytes === undefined) {
+    const message = `${name} is larger than ${FILE_MIB_MAX} MiB, the limit for a cluster file`;
+    throw new CodedError("INVALID_CONFIG", message);
+  }
   const problems = new Problems();
   const root = parseYaml(bytes, problems);
   const content = root && readClusterFile(root, machineClock.wallMs(), problems);
@@ -36,8 +41,20 @@ export async function loadFile(path: string, { output, signal }: CliContext): Pr
   return { content, name, folder: isInput ? "." : dirname(path) };
 }
 
-function readBytes(path: string): Promise<Uint8Array> {
-  return readFile(path).catch(({ code }: NodeJS.ErrnoException) => {
+/** Undefined if the input is too large. */
+async function readLimited(input: AsyncIterable<Uint8Array>): Promise<Uint8Array | undefined> {
+  const chunks: Uint8Array[] = [];
+  let sizeBytes = 0;
+  for await (const chunk of input) {
+    sizeBytes += chunk.length;
+    if (sizeBytes > FILE_MIB_MAX * 1024 ** 2) return undefined;
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
+
+function readBytes(path: string): Promise<Uint8Array | undefined> {
+  return readLimited(createReadStream(path)).catch(({ code }: NodeJS.ErrnoException) => {
     const isMissing = code === "ENOENT";
     // Docker makes an empty directory for a mounted file that does not exist.
     const why = code === "EISDIR" ? "is a directory, not a file" : `cannot be read: ${code}`;

@@ -1,23 +1,31 @@
 import { decodeTextFile } from "@stratalog/base";
 import {
+  type Alias,
+  CST,
   type Document,
   isAlias,
   isMap,
   isNode,
   isScalar,
   isSeq,
+  Lexer,
   LineCounter,
+  type Node,
   parseDocument,
   type Scalar,
+  visit,
   type YAMLError,
   type YAMLMap,
 } from "yaml";
 import type { FileNode, Given } from "./core/file-node.ts";
 import type { Problems } from "./core/problems.ts";
+import { isFileKey } from "./core/read-cluster-file.ts";
 
 /** Aliases can contain themselves, or multiply a short file's values. */
 const DEPTH_MAX = 50;
 const ALIASED_NODES_MAX = 1_000_000;
+/** The parser needs hundreds of times a text's size, so a longer one must look right at its start. */
+const UNCHECKED_LENGTH_MAX = 256 * 1024;
 const MERGE_KEY = "<<";
 const QUOTE_STAR = 'a value that starts with * needs quotes, as in "*"';
 
@@ -26,6 +34,10 @@ export function parseYaml(bytes: Uint8Array, problems: Problems): FileNode | und
   const text = decodeTextFile(bytes).replaceAll(/\r\n?/g, "\n");
   // A failed `strata export > FILE` leaves such a file, and applying it must not look like success.
   if (text.trim() === "") return problems.add(1, "the file is empty");
+  if (text.length > UNCHECKED_LENGTH_MAX && !startsLikeClusterFile(text)) {
+    const advice = "to send records, use `strata produce`";
+    return problems.add(1, `a cluster file starts with a key such as "topics"; ${advice}`);
+  }
   const lines = new LineCounter();
   // Pretty errors would quote the file, which may be one with a secret that was given by mistake.
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, schema: "core" });
@@ -35,8 +47,34 @@ export function parseYaml(bytes: Uint8Array, problems: Problems): FileNode | und
     return problems.add(lines.linePos(error.pos[0]).line, explain(error, text));
   }
   const before = problems.count;
-  const root = new TreeBuilder({ document, text, lines, problems }).build(document.contents, 1, 0);
+  const targets = aliasTargets(document);
+  const root = new TreeBuilder({ targets, text, lines, problems }).build(document.contents, 1, 0);
   return problems.count === before ? root : undefined;
+}
+
+function startsLikeClusterFile(text: string): boolean {
+  let isPlain = false;
+  for (const token of new Lexer().lex(text)) {
+    const type = CST.tokenType(token);
+    if (isPlain) return token === MERGE_KEY || isFileKey(token);
+    if (type?.endsWith("quoted-scalar") === true) return isFileKey(token.slice(1, -1));
+    if (type === "flow-seq-start" || type === "seq-item-ind") return false;
+    isPlain = type === "scalar";
+  }
+  return true;
+}
+
+/** Resolves all aliases in one pass. The library would search the whole document for each. */
+function aliasTargets(document: Document): Source["targets"] {
+  const anchors = new Map<string, Node>();
+  const targets = new Map<Alias, Node | undefined>();
+  visit(document, {
+    Node(_, node) {
+      if (isAlias(node)) targets.set(node, anchors.get(node.source));
+      else if (node.anchor !== undefined) anchors.set(node.anchor, node);
+    },
+  });
+  return targets;
 }
 
 function explain({ code, message, pos: [start] }: YAMLError, text: string): string {
@@ -49,7 +87,7 @@ function explain({ code, message, pos: [start] }: YAMLError, text: string): stri
 }
 
 interface Source {
-  readonly document: Document;
+  readonly targets: ReadonlyMap<Alias, Node | undefined>;
   readonly text: string;
   readonly lines: LineCounter;
   readonly problems: Problems;
@@ -66,7 +104,7 @@ class TreeBuilder {
 
   /** A value that is absent from the text is on `ownerLine`. */
   build(node: unknown, ownerLine: number, depth: number): FileNode {
-    const { document, problems } = this.#source;
+    const { targets, problems } = this.#source;
     const line = this.#lineOf(node) ?? ownerLine;
     const blank = { type: "scalar", line, value: null, text: "" } as const;
     if (this.#nodesLeft < 0) return blank;
@@ -75,7 +113,7 @@ class TreeBuilder {
       return problems.add(line, "the values are nested or repeated too often") ?? blank;
     }
     if (isAlias(node)) {
-      const target = node.resolve(document);
+      const target = targets.get(node);
       if (target !== undefined) return this.build(target, line, depth + 1);
       return problems.add(line, `there is no such anchor; ${QUOTE_STAR}`) ?? blank;
     }

@@ -1,7 +1,7 @@
 import { encodeUtf8 } from "@stratalog/base";
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
-import { parse } from "yaml";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { Alias, parse } from "yaml";
 import { Problems } from "./core/problems.ts";
 import { readClusterFile } from "./core/read-cluster-file.ts";
 import { scheduleOptions } from "./core/schedule-options.ts";
@@ -83,6 +83,30 @@ describe("a cluster file", () => {
     const { file } = read(text("86400000", "10485760"));
     expect(read(text("1d", "10MiB"))).toEqual({ file, problems: [] });
   });
+
+  it("ignores x- keys, and finds an alias's latest anchor without a search", () => {
+    const search = vi.spyOn(Alias.prototype, "resolve");
+    onTestFinished(() => search.mockRestore());
+    const { file, problems } = read(`
+      x-defaults: &d { partitions: 2 }
+      topics:
+        - { <<: *d, name: a, x-next: &d { partitions: 3 } }
+        - { <<: *d, name: b }`);
+    expect(problems).toEqual([]);
+    expect(file?.topics.map(({ partitions }) => partitions?.value)).toEqual([2, 3]);
+    expect(search).not.toHaveBeenCalled();
+  });
+
+  it.each(['{"id":1}\n', "id,name\n", "- users: 1\n"])("is not a long run of %j", (record) => {
+    expect(read(record.repeat(40_000)).problems).toEqual([
+      expect.stringContaining("strata produce"),
+    ]);
+  });
+
+  it.each(['{ "topics": [] }', "%YAML 1.2\n---\n# ours\nx-a: 1", "<<: { users: [] }", SAMPLE])(
+    "may be long if it starts with %j",
+    (start) => expect(read(`${start}\n#${"-".repeat(300_000)}`).problems).toEqual([]),
+  );
 
   it("shares options through anchors, and grants through roles", () => {
     const { file } = read(`

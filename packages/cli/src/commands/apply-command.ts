@@ -42,6 +42,8 @@ The file is YAML or JSON, with the options of the SDK:
   quotas:
     - { user: shop, produce: 10000000 }
 
+With a line such as "profile: staging", that profile is used instead of the default one.
+
 What the file leaves out stays as it is, except that a listed user gets exactly the listed grants.
 No topic, queue or user is ever deleted. It is safe to run the command again, or twice at once.
 

@@ -15,6 +15,11 @@ const FILE: Form = {
   },
 };
 
+/** Whether a cluster file can have this key at its top level. */
+export function isFileKey(key: string): boolean {
+  return FILE.keys.includes(key) || key.startsWith("x-");
+}
+
 /** Checks all that needs no cluster. The result is complete only if no problem was added. */
 export function readClusterFile(root: FileNode, nowMs: number, problems: Problems): ClusterFile {
   const fields = (isBlank(root) ? undefined : readFields(root, FILE, problems)) ?? new Map();

@@ -40,6 +40,8 @@ export function readFields(node: FileNode, form: Form, problems: Problems): MapF
   for (const [key, { line }] of node.fields) {
     if (form.keys.includes(key)) continue;
     known.delete(key);
+    // As in Compose files, such a key holds anchors or another tool's data.
+    if (key.startsWith("x-")) continue;
     // In `{ password:secret }` the missing space makes the secret a part of the key.
     const [name = ""] = key.split(/[:=]/);
     const advice =
