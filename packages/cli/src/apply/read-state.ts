@@ -25,6 +25,7 @@ export async function readState(
   // This call comes first, because it waits until the cluster has formed.
   const listed = await client.admin().listTopics({ signal });
   const featureLevel = await readFeatureLevel(client, signal);
+  const { brokers } = await client.admin().describeCluster({ signal });
   const summaries = featureLevel < LEVEL.queues ? [] : await queuesIfAny(client, { signal });
   const wantedQueues = new Map(file?.queues.map((queue) => [queue.name, queue]));
   const queues = await inGroups(summaries, async (queue): Promise<QueueInCluster> => {
@@ -48,7 +49,13 @@ export async function readState(
   const reading =
     needsAccess && featureLevel >= LEVEL.accessControl ? readAccess(client, signal) : undefined;
   const access = await (file === undefined && reading ? unlessDenied(reading) : reading);
-  return { featureLevel, topics: new Map(topics.map((each) => [each.name, each])), queues, access };
+  return {
+    featureLevel,
+    brokerCount: brokers.length,
+    topics: new Map(topics.map((each) => [each.name, each])),
+    queues,
+    access,
+  };
 }
 
 async function readFeatureLevel(client: Stratalog, signal: AbortSignal): Promise<number> {

@@ -10,6 +10,7 @@ import type { ScheduleRequest } from "@stratalog/services";
 export interface ClusterState {
   /** Infinity if the user may not ask for it. Then only the brokers' dry runs check it. */
   readonly featureLevel: number;
+  readonly brokerCount: number;
   readonly topics: ReadonlyMap<string, TopicInCluster>;
   readonly queues: readonly QueueInCluster[];
   /** Undefined unless it was asked for. */

@@ -25,6 +25,7 @@ export function planAccess(file: ClusterFile, planning: Planning): readonly Plan
     const value = `the access mode is ${access.mode}, so permissions are not enforced`;
     planning.notes.push({ value, line: first.line });
   }
+  noteKeptPasswords(file, access, planning);
   // The brokers refuse to remove the last administrator, and do not know of one that is planned.
   const addsAdministrator = users.some(
     ({ call }) => call.type !== "revoke" && "grants" in call && call.grants.some(isAdministration),
@@ -36,6 +37,18 @@ export function planAccess(file: ClusterFile, planning: Planning): readonly Plan
     }),
     ...file.quotas.flatMap((quota) => planQuota(quota, file, access, planning)),
   ];
+}
+
+/** Only a login could compare a password, and a wrong one would count as a failed attempt. */
+function noteKeptPasswords(file: ClusterFile, access: AccessInCluster, { notes }: Planning): void {
+  const [first] = file.users.flatMap(({ name, passwordFile }) =>
+    (access.users.get(name)?.mechanisms.length ?? 0) > 0 ? (passwordFile ?? []) : [],
+  );
+  if (first === undefined) return;
+  const value =
+    "the passwords of existing users are neither compared nor changed; " +
+    "to set one, run `strata user passwd NAME --new-password-file FILE`";
+  notes.push({ value, line: first.line });
 }
 
 function planUser(user: WantedUser, access: AccessInCluster, planning: Planning): PlanStep[] {

@@ -19,6 +19,7 @@ type ExistingGoal = TopicGoal & { readonly found: TopicInCluster };
 export function planTopic(goal: TopicGoal, planning: Planning): readonly PlanStep[] {
   const { found } = goal;
   checkSettings(goal, planning);
+  noteSingleCopy(goal, planning);
   if (found === undefined) return [creation(goal)];
   const existing = { ...goal, found };
   return [
@@ -26,6 +27,16 @@ export function planTopic(goal: TopicGoal, planning: Planning): readonly PlanSte
     ...growth(existing, planning),
     ...settingsChange(existing, planning),
   ];
+}
+
+function noteSingleCopy({ wanted, found }: TopicGoal, { state, notes }: Planning): void {
+  const { name, replicationFactor } = wanted;
+  if (replicationFactor?.value !== 1 || found?.replicationFactor === 1 || state.brokerCount < 3)
+    return;
+  const value =
+    `warning: topic ${name} gets only one replica on ${state.brokerCount} brokers, ` +
+    "so one failed disk loses records; set replicationFactor to 3";
+  notes.push({ value, line: replicationFactor.line });
 }
 
 function checkSettings(goal: TopicGoal, { state, problems }: Planning): void {
