@@ -82,6 +82,16 @@ describe("the command line", () => {
     expect(commands.filter((command) => !hasFlag(command, "--dry-run")).map(pathOf)).toEqual([]);
   });
 
+  it("names the cluster in every command that deletes or revokes", () => {
+    const silent = everyCommand(program().root)
+      .filter((command) => previewsOrDeletes(command) && hasFlag(command, "--profile"))
+      .filter((command) => command.getOptionValue("notice") === undefined)
+      .map(pathOf);
+    // These delete nothing, or name the cluster when they warn of a loss.
+    const others = / (?:restore|restore-once|plan|topic alter|queue alter|queue create)$/;
+    expect(silent.filter((path) => !others.test(path))).toEqual([]);
+  });
+
   it.each(
     everyCommand(program().root)
       .filter((command) => hasFlag(command, "--execute"))

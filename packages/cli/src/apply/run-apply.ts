@@ -22,6 +22,7 @@ export async function runApply(
   const { dryRun = false, yes = false, requestTimeout = PATIENCE_MS } = options;
   const steps: PlanStep[] = [];
   const onPlanned = (step: PlanStep): void => {
+    options.notice?.show();
     steps.push(step);
     if (options.output !== "json") output.line(stepText(step));
   };

@@ -26,7 +26,7 @@ export async function runExport(options: ExportOptions, context: CliContext): Pr
     ...(joinedCount > 0 ? [`${formatCounted(joinedCount, "queue")} of Kafka share groups`] : []),
   ];
   for (const gap of gaps) output.note(`strata: the export leaves out ${gap}`);
-  // On one broker, nobody chose to have one replica. JSON keeps the field for programs that read it.
+  // On one broker, one replica was not a choice. JSON keeps the field for programs that read it.
   const hasFactors = state.brokerCount > 1 || options.output === "json";
   const content = exportedFile(state, hasFactors);
   if (options.output === "json") {

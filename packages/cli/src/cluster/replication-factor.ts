@@ -1,4 +1,5 @@
 import type { Admin } from "@stratalog/client";
+import { changeInWords } from "../apply/core/change-in-words.ts";
 import { formatCounted } from "../output/figures.ts";
 import type { Goal } from "./await-goal.ts";
 import type { ChangeCall, AcceptedChange } from "./run-change.ts";
@@ -8,10 +9,17 @@ export async function alterReplicationFactor(
   admin: Admin,
   { topic, after }: { readonly topic: string; readonly after: number },
   call: ChangeCall,
+  confirm: (losses: readonly string[], check: () => Promise<unknown>) => Promise<void>,
 ): Promise<AcceptedChange> {
   const { replicationFactor: before, partitions } = await admin.describeTopic(topic, {
     signal: call.signal,
   });
+  if (after < before) {
+    const fewer = changeInWords("the replication factor", before, after);
+    await confirm([`topic ${topic}: ${fewer}: copies of every record are deleted`], () =>
+      admin.alterReplicationFactor(topic, after, { ...call, validateOnly: true }),
+    );
+  }
   await admin.alterReplicationFactor(topic, after, call);
   const goal: Goal = {
     text: `each partition of ${topic} has ${formatCounted(after, "replica")}`,

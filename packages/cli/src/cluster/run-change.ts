@@ -57,6 +57,7 @@ export async function runChange(
   await useClient(options, async (client) => {
     const admin = client.admin();
     const { text, facts, warning, goal } = await begin(admin, { signal, validateOnly });
+    options.notice?.show();
     if (options.output === "table") output.line(text);
     if (warning !== undefined) output.note(`warning: ${warning}`);
     const finish = async (): Promise<ChangeEnd> => {

@@ -9,7 +9,7 @@ import {
   withNewCredential,
 } from "./access-subcommand.ts";
 import type { CliContext } from "./cli-context.ts";
-import { dryRunOption, type FormatOptions } from "./client-command.ts";
+import { destructive, dryRunOption, type FormatOptions } from "./client-command.ts";
 import { collect } from "./option-parsers.ts";
 
 type Thing = Omit<Required<UserGrant>, "right">;
@@ -112,7 +112,7 @@ function addRights(access: Command, context: CliContext): void {
       `${PATTERNS}\nExits with code 3 if the user has no such grant.`,
     ),
   );
-  revoke.addOption(dryRunOption());
+  destructive(revoke, context).addOption(dryRunOption());
   const revoked = addRightFlags(revoke);
   revoke.addOption(
     new Option("--all", "revoke all of the user's permissions").helpGroup("Permissions:"),

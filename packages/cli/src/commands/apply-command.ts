@@ -2,6 +2,7 @@ import { type Command, Option } from "commander";
 import type { CliContext } from "./cli-context.ts";
 import {
   type ConnectionOptions,
+  destructive,
   type DryRunFlag,
   dryRunOption,
   type FormatOptions,
@@ -59,7 +60,7 @@ The output contains no passwords or tokens. Applying it to the same cluster chan
 
 /** Adds `strata apply`. */
 export function addApplyCommand(program: Command, context: CliContext): void {
-  withFormatOptions(program.command("apply"))
+  withFormatOptions(destructive(program.command("apply"), context))
     .summary("create and change topics, queues and users from a file")
     .description(
       "Creates and changes topics, queues, schedules, users, permissions and quotas until the " +

@@ -1,6 +1,11 @@
 import type { Command } from "commander";
 import type { CliContext } from "./cli-context.ts";
-import { dryRunOption, type FormatOptions, withFormatOptions } from "./client-command.ts";
+import {
+  destructive,
+  dryRunOption,
+  type FormatOptions,
+  withFormatOptions,
+} from "./client-command.ts";
 
 /** Options of `strata archive verify`. */
 export interface ArchiveVerifyOptions extends FormatOptions {
@@ -72,7 +77,7 @@ export function addArchiveCommand(program: Command, context: CliContext): void {
       const { runArchiveVerify } = await import("../archive/run-archive-verify.ts");
       context.setExitCode(await runArchiveVerify(topic, options, context));
     });
-  withFormatOptions(archive.command("replace"))
+  withFormatOptions(destructive(archive.command("replace"), context))
     .description(
       "Lets the cluster continue with an empty object store after the old one was lost. Without " +
         "--execute it only shows which offsets are gone.",

@@ -7,6 +7,7 @@ import { clusterAddresses } from "./cluster-address.ts";
 import { duration } from "./option-parsers.ts";
 import type { RegistryOptions } from "./schema-options.ts";
 import { CLUSTER_GROUP, followTls, type TlsOptions, withTlsOptions } from "./tls-options.ts";
+import { ClusterNotice } from "../safety/cluster-notice.ts";
 
 /** Options of every command that connects to a cluster. */
 export interface ConnectionOptions extends TlsOptions, AuthOptions, RegistryOptions {
@@ -18,7 +19,12 @@ export interface ConnectionOptions extends TlsOptions, AuthOptions, RegistryOpti
   readonly route?: ConnectOptions["route"];
   /** Only commands that read records have it. */
   readonly rack?: string;
+  /** Only commands that were declared with `destructive` have it. */
+  readonly notice?: ClusterNotice;
 }
+
+/** What a profile supplies, and its name as `profile`. */
+type ProfileValues = ConnectionOptions & { readonly confirm?: boolean };
 
 /** Options of every command that prints a table or JSON. */
 export interface FormatOptions extends ConnectionOptions {
@@ -60,15 +66,35 @@ export function withFormatOptions(command: Command): Command {
   return withOutputOption(withClusterOption(command));
 }
 
+/** Declares that a command deletes or revokes something, so that it names its cluster. */
+export function destructive(command: Command, { output }: CliContext): Command {
+  return command.setOptionValue("notice", new ClusterNotice(output)).hook("preAction", async () => {
+    // The request for --yes names the cluster too. A wrong profile is reported on connecting.
+    const selected = await selectedCluster(command.opts()).catch(() => undefined);
+    command.showHelpAfterError(selected?.label ?? false);
+  });
+}
+
+/** The cluster that the options select, and a line that names it. */
+export async function selectedCluster(options: ConnectionOptions): Promise<{
+  readonly profile: ProfileValues;
+  readonly brokers: string[];
+  readonly label: string;
+}> {
+  const profile = await profileFor(options);
+  const brokers = await clusterAddresses(options.brokers ?? profile.brokers);
+  const name = profile.profile === undefined ? "" : `profile ${profile.profile} at `;
+  return { profile, brokers, label: `cluster: ${name}${brokers.join(",")}` };
+}
+
 /** Runs an action with a client of the cluster, and closes the client afterwards. */
 export async function useClient<T>(
   options: ConnectionOptions,
   action: (client: Stratalog) => Promise<T>,
   clientId = "strata",
 ): Promise<T> {
-  const profile = await profileFor(options);
+  const { profile, brokers, label } = await selectedCluster(options);
   const cluster = { ...profile, ...options };
-  const brokers = await clusterAddresses(cluster.brokers);
   const { connect } = await import("@stratalog/client");
   const tls = await followTls(cluster);
   const { readAuth } = await import("../access/read-auth.ts");
@@ -86,7 +112,7 @@ export async function useClient<T>(
     ...(auth && { auth }),
   });
   try {
-    return await action(client);
+    return await (options.notice?.around(label, () => action(client)) ?? action(client));
   } finally {
     await client.close();
   }
@@ -96,12 +122,12 @@ export async function useClient<T>(
  * The options of the named profile, else of the default one. With `--brokers` the default profile
  * is ignored: its certificates and tokens must not go to another cluster.
  */
-export async function profileFor(options: ConnectionOptions): Promise<ConnectionOptions> {
+export async function profileFor(options: ConnectionOptions): Promise<ProfileValues> {
   if (options.profile === undefined && options.brokers !== undefined) return {};
   const { profileNamed, profilePath, readProfiles } = await import("../profile/profile-file.ts");
   const content = await readProfiles(profilePath(process.env));
   const name = options.profile ?? content.current;
-  return name === undefined ? {} : profileNamed(content, name);
+  return name === undefined ? {} : { ...profileNamed(content, name), profile: name };
 }
 
 /** Options of every command that has `--dry-run`. */
@@ -115,6 +141,16 @@ export const DRY_RUN_NOTE = "dry run: nothing was changed";
 /** The flag `--dry-run`. */
 export function dryRunOption(): Option {
   return new Option("--dry-run", "show what would happen without changing anything");
+}
+
+/** Options of a command whose change of settings may lose records. */
+export interface LossOptions extends ConnectionOptions, DryRunFlag {
+  readonly yes?: boolean;
+}
+
+/** The flag `--yes` of such a command. */
+export function acceptLossOption(): Option {
+  return new Option("--yes", "accept a loss of records, if the profile would ask first");
 }
 
 /** A subcommand that deletes an object after `--yes`, or checks the deletion with `--dry-run`. */
@@ -140,7 +176,7 @@ export function addDeletion<Options extends ConnectionOptions>(
   deletion: Deletion<Options>,
 ): Command {
   const { what, description, loss, example, run } = deletion;
-  return withClusterOption(parent.command(`delete <${what}>`))
+  return withClusterOption(destructive(parent.command(`delete <${what}>`), context))
     .description(description)
     .option("--yes", "confirm the deletion")
     .addOption(dryRunOption())

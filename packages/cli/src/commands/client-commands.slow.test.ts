@@ -184,7 +184,9 @@ describe("strata queue", () => {
   it("names a topic's queues, which go with it", async () => {
     await queueOf("b", [], { topic: "of-b" });
     expect((await run("topic describe of-b")).out).toMatch(/^queues: b$/m);
-    expect((await run("topic delete of-b --yes")).err).toBe("its queue b is deleted too\n");
+    expect((await run("topic delete of-b --yes")).err).toMatch(
+      /^cluster: \S+\nits queue b is deleted too\n$/,
+    );
   });
 
   it("adds lines with time and priority, and refuses headers that make dead letters", async () => {

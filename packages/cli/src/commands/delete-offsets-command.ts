@@ -1,6 +1,7 @@
 import { type Command, InvalidArgumentError } from "commander";
 import type { CliContext } from "./cli-context.ts";
 import {
+  destructive,
   DRY_RUN_NOTE,
   type DryRunFlag,
   dryRunOption,
@@ -27,7 +28,7 @@ No member of the group may subscribe to the topic. The command prints the offset
 
 /** Adds `strata group delete-offsets`. */
 export function addDeleteOffsets(group: Command, context: CliContext): void {
-  withFormatOptions(group.command("delete-offsets <group>"))
+  withFormatOptions(destructive(group.command("delete-offsets <group>"), context))
     .description("Deletes a group's committed offsets for one topic. The group itself remains.")
     .requiredOption("--topic <topic>", "the topic whose offsets are deleted", onlyOne)
     .option("--partition <number>", "only this partition (repeatable)", addPartition)

@@ -6,6 +6,7 @@ import { parsePosition, type TopicPosition, warnOfPositions } from "../records/t
 import { holdLines } from "../transaction/hold-text.ts";
 import type { CliContext } from "./cli-context.ts";
 import {
+  destructive,
   DRY_RUN_NOTE,
   type DryRunFlag,
   dryRunOption,
@@ -26,7 +27,7 @@ interface DeletionOptions extends FormatOptions, DryRunFlag {
 
 /** Adds `strata topic delete-records`. */
 export function addDeleteRecords(topic: Command, context: CliContext): void {
-  withFormatOptions(topic.command("delete-records <topic>"))
+  withFormatOptions(destructive(topic.command("delete-records <topic>"), context))
     .description("Permanently deletes the oldest records of a topic. The topic itself remains.")
     .requiredOption(
       "--before <where>",

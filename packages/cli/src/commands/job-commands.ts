@@ -2,6 +2,7 @@ import type { JobState } from "@stratalog/client";
 import type { Command } from "commander";
 import type { CliContext } from "./cli-context.ts";
 import {
+  destructive,
   type DryRunFlag,
   dryRunOption,
   type FormatOptions,
@@ -129,7 +130,7 @@ Examples:
 }
 
 function addCancel(queue: Command, context: CliContext): void {
-  withQueueTopic(withClusterOption(queue.command("cancel <queue>")))
+  withQueueTopic(withClusterOption(destructive(queue.command("cancel <queue>"), context)))
     .argument(
       "[jobs...]",
       "job addresses (partition/offset), as `queue add` and `queue peek` print them",
@@ -170,7 +171,10 @@ done or does not exist.`,
 
 function addPurge(queue: Command, context: CliContext): void {
   const states = STATES.filter((state) => state !== "locked");
-  const purge = withJobFilter(withFormatOptions(queue.command("purge <queue>")), states)
+  const purge = withJobFilter(
+    withFormatOptions(destructive(queue.command("purge <queue>"), context)),
+    states,
+  )
     .description(
       "Permanently removes jobs. By default it removes every job that no worker has locked.",
     )

@@ -1,7 +1,7 @@
 import { type Command, Option } from "commander";
 import { type ChangeOptions, WAITING_HELP, withChangeOptions } from "./change-options.ts";
 import type { CliContext } from "./cli-context.ts";
-import { type FormatOptions, withFormatOptions } from "./client-command.ts";
+import { destructive, type FormatOptions, withFormatOptions } from "./client-command.ts";
 import { addBrokers, brokerNumber, hostName } from "./option-parsers.ts";
 
 /** Options of `strata cluster add`. */
@@ -63,7 +63,7 @@ the replicas automatically.`,
 }
 
 function addDecommission(cluster: Command, context: CliContext): void {
-  withChangeOptions(cluster.command("decommission"))
+  withChangeOptions(destructive(cluster.command("decommission"), context))
     .description(
       "Moves all replicas off the given brokers, and removes the brokers from the cluster.",
     )
@@ -94,7 +94,7 @@ ${WAITING_HELP}`,
 }
 
 function addResize(cluster: Command, context: CliContext): void {
-  withChangeOptions(cluster.command("resize"))
+  withChangeOptions(destructive(cluster.command("resize"), context))
     .description(
       "Shrinks the cluster by decommissioning every broker whose id is above the given size.",
     )
@@ -119,7 +119,7 @@ ${WAITING_HELP}`,
 }
 
 function addReplace(cluster: Command, context: CliContext): void {
-  withFormatOptions(cluster.command("replace"))
+  withFormatOptions(destructive(cluster.command("replace"), context))
     .description(
       "Abandons a broker's data directory, so that the broker can rejoin with an empty one.",
     )

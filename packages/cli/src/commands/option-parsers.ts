@@ -1,4 +1,4 @@
-import { withoutUnit } from "@stratalog/base";
+import { CodedError, measureOf, unitAdvice, withoutUnit } from "@stratalog/base";
 import { InvalidArgumentError } from "commander";
 import { durationAsFlag, parseDuration } from "../records/duration-text.ts";
 import { isEncodingName } from "../records/encoding-name.ts";
@@ -70,9 +70,12 @@ export function collectSetting(
   text: string,
   previous: Readonly<Record<string, string>> = {},
 ): Readonly<Record<string, string>> {
-  const pairs = collectPairs(text).map(
-    ([name, value]) => [name, withoutUnit(name, value)] as const,
-  );
+  const pairs = collectPairs(text).map(([name, value]) => {
+    const advice = unitAdvice(measureOf(name), value);
+    if (advice === "") return [name, withoutUnit(name, value)] as const;
+    // This has the code and the exit code of any other invalid setting.
+    throw new CodedError("INVALID_CONFIG", `${name} cannot be "${value}"${advice}`);
+  });
   return { ...previous, ...Object.fromEntries(pairs) };
 }
 

@@ -4,6 +4,7 @@ import { type Command, Option } from "commander";
 import { formatCounted } from "../output/figures.ts";
 import type { CliContext } from "./cli-context.ts";
 import {
+  acceptLossOption,
   addDeletion,
   DRY_RUN_NOTE,
   type DryRunFlag,
@@ -21,6 +22,7 @@ import { addQueueAdd } from "./queue-add-command.ts";
 import { settingsOf, withSettings } from "./queue-setting-options.ts";
 import { addQueueWork } from "./queue-work-command.ts";
 import { addScheduleCommands } from "./schedule-commands.ts";
+import { confirmLosses } from "../safety/confirm-losses.ts";
 
 const STARTS = {
   start: "earliest",
@@ -98,6 +100,7 @@ function addCreate(queue: Command, context: CliContext): void {
     .option("--deduplication", "turn on deduplication for the topic, so that jobs can have an id");
   withSettings(create, QUEUE_SETTINGS)
     .option("--if-not-exists", "succeed without changes if the queue already exists")
+    .addOption(acceptLossOption())
     .addOption(dryRunOption())
     .addHelpText(
       "after",
@@ -121,6 +124,10 @@ with --order-by or --unique.`,
       const layout = { topic, partitions, replicationFactor, deduplication, ifNotExists };
       const wanted = { name, from, ...layout, ...settingsOf(create, QUEUE_SETTINGS) };
       await useClient(options, async (client) => {
+        const { lossesOfQueue } = await import("../safety/find-losses.ts");
+        const losses = await lossesOfQueue(client, "create", wanted, signal);
+        const check = () => client.admin().createQueue(wanted, { signal, dryRun: true });
+        await confirmLosses(losses, check, options, context);
         const made = await client.admin().createQueue(wanted, { signal, dryRun });
         const size = formatCounted(made.partitionCount, "partition");
         const verb = dryRun === true ? "would create" : "created";
@@ -219,6 +226,7 @@ function addAlter(queue: Command, context: CliContext): void {
   const alter = withFormatOptions(queue.command("alter <queue>"));
   withQueueTopic(withSettings(alter, ALTERABLE_QUEUE_SETTINGS))
     .description("Changes the given settings of a queue. Its other settings stay as they are.")
+    .addOption(acceptLossOption())
     .addOption(dryRunOption())
     .addHelpText(
       "after",
@@ -236,9 +244,15 @@ Examples:
         command.error("error: name what to change, such as --attempts 10");
       }
       const { topic, dryRun } = options;
-      const changed = await useClient(options, (client) =>
-        client.admin().alterQueue({ name, topic }, changes, { signal: context.signal, dryRun }),
-      );
+      const changed = await useClient(options, async (client) => {
+        const { signal } = context;
+        const alter = (isDryRun: boolean | undefined) =>
+          client.admin().alterQueue({ name, topic }, changes, { signal, dryRun: isDryRun });
+        const { lossesOfQueue } = await import("../safety/find-losses.ts");
+        const losses = await lossesOfQueue(client, "alter", { name, topic, ...changes }, signal);
+        await confirmLosses(losses, () => alter(true), options, context);
+        return await alter(dryRun);
+      });
       const { printSettings } = await import("../queue/run-queue-describe.ts");
       await printSettings(changed, options, context);
       if (dryRun === true) context.output.note(DRY_RUN_NOTE);

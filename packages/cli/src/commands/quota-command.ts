@@ -2,7 +2,7 @@ import type { UserQuota } from "@stratalog/client";
 import type { Command } from "commander";
 import { addSubcommand, examples } from "./access-subcommand.ts";
 import type { CliContext } from "./cli-context.ts";
-import { dryRunOption, type FormatOptions } from "./client-command.ts";
+import { destructive, dryRunOption, type FormatOptions } from "./client-command.ts";
 import { byteRate, wholeNumber } from "./option-parsers.ts";
 
 const LIMITS = ["produce", "fetch", "requests", "connections"] as const;
@@ -58,7 +58,7 @@ export function addQuotaCommand(program: Command, context: CliContext): void {
     examples(["quota remove shop", "quota remove default --fetch"]),
   );
   for (const limit of LIMITS) remove.option(`--${limit}`, `remove the ${limit} limit`);
-  remove.addOption(dryRunOption());
+  destructive(remove, context).addOption(dryRunOption());
   remove.action(async (user: string, options: FormatOptions) => {
     const given = LIMITS.filter((limit) => limit in options);
     const change = Object.fromEntries(

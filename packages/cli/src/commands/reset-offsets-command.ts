@@ -4,6 +4,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import { timeInWords } from "../records/time-text.ts";
 import { parsePosition, type TopicPosition, warnOfPositions } from "../records/topic-position.ts";
 import {
+  destructive,
   dryRunOption,
   type FormatOptions,
   printFacts,
@@ -35,7 +36,7 @@ committed offset. An offset outside a partition's range is moved to the nearest 
 
 /** Adds `strata group reset-offsets`. */
 export function addResetOffsets(group: Command, context: CliContext): void {
-  withFormatOptions(group.command("reset-offsets <group>"))
+  withFormatOptions(destructive(group.command("reset-offsets <group>"), context))
     .description(
       "Sets the committed offsets of a group. Without --execute it only shows the change.",
     )

@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import type { CliContext } from "./cli-context.ts";
 import {
   type ConnectionOptions,
+  destructive,
   dryRunOption,
   type FormatOptions,
   withClusterOption,
@@ -107,7 +108,7 @@ export function addRestore(cluster: Command, context: CliContext): void {
       await runRestore(directory, options, context);
     });
   addRestoreOnce(cluster, restore, context);
-  withFormatOptions(cluster.command("take-over"))
+  withFormatOptions(destructive(cluster.command("take-over"), context))
     .description("Lets a restored cluster delete the archived objects of the original cluster.")
     .addOption(dryRunOption())
     .addHelpText("after", TAKE_OVER_EXAMPLES)

@@ -1,6 +1,7 @@
 import { type Command, Option } from "commander";
 import type { CliContext } from "./cli-context.ts";
 import {
+  destructive,
   type DryRunFlag,
   dryRunOption,
   type FormatOptions,
@@ -61,7 +62,9 @@ previous job is unfinished, and missed during an outage. The JSON output also ha
       const { runSchedules } = await import("../queue/run-schedules.ts");
       await runSchedules(name, options, context);
     });
-  withQueueTopic(withClusterOption(queue.command("unschedule <queue> <name>")))
+  withQueueTopic(
+    withClusterOption(destructive(queue.command("unschedule <queue> <name>"), context)),
+  )
     .description("Deletes a schedule. The jobs that it has already added stay in the queue.")
     .option("--if-exists", "succeed if there is no such schedule")
     .addOption(dryRunOption())

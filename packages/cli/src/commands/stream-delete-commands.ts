@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import type { CliContext } from "./cli-context.ts";
 import {
+  destructive,
   type DryRunFlag,
   dryRunOption,
   type FormatOptions,
@@ -51,7 +52,7 @@ missing, and exits with code 8. Brokers begin to erase after half of the topic's
 
 /** Adds `strata stream delete` and `strata stream erasure`. */
 export function addStreamDeletion(stream: Command, context: CliContext): void {
-  const deletion = withFormatOptions(stream.command("delete <topic> <key>"))
+  const deletion = withFormatOptions(destructive(stream.command("delete <topic> <key>"), context))
     .description("Deletes a key by appending a tombstone, and optionally erases its events.")
     .option(
       "--expect <revision>",

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { addSubcommand, examples } from "./access-subcommand.ts";
 import type { CliContext } from "./cli-context.ts";
-import { dryRunOption, type FormatOptions } from "./client-command.ts";
+import { destructive, dryRunOption, type FormatOptions } from "./client-command.ts";
 import { duration } from "./option-parsers.ts";
 
 /** Options of `strata token create`. */
@@ -47,12 +47,13 @@ export function addTokenCommand(program: Command, context: CliContext): void {
   ).action(async (user: string | undefined, options: FormatOptions) =>
     (await load()).listTokens(user, options, context),
   );
-  addSubcommand(
+  const revoke = addSubcommand(
     token,
     "revoke <id>",
     "Revokes a token and closes the connections that use it.",
     examples(["token revoke 7f3a9c01d24be658"]),
-  )
+  );
+  destructive(revoke, context)
     .addOption(dryRunOption())
     .action(async (id: string, options: FormatOptions) =>
       (await load()).revokeToken(id, options, context),

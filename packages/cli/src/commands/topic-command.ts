@@ -5,12 +5,14 @@ import { endingNotice, turnsArchiveOff } from "../archive/archive-text.ts";
 import { deletionNotice } from "../archive/deletion-notice.ts";
 import { type ChangeOptions, WAITING_HELP, withChangeOptions } from "./change-options.ts";
 import {
+  acceptLossOption,
   addDeletion,
   type ConnectionOptions,
   DRY_RUN_NOTE,
   type DryRunFlag,
   dryRunOption,
   type FormatOptions,
+  type LossOptions,
   printFacts,
   useClient,
   withClusterOption,
@@ -25,6 +27,8 @@ import { addDeleteRecords } from "./delete-records-command.ts";
 import { addDescribeTopic, printConfig, queuesOf } from "./describe-topic-command.ts";
 import { collect, collectSetting, partitionCount, replicaCount } from "./option-parsers.ts";
 import { addRestoreTopic } from "./restore-topic-command.ts";
+import { briefRetentionWarning } from "../apply/core/change-in-words.ts";
+import { confirmLosses } from "../safety/confirm-losses.ts";
 
 /** Adds `strata topic`. */
 export function addTopicCommand(program: Command, context: CliContext): void {
@@ -48,10 +52,11 @@ Examples:
     description: "Permanently deletes a topic with all its records and queues.",
     loss: "all its records and queues",
     example: "strata topic delete clicks",
-    run: async (client, name, { signal, dryRun }) => {
+    run: async (client, name, { signal, dryRun }, { notice }) => {
       const queues = await queuesOf(client, name, signal);
       const ofArchive = await deletionNotice(client.admin(), name, signal);
       await client.admin().deleteTopic(name, { signal, dryRun });
+      notice?.show();
       const verb = dryRun ? "would be" : "is";
       for (const queue of queues) context.output.note(`its queue ${queue} ${verb} deleted too`);
       if (ofArchive !== undefined && !dryRun) context.output.note(ofArchive);
@@ -99,10 +104,10 @@ function addCreate(topic: Command, context: CliContext): void {
       `
 Examples:
   strata topic create orders --partitions 12
-  strata topic create audit -r 3 -c retention.ms=604800000 -c max.message.bytes=2097152
+  strata topic create audit -r 3 -c retention.ms=7d -c max.message.bytes=2MiB
   strata topic create prices -c cleanup.policy=compact
-  strata topic create history --archive -c local.retention.ms=86400000
-  strata topic create accounts -c index.keys=true -c message.id.window.ms=604800000
+  strata topic create history --archive -c local.retention.ms=1d
+  strata topic create accounts -c index.keys=true -c message.id.window.ms=7d
 
 Topic settings: segment.bytes, segment.ms, retention.ms, retention.bytes, max.message.bytes,
 cleanup.policy, min.compaction.lag.ms, max.compaction.lag.ms, delete.retention.ms,
@@ -130,6 +135,8 @@ deletion.protection.`,
           ...(config === undefined ? {} : { config }),
         };
         const topic = await client.admin().createTopic(wanted, { signal: context.signal });
+        const warning = briefRetentionWarning(name, config);
+        if (topic.isNew && warning !== undefined) context.output.note(warning);
         if (dryRun === true) {
           context.output.line(topic.isNew ? `would create ${name}` : `${name} exists`);
           return context.output.note(DRY_RUN_NOTE);
@@ -211,7 +218,7 @@ Examples:
     );
 }
 
-interface AlterOptions extends ChangeOptions, SettingOptions {
+interface AlterOptions extends ChangeOptions, SettingOptions, LossOptions {
   readonly replicationFactor?: number;
   readonly reset: readonly string[];
 }
@@ -227,14 +234,15 @@ function addAlter(topic: Command, context: CliContext): void {
     .option("--set <name=value>", "set a topic setting (repeatable)", collectSetting)
     .option("-c, --config <name=value>", "same as --set", collectSetting)
     .option("--reset <name>", "reset a setting to its default (repeatable)", collect, [])
+    .addOption(acceptLossOption())
     .addHelpText(
       "after",
       `
 Examples:
-  strata topic alter orders --set retention.ms=604800000
+  strata topic alter orders --set retention.ms=7d
   strata topic alter orders --reset retention.ms
   strata topic alter orders --set index.keys=true
-  strata topic alter orders --set erasure.ms=604800000
+  strata topic alter orders --set erasure.ms=7d
   strata topic alter orders --replication-factor 3
   strata topic alter __groups --replication-factor 5 --dry-run
 
@@ -257,7 +265,9 @@ ${WAITING_HELP}`,
         const { alterReplicationFactor } = await import("../cluster/replication-factor.ts");
         const { runChange } = await import("../cluster/run-change.ts");
         return runChange(options, context, (admin, call) =>
-          alterReplicationFactor(admin, { topic: name, after }, call),
+          alterReplicationFactor(admin, { topic: name, after }, call, (losses, check) =>
+            confirmLosses(losses, check, options, context),
+          ),
         );
       }
       if (!hasSettings)
@@ -286,6 +296,9 @@ async function alterSettings(
   if (Number(set?.["erasure.ms"]) > 0) {
     output.note(`once ${name} has erasure, neither that nor its key index can be turned off`);
   }
+  const { lossesOfTopic } = await import("../safety/find-losses.ts");
+  const check = () => client.admin().alterConfig(name, change, { signal, dryRun: true });
+  await confirmLosses(await lossesOfTopic(client, name, change, signal), check, options, context);
   if (!turnsIndexOn(set)) {
     await printConfig(context, options, await alter());
     if (dryRun === true) output.note(DRY_RUN_NOTE);

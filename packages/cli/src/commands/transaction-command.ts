@@ -1,6 +1,11 @@
 import type { Command } from "commander";
 import type { CliContext } from "./cli-context.ts";
-import { dryRunOption, type FormatOptions, withFormatOptions } from "./client-command.ts";
+import {
+  destructive,
+  dryRunOption,
+  type FormatOptions,
+  withFormatOptions,
+} from "./client-command.ts";
 
 /** Options of `strata transaction list`. */
 export interface TransactionListOptions extends FormatOptions {
@@ -57,7 +62,7 @@ export function addTransactionCommand(program: Command, context: CliContext): vo
     .action(async (id: string, options: FormatOptions) => {
       await (await load()).runTransactionDescribe(id, options, context);
     });
-  withFormatOptions(transaction.command("abort <id>"))
+  withFormatOptions(destructive(transaction.command("abort <id>"), context))
     .description("Aborts the open transaction of a transactional id, as if it had timed out.")
     .addOption(dryRunOption())
     .addHelpText("after", ABORT_EXAMPLES)

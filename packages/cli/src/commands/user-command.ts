@@ -7,7 +7,12 @@ import {
   withNewPassword,
 } from "./access-subcommand.ts";
 import type { CliContext } from "./cli-context.ts";
-import { type DryRunFlag, dryRunOption, type FormatOptions } from "./client-command.ts";
+import {
+  destructive,
+  type DryRunFlag,
+  dryRunOption,
+  type FormatOptions,
+} from "./client-command.ts";
 
 const load = () => import("../access/run-user.ts");
 const GENERATED = "Unless a flag says otherwise, a password is generated and printed once.";
@@ -38,17 +43,24 @@ export function addUserCommand(program: Command, context: CliContext): void {
     ["disable", "Closes a user's connections and stops the user from authenticating."],
     ["enable", "Lets a disabled user authenticate again."],
   ] as const) {
-    addSubcommand(user, `${verb} <name>`, description, examples([`user ${verb} shop`])).action(
-      async (name: string, options: FormatOptions) =>
-        (await load()).changeUser(verb, name, options, context),
+    const change = addSubcommand(
+      user,
+      `${verb} <name>`,
+      description,
+      examples([`user ${verb} shop`]),
+    );
+    if (verb === "disable") destructive(change, context);
+    change.action(async (name: string, options: FormatOptions) =>
+      (await load()).changeUser(verb, name, options, context),
     );
   }
-  addSubcommand(
+  const deletion = addSubcommand(
     user,
     "delete <name>",
     "Deletes a user with their permissions, tokens and quota.",
     examples(["user delete shop --yes"]),
-  )
+  );
+  destructive(deletion, context)
     .option("--yes", "confirm the deletion")
     .addOption(dryRunOption())
     .action(
@@ -83,8 +95,9 @@ function addPasswordCommands(user: Command, context: CliContext): void {
     "Sets a user's password, and ends the sessions that used the old one.",
     examples(["user passwd shop > new.password", "user passwd ops --ask --user ops"], GENERATED),
   );
-  withNewPassword(passwd).action(async (name: string, options: NewPasswordOptions) =>
-    (await load()).setPassword(name, options, context),
+  withNewPassword(destructive(passwd, context)).action(
+    async (name: string, options: NewPasswordOptions) =>
+      (await load()).setPassword(name, options, context),
   );
   withNewPassword(user.command("hash <name>"))
     .description(

@@ -62,7 +62,10 @@ export function errorLine(error: unknown, strata = "strata"): string {
   const { message } = coded;
   const advice = adviceFor(coded);
   const line = `strata: ${coded.code}: ${message}${advice === undefined ? "" : ` (${advice})`}`;
-  return line.replaceAll("`strata ", `\`${strata} `);
+  const label = coded.details["clusterLabel"];
+  const gap = line.includes("\n") ? "\n" : " ";
+  const where = typeof label === "string" ? `${gap}[${label}]` : "";
+  return (line + where).replaceAll("`strata ", `\`${strata} `);
 }
 
 function adviceFor({ code, message, details }: CodedError): string | undefined {

@@ -39,6 +39,7 @@ export async function runStreamDelete(
         ? client.stream({ topic, value: bytes })
         : client.stream({ topic, value: bytes, ...states, snapshots: { topic: snapshots } });
     const written = await stream.delete(key, { expected, erase, signal });
+    options.notice?.show();
     if (erase || options.output === "json") output.line(JSON.stringify(written));
     if (!erase) {
       output.note(`deleted ${JSON.stringify(key)}; its events stay on disk unless you use --erase`);
@@ -61,7 +62,7 @@ export async function runStreamDelete(
 async function preview(
   client: Stratalog,
   { topic, key }: Entity,
-  { expect, erase, snapshots, output: format }: StreamDeleteOptions,
+  { expect, erase, snapshots, output: format, notice }: StreamDeleteOptions,
   { output, signal }: CliContext,
 ): Promise<number> {
   for (const name of snapshots === undefined ? [topic] : [topic, snapshots]) {
@@ -77,6 +78,7 @@ async function preview(
   if (expect !== "any" && !isMet) {
     throw new CodedError("WRONG_EXPECTED_REVISION", `expected ${expect}, but found ${state}`);
   }
+  notice?.show();
   const text = `would ${erase === true ? "erase" : "delete"} ${state}`;
   output.line(format === "json" ? JSON.stringify({ revision: String(revision) }) : text);
   output.note(DRY_RUN_NOTE);

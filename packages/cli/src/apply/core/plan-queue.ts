@@ -10,18 +10,8 @@ import { type QueueInCluster, ownSettings } from "./cluster-state.ts";
 import { valuesOf } from "./read-fields.ts";
 import { type Loss, type Planning, requireLevel, type PlanStep } from "./plan-step.ts";
 import { finalOption, hasQueueLimit, type QueueGoal, type TopicGoal } from "./topic-goal.ts";
-
-/** How much a value keeps. A change that lowers this number causes the loss. */
-const LOSS_RULES: Partial<
-  Record<
-    QueueSetting["option"],
-    { readonly kept: (value: unknown) => number; readonly loss: string }
-  >
-> = {
-  holdsRecords: { kept: Number, loss: "retention may delete unfinished jobs" },
-  keepDeadMs: { kept: (value) => Number(value ?? Infinity), loss: "older dead jobs are deleted" },
-  keepResultsMs: { kept: (value) => Number(value ?? 0), loss: "stored results are deleted" },
-};
+import { changeInWords } from "./change-in-words.ts";
+import { firstHolderLoss, queueLoss } from "./queue-loss.ts";
 
 /** The step that creates a queue or changes its settings, if it needs one. */
 export function planQueue(
@@ -104,10 +94,10 @@ function change(
   const losses = changed.flatMap(({ setting: { option }, before, value, line }) => {
     if (option === "holdsRecords" && value === true)
       return firstHolderLosses(topic, line, planning);
-    const rule = LOSS_RULES[option];
-    return rule !== undefined && rule.kept(value) < rule.kept(before)
-      ? [{ value: rule.loss, line }]
-      : [];
+    const loss = queueLoss(option, before, value);
+    if (loss === undefined) return [];
+    planning.notes.push({ value: `queue ${name}: ${changeInWords(option, before, value)}`, line });
+    return [{ value: loss, line }];
   });
   // Unchanged settings are sent too: a broker would move an absent maxBackoffMs with backoffMs.
   const alterable = given.filter(({ setting }) => setting.kind !== "key");
@@ -136,7 +126,7 @@ function firstHolderLosses({ found }: TopicGoal, line: number, { state }: Planni
   if (!queueRetention(ownSettings(found)).removesDone) return [];
   if (state.queues.some(({ topic, holdsRecords }) => topic === found.name && holdsRecords))
     return [];
-  const value = `topic ${found.name} has removeDone, so the records that this queue does not need are deleted`;
+  const value = firstHolderLoss(found.name);
   return [{ value, line }];
 }
 

@@ -7,7 +7,7 @@ import {
   topicLosses,
   wantsKeyIndex,
 } from "@stratalog/metadata";
-import { changeInWords } from "./change-in-words.ts";
+import { briefRetentionWarning, changeInWords } from "./change-in-words.ts";
 import type { WantedSetting } from "./cluster-file.ts";
 import { type TopicInCluster, ownSettings } from "./cluster-state.ts";
 import { type Difference, type Planning, requireLevel, type PlanStep } from "./plan-step.ts";
@@ -20,7 +20,11 @@ export function planTopic(goal: TopicGoal, planning: Planning): readonly PlanSte
   const { found } = goal;
   checkSettings(goal, planning);
   noteSingleCopy(goal, planning);
-  if (found === undefined) return [creation(goal)];
+  if (found === undefined) {
+    const value = briefRetentionWarning(goal.wanted.name, goal.settings);
+    if (value !== undefined) planning.notes.push({ value, line: goal.wanted.line });
+    return [creation(goal)];
+  }
   const existing = { ...goal, found };
   return [
     ...replicaChange(existing, planning),
