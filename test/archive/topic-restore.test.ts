@@ -15,7 +15,8 @@ let log, admin;
 
 beforeAll(async () => {
   archive = await mkdtemp(join(tmpdir(), "stratalog-topic-restore-"));
-  enforced = await startEnforced({ archive, settings: { "log.cleaner.backoff.ms": 100 } });
+  const settings = { "log.cleaner.backoff.ms": 100, "remote.backup.retention.ms": 3_600_000 };
+  enforced = await startEnforced({ archive, settings });
   log = enforced.root;
   admin = log.admin();
 });
@@ -166,7 +167,7 @@ test("refusals say what would work, and change nothing", async () => {
 });
 
 test("a damaged object interrupts a restore, which continues after a repair or with a gap", async () => {
-  const config = { "cleanup.policy": "compact" };
+  const config = { "cleanup.policy": "compact", "deletion.protection": "true" };
   const [, second] = await objectsOf(await create("prices", config), ["a", "b", "c"]);
   const repair = await damage(second);
   for (const name of ["repaired", "gapped", "abandoned"])
@@ -229,4 +230,15 @@ test("groups get their offsets only on request, and never beyond the restored re
   const offsetsOf = async (group) =>
     (await admin.describeGroup(group)).offsets.map(({ offset }) => offset);
   expect(await Promise.all(Object.keys(groups).map(offsetsOf))).toEqual([[2n], [1n], []]);
+});
+
+test("a topic that lost records and was then deleted comes back whole under its name", async () => {
+  await objectsOf(await create("cut"), ["a", "b"]);
+  const atMs = Date.now();
+  await admin.deleteRecords("cut", { before: "latest" });
+  await send("cut", "later");
+  await planned("cut", "2 to 2");
+  await admin.deleteTopic("cut");
+  await expectDone(`cut --at ${atMs}`);
+  expect(await recordsOf("cut")).toEqual(["0 a", "1 b", "2 later"]);
 });
