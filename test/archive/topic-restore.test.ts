@@ -3,7 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { deferred } from "@stratalog/base";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { startTestCluster } from "@stratalog/testing";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type EnforcedCluster, PASSWORD, startEnforced } from "../kit/clusters/enforced-cluster.ts";
 import { runStrata } from "../kit/strata/in-process-strata.ts";
 import { eventually } from "../kit/waits/eventually.ts";
@@ -241,4 +242,18 @@ test("a topic that lost records and was then deleted comes back whole under its 
   await admin.deleteTopic("cut");
   await expectDone(`cut --at ${atMs}`);
   expect(await recordsOf("cut")).toEqual(["0 a", "1 b", "2 later"]);
+});
+
+test("another cluster gets the topic only with --cluster-id", async () => {
+  await objectsOf(await create("moved"), ["a"]);
+  const own = await mkdtemp(join(tmpdir(), "stratalog-topic-restore-"));
+  onTestFinished(() => rm(own, { recursive: true, force: true }));
+  await using other = await startTestCluster({ archive: own });
+  const places = `--from ${pathToFileURL(archive).href} --brokers ${other.addresses[0]}`;
+  const line = `topic restore moved --at -0s ${places} --execute`;
+  const { stderr } = await runStrata(line, {});
+  expect(stderr).toContain(`cluster: ${other.addresses[0]}`);
+  expect(stderr).toContain("choose with --cluster-id");
+  const { clusterId } = await admin.describeCluster();
+  expect(await runStrata(`${line} --cluster-id ${clusterId}`, {})).toMatchObject({ code: 0 });
 });

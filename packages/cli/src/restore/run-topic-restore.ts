@@ -6,7 +6,7 @@ import { LEVEL } from "@stratalog/metadata";
 import { rangeTable, timeOfFlag } from "../cluster/cluster-restore.ts";
 import { useStore } from "../cluster/use-store.ts";
 import type { CliContext } from "../commands/cli-context.ts";
-import { useClient } from "../commands/client-command.ts";
+import { selectedCluster, useClient } from "../commands/client-command.ts";
 import type { RestoreTopicOptions } from "../commands/restore-topic-command.ts";
 import { formatCount, shareBar } from "../output/figures.ts";
 import { loggedProgress } from "../output/logged-progress.ts";
@@ -20,15 +20,18 @@ export async function runTopicRestore(
   context: CliContext,
 ): Promise<void> {
   const { output, signal } = context;
-  const { clusterId, allowGaps: allowsGaps = false, execute: isExecuted = false } = options;
+  const { allowGaps: allowsGaps = false, execute: isExecuted = false } = options;
   const metadataAtMs = timeOfFlag("--at", options.at);
   const run = async (source: ArchiveSource, client: Stratalog): Promise<void> => {
     const note = (text: string): void => output.note(text);
     const target = new ImportTarget({ client, signal, note });
+    note((await selectedCluster(options)).label);
     await checkLevel(target);
-    const { clusterId: defaultClusterId } = await target.admin.describeCluster({ signal });
+    // A wrong profile must not copy a topic into another cluster, so that takes --cluster-id.
+    const clusterId =
+      options.clusterId ?? (await target.admin.describeCluster({ signal })).clusterId;
     const nowMs = Math.floor(machineClock.wallMs());
-    const choice = { name, clusterId, defaultClusterId, metadataAtMs, nowMs, allowsGaps };
+    const choice = { name, clusterId, metadataAtMs, nowMs, allowsGaps };
     const archived = await findArchivedTopic(source, choice);
     const plan = planTopicRestore(archived, options);
     if (options.output !== "json") output.line(rangeTable(plan.partitions));

@@ -9,8 +9,6 @@ import { clusterLine, timeOf } from "./cluster-line.ts";
 export interface BackupChoice {
   /** Needed when the store has several. */
   readonly clusterId?: string | undefined;
-  /** Stands in for `clusterId` if the store has this cluster. */
-  readonly defaultClusterId?: string;
   /** The newest backup up to this time; by default the newest of all. */
   readonly metadataAtMs?: number | undefined;
 }
@@ -21,7 +19,7 @@ export interface BackupChoice {
  */
 export async function backedUpMetadata(
   store: ObjectStore,
-  { clusterId, defaultClusterId = "", metadataAtMs = Infinity }: BackupChoice,
+  { clusterId, metadataAtMs = Infinity }: BackupChoice,
 ): Promise<{
   readonly backup: Backup;
   readonly image: MetadataImage;
@@ -33,8 +31,7 @@ export async function backedUpMetadata(
     throw new CodedError("INVALID_REQUEST", message);
   }
   const [only] = clusters.size === 1 ? clusters.values() : [];
-  const backups =
-    clusterId === undefined ? (clusters.get(defaultClusterId) ?? only) : clusters.get(clusterId);
+  const backups = clusterId === undefined ? only : clusters.get(clusterId);
   if (backups === undefined) {
     const problem = clusterId === undefined ? "several clusters" : `no cluster ${clusterId}`;
     const lines = await Promise.all([...clusters].map(([id, all]) => clusterLine(store, id, all)));
