@@ -174,6 +174,7 @@ export interface ConsoleConfig {
   /** Whether it is served only while the cluster is in mode `enforce`. */
   readonly needsEnforce: boolean;
   readonly isReadOnly: boolean;
+  readonly clusterName: string | undefined;
   readonly url: string | undefined;
   /** Host names besides those of loopback, in lower case. */
   readonly hosts: readonly string[];

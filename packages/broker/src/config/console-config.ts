@@ -18,6 +18,7 @@ export function consoleConfigOf(values: SettingValues): ConsoleConfig | undefine
   return {
     needsEnforce: mode === "auto" && !isLoopback(listeners.http.host),
     isReadOnly: mode === "read-only",
+    clusterName: values["console.cluster.name"],
     url,
     hosts: hosts.filter((host) => host !== "").map((host) => host.toLowerCase()),
     schemaRegistry: schemaRegistryOf(values),

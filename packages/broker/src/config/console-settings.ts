@@ -11,6 +11,12 @@ export const consoleSettings = {
         "listens on loopback, or if it has TLS and the cluster enforces access control. auto " +
         "never serves it if clients must present a certificate but browsers need not.",
     ),
+  "console.cluster.name": nonEmptyText()
+    .optional()
+    .describe(
+      "The name that the console shows on every page, such as production. It is visible " +
+        "before the login. Defaults to the address in the browser.",
+    ),
   "console.url": nonEmptyText()
     .optional()
     .describe(

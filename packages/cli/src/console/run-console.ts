@@ -4,7 +4,8 @@ import { readConsoleFile } from "@stratalog/broker";
 import type { Stratalog } from "@stratalog/client";
 import { type CallTarget, ConsoleSite, HttpListener } from "@stratalog/gateways";
 import type { CliContext } from "../commands/cli-context.ts";
-import { useClient } from "../commands/client-command.ts";
+import { profileFor, useClient } from "../commands/client-command.ts";
+import { clusterAddresses } from "../commands/cluster-address.ts";
 import type { ConsoleCommandOptions } from "../commands/console-command.ts";
 import { whenAborted } from "../commands/when-aborted.ts";
 import { LOOPBACK } from "../dev/dev-directory.ts";
@@ -32,6 +33,7 @@ export function runConsole(options: ConsoleCommandOptions, context: CliContext):
         readFile: readConsoleFile,
         registry,
         hosts: [],
+        clusterName: await clusterNameOf(options),
         isReadOnly: options.readOnly === true,
       }),
     });
@@ -47,6 +49,13 @@ export function runConsole(options: ConsoleCommandOptions, context: CliContext):
       await cleanUp?.();
     }
   });
+}
+
+/** With `--brokers`, a profile may only lend its credentials to another cluster. */
+async function clusterNameOf(options: ConsoleCommandOptions): Promise<string | undefined> {
+  const { profile } = await profileFor(options);
+  if (profile !== undefined && options.brokers === undefined) return profile;
+  return (await clusterAddresses(options.brokers))[0];
 }
 
 /** Calls have the client's rights, so other users of this machine must not make them without `key`. */

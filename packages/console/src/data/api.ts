@@ -47,10 +47,18 @@ const NEWLINE = 0x0a;
 export const apiSession: {
   authorization: string | undefined;
   isReadOnly: boolean;
+  /** Empty if the cluster has no name. */
+  clusterName: string;
   onContact: (isReached: boolean) => void;
   /** Called when a broker refuses the login or misses a right. */
   onRefusal: () => void;
-} = { authorization: undefined, isReadOnly: false, onContact: () => {}, onRefusal: () => {} };
+} = {
+  authorization: undefined,
+  isReadOnly: false,
+  clusterName: "",
+  onContact: () => {},
+  onRefusal: () => {},
+};
 
 const queue: { readonly call: object; readonly answer: Deferred<unknown> }[] = [];
 
@@ -170,6 +178,8 @@ async function post(path: string, body: object): Promise<Uint8Array> {
       details: { isUnreached: true },
     });
   });
+  const name = response.headers.get("stratalog-cluster");
+  if (name !== null) apiSession.clusterName = decodeURIComponent(name);
   apiSession.onContact(true);
   if (response.ok) return bytes;
   const text = decodeUtf8(bytes);

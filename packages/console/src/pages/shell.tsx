@@ -6,6 +6,7 @@ import { useShortcuts } from "../browser/shortcuts.ts";
 import { apiSession } from "../data/api.ts";
 import { refreshRoster, roster } from "../data/cluster.ts";
 import { may } from "../data/session.ts";
+import { clusterName } from "../parts/cluster-name.ts";
 import { DialogHost, openDialog } from "../parts/dialog.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { PageHead } from "../parts/layout.tsx";
@@ -50,7 +51,10 @@ export function Shell() {
       <header class="sidebar">
         <a class="brand" href={linkTo([])}>
           <img src="icon.svg" alt="" />
-          Stratalog
+          <span class="lines">
+            <small class="extra">Stratalog</small>
+            {clusterName()}
+          </span>
         </a>
         <button type="button" class="tool find" title="Go to" onClick={find}>
           <Icon name="search" />

@@ -3,6 +3,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useAction } from "../browser/loading.ts";
 import { Observable, useObserved } from "../browser/observable.ts";
 import { route } from "../browser/route.ts";
+import { clusterName } from "./cluster-name.ts";
 import { Button, TextField } from "./controls.tsx";
 import { ErrorNote } from "./notes.tsx";
 
@@ -79,6 +80,9 @@ export function FormDialog({
   return (
     <Dialog title={title}>
       <form ref={form} class="stack" onSubmit={onSubmit}>
+        <p class="subtitle">
+          on cluster <b>{clusterName()}</b>
+        </p>
         {children}
         <ErrorNote error={action.error} />
         {action.error?.outcomeUnknown && (

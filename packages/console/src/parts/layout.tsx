@@ -2,6 +2,7 @@ import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { useShortcuts } from "../browser/shortcuts.ts";
 import type { Trend } from "../core/trend.ts";
+import { useTabTitle } from "./cluster-name.ts";
 import { Button } from "./controls.tsx";
 import { ClientText } from "./texts.tsx";
 
@@ -15,9 +16,7 @@ interface HeadProps {
 }
 
 export function PageHead({ title, parent, status, children }: HeadProps) {
-  useLayoutEffect(() => {
-    document.title = `${title} · Stratalog`;
-  }, [title]);
+  useTabTitle(title);
   return (
     <div class="page-head bar">
       {parent && (

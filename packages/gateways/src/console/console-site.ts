@@ -28,6 +28,8 @@ export interface ConsoleSiteOptions {
   /** The address at which browsers reach the console, when a proxy may stand between. */
   readonly url?: string | undefined;
   readonly isReadOnly: boolean;
+  /** What the pages call the cluster. Default: the address in the browser. */
+  readonly clusterName: string | undefined;
 }
 
 const MIB = 1024 * 1024;
@@ -67,7 +69,9 @@ export class ConsoleSite implements Site {
   async answer(path: string, request: IncomingMessage, response: ServerResponse): Promise<Page> {
     const refusal = refuseHost(request.headers, this.#options.hosts);
     const page = refusal ?? (await this.#route(path, request, response));
-    return { ...page, headers: { ...GUARD_HEADERS, ...page.headers } };
+    // The name is a header so that the login page, whose calls are refused, gets it too.
+    const name = { "stratalog-cluster": encodeURIComponent(this.#options.clusterName ?? "") };
+    return { ...page, headers: { ...GUARD_HEADERS, ...(!refusal && name), ...page.headers } };
   }
 
   #route(path: string, request: IncomingMessage, response: ServerResponse): Page | Promise<Page> {

@@ -4,6 +4,7 @@ import { useAction } from "../../browser/loading.ts";
 import { apiSession } from "../../data/api.ts";
 import { logInByPassword, logInByToken } from "../../data/log-in.ts";
 import { session } from "../../data/session.ts";
+import { useTabTitle } from "../../parts/cluster-name.ts";
 import { Button, Segments, TextField } from "../../parts/controls.tsx";
 import { Callout } from "../../parts/notes.tsx";
 
@@ -15,9 +16,7 @@ export function LogInPage() {
   const { viewer, refusal } = session.value;
   const isByCommand = refusal?.details["isByCommand"] === true;
   const isOptional = refusal === undefined || (viewer !== undefined && viewer.mode !== "enforce");
-  useLayoutEffect(() => {
-    document.title = "Log in · Stratalog";
-  }, []);
+  useTabTitle("Log in");
   return (
     <main class="log-in">
       <p class="brand">
@@ -59,7 +58,9 @@ function Ways({ refusal }: { refusal: CodedError | undefined }) {
     <>
       <div>
         <h1>Log in</h1>
-        <p class="muted">to the cluster at {location.host}</p>
+        <p class="muted">
+          to the cluster <b>{apiSession.clusterName}</b> at {location.host}
+        </p>
       </div>
       {refusal && hadToken && (
         <Callout tone="plain">
