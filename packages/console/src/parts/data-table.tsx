@@ -7,6 +7,8 @@ export interface TableColumn<Row> {
   readonly title: string;
   /** "number" is aligned to the right; "extra" is left out on a small screen. */
   readonly look?: "number" | "extra" | "number extra" | "name";
+  /** On a small screen, the cell takes a line of its own, unless it is empty. */
+  readonly isWide?: boolean;
   /** A number is shown as a count, undefined as a dash. */
   readonly cell: (row: Row) => ComponentChildren;
 }
@@ -21,14 +23,16 @@ export function DataTable<Row>({
   rows: readonly Row[];
 }) {
   const shown = (content: ComponentChildren): ComponentChildren =>
-    typeof content === "number" ? countText(content) : (content ?? <span class="muted">–</span>);
+    typeof content === "number"
+      ? countText(content)
+      : (content ?? <span class="muted absent">–</span>);
   return (
     <div class="card scroller" tabIndex={0} role="group" aria-label={label}>
       <table aria-label={label}>
         <thead>
           <tr>
-            {columns.map(({ title, look }) => (
-              <th key={title} class={look}>
+            {columns.map(({ title, look, isWide }) => (
+              <th key={title} class={look} data-wide={isWide}>
                 {title}
               </th>
             ))}
@@ -37,8 +41,8 @@ export function DataTable<Row>({
         <tbody>
           {rows.map((row, index) => (
             <tr key={index}>
-              {columns.map(({ title, look, cell }) => (
-                <td key={title} class={look}>
+              {columns.map(({ title, look, isWide, cell }) => (
+                <td key={title} class={look} data-wide={isWide}>
                   {shown(cell(row))}
                 </td>
               ))}

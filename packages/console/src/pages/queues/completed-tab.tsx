@@ -124,7 +124,7 @@ function OutcomeList({ state, partition }: { state: QueuePicture; partition: num
     { title: "Outcome", cell: ({ outcome }) => <OutcomeBadge outcome={outcome} /> },
     {
       title: "Last error",
-      look: "extra",
+      isWide: true,
       cell: ({ failure }) =>
         failure && (
           <div class="lines clipped">

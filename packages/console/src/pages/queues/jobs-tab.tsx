@@ -140,7 +140,7 @@ function JobList({ queue, jobs }: { queue: LiveQueue; jobs: readonly QueuedJob[]
         </div>
       ),
     },
-    { title: "Last error", look: "extra", cell: (job) => job.failure && <LastError job={job} /> },
+    { title: "Last error", isWide: true, cell: (job) => job.failure && <LastError job={job} /> },
     record,
     { title: "Priority", look: "number extra", cell: ({ priority }) => priority },
   ];
