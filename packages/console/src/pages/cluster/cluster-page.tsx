@@ -14,6 +14,7 @@ import { type ClusterWatch, untilPictureDue, watchCluster } from "../../data/clu
 import { may } from "../../data/session.ts";
 import { PageHead, Stat, TrendLine } from "../../parts/layout.tsx";
 import { Badge, Callout, LoadNote } from "../../parts/notes.tsx";
+import { NeedsAttention } from "../needs-attention.tsx";
 import { ClusterMap } from "./cluster-map.tsx";
 import { PartitionPanel } from "./partition-panel.tsx";
 import { ScrubSection } from "./scrub-section.tsx";
@@ -51,6 +52,7 @@ export function ClusterPage() {
               The map and its figures cover only the topics that you have permission to see.
             </Callout>
           )}
+          <NeedsAttention />
           <Totals watch={watch} />
           <div class="cluster">
             <ClusterMap picture={watch.picture} before={watch.before} />

@@ -12,6 +12,7 @@ import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
 import { openDialog } from "../../parts/dialog.tsx";
 import { PageHead } from "../../parts/layout.tsx";
 import { Badge, LoadNote } from "../../parts/notes.tsx";
+import { NeedsAttention } from "../needs-attention.tsx";
 import { FirstTopic } from "./first-topic.tsx";
 import { CreateTopicDialog } from "./topic-dialogs.tsx";
 
@@ -102,6 +103,8 @@ function TopicList<Topic extends Named>({
           onClick={() => openDialog(<CreateTopicDialog />)}
         />
       </PageHead>
+      {/* This is the first page of those who may not see the Cluster page. */}
+      {!may("describeCluster") && <NeedsAttention />}
       <LoadNote of={loaded} />
       {topics && topics.length === 0 && (
         <div class="card">

@@ -1,0 +1,83 @@
+import { CodedError } from "@stratalog/base";
+import { deadLetterTopicOf, redriveGroupOf } from "@stratalog/client";
+import { browserClock } from "../browser/browser-time.ts";
+import { totalOf } from "../core/count-text.ts";
+import { answered } from "./api.ts";
+import { listAllTopics } from "./cluster.ts";
+import { loadMailbox, type Mailbox } from "./dead-letters.ts";
+import { type GroupProgress, listAllGroups, progressOfListed } from "./groups.ts";
+import { listVisibleQueues, loadQueue, type QueuePicture } from "./queues.ts";
+import { may } from "./session.ts";
+
+/** Each queue, group and dead-letter topic takes calls of its own, so they are checked in steps. */
+const STEP_ITEMS = 50;
+
+/** "first" takes one step through each list, which bounds the cost on a large cluster. */
+export type CheckScope = "first" | "all";
+
+/** The state of everything in which work can get stuck, as far as the viewer may see it. */
+export interface Concerns {
+  readonly atMs: number;
+  readonly queues: readonly QueuePicture[];
+  /** Only those without members. */
+  readonly groups: readonly GroupProgress[];
+  readonly mailboxes: readonly Mailbox[];
+  /** How many were beyond the scope. */
+  readonly skippedCount: number;
+  /** Whether a broker or a partition gave no answer. */
+  readonly isPartial: boolean;
+}
+
+export async function loadConcerns(scope: CheckScope): Promise<Concerns> {
+  const [allQueues, { groups: allGroups, silentCount }, topics] = await Promise.all([
+    listVisibleQueues().catch(noneIfTooOld),
+    listAllGroups(),
+    listAllTopics(),
+  ]);
+  const emptyGroups = allGroups.filter(({ memberCount }) => memberCount === 0);
+  // Without the redrive's progress, letters that were sent back would count as waiting.
+  const letterTopics = topics
+    .map(({ name }) => name)
+    .filter((name) => name.endsWith(deadLetterTopicOf("")))
+    .filter((name) => may("fetch", name) && may("describeGroup", redriveGroupOf(name)));
+  const checks = await Promise.all([
+    check(allQueues, scope, (some) => answered(some.map(loadQueue))),
+    check(emptyGroups, scope, progressOfListed),
+    check(letterTopics, scope, (some) => answered(some.map(loadMailbox))),
+  ]);
+  const [{ states: queues }, { states: groups }, { states: mailboxes }] = checks;
+  return {
+    atMs: browserClock.wallMs(),
+    queues,
+    groups,
+    mailboxes,
+    skippedCount: totalOf<Check<unknown>>(checks, ({ skippedCount }) => skippedCount),
+    isPartial:
+      silentCount > 0 ||
+      checks.some(({ isPartial }) => isPartial) ||
+      queues.some(({ failures }) => failures.length > 0) ||
+      groups.some(({ partitions }) => partitions.some(({ end }) => end === undefined)) ||
+      mailboxes.some(({ leaderlessCount }) => leaderlessCount > 0),
+  };
+}
+
+interface Check<State> extends Pick<Concerns, "skippedCount" | "isPartial"> {
+  readonly states: readonly State[];
+}
+
+async function check<Item, State>(
+  items: readonly Item[],
+  scope: CheckScope,
+  load: (some: readonly Item[]) => Promise<readonly State[]>,
+): Promise<Check<State>> {
+  const count = scope === "all" ? items.length : Math.min(items.length, STEP_ITEMS);
+  const states: State[] = [];
+  for (let at = 0; at < count; at += STEP_ITEMS)
+    states.push(...(await load(items.slice(at, at + STEP_ITEMS))));
+  return { states, skippedCount: items.length - count, isPartial: states.length < count };
+}
+
+function noneIfTooOld(error: unknown): readonly never[] {
+  if (CodedError.from(error).code === "UNSUPPORTED_VERSION") return [];
+  throw error;
+}

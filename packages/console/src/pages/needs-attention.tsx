@@ -1,0 +1,116 @@
+import { useState } from "preact/hooks";
+import { momentText } from "../browser/calendar.ts";
+import { useLoaded } from "../browser/loading.ts";
+import { linkTo } from "../browser/route.ts";
+import { countText, plural } from "../core/count-text.ts";
+import { type CheckScope, type Concerns, loadConcerns } from "../data/concerns.ts";
+import { may } from "../data/session.ts";
+import { Button } from "../parts/controls.tsx";
+import { LoadNote, type Tone } from "../parts/notes.tsx";
+import { ClientText } from "../parts/texts.tsx";
+import { queueLink } from "./queues/queue-facts.tsx";
+
+const POLL_MS: Readonly<Record<CheckScope, number>> = { first: 15_000, all: 300_000 };
+const FOLDED_LINES = 6;
+
+interface Line {
+  readonly tone: Tone;
+  readonly subject: string;
+  readonly link: string;
+  readonly count: number;
+  readonly problem: string;
+}
+
+/** Work that stays undone until a person acts, with a link to the page on which they can. */
+export function NeedsAttention() {
+  const [scope, setScope] = useState<CheckScope>("first");
+  const [isFolded, setFolded] = useState(true);
+  const loaded = useLoaded(() => loadConcerns(scope), [scope], POLL_MS[scope]);
+  const concerns = loaded.data;
+  const lines = concerns ? linesOf(concerns) : [];
+  const shown = isFolded ? lines.slice(0, FOLDED_LINES) : lines;
+  const seesAll = may("fetch", "*") && may("describeGroup", "*");
+  return (
+    <section class="card padded stack tight concerns" aria-label="Needs attention">
+      <div class="bar apart">
+        <h2>{concerns && lines.length === 0 ? "Queues and groups" : "Needs attention"}</h2>
+        {concerns && <small>Checked at {momentText(concerns.atMs).slice(11, 19)}</small>}
+      </div>
+      <LoadNote of={loaded} />
+      {concerns && lines.length === 0 && (
+        <p class="muted">
+          Found no dead jobs, dead letters or groups that lag without members
+          {seesAll ? "." : ", among those that you have permission to see."}
+        </p>
+      )}
+      <ul class="stack tight">
+        {shown.map(({ tone, subject, link, problem }) => (
+          <li key={link} data-tone={tone}>
+            <p>
+              <a href={link}>
+                <ClientText text={subject} />
+              </a>{" "}
+              {problem}
+            </p>
+          </li>
+        ))}
+      </ul>
+      {shown.length < lines.length && (
+        <div>
+          <Button label={`Show all ${countText(lines.length)}`} onClick={() => setFolded(false)} />
+        </div>
+      )}
+      {concerns?.isPartial && (
+        <p class="muted">There may be more, because a broker or a partition did not respond.</p>
+      )}
+      {concerns && concerns.skippedCount > 0 && (
+        <div class="bar">
+          <p class="muted">
+            To limit the load, the check skipped {countText(concerns.skippedCount)} of the queues,
+            groups and dead-letter topics.
+          </p>
+          <Button label="Check all" onClick={() => setScope("all")} />
+        </div>
+      )}
+    </section>
+  );
+}
+
+/** Failures come before backlogs, and within each kind the largest comes first. */
+function linesOf({ queues, groups, mailboxes }: Concerns): readonly Line[] {
+  const kinds: readonly (readonly Line[])[] = [
+    queues.map(({ queue, counts: { dead } }) => ({
+      tone: "bad",
+      subject: `Queue ${queue.name}`,
+      link: queueLink(queue, "", { state: "dead" }),
+      count: dead,
+      problem: `has ${plural(dead, "dead job")}`,
+    })),
+    mailboxes.map(({ topic, waitingCount }) => ({
+      tone: "bad",
+      subject: `Topic ${topic}`,
+      link: linkTo(["dead-letters", topic]),
+      count: waitingCount,
+      problem: `has ${plural(waitingCount, "dead letter")}`,
+    })),
+    queues
+      .filter(({ queue }) => queue.paused)
+      .map(({ queue, counts: { waiting } }) => ({
+        tone: "warn",
+        subject: `Queue ${queue.name}`,
+        link: queueLink(queue),
+        count: waiting,
+        problem: `is paused with ${plural(waiting, "waiting job")}`,
+      })),
+    groups.map(({ group: { groupId }, lag, isPartial }) => ({
+      tone: "warn",
+      subject: `Group ${groupId}`,
+      link: linkTo(["groups", groupId]),
+      count: lag,
+      problem: `has no members and is ${isPartial ? "at least " : ""}${plural(lag, "record")} behind`,
+    })),
+  ];
+  return kinds.flatMap((lines) =>
+    lines.filter(({ count }) => count > 0).sort((a, b) => b.count - a.count),
+  );
+}
