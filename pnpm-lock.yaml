@@ -685,6 +685,9 @@ importers:
       '@stratalog/client':
         specifier: workspace:*
         version: link:../client
+      '@stratalog/metadata':
+        specifier: workspace:*
+        version: link:../metadata
       '@stratalog/protocol':
         specifier: workspace:*
         version: link:../protocol

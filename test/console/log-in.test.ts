@@ -79,6 +79,8 @@ describe.skipIf(!canUseBrowser())("the console in mode enforce", () => {
     await expectAccessible(tab);
     await logIn(tab, "support");
     await tab.sees(/orders\s+12\s+2,400/);
+    await tab.sees("Group shipping has no members and is 960 records behind");
+    expect(await tab.page.title()).toBe(`${new URL(url).host} · Topics · Stratalog`);
     for (const [path, text] of [
       ["topics/orders", "of 2,400 records"],
       ["groups/shipping", "orders/11"],
@@ -106,6 +108,21 @@ describe.skipIf(!canUseBrowser())("the console in mode enforce", () => {
     await tab.press("Log out");
     await tab.sees("to the cluster at");
     expect(await tab.page.evaluate("sessionStorage.length")).toBe(0);
+  });
+
+  it.each([
+    ["newcomer", []],
+    ["monitor", ["describe cluster"]],
+    ["group-watcher", ["describe group *"]],
+    ["topic-reader", ["read topic *"]],
+  ])("shows the first page to the user %s without an error or a refusal", async (name, rights) => {
+    await rig.access.createUser({ name, password: PASSWORD, grants: grants(...rights) });
+    await using tab = await ConsoleTab.open(browser, url);
+    await logIn(tab, name);
+    await tab.sees("among those that you have permission to see");
+    expect(await tab.page.getByRole("alert").count()).toBe(0);
+    const { refusals } = await rig.access.describeActivity();
+    expect(refusals.filter(({ user }) => user === name)).toEqual([]);
   });
 
   it("ends a live view with its token, and returns to it after the next login", async () => {

@@ -100,6 +100,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
       .getByRole("button")
       .click();
     await tab.fill("retention.ms", "7654321");
+    await tab.fill("Type the topic's name to confirm", "brief");
     await tab.press("Save");
     await tab.sees(/This topic\s+7654321/);
     await tab.press("Delete topic");

@@ -9,7 +9,7 @@ export async function strataConsole(
   brokers: readonly string[],
   variables: Record<string, string>,
 ): Promise<string> {
-  const args = [STRATA, "console", "--brokers", brokers.join()];
+  const args = [STRATA, "console", ...(brokers.length > 0 ? ["--brokers", brokers.join()] : [])];
   const child = spawn(process.execPath, args, { env: { ...process.env, ...variables } });
   const exited = once(child, "exit");
   onTestFinished(async () => {

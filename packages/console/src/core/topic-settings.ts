@@ -1,7 +1,10 @@
+import { settingInWords } from "@stratalog/base";
+import { queueRetention, resolveTopicConfig, type TopicConfigOverrides } from "@stratalog/metadata";
 import type { ConfigEntry, TopicDescription } from "@stratalog/protocol";
 
 /** The defaults of the settings that turn features on. Brokers list these only once they are set. */
 const FEATURE_DEFAULTS = {
+  "deletion.protection": "false",
   "index.keys": "false",
   "erasure.ms": "-1",
   "message.id.window.ms": "0",
@@ -16,6 +19,25 @@ export function withFeatureSettings(config: readonly ConfigEntry[]): readonly Co
       config.find((each) => each.name === name) ?? { name, value, source: "CONFIG_SOURCE_DEFAULT" },
   );
   return [...config.filter((each) => !features.includes(each)), ...features];
+}
+
+export function settingsByName({ config }: TopicDescription): TopicConfigOverrides {
+  return Object.fromEntries(config.map(({ name, value }) => [name, value]));
+}
+
+/** What limits the records that a topic keeps, such as "7 days, compacted". */
+export function retentionText(topic: TopicDescription): string {
+  const settings = settingsByName(topic);
+  const { retentionMs, retentionBytes, compaction } = resolveTopicConfig(settings);
+  const isLimit = (value: number): boolean => value >= 0 && value < Number.MAX_SAFE_INTEGER;
+  const limits = [
+    isLimit(retentionMs) && settingInWords("retention.ms", `${retentionMs}`),
+    isLimit(retentionBytes) &&
+      `${settingInWords("retention.bytes", `${retentionBytes}`)} per partition`,
+    compaction !== undefined && "compacted",
+    queueRetention(settings).removesDone && "until done",
+  ];
+  return limits.filter(Boolean).join(", ") || "unlimited";
 }
 
 export function hasIdWindow({ config }: TopicDescription): boolean {

@@ -1,8 +1,9 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, present } from "@stratalog/base";
 import type {
   DescribeBrokerResponse,
   DescribeClusterResponse,
   ScrubDescription,
+  TopicDescription,
   TopicSummary,
 } from "@stratalog/protocol";
 import { isAttended } from "../browser/attention.ts";
@@ -132,6 +133,11 @@ async function takePicture(known: Brokers): Promise<Pick<ClusterWatch, "picture"
   );
   const all = [...reports, ...(await reportsOf(added))];
   return { picture: clusterPicture(metadata, all, browserClock.wallMs()), refusal };
+}
+
+export async function loadTopic(name: string): Promise<TopicDescription> {
+  const { topic } = await callApi("describeTopic", { name });
+  return present(topic ?? undefined, "an answer has the topic");
 }
 
 export async function listAllTopics(): Promise<readonly TopicSummary[]> {

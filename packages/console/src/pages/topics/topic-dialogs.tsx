@@ -1,5 +1,4 @@
-import { settingRisks } from "@stratalog/base";
-import type { ConfigEntry, TopicDescription } from "@stratalog/protocol";
+import type { TopicDescription } from "@stratalog/protocol";
 import { useState } from "preact/hooks";
 import { linkTo, navigate } from "../../browser/route.ts";
 import { callApi } from "../../data/api.ts";
@@ -66,58 +65,6 @@ export function GrowTopicDialog({ topic: { name, partitions } }: { topic: TopicD
         Most keys will go to another partition, so the old and new records of a key are no longer in
         one order.
       </Callout>
-    </FormDialog>
-  );
-}
-
-export function TopicSettingDialog({
-  topic,
-  entry,
-}: {
-  topic: TopicDescription;
-  entry: ConfigEntry;
-}) {
-  const { name } = entry;
-  const [value, setValue] = useState(entry.value);
-  const change = value === "" ? { reset: [name] } : { set: [{ name, value }] };
-  return (
-    <FormDialog
-      title={`Change a setting of ${topic.name}`}
-      verb="Save"
-      submit={() => callApi("alterTopicConfig", { name: topic.name, ...change })}
-    >
-      <TextField
-        label={name}
-        value={value}
-        onChange={setValue}
-        hint="Leave it empty for the default."
-      />
-      {name.startsWith("retention.") && (
-        <Callout tone="warn">Records beyond a lower limit are deleted permanently.</Callout>
-      )}
-      {settingRisks(topic.config, [{ name, value }]).map((risk) => (
-        <Callout key={risk} tone="warn">
-          The topic will have {risk}.
-        </Callout>
-      ))}
-      {name === "index.keys" && (
-        <Callout tone="plain">
-          With true, the brokers index the topic's records by key. The topic then refuses
-          transactions, more partitions, and records outside their key's partition.
-        </Callout>
-      )}
-      {name === "erasure.ms" && (
-        <Callout tone="warn">
-          The milliseconds within which an erased entity's events leave all disks and the archive.
-          Erasure needs a key index, and neither can be turned off afterwards.
-        </Callout>
-      )}
-      {name === "remote.storage.enable" && entry.value !== "false" && (
-        <Callout tone="warn">
-          Turning tiered storage off permanently deletes the archived records, including their local
-          copies. A compacted or indexed topic loses only its backup.
-        </Callout>
-      )}
     </FormDialog>
   );
 }

@@ -1,11 +1,12 @@
-import { present } from "@stratalog/base";
+import { measureOf, settingInWords } from "@stratalog/base";
+import { isProtected } from "@stratalog/metadata";
 import type { TopicDescription } from "@stratalog/protocol";
 import { useState } from "preact/hooks";
 import { useLoaded } from "../../browser/loading.ts";
 import { linkTo } from "../../browser/route.ts";
 import { plural } from "../../core/count-text.ts";
-import { withFeatureSettings } from "../../core/topic-settings.ts";
-import { callApi } from "../../data/api.ts";
+import { settingsByName, withFeatureSettings } from "../../core/topic-settings.ts";
+import { loadTopic } from "../../data/cluster.ts";
 import { hasReadyIndex } from "../../data/key-index.ts";
 import { lookUpOffsets, placesOf } from "../../data/offsets.ts";
 import { listVisibleQueues } from "../../data/queues.ts";
@@ -25,7 +26,9 @@ import { ArchiveTab, hasArchive } from "./archive-tab.tsx";
 import { CompactionTab } from "./compaction-tab.tsx";
 import { EntitiesTab } from "./entities-tab.tsx";
 import { KeyIndexBadge, KeyIndexFailure } from "./key-index-state.tsx";
-import { DeleteTopicDialog, GrowTopicDialog, TopicSettingDialog } from "./topic-dialogs.tsx";
+import { ProtectedBadge } from "./protected-badge.tsx";
+import { TopicSettingDialog } from "./setting-dialog.tsx";
+import { DeleteTopicDialog, GrowTopicDialog } from "./topic-dialogs.tsx";
 
 const POLL_MS = 3_000;
 const TABS = {
@@ -48,11 +51,6 @@ function tabsOf(topic: TopicDescription | undefined): readonly [path: string, la
   return Object.entries(TABS).filter(([path]) => isShown[path] ?? true);
 }
 
-async function loadTopic(name: string): Promise<TopicDescription> {
-  const { topic } = await callApi("describeTopic", { name });
-  return present(topic ?? undefined, "an answer has the topic");
-}
-
 export function TopicPage({ name, tab }: { name: string; tab: string }) {
   const loaded = useLoaded(() => loadTopic(name), [name], POLL_MS);
   const topic = loaded.data;
@@ -72,6 +70,7 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
                 {plural(topic.partitions.length, "partition")} ·{" "}
                 {plural(topic.replicationFactor, "replica")}
               </span>
+              <ProtectedBadge topic={topic} />
               <KeyIndexBadge topic={topic} />
               {queues.length > 0 && (
                 <p class="bar">
@@ -186,6 +185,7 @@ function PartitionsTab({ topic }: { topic: TopicDescription }) {
 }
 
 function SettingsTab({ topic }: { topic: TopicDescription }) {
+  const hasProtection = isProtected(settingsByName(topic));
   return (
     <>
       <KeyIndexFailure topic={topic} />
@@ -208,7 +208,12 @@ function SettingsTab({ topic }: { topic: TopicDescription }) {
             title: "Value",
             cell: (entry) => (
               <div class="bar apart">
-                <code>{entry.value}</code>
+                <div class="lines">
+                  <code>{entry.value}</code>
+                  {measureOf(entry.name) && Number(entry.value) > 0 && (
+                    <small>{settingInWords(entry.name, entry.value)}</small>
+                  )}
+                </div>
                 <Button
                   changesCluster
                   look="quiet"
@@ -226,9 +231,15 @@ function SettingsTab({ topic }: { topic: TopicDescription }) {
           changesCluster
           look="danger"
           label="Delete topic"
+          isDisabled={hasProtection}
           needs={[["deleteTopic", topic.name]]}
           onClick={() => openDialog(<DeleteTopicDialog topic={topic} />)}
         />
+        {hasProtection && (
+          <p class="muted">
+            The topic cannot be deleted while <code>deletion.protection</code> is true.
+          </p>
+        )}
       </div>
     </>
   );

@@ -3,7 +3,9 @@ import { type Loaded, useLoaded } from "../../browser/loading.ts";
 import { linkTo } from "../../browser/route.ts";
 import { keptBy, recordRate, type TopicPicture } from "../../core/cluster-picture.ts";
 import { countText, plural, totalOf } from "../../core/count-text.ts";
-import { type ClusterWatch, listAllTopics, watchCluster } from "../../data/cluster.ts";
+import { retentionText } from "../../core/topic-settings.ts";
+import { answered } from "../../data/api.ts";
+import { type ClusterWatch, listAllTopics, loadTopic, watchCluster } from "../../data/cluster.ts";
 import { type GroupProgress, listAllGroups, progressOfListed } from "../../data/groups.ts";
 import { lookUpBounds, placesOf } from "../../data/offsets.ts";
 import { may } from "../../data/session.ts";
@@ -14,10 +16,12 @@ import { PageHead } from "../../parts/layout.tsx";
 import { Badge, LoadNote } from "../../parts/notes.tsx";
 import { NeedsAttention } from "../needs-attention.tsx";
 import { FirstTopic } from "./first-topic.tsx";
+import { ProtectedBadge } from "./protected-badge.tsx";
 import { CreateTopicDialog } from "./topic-dialogs.tsx";
 
 const WATCH_MS = 3_000;
 const LIST_MS = 5_000;
+const SETTINGS_MS = 30_000;
 const LAG_MS = 15_000;
 /** The slowest group takes a call for each group, so with more of them the column is left out. */
 const GROUPS_MAX = 100;
@@ -27,7 +31,7 @@ async function loadLags(): Promise<readonly GroupProgress[] | "too many"> {
   return groups.length > GROUPS_MAX ? "too many" : await progressOfListed(groups);
 }
 
-type Named = { readonly name: string };
+type Named = Pick<TopicPicture, "name"> & Partial<TopicPicture>;
 
 /** Sizes and rates are in the brokers' reports, which need a right on the cluster. */
 export function TopicsPage() {
@@ -53,11 +57,6 @@ function ListedTopics() {
     <TopicList
       loaded={loaded}
       columns={[
-        {
-          title: "Topic",
-          look: "name",
-          cell: ({ name }) => <a href={linkTo(["topics", name])}>{name}</a>,
-        },
         { title: "Partitions", look: "number extra", cell: ({ partitionCount }) => partitionCount },
         { title: "Records", look: "number", cell: ({ name }) => counts?.get(name) },
       ]}
@@ -88,9 +87,9 @@ function TopicList<Topic extends Named>({
   loaded: Loaded<readonly Topic[]>;
   columns: readonly TableColumn<Topic>[];
 }) {
-  const lags = useLoaded(loadLags, [], LAG_MS).data ?? [];
   const topics = loaded.data;
   const { rows, pager } = shownOf(topics ?? []);
+  const allColumns = useColumns(rows, columns);
   return (
     <>
       <PageHead title="Topics" status={topics && <Badge>{plural(topics.length, "topic")}</Badge>}>
@@ -117,29 +116,54 @@ function TopicList<Topic extends Named>({
             <NameSearch label="Find a topic" />
             {pager}
           </div>
-          <DataTable
-            label="Topics"
-            rows={rows}
-            columns={[...columns, ...(lags === "too many" ? [] : [slowestGroupColumn(lags)])]}
-          />
+          <DataTable label="Topics" rows={rows} columns={allColumns} />
         </>
       )}
     </>
   );
 }
 
-function columnsOf({ picture, before }: ClusterWatch): readonly TableColumn<TopicPicture>[] {
+/** All columns of the list. Settings take a call for each topic, so only those of `rows` are loaded. */
+function useColumns<Topic extends Named>(
+  rows: readonly Topic[],
+  figures: readonly TableColumn<Topic>[],
+): readonly TableColumn<Topic>[] {
+  const lags = useLoaded(loadLags, [], LAG_MS).data ?? [];
+  const names = rows.map(({ name }) => name);
+  const described = useLoaded(() => answered(names.map(loadTopic)), [names.join()], SETTINGS_MS);
+  const descriptionOf = (name: string) => described.data?.find((each) => each.name === name);
   return [
     {
       title: "Topic",
       look: "name",
+      isWide: true,
       cell: ({ name, partitions }) => (
         <div class="bar">
           <a href={linkTo(["topics", name])}>{name}</a>
-          {partitions.some(({ led }) => !led) && <Badge tone="bad">Leader missing</Badge>}
+          <ProtectedBadge topic={descriptionOf(name)} />
+          {partitions?.some(({ led }) => !led) && <Badge tone="bad">Leader missing</Badge>}
         </div>
       ),
     },
+    ...figures,
+    {
+      title: "Replicas",
+      look: "number",
+      cell: ({ name }) => descriptionOf(name)?.replicationFactor,
+    },
+    {
+      title: "Retention",
+      cell: ({ name }) => {
+        const topic = descriptionOf(name);
+        return topic && retentionText(topic);
+      },
+    },
+    ...(lags === "too many" ? [] : [slowestGroupColumn(lags)]),
+  ];
+}
+
+function columnsOf({ picture, before }: ClusterWatch): readonly TableColumn<TopicPicture>[] {
+  return [
     { title: "Partitions", look: "number extra", cell: ({ partitions }) => partitions.length },
     {
       title: "Records",

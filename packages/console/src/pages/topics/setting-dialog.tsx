@@ -1,0 +1,120 @@
+import {
+  CodedError,
+  type Measure,
+  measureOf,
+  settingInWords,
+  settingRisks,
+  unitAdvice,
+  withoutUnit,
+} from "@stratalog/base";
+import { checkTopicSetting, isProtected, topicLosses } from "@stratalog/metadata";
+import type { ConfigEntry, TopicDescription } from "@stratalog/protocol";
+import { useState } from "preact/hooks";
+import { settingsByName } from "../../core/topic-settings.ts";
+import { callApi } from "../../data/api.ts";
+import { loadTopic } from "../../data/cluster.ts";
+import { clusterName } from "../../parts/cluster-name.ts";
+import { TextField } from "../../parts/controls.tsx";
+import { FormDialog } from "../../parts/dialog.tsx";
+import { Callout } from "../../parts/notes.tsx";
+
+const UNIT_HINTS: Readonly<Record<Measure, string>> = {
+  duration: "In milliseconds, or with a unit as in 12h or 30d.",
+  size: "In bytes, or with a unit as in 500MiB or 10GiB.",
+  rate: "In bytes per second, or with a unit as in 10MB/s.",
+};
+
+const EXPLANATIONS: Readonly<Record<string, string>> = {
+  "deletion.protection":
+    "With true, the brokers refuse to delete the topic or its records, and refuse settings that " +
+    "would lose records. The current retention and compaction go on.",
+  "index.keys":
+    "With true, the brokers index the topic's records by key. The topic then refuses " +
+    "transactions, more partitions, and records outside their key's partition.",
+  "erasure.ms":
+    "The time within which an erased entity's events leave all disks and the archive. Erasure " +
+    "needs a key index, and neither can be turned off afterwards.",
+  "remote.storage.enable":
+    "Turning tiered storage off permanently deletes the archived records, including their local " +
+    "copies. A compacted or indexed topic loses only its backup.",
+};
+
+/** Changes one setting. If that loses records, the topic's name must be typed first. */
+export function TopicSettingDialog(props: { topic: TopicDescription; entry: ConfigEntry }) {
+  const { name } = props.entry;
+  const [topic, setTopic] = useState(props.topic);
+  const [{ text, confirmation }, setTyped] = useState({
+    text: props.entry.value,
+    confirmation: "",
+  });
+  const measure = measureOf(name);
+  const value = withoutUnit(name, text.trim());
+  const problem = value === "" ? undefined : checkTopicSetting(name, value);
+  const losses = problem === undefined ? lossesOf(topic, name, value) : [];
+  const losesData = losses.length > 0;
+  const settings = settingsByName(topic);
+  const isRefused = losesData && isProtected(settings);
+  const submit = async (): Promise<void> => {
+    if (problem !== undefined)
+      throw new CodedError("INVALID_CONFIG", problem + unitAdvice(measure, value));
+    const current = await loadTopic(topic.name);
+    if (lossesOf(current, name, value).some((loss) => !losses.includes(loss))) {
+      setTopic(current);
+      setTyped({ text, confirmation: "" });
+      throw new CodedError("ABORTED", "the topic has changed in the meantime; nothing was saved");
+    }
+    const change = value === "" ? { reset: [name] } : { set: [{ name, value }] };
+    await callApi("alterTopicConfig", { name: topic.name, ...change });
+  };
+  const inWords = (setting = ""): string => settingInWords(name, setting) || "the default";
+  return (
+    <FormDialog
+      title={`Change a setting of ${topic.name}`}
+      verb="Save"
+      isDangerous={losesData}
+      isReady={!losesData || (!isRefused && confirmation === topic.name)}
+      submit={submit}
+    >
+      <TextField
+        label={name}
+        value={text}
+        onChange={(typed) => setTyped({ text: typed, confirmation: "" })}
+        hint={`${measure ? UNIT_HINTS[measure] : ""} Leave it empty for the default.`}
+      />
+      {name in EXPLANATIONS && <Callout tone="plain">{EXPLANATIONS[name]}</Callout>}
+      {settingRisks(topic.config, [{ name, value }]).map((risk) => (
+        <Callout key={risk} tone="warn">
+          The topic will have {risk}.
+        </Callout>
+      ))}
+      {losesData && (
+        <Callout tone="bad">
+          Changing {name} from <b>{inWords(settings[name])}</b> to <b>{inWords(value)}</b> can lose
+          data of <b>{topic.name}</b> on <b>{clusterName()}</b>: {losses.join("; ")}.
+        </Callout>
+      )}
+      {isRefused && (
+        <p>
+          The topic is protected, so the brokers refuse this change. To make it, first set{" "}
+          <code>deletion.protection</code> to false.
+        </p>
+      )}
+      {losesData && !isRefused && (
+        <TextField
+          label="Type the topic's name to confirm"
+          value={confirmation}
+          onChange={(typed) => setTyped({ text, confirmation: typed })}
+        />
+      )}
+    </FormDialog>
+  );
+}
+
+/** An empty value resets a setting, which changes nothing unless the topic has set it. */
+function lossesOf(topic: TopicDescription, name: string, value: string): readonly string[] {
+  const isOwn = topic.config.find((each) => each.name === name)?.source === "CONFIG_SOURCE_TOPIC";
+  if (value === "" && !isOwn) return [];
+  return topicLosses(settingsByName(topic), new Map([[name, value || null]])).map(
+    ({ loss }) => loss,
+  );
+}
