@@ -293,8 +293,8 @@ export class GroupLog {
   }
 
   /**
-   * Removes segments that are no longer needed from the log. The newest one goes only if its records
-   * are deleted, and is sealed first.
+   * Removes segments that are no longer needed from the log. The newest one goes only if its
+   * records are deleted, and is sealed first.
    */
   removeDroppable(): void {
     const { logStartOffset, droppableIndex, flushedIndex, hardState, appliedIndex } = this.#state;
