@@ -95,6 +95,7 @@ topics:
     deduplication: { windowMs: 5000 }
     erasure: { withinMs: 86400000 }
   - name: yes
+    deletionProtection: true
     tieredStorage: { localRetentionMs: 1000, localRetentionBytes: -2, uploadIntervalMs: 2000 }
   - name: 1e3
     removeDone: false
