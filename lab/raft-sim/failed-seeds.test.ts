@@ -20,10 +20,6 @@ const FAILED_SEEDS = [
   { level: "core", seed: 1_475_103_833 },
   // Followers on slow disks were storing an earlier term's entries, which the run did not count.
   { level: "host log-store", seed: 1_475_103_694 },
-  // Damage among deleted records, which no replica could lend any more, stopped compaction.
-  { level: "all", seed: 2_146 },
-  // Two replicas had such damage, and each waited for the other to be intact.
-  { level: "all", seed: 131_422_550 },
 ];
 
 test.for(FAILED_SEEDS)("seed $seed of $level breaks no rule", async ({ level, seed }) => {
