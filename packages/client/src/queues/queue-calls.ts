@@ -72,7 +72,9 @@ export async function callQueueWith<M extends Method>(
     leftMs: cluster.firstContact.timeLeft(UNKNOWN_QUEUE_MS),
     signal,
   };
-  return await retryUntil(cluster, limits, async () => {
+  return await retryUntil(cluster, limits, async (attempt) => {
+    // A broker that is cut off never hears of a new queue. A refresh moves on to the next broker.
+    if (attempt > 1) await cluster.refresh([], signal);
     try {
       const value = await cluster.callAny({ ...call, attemptTimeoutMs: READ_TIMEOUT_MS });
       return { ok: true, value };
