@@ -17,7 +17,12 @@ import type {
 } from "@stratalog/metadata";
 import type { Calls } from "@stratalog/raft-host";
 import type { Controller } from "@stratalog/services";
-import { asControllerError, CONTROLLER_RELAY, CONTROLLER_SUBMIT } from "./controller-server.ts";
+import {
+  asControllerError,
+  CONTROLLER_RELAY,
+  CONTROLLER_SUBMIT,
+  controllerOf,
+} from "./controller-server.ts";
 import type { ControllerReplica } from "./metadata-machine.ts";
 
 /**
@@ -25,6 +30,8 @@ import type { ControllerReplica } from "./metadata-machine.ts";
  * over.
  */
 const ATTEMPT_MS = 3_000;
+/** A shorter attempt, at the end of a caller's time, says nothing about the broker. */
+const FAIR_ATTEMPT_MS = 100;
 const BACKOFF: Backoff = { firstMs: 20, maxMs: 500 };
 
 /** Nothing was done, and the same command may succeed later or elsewhere. */
@@ -67,6 +74,8 @@ export class RetryingControllerClient implements Controller {
   #silent: BrokerId | undefined;
   /** The controller does not answer this broker, so the target relays commands to it. */
   #isRelayed = false;
+  /** The controller that this broker's replica has named last. */
+  #elected: BrokerId | undefined;
 
   constructor(options: ControllerClientOptions) {
     this.#options = options;
@@ -89,11 +98,13 @@ export class RetryingControllerClient implements Controller {
     const attemptMs = NOT_REPEATABLE.has(command.type) ? Infinity : ATTEMPT_MS;
     const attempt = async (): Promise<ControllerResponse> => {
       const leftMs = deadlineMs - clock.monotonicMs();
+      this.#followElection();
       try {
         return await this.#attempt(command, Math.max(1, Math.min(leftMs, attemptMs)));
       } catch (error) {
         const failure = CodedError.from(error);
-        this.#chooseNextTarget(failure);
+        const wasCutShort = failure.code === "REQUEST_TIMED_OUT" && leftMs < FAIR_ATTEMPT_MS;
+        if (!wasCutShort) this.#chooseNextTarget(failure);
         throw failure;
       }
     };
@@ -124,6 +135,16 @@ export class RetryingControllerClient implements Controller {
     }
     const call = this.#isRelayed ? CONTROLLER_RELAY : CONTROLLER_SUBMIT;
     return await call.ask(calls, this.#target, command, { timeoutMs });
+  }
+
+  /** A voter knows of a new controller, and need not wait for the former one to time out. */
+  #followElection(): void {
+    const replica = this.#options.replica();
+    const elected = replica && controllerOf(replica);
+    if (elected === undefined || elected === this.#elected) return;
+    this.#target = this.#elected = elected;
+    this.#silent = undefined;
+    this.#isRelayed = false;
   }
 
   #isRepeatable(command: ControllerCommand, failure: CodedError): boolean {
