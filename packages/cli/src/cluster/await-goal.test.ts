@@ -108,3 +108,10 @@ it("health tells repairs that need an operator from those that need time, and ig
     "the cluster repairs by itself: orders/0",
   ]);
 });
+
+it("health says what a repair waits for, and does not promise it", () => {
+  const waiting = { ...moving, state: "waiting", detail: "broker 3 is down" };
+  expect(repairProblemsOf([waiting, { ...waiting, name: "even/0", reason: "balance" }])).toEqual([
+    "the repair of orders/0 is waiting: broker 3 is down",
+  ]);
+});

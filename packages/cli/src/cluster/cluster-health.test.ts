@@ -1,6 +1,6 @@
 import type { ReplicationDescription } from "@stratalog/client";
 import { describe, expect, it } from "vitest";
-import { problemsOf } from "./cluster-health.ts";
+import { problemsOf, singleCopyWarnings } from "./cluster-health.ts";
 
 const broker = (brokerId: number, isFenced = false) => ({
   brokerId,
@@ -90,4 +90,13 @@ describe("problemsOf", () => {
       "1 replicas are damaged",
     ]);
   });
+});
+
+it("warns of a topic with one replica where three are possible", () => {
+  const alone = [0, 1].map((partition) => ({ ...short(partition), topic: "notes", followers: [] }));
+  const replication = { ...well, partitions: [short(0), ...alone] };
+  expect(singleCopyWarnings({ brokers: [broker(1)] }, replication)).toEqual([]);
+  expect(singleCopyWarnings({ brokers: [broker(1), broker(2), broker(3)] }, replication)).toEqual([
+    expect.stringContaining("only one replica of notes, so"),
+  ]);
 });

@@ -60,7 +60,12 @@ async function examine(
     const ofRepairs = status.controller === undefined ? [] : await askRepairs(admin, signal);
     return {
       problems: [...problemsOf(status, replication), ...ofRepairs, ...archive.problems],
-      warnings: [...(replication.warnings ?? []), ...majorityWarnings(status), ...archive.warnings],
+      warnings: [
+        ...(replication.warnings ?? []),
+        ...majorityWarnings(status),
+        ...singleCopyWarnings(status, replication),
+        ...archive.warnings,
+      ],
       scrub: scrubs.value && scrubSummary(scrubs.value),
     };
   } catch (error) {
@@ -125,21 +130,38 @@ export function problemsOf(
   ];
 }
 
+/** Names the topics that have one replica although the cluster has brokers for three. */
+export function singleCopyWarnings(
+  { brokers }: Pick<ClusterDescription, "brokers">,
+  { partitions }: ReplicationDescription,
+): readonly string[] {
+  const single = partitions.filter(({ followers }) => followers.length === 0);
+  if (single.length === 0 || brokers.length < 3) return [];
+  const topics = [...new Set(single.map(({ topic }) => topic))].map((name) => ({ name }));
+  return [
+    `there is only one replica of ${namesOf(topics)}, so a lost disk loses records: ` +
+      "see `strata topic alter NAME --replication-factor 3`",
+  ];
+}
+
 /**
- * A line for each cause that blocks repairs, which needs an operator. One more line names the lost
- * or damaged replicas that the cluster repairs by itself.
+ * A line for each cause that blocks repairs, or that lost or damaged replicas wait for. One more
+ * line names those that the cluster is repairing.
  */
 export function repairProblemsOf(repairs: readonly Repair[]): readonly string[] {
-  const blocked = repairs.filter(({ state }) => state === "blocked");
-  const causes = [...new Set(blocked.map(({ detail }) => detail))].slice(0, NAMES_MAX);
-  const healing = repairs.filter(
-    ({ state, reason }) => state !== "blocked" && (reason === "lost" || reason === "damaged"),
-  );
+  const faults = repairs.filter(({ reason }) => reason === "lost" || reason === "damaged");
+  const healing = faults.filter(({ state }) => state !== "blocked" && state !== "waiting");
   return [
-    ...causes.map((cause) => {
-      const names = namesOf(blocked.filter(({ detail }) => detail === cause));
-      return `the repair of ${names} is blocked: ${cause}`;
-    }),
+    ...causesOf(repairs, "blocked"),
+    ...causesOf(faults, "waiting"),
     ...(healing.length > 0 ? [`the cluster repairs by itself: ${namesOf(healing)}`] : []),
   ];
+}
+
+function causesOf(repairs: readonly Repair[], state: "blocked" | "waiting"): readonly string[] {
+  const held = repairs.filter((repair) => repair.state === state);
+  return [...new Set(held.map(({ detail }) => detail))].slice(0, NAMES_MAX).map((cause) => {
+    const names = namesOf(held.filter(({ detail }) => detail === cause));
+    return `the repair of ${names} is ${state}: ${cause}`;
+  });
 }

@@ -109,7 +109,9 @@ describe("a broker", () => {
   it("cannot leave when the others are too few for a topic", () => {
     const model = withOrders();
     model.run(leave(1, 2));
-    expect(() => model.run(leave(3))).toThrow(/too few for the replication factor of orders/);
+    expect(() => model.run(leave(3))).toThrow(
+      /too few for the replication factor of orders.*cluster replace/,
+    );
   });
 
   it("is removed only without replicas, and at level 2 its id stays taken", () => {

@@ -164,7 +164,8 @@ function refuseTooFewLeft(image: MetadataImage, leaving: readonly BrokerId[]): R
   return refuse(
     "INVALID_REPLICATION_FACTOR",
     `${left} of the brokers would be left, too few for the replication factor of ${listed(topics)}; ` +
-      "add a broker, or lower it by `strata topic alter NAME --replication-factor N`",
+      "add a broker first, or lower it by `strata topic alter NAME --replication-factor N`. " +
+      "If a new machine or disk takes over the broker's id, use `strata cluster replace` instead",
   );
 }
 

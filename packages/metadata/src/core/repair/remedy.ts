@@ -28,7 +28,8 @@ export function remedy(loads: BrokerLoads, finding: Finding): ReplicaChange | De
   if (!hasMajority(loads.health, group, set.replicas)) {
     return { ...deferred, ...noMajority(loads, placed) };
   }
-  if (delay !== undefined) return { ...deferred, state: "waiting", detail: delay };
+  if (delay !== undefined)
+    return { ...deferred, state: "waiting", detail: noSpare(loads, finding) ?? delay };
 
   const intended = targetReplicas(set);
   const kept = brokersOf(keptReplicas(loads, finding));
@@ -178,6 +179,13 @@ function noMajority({ health }: BrokerLoads, { group, set }: PlacedGroup): Obsta
     state: "blocked",
     detail: `${detail}: bring it back, or see \`strata cluster recover\``,
   };
+}
+
+/** The reason to wait if a broker is down, and the end of the delay would repair nothing. */
+function noSpare(loads: BrokerLoads, { placed, factor, unwanted }: Finding): string | undefined {
+  const down = brokersOf(unwanted).find((id) => troubleOn(loads, placed, id)?.kind === "away");
+  if (down === undefined || loads.brokers.length > factor) return undefined;
+  return `broker ${down} is down, and no other broker can take the replica: bring it back, or add one`;
 }
 
 /** Why no broker can take a new replica. "waiting" can end by itself; "blocked" needs action. */

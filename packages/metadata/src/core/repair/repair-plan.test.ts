@@ -27,6 +27,14 @@ function counts(model: ModelCluster, name: string, first = Number.POSITIVE_INFIN
 }
 
 describe("repair", () => {
+  it.each([3, 4])("promises to replace one of %i brokers only if there is a spare", (count) => {
+    const model = count === 3 ? withOrders(6) : withOrders(6, 4);
+    model.states.set(3, "away");
+    const [first] = model.plan().pending;
+    expect(first?.state).toBe("waiting");
+    expect(first?.detail.includes("no other broker can take")).toBe(count === 3);
+  });
+
   it("waits for a broker that is away, and replaces a lost one: the controller first, two at a time", () => {
     const model = withOrders(6, 4);
     model.states.set(3, "away");
