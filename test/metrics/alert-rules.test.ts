@@ -29,3 +29,10 @@ it("the guide describes every alert with its summary, metrics and duration", asy
     expect([alert, rule?.for]).toEqual([alert, lasting]);
   }
 });
+
+it("every alert has a severity, and a link to its section", async () => {
+  for (const { alert, labels, annotations } of await alertRules()) {
+    expect(["critical", "warning"]).toContain(labels.severity);
+    expect(annotations.runbook_url).toBe(`docs/operations/monitoring.md#${alert.toLowerCase()}`);
+  }
+});

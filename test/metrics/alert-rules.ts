@@ -8,7 +8,12 @@ export interface AlertRule {
   readonly alert: string;
   readonly expr: string;
   readonly for?: string;
-  readonly annotations: { readonly summary: string; readonly description: string };
+  readonly labels: { readonly severity: string };
+  readonly annotations: {
+    readonly runbook_url: string;
+    readonly summary: string;
+    readonly description: string;
+  };
 }
 
 /** The rules of `cluster/alerts.yml`. */
