@@ -2,6 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { codeOf } from "../../kit/repository/told-commands.ts";
 import { canRun, isRequired } from "../../kit/skips.ts";
 import { ClientProcess } from "../scenarios/client-process.ts";
 import { kafkaJars } from "../../kit/outside/kafka/kafka-jars.ts";
@@ -21,19 +22,17 @@ let server: SecuredServer;
 let runner: ToolRunner;
 let jars = "";
 
-/** Writes the settings of a Java client, and returns their file. */
+/** Writes the guide's settings of a Java client, and returns their file. */
 function javaLogIn(user: string, mechanism = "SCRAM-SHA-512", password = PASSWORD): string {
   const module = mechanism === "PLAIN" ? "plain.PlainLoginModule" : "scram.ScramLoginModule";
   const file = join(server.directory, `${user}.properties`);
-  const lines = [
-    "security.protocol=SASL_SSL",
-    "ssl.truststore.type=PEM",
-    `ssl.truststore.location=${join(server.directory, "ca.crt")}`,
-    `sasl.mechanism=${mechanism}`,
-    `sasl.jaas.config=org.apache.kafka.common.security.${module} required ` +
-      `username="${user}" password="${password}";`,
-  ];
-  writeFileSync(file, lines.join("\n"));
+  const settings = codeOf("docs/guides/kafka-clients.md", "properties")
+    .find((code) => code.includes("SASL_SSL"))!
+    .replace("ca.crt", join(server.directory, "ca.crt"))
+    .replace("SCRAM-SHA-512", mechanism)
+    .replace("scram.ScramLoginModule", module)
+    .replace(/username=.*/, () => `username="${user}" password="${password}";`);
+  writeFileSync(file, settings);
   return file;
 }
 
