@@ -18,6 +18,7 @@ import { parseEnv } from "node:util";
 import { loadBrokerConfig } from "@stratalog/broker";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { parse } from "yaml";
+import { textOf } from "../kit/repository/told-commands.ts";
 import { runStrata } from "../kit/strata/in-process-strata.ts";
 import { type ComposeService, imageVariables } from "./compose-files.ts";
 
@@ -145,6 +146,19 @@ describe("a new deployment", () => {
     expect(Object.values(services()).filter((each) => sees(each, SECRETS[3]!))).toEqual([apply]);
   });
 
+  it("keeps its secrets out of the image's build, and the certificate with its key out of git", async () => {
+    await init();
+    const ignored = textOf(".dockerignore").match(/(?<=^\*\*\/).+/gm) ?? [];
+    expect(SECRETS.filter((path) => !ignored.some((start) => path.startsWith(start)))).toEqual([]);
+    expect(text("broker/.gitignore")).toContain("tls.crt\ntls.key\n");
+  });
+
+  it.each(["", HOSTS])("with '%s' labels its mounts for SELinux", async (flags) => {
+    await init(flags);
+    const options = text("compose.yaml").match(/(?<=\.\/[^:\s]+:[^:\s]+:)[a-z,]+/g);
+    expect(new Set(options)).toEqual(new Set(["ro,z"]));
+  });
+
   it("backs up to a bucket", async () => {
     const keys = join(folder, "keys");
     writeFileSync(keys, "\uFEFFAWS_ACCESS_KEY_ID=a\r\nAWS_SECRET_ACCESS_KEY=b\r\n");
@@ -214,6 +228,26 @@ describe("a second run", () => {
     expect(changedSince(before)).toEqual([]);
   });
 
+  it.each(["", "--hosts a,b,c"])("with '%s' writes a deleted script again", async (flags) => {
+    await init(`--name live-1 ${flags}`);
+    const before = allFiles();
+    rmSync(at("cluster.sh"));
+    expect((await init()).stdout).toBe("wrote cluster.sh\n");
+    expect(changedSince(before)).toEqual([]);
+  });
+
+  it("replaces a CA only if its key is gone, and keeps trusting the old one", async () => {
+    await init();
+    const before = allFiles();
+    expect((await init("--new-ca")).stderr).toContain("ca/ca.key exists");
+    rmSync(at("ca"), { recursive: true });
+    expect((await init("--new-ca --renew")).stderr).toContain("cannot be used with");
+    await init("--new-ca");
+    expect(changedSince(before)).toEqual(["broker/ca.crt", "ca.crt", "ca/ca.key"]);
+    for (const path of ["ca.crt", "broker/ca.crt"]) expect(text(path)).toContain(before[path]);
+    expect((await init("--renew")).code).toBe(0);
+  });
+
   it("renews only the brokers' certificate, with its names and its owner", async () => {
     await init(`${HOSTS} --cert-name lb.example`);
     const [before, old] = [allFiles(), certificate()];
@@ -246,7 +280,7 @@ describe("a second run", () => {
   it("adds a host with the next id, wherever the list has it, and forgets none", async () => {
     await init("--hosts b,c,d");
     const before = allFiles();
-    expect((await init("--hosts a,b,c")).stderr).toContain("--hosts lacks d");
+    expect((await init("--hosts a,b,c")).stderr).toMatch(/--hosts lacks d.*first add the new one/);
     expect((await init("--hosts a,b,c,d")).stdout).toContain("added a as broker 4");
     expect(changedSince(before)).toEqual(["broker/tls.crt", "broker/tls.key", "hosts/a.env"]);
     expect(await checked(services("a")["broker"])).toMatchObject({ nodeId: 4 });

@@ -7,26 +7,16 @@ import { createServer } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { Kafka, logLevel } from "kafkajs";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { canRun } from "../kit/skips.ts";
 import { blocksUnder, ProductionReader } from "./production-reader.ts";
 import { standInHosts } from "./stand-in-hosts.ts";
-import { requiredEngine, testImage } from "./test-image.ts";
+import { hasComposePlugin, testImage } from "./test-image.ts";
 
 const MINUTES_MS = 60_000;
 const FIRST_RECORD = '{"amount":3}';
 /** Loopback addresses of this run, on which the page's ports are free. */
 const NETWORK = `127.78.${process.pid % 256}`;
 
-const NAME = "the guide to production in containers";
-const engine = requiredEngine(NAME);
-const hasCompose =
-  engine !== undefined &&
-  canRun({
-    need: "compose-plugin",
-    isMet: engine.compose.length === 2,
-    name: NAME,
-    reason: "needs the plugin `docker compose`, not the program docker-compose",
-  });
+const hasCompose = hasComposePlugin("the guide to production in containers");
 
 function hostAndPort(address: string) {
   const [host = "", port] = address.split(":");
@@ -140,20 +130,30 @@ describe.skipIf(!hasCompose)("the guide to production", () => {
       const images = "docker compose ps -q | xargs docker inspect -f '{{.Config.Image}}'";
       expect(await reader.run(images)).toBe(`${next}\n`.repeat(3));
 
-      expect(await reader.run("docker compose run --rm -T apply 2>&1")).not.toContain("Recreate");
+      reader.edit("stratalog.yaml", (text) => text.replace(/^topics:$/m, "$&\n  - name: later"));
+      reader.edit("compose.yaml", (text) => text.replace(next, image));
+      const preview = /docker compose run .* apply/.exec(reader.text("compose.yaml"))?.[0];
+      expect(await reader.run(`${preview} --dry-run`)).toContain("later");
+      expect(await reader.run("strata topic list")).not.toContain("later");
+      expect(await reader.run(images)).toBe(`${next}\n`.repeat(3));
 
-      // An application waits for `apply`, as the comment in compose.yaml tells.
-      const application = `  shop:
-    image: ${image}
+      // An application with its own user id waits for `apply`, as the comment in compose.yaml tells.
+      const application = `image: ${image}
+    user: "5678:5678"
     entrypoint: [sleep, infinity]
     healthcheck: { disable: true }
     init: true
     depends_on: { apply: { condition: service_completed_successfully } }`;
       reader.edit("compose.yaml", (text) =>
-        text.replace(/^ +profiles: .*\n/m, "").replace(/^services:$/m, `$&\n${application}`),
+        text
+          .replace(/^ +profiles: .*\n/m, "")
+          .replaceAll(/^ {2}# (?=shop:| )/gm, "  ")
+          .replace("image: my-shop", application),
       );
-      reader.edit("stratalog.yaml", (text) => text.replace(/^topics:$/m, "$&\n  - name: later"));
       await reader.run("docker compose down && docker compose up -d --wait");
+      expect(
+        await reader.run("docker compose exec -T shop cat /cluster/secrets/shop.password"),
+      ).toBe(reader.text("secrets/shop.password"));
       expect(await reader.records()).toEqual([FIRST_RECORD, "kafka", ...sent].toSorted());
       await using admin = reader.connect(brokers, "admin");
       expect((await admin.admin().describeTopic("later")).partitions).toHaveLength(3);

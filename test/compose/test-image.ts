@@ -12,6 +12,14 @@ export function requiredEngine(name: string): Engine | undefined {
   return engine;
 }
 
+/** Like `requiredEngine`, for tests that run `docker compose`. */
+export function hasComposePlugin(name: string): boolean {
+  const engine = requiredEngine(name);
+  if (engine === undefined) return false;
+  const reason = "needs the plugin `docker compose`, not the program docker-compose";
+  return canRun({ need: "compose-plugin", isMet: engine.compose.length === 2, name, reason });
+}
+
 /** The image that STRATALOG_IMAGE names, or else one that is built from this clone. */
 export async function testImage(): Promise<string> {
   const named = process.env["STRATALOG_IMAGE"];

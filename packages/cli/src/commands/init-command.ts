@@ -10,6 +10,7 @@ export interface InitComposeOptions {
   readonly image?: string;
   readonly certName?: readonly string[];
   readonly renew?: boolean;
+  readonly newCa?: boolean;
   readonly backup?: string;
   readonly backupEndpoint?: string;
   readonly backupRegion?: string;
@@ -38,7 +39,7 @@ export function addInitCommand(program: Command, context: CliContext): void {
     .description(
       "Writes a Docker Compose deployment with TLS, access control and an administrator, and " +
         "saves a profile for it. The files are yours to edit: a second run keeps them and all " +
-        "secrets, and only adds hosts or issues a new certificate.",
+        "secrets, and only adds hosts, issues a new certificate, or writes a missing cluster.sh.",
     )
     .argument("<dir>", "the directory of the deployment", directory)
     .option(
@@ -68,6 +69,12 @@ export function addInitCommand(program: Command, context: CliContext): void {
       hostList,
     )
     .option("--renew", "replace the brokers' certificate and key, keeping the CA")
+    .addOption(
+      new Option(
+        "--new-ca",
+        "create a CA in place of one whose key is lost, and trust both",
+      ).conflicts(["renew", "hosts", "address", "certName"]),
+    )
     .optionsGroup("Backup:")
     .option("--backup <url>", "back up continuously to this bucket: s3://bucket/prefix")
     .option("--backup-endpoint <url>", "URL of the S3-compatible store (default: Amazon S3)")

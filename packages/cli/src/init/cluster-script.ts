@@ -1,78 +1,66 @@
 import { bracketed } from "../cluster/host-address.ts";
-import {
-  ADMINISTRATOR,
-  type Deployment,
-  FILES,
-  IMAGE_USER,
-  mounted,
-  PORTS,
-  peerHosts,
-} from "./deployment.ts";
+import { ADMINISTRATOR, FILES, IMAGE_USER, mounted, PORTS, SERVICES } from "./deployment.ts";
 
-/** The parts of the script that depend on where the brokers run. */
-interface Parts {
-  readonly usage: string;
-  /** Defines `brokers`, `compose BROKER ARGS...` and `service BROKER`. */
-  readonly access: string;
-  /** Lines that bring the files to the broker `$1`. */
-  readonly copy: string;
-  readonly commands: string;
+/** The part of the script that depends on where the brokers run. `onHosts` defines the same names. */
+const ON_ONE_MACHINE = `brokers=$(docker compose config --services | grep '^broker-' | sort)
+service() { echo "$1"; }
+compose() { shift && docker compose "$@"; }
+
+# The brokers mount this directory's files, so there is nothing to copy.
+copy() { check "$1"; }`;
+
+function onHosts(name: string): string {
+  return `# Where the files go, in the home directory on each host. Set users and ports in ~/.ssh/config.
+directory=${name}-broker
+# The hosts, in the order of their brokers' ids.
+brokers=$(grep -H ^BROKER_ID= hosts/*.env | tr -d "\\"'" | sort -t = -k 2n | sed 's|^hosts/||; s|\\.env:.*||')
+service() { echo broker; }
+compose() (
+  host=$1 && shift
+  # The host's shell reads the arguments again, so they need quotes.
+  words=$(printf '%s\\n' "$@" | sed "s/'/'\\"'\\"'/g; s/.*/'&'/" | tr '\\n' ' ')
+  ssh "$host" "cd $directory && docker compose $words"
+)
+
+# Unpacks the files on a host, after the command $2.
+# The broker runs as the owner of its files, so root hands them to the image's user.
+send() {
+  tar -cf - ${FILES.compose} broker "hosts/$1.env" > "$scratch/files" && ssh "$1" "
+    mkdir -p $directory/broker && cd $directory && $2 && tar -xof - &&
+    if [ \\$(id -u) = 0 ]; then chown -R ${IMAGE_USER} broker; fi &&
+    { stat -c BROKER_UID=%u broker && cat hosts/$1.env; } > .env" < "$scratch/files" ||
+    fail "Cannot copy the files to $1. To skip it, name the other hosts."
 }
 
-const ON_ONE_MACHINE: Parts = {
-  usage: `  ./cluster.sh restart [BROKER...]  restart one broker at a time, while the cluster is healthy
-  ./cluster.sh recreate BROKER      restart this broker even if the cluster is unhealthy`,
-  access: `brokers=$(docker compose config --services | grep '^broker-' | sort)
-service() { echo "$1"; }
-compose() { shift && docker compose "$@"; }`,
-  copy: "",
-  commands: "",
-};
-
-function onHosts(name: string): Parts {
-  return {
-    usage: `  ./cluster.sh start [HOST...]    copy the files, and start the brokers that are down
-  ./cluster.sh copy [HOST...]     only copy the files, which is enough for a renewed certificate
-  ./cluster.sh restart [HOST...]  copy and restart one at a time, while the cluster is healthy
-  ./cluster.sh recreate HOST      copy and restart, even if the cluster is unhealthy`,
-    access: `# Where the files go, in the home directory on each host. Set users and ports in ~/.ssh/config.
-directory=${name}-broker
-brokers=$(ls hosts | sed -n 's/\\.env$//p')
-service() { echo broker; }
-compose() { (host=$1 && shift && ssh "$host" "cd $directory && docker compose $*"); }
-
-archive=$(mktemp)
-trap 'rm -f "$archive"' EXIT
-trap 'exit 130' HUP INT TERM
-
-# The broker runs as the owner of its files, so root hands them to the image's user.
+# The files are first checked in a folder of their own, which links to whatever else the host has.
 copy() {
   echo "$1: copying the files"
-  tar -cf - ${FILES.compose} broker "hosts/$1.env" > "$archive" && ssh "$1" "
-    mkdir -p $directory && cd $directory && tar -xof - &&
-    if [ \\$(id -u) = 0 ]; then chown -R ${IMAGE_USER} broker; fi &&
-    { stat -c BROKER_UID=%u broker && cat hosts/$1.env; } > .env" < "$archive" ||
-    fail "Cannot copy the files to $1. To skip it, name the other hosts."
-}`,
-    copy: `  copy "$1"\n`,
-    commands: `  copy/*) for broker in $brokers; do copy "$broker"; done ;;
-  start/*)
-    for broker in $brokers; do copy "$broker" && check "$broker"; done
-    # Brokers need each other to become healthy, so start them all before waiting.
-    for broker in $brokers; do compose "$broker" up -d --no-recreate; done
-    for broker in $brokers; do up "$broker" --no-recreate; done
-    ;;
-`,
-  };
+  send "$1" 'rm -rf .next && mkdir .next && cp -Rp broker .next && cd .next &&
+    for file in ../*; do [ "$file" = ../broker ] || ln -s "$file" .; done && rm -f ${FILES.compose} hosts'
+  (directory=$directory/.next && check "$1")
+  send "$1" 'rm -rf .next'
+}`;
 }
 
-/** The text of `cluster.sh`, which needs only a POSIX shell, and ssh if there are hosts. */
-export function clusterScript(deployment: Deployment): string {
-  const parts = deployment.kind === "hosts" ? onHosts(deployment.name) : ON_ONE_MACHINE;
-  const addresses = peerHosts(deployment).map((host) => `${bracketed(host)}:${PORTS.client}`);
+/**
+ * The text of `cluster.sh`, which needs only a POSIX shell, and ssh if there are hosts. A
+ * deployment on one machine has none.
+ */
+export function clusterScript(name: string, hosts: readonly string[]): string {
+  const hasHosts = hosts.length > 0;
+  const brokers = hasHosts ? hosts : SERVICES;
+  const addresses = brokers.map((host) => `${bracketed(host)}:${PORTS.client}`);
   return `#!/bin/sh
-usage="Usage:
-${parts.usage}"
+usage="Usage, where BROKER is a name such as ${brokers[0]}:
+  ./cluster.sh start [BROKER...]    start the brokers that are down
+  ./cluster.sh restart [BROKER...]  restart one broker at a time, while the cluster is healthy
+  ./cluster.sh recreate BROKER      restart this broker even if the cluster is unhealthy
+  ./cluster.sh copy [BROKER...]     check the files${hasHosts ? " and copy them" : ""}, which the commands above do too
+  ./cluster.sh logs [BROKER...]     show the end of the brokers' logs
+  ./cluster.sh password USER        generate secrets/USER.password, unless it exists
+  ./cluster.sh reset-admin BROKER   restart this broker, and have it set the password in ${FILES.adminPassword}
+  ./cluster.sh restore-topic ...    run strata topic restore with the brokers' settings for the backup
+  ./cluster.sh restore [OPTION...]  run strata cluster restore on the first broker's empty volume"
 set -eu
 cd "$(dirname "$0")"
 
@@ -81,50 +69,120 @@ wait=\${WAIT_SECONDS:-300}
 # Where a broker's container finds the cluster. One address that answers is enough.
 addresses='${addresses.join(",")}'
 
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+trap 'exit 130' HUP INT TERM
+
 fail() { echo "$*" >&2 && exit 1; }
 
-${parts.access}
+${hasHosts ? onHosts(name) : ON_ONE_MACHINE}
 
 # Runs strata in a temporary container with the image and the files of a broker.
 strata() { (at=$1 && shift && compose "$at" run --rm --no-deps -T "$(service "$at")" "$@"); }
 
+logs() { compose "$1" logs --tail 20 "$(service "$1")"; }
+
 check() {
   strata "$1" broker --config ${mounted(FILES.settings)} --check < /dev/null ||
-    fail "$1 cannot start with these files, and was not restarted. Correct them, and run this again."
+    fail "$1 cannot start with these files, and was left as it is. Correct them, and run this again."
 }
 
-healthy() {
-  strata "$1" cluster health --wait "$wait" --brokers "$addresses" --tls-ca ${mounted(FILES.trusted)} \\
+as_admin() {
+  strata "$@" --brokers "$addresses" --tls-ca ${mounted(FILES.trusted)} \\
     --user ${ADMINISTRATOR} --password-file /dev/stdin < ${FILES.adminPassword}
 }
 
-up() {
-  compose "$1" up -d --no-deps --wait --wait-timeout "$wait" "$2" "$(service "$1")" && return
-  compose "$1" logs --tail 20 "$(service "$1")" >&2
+healthy() { as_admin "$1" cluster health --wait "$wait"; }
+
+give_up() {
+  logs "$1" >&2
   fail "$1 did not become healthy. Remove the cause, and run: ./cluster.sh recreate $1"
 }
 
+up() { compose "$1" up -d --no-deps "$2" "$(service "$1")" || give_up "$1"; }
+
+# Waits until a broker has caught up. Waiting does not help if the cluster refuses its data directory.
+await() {
+  end=$(($(date +%s) + wait)) refusals=0
+  until why=$(compose "$1" exec -T "$(service "$1")" node /app/health.mjs '/readyz?replicas=caught-up' < /dev/null); do
+    # A broker that was just replaced still reports the refusal until its next attempt.
+    case $why in *"strata cluster replace"*) refusals=$((refusals + 1)) ;; esac
+    [ "$refusals" -lt 4 ] || fail "The cluster refuses the data directory of $1: $why"
+    # There is no answer at all if the broker has exited.
+    if [ -z "$why" ] || [ "$(date +%s)" -ge "$end" ]; then give_up "$1"; fi
+    sleep 3
+  done
+}
+
 recreate() {
-${parts.copy}  check "$1"
+  copy "$1"
   echo "$1: restarting"
   up "$1" --force-recreate
+  await "$1"
+}
+
+password() {
+  case $1 in "" | -* | */*) fail "$usage" ;; esac
+  if [ -s "secrets/$1.password" ]; then echo "secrets/$1.password exists, and is unchanged" && return; fi
+  [ -d secrets ] || { mkdir -m 700 secrets && echo '*' > secrets/.gitignore; }
+  # An application's container reads its password through the file's group.
+  if [ "$1" = ${ADMINISTRATOR} ]; then mask=077; else mask=027; fi
+  (umask "$mask" && od -An -N16 -tx1 /dev/urandom | tr -d ' ' > "secrets/$1.password")
+  echo "wrote secrets/$1.password"
+}
+
+reset_admin() (
+  password ${ADMINISTRATOR}
+  strata "$1" user hash ${ADMINISTRATOR} --new-password-file /dev/stdin < ${FILES.adminPassword} > "$scratch/admin"
+  umask 077
+  # With "recover", every start would reset the password, so it must go even after a failure.
+  resetting=$1
+  trap 'cat "$scratch/admin" > ${FILES.admin} && copy "$resetting"' EXIT
+  trap 'exit 130' HUP INT TERM
+  sed '1s/{/{ "recover": true,/' "$scratch/admin" > ${FILES.admin}
+  recreate "$1"
+)
+
+restore() {
+  for broker in $brokers; do
+    copy "$broker" >&2
+    running=$(compose "$broker" ps -q --status running "$(service "$broker")")
+    [ -z "$running" ] || fail "$broker is running. A restore is for a cluster that has lost all its disks."
+  done
+  # The seed with the lowest id would otherwise form an empty cluster. The others join it.
+  strata "$first" cluster restore /var/lib/stratalog --config ${mounted(FILES.settings)} "$@" < /dev/null
 }
 
 [ $# -gt 0 ] || fail "$usage"
 [ -n "$brokers" ] || fail "Found no brokers."
 command=$1 && shift
-for broker; do echo "$brokers" | grep -qxF -e "$broker" || fail "$broker is not one of:" $brokers; done
-brokers=\${*:-$brokers}
+first=$(echo "$brokers" | head -n 1)
+case $command in
+  password | restore | restore-topic) ;;
+  *)
+    for broker; do echo "$brokers" | grep -qxF -e "$broker" || fail "$broker is not one of:" $brokers; done
+    brokers=\${*:-$brokers}
+    ;;
+esac
 
 case "$command/$#" in
-${parts.commands}  restart/*)
+  start/*)
+    for broker in $brokers; do copy "$broker"; done
+    # Brokers need each other to become healthy, so start them all before waiting.
+    for broker in $brokers; do up "$broker" --no-recreate; done
+    for broker in $brokers; do await "$broker"; done
+    ;;
+  restart/*)
     for broker in $brokers; do
       healthy "$broker" || fail "Stopped before $broker, because the health check failed."
       recreate "$broker"
     done
     healthy "$broker"
     ;;
-  recreate/1) recreate "$1" ;;
+  copy/* | logs/*) for broker in $brokers; do "$command" "$broker"; done ;;
+  recreate/1 | password/1 | restore/*) "$command" "$@" ;;
+  restore-topic/*) as_admin "$first" topic restore --config ${mounted(FILES.settings)} "$@" ;;
+  reset-admin/1) reset_admin "$1" ;;
   *) fail "$usage" ;;
 esac
 `;

@@ -36,8 +36,11 @@ healthcheck:
   timeout: 20s
   start_period: 5m`;
 
-/** A mounted file would not follow a renewal, so the whole directory is mounted. */
-const BROKER_MOUNT = `./broker:${mounted("broker")}:ro`;
+/**
+ * A mounted file would not follow a renewal, so the whole directory is mounted. Under SELinux, `z`
+ * lets containers read it.
+ */
+const BROKER_MOUNT = `./broker:${mounted("broker")}:ro,z`;
 
 /** The text of `compose.yaml`. */
 export function composeFile(deployment: Deployment): string {
@@ -62,6 +65,11 @@ RACK=
 export function brokerIdOf(text: string): number | undefined {
   const id = /^BROKER_ID=["']?(\d+)/m.exec(text)?.[1];
   return id === undefined ? undefined : Number(id);
+}
+
+/** The deployment's name in the text of `compose.yaml`. */
+export function projectNameOf(text: string): string | undefined {
+  return /^name: ["']?([\w-]+)(?:["']|-\$|$)/m.exec(text)?.[1];
 }
 
 function forEachHost({ name, image }: SeveralHosts): string {
@@ -108,20 +116,28 @@ name: ${JSON.stringify(name)}
 x-broker: &broker
   image: &image ${JSON.stringify(image)}
   # The owner of broker/, who alone can read the key.
-  user: "${owners.broker}:0"
+  user: "${owners.broker.uid}:0"
 ${indented(BROKER, 2)}
 
 services:
 ${SERVICES.map((_, index) => brokerService(deployment, index)).join("\n")}
 
-  # Applies ${FILES.resources} and exits: docker compose run --rm apply
-  # To run it before your application starts, delete the line \`profiles\` and give the application
-  #   depends_on: { apply: { condition: service_completed_successfully } }
+  # An application, which can have any user id. To make it wait for \`apply\`, delete that service's
+  # line \`profiles\`, and add: depends_on: { apply: { condition: service_completed_successfully } }
+  # shop:
+  #   image: my-shop
+  #   group_add: ["${owners.secrets.gid}"] # the group of its password file
+  #   volumes:
+  #     - ./${FILES.caCertificate}:/cluster/${FILES.caCertificate}:ro,z
+  #     - ./${FILES.examplePassword}:/cluster/${FILES.examplePassword}:ro,z
+
+  # Applies ${FILES.resources} and exits: docker compose run --rm --no-deps apply [--dry-run]
+  # Without --no-deps, this service and those that wait for it recreate all changed brokers at once.
   apply:
     profiles: [apply]
     image: *image
-    user: "${owners.secrets}:0" # the owner of secrets/
-    command: [apply, /cluster/${FILES.resources}]
+    user: "${owners.secrets.uid}:0" # the owner of secrets/
+    entrypoint: [strata, apply, /cluster/${FILES.resources}]
     healthcheck: { disable: true }
     depends_on:
 ${SERVICES.map((service) => `      ${service}: { condition: service_healthy }`).join("\n")}
@@ -131,9 +147,9 @@ ${SERVICES.map((service) => `      ${service}: { condition: service_healthy }`).
       STRATALOG_USER: ${ADMINISTRATOR}
       STRATALOG_PASSWORD_FILE: /cluster/${FILES.adminPassword}
     volumes:
-      - ./${FILES.resources}:/cluster/${FILES.resources}:ro
-      - ./${FILES.caCertificate}:/cluster/${FILES.caCertificate}:ro
-      - ./secrets:/cluster/secrets:ro
+      - ./${FILES.resources}:/cluster/${FILES.resources}:ro,z
+      - ./${FILES.caCertificate}:/cluster/${FILES.caCertificate}:ro,z
+      - ./secrets:/cluster/secrets:ro,z
 
 volumes:
 ${SERVICES.map((service) => `  ${service}:`).join("\n")}

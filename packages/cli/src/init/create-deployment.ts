@@ -13,6 +13,7 @@ const RESOURCES = `# What the cluster contains. Replace these examples, then run
 topics:
   - { name: orders, partitions: 6 }
 
+# To generate the password file of another user, run: ./cluster.sh password NAME
 users:
   - name: shop
     passwordFile: ${FILES.examplePassword} # read only when the user is created
@@ -20,8 +21,11 @@ users:
       - { write: orders }
 `;
 
-/** Each folder ignores its own secrets, so that a .gitignore of the user stays as it is. */
-const IGNORED = { ca: "*", secrets: "*", broker: "tls.key\nadmin.json\ns3-keys" };
+/**
+ * Each folder ignores its own secrets, so that a .gitignore of the user stays as it is. A tracked
+ * certificate would reach other clones without its key.
+ */
+const IGNORED = { ca: "*", secrets: "*", broker: "tls.crt\ntls.key\nadmin.json\ns3-keys" };
 
 /** Writes the files that a new deployment lacks. Resolves to the paths of those that it has kept. */
 export async function createDeployment(
@@ -38,7 +42,7 @@ export async function createDeployment(
     open(FILES.settings, settingsFile(deployment)),
     open(FILES.resources, RESOURCES),
     ...hosts.map((host, index) => open(`hosts/${host}.env`, hostFile(index + 1, host))),
-    { path: FILES.script, text: clusterScript(deployment), mode: MODE.program },
+    { path: FILES.script, text: clusterScript(deployment.name, hosts), mode: MODE.program },
     // This file marks the deployment as complete, so it comes last.
     open(FILES.compose, composeFile(deployment)),
   ];
@@ -53,7 +57,32 @@ export async function readCa(directory: DeploymentDirectory): Promise<KeyPair> {
   const key = await directory.read(FILES.caKey);
   if (certificate !== undefined && key !== undefined) return { certificate, key };
   const missing = `${directory.path}/${key === undefined ? FILES.caKey : FILES.caCertificate}`;
-  throw new CodedError("INVALID_CONFIG", `a new certificate needs ${missing}: put that file back`);
+  const advice = `put that file back${key === undefined ? ", or use --new-ca if it is lost" : ""}`;
+  throw new CodedError("INVALID_CONFIG", `a new certificate needs ${missing}: ${advice}`);
+}
+
+/** Creates a CA in place of one whose key is gone. The old CA stays trusted. */
+export async function addCa(directory: DeploymentDirectory): Promise<void> {
+  if ((await directory.read(FILES.caKey)) !== undefined) {
+    const message = `${directory.path}/${FILES.caKey} exists: to replace that CA, move its key away first`;
+    throw new CodedError("INVALID_REQUEST", message);
+  }
+  const trusted = await directory.read(FILES.trusted);
+  if (trusted === undefined) {
+    const message = `${directory.path}/${FILES.trusted} is missing: put that file back`;
+    throw new CodedError("INVALID_CONFIG", message);
+  }
+  const ofClients = (await directory.read(FILES.caCertificate)) ?? trusted;
+  const nowMs = machineClock.wallMs();
+  // Some clients find a CA by its name alone, so the new one needs another name.
+  const ca = await createCa(new Date(nowMs).toISOString(), nowMs);
+  await directory.makePrivateFolder("ca");
+  await directory.write([
+    open("ca/.gitignore", `${IGNORED.ca}\n`),
+    open(FILES.trusted, `${trusted.trimEnd()}\n${ca.certificate}`),
+    open(FILES.caCertificate, `${ofClients.trimEnd()}\n${ca.certificate}`),
+    secret(FILES.caKey, ca.key),
+  ]);
 }
 
 /** The files of the brokers' certificate. */
@@ -89,7 +118,7 @@ async function passwordFiles(directory: DeploymentDirectory): Promise<readonly D
   return [
     secret(FILES.adminPassword, `${password}\n`),
     secret(FILES.admin, `${JSON.stringify(admin, undefined, 2)}\n`),
-    secret(FILES.examplePassword, `${randomPassword()}\n`),
+    { path: FILES.examplePassword, text: `${randomPassword()}\n`, mode: MODE.group },
   ];
 }
 

@@ -11,6 +11,7 @@ import {
 } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { CodedError, decodeTextFile, messageOf } from "@stratalog/base";
+import type { Owner } from "./deployment.ts";
 
 /** A file to write, with its path relative to the deployment. */
 export interface DeploymentFile {
@@ -19,7 +20,7 @@ export interface DeploymentFile {
   readonly mode: number;
 }
 
-export const MODE = { public: 0o644, secret: 0o600, program: 0o755 } as const;
+export const MODE = { public: 0o644, group: 0o640, secret: 0o600, program: 0o755 } as const;
 
 /** The directory of a deployment. Errors: DIRECTORY_UNUSABLE. */
 export class DeploymentDirectory {
@@ -39,14 +40,14 @@ export class DeploymentDirectory {
     return this.#unlessMissing(path, (at) => readdir(at));
   }
 
-  /** Creates a folder that only its owner can open, unless it exists. Resolves to the owner's id. */
-  async makePrivateFolder(path: string, ownerInPlaceOfRoot = 0): Promise<number> {
+  /** Creates a folder that only its owner can open, unless it exists. Resolves to the owner. */
+  async makePrivateFolder(path: string, ownerInPlaceOfRoot = 0): Promise<Owner> {
     const at = join(this.path, path);
     try {
       await mkdir(this.path, { recursive: true });
       const isNew = (await mkdir(at, { recursive: true, mode: 0o700 })) !== undefined;
       if (isNew && isRoot()) await chown(at, ownerInPlaceOfRoot, -1);
-      return (await stat(at)).uid;
+      return await stat(at);
     } catch (error) {
       throw unusable("create", at, error);
     }

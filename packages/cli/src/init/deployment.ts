@@ -16,8 +16,13 @@ export interface OneMachine extends Common {
   readonly kind: "machine";
   /** Where clients outside the project reach the machine. */
   readonly address: string;
-  /** The user ids that own the brokers' files and the passwords. */
-  readonly owners: { readonly broker: number; readonly secrets: number };
+  /** Who owns the brokers' files and the passwords. */
+  readonly owners: { readonly broker: Owner; readonly secrets: Owner };
+}
+
+export interface Owner {
+  readonly uid: number;
+  readonly gid: number;
 }
 
 /** One broker on each host, with the ids 1, 2, 3 and so on. */

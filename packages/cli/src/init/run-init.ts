@@ -8,6 +8,7 @@ import { shellArgument } from "../output/shell-argument.ts";
 import { strataCommand } from "../output/strata-command.ts";
 import { profilePath, readProfiles, writeProfiles } from "../profile/profile-file.ts";
 import { backupKeys, backupSettings } from "./backup-settings.ts";
+import { projectNameOf } from "./compose-file.ts";
 import { createDeployment } from "./create-deployment.ts";
 import {
   ADMINISTRATOR,
@@ -47,7 +48,8 @@ async function create(
   output: Output,
 ): Promise<void> {
   const { hosts, address = "127.0.0.1", image = options.defaultImage } = options;
-  if (options.renew === true) throw refusal(`${directory.path} has no deployment to renew`);
+  if (options.renew === true || options.newCa === true)
+    throw refusal(`${directory.path} has no deployment to renew`);
   if (hosts !== undefined && hosts.length < HOSTS_MIN) {
     throw refusal(
       "--hosts needs at least three hosts, so that one can fail. For three brokers on this " +
@@ -148,14 +150,14 @@ function nextSteps(
     ...(resolve(path) === resolve(".") ? [] : [`cd ${shellArgument(path)}`]),
     isLocal ? "docker compose up -d --wait" : `./${FILES.script} start`,
     isLocal && !hasProfile
-      ? "docker compose run --rm apply"
+      ? "docker compose run --rm --no-deps apply"
       : `${strata} apply ${FILES.resources} --profile ${deployment.name}`,
   ];
   return `
 Put your topics and users into ${FILES.resources}, and then run:
 ${steps.map((step) => `  ${step}`).join("\n")}
 
-The console will be at https://${publicAddresses(deployment, PORTS.http)[0]}/. Log in as ${ADMINISTRATOR}, with the password in
+\`${strata} console --profile ${deployment.name}\` opens the console. The password of ${ADMINISTRATOR} is in
 ${join(path, FILES.adminPassword)}. Keep a copy of this directory in a safe place.`;
 }
 
@@ -170,7 +172,7 @@ async function warnOfKeptFiles(
   const settings = (await directory.read(FILES.settings)) ?? "";
   const warn = (flag: string, file: string, advice: string): void =>
     output.note(`warning: ${flag} does not change the existing ${file}. ${advice}`);
-  if (name !== undefined && !new RegExp(`^name: "?${name}(?:"|-\\$|$)`, "m").test(compose)) {
+  if (name !== undefined && name !== projectNameOf(compose)) {
     warn("--name", FILES.compose, "A renamed project would start with empty volumes.");
   }
   if (image !== undefined && !compose.split(/["'\s]/).includes(image)) {

@@ -3,12 +3,13 @@ import { isLocalOnly } from "../cluster/host-address.ts";
 import type { InitComposeOptions } from "../commands/init-command.ts";
 import type { Output } from "../output/output.ts";
 import { isSignedBy, issueBrokerCertificate, namesOf } from "./certificates.ts";
-import { brokerIdOf, hostFile } from "./compose-file.ts";
-import { brokerKeyFiles, readCa } from "./create-deployment.ts";
+import { clusterScript } from "./cluster-script.ts";
+import { brokerIdOf, hostFile, projectNameOf } from "./compose-file.ts";
+import { addCa, brokerKeyFiles, readCa } from "./create-deployment.ts";
 import { FILES } from "./deployment.ts";
 import { type DeploymentDirectory, MODE } from "./deployment-directory.ts";
 
-/** Adds hosts to a deployment, and issues a certificate if that is asked for or a name is new. */
+/** Adds hosts, a CA or a missing script, and issues a certificate on request or for a new name. */
 export async function updateDeployment(
   directory: DeploymentDirectory,
   options: InitComposeOptions,
@@ -16,6 +17,16 @@ export async function updateDeployment(
 ): Promise<void> {
   const ids = await brokerIds(directory);
   const added = newHosts([...ids.keys()], options.hosts);
+  const hasNewScript = await addMissingScript(directory, [...ids.keys()]);
+  if (hasNewScript) output.line(`wrote ${FILES.script}`);
+  if (options.newCa === true) {
+    await addCa(directory);
+    output.line(`created a CA, and added it to ${FILES.caCertificate} and ${FILES.trusted}`);
+    output.note(
+      `Run ./cluster.sh copy, and give every client the new ${FILES.caCertificate}. Only then use --renew.`,
+    );
+    return;
+  }
   const current = await directory.read(FILES.certificate);
   if (current === undefined) {
     throw refusal(`${directory.path}/${FILES.certificate} is missing: put that file back`);
@@ -38,9 +49,24 @@ export async function updateDeployment(
     output.line(`added ${host} as broker ${firstId + index}`);
   }
   if (added.length > 0) output.note(`To start, run: ./cluster.sh start ${added.join(" ")}`);
-  else if (!isAsked) output.line(`${directory.path} has a deployment already; nothing was changed`);
-  else if (ids.size > 0) output.note("To send it to the hosts, run: ./cluster.sh copy");
-  else output.note("Running brokers load it within seconds, without a restart.");
+  else if (isAsked && ids.size > 0) output.note("To send it to the hosts, run: ./cluster.sh copy");
+  else if (isAsked) output.note("Running brokers load it within seconds, without a restart.");
+  else if (!hasNewScript) {
+    output.line(`${directory.path} has a deployment already; nothing was changed`);
+  }
+}
+
+/** Deleting the script is how an older deployment gets this release's. Resolves to whether it was missing. */
+async function addMissingScript(
+  directory: DeploymentDirectory,
+  hosts: readonly string[],
+): Promise<boolean> {
+  const name = projectNameOf((await directory.read(FILES.compose)) ?? "");
+  if (name === undefined || (await directory.read(FILES.script)) !== undefined) return false;
+  await directory.write([
+    { path: FILES.script, text: clusterScript(name, hosts), mode: MODE.program },
+  ]);
+  return true;
 }
 
 async function reissue(
@@ -88,8 +114,9 @@ function newHosts(
   const left = known.filter((host) => !listed.includes(host));
   if (left.length > 0) {
     throw refusal(
-      `--hosts lacks ${left.join(", ")}: list the present hosts too. To remove a host, ` +
-        "decommission its broker and delete its file in hosts/",
+      `--hosts lacks ${left.join(", ")}: list the present hosts too, even a lost one. ` +
+        "To replace a host, first add the new one and start it. Then decommission the old " +
+        "broker, and delete its file in hosts/",
     );
   }
   checkHosts(listed);
