@@ -61,6 +61,7 @@ export function allStages() {
       name: "containers",
       about: "the image, the Compose files and the guide to production on a container engine",
       needs: ["docker", "compose-plugin"],
+      extras: ["s3"],
       args: filesThatNeed("docker"),
     },
     optIn("helm", "kubernetes", "the Helm chart against a Kubernetes API server"),

@@ -13,8 +13,8 @@ const PAGE = "docs/operations/production.md";
 const SEND_INTERVAL_MS = 100;
 
 /** The blocks of commands under a heading of the page. */
-export function blocksUnder(heading: string): readonly string[] {
-  const section = textOf(PAGE)
+export function blocksUnder(heading: string, page = PAGE): readonly string[] {
+  const section = textOf(page)
     .split(/^#+ /m)
     .find((each) => each.startsWith(`${heading}\n`));
   const blocks = blocksOf(section ?? "").filter(({ language }) => language === "console");
