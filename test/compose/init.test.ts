@@ -111,6 +111,7 @@ describe("a new deployment", () => {
           tlsCa: at("ca.crt"),
           user: "admin",
           passwordFile: at("secrets/admin.password"),
+          confirm: true,
         },
       },
     });
@@ -159,6 +160,14 @@ describe("a new deployment", () => {
     expect(new Set(options)).toEqual(new Set(["ro,z"]));
   });
 
+  it("protects its topic, in a file that names its profile", async () => {
+    await init("--name 2027");
+    expect(parse(text("stratalog.yaml"))).toMatchObject({
+      profile: "2027",
+      topics: [{ deletionProtection: true }],
+    });
+  });
+
   it("backs up to a bucket", async () => {
     const keys = join(folder, "keys");
     writeFileSync(keys, "\uFEFFAWS_ACCESS_KEY_ID=a\r\nAWS_SECRET_ACCESS_KEY=b\r\n");
@@ -167,6 +176,7 @@ describe("a new deployment", () => {
     expect(await checked(services()["broker-1"])).toMatchObject({
       archive: { isDefault: true, store: { bucket: "logs", endpoint: "https://127.0.0.1:1" } },
     });
+    expect(parse(text("broker/broker.yaml"))["remote.backup.retention.ms"]).toBe(7 * 86_400_000);
     expect(statSync(at("broker/s3-keys")).mode & 0o777).toBe(0o600);
   });
 

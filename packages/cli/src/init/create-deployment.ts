@@ -9,9 +9,11 @@ import { ADMINISTRATOR, type Deployment, FILES, peerHosts } from "./deployment.t
 import { type DeploymentDirectory, type DeploymentFile, MODE } from "./deployment-directory.ts";
 import { settingsFile } from "./settings-file.ts";
 
-const RESOURCES = `# What the cluster contains. Replace these examples, then run: strata apply ${FILES.resources}
+const resourcesFile = (name: string): string => `# What the cluster contains. Replace these examples, then run: strata apply ${FILES.resources}
+profile: ${JSON.stringify(name)} # the cluster that this file is meant for
+
 topics:
-  - { name: orders, partitions: 6 }
+  - { name: orders, partitions: 6, deletionProtection: true }
 
 # To generate the password file of another user, run: ./cluster.sh password NAME
 users:
@@ -40,7 +42,7 @@ export async function createDeployment(
     ...(await passwordFiles(directory)),
     ...(extras.backupKeys === undefined ? [] : [secret(FILES.backupKeys, extras.backupKeys)]),
     open(FILES.settings, settingsFile(deployment)),
-    open(FILES.resources, RESOURCES),
+    open(FILES.resources, resourcesFile(deployment.name)),
     ...hosts.map((host, index) => open(`hosts/${host}.env`, hostFile(index + 1, host))),
     { path: FILES.script, text: clusterScript(deployment.name, hosts), mode: MODE.program },
     // This file marks the deployment as complete, so it comes last.

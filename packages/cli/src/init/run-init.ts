@@ -116,6 +116,7 @@ async function saveProfile(
     tlsCa: resolve(directory.path, FILES.caCertificate),
     user: ADMINISTRATOR,
     passwordFile: resolve(directory.path, FILES.adminPassword),
+    confirm: true,
   };
   let reason = "it would be lost with this container";
   try {
@@ -134,7 +135,7 @@ async function saveProfile(
   output.note(
     `No profile was saved: ${reason}. To add it, run this in the deployment's directory:\n` +
       `  strata profile add ${name} --brokers ${shellArgument(profile.brokers)} ` +
-      `--tls-ca ${FILES.caCertificate} --user ${ADMINISTRATOR} --password-file ${FILES.adminPassword}`,
+      `--tls-ca ${FILES.caCertificate} --user ${ADMINISTRATOR} --password-file ${FILES.adminPassword} --confirm`,
   );
   return false;
 }
