@@ -18,7 +18,7 @@ const TIMEOUT_MS = 20 * 60_000;
 const PATIENTLY = { timeout: 180_000, interval: 3000 };
 const NETWORK = `127.79.${process.pid % 256}`;
 const RECORDS = ["a", "b", "c"];
-const SMALL_DISK = "{ driver_opts: { type: tmpfs, device: tmpfs, o: size=400m } }";
+const SMALL_DISK = "{ driver_opts: { type: tmpfs, device: tmpfs, o: size=200m } }";
 
 /** A Compose network cannot reach this machine's loopback, so a service relays to a Unix socket. */
 const relayService = (image: string, socket: string) => `services:
@@ -62,6 +62,8 @@ describe.skipIf(!isPossible).each(["machine", "hosts"])(
         `rm -rf ${name}; strata init compose production ${where} ${backup}`,
         reader.home,
       );
+      // Nothing here reads the engine's health checks, and each one starts Node.
+      reader.edit("compose.yaml", (text) => text.replace("interval: 10s", "interval: 1h"));
       if (hasHosts) return;
       const service = relayService(image, join(reader.home, "s3"));
       writeFileSync(join(reader.directory, "compose.override.yaml"), service);
@@ -96,6 +98,7 @@ describe.skipIf(!isPossible).each(["machine", "hosts"])(
       reader.edit("compose.yaml", (text) =>
         text.replace(/^volumes:\n[^]*/m, (all) => all.replaceAll(/^ .*:$/gm, `$& ${SMALL_DISK}`)),
       );
+      reader.edit("broker/broker.yaml", (text) => `${text}disk.reserve.bytes: 48MiB\n`);
       await reader.run(`./cluster.sh start
       strata apply stratalog.yaml
       strata topic alter orders --set remote.upload.interval.ms=1000
@@ -115,7 +118,10 @@ describe.skipIf(!isPossible).each(["machine", "hosts"])(
     });
 
     it("frees a full disk", async () => {
-      await reader.run("strata topic create clicks --set deletion.protection=true");
+      // Brokers would make room by dropping their copies of archived records.
+      await reader.run(
+        "strata topic create clicks --set deletion.protection=true --set remote.storage.enable=false",
+      );
       await using client = reader.connect(brokers, "admin");
       await using producer = client.producer({ deliveryTimeoutMs: 30_000 });
       const record = { topic: "clicks", value: randomBytes(512 * 1024) };
@@ -133,7 +139,7 @@ describe.skipIf(!isPossible).each(["machine", "hosts"])(
         /\d{4}-\S+Z/g,
         new Date().toISOString(),
       );
-      await reader.run(`strata topic alter orders --set deletion.protection=false --yes
+      await reader.run(`strata topic alter orders --set deletion.protection=false
       strata topic delete orders --yes`);
       await reader.run(restore);
       await expectWhole();

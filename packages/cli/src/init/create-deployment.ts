@@ -9,7 +9,9 @@ import { ADMINISTRATOR, type Deployment, FILES, peerHosts } from "./deployment.t
 import { type DeploymentDirectory, type DeploymentFile, MODE } from "./deployment-directory.ts";
 import { settingsFile } from "./settings-file.ts";
 
-const resourcesFile = (name: string): string => `# What the cluster contains. Replace these examples, then run: strata apply ${FILES.resources}
+const resourcesFile = (
+  name: string,
+): string => `# What the cluster contains. Replace these examples, then run: strata apply ${FILES.resources}
 profile: ${JSON.stringify(name)} # the cluster that this file is meant for
 
 topics:
