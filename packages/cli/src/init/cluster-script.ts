@@ -42,42 +42,8 @@ copy() {
 }`;
 }
 
-/**
- * The text of `cluster.sh`, which needs only a POSIX shell, and ssh if there are hosts. A
- * deployment on one machine has none.
- */
-export function clusterScript(name: string, hosts: readonly string[]): string {
-  const hasHosts = hosts.length > 0;
-  const brokers = hasHosts ? hosts : SERVICES;
-  const addresses = brokers.map((host) => `${bracketed(host)}:${PORTS.client}`);
-  return `#!/bin/sh
-usage="Usage, where BROKER is a name such as ${brokers[0]}:
-  ./cluster.sh start [BROKER...]    start the brokers that are down
-  ./cluster.sh restart [BROKER...]  restart one broker at a time, while the cluster is healthy
-  ./cluster.sh recreate BROKER      restart this broker even if the cluster is unhealthy
-  ./cluster.sh copy [BROKER...]     check the files${hasHosts ? " and copy them" : ""}, which the commands above do too
-  ./cluster.sh logs [BROKER...]     show the end of the brokers' logs
-  ./cluster.sh password USER        generate secrets/USER.password, unless it exists
-  ./cluster.sh reset-admin BROKER   restart this broker, and have it set the password in ${FILES.adminPassword}
-  ./cluster.sh restore-topic ...    run strata topic restore with the brokers' settings for the backup
-  ./cluster.sh restore [OPTION...]  run strata cluster restore on the first broker's empty volume"
-set -eu
-cd "$(dirname "$0")"
-
-# How many seconds a broker may take to start and catch up.
-wait=\${WAIT_SECONDS:-300}
-# Where a broker's container finds the cluster. One address that answers is enough.
-addresses='${addresses.join(",")}'
-
-scratch=$(mktemp -d)
-trap 'rm -rf "$scratch"' EXIT
-trap 'exit 130' HUP INT TERM
-
-fail() { echo "$*" >&2 && exit 1; }
-
-${hasHosts ? onHosts(name) : ON_ONE_MACHINE}
-
-# Runs strata in a temporary container with the image and the files of a broker.
+/** The rest of the script, which is the same wherever the brokers run. */
+const COMMANDS = `# Runs strata in a temporary container with the image and the files of a broker.
 strata() { (at=$1 && shift && compose "$at" run --rm --no-deps -T "$(service "$at")" "$@"); }
 
 logs() { compose "$1" logs --tail 20 "$(service "$1")"; }
@@ -186,4 +152,41 @@ case "$command/$#" in
   *) fail "$usage" ;;
 esac
 `;
+
+/**
+ * The text of `cluster.sh`, which needs only a POSIX shell, and ssh if there are hosts. A
+ * deployment on one machine has none.
+ */
+export function clusterScript(name: string, hosts: readonly string[]): string {
+  const hasHosts = hosts.length > 0;
+  const brokers = hasHosts ? hosts : SERVICES;
+  const addresses = brokers.map((host) => `${bracketed(host)}:${PORTS.client}`);
+  return `#!/bin/sh
+usage="Usage, where BROKER is a name such as ${brokers[0]}:
+  ./cluster.sh start [BROKER...]    start the brokers that are down
+  ./cluster.sh restart [BROKER...]  restart one broker at a time, while the cluster is healthy
+  ./cluster.sh recreate BROKER      restart this broker even if the cluster is unhealthy
+  ./cluster.sh copy [BROKER...]     check the files${hasHosts ? " and copy them" : ""}, which the commands above do too
+  ./cluster.sh logs [BROKER...]     show the end of the brokers' logs
+  ./cluster.sh password USER        generate secrets/USER.password, unless it exists
+  ./cluster.sh reset-admin BROKER   restart this broker, and have it set the password in ${FILES.adminPassword}
+  ./cluster.sh restore-topic ...    run strata topic restore with the brokers' settings for the backup
+  ./cluster.sh restore [OPTION...]  run strata cluster restore on the first broker's empty volume"
+set -eu
+cd "$(dirname "$0")"
+
+# How many seconds a broker may take to start and catch up.
+wait=\${WAIT_SECONDS:-300}
+# Where a broker's container finds the cluster. One address that answers is enough.
+addresses='${addresses.join(",")}'
+
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+trap 'exit 130' HUP INT TERM
+
+fail() { echo "$*" >&2 && exit 1; }
+
+${hasHosts ? onHosts(name) : ON_ONE_MACHINE}
+
+${COMMANDS}`;
 }
