@@ -67,13 +67,13 @@ give_up() {
 
 up() { compose "$1" up -d --no-deps "$2" "$(service "$1")" || give_up "$1"; }
 
-# Waits until a broker has caught up. Waiting does not help if the cluster refuses its data directory.
+# Waits until a broker has caught up, unless the cluster refuses a data directory.
 await() {
   end=$(($(date +%s) + wait)) refusals=0
   until why=$(compose "$1" exec -T "$(service "$1")" node /app/health.mjs '/readyz?replicas=caught-up' < /dev/null); do
     # A broker that was just replaced still reports the refusal until its next attempt.
     case $why in *"strata cluster replace"*) refusals=$((refusals + 1)) ;; esac
-    [ "$refusals" -lt 4 ] || fail "The cluster refuses the data directory of $1: $why"
+    [ "$refusals" -lt 4 ] || fail "$1 is not ready, and the cluster refuses a data directory: $why"
     # There is no answer at all if the broker has exited.
     if [ -z "$why" ] || [ "$(date +%s)" -ge "$end" ]; then give_up "$1"; fi
     sleep 3
