@@ -166,6 +166,16 @@ describe("a new deployment", () => {
       profile: "2027",
       topics: [{ deletionProtection: true }],
     });
+    expect(await checked(services()["broker-1"])).toMatchObject({
+      webConsole: { clusterName: "2027" },
+    });
+  });
+
+  it("leaves out the settings that an older image would refuse", async () => {
+    const result = await init("--image stratalog:0.6.0 --backup s3://logs --backup-aws-role");
+    expect(result.stderr).toContain("older than 0.7.0");
+    expect(text("stratalog.yaml")).not.toMatch(/profile|deletionProtection/);
+    expect(text("broker/broker.yaml")).not.toMatch(/console.cluster.name|backup.retention/);
   });
 
   it("backs up to a bucket", async () => {

@@ -5,25 +5,9 @@ import { readSecret } from "../access/secret-input.ts";
 import { createCa, issueBrokerCertificate, type KeyPair } from "./certificates.ts";
 import { clusterScript } from "./cluster-script.ts";
 import { composeFile, hostFile } from "./compose-file.ts";
-import { ADMINISTRATOR, type Deployment, FILES, peerHosts } from "./deployment.ts";
+import { ADMINISTRATOR, type Deployment, FILES, hasOldImage, peerHosts } from "./deployment.ts";
 import { type DeploymentDirectory, type DeploymentFile, MODE } from "./deployment-directory.ts";
 import { settingsFile } from "./settings-file.ts";
-
-const resourcesFile = (
-  name: string,
-): string => `# What the cluster contains. Replace these examples, then run: strata apply ${FILES.resources}
-profile: ${JSON.stringify(name)} # the cluster that this file is meant for
-
-topics:
-  - { name: orders, partitions: 6, deletionProtection: true }
-
-# To generate the password file of another user, run: ./cluster.sh password NAME
-users:
-  - name: shop
-    passwordFile: ${FILES.examplePassword} # read only when the user is created
-    grants:
-      - { write: orders }
-`;
 
 /**
  * Each folder ignores its own secrets, so that a .gitignore of the user stays as it is. A tracked
@@ -44,7 +28,7 @@ export async function createDeployment(
     ...(await passwordFiles(directory)),
     ...(extras.backupKeys === undefined ? [] : [secret(FILES.backupKeys, extras.backupKeys)]),
     open(FILES.settings, settingsFile(deployment)),
-    open(FILES.resources, resourcesFile(deployment.name)),
+    open(FILES.resources, resourcesFile(deployment)),
     ...hosts.map((host, index) => open(`hosts/${host}.env`, hostFile(index + 1, host))),
     { path: FILES.script, text: clusterScript(deployment.name, hosts), mode: MODE.program },
     // This file marks the deployment as complete, so it comes last.
@@ -136,4 +120,22 @@ function open(path: string, text: string): DeploymentFile {
 
 function secret(path: string, text: string): DeploymentFile {
   return { path, text, mode: MODE.secret };
+}
+
+function resourcesFile(deployment: Deployment): string {
+  const isOld = hasOldImage(deployment);
+  const profile = `profile: ${JSON.stringify(deployment.name)} # the cluster that this file is meant for`;
+  return `# What the cluster contains. Replace these examples, then run: strata apply ${FILES.resources}
+${isOld ? "" : profile}
+
+topics:
+  - { name: orders, partitions: 6${isOld ? "" : ", deletionProtection: true"} }
+
+# To generate the password file of another user, run: ./cluster.sh password NAME
+users:
+  - name: shop
+    passwordFile: ${FILES.examplePassword} # read only when the user is created
+    grants:
+      - { write: orders }
+`;
 }

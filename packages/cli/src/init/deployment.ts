@@ -81,3 +81,8 @@ export function publicAddresses(deployment: Deployment, port: number): readonly 
     ? deployment.hosts.map((host) => `${bracketed(host)}:${port}`)
     : SERVICES.map((_, index) => `${bracketed(deployment.address)}:${port + index}`);
 }
+
+/** Whether the image's tag names a release before 0.7.0, which refuses later settings. */
+export function hasOldImage({ image }: Deployment): boolean {
+  return /:v?0\.[1-6]\b[^/]*$/.test(image);
+}

@@ -14,6 +14,7 @@ import {
   ADMINISTRATOR,
   type Deployment,
   FILES,
+  hasOldImage,
   IMAGE_USER,
   PORTS,
   publicAddresses,
@@ -77,6 +78,11 @@ async function create(
   const where = hosts === undefined ? "three brokers on this machine" : hosts.join(", ");
   output.line(`wrote a deployment for ${where} to ${directory.path}`);
   if (kept.length > 0) output.note(`These files were there, and are unchanged: ${kept.join(", ")}`);
+  if (hasOldImage(deployment)) {
+    output.note(
+      `warning: ${image} is older than 0.7.0, so the deployment has no deletion protection`,
+    );
+  }
   const hasProfile = await saveProfile(directory, deployment, output);
   output.note(nextSteps(directory, deployment, hasProfile));
 }
