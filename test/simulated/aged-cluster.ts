@@ -65,5 +65,6 @@ export async function fetchAt(cluster: AgingCluster, offset: number, maxBytes = 
 /** The warnings of the cluster's health, once the brokers have had time to report them. */
 export async function warningsOf(cluster: AgingCluster): Promise<string> {
   await cluster.pass(5_000);
-  return cluster.services.cluster.replication(CALL).warnings.join("\n");
+  const reports = cluster.serving.map(({ services }) => services.cluster.replication(CALL));
+  return reports.flatMap(({ warnings }) => warnings).join("\n");
 }
