@@ -144,7 +144,7 @@ const MISTAKES: readonly (() => Mistake)[] = [
     what: "a partition of no topic",
     args: ["group", "reset-offsets", "billing", "--partition", "0", "--to", "start"],
     code: 1,
-    says: /partitions can only be selected together with exactly one topic$/,
+    says: /partitions can only be selected together with exactly one topic \[cluster: \S+\]$/,
   }),
   () => ({
     what: "a setting of a broker with a wrong name",
