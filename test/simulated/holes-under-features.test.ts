@@ -84,6 +84,8 @@ test.each(["is there", "is being built"])(
     await cluster.age();
     await damageForAWhile(cluster);
     await cluster.alter(config);
+    // The leader may hear of the setting later than the broker that took the call.
+    await cluster.pass(200);
     const { batches } = await atLeader(cluster, ({ streams }) => streams.read(WHOLE, ANONYMOUS));
     expect(valuesOf(batches)).toEqual(VALUES);
     await expectHealed(cluster);
