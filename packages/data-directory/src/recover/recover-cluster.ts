@@ -96,9 +96,11 @@ async function ownSurveys(
   const [first] = fresh;
   if (source === undefined || first === undefined) return [...begun, ...fresh];
   const { image } = newestMetadata(fresh);
-  const { claimedBy, storeId } = image.archive ?? {};
-  if (claimedBy === undefined) return [...begun, ...fresh];
-  if ((await source.store.get(idName(claimedBy, storeId))) === undefined) {
+  if (image.archive === undefined) return [...begun, ...fresh];
+  const { claimedBy, storeId } = image.archive;
+  // The survivors may have stopped before they heard that the cluster had claimed its store.
+  if ((await source.store.get(idName(claimedBy ?? first.clusterId, storeId))) === undefined) {
+    if (claimedBy === undefined) return [...begun, ...fresh];
     const message = `${source.store.url} is not the archive of cluster ${first.clusterId}`;
     throw new CodedError("INVALID_REQUEST", `${message}: give the brokers' remote.storage.url`);
   }
