@@ -110,10 +110,8 @@ export const ALTER_QUEUE_OPTIONS: OptionSetOf<QueueSettings & DryRunOptions> = {
   mistakes: {
     ...SETTING_MISTAKES,
     ...warn(mapQueueSettings(FIXED_QUEUE_SETTINGS, "option", () => FIXED)),
-    ...forbid({
-      unique: FIXED,
-      deletionProtection: "pass it to alterConfig for the queue's topic",
-    }),
+    ...forbid({ unique: FIXED }),
+    ...warn({ deletionProtection: "pass it to alterConfig for the queue's topic" }),
     ...guard({ orderBy: FIXED, from: FIXED, paused: "call pauseQueue or resumeQueue" }),
   },
 };
