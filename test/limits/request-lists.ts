@@ -1,5 +1,5 @@
 // Every list in the requests of the .proto files, and requests that fill it.
-import { packageDefinition } from "@stratalog/protocol/testing";
+import { loadDefinitions } from "@stratalog/protocol/testing";
 
 /** Every text in these requests. The broker has a topic and a queue of this name. */
 export const NAME = "t";
@@ -13,6 +13,8 @@ export interface RequestList {
 
 /** Room for the messages around a list, in bytes and in elements. */
 const MARGIN = 100;
+
+const packageDefinition = loadDefinitions();
 
 const isList = (field) => field.label === "LABEL_REPEATED";
 const isMessage = (field) => field.type === "TYPE_MESSAGE";

@@ -6,7 +6,7 @@ import { methodAt } from "./definitions.ts";
 const produce = methodAt("/stratalog.v1.ProduceService/Produce");
 const renew = methodAt("/stratalog.v1.QueueService/Renew");
 const count = (method, bytes, max = Infinity) =>
-  countElements(layoutOf(method.requestType.type), Buffer.from(bytes), max);
+  countElements(layoutOf(method.requestName), Buffer.from(bytes), max);
 
 it("counts each field of an inner message, and never looks into a value", () => {
   const value = produce.requestSerialize({ records: [{}, {}] });

@@ -1,15 +1,5 @@
-import { assert } from "@stratalog/base";
-import { packageDefinition, PROTOBUF_PACKAGE } from "./definitions.ts";
-
-/** The part of protobuf's DescriptorProto that is used here. */
-export interface MessageDescriptor {
-  readonly field: readonly {
-    readonly number: number;
-    readonly label: string;
-    readonly type: string;
-    readonly typeName: string;
-  }[];
-}
+import { present } from "@stratalog/base";
+import { DECLARATIONS } from "./gen/declarations.ts";
 
 interface Field {
   readonly wireType: number;
@@ -24,31 +14,29 @@ export type Layout = ReadonlyMap<number, Field>;
 const [VARINT, FIXED_64, DELIMITED, FIXED_32] = [0, 1, 2, 5] as const;
 
 /** No message of the contract contains itself, so this ends. */
-export function layoutOf(descriptor: MessageDescriptor): Layout {
+export function layoutOf(message: string): Layout {
+  const fields = present(DECLARATIONS[message]?.fields, "a message of the contract");
   return new Map(
-    descriptor.field.map(({ number, label, type, typeName }) => [
-      number,
+    Object.values(fields).map(({ id, rule, type }) => [
+      id,
       {
         wireType: wireTypeOf(type),
-        isList: label === "LABEL_REPEATED",
+        isList: rule === "repeated",
         is64Bit: type.endsWith("64"),
-        message: type === "TYPE_MESSAGE" ? layoutOf(descriptorOf(typeName)) : undefined,
+        message: isMessage(type) ? layoutOf(type) : undefined,
       },
     ]),
   );
 }
 
-function descriptorOf(name: string): MessageDescriptor {
-  const definition = packageDefinition[`${PROTOBUF_PACKAGE}.${name}`];
-  assert(definition !== undefined, () => `${name} is not a top-level message`);
-  // The loader types a descriptor as a plain object.
-  return definition.type as MessageDescriptor;
+function isMessage(type: string): boolean {
+  return DECLARATIONS[type]?.fields !== undefined;
 }
 
 function wireTypeOf(type: string): number {
-  if (/MESSAGE|STRING|BYTES/.test(type)) return DELIMITED;
-  if (/DOUBLE|FIXED64/.test(type)) return FIXED_64;
-  return /FLOAT|FIXED32/.test(type) ? FIXED_32 : VARINT;
+  if (isMessage(type) || type === "string" || type === "bytes") return DELIMITED;
+  if (/^(?:double|s?fixed64)$/.test(type)) return FIXED_64;
+  return /^(?:float|s?fixed32)$/.test(type) ? FIXED_32 : VARINT;
 }
 
 /**

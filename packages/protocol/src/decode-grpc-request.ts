@@ -1,6 +1,5 @@
-import type { MethodDefinition } from "@grpc/proto-loader";
 import { messageOf } from "@stratalog/base";
-import { countElements, type Layout, layoutOf, type MessageDescriptor } from "./count-elements.ts";
+import { countElements, type Layout, layoutOf } from "./count-elements.ts";
 import { methodAt } from "./definitions.ts";
 import { invalidRequest } from "./wire-number.ts";
 
@@ -38,10 +37,8 @@ export function decodeGrpcRequest(
 }
 
 function addType(path: string): RequestType {
-  // The definitions come from the loader, which adds the descriptors.
-  const method = methodAt(path) as MethodDefinition<unknown, unknown>;
-  const layout = layoutOf(method.requestType.type as MessageDescriptor);
-  const type = { layout, decode: method.requestDeserialize };
+  const method = methodAt(path);
+  const type = { layout: layoutOf(method.requestName), decode: method.requestDeserialize };
   typesByPath.set(path, type);
   return type;
 }

@@ -1,10 +1,11 @@
 import type { MethodDefinition, ServiceDefinition } from "@grpc/grpc-js";
-import { loadFileDescriptorSetFromBuffer } from "@grpc/proto-loader";
-import type { MessageTypeDefinition, PackageDefinition } from "@grpc/proto-loader";
+import { fromJSON } from "@grpc/proto-loader";
+import type { MessageTypeDefinition, PackageDefinition, Serialize } from "@grpc/proto-loader";
 import { assert, present } from "@stratalog/base";
+import type { Declaration, MethodDeclaration } from "./declaration.ts";
 import type { AccessService } from "./gen/access.ts";
 import type { AdminService } from "./gen/admin.ts";
-import { DESCRIPTOR_SET_BASE64 } from "./gen/descriptor-set.ts";
+import { DECLARATIONS, FILE_OPTIONS } from "./gen/declarations.ts";
 import type { FetchService } from "./gen/fetch.ts";
 import type { GroupService } from "./gen/groups.ts";
 import type { MetadataService } from "./gen/metadata.ts";
@@ -42,45 +43,70 @@ export type WireServiceName = ServiceName | "CallService";
  */
 const LOADER_OPTIONS = { longs: Number, enums: String, defaults: true, oneofs: true } as const;
 
-/** All definitions of the .proto files. */
-export const packageDefinition: PackageDefinition = loadFileDescriptorSetFromBuffer(
-  Buffer.from(DESCRIPTOR_SET_BASE64, "base64"),
-  LOADER_OPTIONS,
-);
+/** Builds codecs and descriptors. For the whole contract, that costs more than starting Node. */
+export function loadDefinitions(declarations = DECLARATIONS): PackageDefinition {
+  const v1 = { options: FILE_OPTIONS, nested: declarations };
+  // The loader's type demands mutable lists, and a comment for each method.
+  const root = { nested: { stratalog: { nested: { v1 } } } } as Parameters<typeof fromJSON>[0];
+  return fromJSON(root, LOADER_OPTIONS);
+}
+
+let reflected: PackageDefinition | undefined;
 
 /**
- * Definitions for the reflection service. Every message of the package carries the descriptors of
- * all files, and that service decodes each copy. Keeping one message per set of descriptors loses
- * nothing, and halves the start time of a broker.
+ * Definitions for the reflection service. Every message carries the descriptors of the whole
+ * package, and that service decodes each copy, so it gets only one message.
  */
 export function reflectionDefinition(): PackageDefinition {
-  const seen = new Set<unknown>();
-  const few = Object.entries(packageDefinition).filter(([, definition]) => {
-    const files =
-      "fileDescriptorProtos" in definition ? definition.fileDescriptorProtos : undefined;
-    if (files === undefined || seen.has(files)) return false;
-    seen.add(files);
-    return true;
-  });
-  return Object.fromEntries(few);
+  const name = `${PROTOBUF_PACKAGE}.Record`;
+  return (reflected ??= { [name]: present(loadDefinitions()[name], "a message of the contract") });
 }
+
+interface Method extends MethodDefinition<unknown, unknown> {
+  /** The name of the request's message. */
+  readonly requestName: string;
+}
+
+const services = new Map<string, Readonly<Record<string, Method>>>();
 
 /** The definition of a service as grpc-js expects it, for clients and servers. */
 export function serviceDefinition(name: WireServiceName): ServiceDefinition {
-  const definition = packageDefinition[`${PROTOBUF_PACKAGE}.${name}`];
-  assert(
-    definition !== undefined && !("format" in definition),
-    () => `service ${name} is not defined`,
-  );
-  // proto-loader and grpc-js declare the same structure; the loader's types omit fields that only
-  // grpc-js reads.
-  return definition as ServiceDefinition;
+  return methodsOf(name);
+}
+
+function methodsOf(service: string): Readonly<Record<string, Method>> {
+  let methods = services.get(service);
+  if (methods === undefined) {
+    const declared = present(DECLARATIONS[service]?.methods, "a service of the contract");
+    methods = Object.fromEntries(
+      Object.entries(declared).map(([name, method]) => [name, defineMethod(service, name, method)]),
+    );
+    services.set(service, methods);
+  }
+  return methods;
+}
+
+function defineMethod(service: string, name: string, method: MethodDeclaration): Method {
+  const request = messageCodec<unknown>(method.requestType);
+  const response = messageCodec<unknown>(method.responseType);
+  return {
+    path: `/${PROTOBUF_PACKAGE}.${service}/${name}`,
+    originalName: name.replace(/^./, (first) => first.toLowerCase()),
+    requestName: method.requestType,
+    requestStream: method.requestStream === true,
+    responseStream: method.responseStream === true,
+    // Callers get the types of the messages from `Contract`.
+    requestSerialize: request.encode as Serialize<unknown>,
+    requestDeserialize: request.decode,
+    responseSerialize: response.encode as Serialize<unknown>,
+    responseDeserialize: response.decode,
+  };
 }
 
 /** The definition of the method with a path of the contract, such as "/stratalog.v1.A/B". */
-export function methodAt(path: string): MethodDefinition<unknown, unknown> {
+export function methodAt(path: string): Method {
   const [service = "", method = ""] = path.slice(`/${PROTOBUF_PACKAGE}.`.length).split("/");
-  return present(serviceDefinition(service as WireServiceName)[method], "a method of the contract");
+  return present(methodsOf(service)[method], "a method of the contract");
 }
 
 const encodings = new WeakMap<object, { bytes?: Buffer }>();
@@ -114,22 +140,41 @@ export function serverDefinition(name: WireServiceName): ServiceDefinition {
 
 /** Encodes and decodes one message outside a call. */
 interface MessageCodec<Message> {
-  encode(message: Input<Message>): Buffer;
+  readonly encode: (message: Input<Message>) => Buffer;
   /** Throws when the bytes are not a valid message. */
-  decode(bytes: Buffer): Message;
+  readonly decode: (bytes: Buffer) => Message;
 }
 
 /**
  * The codec of a message by its name in the .proto files. The caller must name the matching
- * generated type.
+ * generated type. The codec is built at its first use, because most programs need only a few.
  */
 export function messageCodec<Message>(name: string): MessageCodec<Message> {
-  const definition = packageDefinition[`${PROTOBUF_PACKAGE}.${name}`];
-  assert(
-    definition !== undefined && "serialize" in definition,
-    () => `message ${name} is not defined`,
-  );
+  assert(DECLARATIONS[name]?.fields !== undefined, () => `message ${name} is not defined`);
+  let loaded: LoadedMessage<Message> | undefined;
+  return {
+    encode: (message) => (loaded ??= loadMessage<Message>(name)).serialize(message),
+    decode: (bytes) => (loaded ??= loadMessage<Message>(name)).deserialize(bytes),
+  };
+}
+
+type LoadedMessage<Message> = MessageTypeDefinition<Input<Message>, Message>;
+
+const loadedMessages = new Map<string, unknown>();
+
+function loadMessage<Message>(name: string): LoadedMessage<Message> {
+  if (!loadedMessages.has(name)) {
+    const definitions = loadDefinitions(Object.fromEntries(declarationsFor(name)));
+    loadedMessages.set(name, definitions[`${PROTOBUF_PACKAGE}.${name}`]);
+  }
   // The loader types every message as a plain object; a test checks the generated types.
-  const codec = definition as unknown as MessageTypeDefinition<Input<Message>, Message>;
-  return { encode: codec.serialize, decode: codec.deserialize };
+  return loadedMessages.get(name) as LoadedMessage<Message>;
+}
+
+/** The declarations of a type and of all types in it. No message contains itself, so this ends. */
+function declarationsFor(type: string): (readonly [string, Declaration])[] {
+  const declaration = DECLARATIONS[type];
+  if (declaration === undefined) return [];
+  const fields = Object.values(declaration.fields ?? {});
+  return [[type, declaration], ...fields.flatMap((field) => declarationsFor(field.type))];
 }

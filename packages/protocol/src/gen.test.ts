@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { generate, readProtoFiles } from "../scripts/generate.ts";
 import { parseProto } from "../scripts/proto-declarations.ts";
 import { camelCase } from "../scripts/render-types.ts";
-import { packageDefinition, type ServiceName, serviceDefinition } from "./definitions.ts";
+import { loadDefinitions, type ServiceName, serviceDefinition } from "./definitions.ts";
 
 const GEN = join(import.meta.dirname, "gen");
 
@@ -22,6 +22,7 @@ describe("generated files", () => {
   });
 
   it("have the fields and numbers that protobuf's own reader sees", () => {
+    const packageDefinition = loadDefinitions();
     let messageCount = 0;
     for (const { declarations } of readProtoFiles()) {
       for (const declaration of declarations) {

@@ -3,7 +3,7 @@ import { connect, type Socket } from "node:net";
 import { loadPackageDefinition, Server, ServerCredentials } from "@grpc/grpc-js";
 import { testBatch } from "@stratalog/partition/testing";
 import { callUnary } from "@stratalog/protocol";
-import { packageDefinition } from "@stratalog/protocol/testing";
+import { loadDefinitions } from "@stratalog/protocol/testing";
 import { service as healthService } from "grpc-health-check";
 import { makeGenericClientConstructor, credentials } from "@grpc/grpc-js";
 import { describe, expect, it } from "vitest";
@@ -103,7 +103,7 @@ describe("GrpcListener", () => {
     expect(await answer).toContain("stratalog.v1.ProduceService");
     stream.end();
     reflection.close();
-    expect(packageDefinition["stratalog.v1.ProduceService"]).toBeDefined();
+    expect(loadDefinitions()["stratalog.v1.ProduceService"]).toBeDefined();
   });
 
   it.each([
