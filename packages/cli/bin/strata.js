@@ -20,6 +20,9 @@ if (!existsSync(program)) {
   process.exit(1);
 }
 
+// A broker starts rarely, and keeps its files in its data directory.
+if (process.argv[2] !== "broker") require("./compile-cache.js");
+
 async function run() {
   const { main } = await import(pathToFileURL(program).href);
   // Open handles must not keep the process alive.
