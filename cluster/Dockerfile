@@ -20,9 +20,14 @@ RUN if [ -n "$NPM_REGISTRY" ]; then export npm_config_registry="$NPM_REGISTRY"; 
 RUN if [ -n "$NPM_REGISTRY" ]; then export npm_config_registry="$NPM_REGISTRY"; fi \
   && CI=true npx --yes "$(node -p 'require("./package.json").packageManager')" \
     --filter @stratalog/cli --prod deploy --legacy /app \
-  && cp cluster/health.mjs /app/health.mjs
+  && cp cluster/health.mjs /app/health.mjs \
+  && install -m 755 cluster/health.sh /app/health.sh
 
 FROM ${REGISTRY}${BASE_IMAGE}
+# The health check works without curl too, so a build that reaches no Debian mirror goes on.
+RUN (apt-get update && apt-get install --yes --no-install-recommends curl && apt-get clean) \
+  || echo "warning: could not install curl; without it, each health check starts Node" >&2; \
+  rm -rf /var/lib/apt/lists/*
 # A new volume copies the mode of the data directory, so any user id can start a broker on it.
 # The files that the broker creates there are for its own user only.
 RUN groupadd --system --gid 10001 strata \
@@ -42,9 +47,9 @@ WORKDIR /var/lib/stratalog
 VOLUME /var/lib/stratalog
 # The client and HTTP ports of a broker without node.id and seeds.
 EXPOSE 9105 9644
-# Each check starts Node, which can take seconds on a busy machine. Docker 25 and later check every
+# A check that falls back to Node can take seconds on a busy machine. Docker 25 and later check every
 # five seconds until the first success, and older engines wait for one interval.
-HEALTHCHECK --interval=10s --timeout=20s --start-period=60s --retries=6 CMD ["node", "/app/health.mjs"]
+HEALTHCHECK --interval=10s --timeout=20s --start-period=60s --retries=6 CMD ["/app/health.sh"]
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["strata"]
 CMD ["broker"]

@@ -1,8 +1,5 @@
-// The image's health check: exits with code 0 if the broker in this container returns status 200.
+// The check that health.sh falls back to. Compose files and cluster.sh also run it by this name.
 //   node health.mjs [PATH]
-// The default path, /healthz, only tests that the process is alive. A supervisor such as Swarm
-// replaces unhealthy containers, and must not replace a broker that is just waiting for the others.
-// To wait until the broker is ready, pass /readyz.
 import { readFileSync } from "node:fs";
 import { get } from "node:http";
 import { get as getTls } from "node:https";

@@ -5,6 +5,7 @@ export const NEEDS = /** @type {const} */ ([
   "actionlint",
   "browser",
   "compose-plugin",
+  "curl",
   "data",
   "docker",
   "envoy",

@@ -9,6 +9,7 @@ const INSTALL_MS_MAX = 15 * 60_000;
 
 /** By need: shell commands that show a program, each with Debian's package of it. */
 const PROGRAMS = {
+  curl: { "curl --version": "curl" },
   openssl: { "openssl version": "openssl" },
   python: {
     "python3 -c 'import grpc, google.protobuf' || /usr/bin/python3 -c 'import grpc, google.protobuf'":

@@ -34,7 +34,7 @@ export function allStages() {
       name: "system",
       about: "npm run test:system",
       needs: [],
-      extras: ["s3", "postgres", "openssl", "python", "promtool"],
+      extras: ["s3", "postgres", "curl", "openssl", "python", "promtool"],
       args: ["--system"],
     },
     optIn("browser", "browser", "every page of the console, with accessibility checks"),

@@ -104,7 +104,7 @@ it("no container that has the certificates sees the CA's key", () => {
 it("compose.archive.yml gives all brokers one bucket and its keys, and publishes no store", () => {
   const services = composeServices("docker-compose.yml", "cluster/compose.archive.yml");
   expect(services["s3"]?.ports).toEqual([]);
-  expect(services["s3"]?.healthcheck?.test.join()).toContain("/buckets/stratalog/");
+  expect(services["s3"]?.healthcheck?.test.toString()).toContain("/buckets/stratalog/");
   for (const name of BROKERS) {
     const environment = { ...imageVariables(), ...services[name]?.environment };
     expect(environment).toMatchObject({ ...services["s3"]?.environment });

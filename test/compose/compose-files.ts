@@ -11,7 +11,7 @@ export interface ComposeService {
   readonly image?: string;
   readonly build?: object;
   readonly pull_policy?: string;
-  readonly healthcheck?: { readonly test: readonly string[] };
+  readonly healthcheck?: { readonly test: string | readonly string[] };
 }
 
 /** Services by name, of one file. */

@@ -79,6 +79,13 @@ describe.skipIf(engine === undefined)("docker run", { timeout: 5 * MINUTES_MS },
     expect(await (await fetch(`http://127.0.0.1:${httpPort}/`)).text()).toContain("<script");
   });
 
+  it("checks the broker's health without Node", async () => {
+    const id = await healthy(await docker("run", "-d", "--network=none", INSECURE, image));
+    const command = await docker("inspect", "--format={{index .Config.Healthcheck.Test 1}}", id);
+    expect(await docker("exec", "--env=NODE_OPTIONS=--no-such-option", id, command)).toBe("ok");
+    expect(await docker("exec", id, "node", "/app/health.mjs")).toBe("ok");
+  });
+
   it("says how to start without TLS, and warns of a memory limit that is too low", async () => {
     await expect(docker("run", "--rm", image)).rejects.toThrow("STRATALOG_INSECURE=true");
     const check = `docker run --rm --memory=200m ${INSECURE} ${image} broker --check 2>&1`;

@@ -20,7 +20,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { textOf } from "../kit/repository/told-commands.ts";
 import { runStrata } from "../kit/strata/in-process-strata.ts";
-import { type ComposeService, imageVariables } from "./compose-files.ts";
+import { type ComposeService, composeServices, imageVariables } from "./compose-files.ts";
 
 const HOSTS = "--hosts log-1,10.0.0.2,fd00::3";
 const SECRETS = ["ca/ca.key", "broker/tls.key", "broker/admin.json", "secrets/admin.password"];
@@ -176,6 +176,12 @@ describe("a new deployment", () => {
     expect(result.stderr).toContain("older than 0.7.0");
     expect(text("stratalog.yaml")).not.toMatch(/profile|deletionProtection/);
     expect(text("broker/broker.yaml")).not.toMatch(/console.cluster.name|backup.retention/);
+  });
+
+  it("checks health as docker-compose.yml does, which works with an older image too", async () => {
+    await init("");
+    const { healthcheck } = composeServices("docker-compose.yml")["broker-1"];
+    expect(services()["broker-1"].healthcheck.test).toBe(healthcheck.test);
   });
 
   it("backs up to a bucket", async () => {

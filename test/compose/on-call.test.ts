@@ -62,7 +62,7 @@ describe.skipIf(!isPossible).each(["machine", "hosts"])(
         `rm -rf ${name}; strata init compose production ${where} ${backup}`,
         reader.home,
       );
-      // Nothing here reads the engine's health checks, and each one starts Node.
+      // Nothing here reads the engine's health checks.
       reader.edit("compose.yaml", (text) => text.replace("interval: 10s", "interval: 1h"));
       if (hasHosts) return;
       const service = relayService(image, join(reader.home, "s3"));

@@ -5,7 +5,7 @@ import type { BrokerConfig } from "@stratalog/broker";
 
 /**
  * The image's health check sees neither the YAML file nor the flags, so the broker writes down how
- * to reach its HTTP port. cluster/health.mjs reads that.
+ * to reach its HTTP port. cluster/health.sh and cluster/health.mjs read that.
  */
 export async function informHealthCheck(
   { host, tls }: BrokerConfig["listeners"]["http"],

@@ -31,7 +31,10 @@ logging:
   options: { max-size: 20m, max-file: "5" }
 # Passes once the broker has caught up, so that it is safe to restart the next one.
 healthcheck:
-  test: [CMD, node, /app/health.mjs, "/readyz?replicas=caught-up"]
+  # Images before 0.7.0 have only health.mjs.
+  test: >-
+    if [ -x /app/health.sh ]; then /app/health.sh '/readyz?replicas=caught-up';
+    else node /app/health.mjs '/readyz?replicas=caught-up'; fi
   interval: 10s
   timeout: 20s
   start_period: 5m`;
