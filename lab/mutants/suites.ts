@@ -68,7 +68,7 @@ export const SUITES: readonly MutantSuite[] = [
     checks: [
       check("packages/raft-ts"),
       check("packages/simulator/src/raft-core"),
-      check("packages/raft-host"),
+      check("packages/raft-host", "packages/base/src/slab-memory"),
       check("packages/simulator/src/raft/"),
     ],
   },

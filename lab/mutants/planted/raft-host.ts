@@ -1,3 +1,4 @@
+import { posix } from "node:path";
 import type { Mutant } from "../mutant.ts";
 
 /** A bug: its story, its file in raft-host, what stands there, what the bug makes of it. */
@@ -193,7 +194,7 @@ const HOST: readonly Row[] = [
   ],
   [
     "a full slab of small messages is used again",
-    "node/slab-memory.ts",
+    "../../base/src/slab-memory.ts",
     "this.#slab = new ArrayBuffer(SLAB_BYTES);",
     "if (this.#slab.byteLength === 0) this.#slab = new ArrayBuffer(SLAB_BYTES);",
   ],
@@ -202,7 +203,7 @@ const HOST: readonly Row[] = [
 /** The planted bugs of raft-host, a part of the suite `raft`. */
 export const PLANTED_IN_RAFT_HOST: readonly Mutant[] = HOST.map(([id, file, find, replace]) => ({
   id: `host: ${id}`,
-  path: `packages/raft-host/src/${file}`,
+  path: posix.join("packages/raft-host/src", file),
   find,
   replace,
 }));

@@ -75,5 +75,6 @@ export { decodeTextFile, textStart, utf8OfFile } from "./text-file.ts";
 export { holdsToken, withoutTokens } from "./token-text.ts";
 export { boundUnnamedId, newUnnamedId, userOfUnnamed } from "./unnamed-id.ts";
 export { withTimeout } from "./with-timeout.ts";
+export { SlabMemory } from "./slab-memory.ts";
 export { Semaphore } from "./semaphore.ts";
 export { protectionRefusal } from "./protection-refusal.ts";

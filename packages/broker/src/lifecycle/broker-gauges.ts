@@ -58,7 +58,7 @@ export function addBrokerGauges(
   });
   gauge(
     "tail_cache_bytes",
-    "Bytes of recent records cached in memory.",
+    "Bytes of memory that the cache of recent records takes.",
     () => logs.stats().tailCacheBytes,
   );
   gauge("pinned_bytes", "Bytes of records in memory and not yet in a segment.", () => {

@@ -1,5 +1,6 @@
 import { assert } from "@stratalog/base";
 import type { Frame } from "./frame.ts";
+import { memoryBytesOf } from "./frame-memory.ts";
 
 /** The array is compacted when its empty slots exceed both this count and half its length. */
 const SLACK_MAX = 1024;
@@ -25,6 +26,7 @@ export class FrameTail {
     return this.#frames.length - this.#head;
   }
 
+  /** The memory that the frames take. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -42,7 +44,7 @@ export class FrameTail {
     this.#frames.push(frame);
     this.#markUsed(frame.index);
     this.#nextIndex++;
-    this.#bytes += frame.byteLength;
+    this.#bytes += memoryBytesOf(frame);
   }
 
   /** The frame at an index, when it is held. */
@@ -102,22 +104,22 @@ export class FrameTail {
     if (index < this.#oldestUsedIndex) this.#oldestUsedIndex = index;
   }
 
-  /** Removes the frames at `from` and above; returns their size in bytes. */
+  /** Removes the frames at `from` and above; returns the memory that they took. */
   truncateSuffix(from: number): number {
     const before = this.#bytes;
     while (this.count > 0 && this.#nextIndex > from) {
-      this.#bytes -= (this.#frames.pop() as Frame).byteLength;
+      this.#bytes -= memoryBytesOf(this.#frames.pop() as Frame);
       this.#nextIndex--;
     }
     this.#nextIndex = Math.min(this.#nextIndex, from);
     return before - this.#bytes;
   }
 
-  /** Removes the frames below `first`; returns their size in bytes. */
+  /** Removes the frames below `first`; returns the memory that they took. */
   truncatePrefix(first: number): number {
     const before = this.#bytes;
     while (this.count > 0 && this.firstIndex < first) {
-      this.#bytes -= (this.#frames[this.#head] as Frame).byteLength;
+      this.#bytes -= memoryBytesOf(this.#frames[this.#head] as Frame);
       // Lets the garbage collector free the frame.
       this.#frames[this.#head] = undefined;
       this.#head++;

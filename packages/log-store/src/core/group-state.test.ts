@@ -4,6 +4,7 @@ import { dataFrame, nextPlace, plainFrame } from "../testing/frames.ts";
 import type { GroupCheckpoint } from "./checkpoint-format.ts";
 import { decodeGroupCheckpoint, encodeCheckpoint } from "./checkpoint-format.ts";
 import type { Frame } from "./frame.ts";
+import { FRAME_OBJECT_BYTES } from "./frame-memory.ts";
 import { GroupState } from "./group-state.ts";
 import { netChange } from "./pending-changes.ts";
 import { TailBudget } from "./tail-budget.ts";
@@ -55,7 +56,7 @@ class Log {
   flush(throughBatch: number) {
     const net = netChange(this.state.takePending(throughBatch));
     const last = net.frames.at(-1)?.index ?? net.reset?.index ?? this.state.flushedIndex;
-    this.state.flushed(last, net.frameBytes);
+    this.state.flushed(last, net);
     return net;
   }
 }
@@ -105,12 +106,13 @@ describe("a group's state", () => {
     const log = new Log();
     log.append(4);
     const taken = log.state.takePending(1);
-    const { frames, frameBytes } = netChange(taken);
+    const net = netChange(taken);
+    const { frames } = net;
     const [, , third] = frames;
     if (third === undefined) throw new Error("no frame");
     const place = { term: 2, index: 3, baseOffset: third.baseOffset };
     log.apply({ truncateFrom: 3, frames: [dataFrame(place, new Uint8Array(9), [7])] });
-    log.state.flushed(4, frameBytes);
+    log.state.flushed(4, net);
     expect(log.state.flushedIndex).toBe(2);
     expect(log.state.oldestPendingBatch).toBe(2);
   });
@@ -124,7 +126,7 @@ describe("a group's state", () => {
     const end = { logStartOffset: 90, droppableIndex: 50, flushedIndex: 50, hardState };
     expect(log.state).toMatchObject(end);
     // The segments wrote these frames in vain.
-    log.state.flushed(3, taken.frameBytes);
+    log.state.flushed(3, taken);
     expect(log.state).toMatchObject(end);
     log.apply({ frames: [plainFrame({ term: 3, index: 51, baseOffset: 90 }, "noop")] });
     expect(log.state.shape).toMatchObject({ firstIndex: 51, lastIndex: 51, nextOffset: 90 });
@@ -188,8 +190,36 @@ describe("a group's state", () => {
     expect([log.budget.usedBytes, log.budget.pinnedBytes, log.state.pendingBytes]).toEqual([
       0, 0, 0,
     ]);
+    expect(log.budget.pinnedShare).toBe(0);
     const { tail, oldestPendingBatch } = log.state;
     expect([tail.count, tail.firstIndex, oldestPendingBatch]).toEqual([0, 6, undefined]);
+  });
+
+  test("counts the objects of small frames against the budget", () => {
+    const log = new Log();
+    const { budget, state } = log;
+    log.append(40);
+    expect(state.pendingBytes).toBeLessThan(budget.limitBytes);
+    expect(budget.usedBytes).toBe(state.pendingBytes + 40 * FRAME_OBJECT_BYTES);
+    expect(budget.isOverloaded).toBe(true);
+    log.apply({ truncateFrom: 39, frames: [] });
+    log.flush(2);
+    budget.trim();
+    expect([budget.usedBytes, budget.pinnedShare, state.tail.count]).toEqual([0, 0, 0]);
+  });
+
+  test.each([
+    [200, "copies", false],
+    [4_000, "copies", false],
+    [64_000, "does not copy", true],
+  ])("given %i bytes of a large message, %s them", (sizeBytes, _, isShared) => {
+    const log = new Log();
+    const message = new Uint8Array(1_000_000).fill(7);
+    log.apply({ frames: [plainFrame(log.place, "command", message.subarray(0, sizeBytes))] });
+    for (const { payload } of [log.state.tail.at(1)!, ...log.flush(1).frames]) {
+      expect(payload.buffer === message.buffer).toBe(isShared);
+      expect(payload.filter((byte) => byte === 7)).toHaveLength(sizeBytes);
+    }
   });
 
   test("shows a write at once and pins it until a segment has it", () => {

@@ -2,11 +2,12 @@ import { assert } from "@stratalog/base";
 import type { GroupCheckpoint } from "./checkpoint-format.ts";
 import { type CleaningState, NEVER_CLEANED } from "./compaction/cleaning-state.ts";
 import type { Frame } from "./frame.ts";
+import { frameToCache } from "./frame-memory.ts";
 import { FrameTail } from "./frame-tail.ts";
 import type { StoredHardState } from "./hard-state.ts";
 import { LogShape } from "./log-shape.ts";
 import type { StoredMembership } from "./membership.ts";
-import type { PendingChange } from "./pending-changes.ts";
+import type { NetChange, PendingChange } from "./pending-changes.ts";
 import type { Evictable, TailBudget } from "./tail-budget.ts";
 import type { LogReset } from "./wal-records.ts";
 
@@ -75,6 +76,7 @@ export class GroupState implements Evictable {
   rewriteCount = 0;
   #pending: PendingChange[] = [];
   #pendingBytes = 0;
+  #pendingCount = 0;
   readonly #budget: TailBudget;
 
   constructor(checkpoint: GroupCheckpoint, budget: TailBudget) {
@@ -150,7 +152,8 @@ export class GroupState implements Evictable {
     return replacement.baseOffset;
   }
 
-  append(frames: readonly Frame[], batch: number): void {
+  append(given: readonly Frame[], batch: number): void {
+    const frames = given.map((frame) => frameToCache(frame, this.#budget.slabs));
     let bytes = 0;
     for (const frame of frames) {
       this.shape.append(frame);
@@ -159,7 +162,8 @@ export class GroupState implements Evictable {
     }
     this.#pending.push({ type: "append", batch, frames });
     this.#pendingBytes += bytes;
-    this.#budget.added(bytes);
+    this.#pendingCount += frames.length;
+    this.#budget.added(bytes, frames.length);
   }
 
   truncate(from: number, nextOffset: number, batch: number): void {
@@ -226,7 +230,7 @@ export class GroupState implements Evictable {
   }
 
   /** Changes were written to segments, whose highest index is now `lastIndex`. */
-  flushed(lastIndex: number, frameBytes: number): void {
+  flushed(lastIndex: number, { frameBytes, frameCount }: NetChange): void {
     // A truncation or reset that is still pending makes frames in the segments obsolete.
     let held = lastIndex;
     for (const change of this.#pending) {
@@ -235,7 +239,8 @@ export class GroupState implements Evictable {
     }
     this.flushedIndex = Math.min(held, this.shape.lastIndex);
     this.#pendingBytes -= frameBytes;
-    this.#budget.unpinned(frameBytes);
+    this.#pendingCount -= frameCount;
+    this.#budget.unpinned(frameBytes, frameCount);
     if (frameBytes > 0) this.#budget.becameEvictable(this, this.flushedIndex);
   }
 
@@ -260,8 +265,9 @@ export class GroupState implements Evictable {
   /** Frees the memory of a dropped group. */
   release(): void {
     this.#budget.removed(this.tail.reset(this.shape.lastIndex + 1));
-    this.#budget.unpinned(this.#pendingBytes);
+    this.#budget.unpinned(this.#pendingBytes, this.#pendingCount);
     this.#pending = [];
     this.#pendingBytes = 0;
+    this.#pendingCount = 0;
   }
 }

@@ -25,6 +25,8 @@ export interface NetChange {
   readonly membership?: StoredMembership | undefined;
   /** Bytes of all frames among the changes, including those that a later change removed. */
   readonly frameBytes: number;
+  /** The number of those frames. */
+  readonly frameCount: number;
 }
 
 /**
@@ -37,9 +39,11 @@ export function netChange(changes: readonly PendingChange[]): NetChange {
   let frames: Frame[] = [];
   let membership: StoredMembership | undefined;
   let frameBytes = 0;
+  let frameCount = 0;
   for (const change of changes) {
     switch (change.type) {
       case "append":
+        frameCount += change.frames.length;
         for (const frame of change.frames) {
           frameBytes += frame.byteLength;
           frames.push(frame);
@@ -70,5 +74,5 @@ export function netChange(changes: readonly PendingChange[]): NetChange {
         break;
     }
   }
-  return { reset, truncate, frames, membership, frameBytes };
+  return { reset, truncate, frames, membership, frameBytes, frameCount };
 }

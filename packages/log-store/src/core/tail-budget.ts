@@ -1,4 +1,5 @@
-import { assert } from "@stratalog/base";
+import { assert, SlabMemory } from "@stratalog/base";
+import { FRAME_OBJECT_BYTES } from "./frame-memory.ts";
 
 /** A log whose flushed frames may be evicted from memory. */
 export interface Evictable {
@@ -22,13 +23,16 @@ interface Chunk {
  * are not yet in a segment are pinned: they count against the budget and cannot be evicted. Other
  * frames are evicted, oldest first, once the budget is exceeded.
  *
- * After `trim` the used bytes are within the limit, unless the pinned bytes alone exceed it
+ * After `trim` the used bytes are within the limit, unless the pinned frames alone exceed it
  * (`isOverloaded`).
  */
 export class TailBudget {
   readonly limitBytes: number;
+  /** All logs share the slabs, so frames that lie side by side are evicted at about the same time. */
+  readonly slabs: SlabMemory = new SlabMemory();
   #usedBytes = 0;
   #pinnedBytes = 0;
+  #pinnedCount = 0;
   #chunks: Chunk[] = [];
   /** Chunks before this position are already evicted. */
   #head = 0;
@@ -39,33 +43,42 @@ export class TailBudget {
     this.limitBytes = limitBytes;
   }
 
+  /** The memory of all frames, with their objects. */
   get usedBytes(): number {
     return this.#usedBytes;
   }
 
+  /** The size that the pinned frames will have in their segments. */
   get pinnedBytes(): number {
     return this.#pinnedBytes;
   }
 
+  /** The share of the limit that the pinned frames take, with their objects. */
+  get pinnedShare(): number {
+    return (this.#pinnedBytes + this.#pinnedCount * FRAME_OBJECT_BYTES) / this.limitBytes;
+  }
+
   /** Whether producers must wait until pinned frames are written to segments. */
   get isOverloaded(): boolean {
-    return this.#pinnedBytes > this.limitBytes;
+    return this.pinnedShare > 1;
   }
 
   /** Frames were appended: they are in memory and pinned. */
-  added(bytes: number): void {
-    this.#usedBytes += bytes;
+  added(bytes: number, count: number): void {
+    this.#usedBytes += bytes + count * FRAME_OBJECT_BYTES;
+    this.#pinnedCount += count;
     this.#pinnedBytes += bytes;
   }
 
   /** Frames were removed from memory. */
-  removed(bytes: number): void {
-    this.#usedBytes -= bytes;
+  removed(memoryBytes: number): void {
+    this.#usedBytes -= memoryBytes;
     assert(this.#usedBytes >= 0, "tail cache bytes below zero");
   }
 
   /** Frames were written to a segment, or are no longer needed. */
-  unpinned(bytes: number): void {
+  unpinned(bytes: number, count: number): void {
+    this.#pinnedCount -= count;
     this.#pinnedBytes -= bytes;
     assert(this.#pinnedBytes >= 0, "pinned bytes below zero");
   }

@@ -3,6 +3,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { dataFrame, plainFrame } from "../testing/frames.ts";
 import type { Frame } from "./frame.ts";
+import { FRAME_OBJECT_BYTES } from "./frame-memory.ts";
 import { FrameTail } from "./frame-tail.ts";
 import { type Evictable, TailBudget } from "./tail-budget.ts";
 
@@ -28,10 +29,12 @@ const steps = fc.array(
 
 const bytesOf = (frames: readonly Frame[]): number =>
   frames.reduce((sum, frame) => sum + frame.byteLength, 0);
+const memoryOf = (frames: readonly Frame[]): number =>
+  bytesOf(frames) + frames.length * FRAME_OBJECT_BYTES;
 
 /** Compares every query of a tail with a list of its frames. */
 function compare(tail: FrameTail, list: readonly Frame[], first: number): void {
-  expect([tail.count, tail.firstIndex, tail.bytes]).toEqual([list.length, first, bytesOf(list)]);
+  expect([tail.count, tail.firstIndex, tail.bytes]).toEqual([list.length, first, memoryOf(list)]);
   for (let index = first - 1; index <= first + list.length; index++) {
     expect(tail.at(index)).toBe(list[index - first]);
   }
@@ -77,7 +80,7 @@ describe("the tail of a log", () => {
             next++;
             offset += step.span;
           } else if (step.type === "reset") {
-            const held = bytesOf(frames);
+            const held = memoryOf(frames);
             next += step.part;
             expect(tail.reset(next)).toBe(held);
             frames = [];
@@ -85,10 +88,10 @@ describe("the tail of a log", () => {
             const at = Math.floor((frames.length * step.part) / 100);
             const [low, high] = [frames.slice(0, at), frames.slice(at)];
             if (step.type === "prefix") {
-              expect(tail.truncatePrefix(first + at)).toBe(bytesOf(low));
+              expect(tail.truncatePrefix(first + at)).toBe(memoryOf(low));
               frames = high;
             } else {
-              expect(tail.truncateSuffix(first + at)).toBe(bytesOf(high));
+              expect(tail.truncateSuffix(first + at)).toBe(memoryOf(high));
               frames = low;
               next = Math.min(next, first + at);
               offset = high[0]?.baseOffset ?? offset;
@@ -140,8 +143,8 @@ describe("the budget of all tails", () => {
     const budget = new TailBudget(30);
     const dropped: number[] = [];
     for (let index = 1; index <= 5; index++) {
-      budget.added(10);
-      budget.unpinned(10);
+      budget.added(10, 0);
+      budget.unpinned(10, 0);
       budget.becameEvictable(owner(dropped), index);
     }
     budget.trim();
@@ -150,8 +153,8 @@ describe("the budget of all tails", () => {
     budget.trim();
     expect(dropped).toEqual([1, 2]);
     for (let index = 6; index <= 9; index++) {
-      budget.added(10);
-      budget.unpinned(10);
+      budget.added(10, 0);
+      budget.unpinned(10, 0);
       budget.becameEvictable(owner(dropped), index);
       budget.trim();
     }
@@ -161,13 +164,13 @@ describe("the budget of all tails", () => {
 
   test("is overloaded by pinned frames above its limit, and not at it", () => {
     const budget = new TailBudget(30);
-    budget.added(30);
+    budget.added(30, 0);
     expect(budget.isOverloaded).toBe(false);
-    budget.added(1);
+    budget.added(1, 0);
     expect([budget.isOverloaded, budget.pinnedBytes, budget.usedBytes]).toEqual([true, 31, 31]);
     budget.trim();
     expect(budget.usedBytes).toBe(31);
-    budget.unpinned(31);
+    budget.unpinned(31, 0);
     budget.removed(31);
     expect([budget.isOverloaded, budget.pinnedBytes, budget.usedBytes]).toEqual([false, 0, 0]);
   });
@@ -176,8 +179,8 @@ describe("the budget of all tails", () => {
     const budget = new TailBudget(30);
     let askedCount = 0;
     for (let group = 1; group <= 50_000; group++) {
-      budget.added(10);
-      budget.unpinned(10);
+      budget.added(10, 0);
+      budget.unpinned(10, 0);
       const evictThrough = (): number => {
         askedCount++;
         return 0;
@@ -185,7 +188,7 @@ describe("the budget of all tails", () => {
       budget.becameEvictable({ firstHeldIndex: 2, evictThrough }, 1);
       budget.removed(10);
     }
-    budget.added(40);
+    budget.added(40, 0);
     const dropped: number[] = [];
     budget.becameEvictable(owner(dropped), 7);
     budget.trim();
@@ -195,7 +198,7 @@ describe("the budget of all tails", () => {
 
   test("never counts below zero", () => {
     expect(() => new TailBudget(10).removed(1)).toThrow(/below zero/);
-    expect(() => new TailBudget(10).unpinned(1)).toThrow(/below zero/);
+    expect(() => new TailBudget(10).unpinned(1, 0)).toThrow(/below zero/);
     expect(() => new TailBudget(0)).toThrow(/0 bytes/);
   });
 });

@@ -6,7 +6,7 @@ const KEPT_SHARE = 1 / 64;
 
 /**
  * Periodically evicts unused frames, buffers and indexes. The budget alone would keep the last
- * frames of a load for ever, and the objects of a small frame take several times its bytes.
+ * frames of a load for ever.
  */
 export class CacheSweeper {
   readonly #parts: StoreParts;

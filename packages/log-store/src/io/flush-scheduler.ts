@@ -87,7 +87,7 @@ export class FlushScheduler {
     if (this.#isStopped) return;
     this.#start(this.#urgent);
     // On a full disk only the timer tries again.
-    const isTight = this.#budget.pinnedBytes * 2 > this.#budget.limitBytes;
+    const isTight = this.#budget.pinnedShare > 1 / 2;
     if (isTight && !this.isDiskFull) this.#start(this.#dirty.keys());
   }
 

@@ -235,7 +235,7 @@ export class GroupWriter {
     this.#recordedIndex = Math.min(this.#recordedIndex, shape.lastIndex);
     for (const frame of net.frames) shape.append(frame);
     if (net.membership !== undefined) shape.membership = net.membership;
-    this.#state.flushed(shape.lastIndex, net.frameBytes);
+    this.#state.flushed(shape.lastIndex, net);
   }
 
   /** Index of the first flushed configuration frame that is newer than the flushed membership. */

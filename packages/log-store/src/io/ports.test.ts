@@ -87,7 +87,7 @@ test("the store and the codec fit the ports of the Raft host", async () => {
   await new Promise<void>((resolve) => {
     storage.write([{ group, frames: [decoded.frame], hardState }], resolve);
   });
-  expect(view.frames(1, 2, 100)).toEqual([decoded.frame]);
+  expect(view.frames(1, 2, 100)).toEqual([codec.create(decoded.frame)]);
   expect(view.term(1)).toBe(2);
   expect(view.hardState).toEqual(hardState);
 });

@@ -296,7 +296,7 @@ export class Recovery {
       for (const [group, frames] of survivingFrames(content, runs)) {
         recovering.get(group)?.entry.state.append(frames, 0);
       }
-      if (budget.pinnedBytes * 4 < budget.limitBytes) continue;
+      if (budget.pinnedShare < 1 / 4) continue;
       for (const { entry } of recovering.values()) {
         if (entry.state.pendingBytes > 0) await entry.writer.flush();
       }

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { BrokerId, Logger, Timer, Timers } from "@stratalog/base";
+import { type BrokerId, type Logger, SlabMemory, type Timer, type Timers } from "@stratalog/base";
 import { encodeHandshake, type Handshake } from "../core/handshake.ts";
 import { MalformedMessageError } from "../core/malformed-message.ts";
 import { MessageAssembler, PING_KIND } from "../core/message-framing.ts";
@@ -12,7 +12,6 @@ import {
 } from "../ports/peer-link.ts";
 import { BLOCK_BYTES } from "./block-pool.ts";
 import { type ReadHandshake, readHandshake } from "./read-handshake.ts";
-import { SlabMemory } from "./slab-memory.ts";
 import { readSocket } from "./socket-reader.ts";
 import type { TcpLimits } from "./tcp-options.ts";
 import { UncountedMemory } from "./uncounted-memory.ts";

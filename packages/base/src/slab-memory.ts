@@ -1,4 +1,4 @@
-import type { Allocate } from "../core/message-framing.ts";
+type Allocate = (sizeBytes: number) => Uint8Array;
 
 /** A message that is kept holds its whole slab, so slabs are small. */
 const SLAB_BYTES = 16 * 1024;
@@ -6,7 +6,7 @@ const SLAB_BYTES = 16 * 1024;
 const SHARING_BYTES_MAX = 2 * 1024;
 
 /**
- * Places the small messages of one connection side by side in slabs, because a buffer of its own
+ * Places small messages side by side in slabs, because a buffer of its own
  * costs more than decoding such a message. No byte is handed out twice: the garbage collector frees
  * a slab with its last message.
  */
@@ -15,7 +15,7 @@ export class SlabMemory {
   #slab = new ArrayBuffer(0);
   #freeBytes = 0;
 
-  constructor(allocateLarge: Allocate) {
+  constructor(allocateLarge: Allocate = (sizeBytes) => new Uint8Array(sizeBytes)) {
     this.#allocateLarge = allocateLarge;
   }
 
