@@ -79,7 +79,7 @@ export const limitSettings = {
   "produce.inflight.max.bytes": whole(MIB, 16 * GIB)
     .default(64 * MIB)
     .describe(
-      "The total size of unanswered batches at which the broker pauses its producers. Batches " +
+      "The memory of unanswered batches at which the broker pauses its producers. Batches " +
         "that wait for a crowded or stuck partition may take more.",
     ),
   "request.timeout.ms": whole(100, 600_000)

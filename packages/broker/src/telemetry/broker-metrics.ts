@@ -242,7 +242,7 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
   }
 
   watchInflightBytes(read: () => number): void {
-    const help = "Bytes of unanswered record batches.";
+    const help = "Bytes of memory that unanswered record batches take.";
     this.addGauge({ name: "produce_inflight_bytes", help, read });
   }
 

@@ -204,7 +204,8 @@ describe("produceStream", () => {
       other.stream.write({ appends: [{ ...append, correlation, partition: 1, batch }] });
       await other.results.count(correlation);
     }
-    expect(room.usedBytes).toBe(17 * batch.length);
+    // Each batch counts with its objects.
+    expect(room.usedBytes).toBe(17 * (batch.length + 2_500));
     raft.refusal = undefined;
     await api.cluster.harness("orders", 0).time.advanceAsync(10);
     expect((await burst.results.count(20)).filter(({ error }) => error !== null)).toEqual([]);

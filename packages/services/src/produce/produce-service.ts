@@ -34,6 +34,9 @@ import type { TransactionRights } from "../transactions/transaction-rights.ts";
 import { CheckedAppends } from "./checked-appends.ts";
 import { type PartitionShare, ProduceRoom, type RoomPause } from "./produce-room.ts";
 
+/** About what the requests, promises and timers of an unanswered batch take. */
+const APPEND_OBJECT_BYTES = 2_500;
+
 /** Options of an append. */
 export interface ProduceOptions
   extends PartitionName,
@@ -116,7 +119,7 @@ export class ProduceService {
         principal,
       );
       share = this.room.shareOf(replica);
-      this.room.take(share, bytes);
+      this.room.take(share, bytes + APPEND_OBJECT_BYTES);
       pause?.beginIfExhausted(share.budget);
       pause?.beginIfExhausted(this.room.budget);
       const allowed =
@@ -129,7 +132,7 @@ export class ProduceService {
       this.#metrics.appendFailed(CodedError.from(error).code);
       throw error;
     } finally {
-      if (share !== undefined) this.room.release(share, bytes);
+      if (share !== undefined) this.room.release(share, bytes + APPEND_OBJECT_BYTES);
     }
   }
 
