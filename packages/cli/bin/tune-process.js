@@ -1,12 +1,14 @@
 // Settings of Node that must be made before the program loads.
+const { totalmem } = require("node:os");
 const process = require("node:process");
 const { setFlagsFromString } = require("node:v8");
 
 // Brokers need threads for reads beside the syncs of the write-ahead log; libuv's default is four.
 process.env.UV_THREADPOOL_SIZE ||= "16";
 
-// Under a memory limit of less than 2 GiB, the heap's growth shrinks in proportion, as the broker's caches do.
-const memoryShare = Math.min(1, (process.constrainedMemory() || Infinity) / 2 ** 31);
+// With a memory limit or a machine of less than 2 GiB, the heap's growth shrinks in proportion, as the broker's caches do.
+const memoryBytes = Math.min(process.constrainedMemory() || Infinity, totalmem() || Infinity);
+const memoryShare = Math.min(1, memoryBytes / 2 ** 31);
 
 // V8 reads these flags at each use, so setting them here is early enough. decisions/limits-of-throughput.md has what each gains.
 const BROKER_FLAGS = [
@@ -20,7 +22,7 @@ const BROKER_FLAGS = [
 if (process.argv[2] === "broker") {
   if (memoryShare < 0.5) restartWithThriftyMalloc();
   for (const flag of BROKER_FLAGS) setFlagsFromString(flag);
-  // A small record in the cache keeps its whole block of Node's buffer pool in memory, and no limit counts the rest of that block.
+  // A small buffer that is kept holds its whole block of Node's buffer pool in memory, and no limit counts the rest of that block.
   // Node 26 makes the blocks eight times as large.
   Buffer.poolSize = 8 * 1024;
 }

@@ -40,6 +40,24 @@ it("a setting keeps its value, and operators see the defaults that are in use", 
   });
 });
 
+it.each([
+  [212, undefined, 8, ["the machine's memory of 212.0 MiB is too low"]],
+  [8192, 212, 8, ["the memory limit of 212.0 MiB is too low"]],
+  [512, 4096, 16, []],
+  [1900, undefined, 59, []],
+])(
+  "a machine of %i MiB with a limit of %s caches %i MiB",
+  (machineMib, limitMib, cacheMib, texts) => {
+    const { storage, warnings } = loadBrokerConfig({
+      flags: REQUIRED,
+      memoryLimitBytes: limitMib && limitMib * MIB,
+      machineMemoryBytes: machineMib * MIB,
+    });
+    expect(storage.tailCacheBytes).toBe(cacheMib * MIB);
+    expect(warnings).toEqual(texts.map((text) => expect.stringContaining(text)));
+  },
+);
+
 it("a smaller default never contradicts a setting", () => {
   const { limits } = load(256, `connection.max.bytes=${200 * MIB}`);
   expect(limits.allConnectionsBytes).toBe(256 * MIB);

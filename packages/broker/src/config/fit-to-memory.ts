@@ -21,6 +21,14 @@ const MEMORY_SETTINGS = [
   "remote.storage.cache.bytes",
 ] as const;
 
+/** The memory that a broker's process may use. The smaller value is its limit. */
+export interface AvailableMemory {
+  /** The limit of its container or systemd unit. Default: none. */
+  readonly memoryLimitBytes?: number | undefined;
+  /** The memory of its machine. Default: ample. */
+  readonly machineMemoryBytes?: number | undefined;
+}
+
 /** What the memory limit of a broker's process changes. */
 export interface MemoryFit {
   readonly values: SettingValues;
@@ -35,8 +43,10 @@ export interface MemoryFit {
 export function fitToMemory(
   given: SettingValues,
   isGiven: (name: SettingName) => boolean,
-  limitBytes = Infinity,
+  { memoryLimitBytes = Infinity, machineMemoryBytes = Infinity }: AvailableMemory,
 ): MemoryFit {
+  const limitBytes = Math.min(memoryLimitBytes, machineMemoryBytes);
+  const limitName = limitBytes < memoryLimitBytes ? "the machine's memory" : "the memory limit";
   const share = Math.min(1, Math.max(limitBytes, LIMIT_BYTES_MIN) / AMPLE_BYTES);
   const shrunk = (bytes: number): number => Math.floor((bytes * share) / MIB) * MIB;
   const values = { ...given };
@@ -55,7 +65,7 @@ export function fitToMemory(
   return {
     values,
     buffers,
-    warnings: warningsOf(given, MEMORY_SETTINGS.filter(isGiven), limitBytes),
+    warnings: warningsOf(given, MEMORY_SETTINGS.filter(isGiven), limitBytes, limitName),
   };
 }
 
@@ -63,8 +73,9 @@ function warningsOf(
   values: SettingValues,
   names: readonly (typeof MEMORY_SETTINGS)[number][],
   limitBytes: number,
+  limitName: string,
 ): string[] {
-  const limit = `the memory limit of ${formatBytes(limitBytes)}`;
+  const limit = `${limitName} of ${formatBytes(limitBytes)}`;
   const risk = "so the broker may be killed under load (out of memory)";
   const [leastBytes, use] =
     values["remote.storage.url"] === undefined

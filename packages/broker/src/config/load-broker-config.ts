@@ -20,7 +20,7 @@ import {
   type Variables,
 } from "./config-sources.ts";
 import { consoleConfigOf, consoleProblems, consoleWarnings } from "./console-config.ts";
-import { fitToMemory } from "./fit-to-memory.ts";
+import { type AvailableMemory, fitToMemory } from "./fit-to-memory.ts";
 import { dataInImageDirectory } from "./image-directory.ts";
 import { kafkaAdvice, kafkaVariableWarnings } from "./kafka-advice.ts";
 import { defaultPort, listenerProblems, listenersOf } from "./listener-config.ts";
@@ -30,7 +30,7 @@ import { parseSeed } from "./seed.ts";
 import { brokerSettings, isSettingName, SETTING_NAMES, type SettingValues } from "./settings.ts";
 
 /** Sources of configuration. A later source wins: defaults, image, file, environment, flags. */
-export interface ConfigSources {
+export interface ConfigSources extends AvailableMemory {
   /** Each is `key=value`, and holds where no other source has the setting. */
   readonly fallbacks?: readonly string[];
   readonly file?: ConfigFile;
@@ -39,8 +39,6 @@ export interface ConfigSources {
   readonly flags?: readonly string[];
   /** Whether a file or folder exists. Default: on this machine. */
   readonly exists?: (path: string) => boolean;
-  /** The memory limit of the broker's process, which the defaults of caches follow. Default: none. */
-  readonly memoryLimitBytes?: number | undefined;
 }
 
 /** Room for the rest of a message around its batch. */
@@ -83,7 +81,7 @@ export function loadBrokerConfig(sources: ConfigSources): BrokerConfig {
   refuse(problems);
   const isGiven = (key: string): boolean => key in raw;
   const parsed = withDeleteDelay(brokerSettings.parse(raw), isGiven);
-  const fit = fitToMemory(parsed, isGiven, sources.memoryLimitBytes);
+  const fit = fitToMemory(parsed, isGiven, sources);
   const { values, buffers } = fit;
   refuse(contradictions(values));
   const risks = [...(found ? [found.warning] : []), ...fit.warnings];

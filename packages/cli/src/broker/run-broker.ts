@@ -1,3 +1,4 @@
+import { totalmem } from "node:os";
 import { CodedError, machineTimers, sleep } from "@stratalog/base";
 import {
   type Broker,
@@ -39,6 +40,8 @@ export async function runBroker(
     ...(options.config === undefined ? {} : { file: await readConfigFile(options.config) }),
     environment: process.env,
     memoryLimitBytes: readMemoryLimit(),
+    // Node gives 0 if it cannot find out.
+    machineMemoryBytes: totalmem() || undefined,
     // The last flag wins, so --set can override --insecure.
     flags: [...(options.insecure === true ? ["insecure=true"] : []), ...options.set],
   });
