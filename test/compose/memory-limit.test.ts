@@ -19,6 +19,10 @@ const LOAD_BYTES = 1024 * MIB;
 const PRODUCER_COUNT = 4;
 /** What each producer sends before it waits. Together they offer more than a broker may hold. */
 const BURST_BYTES = 16 * MIB;
+const EVENT_COUNT = 1_000_000;
+const EVENT_BYTES = 200;
+const EVENT_PRODUCER_COUNT = 50;
+const BURST_EVENT_COUNT = 1_000;
 /** A volume takes the mode of the image's folder, and every user may write to /var/tmp. */
 const ARCHIVING = {
   environment: { STRATALOG_REMOTE_STORAGE_URL: "file:///var/tmp" },
@@ -67,6 +71,26 @@ async function produce(brokers: string[], sizeBytes: number): Promise<void> {
   }
 }
 
+/** Sends each event in a batch of its own, because two do not fit into one. */
+async function produceSingleEvents(client: Stratalog, count: number): Promise<void> {
+  await using producer = client.producer({ maxBatchBytes: 256 });
+  const value = randomBytes(EVENT_BYTES);
+  for (let first = 0; first < count; first += BURST_EVENT_COUNT) {
+    const sent = Array.from({ length: BURST_EVENT_COUNT }, (_, n) =>
+      producer.send({ topic: TOPIC, key: `account-${first + n}`, value }),
+    );
+    await Promise.all(sent);
+  }
+}
+
+async function expectNoneKilled(cluster: ComposeCluster): Promise<void> {
+  const ids = (await cluster.compose("ps", "-a", "-q")).trim().split("\n");
+  const format = "--format={{.State.Status}} {{.State.OOMKilled}}";
+  const states = await execute(["docker", "inspect", format, ...ids]);
+  expect(states).toBe("running false\n".repeat(BROKERS.length));
+  expect(await cluster.compose("logs")).not.toContain("memory limit");
+}
+
 async function replayedBytes(client: Stratalog): Promise<number> {
   let sizeBytes = 0;
   for await (const { value } of client.replay({ topic: TOPIC, from: "earliest", to: "end" })) {
@@ -89,12 +113,26 @@ it.skipIf(engine === undefined).each([
     const share = LOAD_BYTES / PRODUCER_COUNT;
     await Promise.all(Array.from({ length: PRODUCER_COUNT }, () => produce(brokers, share)));
     expect(await replayedBytes(client)).toBe(LOAD_BYTES);
+    await expectNoneKilled(cluster);
+  },
+  30 * 60_000,
+);
 
-    const ids = (await cluster.compose("ps", "-a", "-q")).trim().split("\n");
-    const format = "--format={{.State.Status}} {{.State.OOMKilled}}";
-    const states = await execute(["docker", "inspect", format, ...ids]);
-    expect(states).toBe("running false\n".repeat(BROKERS.length));
-    expect(await cluster.compose("logs")).not.toContain("memory limit");
+it.skipIf(engine === undefined).each([
+  [256, 12],
+  [1024, 500],
+])(
+  "three brokers with %i MiB each take and replay a million single events in %i partitions",
+  async (limitMib, partitions) => {
+    const { cluster, brokers } = await startCluster(engine!, limitMib, false);
+    await using client = connect({ brokers });
+    await client.admin().createTopic({ name: TOPIC, partitions, replicationFactor: 3 });
+    const share = EVENT_COUNT / EVENT_PRODUCER_COUNT;
+    await Promise.all(
+      Array.from({ length: EVENT_PRODUCER_COUNT }, () => produceSingleEvents(client, share)),
+    );
+    expect(await replayedBytes(client)).toBe(EVENT_COUNT * EVENT_BYTES);
+    await expectNoneKilled(cluster);
   },
   30 * 60_000,
 );
