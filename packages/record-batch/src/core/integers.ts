@@ -9,11 +9,12 @@ export function readInt16(bytes: Uint8Array, position: number): number {
 }
 
 export function readInt32(bytes: Uint8Array, position: number): number {
+  // A function that reads many fields would exceed V8's inlining budget with a call for each byte.
   return (
-    (readUint8(bytes, position) << 24) |
-    (readUint8(bytes, position + 1) << 16) |
-    (readUint8(bytes, position + 2) << 8) |
-    readUint8(bytes, position + 3)
+    ((bytes[position] as number) << 24) |
+    ((bytes[position + 1] as number) << 16) |
+    ((bytes[position + 2] as number) << 8) |
+    (bytes[position + 3] as number)
   );
 }
 
