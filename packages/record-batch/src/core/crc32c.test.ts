@@ -2,7 +2,7 @@ import { encodeUtf8 } from "@stratalog/base";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { loadNativeCrc32c } from "../node/native-crc32c.ts";
-import { crc32c, crc32cPortable, useNativeCrc32c } from "./crc32c.ts";
+import { combineCrc32c, crc32c, crc32cPortable, useNativeCrc32c } from "./crc32c.ts";
 
 describe("crc32c", () => {
   // Test vectors of RFC 3720, appendix B.4, and the check value of the catalogue of CRCs.
@@ -41,6 +41,14 @@ describe("crc32c", () => {
       }),
     );
   });
+
+  test.each([0, 1, 263, 1_023, 1_024, 2_049, 1_000_003])(
+    "combines a checksum with that of %i following bytes",
+    (size) => {
+      const bytes = new Uint8Array(9 + size).map((_, at) => at * 31 + 5);
+      expect(combineCrc32c(crc32c(bytes, 0, 9), crc32c(bytes, 9), size)).toBe(crc32c(bytes));
+    },
+  );
 
   test("native and portable code agree on every range", () => {
     const native = loadNativeCrc32c();

@@ -89,3 +89,39 @@ export function crc32c(
   }
   return crc32cPortable(bytes, start, end, seed);
 }
+
+/**
+ * The checksum of two ranges in a row, from the checksum of each. A checksum is a polynomial, and
+ * each byte that follows multiplies it by x^8.
+ */
+export function combineCrc32c(first: number, second: number, secondBytes: number): number {
+  return (multiply(first, factorFor(secondBytes)) ^ second) >>> 0;
+}
+
+const FACTORS = createFactors(1_024);
+
+/** x^(8n) for each n below `count`. The highest bit stands for x^0. */
+function createFactors(count: number): Int32Array {
+  const factors = new Int32Array(count);
+  for (let n = 0, factor = 1 << 31; n < count; n++) {
+    factors[n] = factor;
+    factor = (factor >>> 8) ^ (TABLE[factor & 0xff] as number);
+  }
+  return factors;
+}
+
+function factorFor(sizeBytes: number): number {
+  if (sizeBytes < FACTORS.length) return FACTORS[sizeBytes] as number;
+  const half = factorFor(sizeBytes >>> 1);
+  return multiply(multiply(half, half), factorFor(sizeBytes & 1));
+}
+
+/** The product modulo the polynomial. It uses masks, because random bits mispredict branches. */
+function multiply(left: number, right: number): number {
+  let product = 0;
+  for (let bits = left | 0, term = right; bits !== 0; bits <<= 1) {
+    product ^= term & (bits >> 31);
+    term = (term >>> 1) ^ (POLYNOMIAL & -(term & 1));
+  }
+  return product;
+}

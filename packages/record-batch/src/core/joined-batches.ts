@@ -1,5 +1,5 @@
 import { ByteViews } from "./byte-views.ts";
-import { crc32c } from "./crc32c.ts";
+import { combineCrc32c, crc32c } from "./crc32c.ts";
 import {
   ATTRIBUTES_POSITION,
   BATCH_HEADER_BYTES,
@@ -31,7 +31,8 @@ export class JoinedBatches {
     let position = 0;
     let last = -1;
     let recordCount = 0;
-    while (isIntact(bytes, position)) {
+    const areAllVerified = allChecksumsMatch(bytes);
+    while (isWellFormed(bytes, position) && (areAllVerified || checksumMatches(bytes, position))) {
       last = position;
       recordCount += recordCountOf(bytes, position);
       position += totalBytesOf(bytes, position);
@@ -53,7 +54,30 @@ export class JoinedBatches {
   }
 }
 
-function isIntact(bytes: Uint8Array, position: number): boolean {
+/**
+ * Compares the checksum of the whole array with the one that follows from the stored checksums. For
+ * single events, a call into native code for each batch would take three times as long.
+ */
+function allChecksumsMatch(bytes: Uint8Array): boolean {
+  let expected = 0;
+  for (let position = 0; position < bytes.length; ) {
+    const start = position + ATTRIBUTES_POSITION;
+    const end = position + totalBytesOf(bytes, position);
+    if (end < start || end > bytes.length) return false;
+    // A batch's own checksum does not cover its first bytes.
+    expected = crc32c(bytes, position, start, expected);
+    expected = combineCrc32c(expected, crcOf(bytes, position), end - start);
+    position = end;
+  }
+  return crc32c(bytes) === expected;
+}
+
+function checksumMatches(bytes: Uint8Array, position: number): boolean {
+  const end = position + totalBytesOf(bytes, position);
+  return crc32c(bytes, position + ATTRIBUTES_POSITION, end) === crcOf(bytes, position);
+}
+
+function isWellFormed(bytes: Uint8Array, position: number): boolean {
   if (bytes.length - position < BATCH_HEADER_BYTES) return false;
   const end = position + totalBytesOf(bytes, position);
   if (end - position < BATCH_HEADER_BYTES || end > bytes.length) return false;
@@ -63,7 +87,6 @@ function isIntact(bytes: Uint8Array, position: number): boolean {
     magicOf(bytes, position) === BATCH_MAGIC &&
     span > 0 &&
     recordCount >= 0 &&
-    recordCount <= span &&
-    crc32c(bytes, position + ATTRIBUTES_POSITION, end) === crcOf(bytes, position)
+    recordCount <= span
   );
 }
