@@ -89,7 +89,8 @@ public record JavaLoad(
   private double[] awaitSend() throws Exception {
     var values = documents();
     var threads = Executors.newFixedThreadPool(CALLERS_PER_PROCESS);
-    try (var producer = openProducer(0)) {
+    // A broker handles one request of a connection at a time. More in flight only makes each smaller.
+    try (var producer = openProducer(0, Map.of("max.in.flight.requests.per.connection", 1))) {
       var count = new AtomicInteger();
       long startNs = System.nanoTime();
       Callable<Void> caller = () -> {
