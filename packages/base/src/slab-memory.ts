@@ -6,9 +6,9 @@ const SLAB_BYTES = 16 * 1024;
 const SHARING_BYTES_MAX = 2 * 1024;
 
 /**
- * Places small messages side by side in slabs, because a buffer of its own
- * costs more than decoding such a message. No byte is handed out twice: the garbage collector frees
- * a slab with its last message.
+ * Places small messages side by side in slabs, because a buffer of its own costs more than decoding
+ * such a message. No byte is handed out twice: the garbage collector frees a slab with its last
+ * message.
  */
 export class SlabMemory {
   readonly #allocateLarge: Allocate;

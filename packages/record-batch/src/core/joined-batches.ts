@@ -56,7 +56,7 @@ export class JoinedBatches {
 
 /**
  * Compares the checksum of the whole array with the one that follows from the stored checksums. For
- * single events, a call into native code for each batch would take three times as long.
+ * single events, a call into native code for each batch would take twice as long.
  */
 function allChecksumsMatch(bytes: Uint8Array): boolean {
   let expected = 0;
@@ -84,9 +84,6 @@ function isWellFormed(bytes: Uint8Array, position: number): boolean {
   const span = lastOffsetDeltaOf(bytes, position) + 1;
   const recordCount = recordCountOf(bytes, position);
   return (
-    magicOf(bytes, position) === BATCH_MAGIC &&
-    span > 0 &&
-    recordCount >= 0 &&
-    recordCount <= span
+    magicOf(bytes, position) === BATCH_MAGIC && span > 0 && recordCount >= 0 && recordCount <= span
   );
 }
