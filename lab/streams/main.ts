@@ -11,7 +11,7 @@
  *   transfers  32 writers in 4 processes transfer money through the same faults. The sum stays
  *              constant, also in live views, no account is overdrawn, and each id counts once.
  *
- *   --file F      events as for history-replay; by default Kafka's where that is found, else our own
+ *   --file F      events as for history-replay; by default Kafka's in TEST_HISTORIES, else our own
  *   --seconds 60  of faults; the last round of them is finished
  *   --seed 1      repeats the plans, not the timing
  *
@@ -42,7 +42,7 @@ import {
   replayed,
   type StreamEvent,
 } from "../../test/kit/simulation/streams/stream-history.ts";
-import { repositoryRoot, sharedFolder } from "../../test/kit/skips.ts";
+import { repositoryRoot, outsideFolder } from "../../test/kit/skips.ts";
 import { importHistory } from "../../test/kit/observers/history-differences.ts";
 import { patiently } from "../../test/kit/waits/eventually.ts";
 import { compareKeys } from "./read-keys.ts";
@@ -62,8 +62,8 @@ const options = toolOptions({ file: String, seconds: 60, seed: 1 }, 3);
 const random = new SeededRandom(options.seed);
 
 async function history(cluster: ProcessCluster, log: Stratalog): Promise<void> {
-  const data = sharedFolder("data");
-  const file = options.file ?? (data && join(data, "repo-history", "kafka.jsonl.gz"));
+  const data = outsideFolder("TEST_HISTORIES");
+  const file = options.file ?? (data && join(data, "kafka.jsonl.gz"));
   const events = await (file === undefined ? readBundledHistory() : readEventFile(file));
   const config = { ...INDEXED, "segment.bytes": String(1024 * 1024) };
   await importHistory(log, events, { topic: "history", partitions: 3, config });

@@ -6,7 +6,7 @@ import type { Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { historyDifferences } from "../kit/observers/history-differences.ts";
-import { canRun, sharedFolder } from "../kit/skips.ts";
+import { canRun, outsideFolder } from "../kit/skips.ts";
 
 let cluster: TestCluster;
 let log: Stratalog;
@@ -21,12 +21,12 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-const data = sharedFolder("data");
+const data = outsideFolder("TEST_HISTORIES");
 const hasData = canRun({
   need: "data",
   isMet: data !== undefined,
   name: "replays of other projects' histories",
-  reason: "../shared/data is not there",
+  reason: "TEST_HISTORIES names no folder",
 });
 
 describe("a history in a log", () => {
@@ -36,7 +36,7 @@ describe("a history in a log", () => {
 
   describe.skipIf(!hasData)("of another project", () => {
     it.each([1, 3, 48])("comes back as git has it, through %i partitions", async (partitions) => {
-      const history = await readEventFile(join(data!, "repo-history", "kafkajs.jsonl"));
+      const history = await readEventFile(join(data!, "kafkajs.jsonl"));
       expect(history.marks).toHaveLength(4);
       expect(await historyDifferences(log, history, partitions)).toEqual([]);
     });

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { canRun, type Requirement, sharedFolder } from "./skips.ts";
+import { canRun, type Requirement, outsideFolder } from "./skips.ts";
 
 const missing: Requirement = {
   need: "data",
@@ -41,8 +41,12 @@ describe("canRun", () => {
   });
 });
 
-describe("sharedFolder", () => {
+describe("outsideFolder", () => {
   it("is undefined where the folder is absent", () => {
-    expect(sharedFolder("no-such-folder")).toBeUndefined();
+    vi.stubEnv("TEST_HISTORIES", import.meta.dirname);
+    expect(outsideFolder("TEST_HISTORIES")).toBe(import.meta.dirname);
+    vi.stubEnv("TEST_HISTORIES", "no-such-folder");
+    expect(outsideFolder("TEST_HISTORIES")).toBeUndefined();
+    vi.unstubAllEnvs();
   });
 });

@@ -1,4 +1,5 @@
 import { appendFileSync, existsSync } from "node:fs";
+import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type NEEDS, requiredNeeds, unknownNeedError } from "../../scripts/tests/needs.mjs";
 
@@ -45,8 +46,10 @@ const repository = fileURLToPath(new URL("../..", import.meta.url));
 /** Root of the repository, with a slash at its end. */
 export const repositoryRoot: string = repository;
 
-/** A folder of `../shared`, beside the repository, or undefined where it is absent. */
-export function sharedFolder(name: string): string | undefined {
-  const path = fileURLToPath(new URL(`../../../shared/${name}`, import.meta.url));
-  return existsSync(path) ? path : undefined;
+/** The folder of other projects' test data that a variable names, if it exists. */
+export function outsideFolder(
+  variable: "TEST_HISTORIES" | "TEST_KAFKA_MESSAGES" | "TEST_RAFT_VECTORS",
+): string | undefined {
+  const path = process.env[variable];
+  return path !== undefined && existsSync(path) ? resolve(path) : undefined;
 }

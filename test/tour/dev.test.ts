@@ -3,7 +3,7 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { canRun, isRequired, sharedFolder } from "../kit/skips.ts";
+import { canRun, isRequired, outsideFolder } from "../kit/skips.ts";
 import { type RunningProgram, startStrata, strata } from "../kit/strata/strata-process.ts";
 
 let folder = "";
@@ -82,7 +82,7 @@ describe("strata dev", () => {
   });
 });
 
-const data = sharedFolder("data");
+const data = outsideFolder("TEST_HISTORIES");
 const TOUR = "the tour on another project's history";
 const runs =
   canRun({
@@ -100,7 +100,7 @@ const runs =
 
 describe.skipIf(!runs)("the tour with --events", () => {
   it("rebuilds git's tree at every mark, and leaves its own trees to compare", async () => {
-    const events = join(data!, "repo-history", "kafkajs.jsonl");
+    const events = join(data!, "kafkajs.jsonl");
     const flags = ["--data", folder, "--tour", "--exit", "--events", events];
     const { code, stdout, stderr } = await strata(["dev", ...flags]);
     expect(stdout, stderr).toMatch(/All \d+ checks passed/);
@@ -109,7 +109,7 @@ describe.skipIf(!runs)("the tour with --events", () => {
     expect(trees).toHaveLength(4);
     for (const name of trees) {
       const ours = await readFile(join(folder, name), "utf8");
-      const gits = await readFile(join(data!, "repo-history", `kafkajs.${name}`), "utf8");
+      const gits = await readFile(join(data!, `kafkajs.${name}`), "utf8");
       expect(ours === gits).toBe(true);
     }
   });

@@ -12,7 +12,7 @@ import {
   treeDifferences,
 } from "@stratalog/cli";
 import { describe, expect, it } from "vitest";
-import { canRun, repositoryRoot, sharedFolder } from "../kit/skips.ts";
+import { canRun, repositoryRoot, outsideFolder } from "../kit/skips.ts";
 
 /** Differences of every mark's tree from the fold up to it. */
 function differences(history: History): string[] {
@@ -23,12 +23,12 @@ function differences(history: History): string[] {
   });
 }
 
-const data = sharedFolder("data");
+const data = outsideFolder("TEST_HISTORIES");
 const hasData = canRun({
   need: "data",
   isMet: data !== undefined,
   name: "folds of other projects' histories",
-  reason: "../shared/data is not there",
+  reason: "TEST_HISTORIES names no folder",
 });
 
 describe.skipIf(!hasData)("histories of other projects", () => {
@@ -36,7 +36,7 @@ describe.skipIf(!hasData)("histories of other projects", () => {
     ["kafkajs.jsonl", 4477, 4],
     ["kafka.jsonl.gz", 98_257, 3],
   ])("%s folds to git's tree at every mark", async (name, eventCount, markCount) => {
-    const history = await readEventFile(join(data!, "repo-history", name));
+    const history = await readEventFile(join(data!, name));
     expect(history.events).toHaveLength(eventCount);
     expect(history.marks).toHaveLength(markCount);
     expect(differences(history)).toEqual([]);

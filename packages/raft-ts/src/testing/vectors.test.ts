@@ -1,18 +1,18 @@
 // Runs the scripts of another Raft project, which are no part of this repository, where they lie
 // beside it.
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { canRun, sharedFolder } from "../../../../test/kit/skips.ts";
+import { canRun, outsideFolder } from "../../../../test/kit/skips.ts";
 import { runScript } from "./script/run-script.ts";
 
-const folder = process.env["STRATALOG_RAFT_VECTORS"] ?? sharedFolder("raft-vectors");
-const isMet = folder !== undefined && existsSync(folder);
+const folder = outsideFolder("TEST_RAFT_VECTORS");
+const isMet = folder !== undefined;
 const isRunnable = canRun({
   need: "vectors",
   isMet,
   name: "Raft vectors",
-  reason: "no folder ../shared/raft-vectors, and STRATALOG_RAFT_VECTORS names none",
+  reason: "TEST_RAFT_VECTORS names no folder",
 });
 
 /** Name of every script, with the folder that holds it. */

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { canRun, sharedFolder } from "../../../../../test/kit/skips.ts";
+import { canRun, outsideFolder } from "../../../../../test/kit/skips.ts";
 import type { Api } from "../../api.ts";
 import { metadataApi } from "../../apis/metadata.ts";
 import { writeRequestHeader } from "../../headers.ts";
@@ -15,12 +15,12 @@ import { encodeDefined, type Struct } from "./defined-encoder.ts";
 import { completedMessage, drawnMessage } from "./drawn-message.ts";
 import { isWithin, readDefinition } from "./message-definition.ts";
 
-const folder = process.env["STRATALOG_KAFKA_MESSAGES"] ?? sharedFolder("kafka-protocol/messages");
+const folder = outsideFolder("TEST_KAFKA_MESSAGES");
 const isRunnable = canRun({
   need: "kafka-messages",
-  isMet: folder !== undefined && existsSync(folder),
+  isMet: folder !== undefined,
   name: "Kafka's definitions of its messages",
-  reason: "no folder ../shared/kafka-protocol/messages, and STRATALOG_KAFKA_MESSAGES names none",
+  reason: "TEST_KAFKA_MESSAGES names no folder",
 });
 
 interface Message {
