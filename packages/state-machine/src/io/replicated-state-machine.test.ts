@@ -137,7 +137,6 @@ describe("ReplicatedStateMachine", () => {
     const one = await replica(1);
     const two = await replica(2);
     elect(one);
-    expect(watch(two.machine.submit({ add: 1 }))).toBeDefined();
     await expect(two.machine.submit({ add: 1 })).rejects.toMatchObject({
       code: "NOT_LEADER",
       details: { leaderReplica: 1 },
