@@ -3,6 +3,7 @@ import { once } from "node:events";
 import type { ClientHttp2Session, ClientHttp2Stream } from "node:http2";
 import type { Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
+import { runsOn } from "@stratalog/base/testing";
 import { messageCodec } from "@stratalog/protocol";
 import { connect } from "@stratalog/client";
 import { describe, expect, it } from "vitest";
@@ -115,22 +116,28 @@ const PATIENT = {
 };
 
 describe("a limit that is told as", () => {
-  it("max.connections.per.ip: turns one more of the same address away, and no other's", async () => {
-    await using broker = await LimitedBroker.start({ ...PATIENT, "max.connections.per.ip": 5 });
-    const first = await dialMany(broker, 5, "127.0.0.2");
-    expect(await closes(dial(broker, "client", "127.0.0.2"), 30_000)).toBe(true);
-    expect(await closes(dial(broker, "client", "127.0.0.3"), 1_500)).toBe(false);
-    expect(first.map(({ closed }) => closed)).not.toContain(true);
-  });
+  it.runIf(runsOn("Linux", "127.0.0.2"))(
+    "max.connections.per.ip: turns one more of the same address away, and no other's",
+    async () => {
+      await using broker = await LimitedBroker.start({ ...PATIENT, "max.connections.per.ip": 5 });
+      const first = await dialMany(broker, 5, "127.0.0.2");
+      expect(await closes(dial(broker, "client", "127.0.0.2"), 30_000)).toBe(true);
+      expect(await closes(dial(broker, "client", "127.0.0.3"), 1_500)).toBe(false);
+      expect(first.map(({ closed }) => closed)).not.toContain(true);
+    },
+  );
 
-  it("max.connections: turns one more away of any address, until another goes", async () => {
-    await using broker = await LimitedBroker.start({ ...PATIENT, "max.connections": 5 });
-    const [one] = await dialMany(broker, 5, "127.0.0.2");
-    expect(await closes(dial(broker, "client", "127.0.0.3"), 30_000)).toBe(true);
-    one?.destroy();
-    await delay(100);
-    expect(await closes(dial(broker, "client", "127.0.0.3"), 1_500)).toBe(false);
-  });
+  it.runIf(runsOn("Linux", "127.0.0.2"))(
+    "max.connections: turns one more away of any address, until another goes",
+    async () => {
+      await using broker = await LimitedBroker.start({ ...PATIENT, "max.connections": 5 });
+      const [one] = await dialMany(broker, 5, "127.0.0.2");
+      expect(await closes(dial(broker, "client", "127.0.0.3"), 30_000)).toBe(true);
+      one?.destroy();
+      await delay(100);
+      expect(await closes(dial(broker, "client", "127.0.0.3"), 1_500)).toBe(false);
+    },
+  );
 
   it("connection.handshake.timeout.ms: closes who does not speak HTTP/2 by then", async () => {
     await using broker = await LimitedBroker.start({ "connection.handshake.timeout.ms": 400 });

@@ -1,6 +1,7 @@
 // Calls that name another broker, and plain calls that reach the wrong one, without any SDK.
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
+import { runsOn } from "@stratalog/base/testing";
 import { connect, type Stratalog } from "@stratalog/client";
 import { MESSAGE_PREFIX_BYTES, serviceDefinition, writeMessage } from "@stratalog/protocol";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -109,15 +110,18 @@ describe("a call that names a broker", () => {
     expect(response).toMatchObject({ relays: false, relayObstacle: isOff });
   });
 
-  it("counts towards the target's limit for the client's address, not the entry's", async () => {
-    const from = { localAddress: "127.0.0.7" };
-    const direct = Array.from({ length: 40 }, () => {
-      return new RawConnection(cluster.broker(2).plan.clientPort, from);
-    });
-    await Promise.all(direct.map((connection) => connection.reach(2)));
-    expect(await toEntry(from).reach(2)).toMatch(/the limit of max.connections.per.ip/);
-    expect(await toEntry().reach(2)).toBe(2);
-  });
+  it.runIf(runsOn("Linux", "127.0.0.2"))(
+    "counts towards the target's limit for the client's address, not the entry's",
+    async () => {
+      const from = { localAddress: "127.0.0.7" };
+      const direct = Array.from({ length: 40 }, () => {
+        return new RawConnection(cluster.broker(2).plan.clientPort, from);
+      });
+      await Promise.all(direct.map((connection) => connection.reach(2)));
+      expect(await toEntry(from).reach(2)).toMatch(/the limit of max.connections.per.ip/);
+      expect(await toEntry().reach(2)).toBe(2);
+    },
+  );
 
   it("closes its connection at the target when the client's closes", async () => {
     const countOf = () => metricOf(cluster.broker(3), "stratalog_client_connections");

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect as connectTls, createServer } from "node:tls";
 import { type Logger, machineTimers, silentLogger } from "@stratalog/base";
-import { testRandom } from "@stratalog/base/testing";
+import { runsOn, testRandom } from "@stratalog/base/testing";
 import { TcpPeerLink } from "@stratalog/raft-host";
 import { type TcpPeerLinkOptions } from "@stratalog/raft-host/testing";
 import {
@@ -102,27 +102,30 @@ describe.skipIf(!canMakeCertificates("peer links over TLS"))("TcpPeerLink over T
     await second.stop();
   });
 
-  it("answers a broker that it was not told of only where its certificate says that it is", async () => {
-    // The certificates name 127.0.0.1 and not 127.0.0.2.
-    for (const [host, isAnswered] of [
-      [RIG_HOST, true],
-      ["127.0.0.2", false],
-    ] as const) {
-      const [first, second] = [createLink(0, directory), createLink(0, directory, host)];
-      const [heard, guest] = [new RecordingPeerHandler(), new RecordingPeerHandler()];
-      first.setHello(testHello(FIRST));
-      second.setHello(testHello(SECOND));
-      const { port } = await first.start(heard);
-      const listening = await second.start(guest);
-      second.setHello({ ...testHello(SECOND), address: { host, port: listening.port } });
-      second.setPeers(new Map([[FIRST, { host: RIG_HOST, port }]]));
-      await until(() => heard.events.length > 0 && second.isUp(FIRST));
-      expect(first.isUp(SECOND)).toBe(isAnswered);
-      expect(heard.downReasons()).toEqual(isAnswered ? [] : ["rejected"]);
-      await first.stop();
-      await second.stop();
-    }
-  });
+  it.runIf(runsOn("Linux", "127.0.0.2"))(
+    "answers a broker that it was not told of only where its certificate says that it is",
+    async () => {
+      // The certificates name 127.0.0.1 and not 127.0.0.2.
+      for (const [host, isAnswered] of [
+        [RIG_HOST, true],
+        ["127.0.0.2", false],
+      ] as const) {
+        const [first, second] = [createLink(0, directory), createLink(0, directory, host)];
+        const [heard, guest] = [new RecordingPeerHandler(), new RecordingPeerHandler()];
+        first.setHello(testHello(FIRST));
+        second.setHello(testHello(SECOND));
+        const { port } = await first.start(heard);
+        const listening = await second.start(guest);
+        second.setHello({ ...testHello(SECOND), address: { host, port: listening.port } });
+        second.setPeers(new Map([[FIRST, { host: RIG_HOST, port }]]));
+        await until(() => heard.events.length > 0 && second.isUp(FIRST));
+        expect(first.isUp(SECOND)).toBe(isAnswered);
+        expect(heard.downReasons()).toEqual(isAnswered ? [] : ["rejected"]);
+        await first.stop();
+        await second.stop();
+      }
+    },
+  );
 
   it.each([
     ["for servers alone", { purposes: "serverAuth" }, /INVALID_PURPOSE.*serverAuth and clientAuth/],
