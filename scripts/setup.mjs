@@ -30,7 +30,7 @@ const BUILD = [
 const BUNDLES = ["client/lib/index.cjs", "testing/lib/index.cjs", "cli/lib/strata/main.js"].map(
   (path) => join(root, "packages", path),
 );
-const STEP_MS_MAX = 8 * 60_000;
+const STEP_MS_MAX = 30 * 60_000;
 const POLL_MS = 250;
 
 const say = (message) => process.stderr.write(`setup: ${message}\n`);
@@ -59,7 +59,11 @@ function run(command, args, options = {}) {
     child.stdout.on("data", (chunk) => (output += chunk));
     child.stderr.on("data", (chunk) => (output += chunk));
     child.on("error", (error) => resolve({ code: -1, output: `${output}${error.message}\n` }));
-    child.on("close", (code) => resolve({ code: code ?? -1, output }));
+    child.on("close", (code, signal) => {
+      if (child.killed) output += `\nThis step timed out after ${STEP_MS_MAX / 60_000} minutes.`;
+      else if (signal !== null) output += `\nThis step was killed by ${signal}.`;
+      resolve({ code: code ?? -1, output });
+    });
   });
 }
 
