@@ -50,7 +50,10 @@ export function readSetting(
   };
 }
 
-/** A text keeps its characters, which a number would round. A choice may have capitals, and a number a unit. */
+/**
+ * Interprets a given value by its setting's type. A string stays as written even if it looks like a
+ * number, a choice ignores case, and a number may have a unit.
+ */
 function meantValue(key: SettingName, { value, written }: GivenValue): unknown {
   if (value === null) return value;
   const { isText, choices } = settingRule(key);

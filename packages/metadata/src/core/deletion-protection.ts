@@ -58,7 +58,10 @@ function refusedSetting(
   return first && `this change of ${first.setting} is refused (${first.loss})`;
 }
 
-/** `remove.done` deletes whatever no queue holds, as long as at least one queue holds records. */
+/**
+ * With `remove.done`, a topic that has queues deletes the records that none of them needs. So a
+ * change to its queues can delete records too.
+ */
 function refusedQueueChange(before: TopicImage, after: TopicImage): string | undefined {
   const [old, holders] = [holdersOf(before), holdersOf(after)];
   if (!queueRetention(after.config).removesDone || holders.length === 0) return undefined;

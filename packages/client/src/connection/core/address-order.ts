@@ -16,7 +16,10 @@ const IN_DOUBT = new Set<Standing>(["untried", "failed", "unproven"]);
 /** What is known of an address. An "unproven" one must respond to a probe before it is tried. */
 export type Standing = keyof typeof RANKS;
 
-/** A client that keeps looking things up is not getting on, whatever the responses say. */
+/**
+ * How much each sign counts towards reconnecting. Lookups count even if they succeed, because a
+ * client repeats them when a broker's metadata is stale.
+ */
 const DOUBT_WEIGHTS = { lookUp: 1, failedRead: 1, failedChange: 5 };
 const REDIAL = { weight: 5, pauseMs: 1_000 };
 
