@@ -34,7 +34,7 @@ export function addQuotaCommand(program: Command, context: CliContext): void {
     )
     .option(
       "--connections <count>",
-      "maximum number of open connections; one client uses up to 6",
+      "maximum number of open connections; one client uses several",
       count,
     )
     .action(async (user: string, options: FormatOptions & UserQuota, command: Command) => {

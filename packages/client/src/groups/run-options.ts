@@ -39,7 +39,7 @@ export type RecordHandler<Key, Value, Null extends null = null> = (
 export interface RetryOptions {
   /**
    * The maximum number of attempts for one record, including the first. Default: 5, or 1 with
-   * `commit: "before"`.
+   * `commit: "before"`, or unlimited in a projection.
    */
   readonly attempts?: number;
   /**
