@@ -127,9 +127,11 @@ function hasParts(name: string): boolean {
 
 describe("the guide to operations", () => {
   const others = ["production", "monitoring", "securing", "authentication", "tiered-storage"];
-  const pages = [...OPERATIONS_PAGES, ...others.map((name) => `docs/operations/${name}.md`)].map(
-    (page) => readFileSync(join(repositoryRoot, page), "utf8"),
-  );
+  const pages = [
+    ...OPERATIONS_PAGES,
+    ...others.map((name) => `docs/operations/${name}.md`),
+    "docs/reference/earlier-releases.md",
+  ].map((page) => readFileSync(join(repositoryRoot, page), "utf8"));
   const guide = pages.join("\n");
 
   it("names only metrics that a broker exports", async () => {

@@ -41,7 +41,12 @@ describe("the version", () => {
   });
 
   it("stays in what describes a particular release", () => {
-    for (const path of ["CHANGELOG.md", "scripts/releases.json", "docs/operations/upgrading.md"]) {
+    for (const path of [
+      "CHANGELOG.md",
+      "scripts/releases.json",
+      "docs/operations/upgrading.md",
+      "docs/reference/earlier-releases.md",
+    ]) {
       expect(textOf(path)).not.toContain("99.0.0");
     }
   });

@@ -138,7 +138,7 @@ describe.for(RELEASES)("the types of release $version", ({ version }) => {
 
 it("a serde passes from one side's options to the other as the upgrade guide says", async () => {
   await using project = await UserProject.create();
-  const guide = await readFile(join(repositoryRoot, "docs/operations/upgrading.md"), "utf8");
+  const guide = await readFile(join(repositoryRoot, "docs/reference/earlier-releases.md"), "utf8");
   const advice = blocksOf(guide).find(({ language }) => language === "ts")?.code ?? "";
   expect(advice).toContain("& { value?: Serde<V> }");
   await project.write("advice.ts", advice);
