@@ -58,5 +58,6 @@ export function writeGeneratorInput() {
     const path = join(INPUT_FOLDER, name);
     if (!files.has(path) && statSync(path).isFile()) rmSync(path);
   }
-  return { sources: [...pages.keys(), ...images], menu, problems };
+  const sources = [...pages.keys(), ...images].filter((path) => existsSync(join(root, path)));
+  return { sources, menu, problems };
 }

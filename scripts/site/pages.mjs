@@ -1,4 +1,4 @@
-// Which pages the site has: the README, and everything that links lead to from there.
+// Which pages the site has: the first page, those of releases, and all that their links lead to.
 import { posix } from "node:path";
 
 /**
@@ -15,14 +15,20 @@ import { posix } from "node:path";
  */
 
 export const MANUAL_INDEX = "docs/README.md";
+export const HOME = "scripts/site/home.md";
+/** Lists the paths that had a page in a release. That of a folder ends with a slash. */
+export const RELEASED_PAGES = "scripts/site/released-pages.txt";
+/** These pages only say where their text has moved, so the index and the search leave them out. */
+export const MOVED = new Set([
+  "docs/kubernetes.md",
+  "docs/operations.md",
+  "docs/recipes/order-shop.md",
+  "docs/running.md",
+]);
 
 /** Matches escapes and code as well, so that a link inside of them is passed over. */
 const LINK = /\\.|(`+)[\s\S]*?(?<!`)\1(?!`)|\]\(([^)\s]+)\)/g;
 const IMAGE = /\.(?:png|jpe?g|gif|svg|webp)$/;
-/** Beside the index, the top of `docs` has only pages that say where their text has moved. */
-const TOP_OF_DOCS = /^docs\/[^/]+\.md$/;
-/** Other such pages, which keep a released address although no link leads to them. */
-const MOVED = ["docs/recipes/order-shop.md"];
 /** The source that users copy from. Highlighting the rest would double the time of a build. */
 const FOR_USERS = /^(?:examples|proto)\/.*\.(?:ts|mjs|js|py|go|proto)$|\.ya?ml$/;
 
@@ -32,15 +38,22 @@ const FOR_USERS = /^(?:examples|proto)\/.*\.(?:ts|mjs|js|py|go|proto)$|\.ya?ml$/
  * @returns {{ pages: Map<string, Page>, images: Set<string>, problems: string[] }}
  */
 export function collectPages(repository) {
-  const topOfDocs = repository.list("docs").map((name) => `docs/${name}`);
-  const reached = new Set(["README.md", ...topOfDocs.filter((path) => TOP_OF_DOCS.test(path))]);
-  for (const path of MOVED) if (repository.kindOf(path) === "file") reached.add(path);
+  const reached = new Set([HOME, "README.md", MANUAL_INDEX]);
   const site = { pages: new Map(), images: new Set(), problems: [] };
+  for (const path of releasedPaths(repository)) {
+    const target = targetOf(repository, path);
+    if (target === undefined && /^docs\/.*\.md$/.test(path)) {
+      site.problems.push(`${path} was released, so keep a page there that links to its new place`);
+    }
+    reached.add(target ?? path);
+  }
   // The loop also visits the paths that it adds.
   for (const path of reached) {
-    const isFolder = repository.kindOf(path) === "folder";
-    const markdown = isFolder ? folderPage(repository, path) : filePage(repository, path);
-    const folder = isFolder ? path : posix.dirname(path);
+    const kind = repository.kindOf(path);
+    const render = { file: filePage, folder: folderPage }[kind] ?? removedPage;
+    const markdown = render(repository, path);
+    const folder = { file: posix.dirname(path), folder: path }[kind] ?? ".";
+    const siteFolder = posix.dirname(sitePathOf(repository, path));
     const links = [];
     const body = markdown.replaceAll(LINK, (match, _ticks, link) => {
       if (link === undefined || /^(?:[a-z]+:|#)/.test(link)) return match;
@@ -53,16 +66,28 @@ export function collectPages(repository) {
       if (IMAGE.test(target)) site.images.add(target);
       else reached.add(target);
       links.push(target);
-      const href = posix.relative(`/${folder}`, `/${sitePathOf(repository, target)}`);
+      const href = posix.relative(`/${siteFolder}`, `/${sitePathOf(repository, target)}`);
       return `](${href}${anchor === undefined ? "" : `#${anchor}`})`;
     });
-    const isSearched = path.endsWith(".md") && !(TOP_OF_DOCS.test(path) || MOVED.includes(path));
-    // The theme would end each page outside of the menu with a link to the menu's first page.
-    const next = path.endsWith(".md") ? "" : "next: false\n";
-    const text = `---\nsearch: ${isSearched}\n${next}---\n\n${body}`;
+    const text = `---\n${frontMatterOf(path, kind)}\n---\n\n${body}`;
     site.pages.set(path, { title: titleOf(markdown), text, links });
   }
   return site;
+}
+
+/**
+ * @param {Repository} repository
+ * @returns {string[]}
+ */
+export function releasedPaths(repository) {
+  return repository.read(RELEASED_PAGES).match(/.+/g) ?? [];
+}
+
+function frontMatterOf(path, kind) {
+  if (path === HOME) return "search: false\nlayout: home";
+  // The theme would end each page outside of the menu with a link to the menu's first page.
+  if (kind !== "file" || !path.endsWith(".md")) return "search: false\nnext: false";
+  return `search: ${path !== MANUAL_INDEX && !MOVED.has(path)}`;
 }
 
 /**
@@ -72,8 +97,11 @@ export function collectPages(repository) {
  */
 export function sitePathOf(repository, path) {
   if (IMAGE.test(path)) return path;
+  if (path === HOME) return "index.md";
+  if (path === "README.md") return "overview.md";
   // The generator and many web servers leave out names that begin with a dot.
   const visible = path.replaceAll(/(^|\/)\./g, "$1dot-");
+  if (path.endsWith("/")) return `${visible}index.md`;
   if (repository.kindOf(path) === "folder") return `${visible}/index.md`;
   return path.endsWith(".md")
     ? visible.replace(/(?<=^|\/)README\.md$/, "index.md")
@@ -101,6 +129,16 @@ function filePage(repository, path) {
     ? posix.extname(path).slice(1).replace("mjs", "js")
     : "text";
   return `# \`${path}\`\n\n${fence}${language}\n${text.trimEnd()}\n${fence}\n`;
+}
+
+/** Stands in for released source that is gone. It links to the nearest README, from the root. */
+function removedPage(repository, path) {
+  let readme = posix.join(path, "README.md");
+  while (readme !== "README.md" && repository.kindOf(readme) !== "file") {
+    readme = posix.join(readme, "../../README.md");
+  }
+  const link = `[${titleOf(repository.read(readme))}](${readme})`;
+  return `# \`${path}\`\n\nThis was part of an earlier release, and has been moved or removed. See ${link}.\n`;
 }
 
 /** Lists a folder, with links to its Markdown pages and to the source that users copy from. */

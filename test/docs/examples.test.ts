@@ -5,6 +5,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
+import { HOME } from "../../scripts/site/pages.mjs";
 import { examplesOf, fileNameOf, MANUAL, moduleOf } from "../kit/repository/manual-examples.ts";
 import { readSourceTree } from "../kit/repository/source-tree.ts";
 import { pages } from "../kit/repository/told-commands.ts";
@@ -16,7 +17,9 @@ const given = {
   files: new Map(readSourceTree(GIVEN).files.map(({ path, text }) => [path, text])),
 };
 const examples = pages()
-  .filter(({ path }) => MANUAL.test(path))
+  .filter(({ path }) => MANUAL.test(path) || path === HOME)
+  // The blocks of the site's first page are indented, because they are in a list.
+  .map(({ path, text }) => ({ path, text: path === HOME ? text.replaceAll(/^ {2}/gm, "") : text }))
   .flatMap(({ path, text }) => examplesOf(path, text));
 const files = readSourceTree(join(repositoryRoot, "examples")).files.map(({ text }) => text);
 

@@ -163,6 +163,54 @@ describe.skipIf(!runs)("the documentation site", () => {
     expect(await tab.page.title()).toBe("Concepts | Stratalog");
   });
 
+  it.each([DESKTOP, PHONE])(
+    "leads from its first screen to the tutorial, at $width",
+    async (window) => {
+      await using tab = await SiteTab.open(browser, host.url, window);
+      await tab.go("");
+      const button = tab.page.getByRole("link", { name: "Start the tutorial" });
+      const { y, height } = (await button.boundingBox())!;
+      expect(y + height).toBeLessThan(window.height);
+      await button.click();
+      await tab.page.waitForURL(`${host.url}docs/getting-started/tutorial.html`);
+    },
+  );
+
+  it("forwards the released address of a section of the README", async () => {
+    await using tab = await SiteTab.open(browser, host.url);
+    await tab.page.goto(`${host.url}#limits`, { waitUntil: "commit" });
+    await tab.page.locator("h2#limits").waitFor();
+    expect(tab.page.url()).toBe(`${host.url}overview.html#limits`);
+  });
+
+  it("fits the reference tables on a phone, and names their values", async () => {
+    await using tab = await SiteTab.open(browser, host.url, PHONE);
+    for (const path of [
+      "packages/client/ERRORS",
+      "docs/reference/client-options",
+      "docs/reference/settings",
+    ]) {
+      await tab.go(`${path}.html`);
+      const overflows = await tab.page
+        .locator("table")
+        .evaluateAll((all) => all.map((table) => table.scrollWidth - table.clientWidth));
+      expect(Math.max(...overflows), path).toBe(0);
+    }
+    const labels = await tab.page
+      .locator("#row-shutdown-timeout-ms td")
+      .evaluateAll((all) => all.map((cell) => getComputedStyle(cell, "::before").content));
+    expect(labels).toEqual(["none", "none", '"default: "', '"allowed values: "']);
+  });
+
+  it("has a margin between the outline and its rule", async () => {
+    await using tab = await SiteTab.open(browser, host.url);
+    await tab.go("docs/");
+    const leftOf = async (selector: string) => (await tab.page.locator(selector).boundingBox())!.x;
+    expect((await leftOf(".outline-title")) - (await leftOf(".VPDocAsideOutline"))).toBeGreaterThan(
+      8,
+    );
+  });
+
   it("shows as text what Vue or VitePress would take for their own syntax", async () => {
     const lines = [
       "Job<T> {{ 1 + 1 }} <script>x()</script> :100: {.red}",

@@ -4,12 +4,19 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { workingTree } from "../../scripts/site/generator-input.mjs";
 import { menuOf } from "../../scripts/site/menu.mjs";
-import { collectPages } from "../../scripts/site/pages.mjs";
+import {
+  collectPages,
+  HOME,
+  RELEASED_PAGES,
+  releasedPaths,
+  sitePathOf,
+} from "../../scripts/site/pages.mjs";
 import { readSourceTree } from "../kit/repository/source-tree.ts";
 import { repositoryRoot } from "../kit/skips.ts";
 
 function siteOf(given: Record<string, string>) {
-  const files = new Map(Object.entries({ "docs/README.md": "# Manual", ...given }));
+  const always = { [HOME]: "# Welcome", [RELEASED_PAGES]: "", "docs/README.md": "# Manual" };
+  const files = new Map(Object.entries({ ...always, ...given }));
   const below = (folder: string) =>
     [...files.keys()].filter((path) => path.startsWith(`${folder}/`));
   const repository = {
@@ -24,6 +31,7 @@ function siteOf(given: Record<string, string>) {
   return {
     ...site,
     menu: menuOf(repository, site.pages),
+    sitePaths: [...site.pages.keys()].map((path) => sitePathOf(repository, path)),
     textOf: (path: string) => site.pages.get(path).text,
   };
 }
@@ -36,12 +44,12 @@ describe("the pages", () => {
       "a/b.png": "",
       "notes.md": "# Private notes",
     });
-    expect([...site.pages.keys()]).toEqual(["README.md", "docs/README.md", "a/README.md"]);
+    expect([...site.pages.keys()]).toEqual([HOME, "README.md", "docs/README.md", "a/README.md"]);
     expect([...site.images]).toEqual(["a/b.png"]);
     expect(site.textOf("README.md")).toContain(
       "[a](a/index.md#top) ![picture](a/b.png) [web](https://example.com/x.md)",
     );
-    expect(site.textOf("a/README.md")).toContain("[home](../index.md)");
+    expect(site.textOf("a/README.md")).toContain("[home](../overview.md)");
   });
 
   it("show a linked source file as it is, and list a linked folder", () => {
@@ -63,6 +71,37 @@ describe("the pages", () => {
     expect(siteOf({ "README.md": text, "../out.md": "" }).problems).toEqual([
       "README.md links to gone.md, which is not in the repository",
       "README.md links to ../out.md, which is not in the repository",
+    ]);
+  });
+
+  it("begin with the first page, whose links lead from the root of the site", () => {
+    const site = siteOf({ "README.md": "# Home", [HOME]: "[limits](../../README.md#limits)" });
+    expect(site.sitePaths).toEqual(["index.md", "overview.md", "docs/index.md"]);
+    expect(site.textOf(HOME)).toContain("[limits](overview.md#limits)");
+  });
+
+  it("keep a released address when its last link or its source is removed", () => {
+    const site = siteOf({
+      [RELEASED_PAGES]: "a/\na/kept.ts\na/old/\na/old/gone.ts\n",
+      "README.md": "# Home",
+      "a/README.md": "# A",
+      "a/kept.ts": "kept();",
+    });
+    expect(site.sitePaths.slice(3)).toEqual([
+      "a/index.md",
+      "a/kept.ts.md",
+      "a/old/index.md",
+      "a/old/gone.ts.md",
+    ]);
+    expect(site.textOf("a/kept.ts")).toContain("kept();");
+    expect(site.textOf("a/old/")).toContain("See [A](../index.md)");
+    expect(site.textOf("a/old/gone.ts")).toContain("See [A](../index.md)");
+    expect(site.problems).toEqual([]);
+  });
+
+  it("have a released page of the manual reported when it is removed", () => {
+    expect(siteOf({ "README.md": "# Home", [RELEASED_PAGES]: "docs/a.md\n" }).problems).toEqual([
+      "docs/a.md was released, so keep a page there that links to its new place",
     ]);
   });
 
@@ -89,6 +128,19 @@ describe("the site of this repository", () => {
 
   it("has no broken link", () => {
     expect(problems).toEqual([]);
+  });
+
+  it("has a page at each address of a released site", () => {
+    // This repeats how releases made their addresses, so that a change to `sitePathOf` fails.
+    const released = releasedPaths(workingTree).map((path: string) =>
+      path
+        .replace(/^\./, "dot-")
+        .replace(/README\.md$|(?<=\/)$/, "index")
+        .replace(/\.md$/, ""),
+    );
+    const current = new Set([...pages.keys()].map((path) => sitePathOf(workingTree, path)));
+    expect(released.length).toBeGreaterThan(400);
+    expect(released.filter((address: string) => !current.has(`${address}.md`))).toEqual([]);
   });
 
   it("has each page of the manual in its menu and its search, but not the pointers", () => {

@@ -35,6 +35,7 @@ export default {
   themeConfig: {
     logo: { src: "/icon.svg", alt: "" },
     nav: [
+      { text: "Overview", link: "/overview" },
       { text: "Tutorial", link: "/docs/getting-started/tutorial" },
       { text: "Manual", link: "/docs/" },
       { text: "API", link: "/docs/reference/api/" },

@@ -36,7 +36,7 @@ export function checkLinks(
 export function anchorsOf(page: TextFile): ReadonlySet<string> {
   const anchors = new Set<string>();
   for (const line of proseLines(page)) {
-    const heading = /^#+ (.+)$/.exec(line)?.[1]?.replaceAll(LINK, "");
+    const heading = /^(?:- )?#+ (.+)$/.exec(line)?.[1]?.replaceAll(LINK, "");
     if (heading === undefined) continue;
     const first = heading
       .toLowerCase()

@@ -1,16 +1,10 @@
 import { posix } from "node:path";
+import { MOVED } from "../../../scripts/site/pages.mjs";
 import type { SourceTree, Violation } from "../../kit/repository/source-tree.ts";
 
 const INDEX = "docs/README.md";
 /** The generated pages of the API have an index of their own. */
 const GENERATED = "docs/reference/api/";
-/** Released messages name these pages, which only point to where their text is now. */
-const POINTERS = new Set([
-  "docs/running.md",
-  "docs/kubernetes.md",
-  "docs/operations.md",
-  "docs/recipes/order-shop.md",
-]);
 
 /** The manual's index links to each of its pages. */
 export function checkIndex(tree: SourceTree): readonly Violation[] {
@@ -21,6 +15,6 @@ export function checkIndex(tree: SourceTree): readonly Violation[] {
   return tree.files
     .map(({ path }) => path)
     .filter((path) => path.startsWith("docs/") && path.endsWith(".md") && path !== INDEX)
-    .filter((path) => !path.startsWith(GENERATED) && !POINTERS.has(path) && !listed.has(path))
+    .filter((path) => !path.startsWith(GENERATED) && !MOVED.has(path) && !listed.has(path))
     .map((path) => ({ path, problem: `add a line for this page to ${INDEX}` }));
 }
