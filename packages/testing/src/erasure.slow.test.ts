@@ -188,6 +188,20 @@ describe("an erasure with a known message id", { timeout: 90_000 }, () => {
       await expect(log.admin().describeErasure(receipts)).rejects.toThrow("with a new id");
     }
   });
+
+  it("tells the original's mark from an earlier one if a repeat has other events", async () => {
+    await using stream = await newStream("other-events", { deduplication: true });
+    const carryOver = (key: string, id: string, count: number) =>
+      log.updateStreams((tx) => {
+        tx.delete(stream, key, { erase: true });
+        for (let event = 0; event < count; event++) tx.append(stream, key, [event]);
+        tx.append(stream, "audit", [1], { id });
+      });
+    await carryOver("bob", "year-1", 1);
+    const { marks } = await carryOver("ann", "year-2", 3);
+    expect(await carryOver("ann", "year-2", 1)).toMatchObject({ duplicate: true, marks });
+    expect(await carryOver("bob", "year-2", 20)).toMatchObject({ duplicate: true, marks: [] });
+  });
 });
 
 describe("an unfinished job", { timeout: 90_000 }, () => {

@@ -2,8 +2,10 @@ import { ERASE_HEADER } from "@stratalog/record-batch";
 import type { Cluster } from "../connection/cluster.ts";
 import { type SendResult, StoredPlace } from "../core/send-result.ts";
 import { bytes } from "../core/serdes/serde.ts";
+import { AS_STORED } from "../fetch/core/batch-size.ts";
 import { readKey } from "../fetch/read-key.ts";
 import { encodeHeaders, type RecordContent } from "../produce/producer-record.ts";
+import { TopicReader } from "../replay/topic-reader.ts";
 
 const PAGE_RECORDS = 100;
 const SERDES = { key: bytes, value: bytes };
@@ -17,12 +19,12 @@ export function asErasureMark<Value>(
 }
 
 /**
- * The place of a key's newest erasure mark, if it has one. A mark below `sinceOffset` is from an
- * earlier erasure, so it counts only if the key has no later record.
+ * The place of a key's newest erasure mark, if it has one. A mark before the transaction at
+ * `idOffset` is from an earlier erasure, so it counts only if the key has no later record.
  */
 export async function findErasureMark(
   { cluster, topic }: { readonly cluster: Cluster; readonly topic: string },
-  { key, sinceOffset }: { readonly key: Uint8Array; readonly sinceOffset: number },
+  { key, idOffset }: { readonly key: Uint8Array; readonly idOffset: number },
   signal: AbortSignal | undefined,
 ): Promise<SendResult | undefined> {
   const { origin } = await cluster.topic(topic, signal);
@@ -36,10 +38,24 @@ export async function findErasureMark(
     );
     if (mark !== undefined) {
       const isNewest = fromOffset === undefined && mark === page.records[0];
-      if (mark.position < sinceOffset && !isNewest) return undefined;
-      return new StoredPlace(topic, mark.partition, mark.position, origin);
+      const place = new StoredPlace(topic, mark.partition, mark.position, origin);
+      if (isNewest || mark.position >= idOffset) return place;
+      return idOffset < (await transactionEnd(cluster, place, signal)) ? place : undefined;
     }
     fromOffset = page.nextOffset;
   } while (fromOffset !== undefined);
   return undefined;
+}
+
+/** The offset after a mark's transaction. One that erases is stored as a batch of its own. */
+async function transactionEnd(
+  cluster: Cluster,
+  { topic, partition, offset }: SendResult,
+  signal: AbortSignal | undefined,
+): Promise<number> {
+  const range = { topic, partitions: [partition], from: { offset }, ...(signal && { signal }) };
+  const reader = new TopicReader(cluster, range, { scope: cluster.scope });
+  const batch = await reader.nextStored(AS_STORED).finally(() => reader.scope.close());
+  // A later erasure may have removed the mark meanwhile.
+  return batch?.from === Number(offset) ? batch.end : 0;
 }

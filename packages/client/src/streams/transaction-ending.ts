@@ -217,12 +217,9 @@ class TransactionEnding {
   /** The original may have failed before it marked the snapshots, so a repeat marks them again. */
   async #marksOfOriginal(): Promise<readonly SendResult[]> {
     const erased = this.#erased;
-    const records = this.#draft.calls.flatMap((call) => call.records);
-    const idIndex = records.findIndex(({ id }) => id !== undefined);
-    // A transaction's records are adjacent, so the place of the id tells where the original began.
-    const sinceOffset = this.#idOffset - (idIndex < 0 ? records.length : idIndex);
+    const idOffset = this.#idOffset;
     const found = await Promise.all(
-      erased.map(({ key }) => findErasureMark(this.#stream, { key, sinceOffset }, this.#signal)),
+      erased.map(({ key }) => findErasureMark(this.#stream, { key, idOffset }, this.#signal)),
     );
     // An original that erased less must not be confirmed in the name of this call.
     if (found.includes(undefined)) return [];
