@@ -51,3 +51,9 @@ describe.each([undefined, new Error("the user has left")])(
     });
   },
 );
+
+it("a replay with an end delivers the batch that was requested before its return", async () => {
+  const batches = log.replay({ topic: "orders" }).batches();
+  const [first] = await Promise.all([batches.next(), batches.return()]);
+  expect(first).toMatchObject({ done: false, value: { count: 1 } });
+});

@@ -89,7 +89,8 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
     size: BatchSize,
     left: AbortSignal,
   ): AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void> {
-    onAbort(left, () => this.#reader.scope.close());
+    // A replay with an end never waits for new records, so a pending `next` still gets its batch.
+    if (this.#follows) onAbort(left, () => this.#reader.scope.close());
     try {
       for (;;) {
         const batch = this.#reader.take(size) ?? (await this.#next(size));
