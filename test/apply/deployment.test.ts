@@ -47,8 +47,7 @@ it.each([1, 3] as const)(
     const unchanged = { code: 0, stdout: "", stderr: expect.stringContaining("no changes") };
     expect(await strata(["apply", file, ...connection])).toMatchObject(unchanged);
     const { stdout: input } = await strata(["export", ...connection]);
-    const factors = input.match(/(?<=replicationFactor: )\d/g);
-    expect(factors).toEqual(brokers === 1 ? null : ["3", "3", "3"]);
+    expect(input.match(new RegExp(`replicationFactor: ${brokers}\n`, "g"))).toHaveLength(3);
     expect(input.match(/tieredStorage: true/g)).toHaveLength(3);
     expect(await strata(["apply", "-", ...connection], { input })).toMatchObject(unchanged);
   },

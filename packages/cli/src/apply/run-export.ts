@@ -8,7 +8,6 @@ import { readState } from "./read-state.ts";
 import { writeYaml } from "./write-yaml.ts";
 
 const HEADING = "Written by `strata export`. Apply it with `strata apply FILE`.";
-const NO_FACTORS = "It leaves out replicationFactor, because the cluster has a single broker.";
 const NO_PASSWORDS =
   "Passwords and tokens are not exported. Before you create these users in another cluster,\n" +
   "give each one that logs in with a password a passwordFile.";
@@ -26,16 +25,13 @@ export async function runExport(options: ExportOptions, context: CliContext): Pr
     ...(joinedCount > 0 ? [`${formatCounted(joinedCount, "queue")} of Kafka share groups`] : []),
   ];
   for (const gap of gaps) output.note(`strata: the export leaves out ${gap}`);
-  // On one broker, one replica was not a choice. JSON keeps the field for programs that read it.
-  const hasFactors = state.brokerCount > 1 || options.output === "json";
-  const content = exportedFile(state, hasFactors);
+  const content = exportedFile(state);
   if (options.output === "json") {
     // In a file, this character stands for bytes that are not UTF-8.
     return output.line(JSON.stringify(content, undefined, 2).replaceAll("\uFFFD", "\\ufffd"));
   }
   const comments = [
     HEADING,
-    ...(hasFactors ? [] : [NO_FACTORS]),
     ...gaps.map((gap) => `It leaves out ${gap}.`),
     ...((access?.users.size ?? 0) > 0 ? [NO_PASSWORDS] : []),
   ];

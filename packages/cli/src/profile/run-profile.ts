@@ -31,16 +31,18 @@ export interface ProfileOptions extends TlsOptions, AuthOptions, RegistryOptions
 export async function listProfiles(options: FormatOptions, context: CliContext): Promise<void> {
   const { current, profiles } = await readProfiles(profilePath(process.env));
   const rows = [...profiles].toSorted(([a], [b]) => (a < b ? -1 : 1));
+  // Scripts that read the table see a new column only if they use its feature.
+  const hasConfirm = rows.some(([, profile]) => profile.confirm === true);
   await printFacts(context, options, {
     json: rows.map(([name, profile]) => ({ name, isCurrent: name === current, ...profile })),
-    headings: ["profile", "used", "brokers", "tls", "login", "confirm"],
+    headings: ["profile", "used", "brokers", "tls", "login", ...(hasConfirm ? ["confirm"] : [])],
     rows: rows.map(([name, profile]) => [
       name,
       name === current ? "yes" : "",
       profile.brokers,
       tlsText(profile),
       profile.user ?? (profile.tokenFile === undefined ? "" : "token"),
-      profile.confirm === true ? "yes" : "",
+      ...(hasConfirm ? [profile.confirm === true ? "yes" : ""] : []),
     ]),
   });
 }

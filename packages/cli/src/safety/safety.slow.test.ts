@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { type Command, CommanderError } from "commander";
-import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { errorLine } from "../output/error-line.ts";
 import { createProgram } from "../program.ts";
 
@@ -169,6 +169,14 @@ describe("a change that loses records", () => {
   });
 });
 
+it("profile list has the column CONFIRM only if a profile asks", async () => {
+  expect((await run("profile list")).stdout).toMatch(/LOGIN +CONFIRM\n/);
+  vi.stubEnv("XDG_CONFIG_HOME", join(folder, "other"));
+  onTestFinished(() => void vi.stubEnv("XDG_CONFIG_HOME", folder));
+  await run(`profile add staging --brokers ${staging.addresses[0]}`);
+  expect((await run("profile list")).stdout).toMatch(/LOGIN\n/);
+});
+
 describe("apply", () => {
   it("goes to the file's profile, and never to another by default", async () => {
     const topics = "\ntopics: [{ name: trial, partitions: 1 }]";
@@ -189,8 +197,9 @@ describe("apply", () => {
     await run("topic create orders -p 1 --profile staging");
     const json = (await run("export --json --profile staging")).stdout;
     expect((await apply(json, "--dry-run")).stderr).toContain("orders gets only one replica");
-    await apply((await run("export --profile staging")).stdout);
-    expect((await run("topic list")).stdout).toMatch(/^orders +1 +3$/m);
+    const yaml = (await run("export --profile staging")).stdout;
+    expect(yaml).toContain("replicationFactor: 1");
+    expect((await apply(yaml)).stderr).toContain("orders gets only one replica");
   });
 
   it("says that it has not compared an existing user's password", async () => {

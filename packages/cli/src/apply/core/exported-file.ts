@@ -14,12 +14,9 @@ import { scheduleOptions } from "./schedule-options.ts";
 const { topic: TOPIC_OPTIONS, newTopicSettings, normalForm, typedSettings } = optionDeclarations;
 
 /** The content of a cluster file that describes a cluster. It has no secret, as the state has none. */
-export function exportedFile(
-  { topics, queues, access }: ClusterState,
-  hasFactors: boolean,
-): Record<string, object[]> {
+export function exportedFile({ topics, queues, access }: ClusterState): Record<string, object[]> {
   return {
-    topics: [...topics.values()].map((topic) => topicEntry(topic, hasFactors)),
+    topics: [...topics.values()].map(topicEntry),
     // A share group makes its queue by joining, and `createQueue` could not make the same one.
     queues: queues.filter(({ origin }) => origin === "created").map(queueEntry),
     ...(access && {
@@ -29,7 +26,7 @@ export function exportedFile(
   };
 }
 
-function topicEntry(topic: TopicInCluster, hasFactor: boolean): object {
+function topicEntry(topic: TopicInCluster): object {
   const { name, partitionCount: partitions, replicationFactor } = topic;
   // An import sets this for its duration, and a topic that is created with it takes no records.
   const { "import.source": _, ...settings } = ownSettings(topic);
@@ -39,7 +36,7 @@ function topicEntry(topic: TopicInCluster, hasFactor: boolean): object {
     .filter(([setting]) => !covered.has(setting))
     .map(([setting, text]) => [setting, scalarOf(text)]);
   const rest = config.length > 0 && { config: Object.fromEntries(config) as object };
-  return { name, partitions, ...(hasFactor && { replicationFactor }), ...options, ...rest };
+  return { name, partitions, replicationFactor, ...options, ...rest };
 }
 
 /** The options, such as `keyIndex`, that stand for some of these settings and for no others. */
