@@ -178,6 +178,14 @@ describe("a new deployment", () => {
     expect(text("broker/broker.yaml")).not.toMatch(/console.cluster.name|backup.retention/);
   });
 
+  it.each([
+    ["localhost:5000/stratalog:live", true],
+    ["stratalog:0.7.0", false],
+  ])("names the release that it needs only if the tag has none: %s", async (image, isNamed) => {
+    const { stderr } = await init(`--image ${image}`);
+    expect(stderr.includes("release 0.7.0 or later")).toBe(isNamed);
+  });
+
   it("checks health as docker-compose.yml does, which works with an older image too", async () => {
     await init("");
     const { healthcheck } = composeServices("docker-compose.yml")["broker-1"];

@@ -82,6 +82,11 @@ async function create(
     output.note(
       `warning: ${image} is older than 0.7.0, so the deployment has no deletion protection`,
     );
+  } else if (!/:v?\d+\.\d+[^/]*$/.test(image)) {
+    output.note(
+      `These files need ${image} to be release 0.7.0 or later. For an older image, write a new ` +
+        "deployment, and give --image a tag with the version, such as :0.6.0.",
+    );
   }
   const hasProfile = await saveProfile(directory, deployment, output);
   output.note(nextSteps(directory, deployment, hasProfile));
