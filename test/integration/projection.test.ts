@@ -62,6 +62,16 @@ it("applies whole batches with their tombstones, and continues after a restart",
   expect(lines).toEqual([]);
 });
 
+it("applies a backlog of single events in a few transactions", async () => {
+  const producer = log.producer();
+  for (let value = 0; value < 300; value++) await producer.send({ topic, partition: 0, value });
+  const counted = vi.fn(apply);
+  await project({ apply: counted });
+  await caughtUp();
+  expect(store.rows).toHaveLength(300);
+  expect(counted.mock.calls.length).toBeLessThan(5);
+});
+
 it("moves the store and the group past an aborted transaction at the end", async () => {
   const aborted = log.producer().transaction(async (tx) => {
     await tx.send({ topic, partition: 0, value: 1 });

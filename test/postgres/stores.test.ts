@@ -15,6 +15,7 @@ import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 import { hasPostgres, PostgresServer } from "../kit/outside/postgres-server.ts";
 import { LAST_RELEASE, releasedProgram } from "../kit/repository/releases.ts";
 import { repositoryRoot } from "../kit/skips.ts";
+import { eventually } from "../kit/waits/eventually.ts";
 
 const guide = readFileSync(`${repositoryRoot}docs/recipes/sql-read-model.md`, "utf8");
 const [MIGRATION, REBUILD, CARRY_OVER] = [...guide.matchAll(/```sql\n([^`]+)/g)].map(
@@ -125,6 +126,30 @@ describe.skipIf(!hasPostgres("offset stores on PostgreSQL"))("on PostgreSQL", ()
     await expect.poll(() => isHanging, { timeout: 30_000 }).toBe(true);
     await log.close({ timeoutMs: 100 });
     expect([await sum(), pool.totalCount - pool.idleCount]).toEqual([1, 0]);
+  });
+
+  it("each payment counts once when two instances change the same rows", async () => {
+    await using log = await newClient();
+    await log.admin().createTopic({ name: topic, partitions: 2 });
+    await pool.query("ALTER TABLE totals ADD id int; INSERT INTO totals VALUES (0, 0), (0, 1)");
+    const started = new Set<number>();
+    const add = (sql, id) => sql.query("UPDATE totals SET cents = cents + 1 WHERE id = $1", [id]);
+    // The first attempts lock the rows in opposite orders, and deadlock.
+    const apply = async ([{ partition }]: readonly { partition: number }[], sql) => {
+      await add(sql, partition);
+      started.add(partition);
+      await eventually("both partitions are being applied", () => started.size === 2);
+      await add(sql, 1 - partition);
+    };
+    const start = () =>
+      log.project({ group, topics: [topic], store: postgresOffsets(pool), apply });
+    await Promise.all([start(), start()]);
+    await eventually("the group is stable", async () => {
+      return (await log.admin().describeGroup(group)).state === "stable";
+    });
+    for (const partition of [0, 1]) await log.producer().send({ topic, partition, value: 1 });
+    await log.admin().waitForGroup(group, { topic, to: "end" });
+    expect(await sum()).toBe(4);
   });
 
   it("a single client is refused", () => {
