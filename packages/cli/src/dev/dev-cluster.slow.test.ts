@@ -272,3 +272,11 @@ describe("withFreePorts", () => {
     expect(describeMovedPorts({ version: 1, brokers: [usualPorts(1)] })).toBeUndefined();
   });
 });
+
+it("plans a single broker on a port that --set chooses, and refuses one port for several", async () => {
+  const settings = ["listeners.client.port=28405"];
+  await expect(DevCluster.start(options(3, settings))).rejects.toThrow("use --brokers 1");
+  cluster = await DevCluster.start(options(1, settings));
+  expect(cluster.plan.brokers).toMatchObject([{ clientPort: 28405 }]);
+  expect(describeMovedPorts(cluster.plan, settings) ?? "").not.toContain("28405");
+});

@@ -4,7 +4,7 @@ import { writeBrokerConfigs } from "./broker-config-file.ts";
 import { BrokerProcess, type BrokerProgram, type ProcessEnd } from "./broker-process.ts";
 import { type BrokerPlan, type ClusterPlan, type DevDirectory, LOOPBACK } from "./dev-directory.ts";
 import { httpGet } from "./http-probe.ts";
-import { usualPorts, withFreePorts } from "./port-plan.ts";
+import { chosenPorts, usualPorts, withFreePorts } from "./port-plan.ts";
 import { claimDirectory } from "./run-claim.ts";
 
 /** Options of a development cluster. */
@@ -180,6 +180,7 @@ async function makePlan({
   directory,
   brokerCount,
   avoidsUsualPorts,
+  program,
 }: DevClusterOptions): Promise<ClusterPlan> {
   const existing = await directory.readPlan();
   const ids = existing?.brokers.map(({ id }) => id) ?? [];
@@ -199,5 +200,12 @@ async function makePlan({
   while (ids.length < wanted) ids.push(Math.max(0, ...ids, ...(existing?.removedIds ?? [])) + 1);
   const usual = ids.map(usualPorts);
   const avoided = avoidsUsualPorts === true ? usual : [];
-  return { ...existing, ...(await withFreePorts(usual, existing?.brokers, avoided)) };
+  const plan = { ...existing, ...(await withFreePorts(usual, existing?.brokers, avoided)) };
+  const chosen = chosenPorts(program.settings);
+  if (Object.keys(chosen).length === 0) return plan;
+  if (ids.length > 1) {
+    const message = "--set would give every broker the same port: leave it out, or use --brokers 1";
+    throw new CodedError("INVALID_CONFIG", message);
+  }
+  return { ...plan, brokers: [{ ...present(plan.brokers[0], "the only broker"), ...chosen }] };
 }

@@ -65,7 +65,7 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
   }).finally(endWait);
   isUp = true;
   if (webConsole !== undefined) output.note(consoleLine(cluster.plan));
-  const movedPorts = describeMovedPorts(cluster.plan);
+  const movedPorts = describeMovedPorts(cluster.plan, settings);
   if (movedPorts !== undefined) output.note(movedPorts);
   const onForce = (): void => void cluster.killAll();
   context.force.addEventListener("abort", onForce, { once: true });
