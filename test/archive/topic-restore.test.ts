@@ -142,7 +142,7 @@ test("refusals say what would work, and change nothing", async () => {
   const topics = await admin.listTopics();
   expect(await restore("taken --as copy")).toMatchObject({
     code: 0,
-    stderr: expect.stringContaining("add --execute"),
+    stderr: expect.stringMatching(/add --execute, with --at \d{4}-\S+Z/),
   });
   await expectRefusal("taken", "choose another name with --as");
   await expectRefusal("taken --as empty", "topic empty exists");

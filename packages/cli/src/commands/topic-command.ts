@@ -49,7 +49,9 @@ Examples:
   addDescribeTopic(topic, context);
   addDeletion(topic, context, {
     what: "topic",
-    description: "Permanently deletes a topic with all its records and queues.",
+    description:
+      "Deletes a topic with all its records and queues. That is permanent, unless the topic " +
+      "has tiered storage: see `strata topic restore`.",
     loss: "all its records and queues",
     example: "strata topic delete clicks",
     run: async (client, name, { signal, dryRun }, { notice }) => {

@@ -3,7 +3,7 @@ import { type ArchiveSource, findArchivedTopic } from "@stratalog/broker";
 import type { Stratalog } from "@stratalog/client";
 import { ImportTarget } from "@stratalog/kafka-import";
 import { LEVEL } from "@stratalog/metadata";
-import { rangeTable, timeOfFlag } from "../cluster/cluster-restore.ts";
+import { rangeTable, timeOfFlag, timeText } from "../cluster/cluster-restore.ts";
 import { useStore } from "../cluster/use-store.ts";
 import type { CliContext } from "../commands/cli-context.ts";
 import { selectedCluster, useClient } from "../commands/client-command.ts";
@@ -47,9 +47,9 @@ export async function runTopicRestore(
       });
     }
     if (options.output === "json") output.line(JSON.stringify({ ...plan, isExecuted }, null, 2));
-    note(
-      isExecuted ? `done: ${plan.name} accepts producers` : "nothing was changed: add --execute",
-    );
+    // By the second run, a relative time may lie after the deletion.
+    const next = `add --execute, with --at ${timeText(metadataAtMs)}`;
+    note(isExecuted ? `done: ${plan.name} accepts producers` : `nothing was changed: ${next}`);
   };
   await useStore(options, context, (source) => useClient(options, (client) => run(source, client)));
 }

@@ -59,7 +59,8 @@ function originError(key: PositionKey): CodedError {
   return new CodedError(
     "INVALID_REQUEST",
     `the stored position of ${partitionName(key)} is from another cluster, or from before the ` +
-      `topic was restored or created again: ${REBUILD}`,
+      `topic was restored or created again: ${REBUILD}. ` +
+      "If the topic was deleted by mistake, restore it first",
     { details: { ...key, subcode: SUBCODE.otherOrigin } },
   );
 }

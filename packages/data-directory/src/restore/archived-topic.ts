@@ -133,5 +133,6 @@ async function timesText(history: TopicHistory): Promise<string> {
   }
   if (ranges.size === 0) return "No backup has an archived topic of that name";
   const texts = [...ranges.values()].map((range) => `from ${range.from} to ${range.to}`);
-  return `Give --at a time ${texts.toReversed().join(", or ")}`;
+  const several = ranges.size > 1 ? "Several topics have had that name, one in each range. " : "";
+  return `${several}Give --at a time ${texts.toReversed().join(", or ")}`;
 }
