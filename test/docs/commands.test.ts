@@ -32,6 +32,9 @@ const FOREIGN =
 function problemOf({ page, command, where }: ToldCommand): string | undefined {
   // These run in the reader's own project, as own-project.test.ts runs them.
   if (page === TUTORIAL && where === "block") return undefined;
+  // The reader writes this file from the page's blocks.
+  if (page === "docs/recipes/sql-read-model.md" && command.endsWith(" totals.mts"))
+    return undefined;
   // These call the example service, and order-service.test.ts runs them in containers.
   if (page === "examples/orders/README.md" && where === "block") return undefined;
   if (where === "block" && !isCommand(command)) return "does not begin as a command does";
