@@ -120,6 +120,9 @@ describe("a range with a good copy", () => {
       settingsOf: (id) => [`log.cleaner.backoff.ms=${id === 1 ? 200 : 20_000}`],
     });
     await cluster.update(VALUES.map((value, at) => [at === 7 ? "cold" : "hot", value]));
+    // Only sealed segments are compacted, and a later record seals this one by its age.
+    await cluster.pass(1_100);
+    await cluster.update([["hot", "later"]]);
     await cluster.age();
     const cleanOffsetOf = (id: number) =>
       cluster.replica(id).hosted.service?.describe().compaction?.cleanOffset ?? 0;
