@@ -27,7 +27,7 @@ export function openTightStore(
     segmentBytes: 2 * 1024,
     indexIntervalBytes: 256,
     indexLagBytes: 256,
-    tailCacheBytes: 8 * 1024,
+    tailCacheBytes: 16 * 1024,
     flushBytes: 600,
     openFilesMax: 4,
     copyCommitBytes: 2 * 1024,
