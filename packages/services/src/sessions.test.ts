@@ -332,7 +332,7 @@ describe("ProduceSession", () => {
   const append = { topic: "t", partition: 0, batch, acks: "all" as const, timeoutMs: 1_000 };
   const result = { baseOffset: 0, leaderEpoch: 1, logStartOffset: 0, duplicate: false };
 
-  function produce(limits = { inflightBytes: 250, inflightCount: 100 }, budgetBytes = 1_000) {
+  function produce(limits = { inflightBytes: 250, inflightCount: 100 }, budgetBytes = 100_000) {
     const time = new ManualTime();
     const partition = new HeldPartition();
     const budget = new ByteBudget(budgetBytes);
@@ -389,16 +389,16 @@ describe("ProduceSession", () => {
     await time.advanceAsync(0);
     expect(stream.isReading).toBe(true);
     // Another client fills the broker's budget; the next batch of this one finds it exhausted.
-    budget.take(900);
+    budget.take(99_900);
     session.push({ ...append, batch: new Uint8Array(1), correlation: 4 });
     expect(stream.isReading).toBe(false);
-    budget.release(900);
+    budget.release(99_900);
     expect(stream.isReading).toBe(true);
   });
 
   it("counts answers that the client does not take as in flight", async () => {
     const limits = { inflightBytes: 10_000, inflightCount: 3 };
-    const { session, stream, sent, time, partition } = produce(limits, 10_000);
+    const { session, stream, sent, time, partition } = produce(limits);
     stream.isWritable = false;
     for (const correlation of [1, 2, 3]) session.push({ ...append, correlation });
     for (const held of partition.appends) held.resolve(result);
@@ -422,7 +422,7 @@ describe("ProduceSession", () => {
     const second = produce();
     second.session.push({ ...append, correlation: 1 });
     second.session.close();
-    expect(second.budget.usedBytes).toBe(100);
+    expect(second.budget.usedBytes).toBe(2_600); // the batch and its objects
     second.partition.appends[0]?.resolve(result);
     await settle();
     await second.time.advanceAsync(0);
