@@ -1,5 +1,4 @@
-// Runs the scripts of another Raft project, which are no part of this repository, where they lie
-// beside it.
+// Runs etcd's test scripts, which are no part of this repository.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";

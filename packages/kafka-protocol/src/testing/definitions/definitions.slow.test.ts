@@ -1,6 +1,5 @@
 // Holds every table against Kafka's own definitions of the messages, which are no part of this
-// repository, where they lie beside it.
-import { existsSync } from "node:fs";
+// repository.
 import { isDeepStrictEqual } from "node:util";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
