@@ -49,6 +49,31 @@ describe.each([undefined, new Error("the user has left")])(
       await job.done();
       await destroy(stream);
     });
+
+    it("keeps a loop open until its running job is settled", async () => {
+      const queue = log.queue({ name: "mails" });
+      await queue.add({ value: "hello" });
+      const stream = Readable.from(queue.jobs()).on("error", () => {});
+      const [job] = await once(stream, "data");
+      stream.destroy(error);
+      await log.admin().describeQueue("mails");
+      expect(stream.closed).toBe(false);
+      await job.done();
+      await expect.poll(() => stream.closed).toBe(true);
+    });
+
+    it("lets the client's close wait for the running job", async () => {
+      const client = cluster.connect();
+      const queue = client.queue({ name: "mails" });
+      await queue.add({ value: "hello" });
+      const stream = Readable.from(queue.jobs()).on("error", () => {});
+      const [job] = await once(stream, "data");
+      stream.destroy(error);
+      const closing = client.close({ timeoutMs: 60_000 });
+      await log.admin().describeQueue("mails");
+      await expect(job.done()).resolves.toBeUndefined();
+      await closing;
+    });
   },
 );
 

@@ -101,6 +101,15 @@ export class JobLoop implements JobTaker {
   }
 
   /**
+   * Ends a waiting `next` once the loop's jobs are settled. A program that reads ahead may still be
+   * working on them, and needs their locks.
+   */
+  async stopWhenSettled(): Promise<void> {
+    await this.#allSettled();
+    this.#stop();
+  }
+
+  /**
    * The loop's signal has aborted, and the application may never ask for another job. It may also
    * still be working on one, so locks are renewed until it leaves the loop.
    */

@@ -284,14 +284,14 @@ export class Queue<
     this.#keep(loop, loop.supply.ended);
     const forget = signal && onAbort(signal, () => void loop.abort(abortedError(signal)));
     void loop.supply.ended.then(forget);
-    const unwatch = onAbort(left, () => void loop.leave());
+    const unwatch = onAbort(left, () => void loop.stopWhenSettled());
     try {
       for (let job = await loop.next(signal); job !== undefined; job = await loop.next(signal)) {
         yield job as Job<Key, Value, Null, ResultInput>;
       }
     } finally {
       unwatch();
-      if (!left.aborted) void loop.leave();
+      void loop.leave();
     }
   }
 
