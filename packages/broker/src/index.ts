@@ -1,6 +1,6 @@
 export type { BrokerConfig } from "./config/broker-config.ts";
 export { configReference } from "./config/config-reference.ts";
-export { readConfigFile } from "./config/config-sources.ts";
+export { readConfigFile, valuesOfFlags } from "./config/config-sources.ts";
 export { loadBrokerConfig } from "./config/load-broker-config.ts";
 export { type Broker, startBroker } from "./broker.ts";
 export {

@@ -1,13 +1,14 @@
 import { mkdir } from "node:fs/promises";
 import { pathToFileURL } from "node:url";
 import { CodedError } from "@stratalog/base";
+import { valuesOfFlags } from "@stratalog/broker";
 import type { DevCommandOptions } from "../commands/dev-command.ts";
 
 /** The settings that `--archive` stands for. Throws INVALID_CONFIG when `--set` names a store too. */
 export function archiveFlags({ archive, set }: DevCommandOptions): string[] {
   if (archive === undefined) return [];
   if (archive === "") throw new CodedError("INVALID_CONFIG", "--archive needs a directory");
-  if (set.some((flag) => /^\s*remote\.storage\.url\s*=/.test(flag))) {
+  if (valuesOfFlags(set).some(({ key }) => key === "remote.storage.url")) {
     const message = "--archive and --set remote.storage.url name two stores: give one of them";
     throw new CodedError("INVALID_CONFIG", message);
   }

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { machineTimers, sleep } from "@stratalog/base";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { brokerCommandLine } from "./broker-command-line.ts";
+import { chosenPorts } from "./chosen-ports.ts";
 import { DevCluster } from "./dev-cluster.ts";
 import { DevDirectory } from "./dev-directory.ts";
 import { httpGet } from "./http-probe.ts";
@@ -278,5 +279,5 @@ it("plans a single broker on a port that --set chooses, and refuses one port for
   await expect(DevCluster.start(options(3, settings))).rejects.toThrow("use --brokers 1");
   cluster = await DevCluster.start(options(1, settings));
   expect(cluster.plan.brokers).toMatchObject([{ clientPort: 28405 }]);
-  expect(describeMovedPorts(cluster.plan, settings) ?? "").not.toContain("28405");
+  expect(describeMovedPorts(cluster.plan, chosenPorts(settings)) ?? "").not.toContain("28405");
 });

@@ -2,9 +2,10 @@ import { CodedError, present } from "@stratalog/base";
 import { formatCounted } from "../output/figures.ts";
 import { writeBrokerConfigs } from "./broker-config-file.ts";
 import { BrokerProcess, type BrokerProgram, type ProcessEnd } from "./broker-process.ts";
+import { chosenPorts } from "./chosen-ports.ts";
 import { type BrokerPlan, type ClusterPlan, type DevDirectory, LOOPBACK } from "./dev-directory.ts";
 import { httpGet } from "./http-probe.ts";
-import { chosenPorts, usualPorts, withFreePorts } from "./port-plan.ts";
+import { usualPorts, withFreePorts } from "./port-plan.ts";
 import { claimDirectory } from "./run-claim.ts";
 
 /** Options of a development cluster. */

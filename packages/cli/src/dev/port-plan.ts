@@ -16,16 +16,6 @@ export function usualPorts(id: number): Required<BrokerPlan> {
   };
 }
 
-/** The ports that `key=value` settings choose, which take the place of the planned ones. */
-export function chosenPorts(settings: readonly string[]): Partial<BrokerPlan> {
-  const ports: Record<string, number> = {};
-  for (const setting of settings) {
-    const [, name, port] = /^listeners\.(client|kafka|peer|http)\.port=(.+)/.exec(setting) ?? [];
-    if (name !== undefined && Number(port) > 0) ports[`${name}Port`] = Number(port);
-  }
-  return ports;
-}
-
 /** Lies between the default ports, and is none of them. */
 const CLAIM_PORT = 9_653;
 
@@ -104,10 +94,10 @@ function kafkaPortOf({ id, kafkaPort }: BrokerPlan): number {
 /** Describes the default ports that were taken and their replacements; undefined when none was. */
 export function describeMovedPorts(
   { brokers }: ClusterPlan,
-  settings: readonly string[] = [],
+  chosen: Partial<BrokerPlan> = {},
 ): string | undefined {
   const moved = brokers.flatMap((broker) => {
-    const usual = { ...usualPorts(broker.id), ...chosenPorts(settings) };
+    const usual = { ...usualPorts(broker.id), ...chosen };
     return (["clientPort", "kafkaPort", "peerPort", "httpPort"] as const)
       .filter((name) => broker[name] !== undefined && broker[name] !== usual[name])
       .map((name) => `${usual[name]} (now ${broker[name]})`);

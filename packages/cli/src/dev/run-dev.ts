@@ -10,6 +10,7 @@ import { STRATA } from "../output/strata-command.ts";
 import { formatTable } from "../output/table.ts";
 import { brokerCommandLine } from "./broker-command-line.ts";
 import { describeEnd } from "./broker-process.ts";
+import { chosenPorts } from "./chosen-ports.ts";
 import { prepareApply } from "./dev-apply.ts";
 import { archiveFlags, createArchiveDirectory } from "./dev-archive.ts";
 import { DevCluster } from "./dev-cluster.ts";
@@ -65,7 +66,7 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
   }).finally(endWait);
   isUp = true;
   if (webConsole !== undefined) output.note(consoleLine(cluster.plan));
-  const movedPorts = describeMovedPorts(cluster.plan, settings);
+  const movedPorts = describeMovedPorts(cluster.plan, chosenPorts(settings));
   if (movedPorts !== undefined) output.note(movedPorts);
   const onForce = (): void => void cluster.killAll();
   context.force.addEventListener("abort", onForce, { once: true });
