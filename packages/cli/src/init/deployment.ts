@@ -82,7 +82,9 @@ export function publicAddresses(deployment: Deployment, port: number): readonly 
     : SERVICES.map((_, index) => `${bracketed(deployment.address)}:${port + index}`);
 }
 
-/** Whether the image's tag names a release before 0.7.0, which refuses later settings. */
-export function hasOldImage({ image }: Deployment): boolean {
-  return /:v?0\.[1-6]\b[^/]*$/.test(image);
+/** What the image's tag says of its release. "old" is before 0.7.0, and refuses later settings. */
+export function imageAge({ image }: Deployment): "old" | "current" | "unknown" {
+  const version = /:v?(\d+\.\d+)[^/]*$/.exec(image)?.[1];
+  if (version === undefined) return "unknown";
+  return /^0\.[1-6]$/.test(version) ? "old" : "current";
 }

@@ -14,7 +14,7 @@ import {
   ADMINISTRATOR,
   type Deployment,
   FILES,
-  hasOldImage,
+  imageAge,
   IMAGE_USER,
   PORTS,
   publicAddresses,
@@ -78,11 +78,12 @@ async function create(
   const where = hosts === undefined ? "three brokers on this machine" : hosts.join(", ");
   output.line(`wrote a deployment for ${where} to ${directory.path}`);
   if (kept.length > 0) output.note(`These files were there, and are unchanged: ${kept.join(", ")}`);
-  if (hasOldImage(deployment)) {
+  const age = imageAge(deployment);
+  if (age === "old") {
     output.note(
       `warning: ${image} is older than 0.7.0, so the deployment has no deletion protection`,
     );
-  } else if (!/:v?\d+\.\d+[^/]*$/.test(image)) {
+  } else if (age === "unknown") {
     output.note(
       `These files need ${image} to be release 0.7.0 or later. For an older image, write a new ` +
         "deployment, and give --image a tag with the version, such as :0.6.0.",

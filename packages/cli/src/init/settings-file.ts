@@ -5,7 +5,7 @@ import {
   type Deployment,
   EXTERNAL_PORTS,
   FILES,
-  hasOldImage,
+  imageAge,
   mounted,
   type OneMachine,
   PORTS,
@@ -44,7 +44,7 @@ export function settingsFile(deployment: Deployment): string {
     JSON.stringify(`${index + 1}@${bracketed(host)}:${PORTS.peer}`),
   );
   const backup = settingsYaml(deployment.backup);
-  const isOld = hasOldImage(deployment);
+  const isOld = imageAge(deployment) === "old";
   return `# The settings of all brokers. \`strata broker --settings\` lists what you can add.
 # After a change, run: ./cluster.sh restart
 ${isOld ? "" : `\nconsole.cluster.name: ${JSON.stringify(deployment.name)}\n`}
