@@ -199,7 +199,8 @@ export class DamageWatch {
     // The replica never needs an applied entry again, nor does recovery need a checkpointed one.
     const isApplied = this.#mayMend && !isEmpty && lastIndex <= appliedIndex;
     if (isApplied && (await this.checkpointThrough(lastIndex))) return undefined;
-    return last === undefined ? `${path} is damaged` : `${describeRange(last)} damaged in ${path}`;
+    if (last === undefined) return `${path} is damaged`;
+    return `${describeRange(last)} damaged in ${path} at byte ${last.position}`;
   }
 
   /** Whether a durable checkpoint has an index as committed. Makes one if that is all it takes. */

@@ -214,8 +214,11 @@ describe("A damaged range", () => {
     ];
     behind.log.appliedIndex = 5;
     for (const replica of [behind, old]) {
+      const { path, position } = replica.placeOf(5);
       replica.flip(5);
-      await expect(replica.offsets()).rejects.toThrow("the replica has to be replaced");
+      const read = replica.offsets();
+      await expect(read).rejects.toThrow("the replica has to be replaced");
+      await expect(read).rejects.toThrow(`${path} at byte ${position}`);
       expect(replica.state).toBe("damaged");
     }
   });
