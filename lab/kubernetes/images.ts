@@ -56,7 +56,9 @@ async function copyPrograms(programs: Programs, root: string): Promise<void> {
   for (const [name, path] of Object.entries(sources)) {
     await copy(path, `usr/bin/${name}`);
     const libraries = (await programs.run(["ldd", path])).match(/\/\S+/g) ?? [];
-    for (const library of libraries) await copy(library, library);
+    // Some builds of Node look for their libraries relative to the program.
+    const placeOf = (library: string): string => library.replace(/^.*\/bin\/\.\.\//, "usr/");
+    for (const library of libraries) await copy(library, placeOf(library));
   }
 }
 
