@@ -183,7 +183,7 @@ export function describeClient(client: KafkaClient, serverOf: () => KafkaServer)
       const server = serverOf();
       const topic = `${name}-load`;
       await run(["create", topic, PARTITIONS]);
-      const load = new ProducerLoad(command, server.bootstrap, topic);
+      await using load = new ProducerLoad(command, server.bootstrap, topic);
       await load.more(100);
       // A reader makes the scenario longer than every `npm test` can afford.
       const hasReader = isRequired("kafka-clients") && client.failsWithItsBroker !== true;

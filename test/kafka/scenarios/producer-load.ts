@@ -35,6 +35,12 @@ export class ProducerLoad {
     return this.#program.lines.map((line) => JSON.parse(line) as SentRecord);
   }
 
+  /** Ends the load of a test that has failed, which would slow down the tests after it. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isRunning = false;
+    await this.#program.kill();
+  }
+
   async #fill(): Promise<void> {
     while (this.#isRunning) {
       const lines: string[] = [];
