@@ -135,6 +135,7 @@ describe.skipIf(!hasCompose)("the guide to production", () => {
       const preview = /docker compose run .* apply/.exec(reader.text("compose.yaml"))?.[0];
       expect(await reader.run(`${preview} --dry-run`)).toContain("later");
       expect(await reader.run("strata topic list")).not.toContain("later");
+      expect(await reader.run(`${preview} topic list`)).toContain("orders");
       expect(await reader.run(images)).toBe(`${next}\n`.repeat(3));
 
       // An application with its own user id waits for `apply`, as the comment in compose.yaml tells.

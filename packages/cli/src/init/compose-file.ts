@@ -140,7 +140,11 @@ ${SERVICES.map((_, index) => brokerService(deployment, index)).join("\n")}
     profiles: [apply]
     image: *image
     user: "${owners.secrets.uid}:0" # the owner of secrets/
-    entrypoint: [strata, apply, /cluster/${FILES.resources}]
+    entrypoint: # options go to apply, and other words run another strata command
+      - sh
+      - -c
+      - case "$$1" in "" | -*) set -- apply /cluster/${FILES.resources} "$$@" ;; esac; exec strata "$$@"
+      - sh
     healthcheck: { disable: true }
     depends_on:
 ${SERVICES.map((service) => `      ${service}: { condition: service_healthy }`).join("\n")}
