@@ -35,6 +35,7 @@ const TEST_SETTINGS: Readonly<Record<string, string | number>> = {
   "raft.heartbeat.ms": 500,
   "raft.election.ms": 6_000,
   "broker.session.timeout.ms": 30_000,
+  "peer.handshake.timeout.ms": 30_000,
 };
 /** The listeners for clients, each on a free port unless the settings name one. */
 const LISTENERS = ["client", "kafka", "http"] as const;

@@ -19,7 +19,11 @@ export async function startGuardedBroker(relayed?: {
   /** Puts a proxy between the visitors and the entry's port, and returns its own port. */
   readonly startProxy?: (entry: number) => Promise<number>;
 }) {
-  const settings = { "group.initial.rebalance.delay.ms": 0 };
+  const settings = {
+    "group.initial.rebalance.delay.ms": 0,
+    // Visitors never retry, so a pause of this process must not end their connections.
+    "connection.handshake.timeout.ms": 60_000,
+  };
   const cluster = await startTestCluster(
     relayed === undefined
       ? { settings }
