@@ -1,8 +1,12 @@
+import { subscribe } from "node:diagnostics_channel";
 import { closeSync, existsSync, fstatSync, openSync, readSync } from "node:fs";
 import { inspect } from "node:util";
 import type { LogFields, Logger } from "@stratalog/base";
+import type { BrokerStart } from "../../../packages/testing/src/test-cluster.ts";
 import { isProblem, type LogLine, parseLogLine } from "./log-excerpt.ts";
 
+/** The channel on which `startTestCluster` announces each broker before it starts. */
+const BROKER_STARTS = "stratalog:test-cluster:broker-start";
 const FILE_TAIL_BYTES = 256 * 1024;
 /** A log in memory keeps this many warnings and errors, and as many other lines. */
 const MEMORY_LINES_MAX = 50;
@@ -16,11 +20,23 @@ export interface BrokerLog {
 }
 
 let collected: Set<BrokerLog> | undefined;
+const testClusterLogs = new WeakMap<object, Map<number, MemoryLog>>();
 
 /** Starts a new collection of the logs of all brokers that start from now on. */
 export function collectBrokerLogs(): Set<BrokerLog> {
+  // One subscription serves the process, because a skipped file runs no hook that could end its own.
+  if (collected === undefined) subscribe(BROKER_STARTS, onBrokerStart);
   collected = new Set();
   return collected;
+}
+
+function onBrokerStart(message: unknown): void {
+  const start = message as BrokerStart;
+  const { cluster, id } = start;
+  const byId = testClusterLogs.get(cluster) ?? new Map<number, MemoryLog>();
+  const log = byId.get(id) ?? new MemoryLog(`broker ${id}`, () => cluster.brokerIds.length > 0);
+  testClusterLogs.set(cluster, byId.set(id, log));
+  start.logger = log.open();
 }
 
 /** Adds a log to the collection. The lab and the benchmarks have none, and keep nothing. */

@@ -1,29 +1,15 @@
 // Vitest runs this before each test file. When a test or a hook fails, it prints the end of the log
 // of each broker that was in use. It prints nothing otherwise.
-import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { aroundAll, beforeEach, type RunnerTask } from "vitest";
-import type { BrokerStart } from "../../../packages/testing/src/test-cluster.ts";
-import { collectBrokerLogs, MemoryLog } from "../clusters/broker-logs.ts";
+import { collectBrokerLogs } from "../clusters/broker-logs.ts";
 import { logExcerpt } from "../clusters/log-excerpt.ts";
 
-/** The channel on which `startTestCluster` announces each broker before it starts. */
-const BROKER_STARTS = "stratalog:test-cluster:broker-start";
 /** A test that starts many clusters fails in one of the last. */
 const LOGS_MAX = 6;
 
 const logs = collectBrokerLogs();
-const testClusterLogs = new WeakMap<object, Map<number, MemoryLog>>();
 /** Excerpts for the suites whose `beforeAll` or `afterAll` has failed. */
 const hookExcerpts = new Map<RunnerTask, string>();
-
-function onBrokerStart(message: unknown): void {
-  const start = message as BrokerStart;
-  const { cluster, id } = start;
-  const byId = testClusterLogs.get(cluster) ?? new Map<number, MemoryLog>();
-  const log = byId.get(id) ?? new MemoryLog(`broker ${id}`, () => cluster.brokerIds.length > 0);
-  testClusterLogs.set(cluster, byId.set(id, log));
-  start.logger = log.open();
-}
 
 function excerpts(): string {
   const last = [...logs].slice(-LOGS_MAX);
@@ -42,8 +28,6 @@ function noteFailedHooks(task: RunnerTask): void {
   for (const child of task.tasks) noteFailedHooks(child);
 }
 
-subscribe(BROKER_STARTS, onBrokerStart);
-
 beforeEach(({ task, onTestFailed }) => {
   onTestFailed(() => print(excerpts()));
   // A concurrent test cannot tell whether a stopped broker belongs to a test that is still running.
@@ -56,7 +40,6 @@ beforeEach(({ task, onTestFailed }) => {
 // oxlint-disable-next-line no-empty-pattern -- Vitest reads the names of fixtures from the pattern.
 aroundAll(async (runFile, {}, file) => {
   await runFile();
-  unsubscribe(BROKER_STARTS, onBrokerStart);
   noteFailedHooks(file);
   for (const text of new Set(hookExcerpts.values())) print(text);
 });
