@@ -171,20 +171,23 @@ describe("a new deployment", () => {
     });
   });
 
-  it("leaves out the settings that an older image would refuse", async () => {
-    const result = await init("--image stratalog:0.6.0 --backup s3://logs --backup-aws-role");
-    expect(result.stderr).toContain("older than 0.7.0");
-    expect(text("stratalog.yaml")).not.toMatch(/profile|deletionProtection/);
-    expect(text("broker/broker.yaml")).not.toMatch(/console.cluster.name|backup.retention/);
-  });
+  it.each(["stratalog:0.6.0", "localhost:5000/stratalog:live", "stratalog", "log:2.1"])(
+    "warns, and leaves out the settings that %s might refuse",
+    async (image) => {
+      const result = await init(`--image ${image} --backup s3://logs --backup-aws-role`);
+      expect(result.stderr).toContain("no deletion protection");
+      expect(text("stratalog.yaml")).not.toMatch(/profile|deletionProtection/);
+      expect(text("broker/broker.yaml")).not.toMatch(/console.cluster.name|backup.retention/);
+    },
+  );
 
-  it.each([
-    ["localhost:5000/stratalog:live", true],
-    ["stratalog:0.7.0", false],
-  ])("names the release that it needs only if the tag has none: %s", async (image, isNamed) => {
-    const { stderr } = await init(`--image ${image}`);
-    expect(stderr.includes("release 0.7.0 or later")).toBe(isNamed);
-  });
+  it.each(["localhost:5000/stratalog:0.7.0", "log:v0.10.1-arm64"])(
+    "protects its topic with the image %s",
+    async (image) => {
+      expect((await init(`--image ${image}`)).stderr).not.toContain("warning");
+      expect(text("stratalog.yaml")).toContain("deletionProtection: true");
+    },
+  );
 
   it("checks health as docker-compose.yml does, which works with an older image too", async () => {
     await init("");

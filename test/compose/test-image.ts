@@ -24,7 +24,8 @@ export function hasComposePlugin(name: string): boolean {
 export async function testImage(): Promise<string> {
   const named = process.env["STRATALOG_IMAGE"];
   if (named !== undefined) return named;
-  const image = "stratalog:compose-test";
+  // `init compose` turns its safeguards on only for a tag from 0.7 on.
+  const image = "stratalog:0.7-compose-test";
   const base = `--build-arg=BASE_IMAGE=${(await prepareBaseImage()).reference}`;
   const flags = ["--network=host", "--file=cluster/Dockerfile", base, `--tag=${image}`];
   await execute(["docker", "build", ...flags, "."]);

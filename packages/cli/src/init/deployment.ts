@@ -82,9 +82,11 @@ export function publicAddresses(deployment: Deployment, port: number): readonly 
     : SERVICES.map((_, index) => `${bracketed(deployment.address)}:${port + index}`);
 }
 
-/** What the image's tag says of its release. "old" is before 0.7.0, and refuses later settings. */
-export function imageAge({ image }: Deployment): "old" | "current" | "unknown" {
-  const version = /:v?(\d+\.\d+)[^/]*$/.exec(image)?.[1];
-  if (version === undefined) return "unknown";
-  return /^0\.[1-6]$/.test(version) ? "old" : "current";
+/**
+ * Whether the image may be from before 0.7.0, and so refuse later settings. A tag such as `latest`
+ * or a team's own `2.1` does not rule that out.
+ */
+export function mayHaveOldImage({ image }: Deployment): boolean {
+  const minorVersion = /:v?0\.(\d+)[^/]*$/.exec(image)?.[1];
+  return minorVersion === undefined || Number(minorVersion) < 7;
 }

@@ -14,8 +14,8 @@ import {
   ADMINISTRATOR,
   type Deployment,
   FILES,
-  imageAge,
   IMAGE_USER,
+  mayHaveOldImage,
   PORTS,
   publicAddresses,
 } from "./deployment.ts";
@@ -78,15 +78,11 @@ async function create(
   const where = hosts === undefined ? "three brokers on this machine" : hosts.join(", ");
   output.line(`wrote a deployment for ${where} to ${directory.path}`);
   if (kept.length > 0) output.note(`These files were there, and are unchanged: ${kept.join(", ")}`);
-  const age = imageAge(deployment);
-  if (age === "old") {
+  if (mayHaveOldImage(deployment)) {
     output.note(
-      `warning: ${image} is older than 0.7.0, so the deployment has no deletion protection`,
-    );
-  } else if (age === "unknown") {
-    output.note(
-      `These files need ${image} to be release 0.7.0 or later. For an older image, write a new ` +
-        "deployment, and give --image a tag with the version, such as :0.6.0.",
+      `warning: the deployment has no deletion protection, because ${image} may be older than ` +
+        `0.7.0. If it is not, add \`deletionProtection: true\` to the topics in ${FILES.resources}. ` +
+        `With a backup, also add \`remote.backup.retention.ms: 7d\` to ${FILES.settings}.`,
     );
   }
   const hasProfile = await saveProfile(directory, deployment, output);

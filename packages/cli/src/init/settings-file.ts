@@ -5,7 +5,7 @@ import {
   type Deployment,
   EXTERNAL_PORTS,
   FILES,
-  imageAge,
+  mayHaveOldImage,
   mounted,
   type OneMachine,
   PORTS,
@@ -44,10 +44,10 @@ export function settingsFile(deployment: Deployment): string {
     JSON.stringify(`${index + 1}@${bracketed(host)}:${PORTS.peer}`),
   );
   const backup = settingsYaml(deployment.backup);
-  const isOld = imageAge(deployment) === "old";
+  const mayBeOld = mayHaveOldImage(deployment);
   return `# The settings of all brokers. \`strata broker --settings\` lists what you can add.
 # After a change, run: ./cluster.sh restart
-${isOld ? "" : `\nconsole.cluster.name: ${JSON.stringify(deployment.name)}\n`}
+${mayBeOld ? "" : `\nconsole.cluster.name: ${JSON.stringify(deployment.name)}\n`}
 # The brokers that found the cluster. Those that join later need no entry.
 seeds: [${seeds.join(", ")}]
 
@@ -55,7 +55,7 @@ seeds: [${seeds.join(", ")}]
 access.admin.file: ${mounted(FILES.admin)}
 
 ${deployment.kind === "hosts" ? HOST_LISTENERS : machineListeners(deployment)}
-${backup === "" ? "" : `\n# Backs up every new topic, the groups' offsets and the users.\n${backup}\n${isOld ? "" : KEPT_RECORDS}\n`}`;
+${backup === "" ? "" : `\n# Backs up every new topic, the groups' offsets and the users.\n${backup}\n${mayBeOld ? "" : KEPT_RECORDS}\n`}`;
 }
 
 function machineListeners({ address }: OneMachine): string {
