@@ -175,6 +175,7 @@ describe("a new deployment", () => {
     "warns, and leaves out the settings that %s might refuse",
     async (image) => {
       const result = await init(`--image ${image} --backup s3://logs --backup-aws-role`);
+      expect(result.stderr).toContain("older than 0.7.0");
       expect(result.stderr).toContain("no deletion protection");
       expect(text("stratalog.yaml")).not.toMatch(/profile|deletionProtection/);
       expect(text("broker/broker.yaml")).not.toMatch(/console.cluster.name|backup.retention/);
