@@ -1,4 +1,3 @@
-import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
@@ -7,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type LogFields, present, silentLogger } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
-import { SignJWT, UnsecuredJWT } from "jose";
+import { exportJWK, generateKeyPair, SignJWT, UnsecuredJWT } from "jose";
 import { expect, it, onTestFinished } from "vitest";
 import { loadBrokerConfig } from "../config/load-broker-config.ts";
 import { OAuthIssuer } from "./oauth-issuer.ts";
@@ -17,13 +16,11 @@ const CLAIMS = { iss: "issuer", aud: ["other", "log"], sub: "adm", exp: EXPIRY_S
 const ADM = { user: "adm", expiresMs: EXPIRY_SECONDS * 1_000 };
 const RETRIABLE = { code: "BROKER_NOT_AVAILABLE", retriable: true };
 
-function keyOf(
-  kid: string | undefined,
-  alg = "ES256",
-  pair = generateKeyPairSync("ec", { namedCurve: "P-256" }),
-) {
+async function keyOf(kid: string | undefined, alg = "ES256") {
+  // Node 20 can deadlock when it exports a key of `generateKeyPairSync` as a JWK.
+  const pair = await generateKeyPair(alg);
   return {
-    published: { ...pair.publicKey.export({ format: "jwk" }), kid },
+    published: { ...(await exportJWK(pair.publicKey)), kid },
     sign: (claims: object = {}) =>
       new SignJWT({ ...CLAIMS, ...claims })
         .setProtectedHeader({ alg, ...(kid && { kid }) })
@@ -31,7 +28,8 @@ function keyOf(
   };
 }
 
-const first = keyOf("first");
+const first = await keyOf("first");
+const sameId = await keyOf("first");
 
 function configOf(...settings: readonly string[]) {
   const flags = ["node.id=1", "data.dir=d", ...settings.map((each) => `access.oauth.${each}`)];
@@ -58,11 +56,7 @@ async function start(...settings: readonly string[]) {
 
 it("takes the user from the configured claim, with each kind of key", async () => {
   const { issuer, served } = await start("user.claim=client_id");
-  const keys = [
-    first,
-    keyOf("rsa", "RS256", generateKeyPairSync("rsa", { modulusLength: 2048 })),
-    keyOf("edwards", "EdDSA", generateKeyPairSync("ed25519")),
-  ];
+  const keys = [first, await keyOf("rsa", "RS256"), await keyOf("edwards", "EdDSA")];
   served.keys = keys.map(({ published }) => published);
   for (const { sign } of keys) {
     expect(await issuer.verify(await sign({ client_id: "billing" }))).toEqual({
@@ -89,7 +83,7 @@ it("refuses wrong claims, wrong signatures and symmetric algorithms", async () =
   ];
   const tokens = await Promise.all([
     ...claims.map(first.sign),
-    keyOf("first").sign(),
+    sameId.sign(),
     new SignJWT(CLAIMS).setProtectedHeader({ alg: "HS256", kid: "shared" }).sign(secret),
   ]);
   for (const token of [...tokens, new UnsecuredJWT(CLAIMS).encode(), "", "a.b.c"]) {
@@ -100,7 +94,7 @@ it("refuses wrong claims, wrong signatures and symmetric algorithms", async () =
 
 it("follows a rotation of keys, and asks at most once in five seconds", async () => {
   const { issuer, served, time } = await start();
-  const second = keyOf("second");
+  const second = await keyOf("second");
   const [old, renewed] = [await first.sign(), await second.sign()];
   await Promise.allSettled([old, renewed, renewed].map((token) => issuer.verify(token)));
   expect(served.count).toBe(1);
@@ -113,8 +107,8 @@ it("follows a rotation of keys, and asks at most once in five seconds", async ()
 });
 
 it.each([
-  ["an id", first, keyOf("second")],
-  ["no id", keyOf(undefined), keyOf(undefined)],
+  ["an id", first, await keyOf("second")],
+  ["no id", await keyOf(undefined), await keyOf(undefined)],
 ])(
   "refuses a key with %s for good only by keys that it loaded after the token came",
   async (_id, old, next) => {
@@ -153,7 +147,7 @@ it("logs why it refuses, with the subject only if the signature is good", async 
   for (const claims of [{ aud: "other" }, { iss: "other" }, { exp: 1 }]) {
     await issuer.verify(await first.sign(claims));
   }
-  await issuer.verify(await keyOf("first").sign());
+  await issuer.verify(await sameId.sign());
   expect(lines).toMatchObject([
     { subject: "adm", reason: "its claim aud lacks access.oauth.audience" },
     { subject: "adm", reason: "its claim iss is not accepted" },
@@ -169,7 +163,8 @@ it("keeps its keys for an hour of an outage, and then asks clients to retry", as
   served.status = 503;
   time.advance(3_599_999);
   expect(await issuer.verify(token)).toEqual(ADM);
-  await expect(issuer.verify(await keyOf("new").sign())).rejects.toMatchObject(RETRIABLE);
+  const unknown = await keyOf("new");
+  await expect(issuer.verify(await unknown.sign())).rejects.toMatchObject(RETRIABLE);
   time.advance(1);
   await expect(issuer.verify(token)).rejects.toMatchObject(RETRIABLE);
   served.status = 200;
