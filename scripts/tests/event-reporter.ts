@@ -22,13 +22,27 @@ const OUTPUT_CHARACTERS_MAX = 20_000;
 export default class EventReporter implements Reporter {
   /** Console output by the id of its test, suite or file. */
   readonly #output = new Map<string, string>();
+  /** The files that have not ended, by path, each with the time of its last report. */
+  readonly #running = new Map<string, { file: TestModule; atMs: number }>();
 
   onTestRunStart(files: readonly TestSpecification[]): void {
     write({ kind: "begin", fileCount: files.length });
+    // Vitest calls no reporter when a signal ends it.
+    process.once("exit", () => this.#writeUnfinished());
   }
 
   onTestModuleQueued(file: TestModule): void {
-    write({ kind: "start", path: pathOf(file) });
+    const path = pathOf(file);
+    write({ kind: "start", path });
+    this.#running.set(path, { file, atMs: performance.now() });
+  }
+
+  onTestModuleCollected(file: TestModule): void {
+    this.#noteReport(file);
+  }
+
+  onTestCaseResult(test: TestCase): void {
+    this.#noteReport(test.module);
   }
 
   onUserConsoleLog({ taskId = "", content }: UserConsoleLog): void {
@@ -37,6 +51,39 @@ export default class EventReporter implements Reporter {
   }
 
   onTestModuleEnd(file: TestModule): void {
+    const path = pathOf(file);
+    const tests = [...file.children.allTests()];
+    this.#running.delete(path);
+    this.#writeFailures(file);
+    const count = (state: string): number =>
+      tests.filter((test) => test.result().state === state).length;
+    const { collectDuration, duration } = file.diagnostic();
+    const durationMs = collectDuration + duration;
+    write({ kind: "end", path, passed: count("passed"), skipped: count("skipped"), durationMs });
+  }
+
+  onTestRunEnd(_files: readonly TestModule[], unhandled: readonly TestError[]): void {
+    for (const error of unhandled) {
+      const file: unknown = Reflect.get(error, "VITEST_TEST_PATH");
+      const path = typeof file === "string" ? relative(process.cwd(), file) : undefined;
+      write({ kind: "failure", path, error: `Unhandled ${describeAll([error])}`, output: "" });
+    }
+  }
+
+  #noteReport(file: TestModule): void {
+    const path = pathOf(file);
+    // Vitest handles a worker's messages concurrently, so a result can arrive after the file's end.
+    if (this.#running.has(path)) this.#running.set(path, { file, atMs: performance.now() });
+  }
+
+  #writeUnfinished(): void {
+    for (const [path, { file, atMs }] of this.#running) {
+      this.#writeFailures(file);
+      write({ kind: "unfinished", path, step: stepOf(file), silentMs: performance.now() - atMs });
+    }
+  }
+
+  #writeFailures(file: TestModule): void {
     const path = pathOf(file);
     const tests = [...file.children.allTests()];
     const groups = [file, ...file.children.allSuites()];
@@ -54,19 +101,6 @@ export default class EventReporter implements Reporter {
       write({ kind: "failure", path, test, error: describeAll(errors), output });
     }
     for (const { id } of [...tests, ...groups]) this.#output.delete(id);
-    const count = (state: string): number =>
-      tests.filter((test) => test.result().state === state).length;
-    const { collectDuration, duration } = file.diagnostic();
-    const durationMs = collectDuration + duration;
-    write({ kind: "end", path, passed: count("passed"), skipped: count("skipped"), durationMs });
-  }
-
-  onTestRunEnd(_files: readonly TestModule[], unhandled: readonly TestError[]): void {
-    for (const error of unhandled) {
-      const file: unknown = Reflect.get(error, "VITEST_TEST_PATH");
-      const path = typeof file === "string" ? relative(process.cwd(), file) : undefined;
-      write({ kind: "failure", path, error: `Unhandled ${describeAll([error])}`, output: "" });
-    }
   }
 }
 
@@ -76,6 +110,12 @@ function write(event: object): void {
 
 function pathOf(file: TestModule): string {
   return relative(process.cwd(), file.moduleId).replaceAll("\\", "/");
+}
+
+function stepOf(file: TestModule): string {
+  if (file.children.size === 0) return "its imports";
+  const [next] = file.children.allTests("pending");
+  return next === undefined ? "the end of its tests" : `the test "${next.fullName}"`;
 }
 
 function errorsOf(test: TestCase): readonly TestError[] {

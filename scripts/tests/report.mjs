@@ -25,6 +25,15 @@ export function failureText({ path, test, error, output }, env) {
   return `${lines.join("\n")}\n`;
 }
 
+/**
+ * How far a file got. A silence longer than the timeout of a test means a blocked or dead process.
+ * @param {{ step?: string, silentMs?: number }} lastReport empty if vitest itself was killed
+ */
+export function unfinishedText({ step, silentMs }) {
+  if (step === undefined) return "The file did not finish.";
+  return `The file did not finish. It got to ${step}, and then reported nothing for ${durationText(silentMs)}.`;
+}
+
 function repeatCommand(path, test, env) {
   const variables = ["TEST_SEED", "STRATALOG_REQUIRE"]
     .filter((name) => (env[name] ?? "") !== "")

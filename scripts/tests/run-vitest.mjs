@@ -5,6 +5,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { runProgram, VITEST } from "../run-program.mjs";
 import { root } from "../tools.mjs";
+import { durationText, unfinishedText } from "./report.mjs";
 
 const POLL_MS = 500;
 const OUTPUT_LINES_MAX = 40;
@@ -34,7 +35,8 @@ export async function runVitest(args, { env, timeoutMs, onFailure, onProgress, s
   const events = new JsonLines(join(scratch, "events.jsonl"));
   const skips = new JsonLines(join(scratch, "skips.jsonl"));
   const run = { fileCount: 0, files: [], passed: 0, failed: 0, skipped: 0, skips: [] };
-  const unfinished = new Set();
+  /** The last event of each file that has not ended, by its path. */
+  const unfinished = new Map();
   const fail = (failure) => {
     run.failed++;
     onFailure(failure);
@@ -42,7 +44,7 @@ export async function runVitest(args, { env, timeoutMs, onFailure, onProgress, s
   const follow = () => {
     for (const event of events.readNew()) {
       if (event.kind === "begin") run.fileCount = event.fileCount;
-      if (event.kind === "start") unfinished.add(event.path);
+      if (event.kind === "start" || event.kind === "unfinished") unfinished.set(event.path, event);
       if (event.kind === "failure") fail(event);
       if (event.kind !== "end") continue;
       unfinished.delete(event.path);
@@ -69,10 +71,11 @@ export async function runVitest(args, { env, timeoutMs, onFailure, onProgress, s
   run.skips = skips.readNew();
   process.off("exit", removeScratch);
   removeScratch();
-  if (stop?.aborted) return { ...run, interrupted: [...unfinished] };
-  for (const path of unfinished) fail({ path, error: "The file did not finish.", output: "" });
+  if (stop?.aborted) return { ...run, interrupted: [...unfinished.keys()] };
+  for (const [path, event] of unfinished) fail({ path, error: unfinishedText(event), output: "" });
   if (isOverdue || (code !== 0 && run.failed === 0)) {
-    const error = run.fileCount === 0 ? "No test was run." : `Vitest exited with code ${code}.`;
+    const exit = run.fileCount === 0 ? "No test was run." : `Vitest exited with code ${code}.`;
+    const error = isOverdue ? `It reached its time limit of ${durationText(timeoutMs)}.` : exit;
     fail({ error, output: output.split("\n").slice(-OUTPUT_LINES_MAX).join("\n") });
   }
   return { ...run, interrupted: [] };

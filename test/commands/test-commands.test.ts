@@ -90,6 +90,30 @@ describe("a run", () => {
     expect(run.shown).toContain(text);
   });
 
+  it("tells how far a file got that hangs, with its failures until then", async () => {
+    const run = await runFile(`
+      it("fails", () => { throw new Error("before the hang"); });
+      it("hangs", async ({ annotate }) => {
+        await annotate("This call returns when vitest has all earlier reports.");
+        process.kill(process.ppid, "SIGTERM");
+        await new Promise(() => {});
+      }, 200_000);`);
+    expect(run.shown).toMatch(/before the hang[^]*did not finish. It got to the test "hangs"/);
+  });
+
+  it("passes if the result of a test arrives after the end of its file", async () => {
+    const late = join(scratchFolder(), "late-reporter.mjs");
+    writeFileSync(
+      late,
+      `export default class {
+        onInit(vitest) { this.vitest = vitest; }
+        onTestRunEnd([file]) { return this.vitest.report("onTestCaseResult", file.children.at(0)); }
+      }`,
+    );
+    const run = await runFile('it("a", () => {});', `--reporter=${late}`);
+    expect(run).toMatchObject({ passed: 1, shown: "" });
+  });
+
   it("fails when it finds no test", async () => {
     expect((await runFile(SAMPLE, "no-such-file")).shown).toContain("No test was run");
   });
