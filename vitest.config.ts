@@ -44,6 +44,7 @@ class LongFirst extends BaseSequencer {
 
 const withProcesses = {
   sequence: { groupOrder: 1 },
+  setupFiles: ["test/kit/setup/ports.ts"],
   // These tests wait for up to half of their time.
   maxWorkers: availableParallelism() * 2,
   // Bounds and no claims: real processes on a busy machine take many times as long.

@@ -14,6 +14,11 @@ const PORTS_PER_PROCESS = 1_307;
 
 let nextIndex = (process.pid * PORTS_PER_PROCESS) % PORT_COUNT;
 
+/** @internal Moves the search, for a test runner that gives each of its workers a range. */
+export function startPortSearchAt(index: number): void {
+  nextIndex = index % PORT_COUNT;
+}
+
 /** Distinct free ports. Brokers need each other's ports before they start. */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const ports: number[] = [];
