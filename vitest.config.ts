@@ -6,24 +6,21 @@ import { testSeed } from "./packages/base/src/testing/test-seed.ts";
 import { COMPILED_MODULES, COMPILED_PATH, SOURCE_MODULES } from "./scripts/tests/modules.ts";
 import { testFiles, tierOf } from "./scripts/tests/tiers.mjs";
 
-/** Tests that measure the memory of their own process. */
-const MEASURING = /^test\/(?:catalogue\/|integration\/client-(?:memory|scale)\.)/;
-
 /** The test commands name their tier. Without one, vitest can run any file. */
 const tier = process.env["TEST_TIER"] ?? "";
 const files = testFiles().filter((path) => tier === "" || tierOf(path) === tier);
 const isUnit = (path: string): boolean => /^(?:packages|bench)\//.test(path);
 
 /**
- * How a file is run. Most share a process with others. One that replaces functions or timers, or
- * measures its memory, needs its own process. One that replaces modules also needs the source.
+ * How a file is run. Quick unit tests share a process, unless they replace functions or timers. A
+ * file that replaces modules also needs the source.
  */
-function projectOf(path: string): "packages" | "system" | "isolated" | "mocked" {
-  if (!isUnit(path)) return MEASURING.test(path) ? "isolated" : "system";
+function projectOf(path: string): "packages" | "isolated" | "mocked" {
+  if (!isUnit(path)) return "isolated";
   const text = readFileSync(path, "utf8");
   if (/\bvi\s*\.mock\(/.test(text)) return "mocked";
   if (/\bvi\s*\.(?:spyOn|stub|useFake)/.test(text)) return "isolated";
-  return tierOf(path) === "quick" ? "packages" : "system";
+  return tierOf(path) === "quick" ? "packages" : "isolated";
 }
 
 const projectByFile = new Map(files.map((path) => [path, projectOf(path)]));
@@ -44,6 +41,8 @@ class LongFirst extends BaseSequencer {
 
 const withProcesses = {
   sequence: { groupOrder: 1 },
+  // In a shared process, the clients, timers and memory of earlier files would pile up.
+  isolate: true,
   setupFiles: ["test/kit/setup/ports.ts"],
   // These tests wait for up to half of their time.
   maxWorkers: availableParallelism() * 2,
@@ -63,31 +62,14 @@ function projects(mode: string) {
         name: "packages",
         include: filesOf("packages"),
         sequence: { groupOrder: 0 },
+        // Loading the modules again for each file costs more than most of these tests.
+        isolate: false,
         // Vitest would leave one core free, and the client's tests wait for real timers.
         maxWorkers: availableParallelism() + 1,
       },
     },
-    {
-      ...modules,
-      test: {
-        ...withProcesses,
-        name: "system",
-        include: filesOf("system"),
-      },
-    },
-    {
-      ...modules,
-      test: {
-        ...withProcesses,
-        name: "isolated",
-        include: filesOf("isolated"),
-        isolate: true,
-      },
-    },
-    {
-      ...SOURCE_MODULES,
-      test: { ...withProcesses, name: "mocked", include: filesOf("mocked"), isolate: true },
-    },
+    { ...modules, test: { ...withProcesses, name: "isolated", include: filesOf("isolated") } },
+    { ...SOURCE_MODULES, test: { ...withProcesses, name: "mocked", include: filesOf("mocked") } },
   ].map((project) => ({ ...project, extends: true as const }));
 }
 
@@ -101,8 +83,6 @@ export default defineConfig(({ mode }) => ({
     // refuse the flag.
     execArgv: mode === "compiled" ? ["--no-turbo-inlining"] : [],
     server: { deps: { external: [COMPILED_PATH] } },
-    // Files share a process: loading the modules again for each costs more than most tests.
-    isolate: false,
     sequence: { sequencer: LongFirst },
     testTimeout: 30_000,
     hookTimeout: 30_000,
