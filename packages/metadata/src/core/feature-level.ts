@@ -133,7 +133,16 @@ export const LEVEL = {
 } as const;
 
 /** The release that introduced each level, the first one first. */
-const RELEASES: readonly string[] = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"];
+const RELEASES: readonly string[] = [
+  "0.1.0",
+  "0.2.0",
+  "0.3.0",
+  "0.4.0",
+  "0.5.0",
+  "0.6.0",
+  "0.7.0",
+  "0.8.0",
+];
 
 /** The levels that this build supports. Every build opens the data of every release. */
 export const BUILD_FEATURE_LEVELS: FeatureLevels = {
