@@ -22,6 +22,7 @@ export type { ConsumePush } from "./fetch/subscription.ts";
 export type { BrokerFacts, BrokerSetting, ExplainedSetting } from "./ports/broker-facts.ts";
 export type { BatchRecoder } from "./ports/batch-recoder.ts";
 export type * from "./ports/cluster-upgrade.ts";
+export type * from "./ports/deletion-backups.ts";
 export type * from "./ports/drains.ts";
 export type * from "./ports/erasures.ts";
 export type * from "./ports/scrub.ts";

@@ -26,6 +26,7 @@ import type { BatchRecoder } from "./ports/batch-recoder.ts";
 import type { BrokerFacts } from "./ports/broker-facts.ts";
 import type { ClusterUpgrade } from "./ports/cluster-upgrade.ts";
 import type { ClusterMetadata, Controller, Leaders } from "./ports/cluster.ts";
+import type { DeletionBackups } from "./ports/deletion-backups.ts";
 import type { Drains } from "./ports/drains.ts";
 import type { PreferredElections } from "./ports/elections.ts";
 import type { StoreReplacements } from "./ports/store-replacements.ts";
@@ -77,6 +78,7 @@ export interface ServicesOptions {
   readonly upgrade: ClusterUpgrade;
   readonly drains: Drains;
   readonly elections: PreferredElections;
+  readonly backups: DeletionBackups;
   readonly stores: StoreReplacements;
   readonly repairs: Repairs;
   readonly scrub: Scrub;

@@ -10,6 +10,8 @@ const CHECKPOINTS_MAX = 32;
 
 /** Tracks how long the records that are not archived yet have been waiting. */
 export class UploadBacklog {
+  /** The records below this offset are about to be deleted, and so are due at once. */
+  urgentOffset = 0;
   /** The records between the previous checkpoint and `endOffset` were first seen at `sinceMs`. */
   #checkpoints: { endOffset: number; readonly sinceMs: number }[] = [];
 

@@ -42,6 +42,11 @@ export class ArchiveLeader {
     return tasks.find(({ trouble }) => trouble !== undefined)?.trouble;
   }
 
+  /** Leaves out the failures that do not hold up uploads. */
+  get uploadTrouble(): string | undefined {
+    return this.#sweeper.hasRestorePoint ? this.#uploader.task.trouble : this.trouble;
+  }
+
   get isRebasing(): boolean {
     return this.#rebaser.task.isRunning;
   }
@@ -121,6 +126,7 @@ export class ArchiveLeader {
     const { stableOffset } = replica;
     if (isPaused || !bucket.isVerified || !this.#sweeper.hasRestorePoint) return false;
     if (fromOffset >= stableOffset) return false;
+    if (fromOffset < this.#backlog.urgentOffset) return true;
     const waitedMs = this.#backlog.waitedMs(fromOffset, bucket.options.clock.monotonicMs());
     if (waitedMs >= uploadIntervalMs * INTERVAL_SHARE) return true;
     const segments = replica.log.segments();

@@ -5,6 +5,7 @@ import {
   type ArchiveChecks,
   type ArchivedErasures,
   type ArchiveStatus,
+  type BackupLag,
   type Chunks,
   type CompactionHold,
   type KeyedPart,
@@ -104,6 +105,21 @@ export class ArchivePart implements KeyedPart, ArchiveChecks, ArchivedErasures {
     if (this.#running !== undefined) return await this.#running.verify(request);
     const message = `the archive of ${this.#context.state.name} has not begun yet`;
     throw new CodedError("LEADER_NOT_AVAILABLE", message);
+  }
+
+  hurry(target = this.#context.state.highWatermark): BackupLag {
+    const { startOffset, stableOffset } = this.#context.state;
+    const endOffset = this.#running?.hurry(target) ?? startOffset;
+    if (endOffset >= target) return { target };
+    this.maintain();
+    let obstacle = this.#options.bucket?.trouble ?? this.#running?.leader?.uploadTrouble;
+    if (endOffset >= stableOffset) obstacle = "a transaction is open";
+    if (this.#settings.isPaused) obstacle = "remote.log.copy.disable has paused the uploads";
+    return {
+      target,
+      lacks: `offsets ${endOffset} to ${target - 1}`,
+      ...(obstacle && { obstacle }),
+    };
   }
 
   get wasArchived(): boolean {

@@ -184,6 +184,12 @@ export class RunningArchive implements ArchivedRecords {
     return await this.#verifier.step(bucket, request);
   }
 
+  /** Makes the records below an offset due, and returns where the usable archive ends. */
+  hurry(offset: number): number {
+    this.#backlog.urgentOffset = Math.max(this.#backlog.urgentOffset, offset);
+    return this.#isLost || this.#isEnding ? this.startOffset : this.state.endOffset;
+  }
+
   onDeleted(offset: number): void {
     this.#host.onDeleted(offset);
   }

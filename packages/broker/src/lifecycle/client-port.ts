@@ -192,6 +192,7 @@ function servicesOf(parts: ClientPortParts, recoder: BatchRecoder): Services {
     elections: cluster.elections,
     scrub: cluster.scrub,
     erasures: cluster.erasures,
+    backups: cluster.backups,
     stores: cluster.stores,
     queueLeaders: cluster.queueLeaders,
     queueActivity: cluster.queueActivity,

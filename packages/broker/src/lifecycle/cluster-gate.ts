@@ -5,6 +5,7 @@ import type {
   ClusterMetadata,
   ClusterUpgrade,
   Controller,
+  DeletionBackups,
   Drains,
   Erasures,
   PreferredElections,
@@ -38,6 +39,7 @@ export interface ClusterServices {
   readonly scrub: Scrub;
   readonly erasures: Erasures;
   readonly stores: StoreReplacements;
+  readonly archive: { readonly finalBackups: DeletionBackups };
   readonly queueLeaders: QueueLeaders;
   readonly queueActivity: QueueActivity;
   readonly health: Health;
@@ -74,6 +76,7 @@ export class ClusterGate {
   readonly scrub: Scrub;
   readonly erasures: Erasures;
   readonly stores: StoreReplacements;
+  readonly backups: DeletionBackups;
   readonly queueLeaders: QueueLeaders;
   readonly queueActivity: QueueActivity;
   readonly health: Health;
@@ -140,6 +143,7 @@ export class ClusterGate {
     this.repairs = { request: async (...request) => formed().repairs.request(...request) };
     this.scrub = scrubGate(() => formed().scrub);
     this.erasures = { waitsFor: async (...mark) => formed().erasures.waitsFor(...mark) };
+    this.backups = { backUp: async (...call) => formed().archive.finalBackups.backUp(...call) };
     this.stores = { replaceStore: async (change) => formed().stores.replaceStore(change) };
     this.queueActivity = { read: (...query) => formed().queueActivity.read(...query) };
     this.queueLeaders = { queuesAt: (...place) => formed().queueLeaders.queuesAt(...place) };

@@ -11,6 +11,8 @@ import { askForTopic } from "./topic-changes.ts";
 import { hasProtection } from "./topic-settings.ts";
 
 const END = placeOf(["latest"], ["offset", "timestamp"]);
+/** A leader spends up to half of an attempt's timeout on backing up the records. */
+const ANSWER_MS = 15_000;
 
 /** Deletes a partition's records below the offset `before`; "latest" deletes all of them. */
 interface Deletion extends LeaderQuestion {
@@ -58,7 +60,9 @@ function askToDelete(
           return end === "latest" ? { ...place, latest: {} } : { ...place, offset: end };
         }),
       };
-      return (await connection.call("AdminService", "deleteRecords", request, limits)).answers;
+      const timeoutMs = Math.max(limits.timeoutMs, Math.min(ANSWER_MS, limits.totalMs));
+      const patient = { ...limits, timeoutMs };
+      return (await connection.call("AdminService", "deleteRecords", request, patient)).answers;
     },
   });
 }

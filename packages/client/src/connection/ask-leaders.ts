@@ -32,6 +32,8 @@ export interface FoundOffset
 /** Time limit and abort signal of one request. */
 interface RequestLimits {
   readonly timeoutMs: number;
+  /** What is left for this request and its repetitions. */
+  readonly totalMs: number;
   readonly signal: AbortSignal | undefined;
 }
 

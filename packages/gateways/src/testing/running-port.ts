@@ -93,6 +93,7 @@ export async function fakeServices(
     scrub: new FakeScrub(),
     erasures: { waitsFor: () => Promise.resolve([]) },
     elections: cluster,
+    backups: cluster,
     stores: cluster,
     queueActivity: cluster.queueActivity,
     queueLeaders: cluster,

@@ -130,6 +130,8 @@ export const LEVEL = {
   backupRetention: 7,
   /** The topic setting `deletion.protection`. */
   deletionProtection: 7,
+  /** The call that makes leaders upload before a deletion. */
+  finalBackups: 8,
 } as const;
 
 /** The release that introduced each level, the first one first. */

@@ -11,6 +11,17 @@ export interface ArchiveChecks {
   read(range: BatchRange): Promise<BatchRead> | undefined;
   /** Checks a bounded number of objects. For the leader only. */
   verify(request: VerifyRequest): Promise<VerifiedStep>;
+  /** Makes a leader upload the records below an offset now. The default is the high watermark. */
+  hurry(target?: number): BackupLag;
+}
+
+/** How far a backup is from the point that a deletion waits for. */
+export interface BackupLag {
+  readonly target: number;
+  /** What is not uploaded yet, in words. Absent once the backup has reached the target. */
+  readonly lacks?: string;
+  /** Why the uploads make no progress. */
+  readonly obstacle?: string;
 }
 
 /** What an erasure asks of a partition's archive. */

@@ -205,6 +205,8 @@ export interface ListedOffset {
 export interface RecordDeletion {
   readonly before: number | "end";
   readonly timeoutMs: number;
+  /** Awaited once the deletion is known to be allowed, and before any record goes. */
+  readonly prepare?: (before: number) => Promise<unknown>;
 }
 
 /** Asks where the records of an epoch end. */

@@ -15,6 +15,7 @@ import type { Controller } from "@stratalog/services";
 import type { LocalBroker } from "../local-broker.ts";
 import { ArchiveDeletions } from "./archive-deletions.ts";
 import { type BackedUpStates, ClusterBackups } from "./cluster-backups.ts";
+import { FinalBackups } from "./final-backups.ts";
 import { type ProgressSources, serveProgress } from "./progress-calls.ts";
 import { ProgressCollector } from "./progress-collector.ts";
 import { OtherClusters } from "./other-clusters.ts";
@@ -65,6 +66,7 @@ export interface BrokerArchiveOptions extends BackedUpStates {
 export class BrokerArchive implements ReplicaArchives {
   readonly clusterId: string;
   readonly bucket: Bucket | undefined;
+  readonly finalBackups: FinalBackups;
   readonly #local: LocalBroker;
   readonly #options: BrokerArchiveOptions;
   readonly #metadata: RetriedTask;
@@ -95,6 +97,7 @@ export class BrokerArchive implements ReplicaArchives {
     const collector = new ProgressCollector(local, options.progress.groupsTopic);
     this.#others = configured && new OtherClusters({ ...options, ...configured });
     this.#backups = this.bucket && new ClusterBackups(local, this.bucket, options, collector);
+    this.finalBackups = new FinalBackups(local, options, this.#backups);
   }
 
   readonly isDiskShort = (): boolean => this.#isDiskShort;

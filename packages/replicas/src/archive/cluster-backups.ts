@@ -12,6 +12,7 @@ import {
   type MetadataImage,
   recordsOf,
 } from "@stratalog/metadata";
+import type { BackupLag } from "@stratalog/partition";
 import type { LocalBroker } from "../local-broker.ts";
 import type { ProgressCollector } from "./progress-collector.ts";
 import { ProgressRecorder } from "./progress-recorder.ts";
@@ -20,6 +21,7 @@ import { ProgressRecorder } from "./progress-recorder.ts";
 const METADATA_PAUSE_MS_MAX = 30_000;
 /** A restore repeats the work since a backup of progress, so those are taken often. */
 const PROGRESS_BACKUPS_PER_INTERVAL = 10;
+export const LATEST_STATE = "the latest settings and offsets of groups";
 
 export interface BackedUpStates {
   /** The committed offsets that this broker coordinates, by partition of the groups' topic. */
@@ -72,7 +74,7 @@ export class ClusterBackups {
   /** For every second, while the store is verified. */
   step(): void {
     this.#followStore();
-    this.#stepMetadata();
+    this.#stepMetadata(Math.min(METADATA_PAUSE_MS_MAX, this.#intervalMs));
     this.#stepClocks();
     this.#stepProgress();
     const before = this.#groups;
@@ -85,6 +87,20 @@ export class ClusterBackups {
       this.#groups.set(partition, writer);
       writer.step(source, this.#intervalMs);
     }
+  }
+
+  /** Backs up the metadata and a round of progress now. Undefined unless this is the controller. */
+  hurry(round?: number): BackupLag | undefined {
+    const obstacle = this.#bucket.trouble ?? this.trouble;
+    const lag = { lacks: LATEST_STATE, ...(obstacle && { obstacle }) };
+    if (!this.#bucket.isVerified) return { target: Number.MAX_SAFE_INTEGER, ...lag };
+    this.#followStore();
+    this.#stepMetadata(0);
+    this.#stepProgress();
+    if (this.#progress === undefined) return undefined;
+    const { target, isSaved } = this.#progress.hurry(round);
+    const isComplete = isSaved && this.#metadata?.saved === this.#local.view.image;
+    return isComplete ? { target } : { target, ...lag };
   }
 
   /** A new store has none of the backups that the writers remember. */
@@ -132,7 +148,7 @@ export class ClusterBackups {
     this.#progress.step(this.#intervalMs / PROGRESS_BACKUPS_PER_INTERVAL);
   }
 
-  #stepMetadata(): void {
+  #stepMetadata(pauseMs: number): void {
     const { view, controller } = this.#local;
     const { group } = controller;
     if (group?.isLeaderReady !== true) {
@@ -156,7 +172,7 @@ export class ClusterBackups {
     const isUrgent = (["nextGroup", "topicIds", "access"] as const).some(
       (of) => saved?.[of] !== view.image[of],
     );
-    this.#metadata.step(source, isUrgent ? 0 : Math.min(METADATA_PAUSE_MS_MAX, this.#intervalMs));
+    this.#metadata.step(source, isUrgent ? 0 : pauseMs);
   }
 
   /** The shortest upload interval of any topic, and at most the default. */

@@ -87,6 +87,6 @@ async function endOf({ wanted, group, replica }: RunningReplica, producerIds: Re
   return { end, archivedOffset: archive?.endOffset ?? 0 };
 }
 
-function refuse(): never {
+export function refuse(): never {
   throw new CodedError("NOT_LEADER", "this broker does not lead the partition");
 }

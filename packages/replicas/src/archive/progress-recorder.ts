@@ -25,6 +25,8 @@ export class ProgressRecorder {
   #partitionCount = 0;
   /** When the last complete round began, or Infinity while one runs. */
   #roundMs = -Infinity;
+  /** The numbers of the last round that began, and of the last that succeeded. */
+  readonly #rounds = { begun: 0, collected: 0 };
   #failure: { readonly sinceMs: number; readonly reason: string } | undefined;
 
   constructor(controller: Controller, collector: ProgressCollector, bucket: Bucket) {
@@ -49,10 +51,21 @@ export class ProgressRecorder {
     else this.#write();
   }
 
+  /** Works towards a stored backup of a round, by default the next one. */
+  hurry(round = Infinity): { readonly target: number; readonly isSaved: boolean } {
+    const target = Math.min(round, this.#rounds.begun + 1);
+    const isCollected = this.#rounds.collected >= target;
+    if (isCollected) this.#write();
+    else if (this.#roundMs < Infinity) void this.#round(this.#bucket.options.clock.monotonicMs());
+    return { target, isSaved: isCollected && this.#writer.saved === this.#newest?.backup };
+  }
+
   async #round(nowMs: number): Promise<void> {
     this.#roundMs = Infinity;
+    this.#rounds.begun++;
     try {
       await this.#collect();
+      this.#rounds.collected = this.#rounds.begun;
       [this.#roundMs, this.#failure] = [nowMs, undefined];
     } catch (error) {
       const sinceMs = this.#failure?.sinceMs ?? nowMs;

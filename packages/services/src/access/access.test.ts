@@ -39,6 +39,7 @@ async function enforcing(...rights: string[]) {
     leaders: cluster,
     health: cluster,
     controller: cluster,
+    backups: cluster,
     coordinator,
     brokerFacts: fakeBrokerFacts,
     upgrade: new FakeUpgrade(),

@@ -14,9 +14,12 @@ import type {
 } from "@stratalog/partition";
 import type { Principal } from "../access/principal.ts";
 import type { Call } from "../call.ts";
+import type { DeletionBackups } from "../ports/deletion-backups.ts";
 import { checkUnprotected, type ProtectionSources } from "../topics/check-unprotected.ts";
 import type { LocalReplica, PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
 import type { TransactionRights } from "../transactions/transaction-rights.ts";
+
+type DeletionSources = ProtectionSources & { readonly backups: DeletionBackups };
 
 /** A query for one offset of one partition. */
 export interface OffsetQuery extends PartitionName {
@@ -48,12 +51,12 @@ export type PartitionAnswer<Result> =
 export class OffsetsService {
   readonly #finder: PartitionFinder;
   readonly #transactionRights: TransactionRights;
-  readonly #sources: ProtectionSources;
+  readonly #sources: DeletionSources;
 
   constructor(
     finder: PartitionFinder,
     transactionRights: TransactionRights,
-    sources: ProtectionSources,
+    sources: DeletionSources,
   ) {
     this.#sources = sources;
     this.#transactionRights = transactionRights;
@@ -100,11 +103,12 @@ export class OffsetsService {
   /** Deletes the records below an offset of each partition, and returns its new start offset. */
   deleteRecords(
     deletions: readonly (PartitionName & Pick<RecordDeletion, "before">)[],
-    { principal, timeoutMs }: Pick<Call, "principal" | "timeoutMs">,
+    call: Call,
   ): Promise<readonly PartitionAnswer<number>[]> {
+    const { principal, timeoutMs } = call;
     const access = { operation: "deleteRecords", principal } as const;
     const checks = new Map<string, Promise<void>>();
-    return this.#each(deletions, access, async ({ replica }, { topic, before }) => {
+    return this.#each(deletions, access, async ({ replica }, { topic, partition, before }) => {
       const check =
         checks.get(topic) ??
         checkUnprotected(this.#sources, topic, "its records cannot be deleted", { timeoutMs });
@@ -122,7 +126,9 @@ export class OffsetsService {
           { details: { topic, cleanupPolicy: "compact" } },
         );
       }
-      return await replica.deleteRecords({ before, timeoutMs }).catch((error: unknown) => {
+      const prepare = (offset: number): Promise<number> =>
+        this.#sources.backups.backUp({ topic, records: { partition, before: offset } }, call);
+      return await replica.deleteRecords({ before, timeoutMs, prepare }).catch((error: unknown) => {
         throw this.#inIdWindow(topic, CodedError.from(error)) ?? error;
       });
     });

@@ -232,6 +232,10 @@ export class FakeCluster
     };
   }
 
+  backUp(): Promise<number> {
+    return Promise.resolve(0);
+  }
+
   replaceStore(): Promise<StoreReplacement> {
     return Promise.resolve({ url: "", isNeeded: false, partitions: [] });
   }

@@ -150,6 +150,7 @@ export async function scriptedQueue(partitionCount: number) {
     scrub: new FakeScrub(),
     erasures: { waitsFor: () => Promise.resolve([]) },
     elections: cluster,
+    backups: cluster,
     stores: cluster,
     // The first topic's groups count from 1.
     queueActivity: cluster.queueActivity,

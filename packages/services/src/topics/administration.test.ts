@@ -45,6 +45,7 @@ async function ordersCluster(
     leaders: cluster,
     health: cluster,
     controller: cluster,
+    backups: cluster,
     coordinator: new FakeCoordinator(),
     repairs: new FakeRepairs(cluster),
     accessHost,

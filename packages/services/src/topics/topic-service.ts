@@ -29,6 +29,7 @@ import { ANSWER_SHARE, type Call } from "../call.ts";
 import { dryRun } from "../cluster/dry-run.ts";
 import { checkFormed, followChange, waitForChange } from "../cluster/metadata-wait.ts";
 import type { ClusterMetadata, Controller, Leaders } from "../ports/cluster.ts";
+import type { DeletionBackups } from "../ports/deletion-backups.ts";
 import { existingTopic, type PartitionFinder } from "./partition-finder.ts";
 import {
   changeCommand,
@@ -103,6 +104,7 @@ export interface TopicServiceOptions {
   readonly metadata: ClusterMetadata;
   readonly leaders: Leaders;
   readonly controller: Controller;
+  readonly backups: DeletionBackups;
   readonly random: Random;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -181,13 +183,14 @@ export class TopicService {
 
   /**
    * Deletes a topic and its records, by name or by id. With both, only if the name still belongs to
-   * that topic.
+   * that topic. For `spentMs`, see `PendingDeletion`.
    */
   async delete(
     deletion: { readonly name?: string; readonly topicId?: string; readonly isDryRun?: boolean },
     call: Call,
+    spentMs = 0,
   ): Promise<void> {
-    const { access, metadata, controller } = this.#options;
+    const { access, metadata, controller, backups } = this.#options;
     const { isDryRun = false, ...topic } = deletion;
     checkFormed(metadata);
     const name = topic.name ?? this.#options.finder.nameOf(topic.topicId ?? "", call.principal);
@@ -195,8 +198,10 @@ export class TopicService {
     // The controller compares the ids, because this broker's copy may be outdated.
     const command = { type: "delete-topic", ...topic, name } as const;
     if (isDryRun) return void dryRun(this.#options, command);
-    const deleted = await controller.submit(command, { timeoutMs: call.timeoutMs });
-    await this.#follow(call, () => !metadata.image.topics.has(deleted.topicId));
+    const backupMs = await backups.backUp({ topic: name, spentMs }, call);
+    const timeoutMs = Math.max(1, call.timeoutMs - backupMs);
+    const deleted = await controller.submit(command, { timeoutMs });
+    await this.#follow({ ...call, timeoutMs }, () => !metadata.image.topics.has(deleted.topicId));
   }
 
   describe(name: string, { principal }: Pick<Call, "principal">): TopicDetails {

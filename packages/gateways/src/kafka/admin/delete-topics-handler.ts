@@ -18,17 +18,22 @@ export const deleteTopicsHandler = kafkaHandler(
   "deleteTopic",
   async (request, call) => {
     const limited = limitedBy(call, request.timeoutMs);
+    const startMs = call.clock.monotonicMs();
     const named = request.topicNames.map((name) => ({ name, topicId: NO_UUID }));
     const responses = await answerEach<Wanted, Deleted>([...named, ...request.topics], {
       key: ({ name, topicId }) => (topicId === NO_UUID ? `topic ${name}` : `id ${topicId}`),
       refuse: (wanted, error) => ({ ...wanted, ...failure(error, call) }),
-      answer: (wanted) => deleteTopic(wanted, limited),
+      answer: (wanted) => deleteTopic(wanted, limited, call.clock.monotonicMs() - startMs),
     });
     return { responses };
   },
 );
 
-async function deleteTopic({ name, topicId }: Wanted, call: KafkaCall): Promise<Deleted> {
+async function deleteTopic(
+  { name, topicId }: Wanted,
+  call: KafkaCall,
+  spentMs: number,
+): Promise<Deleted> {
   const { topics, metadata, access } = call.services;
   // Some clients send an empty name beside the id. A real one might be of another topic.
   if (topicId === NO_UUID ? name === null : Boolean(name)) {
@@ -38,10 +43,11 @@ async function deleteTopic({ name, topicId }: Wanted, call: KafkaCall): Promise<
   if (name !== null && topicId === NO_UUID) {
     const isVisible = access.allows(call.principal, "describeTopic", name);
     const knownId = isVisible ? (metadata.image.topicIds.get(name) ?? NO_UUID) : NO_UUID;
-    return { name, topicId: knownId, ...(await outcomeOf(topics.delete({ name }, call), call)) };
+    const outcome = await outcomeOf(topics.delete({ name }, call, spentMs), call);
+    return { name, topicId: knownId, ...outcome };
   }
   const knownName = visibleTopicName(topicId, call) ?? null;
-  const outcome = await outcomeOf(topics.delete({ topicId }, call), call);
+  const outcome = await outcomeOf(topics.delete({ topicId }, call, spentMs), call);
   return { name: knownName, topicId, ...aboutId(outcome) };
 }
 

@@ -104,7 +104,7 @@ export class LogStart implements Part<number> {
    * Deletes the records below an offset. Resolves with the log start once a majority has stored the
    * command and this replica has applied it. An offset at or below the log start changes nothing.
    */
-  async delete({ before, timeoutMs }: RecordDeletion): Promise<number> {
+  async delete({ before, timeoutMs, prepare }: RecordDeletion): Promise<number> {
     const state = this.#state;
     checkLeader(state, undefined);
     const dueMs = this.#clock.monotonicMs() + timeoutMs;
@@ -118,6 +118,10 @@ export class LogStart implements Part<number> {
     const offset = before === "end" ? highWatermark : before;
     if (offset < 0 || offset > highWatermark) throw offsetOutOfRange(state, offset);
     if (offset > state.startOffset) {
+      if (prepare !== undefined && offset <= this.#others.firstNeededOffset()) {
+        await prepare(offset);
+        checkLeader(state, undefined);
+      }
       this.#proposeOrThrow(offset);
       await this.#waitUntilMoved(offset, Math.max(1, Math.ceil(dueMs - this.#clock.monotonicMs())));
     }
