@@ -108,13 +108,14 @@ test.each(["restore", "recover"])(
     const topic = "mail";
     const view = { topic, fold: (count = 0) => count + 1, store: new MemorySnapshotStore() };
     const restore = (...flags) => strata("cluster", "restore", "--from", url, second, ...flags);
-    let job, cursor;
+    let job, cursor, formerId;
     {
       await using lost = await start(first, url);
       await lost.log.admin().createTopic({ name: topic, partitions: 1, config: ARCHIVED });
       await lost.log.admin().createQueue({ name: topic });
       job = await lost.log.queue({ name: topic }).add({ key: "ann", value: "hello" });
       cursor = await lost.log.replay({ topic, from: "latest" }).start();
+      formerId = (await lost.log.admin().describeCluster()).clusterId;
       await lost.log.materialize(view);
       await lost.log.materialize({ ...view, name: "late" });
       await archived(lost.log, topic);
@@ -127,6 +128,10 @@ test.each(["restore", "recover"])(
     const { log } = broker;
     expect(job.origin).toContain((await log.admin().describeTopic(topic)).topicId);
     expect(job.origin).not.toContain((await log.admin().describeCluster()).clusterId);
+    const undelete = (at) =>
+      strata("topic", "restore", "gone", "--at", at, "--from", url, "--brokers", broker.address);
+    for (const at of ["-1h", "-0s"])
+      await expect.poll(() => undelete(at).catch(String)).toContain(`add --cluster-id ${formerId}`);
     const rebuilt = await log.materialize(view);
     expect([rebuilt.resumedKeys, rebuilt.get("ann")]).toEqual([0, 1]);
     expect((await log.materialize(view)).resumedKeys).toBe(1);

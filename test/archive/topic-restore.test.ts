@@ -35,9 +35,10 @@ function restore(line: string, user = "adm") {
   });
 }
 
-async function expectDone(line: string, user?: string): Promise<void> {
+async function expectDone(line: string, user?: string): Promise<string> {
   const { code, stderr } = await restore(`${line} --execute`, user);
   expect(code, stderr).toBe(0);
+  return stderr;
 }
 
 async function expectRefusal(line: string, reason: string, user?: string): Promise<void> {
@@ -165,6 +166,8 @@ test("refusals say what would work, and change nothing", async () => {
   await expectDone(`taken --at ${to}`, "operator");
   await expectRefusal(`taken --at ${to}`, "that restore has finished");
   expect(await recordsOf("taken")).toEqual(["0 a"]);
+  await planned("taken", `several topics have had this name, and --at chooses one: from ${from}`);
+  await planned(`taken --at ${Date.now() + 3_600_000}`, "is in the future");
 });
 
 test("a damaged object interrupts a restore, which continues after a repair or with a gap", async () => {
@@ -225,12 +228,59 @@ test("groups get their offsets only on request, and never beyond the restored re
   const groups = { ahead: 3, behind: 1, other: 1 };
   for (const [group, offset] of Object.entries(groups))
     await admin.commitOffsets(group, [{ topic, partition: 0, offset }]);
-  const atMs = await planned(topic, "only with --group: ahead, behind, other");
+  const atMs = await planned("clicks --as plan", "records: ahead, behind, other. Add --group '*'");
   await admin.deleteTopic(topic);
-  await expectDone(`clicks --at ${atMs} --group ahead --group behind`);
+  const notes = await expectDone(`clicks --at ${atMs} --group ahead --group behind`);
+  expect(notes).toMatch(/warning: .* records: other\. .*reset-offsets.*\ndone/);
   const offsetsOf = async (group) =>
     (await admin.describeGroup(group)).offsets.map(({ offset }) => offset);
   expect(await Promise.all(Object.keys(groups).map(offsetsOf))).toEqual([[2n], [1n], []]);
+});
+
+test("partitions that were added later come back, and groups skip nothing in them", async () => {
+  const topic = "grown";
+  await objectsOf(await create(topic), ["a"]);
+  await admin.commitOffsets("billing", [{ topic, partition: 0, offset: 1 }]);
+  const atMs = await planned("grown --as plan", "records: billing");
+  await admin.addPartitions(topic, 2);
+  await using producer = log.producer();
+  for (const key of ["b", "c"]) await producer.send({ topic, partition: 1, key, value: "1" });
+  await planned(topic, "0 to 1");
+  await admin.deleteTopic(topic);
+  expect(await expectDone(`grown --at ${atMs} --group *`)).not.toContain("warning");
+  expect((await recordsOf(topic)).toSorted()).toEqual(["0 a", "0 b", "1 c"]);
+  const { offsets } = await admin.describeGroup("billing");
+  expect(offsets.map(({ offset }) => offset)).toEqual([1n, 0n]);
+});
+
+test("the printed commands give a protected topic its former retention", async () => {
+  const config = { "retention.ms": "86400000", "deletion.protection": "true" };
+  await objectsOf(await create("ledger", config), ["a"]);
+  const notes = await expectDone("ledger --as ledger-copy");
+  for (const [command] of notes.matchAll(/topic alter .*/g)) {
+    const line = `${command} --brokers ${enforced.cluster.addresses[0]} --user adm`;
+    expect(await runStrata(line, { STRATALOG_PASSWORD: PASSWORD })).toMatchObject({ code: 0 });
+  }
+  expect(await settingsOf("ledger-copy")).toMatchObject(config);
+});
+
+test("nothing keeps the records before the last window's ids on the disk", async () => {
+  const config = { "message.id.window.ms": "3600000", "local.retention.ms": "3600000" };
+  const [, second] = await objectsOf(await create("paid", config), ["a", "b"]);
+  await using producer = log.producer({ compression: "zstd" });
+  const pay = (topic) => producer.send({ topic, key: "c", value: "1".repeat(999), id: "once" });
+  await pay("paid");
+  await planned("paid", "0 to 2");
+  const repair = await damage(second);
+  await expectRefusal("paid --as repaid", "STORAGE_DAMAGED");
+  const halfway = await settingsOf("repaid");
+  expect(halfway["message.id.window.ms"]).toBeUndefined();
+  expect(halfway["local.retention.bytes"]).toBe("0");
+  await repair();
+  await expectDone("paid --as repaid");
+  expect(await settingsOf("repaid")).toMatchObject({ ...config, "local.retention.bytes": "-2" });
+  await pay("repaid");
+  expect(await recordsOf("repaid")).toEqual(["0 a", "1 b", "2 c"]);
 });
 
 test("a topic that lost records and was then deleted comes back whole under its name", async () => {

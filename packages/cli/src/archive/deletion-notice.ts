@@ -24,5 +24,5 @@ export async function deletionNotice(
     delayMs === undefined
       ? "the brokers' remote.delete.delay.ms"
       : `${formatSpan(delayMs)} (remote.delete.delay.ms)`;
-  return `its objects stay in the archive for ${time}, and are then deleted. Until then, \`strata topic restore\` brings it back`;
+  return `its objects stay in the archive for ${time}, and are then deleted. Until then, \`strata topic restore --group '*'\` brings it back`;
 }

@@ -17,8 +17,8 @@ export interface RestoreTopicOptions extends FormatOptions, StoreOptions {
 
 const EXAMPLES = `
 Examples:
-  strata topic restore orders --at -2h --from s3://backups/prod
-  strata topic restore orders --at -2h --from s3://backups/prod --group billing --execute
+  strata topic restore orders --at -2h --from s3://backups/prod --group '*'
+  strata topic restore orders --at -2h --from s3://backups/prod --group '*' --execute
   strata topic restore orders --at -2h --as orders-restored --config broker.yaml --execute
 
 All archived records come back at their offsets, including those that were written after --at. The

@@ -11,7 +11,13 @@ import type { RestoreTopicOptions } from "../commands/restore-topic-command.ts";
 import { formatCount, shareBar } from "../output/figures.ts";
 import { loggedProgress } from "../output/logged-progress.ts";
 import { TopicRestore } from "./topic-restore.ts";
-import { planNotes, planTopicRestore, type TopicRestorePlan } from "./topic-restore-plan.ts";
+import {
+  groupWarnings,
+  planNotes,
+  planTopicRestore,
+  retentionAdvice,
+  type TopicRestorePlan,
+} from "./topic-restore-plan.ts";
 
 /** Runs `strata topic restore`. */
 export async function runTopicRestore(
@@ -31,6 +37,8 @@ export async function runTopicRestore(
     const clusterId =
       options.clusterId ?? (await target.admin.describeCluster({ signal })).clusterId;
     const nowMs = Math.floor(machineClock.wallMs());
+    if (Math.floor(metadataAtMs) > nowMs)
+      note(`warning: --at ${timeText(metadataAtMs)} is in the future: check its time zone`);
     const choice = { name, clusterId, metadataAtMs, nowMs, allowsGaps };
     const archived = await findArchivedTopic(source, choice);
     const plan = planTopicRestore(archived, options);
@@ -47,6 +55,8 @@ export async function runTopicRestore(
       });
     }
     if (options.output === "json") output.line(JSON.stringify({ ...plan, isExecuted }, null, 2));
+    if (isExecuted) for (const text of retentionAdvice(archived, plan)) note(text);
+    for (const text of groupWarnings(archived, plan, isExecuted)) note(text);
     // By the second run, a relative time may lie after the deletion.
     const next = `add --execute, with --at ${timeText(metadataAtMs)}`;
     note(isExecuted ? `done: ${plan.name} accepts producers` : `nothing was changed: ${next}`);

@@ -4,13 +4,13 @@ import { type ImportTarget, SOURCE_SETTING } from "@stratalog/kafka-import";
 import {
   checkReplicaMinimum,
   erasureMsOf,
+  isProtected,
   keyIndexState,
   type TopicConfigOverrides,
   type TopicImage,
 } from "@stratalog/metadata";
 import { faultsOf, timeText } from "../cluster/cluster-restore.ts";
 import type { RestoreTopicOptions } from "../commands/restore-topic-command.ts";
-import { formatCounted } from "../output/figures.ts";
 
 /** What the restore of one topic creates. */
 export interface TopicRestorePlan {
@@ -56,9 +56,10 @@ export function planTopicRestore(
     partitions: ranges.map((range, partition) => ({ topic: name, partition, ...range })),
     groups: chosen.map(({ groupId, offsets }) => ({
       groupId,
-      offsets: offsets.flatMap(({ partition, offset, metadata }) => {
-        const range = ranges[partition];
-        if (range === undefined || offset < 0) return [];
+      offsets: ranges.map((range, partition) => {
+        // Without an offset, the group would start at the partition's end by default.
+        const { offset = 0, metadata = "" } =
+          offsets.find((one) => one.partition === partition) ?? {};
         // New records reuse the offsets of those that were never uploaded, and must not be skipped.
         const within = Math.min(Math.max(offset, range.startOffset), range.endOffset);
         return { topic: name, partition, offset: within, metadata };
@@ -79,7 +80,7 @@ function restoredSettings(topic: TopicImage, replicationFactor: number): TopicCo
 
 /** What the operator must know about a plan besides its offsets. */
 export function planNotes(archived: ArchivedTopic, plan: TopicRestorePlan): readonly string[] {
-  const { topic, clusterId, metadataAtMs, damagedBackups, lastPartitionCount } = archived;
+  const { topic, clusterId, metadataAtMs, damagedBackups, lifetimes } = archived;
   const { name, partitions, config } = plan;
   const list = (what: string, items: readonly string[]): string | false =>
     items.length > 0 && `${what}: ${items.join(", ")}`;
@@ -88,19 +89,13 @@ export function planNotes(archived: ArchivedTopic, plan: TopicRestorePlan): read
       .filter(([setting, value]) => (config[setting] === value) === isKept)
       .map((entry) => entry.join("="));
   const restored = plan.groups.map(({ groupId }) => groupId);
-  const others = archived.groups
-    .map(({ groupId }) => groupId)
-    .filter((id) => !restored.includes(id));
   const sizeBytes = partitions.reduce((sum, { downloadBytes }) => sum + downloadBytes, 0);
-  const addedCount = lastPartitionCount - partitions.length;
   const notes = [
     `topic ${topic.name} of cluster ${clusterId} as of ${timeText(metadataAtMs)}: ${formatBytes(sizeBytes)} before replication`,
     list("newer backups that are damaged and were skipped", damagedBackups),
     ...partitions.flatMap((one) => faultsOf(`${name}/${one.partition}`, one)),
     partitions.some(({ startOffset }) => startOffset > 0) &&
       "earlier offsets were deleted: an earlier --at gets them back only within remote.backup.retention.ms",
-    addedCount > 0 &&
-      `not restored: ${formatCounted(addedCount, "partition")} that the topic got after that time`,
     list("settings", settings(true)),
     list("settings that are not restored", settings(false)),
     `${name} has no retention until you set one`,
@@ -109,8 +104,46 @@ export function planNotes(archived: ArchivedTopic, plan: TopicRestorePlan): read
       "an erasure in the restored topic does not reach the original or its archive, nor the reverse",
     "queues and schedules are not restored",
     list("groups whose offsets are restored", restored),
-    list("groups whose offsets are restored only with --group", others),
     archived.groups.length === 0 && "the backup has no offsets of groups in this topic",
+    lifetimes.length > 1 &&
+      `warning: several topics have had this name, and --at chooses one: ${lifetimes.join(", or ")}`,
   ];
   return notes.filter((note) => note !== false);
+}
+
+/** Warns of the groups that the plan leaves without offsets. */
+export function groupWarnings(
+  { groups }: ArchivedTopic,
+  plan: TopicRestorePlan,
+  isExecuted: boolean,
+): readonly string[] {
+  const restored = new Set(plan.groups.map(({ groupId }) => groupId));
+  const others = groups.map(({ groupId }) => groupId).filter((id) => !restored.has(id));
+  if (others.length === 0) return [];
+  const advice = isExecuted
+    ? `Before each starts, run \`strata group reset-offsets GROUP --topic ${plan.name} --to start --execute\`, or give --to a time`
+    : "Add --group '*'";
+  return [
+    `warning: these groups get no offsets, so by default they skip all restored records: ${others.join(", ")}. ${advice}`,
+  ];
+}
+
+/** The commands that give the restored topic the retention of the original. */
+export function retentionAdvice(
+  { topic }: ArchivedTopic,
+  plan: TopicRestorePlan,
+): readonly string[] {
+  const former = Object.keys(NO_RETENTION).flatMap((name) => {
+    const value = topic.config[name];
+    if (value === undefined) return `--reset ${name}`;
+    return Number(value) < 0 ? [] : `--set ${name}=${value}`;
+  });
+  if (former.length === 0) return [];
+  const changes = isProtected(plan.config)
+    ? ["--set deletion.protection=false", former.join(" "), "--set deletion.protection=true"]
+    : [former.join(" ")];
+  return [
+    "to set the former retention, which deletes any records beyond it, run:",
+    ...changes.map((change) => `  strata topic alter ${plan.name} ${change}`),
+  ];
 }

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { CodedError, mapConcurrently, present } from "@stratalog/base";
+import { CodedError, mapConcurrently, present, sleep } from "@stratalog/base";
 import type { ArchivedTopic } from "@stratalog/broker";
 import type { TopicDescription } from "@stratalog/client";
 import {
@@ -10,20 +10,24 @@ import {
   settingIn,
   SOURCE_SETTING,
 } from "@stratalog/kafka-import";
-import type { TopicConfigOverrides } from "@stratalog/metadata";
+import { idWindowMsOf, staysWhole, type TopicConfigOverrides } from "@stratalog/metadata";
 import { timeText } from "../cluster/cluster-restore.ts";
 import type { TopicRestorePlan } from "./topic-restore-plan.ts";
 
 /** Each partition has up to four objects in memory. */
 const PARTITIONS = { concurrency: 4 };
+/** Less than this may wait for the upload interval, because it does not fill an object. */
+const PENDING_BYTES_MAX = 32 * 1024 * 1024;
+const LOCAL_BYTES = "local.retention.bytes";
 const AT = " at ";
 
-type Stage = "creation" | "copy" | "opening";
+type Extent = Parameters<ArchivedTopic["read"]>[2];
+type Stage = "creation" | "ids" | "opening";
 
 /** The settings that the topic does not get at its creation. */
 const STAGE_OF_SETTING: Readonly<Record<string, Stage>> = {
-  // A deduplication window would keep the partitions from moving to their first offsets.
-  "message.id.window.ms": "copy",
+  // A deduplication window keeps every record that is on the disk there, however old it is.
+  "message.id.window.ms": "ids",
   // The operator must be able to delete an unfinished restore.
   "deletion.protection": "opening",
 };
@@ -65,12 +69,9 @@ export class TopicRestore {
   /** `onProgress` gets the number of offsets that the topic has so far, and their total. */
   async run(onProgress: (done: number, total: number) => void): Promise<void> {
     const { admin, retrier, call } = this.#target;
-    const { name, partitions, groups } = this.#plan;
+    const { name, partitions, groups, config } = this.#plan;
     this.#checkTopic(await this.#create({ dryRun: false }));
     const writers = await this.#startPartitions();
-    const set = this.#settingsOf("copy");
-    if (Object.keys(set).length > 0)
-      await retrier.retry(() => admin.alterConfig(name, { set }, call));
     const deleted = partitions.reduce((sum, { startOffset }) => sum + startOffset, 0);
     const total = partitions.reduce((sum, { endOffset }) => sum + endOffset, -deleted);
     const report = (): void =>
@@ -78,7 +79,19 @@ export class TopicRestore {
         writers.reduce((sum, { storedOffset }) => sum + storedOffset, -deleted),
         total,
       );
-    await mapConcurrently(writers, PARTITIONS, (writer) => this.#copy(writer, report));
+    const copy = (extent: Extent): Promise<unknown> =>
+      mapConcurrently(writers, PARTITIONS, (writer) => this.#copy(writer, extent, report));
+    if (delaysIdWindow(config)) {
+      await copy("before-ids");
+      await this.#waitForUploads();
+    }
+    const usual = shedsOldRecords(config) && { [LOCAL_BYTES]: config[LOCAL_BYTES] ?? "-2" };
+    const set = { ...this.#settingsOf("ids"), ...usual };
+    if (Object.keys(set).length > 0) {
+      await this.#checkAgain();
+      await retrier.retry(() => admin.alterConfig(name, { set }, call));
+    }
+    await copy("all");
     await this.#checkAgain();
     const nextStep = `repeat the command. Until then, ${name} accepts no producers`;
     for (const group of groups) await this.#target.commitGroup(group, nextStep);
@@ -89,7 +102,8 @@ export class TopicRestore {
     const { admin, retrier, call } = this.#target;
     const { name, partitions, replicationFactor } = this.#plan;
     const source = this.#identity + AT + timeText(this.#atMs);
-    const config = { ...this.#settingsOf("creation"), [SOURCE_SETTING]: source };
+    const shedding = shedsOldRecords(this.#plan.config) && { [LOCAL_BYTES]: "0" };
+    const config = { ...this.#settingsOf("creation"), ...shedding, [SOURCE_SETTING]: source };
     const replicas = replicationFactor === undefined ? {} : { replicationFactor };
     const wanted = { name, partitions: partitions.length, ...replicas, config, dryRun };
     try {
@@ -122,18 +136,18 @@ export class TopicRestore {
     });
   }
 
-  async #copy(writer: PartitionWriter, report: () => void): Promise<void> {
+  async #copy(writer: PartitionWriter, extent: Extent, report: () => void): Promise<void> {
     const { topic, partition, storedOffset: fromOffset } = writer;
     const { endOffset } = present(this.#plan.partitions[partition], "the partition's range");
     // The archive has no aborted records.
     const read = { label: `${topic}/${partition}`, fromOffset, aborted: [] };
     await this.#checkAgain();
     try {
-      for await (const records of this.#archived.read(partition, fromOffset)) {
+      for await (const records of this.#archived.read(partition, fromOffset, extent)) {
         await writer.store(committedBatches({ ...read, records }));
         report();
       }
-      await writer.store({ batches: [], nextOffset: endOffset });
+      if (extent === "all") await writer.store({ batches: [], nextOffset: endOffset });
     } catch (error) {
       const { code, message } = CodedError.from(error);
       // Brokers refuse the batches once another run has opened the topic.
@@ -141,6 +155,17 @@ export class TopicRestore {
       if (code !== "STORAGE_DAMAGED") throw error;
       const advice = "Put the object back and repeat the command, or add --allow-gaps";
       throw importError(code, `${message}. ${advice}`, error);
+    }
+  }
+
+  /** Only uploaded records can leave the disk. Uploads that have stopped are not waited for. */
+  async #waitForUploads(): Promise<void> {
+    const { admin, retrier, call, time } = this.#target;
+    for (;;) {
+      const all = await retrier.retry(() => admin.describeTopicArchive(this.#plan.name, call));
+      const running = all.filter(({ trouble, isPaused }) => trouble === undefined && !isPaused);
+      if (running.every(({ pendingBytes }) => pendingBytes <= PENDING_BYTES_MAX)) return;
+      await sleep(time.timers, 1_000, call.signal);
     }
   }
 
@@ -174,4 +199,14 @@ export class TopicRestore {
     }
     throw importError("TOPIC_ALREADY_EXISTS", `topic ${found.name} ${problem}`);
   }
+}
+
+/** Whether the records before the last deduplication window are copied first, to leave the disk. */
+function delaysIdWindow(config: TopicConfigOverrides): boolean {
+  return idWindowMsOf(config) > 0 && !staysWhole(config);
+}
+
+/** `local.retention.ms` counts from the copy, so old records need a size limit to leave in time. */
+function shedsOldRecords(config: TopicConfigOverrides): boolean {
+  return delaysIdWindow(config) && Number(config["local.retention.ms"] ?? -1) >= 0;
 }

@@ -1,4 +1,4 @@
-import { readBackup, skipGap, type StoredObject, StoredPartition } from "@stratalog/archive";
+import { readBackup, skipGap, StoredPartition } from "@stratalog/archive";
 import { present } from "@stratalog/base";
 import { backupOfProgress, groupsBackupShape, snapshotOfBackup } from "@stratalog/coordinators";
 import {
@@ -7,11 +7,11 @@ import {
   type GroupDescriptor,
   type LogStore,
 } from "@stratalog/log-store";
-import { idWindowMsOf, resolveTopicConfig, type TopicImage } from "@stratalog/metadata";
+import { resolveTopicConfig, type TopicImage } from "@stratalog/metadata";
 import { rebuiltSnapshot } from "@stratalog/replicas";
 import { type ArchivedPartition, queueOffsetIn, type SurveyedBackup } from "./archive-survey.ts";
 import { downloadObjects } from "./download-objects.ts";
-import { idWindow, type ObjectFilter, type RestoreTime } from "./id-window.ts";
+import { idWindowIn, type RestoreTime } from "./id-window.ts";
 import type { ArchiveSource } from "./survey-archive.ts";
 
 const SEGMENT_BYTES_MAX = 64 * 1024 * 1024;
@@ -77,7 +77,7 @@ export class ArchiveDownload {
     const { store } = present(this.#source, "the store");
     const stored = new StoredPartition(store, { topicId, partition, generation: state.turn });
     const local = { ...state, startOffset: localOffset };
-    const isRenewed = await this.#idWindow(topic, stored.baseAndChain(local), state.endOffset);
+    const isRenewed = await idWindowIn(stored, local, topic, this.#time);
     for await (const { object, block, fromOffset } of downloadObjects(stored, local, topic.name)) {
       this.#count(object.sizeBytes);
       // The records of the last deduplication window count as stored now, so that every replica
@@ -86,21 +86,6 @@ export class ArchiveDownload {
       const { batches } = block.read(fromOffset);
       yield { batches, closedMs: Math.max(object.closedMs, renewedMs) };
     }
-  }
-
-  async #idWindow(
-    topic: TopicImage,
-    all: AsyncIterable<StoredObject>,
-    endOffset: number,
-  ): Promise<ObjectFilter> {
-    const windowMs = idWindowMsOf(topic.config);
-    if (windowMs === 0) return () => false;
-    let last: StoredObject | undefined;
-    for await (const object of all) {
-      last = object;
-      if (object.endOffset >= endOffset) break;
-    }
-    return idWindow(windowMs, last, this.#time);
   }
 
   #count(bytes: number): void {

@@ -1,4 +1,14 @@
-import { latestTimeOf, type SlowClock, type StoredObject } from "@stratalog/archive";
+import {
+  type ArchiveState,
+  latestTimeOf,
+  type SlowClock,
+  type StoredObject,
+  type StoredPartition,
+} from "@stratalog/archive";
+import { idWindowMsOf, type TopicImage } from "@stratalog/metadata";
+import { loadCodec, MESSAGE_ID_HEADER, openBatch, someBatch } from "@stratalog/record-batch";
+
+const ID_NAME = new TextEncoder().encode(MESSAGE_ID_HEADER);
 
 /** When a restore runs, and which wrong clocks may have dated the archive's objects. */
 export interface RestoreTime {
@@ -19,4 +29,31 @@ export function idWindow(
 ): ObjectFilter {
   const startMs = Math.min(nowMs, last?.closedMs ?? nowMs) - windowMs;
   return ({ closedMs }) => latestTimeOf(closedMs, slowClocks) > startMs;
+}
+
+/** The `idWindow` of a partition that is restored up to the end of `state`. */
+export async function idWindowIn(
+  stored: StoredPartition,
+  state: ArchiveState,
+  topic: TopicImage,
+  time: RestoreTime,
+): Promise<ObjectFilter> {
+  const windowMs = idWindowMsOf(topic.config);
+  if (windowMs === 0) return () => false;
+  let last: StoredObject | undefined;
+  for await (const object of stored.baseAndChain(state)) {
+    last = object;
+    if (object.endOffset >= state.endOffset) break;
+  }
+  return idWindow(windowMs, last, time);
+}
+
+/** A batch that cannot be decompressed counts as having ids. */
+export async function hasMessageIds(batches: readonly Uint8Array[]): Promise<boolean> {
+  await loadCodec("zstd");
+  return someBatch(batches, (bytes, position) => {
+    const opened = openBatch(bytes, { position });
+    while (opened.ok && opened.cursor.next()) if (opened.cursor.header(ID_NAME)) return true;
+    return !opened.ok;
+  });
 }
