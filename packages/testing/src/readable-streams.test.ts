@@ -390,4 +390,13 @@ describe("a fold that returns undefined", () => {
       expect.stringContaining('returned undefined for an event of type "Renamed"'),
     ]);
   });
+
+  it("is not blamed if the initial state is undefined too", async () => {
+    const fold = (_, { type }) => (type === "Opened" ? {} : undefined);
+    const stream = await newStream("closed", { initial: () => undefined, fold });
+    const before = warnings.length;
+    await stream.update("a", { decide: () => [{ type: "Opened" }, { type: "Closed" }] });
+    await stream.load("a");
+    expect(warnings.slice(before).join()).not.toContain("returned undefined");
+  });
 });

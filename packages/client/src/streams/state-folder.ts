@@ -49,8 +49,9 @@ export class StateFolder<Event, State> {
 
   #warnOfUndefined(event: Event): void {
     const { topic, state: serde } = this.#options;
-    // A serde that restores undefined shows that it is meant as a state.
+    // The serde or the initial state can show that undefined is meant as a state.
     if (this.#hasWarnedOfLoss || packState(undefined as State, serde).loss === undefined) return;
+    if (this.initial() === undefined) return;
     this.#hasWarnedOfLoss = true;
     const { type } = Object(event) as { type?: unknown };
     const which = typeof type === "string" ? `an event of type "${type}"` : "an event";
