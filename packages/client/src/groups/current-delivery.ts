@@ -96,10 +96,10 @@ export class CurrentDelivery implements PartitionReader {
     this.#completedCount++;
     this.#isLeft = false;
     this.#held = undefined;
-    if (this.#position === undefined) return;
-    // The application may still be reading the batch, and done records are not fetched again.
-    this.#reading?.keepTo(this.#end);
-    this.#position.pass(this.#end);
+    const position = this.#position;
+    if (position === undefined) return;
+    if (this.#reading !== undefined) keepUntilSeek(this.#reading, position, this.#end);
+    position.pass(this.#end);
     this.clear();
   }
 
@@ -195,4 +195,10 @@ export class CurrentDelivery implements PartitionReader {
     this.#cleared?.resolve();
     this.#cleared = undefined;
   }
+}
+
+/** The application may still be reading a batch that is done, and only a seek fetches it again. */
+function keepUntilSeek(reading: Reading, position: PartitionPosition, end: number): void {
+  const { seekCount } = position;
+  reading.keepWhile((offset) => offset < end && position.seekCount === seekCount);
 }

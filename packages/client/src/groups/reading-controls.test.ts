@@ -312,3 +312,25 @@ test("a paused run makes no last attempt when it gives up a partition", async ()
   await running;
   expect([callCount, orders.storedCount]).toEqual([4, 0]);
 });
+
+test.each([
+  ["seek", false, []],
+  ["seekTo", false, []],
+  ["seek", true, ["0"]],
+  ["pause", false, ["0"]],
+])("after %s, an earlier batch with whole: %s delivers %j", async (call, whole, values) => {
+  const consumer = log.consumer({ assign: [{ ...at(0), offset: 0 }] });
+  const batches = consumer.batches({ max: 1, whole })[Symbol.asyncIterator]();
+  const { value: earlier } = await batches.next();
+  await orders.fillEvenly(4);
+  await batches.next();
+  if (call === "seek") consumer.seek({ ...at(0), offset: 0 });
+  else if (call === "seekTo") await consumer.seekTo("earliest");
+  else consumer.pause();
+  expect([...earlier].slice(0, 1).map((record) => record.text())).toEqual(values);
+});
+
+test('a new group with autoOffsetReset "none" is told to reset its offsets', async () => {
+  const consumer = member({ fromBeginning: false, autoOffsetReset: "none" });
+  await expect(take(consumer, 1)).rejects.toThrow("strata group reset-offsets");
+});

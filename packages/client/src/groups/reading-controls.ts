@@ -89,7 +89,7 @@ export class ReadingControls {
   }
 
   seek(partition: TopicPartition, offset: number): void {
-    if (!this.#isEarly) return this.moveTo(partition, offset);
+    if (!this.#isEarly) return this.#seekNow(partition, offset);
     this.#checkEarly("seek", [partition]);
     void this.#earlySeeks.add(offset, [partition]);
   }
@@ -107,7 +107,13 @@ export class ReadingControls {
     }
     const questions = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
     const found = await listOffsets(this.#cluster, questions, scope.signal);
-    for (const each of found) this.moveTo(each, each.offset);
+    for (const each of found) this.#seekNow(each, each.offset);
+  }
+
+  #seekNow(partition: TopicPartition, offset: number): void {
+    this.moveTo(partition, offset);
+    const position = this.#parts.table.get(partition);
+    if (position !== undefined) position.seekCount++;
   }
 
   /** Continues an assigned partition at another offset. */

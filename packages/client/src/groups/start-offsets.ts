@@ -121,7 +121,9 @@ async function resetOffsets(
     const names = partitions.map(partitionName).join(", ");
     throw new CodedError(
       "OFFSET_OUT_OF_RANGE",
-      `there is no usable offset for ${names}, and autoOffsetReset is "none"`,
+      `there is no usable offset for ${names}, and autoOffsetReset is "none". A group first ` +
+        "needs offsets, from admin.resetOffsets or " +
+        "`strata group reset-offsets GROUP --topic TOPIC --to start --execute`",
     );
   }
   if (typeof from === "object" && "offset" in from) {

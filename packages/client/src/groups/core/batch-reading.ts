@@ -49,6 +49,7 @@ export class BatchReading<Read extends { readonly position: number }> {
   #reader: Reader<Read>;
   /** Records before this offset count as delivered, so they stay readable whatever happens. */
   #keptTo = 0;
+  #isKept: ((offset: number) => boolean) | undefined;
   /** The number of records before `to`. */
   #readCount = 0;
 
@@ -73,6 +74,11 @@ export class BatchReading<Read extends { readonly position: number }> {
     this.#keptTo = Math.max(this.#keptTo, offset);
   }
 
+  /** Like `keepTo`, but only as long as `isKept` is true for the next offset. */
+  keepWhile(isKept: (offset: number) => boolean): void {
+    this.#isKept = isKept;
+  }
+
   /** Starts a pass, and returns the function that reads its records. */
   beginPass(): () => Read | undefined {
     this.#undoFailedPasses();
@@ -88,7 +94,7 @@ export class BatchReading<Read extends { readonly position: number }> {
 
   /** The next record; undefined at the end, or after a seek, pause or revocation. */
   next(): Read | undefined {
-    if (this.#batch.isCurrent() || this.to < this.#keptTo) {
+    if (this.#batch.isCurrent() || this.to < this.#keptTo || this.#isKept?.(this.to) === true) {
       const record = this.#reader.next();
       if (record === undefined) return undefined;
       this.to = record.position + 1;

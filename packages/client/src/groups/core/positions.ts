@@ -11,6 +11,8 @@ export class PartitionPosition implements TopicPartition {
   readonly partition: number;
   /** Where reading began when the consumer got the partition. */
   readonly start: number;
+  /** The number of the application's seeks. Each ends the batches that were delivered before it. */
+  seekCount = 0;
   #delivered: number;
   #recordsEnd: number;
   #passed: number;
