@@ -2,9 +2,12 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { silentLogger } from "@stratalog/base";
 import { BatchBuilder, patchBaseOffset } from "@stratalog/record-batch";
 import { startTestCluster } from "@stratalog/testing";
+import { Kafka, logLevel } from "kafkajs";
 import { expect, it, onTestFinished } from "vitest";
+import { eventually } from "../kit/waits/eventually.ts";
 
 const topic = "orders";
 const FAR = 10 ** 10;
@@ -105,4 +108,79 @@ it("the archive, a queue, the key index and compaction pass the holes of an impo
   await admin.alterConfig("keyed", { set: { "index.keys": "true" } });
   const { records } = await log.stream({ topic: "keyed" }).read("k");
   expect(records.map(({ position }) => position)).toEqual(imported);
+});
+
+it("readers wait for the end of a restore, and then get the whole topic", async () => {
+  await using cluster = await startTestCluster({ brokers: 3 });
+  const warnings = [];
+  const warn = (_fields, text) => warnings.push(text);
+  await using log = cluster.connect({ logger: { ...silentLogger, warn } });
+  const admin = log.admin();
+  await admin.createTopic({ name: "other", partitions: 1 });
+  const config = { "import.source": "restore 1" };
+  await admin.createTopic({ name: topic, partitions: 1, keyIndex: true, config });
+  const restore = (from) => {
+    const range = { expectedOffset: from, nextOffset: from + 2 };
+    const batches = [from, from + 1].map(batchAt);
+    return admin.importBatches({ topic, partition: 0, batches, ...range });
+  };
+  const commit = (group, name) =>
+    admin.commitOffsets(group, [{ topic: name, partition: 0, offset: 3 }]);
+  await restore(0);
+  await commit("kafka", topic);
+
+  const seen = {};
+  const read = async (name, items, count = Infinity) => {
+    for await (const item of items) {
+      const length = (seen[name] ??= []).push((item.record ?? item).position ?? item.kind);
+      if (length === count) return;
+    }
+  };
+  const member = log.consumer({ group: "sdk", topics: [topic, "other"] });
+  const readers = Promise.all([
+    read("replay", log.replay({ topic })),
+    read("live", log.replay({ topic, follow: true, from: { offset: 3 } }), 1),
+    read("follow", log.stream({ topic }).follow({ keys: ["k"] }), 5),
+    read("assigned", log.consumer({ assign: [{ topic, partition: 0, offset: 3 }] }), 1),
+    read("member", member, 1),
+    log
+      .materialize({ topic, fold: (count = 0) => count + 1 })
+      .then((view) => (seen.view = view.get("k"))),
+  ]);
+  const kafka = new Kafka({ brokers: cluster.kafkaAddresses, logLevel: logLevel.NOTHING });
+  const classic = kafka.consumer({ groupId: "kafka", maxWaitTimeInMs: 100 });
+  await using _ = { [Symbol.asyncDispose]: () => classic.disconnect() };
+  let fetchCount = 0;
+  classic.on(classic.events.FETCH, () => fetchCount++);
+  await classic.subscribe({ topic });
+  await classic.run({ eachMessage: async ({ message }) => (seen.kafka ??= message.offset) });
+
+  await using hasty = cluster.connect({ requestTimeoutMs: 3_000, logger: silentLogger });
+  const refusal = { retriable: true, details: { subcode: "restore-unfinished" } };
+  await Promise.all([
+    expect(hasty.stream({ topic }).last("k")).rejects.toMatchObject(refusal),
+    expect(hasty.stream({ topic }).list()).rejects.toMatchObject(refusal),
+  ]);
+  await eventually("the members", () => fetchCount > 2 && member.assignment.length > 0);
+  await eventually("a warning", () => warnings.some((text) => text.includes("topic restore")));
+  expect(member.assignment).toEqual([{ topic: "other", partition: 0 }]);
+  expect(await admin.listOffsets({ topic, at: "latest" })).toMatchObject([{ offset: 2n }]);
+  expect((await admin.describeReplication()).warnings.join()).toContain("restore of topic orders");
+  await restore(2);
+  for (const group of ["sdk", "kafka"]) await commit(group, topic);
+  await expect(commit("sdk", "other")).rejects.toThrow("members");
+  expect(seen).toEqual({});
+
+  await admin.alterConfig(topic, { reset: ["import.source"] });
+  await readers;
+  await eventually("Kafka's consumer", () => seen.kafka !== undefined);
+  expect(seen).toEqual({
+    replay: [0, 1, 2, 3],
+    live: [3],
+    follow: [0, 1, 2, 3, "caughtUp"],
+    assigned: [3],
+    member: [3],
+    view: 4,
+    kafka: "3",
+  });
 });

@@ -18,6 +18,7 @@ const OWN_SETTINGS = [
   "deletion.protection",
   "remote.upload.interval.ms",
   "import.source",
+  "restored.from",
 ];
 
 const [TOPIC, BROKER, GROUP] = [2, 4, 32];

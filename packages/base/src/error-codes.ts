@@ -87,7 +87,9 @@ export const ERROR_CODES = {
   OFFSET_OUT_OF_RANGE: no(
     "The offset is outside the partition. The error contains the valid range.",
   ),
-  OFFSET_NOT_AVAILABLE: again("The new leader cannot confirm the partition's end yet."),
+  OFFSET_NOT_AVAILABLE: again(
+    "The partition's end is not confirmed yet, after an election or during a restore.",
+  ),
   FENCED_LEADER_EPOCH: again("The client's leader epoch is older than the broker's."),
   UNKNOWN_LEADER_EPOCH: again("The client's leader epoch is newer than the broker's."),
   // Groups

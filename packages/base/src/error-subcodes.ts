@@ -46,6 +46,8 @@ export const SUBCODE = {
   otherOrigin: "other-origin",
   /** A snapshot may not fit its view, and the topic no longer has the records to rebuild it. */
   snapshotMismatch: "snapshot-mismatch",
+  /** A topic cannot be read until `strata topic restore` has finished. */
+  restoreUnfinished: "restore-unfinished",
   /** A running job was cancelled with `abort`. */
   jobCancelled: "job-cancelled",
   /** QUEUE_FULL on a produce stream, where SDKs before 0.3.0 would take that code for INTERNAL. */

@@ -8,7 +8,7 @@ import type { OpenController } from "@stratalog/controller";
 import type { GroupCoordinators, TransactionCoordinators } from "@stratalog/coordinators";
 import { forgetState } from "@stratalog/data-directory";
 import type { LogStore } from "@stratalog/log-store";
-import { sharedAddressWarnings } from "@stratalog/metadata";
+import { restoreWarnings, sharedAddressWarnings } from "@stratalog/metadata";
 import { Deadlines, type RackRoutes, type StoragePressure } from "@stratalog/partition";
 import {
   type ErasureCheck,
@@ -137,7 +137,11 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const ofStorage = () => [...ofDamage(), ...storage.keptFiles.warnings, ...archive.warnings];
   const ofErasures = watchErasures(parts, eraser, replicas);
   const ofCleaner = () => [...stalls.warnings(view.image, brokerId), ...ofErasures()];
-  const ofSettings = () => [...config.healthWarnings, ...sharedAddressWarnings(view.image)];
+  const ofSettings = () => [
+    ...config.healthWarnings,
+    ...sharedAddressWarnings(view.image),
+    ...restoreWarnings(view.image),
+  ];
   const health = new ReplicaHealth(localBrokerOf(parts), replicas, cleaner, {
     ownStore: () => ownStoreOf(archive, config.archive),
     warnings: () => [...ofStorage(), ...ofCleaner(), ...ofSettings(), ...tlsWarnings(parts)],

@@ -14,5 +14,6 @@ it("the help of topic create lists every setting that users have a reason to set
     "compression.type",
     "message.timestamp.difference.max.ms",
     "import.source",
+    "restored.from",
   ]);
 });

@@ -45,7 +45,10 @@ export class WaitLog {
       return;
     }
     const partition = known.leaders.indexOf(undefined);
-    if (partition === -1) this.end(cause);
+    if (known.isRestoring) {
+      const what = `topic ${name} cannot be read until \`strata topic restore\` has finished`;
+      this.note(`restore of ${name}`, what);
+    } else if (partition === -1) this.end(cause);
     else {
       const what = `partition ${partition} of ${name} has no leader`;
       this.note(cause, `${what}: are most of its brokers running?`);

@@ -31,10 +31,10 @@ export async function watchIdleness(cluster: Cluster, options: IdleWatchOptions)
       const lookedMs = cluster.environment.clock.monotonicMs();
       await scope.sleep(pauseMs);
       const topics = new Set(owned().map(({ topic }) => topic));
-      // `refresh` logs topics that do not exist.
+      // `refresh` logs topics that do not exist, or are being restored.
       const missing = settings.topics.filter((topic) => !topics.has(topic));
       if (missing.length > 0) await cluster.refresh(missing, scope.signal);
-      const isExplained = missing.some((topic) => cluster.cache.topic(topic) === undefined);
+      const isExplained = missing.some((topic) => cluster.cache.topic(topic)?.isRestoring ?? true);
       idleCount = topics.size === 0 && !isExplained ? idleCount + 1 : 0;
       // Most waits are over by the second look, and then cost the coordinator nothing.
       if (idleCount > 1) await explain(cluster, options, idleCount === 2 ? lookedMs : undefined);

@@ -7,6 +7,8 @@ import type { CallLimits } from "../ports/transport.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { answerTimeoutMs, retryUntil } from "../connection/retry-until.ts";
 
+const RESTORE_POLL_MS = 500;
+
 /**
  * The current metadata of a topic. The client's cache may be a minute old, and one broker may be
  * behind, so that a new partition with acknowledged records would be missed. At least the new
@@ -27,6 +29,20 @@ export async function newestTopic(
     if (!error.retriable) throw error;
     return { ok: false, error };
   });
+}
+
+/** Like `newestTopic`, but waits for the end of a restore, however long that takes. */
+export async function wholeTopic(
+  cluster: Cluster,
+  topic: string,
+  signal: AbortSignal | undefined,
+): Promise<KnownTopic> {
+  for (;;) {
+    const known = await newestTopic(cluster, topic, signal);
+    if (!known.isRestoring) return known;
+    cluster.waits.noteTopic(topic, cluster.cache);
+    await cluster.scope.sleep(RESTORE_POLL_MS, signal);
+  }
 }
 
 /**

@@ -7,7 +7,7 @@ import { cursorOutOfRange, offsetsOfCursor, parseCursor } from "./core/topic-cur
 import type { Cluster } from "../connection/cluster.ts";
 import { listOffsets, offsetSpecOf, type OffsetSpec } from "../connection/list-offsets.ts";
 import { streamKey } from "../fetch/read-key.ts";
-import { newestTopic } from "./newest-topic.ts";
+import { wholeTopic } from "./newest-topic.ts";
 import { cursorIn, REPLAY_END, type ReplayEnd, type ReplayOptions } from "./replay-options.ts";
 
 type RangeOptions = Pick<
@@ -41,7 +41,7 @@ export async function resolveBounds(
   // A malformed cursor costs no request.
   for (const cursor of [cursorIn(from), cursorIn(to)])
     if (cursor !== undefined) parseCursor(cursor);
-  const known = await newestTopic(cluster, topic, signal);
+  const known = await wholeTopic(cluster, topic, signal);
   const all = known.leaders.map((_leader, partition) => partition);
   const partitions = [...new Set(options.partitions ?? all)];
   const ask = (at: OffsetSpec) => {

@@ -11,7 +11,7 @@ import {
   replayGroups,
   type TopicsView,
 } from "@stratalog/groups";
-import { isResultsTopic, type MetadataImage, topicByName } from "@stratalog/metadata";
+import { isRestoring, isResultsTopic, type MetadataImage, topicByName } from "@stratalog/metadata";
 import type { ReplicatedStateMachine, StateMachineDefinition } from "@stratalog/state-machine";
 import { matchesPattern } from "./topic-pattern.ts";
 
@@ -80,7 +80,8 @@ export function topicsView(metadata: { readonly image: MetadataImage }): TopicsV
     byName(name) {
       const topic = topicByName(metadata.image, name);
       if (topic?.kind !== "clients" || isResultsTopic(name)) return undefined;
-      return { topicId: topic.topicId, partitionCount: topic.partitions.length };
+      const { topicId, partitions, config } = topic;
+      return { topicId, partitionCount: partitions.length, isRestoring: isRestoring(config) };
     },
   };
 }

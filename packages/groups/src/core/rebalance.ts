@@ -134,7 +134,7 @@ function assignorMembers(group: Group, view: TopicsView): readonly AssignorMembe
   });
 }
 
-/** The existing topics with at least one subscriber, sorted by name. */
+/** The readable topics with at least one subscriber, sorted by name. */
 function subscribedTopics(group: Group, view: TopicsView): readonly SubscribedTopic[] {
   const members = [...group.members.values()];
   const names = new Set(members.flatMap((member) => member.topics));
@@ -150,7 +150,7 @@ function subscribedTopics(group: Group, view: TopicsView): readonly SubscribedTo
   let total = 0;
   for (const name of [...names].toSorted()) {
     const topic = view.byName(name);
-    if (topic === undefined) continue;
+    if (topic === undefined || topic.isRestoring === true) continue;
     total += topic.partitionCount;
     if (total > PARTITIONS_PER_GROUP_MAX) break;
     topics.push({ topicId: topic.topicId, name, partitionCount: topic.partitionCount });

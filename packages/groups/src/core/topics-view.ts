@@ -14,4 +14,6 @@ export interface TopicsView {
 export interface TopicShape {
   readonly topicId: TopicId;
   readonly partitionCount: number;
+  /** Until its restore has finished, the topic is assigned to no member. */
+  readonly isRestoring?: boolean;
 }

@@ -227,6 +227,16 @@ export const TOPIC_CONFIG = {
       "Set while `strata import` or `strata topic restore` fills a new topic. In the meantime " +
       "producers are refused, and retention and compaction are paused.",
   },
+  "restored.from": {
+    kind: "text",
+    type: "text",
+    default: "",
+    level: LEVEL.formerTopicIds,
+    isUnlisted: true,
+    meaning:
+      "Set by `strata topic restore` to the topic's former ids, by which views recognize their " +
+      "snapshots.",
+  },
 } as const satisfies Record<string, TopicSettingRow>;
 
 function timestampBound(meaning: string) {

@@ -102,6 +102,12 @@ export interface TopicMetadata {
   readonly takesConditionLists: boolean;
   /** True when the topic has erasure.ms, and so carries out erasure marks. Since 0.6.0. */
   readonly hasErasure: boolean;
+  /**
+   * True until `strata topic restore` has finished, so the partitions' ends are too low. Since 0.8.0.
+   */
+  readonly isRestoring: boolean;
+  /** The ids that the topic had before it was restored, the latest first. Since 0.8.0. */
+  readonly formerTopicIds: readonly string[];
 }
 
 /** The state of a topic's key index. */

@@ -140,6 +140,7 @@ export class ConsumeSession {
     }
     try {
       const replica = this.#finder.find(request, "fetch", this.#principal);
+      this.#finder.checkRestored(request.topic);
       const rules = { mayRecode: this.#mayRecode, creditBytesMax: this.#limits.creditBytes };
       const subscription = newSubscription(request, replica, rules);
       this.#subscriptions.set(id, subscription);

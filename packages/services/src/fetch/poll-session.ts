@@ -1,4 +1,5 @@
 import { CodedError, type Timers } from "@stratalog/base";
+import { isRestoring } from "@stratalog/metadata";
 import type { FetchResult, PartitionBounds, PartitionService } from "@stratalog/partition";
 import { countBatches, lastEndOffsetOf } from "@stratalog/record-batch";
 import type { Access } from "../access/access.ts";
@@ -69,6 +70,7 @@ type Outcome = { readonly result: PolledRead } | { readonly error: CodedError };
 /** The session's state for one partition. */
 interface Entry {
   partition: PolledPartition;
+  /** It stays undefined while the topic is being restored, so that each poll looks again. */
   replica: PartitionService | undefined;
   stopListening: () => void;
   /** The bounds that the client has last received. */
@@ -215,6 +217,8 @@ export class PollSession {
     const { offset, maxBytes, leaderEpoch } = entry.partition;
     try {
       const replica = this.#replicaOf(entry);
+      // Some of Kafka's clients give up after a few errors, so a restore gives them empty answers.
+      if (entry.replica === undefined) return { result: nothingAt(offset, replica) };
       const read = readUpTo(replica, {
         offset,
         maxBytes: Math.min(maxBytes, roomBytes),
@@ -240,6 +244,7 @@ export class PollSession {
     const { topic, topicId, partition } = entry.partition;
     const name = topic === "" ? finder.nameOf(topicId, principal) : topic;
     const replica = finder.find({ topic: name, topicId, partition }, "fetch", principal);
+    if (isRestoring(finder.settingsOf(name))) return replica;
     entry.replica = replica;
     entry.stopListening = replica.onAvailable(() => {
       this.#due.add(entry);
@@ -273,9 +278,7 @@ export class PollSession {
    */
   #boundsOf(entry: Entry): Answer {
     try {
-      const { bounds } = this.#replicaOf(entry);
-      const nextOffset = entry.partition.offset;
-      return { result: { abortedCount: 0, batches: NO_BATCHES, bytes: 0, nextOffset, bounds } };
+      return { result: nothingAt(entry.partition.offset, this.#replicaOf(entry)) };
     } catch (error) {
       return { error: CodedError.from(error) };
     }
@@ -292,6 +295,7 @@ export class PollSession {
     const results: PolledResult[] = [];
     const { metrics, quotas, principal } = this.#options;
     for (const [entry, outcome] of this.#outcomes) {
+      if (entry.replica === undefined) this.#due.add(entry);
       if ("error" in outcome) {
         metrics.fetchFailed(outcome.error.code);
       } else {
@@ -318,6 +322,10 @@ export class PollSession {
     this.#readBytes = 0;
     return results;
   }
+}
+
+function nothingAt(nextOffset: number, { bounds }: PartitionService): PolledRead {
+  return { abortedCount: 0, batches: NO_BATCHES, bytes: 0, nextOffset, hasMore: false, bounds };
 }
 
 function endsInHole({ batches, nextOffset }: FetchResult, fromOffset: number): boolean {

@@ -39,6 +39,7 @@ export async function listEntities(
   const topic = finder.topic(name, "fetch", principal);
   const refusal = refuseListing(topic, finder.featureLevel);
   if (refusal !== undefined) throw refusal;
+  finder.checkRestored(name);
   const originHash = murmur2(encodeUtf8(`${finder.clusterId}/${topic.topicId}`)) >>> 0;
   if (cursor !== undefined && cursor.originHash !== originHash) throw foreignCursor(name);
   const { partition = 0, from } = cursor ?? {};

@@ -81,6 +81,7 @@ export class StreamService {
   ): Promise<KeyReadResult & { readonly partition: number }> {
     const { finder, access, quotas, metrics } = this.#options;
     const topic = finder.topic(request.topic, "fetch", principal);
+    finder.checkRestored(topic.name);
     const partition = partitionOfKey(request.key, topic.partitions.length);
     const { keys } = finder.findParts({ partition, ...request }, "fetch", principal);
     const refusal = refuseKeys(topic);

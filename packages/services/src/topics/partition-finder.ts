@@ -1,8 +1,9 @@
 import type { Operation } from "@stratalog/access";
-import { CodedError, type ErrorDetails, type TopicId } from "@stratalog/base";
+import { CodedError, type ErrorDetails, SUBCODE, type TopicId } from "@stratalog/base";
 import {
   checkTopicName,
   hasCleanupPolicy,
+  isRestoring,
   isResultsTopic,
   type PartitionImage,
   topicByName,
@@ -32,6 +33,8 @@ export interface PartitionFinderOptions {
   readonly replicas: Pick<ReplicaLookup, "lookup">;
   readonly metadata: ClusterMetadata;
 }
+
+const RESTORE_RETRY_MS = 500;
 
 /**
  * Finds the replica for a request, or throws an error that names the leader. It is the only way to
@@ -106,6 +109,14 @@ export class PartitionFinder {
   /** The settings that are set on a topic. The object stays the same until one of them changes. */
   settingsOf(topic: string): TopicConfigOverrides {
     return topicByName(this.#metadata.image, topic)?.config ?? {};
+  }
+
+  /** Throws a retriable error while a topic is being restored. Check the caller's rights first. */
+  checkRestored(topic: string): void {
+    if (!isRestoring(this.settingsOf(topic))) return;
+    const message = `topic ${topic} cannot be read until \`strata topic restore\` has finished`;
+    const details = { topic, subcode: SUBCODE.restoreUnfinished, retryAfterMs: RESTORE_RETRY_MS };
+    throw new CodedError("OFFSET_NOT_AVAILABLE", message, { details });
   }
 
   /** Whether the `cleanup.policy` of a topic includes `policy`. */

@@ -28,8 +28,8 @@ export function exportedFile({ topics, queues, access }: ClusterState): Record<s
 
 function topicEntry(topic: TopicInCluster): object {
   const { name, partitionCount: partitions, replicationFactor } = topic;
-  // An import sets this for its duration, and a topic that is created with it takes no records.
-  const { "import.source": _, ...settings } = ownSettings(topic);
+  // These say where one topic's records come from, and would be wrong for a new topic.
+  const { "import.source": _source, "restored.from": _ids, ...settings } = ownSettings(topic);
   const options = typedOptions(settings);
   const covered = new Set(newTopicSettings({ name, ...options }).map((setting) => setting.name));
   const config = Object.entries(settings)

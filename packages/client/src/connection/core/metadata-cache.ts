@@ -23,6 +23,9 @@ export interface KnownTopic {
   readonly keyIndex: "off" | "building" | "ready";
   readonly hasIdWindow: boolean;
   readonly hasErasure: boolean;
+  readonly isRestoring: boolean;
+  /** The ids that the topic had before it was restored. */
+  readonly formerTopicIds: readonly string[];
   /** Whether the cluster's feature level allows a batch with conditions on several keys. */
   readonly takesConditionLists: boolean;
   /** The size to which batches may grow behind a backlog; 0 when they should not. */
@@ -249,6 +252,8 @@ export class MetadataCache {
       keyIndex: KEY_INDEX[topic.keyIndex] ?? "off",
       hasIdWindow: topic.hasIdWindow,
       hasErasure: topic.hasErasure,
+      isRestoring: topic.isRestoring,
+      formerTopicIds: topic.formerTopicIds,
       takesConditionLists: topic.takesConditionLists,
       backlogBatchBytes: topic.backlogBatchBytes,
       askedMs,

@@ -1,7 +1,9 @@
 import {
   type BrokerRegistration,
   erasureMsOf,
+  formerTopicIds,
   idWindowMsOf,
+  isRestoring,
   keyIndexState,
   LEVEL,
   type KeyIndexState,
@@ -60,13 +62,17 @@ function topicToWire(
   const { name } = answer;
   if ("error" in answer) return { name, error: toWireError(answer.error) };
   const { topic } = answer;
+  const index = keyIndexState(topic);
   return {
     name,
     topicId: topic.topicId,
     internal: isInternal(topic),
-    keyIndex: keyIndexToWire(keyIndexState(topic)),
+    // Released SDKs then follow keys by a fetch, which outlasts a restore, and not by the index.
+    keyIndex: keyIndexToWire(index === "ready" && isRestoring(topic.config) ? "building" : index),
     hasIdWindow: idWindowMsOf(topic.config) > 0,
     hasErasure: erasureMsOf(topic.config) !== undefined,
+    isRestoring: isRestoring(topic.config),
+    formerTopicIds: formerTopicIds(topic.config),
     backlogBatchBytes: topics.backlogBatchBytes(topic),
     takesConditionLists: metadata.image.featureLevel >= LEVEL.conditionLists,
     // Includes a leader that has not reported lately: the client may reach it even if this broker

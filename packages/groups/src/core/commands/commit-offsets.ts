@@ -100,7 +100,8 @@ export function handleCommitOffsets(
     }
     resolved.push({ topicId: topic.topicId, partition, ...one, committedMs: context.nowMs });
   }
-  const refusal = refuseCommitter(state, command, resolved) ?? refuseWriter(state, transaction);
+  const refusal =
+    refuseCommitter(state, command, resolved, context) ?? refuseWriter(state, transaction);
   if (refusal !== undefined) return refusal;
   return accept(recordsOfCommit(group, command, resolved, context.nowMs), {});
 }
@@ -234,6 +235,7 @@ function refuseCommitter(
   state: GroupsState,
   command: CommitOffsets,
   offsets: readonly OffsetFields[],
+  { topics }: GroupContext,
 ): Refusal | undefined {
   const { groupId, member, isClassic = false } = command;
   if (member !== undefined) {
@@ -262,6 +264,10 @@ function refuseCommitter(
     return refuse("THROTTLED", `this coordinator has ${GROUPS_MAX} groups already`);
   }
   if (command.isAnonymous === true) return undefined;
+  // No member reads a topic during its restore, so the restore may commit beside the members.
+  const isUnread = ({ topic, topicId }: OffsetFields): boolean =>
+    topics.byName(topic)?.isRestoring === true && group?.topics.has(topicId) !== true;
+  if (offsets.every(isUnread)) return undefined;
   // A commit from outside conflicts with any member. A classic member's commit conflicts only with
   // `group.members`, whose partitions the coordinator assigns.
   const others = isClassic ? (group?.members.size ?? 0) : group && memberCount(group);
