@@ -98,7 +98,7 @@ describe("a view's snapshot", () => {
       await send({ ann: 1 });
       expect((await open()).get("ann").items).toEqual([{ count: round }]);
     }
-    expect(logged).toEqual([expect.stringContaining("white space")]);
+    expect(logged).toEqual([expect.stringMatching(/0\.6\.0 saved it.*white space/)]);
     await writer.admin().deleteRecords(topic, { before: "latest" });
     expect((await open()).get("ann").items).toEqual([{ count: 3 }]);
     expect(logged.at(-1)).toContain("no longer has its first records");
@@ -190,7 +190,11 @@ describe("two views with one name in a store", () => {
     await send({ ann: 1 });
     await using first = await live({ store });
     await writer.admin().deleteRecords(topic, { before: "latest" });
-    await expect(live({ store, fold: tenfold })).rejects.toMatchObject(MISMATCH);
+    for (const acceptSnapshot of [false, true]) {
+      const refusal = { ...MISMATCH, message: expect.not.stringContaining("acceptSnapshot") };
+      await expect(live({ store, fold: tenfold, acceptSnapshot })).rejects.toMatchObject(refusal);
+    }
+    expect(logged).toEqual([expect.stringContaining("can fail to start")]);
     await first.waitFor(await send({ ann: 1 }));
     await first.close();
     await using next = await live({ store });

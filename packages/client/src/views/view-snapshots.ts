@@ -6,7 +6,14 @@ import { json, type Serde } from "../core/serdes/serde.ts";
 import { atField } from "../core/serdes/standard-schema.ts";
 import { lossInCopy, lossInJson } from "../states/core/state-loss.ts";
 import { firstDifference } from "../core/serdes/value-shape.ts";
-import { decodeViewHeader, encodeViewHeader, type ViewHeader } from "./core/view-header.ts";
+import {
+  foldedPartitions,
+  type Mismatch,
+  type SnapshotFacts,
+  type SnapshotFate,
+  snapshotFate,
+} from "./core/snapshot-fate.ts";
+import { decodeViewHeader, encodeViewHeader } from "./core/view-header.ts";
 import type { ReplayPartition } from "../replay/core/replay-plan.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
@@ -32,12 +39,11 @@ export type ViewedTopic = Pick<KnownTopic, "topicId" | "origin">;
 /** Looks up which offsets the topic has in some partitions, by default in those of the view. */
 type BoundsLookup = (partitions?: readonly number[]) => Promise<readonly ReplayPartition[]>;
 
-/** Why a snapshot of the right topic and version may not fit a view. */
-const MISMATCH = {
-  otherView: "seems to belong to another open view",
-  otherPartitions: "includes partitions that the view does not read",
-  restored: "is from before a restore or recovery of the cluster",
-} as const;
+const MISMATCH: Record<Mismatch, string> = {
+  "other-view": "seems to belong to another open view",
+  "other-partitions": "includes partitions that the view does not read",
+  restored: "is from before a restore or recovery",
+};
 
 /**
  * Saves and loads the snapshots of one view. A snapshot has a state for each key, and a position
@@ -105,13 +111,9 @@ export class ViewSnapshots<State> {
     for (const key of keys) this.#changed.add(key);
   }
 
-  /**
-   * Loads the states and returns the snapshot's positions. A snapshot of another topic, or of
-   * another version of the fold function, is deleted. So is any other that the view cannot trust,
-   * unless it is all that is left of some records.
-   */
+  /** Loads the states and returns their positions, or deletes a snapshot that is to be rebuilt. */
   async load(
-    topic: ViewedTopic,
+    topic: KnownTopic,
     into: Map<string, State>,
     boundsOf: BoundsLookup,
   ): Promise<ReadonlyMap<number, number>> {
@@ -193,82 +195,81 @@ export class ViewSnapshots<State> {
     }
   }
 
-  /** Returns undefined if the view has to be rebuilt instead. */
+  /** Carries out the snapshot's fate. Returns undefined if the view has to be rebuilt. */
   async #resume(
     stored: StoredSnapshot,
-    topic: ViewedTopic,
+    topic: KnownTopic,
     into: Map<string, State>,
     boundsOf: BoundsLookup,
   ): Promise<ReadonlyMap<number, number> | undefined> {
     const header = decodeViewHeader(stored.header, this.#name);
-    if (header.topicId !== topic.topicId || header.foldVersion !== this.#foldVersion)
-      return undefined;
-    let { positions } = header;
-    const folded = [...positions.keys()].filter((partition) => positions.get(partition) !== 0);
-    const canRebuild = async (): Promise<boolean> => hasFirstRecords(await boundsOf(folded));
-    const mismatch = this.#mismatchOf(header, topic, folded);
-    if (mismatch !== undefined) {
-      const problem = `the snapshot of the view ${this.#name} ${mismatch}`;
-      const bounds = await boundsOf(folded);
-      if (hasFirstRecords(bounds)) {
-        this.#warn(`${problem}, so the view is rebuilt from the records that its topic has now`);
-        return undefined;
-      }
-      if (!this.#options.acceptSnapshot) throw this.#onlyCopyError(problem);
-      this.#warn(`${problem}, and is used because of the option acceptSnapshot`);
-      positions = limitedToEnds(positions, bounds);
-      // The new origin has to be saved even if no record follows.
-      this.note([], 0);
-    }
+    const { partitions, acceptSnapshot: isAccepted = false } = this.#options;
+    const hasRival = this.#claim?.rival === "other-code";
+    const view = { topic, foldVersion: this.#foldVersion, partitions, hasRival, isAccepted };
+    let bounds: readonly ReplayPartition[] = [];
+    const decide = async (states: SnapshotFacts["states"]): Promise<SnapshotFate> => {
+      const fateIf = (canRebuild: boolean) => snapshotFate({ ...view, header, states, canRebuild });
+      // The brokers are asked only if their answer matters.
+      const matters = fateIf(true).action !== fateIf(false).action;
+      if (matters) bounds = await boundsOf(foldedPartitions(header));
+      return this.#report(fateIf(hasFirstRecords(bounds)));
+    };
     const needsLinks = header.isExactWithLinks && this.#options.state === undefined;
     this.#isInexact = header.isInexact && !needsLinks;
-    if ((this.#isInexact || header.isInherited) && (await canRebuild())) return undefined;
+    const { action, mismatch } = await decide(this.#isInexact ? "changed-by-serde" : "exact");
+    if (action === "rebuild") return undefined;
     for await (const [key, bytes] of stored.states) {
       const state = await this.#serde.deserialize(bytes);
       const isLinked = needsLinks && hasLinks(bytes);
       if (isLinked) this.#linked.add(key);
       into.set(key, isLinked ? relinked(state, bytes) : state);
     }
+    const positions = mismatch ? limitedToEnds(header.positions, bounds) : header.positions;
     const hasLostLinks = needsLinks && this.#linked.size === 0;
     if (hasLostLinks) {
       this.#warn(
-        `the snapshot of the view ${this.#name} seems to have lost shared references or -0: ` +
-          "make its store return the bytes of each state unchanged, including white space",
+        `the snapshot of the view ${this.#name} may have lost shared references or -0. ` +
+          "If release 0.6.0 saved it, there is nothing to do. Otherwise make the store return the " +
+          "bytes of each state unchanged, including white space",
       );
-      if (await canRebuild()) return undefined;
+      if ((await decide("lost-links")).action === "rebuild") return undefined;
     }
     if (this.#isInexact || hasLostLinks) {
       this.#warn(
-        `the view ${this.#name} resumes from states that their serde or store has changed, because ` +
+        `the view ${this.#name} resumes from states that may have changed in its snapshot, because ` +
           "the topic no longer has its first records: check the states, and the option state",
       );
     }
+    // The new origin has to be saved even if no record follows.
+    if (mismatch) this.note([], 0);
     return positions;
   }
 
-  #mismatchOf(
-    header: ViewHeader,
-    { origin }: ViewedTopic,
-    folded: readonly number[],
-  ): string | undefined {
-    if (this.#claim?.rival === "other-code") return MISMATCH.otherView;
-    const read = new Set(this.#options.partitions ?? folded);
-    if (folded.some((partition) => !read.has(partition))) return MISMATCH.otherPartitions;
-    return (header.origin ?? origin) === origin ? undefined : MISMATCH.restored;
+  /** Warns of a mismatch, and throws if the snapshot is refused. */
+  #report(fate: SnapshotFate): SnapshotFate {
+    const { action, mismatch } = fate;
+    if (mismatch === undefined) return fate;
+    const problem = `the snapshot of the view ${this.#name} ${MISMATCH[mismatch]}`;
+    if (action === "refuse") throw this.#onlyCopyError(problem, mismatch);
+    this.#warn(
+      action === "rebuild"
+        ? `${problem}, so the view is rebuilt from the records that its topic has now`
+        : `${problem}, and is used because of the option acceptSnapshot`,
+    );
+    return fate;
   }
 
-  #onlyCopyError(problem: string): CodedError {
+  #onlyCopyError(problem: string, mismatch: Mismatch): CodedError {
     const { topic } = this.#options;
-    // Discarding the snapshot would take it from the other view too.
-    const discard =
-      this.#claim?.rival === "other-code"
-        ? ""
-        : ", or increase its version to discard the snapshot";
+    const rename = "To start from the remaining records, give the view another name";
+    const advice =
+      mismatch === "other-view"
+        ? rename
+        : `To resume from it, pass acceptSnapshot: true. ${rename}, or increase its version to ` +
+          "discard the snapshot";
     return new CodedError(
       "OFFSET_OUT_OF_RANGE",
-      `${problem}, and ${topic} no longer has the records to rebuild it, so it was kept. ` +
-        "To resume from it, pass acceptSnapshot: true. " +
-        `To start from the remaining records, give the view another name${discard}`,
+      `${problem}, and ${topic} no longer has the records to rebuild it, so it was kept. ${advice}`,
       { details: { topic, name: this.#name, subcode: SUBCODE.snapshotMismatch } },
     );
   }
@@ -333,7 +334,8 @@ export class ViewSnapshots<State> {
 
   #warnOfSharedName(): void {
     this.#warn(
-      `two views use the snapshot ${this.#name} of one store, so one of them saves no snapshots: ` +
+      `two views use the snapshot ${this.#name} of one store, so one of them saves no snapshots, ` +
+        "and can fail to start once the topic has lost its first records: " +
         "give each of them a new name with the option name",
     );
   }

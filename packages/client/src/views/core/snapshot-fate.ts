@@ -1,0 +1,57 @@
+import type { KnownTopic } from "../../connection/core/metadata-cache.ts";
+import type { ViewHeader } from "./view-header.ts";
+
+/** What a starting view knows about itself and the snapshot that it has found. */
+export interface SnapshotFacts {
+  readonly header: ViewHeader;
+  readonly topic: Pick<KnownTopic, "topicId" | "origin" | "formerTopicIds">;
+  readonly foldVersion: number;
+  /** Undefined if the view reads all partitions. */
+  readonly partitions: readonly number[] | undefined;
+  /** An open view with other code uses the snapshot's name. */
+  readonly hasRival: boolean;
+  /** Whether the states load as they were saved, or else what has changed them. */
+  readonly states: "exact" | "changed-by-serde" | "lost-links";
+  /** The option `acceptSnapshot`. */
+  readonly isAccepted: boolean;
+  /** The topic still has its first records. Otherwise the snapshot is all that is left of them. */
+  readonly canRebuild: boolean;
+}
+
+/** Why a snapshot may have other records than the view would read. */
+export type Mismatch = "other-view" | "other-partitions" | "restored";
+
+/** What becomes of a snapshot. Only "rebuild" deletes it. */
+export type SnapshotFate =
+  | { readonly action: "resume" | "rebuild"; readonly mismatch?: Mismatch }
+  | { readonly action: "refuse"; readonly mismatch: Mismatch };
+
+/**
+ * A snapshot of another topic or version is obsolete. Any other that is in doubt is rebuilt if the
+ * topic allows it, and is never deleted if it does not.
+ */
+export function snapshotFate(facts: SnapshotFacts): SnapshotFate {
+  const { header, topic, canRebuild } = facts;
+  const isOfTopic = [topic.topicId, ...topic.formerTopicIds].includes(header.topicId);
+  if (!isOfTopic || header.foldVersion !== facts.foldVersion) return { action: "rebuild" };
+  const mismatch = mismatchOf(facts);
+  if (mismatch === undefined) {
+    const isInDoubt = facts.states !== "exact" || header.isInherited;
+    return { action: isInDoubt && canRebuild ? "rebuild" : "resume" };
+  }
+  if (canRebuild) return { action: "rebuild", mismatch };
+  return { action: facts.isAccepted && mismatch !== "other-view" ? "resume" : "refuse", mismatch };
+}
+
+/** The partitions of which a snapshot has records. */
+export function foldedPartitions({ positions }: ViewHeader): readonly number[] {
+  return [...positions.keys()].filter((partition) => positions.get(partition) !== 0);
+}
+
+function mismatchOf({ header, topic, partitions, hasRival }: SnapshotFacts): Mismatch | undefined {
+  if (hasRival) return "other-view";
+  const isUnread = (partition: number): boolean => partitions?.includes(partition) === false;
+  if (foldedPartitions(header).some(isUnread)) return "other-partitions";
+  const { topicId, origin = topic.origin } = header;
+  return topicId === topic.topicId && origin === topic.origin ? undefined : "restored";
+}
