@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { deferred } from "@stratalog/base";
+import { MemorySnapshotStore } from "@stratalog/client";
 import { startTestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type EnforcedCluster, PASSWORD, startEnforced } from "../kit/clusters/enforced-cluster.ts";
@@ -306,4 +307,22 @@ test("another cluster gets the topic only with --cluster-id", async () => {
   expect(stderr).toContain("choose with --cluster-id");
   const { clusterId } = await admin.describeCluster();
   expect(await runStrata(`${line} --cluster-id ${clusterId}`, {})).toMatchObject({ code: 0 });
+});
+
+test("a view keeps the only copy of its totals through two restores, but not for a new topic", async () => {
+  const topic = "usage";
+  await objectsOf(await create(topic), ["ann", "ann"]);
+  const view = { topic, store: new MemorySnapshotStore(), fold: (count = 0) => count + 1 };
+  await log.materialize(view);
+  await admin.deleteRecords(topic, { before: { offset: 1 } });
+  for (const text of ["1 to 1", "restored.from"]) {
+    const atMs = await planned(topic, text);
+    await admin.deleteTopic(topic);
+    await expectDone(`${topic} --at ${atMs}`);
+    await expect(log.materialize(view)).rejects.toThrow("acceptSnapshot");
+  }
+  expect((await log.materialize({ ...view, acceptSnapshot: true })).get("ann")).toBe(2);
+  await admin.deleteTopic(topic);
+  await create(topic);
+  expect((await log.materialize(view)).size).toBe(0);
 });

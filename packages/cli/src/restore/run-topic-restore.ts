@@ -32,7 +32,7 @@ export async function runTopicRestore(
     const note = (text: string): void => output.note(text);
     const target = new ImportTarget({ client, signal, note });
     note((await selectedCluster(options)).label);
-    await checkLevel(target);
+    const featureLevel = await checkedLevel(target);
     // A wrong profile must not copy a topic into another cluster, so that takes --cluster-id.
     const clusterId =
       options.clusterId ?? (await target.admin.describeCluster({ signal })).clusterId;
@@ -45,7 +45,7 @@ export async function runTopicRestore(
     if (options.output !== "json") output.line(rangeTable(plan.partitions));
     for (const text of planNotes(archived, plan)) note(text);
     checkRecords(plan, allowsGaps);
-    const restore = new TopicRestore(target, archived, plan, metadataAtMs);
+    const restore = new TopicRestore(target, archived, plan, { atMs: metadataAtMs, featureLevel });
     if ((await restore.check()) === "begun") note("this continues an unfinished restore");
     if (isExecuted) {
       const show = loggedProgress(output);
@@ -64,9 +64,9 @@ export async function runTopicRestore(
   await useStore(options, context, (source) => useClient(options, (client) => run(source, client)));
 }
 
-async function checkLevel({ admin, call }: ImportTarget): Promise<void> {
+async function checkedLevel({ admin, call }: ImportTarget): Promise<number> {
   const { featureLevel } = await admin.describeUpgrade(call);
-  if (featureLevel >= LEVEL.topicRestore) return;
+  if (featureLevel >= LEVEL.topicRestore) return featureLevel;
   const message =
     `restoring a topic needs feature level ${LEVEL.topicRestore}, and the cluster is at ` +
     `${featureLevel}: upgrade it first, or use \`strata cluster restore\``;

@@ -30,6 +30,7 @@ const LEFT_OUT = new Set([
   "remote.log.copy.disable",
   "leader.replication.throttled.replicas",
   "follower.replication.throttled.replicas",
+  "restored.from",
   SOURCE_SETTING,
 ]);
 
@@ -99,7 +100,7 @@ export function planNotes(archived: ArchivedTopic, plan: TopicRestorePlan): read
     list("settings", settings(true)),
     list("settings that are not restored", settings(false)),
     `${name} has no retention until you set one`,
-    `${name} gets a new origin: earlier cursors are refused, and snapshots are rebuilt`,
+    `${name} gets a new origin: earlier cursors are refused, and views are rebuilt, or ask for acceptSnapshot`,
     erasureMsOf(config) !== undefined &&
       "an erasure in the restored topic does not reach the original or its archive, nor the reverse",
     "queues and schedules are not restored",

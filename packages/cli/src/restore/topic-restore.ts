@@ -10,7 +10,14 @@ import {
   settingIn,
   SOURCE_SETTING,
 } from "@stratalog/kafka-import";
-import { idWindowMsOf, staysWhole, type TopicConfigOverrides } from "@stratalog/metadata";
+import {
+  formerTopicIds,
+  idWindowMsOf,
+  LEVEL,
+  RESTORE_SOURCE,
+  staysWhole,
+  type TopicConfigOverrides,
+} from "@stratalog/metadata";
 import { timeText } from "../cluster/cluster-restore.ts";
 import type { TopicRestorePlan } from "./topic-restore-plan.ts";
 
@@ -19,6 +26,8 @@ const PARTITIONS = { concurrency: 4 };
 /** Less than this may wait for the upload interval, because it does not fill an object. */
 const PENDING_BYTES_MAX = 32 * 1024 * 1024;
 const LOCAL_BYTES = "local.retention.bytes";
+/** A setting has room for this many ids. */
+const FORMER_IDS_MAX = 6;
 const AT = " at ";
 
 type Extent = Parameters<ArchivedTopic["read"]>[2];
@@ -41,21 +50,28 @@ export class TopicRestore {
   readonly #archived: ArchivedTopic;
   readonly #plan: TopicRestorePlan;
   readonly #atMs: number;
+  readonly #featureLevel: number;
   /**
    * Restores with the same identity write the same records. After an erasure or a compaction in the
    * archive it differs, because the part that is already copied may have records that are gone now.
    */
   readonly #identity: string;
 
-  constructor(target: ImportTarget, archived: ArchivedTopic, plan: TopicRestorePlan, atMs: number) {
+  constructor(
+    target: ImportTarget,
+    archived: ArchivedTopic,
+    plan: TopicRestorePlan,
+    { atMs, featureLevel }: { readonly atMs: number; readonly featureLevel: number },
+  ) {
     this.#target = target;
     this.#archived = archived;
     this.#plan = plan;
     this.#atMs = atMs;
+    this.#featureLevel = featureLevel;
     const { clusterId, topic, version } = archived;
     const facts = [clusterId, topic.topicId, version, plan.config, plan.replicationFactor];
     const digest = createHash("sha256").update(JSON.stringify(facts)).digest("hex");
-    this.#identity = `restore ${digest.slice(0, 16)}`;
+    this.#identity = RESTORE_SOURCE + digest.slice(0, 16);
   }
 
   /** Throws if the cluster would refuse the restore. It changes nothing. */
@@ -69,8 +85,10 @@ export class TopicRestore {
   /** `onProgress` gets the number of offsets that the topic has so far, and their total. */
   async run(onProgress: (done: number, total: number) => void): Promise<void> {
     const { admin, retrier, call } = this.#target;
-    const { name, partitions, groups, config } = this.#plan;
+    const { name, partitions, config } = this.#plan;
     this.#checkTopic(await this.#create({ dryRun: false }));
+    // Kafka's classic groups read their offsets as soon as they see the topic.
+    if (this.#featureLevel >= LEVEL.restoredTopics) await this.#commitGroups();
     const writers = await this.#startPartitions();
     const deleted = partitions.reduce((sum, { startOffset }) => sum + startOffset, 0);
     const total = partitions.reduce((sum, { endOffset }) => sum + endOffset, -deleted);
@@ -93,9 +111,21 @@ export class TopicRestore {
     }
     await copy("all");
     await this.#checkAgain();
+    await this.#commitGroups();
+    await this.#target.open(name, { ...this.#settingsOf("opening"), ...this.#formerIds });
+  }
+
+  async #commitGroups(): Promise<void> {
+    const { name, groups } = this.#plan;
     const nextStep = `repeat the command. Until then, ${name} accepts no producers`;
     for (const group of groups) await this.#target.commitGroup(group, nextStep);
-    await this.#target.open(name, this.#settingsOf("opening"));
+  }
+
+  get #formerIds(): TopicConfigOverrides {
+    if (this.#featureLevel < LEVEL.restoredTopics) return {};
+    const { topicId, config } = this.#archived.topic;
+    const ids = [topicId, ...formerTopicIds(config)];
+    return { "restored.from": ids.slice(0, FORMER_IDS_MAX).join() };
   }
 
   async #create({ dryRun }: { readonly dryRun: boolean }): Promise<TopicDescription> {

@@ -3,7 +3,7 @@ import type { ReplayPartition } from "../replay/core/replay-plan.ts";
 import type { ReadGoal } from "../core/written.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { ANY_SIZE, AS_STORED, type BatchSize } from "../fetch/core/batch-size.ts";
-import { checkGoals, newestTopic } from "../replay/newest-topic.ts";
+import { checkGoals, wholeTopic } from "../replay/newest-topic.ts";
 import type { ReplayEnd, ReplayOptions } from "../replay/replay-options.ts";
 import { resolveBounds } from "../replay/replay-ranges.ts";
 import { TopicReader } from "../replay/topic-reader.ts";
@@ -55,7 +55,7 @@ export class ViewReader<State, Key, Value> {
   async load(): Promise<void> {
     const { topic, signal } = this.#options;
     const { folded } = this.states;
-    const known = await newestTopic(this.#cluster, topic, signal);
+    const known = await wholeTopic(this.#cluster, topic, signal);
     this.#topic = known;
     const positions = await this.#snapshots.load(known, folded.states, async (wanted) => {
       // A restored topic may have fewer partitions than the snapshot.

@@ -231,7 +231,7 @@ export const TOPIC_CONFIG = {
     kind: "text",
     type: "text",
     default: "",
-    level: LEVEL.formerTopicIds,
+    level: LEVEL.restoredTopics,
     isUnlisted: true,
     meaning:
       "Set by `strata topic restore` to the topic's former ids, by which views recognize their " +

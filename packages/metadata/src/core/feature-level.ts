@@ -132,8 +132,8 @@ export const LEVEL = {
   deletionProtection: 7,
   /** The call that makes leaders upload before a deletion. */
   finalBackups: 8,
-  /** The topic setting `restored.from`. */
-  formerTopicIds: 8,
+  /** The topic setting `restored.from`, and commits of a restore beside the members of a group. */
+  restoredTopics: 8,
 } as const;
 
 /** The release that introduced each level, the first one first. */
