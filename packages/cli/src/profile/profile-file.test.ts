@@ -24,6 +24,21 @@ describe("profiles", () => {
     expect(await readProfiles(path)).toEqual(content);
   });
 
+  it("keep the fields of a later release, without using them", async () => {
+    await writeProfiles(path, { current: undefined, profiles: new Map() });
+    const a = { brokers: "a:1", tls: true, later: [1] };
+    await writeFile(path, JSON.stringify({ current: "b", later: 2, profiles: { a, b: a } }));
+    expect(profileNamed(await readProfiles(path), "a")).toEqual({ brokers: "a:1", tls: true });
+    await writeProfiles(path, {
+      current: undefined,
+      profiles: new Map([["a", { brokers: "a:2" }]]),
+    });
+    expect(JSON.parse(await readFile(path, "utf8"))).toEqual({
+      later: 2,
+      profiles: { a: { brokers: "a:2", later: [1] } },
+    });
+  });
+
   it("name the existing ones when an unknown one is chosen", async () => {
     const content = { current: undefined, profiles: new Map([["local", { brokers: "a:1" }]]) };
     expect(profileNamed(content, "local")).toEqual({ brokers: "a:1" });

@@ -3,7 +3,7 @@ import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import { CodedError, decodeJson, type Shaped, shape, utf8OfFile } from "@stratalog/base";
 
-const PROFILE = shape.object({
+const FIELDS = {
   brokers: shape.text,
   route: shape.optional(shape.oneOf(["auto", "direct", "entry"])),
   confirm: shape.optional(shape.flag),
@@ -19,7 +19,8 @@ const PROFILE = shape.object({
   schemaRegistry: shape.optional(shape.text),
   schemaRegistryAuthFile: shape.optional(shape.text),
   schemaRegistryCa: shape.optional(shape.text),
-});
+};
+const PROFILE = shape.object(FIELDS);
 
 /** Addresses, TLS options, login and schema registry of a cluster, without secrets. Paths are absolute. */
 export type Profile = Shaped<typeof PROFILE>;
@@ -28,6 +29,8 @@ const CONTENT = shape.object({
   current: shape.optional(shape.text),
   profiles: shape.map(PROFILE),
 });
+
+const ANY_FIELDS = shape.map({ read: (value: unknown) => value });
 
 /** All profiles of a user, and the name of the default one. */
 export interface Profiles {
@@ -70,10 +73,10 @@ function isMissing(error: unknown): boolean {
 
 /** Replaces the file atomically. Errors: DIRECTORY_UNUSABLE when it cannot be written. */
 export async function writeProfiles(path: string, content: Profiles): Promise<void> {
-  const { current, profiles } = content;
-  const text = JSON.stringify({ current, profiles: Object.fromEntries(profiles) }, undefined, 2);
   const draft = `${path}.${process.pid}`;
   try {
+    const former = await readFile(path).then(utf8OfFile, () => new Uint8Array());
+    const text = JSON.stringify(withUnknownFields(content, former), undefined, 2);
     await mkdir(dirname(path), { recursive: true });
     // Private: the file names brokers and the paths of keys.
     await writeFile(draft, `${text}\n`, { mode: 0o600 });
@@ -83,6 +86,18 @@ export async function writeProfiles(path: string, content: Profiles): Promise<vo
     const message = `cannot write ${path}: ${reason}; set XDG_CONFIG_HOME to use another directory`;
     throw new CodedError("DIRECTORY_UNUSABLE", message, { cause: error });
   }
+}
+
+/** All releases on a machine share the file, so the fields of a later one must survive a write. */
+function withUnknownFields({ current, profiles }: Profiles, formerFile: Uint8Array): object {
+  const decoded = decodeJson(formerFile, ANY_FIELDS);
+  const file = Object.fromEntries(decoded.ok ? decoded.value : []);
+  const former = shape.map(ANY_FIELDS).read(file["profiles"] ?? {}, "profiles");
+  const merged = [...profiles].map(([name, profile]) => {
+    const unknown = [...(former.get(name) ?? [])].filter(([key]) => !Object.hasOwn(FIELDS, key));
+    return [name, { ...profile, ...Object.fromEntries(unknown) }] as const;
+  });
+  return { ...file, current, profiles: Object.fromEntries(merged) };
 }
 
 /** Finds a profile. Errors: INVALID_REQUEST when it does not exist. */
