@@ -19,9 +19,9 @@ const BROKERS = ["broker-1", "broker-2", "broker-3"];
 const DOCKER = `#!/bin/sh
 case "$*" in
   *config\\ --services) printf 'shop\\nbroker-3\\nbroker-1\\nbroker-2\\n' && exit ;;
-  *--check) step=check && ! grep -q wrong broker/broker.yaml || exit 1 ;;
+  *--check) step=check && ! grep -q wrong broker/broker.yaml && cat /dev/null $(sed -n 's/^# needs //p' compose.yaml) || exit 1 ;;
   *cluster\\ health*) step=health ;;
-  *cluster\\ restore*) step=restore && printf '<%s>' "$@" ;;
+  *\\ restore\\ *) step=restore && printf '<%s>' "$@" ;;
   *user\\ hash*) echo '{ "name": "admin" }' && exit ;;
   *--status\\ running*) printf %s "$ANSWER" && exit ;;
   *--force-recreate*) step=recreate && cat broker/admin.json ;;
@@ -41,7 +41,7 @@ async function deploy(flags: string) {
   const bin = standInHosts(folder, BROKERS);
   writeFileSync(join(bin, "docker"), DOCKER, { mode: 0o755 });
   writeFileSync(join(bin, "sleep"), "#!/bin/sh\n", { mode: 0o755 });
-  const run = async (line: string, failing = "", answer = "") => {
+  const run = async (line: string, failing = "", answer = "", zone = "Asia/Tokyo") => {
     const log = join(folder, "steps");
     writeFileSync(log, "");
     const env = {
@@ -49,6 +49,7 @@ async function deploy(flags: string) {
       STEPS: log,
       FAILING: failing,
       ANSWER: answer,
+      TZ: zone,
     };
     const script = new RunningProgram(join(folder, "prod/cluster.sh"), line.split(" "), { env });
     const finished = await script.finished;
@@ -102,6 +103,16 @@ describe.each([
     expect(await run("restore", "", "a-container")).toMatchObject({ code: 1, stdout: "" });
   });
 
+  it("restores a topic with the options as given, in the operator's time zone", async () => {
+    const { run } = await deploy(flags);
+    const line = "restore-topic orders --at 2027-01-05T08:00 --group *";
+    const { stdout, stderr } = await run(line);
+    expect(stdout).toContain("<-e><TZ=Asia/Tokyo>");
+    expect(stdout).toContain("<orders><--at><2027-01-05T08:00><--group><*><--brokers>");
+    expect(stderr).toBe("");
+    expect((await run(line, "", "", ":/a/file")).stderr).toContain("is read as UTC");
+  });
+
   it.each(["", "wait broker-2"])(
     "resets the administrator at one start only, if '%s' fails",
     async (failing) => {
@@ -143,6 +154,17 @@ describe("the script for hosts", () => {
       }
     },
   );
+
+  it("checks with the host's hidden files, and with those outside the broker's folder", async () => {
+    const { folder, run } = await deploy(` --hosts ${BROKERS.join()}`);
+    const home = join(folder, "homes/broker-1");
+    const paths = [".env.secrets", "../certs", "broker/own"];
+    appendFileSync(join(folder, "prod/compose.yaml"), `# needs ${paths.join(" ")}\n`);
+    expect((await run("copy broker-1")).code).toBe(1);
+    for (const path of paths) writeFileSync(join(home, "prod-broker", path), "");
+    expect(await run("copy broker-1")).toMatchObject({ code: 0, stderr: "" });
+    expect(readdirSync(home).toSorted()).toEqual(["certs", "prod-broker"]);
+  });
 
   it("starts all brokers before it waits, and sends them no secret of the workstation", async () => {
     const { folder, run } = await deploy(` --hosts ${BROKERS.join()}`);

@@ -22,29 +22,35 @@ compose() (
   ssh "$host" "cd $directory && docker compose $words"
 )
 
-# Unpacks the files on a host, after the command $2.
+# Unpacks the files on a host, in the directory where the command $2 ends.
 # The broker runs as the owner of its files, so root hands them to the image's user.
 send() {
   tar -cf - ${FILES.compose} broker "hosts/$1.env" > "$scratch/files" && ssh "$1" "
-    mkdir -p $directory/broker && cd $directory && $2 && tar -xof - &&
+    mkdir -p $directory/broker && $2 && tar -xof - &&
     if [ \\$(id -u) = 0 ]; then chown -R ${IMAGE_USER} broker; fi &&
     { stat -c BROKER_UID=%u broker && cat hosts/$1.env; } > .env" < "$scratch/files" ||
     fail "Cannot copy the files to $1. To skip it, name the other hosts."
 }
 
 # The files are first checked in a folder of their own, which links to whatever else the host has.
+# That folder lies next to the broker's, so that a path such as ../certs means the same in both.
 copy() {
   echo "$1: copying the files"
-  send "$1" 'rm -rf .next && mkdir .next && cp -Rp broker .next && cd .next &&
-    for file in ../*; do [ "$file" = ../broker ] || ln -s "$file" .; done && rm -f ${FILES.compose} hosts'
-  (directory=$directory/.next && check "$1")
-  send "$1" 'rm -rf .next'
+  next=$directory.next
+  send "$1" "rm -rf $next && mkdir $next && real=\\$(cd $directory && pwd) && cd $next &&"'
+    ls -A "$real/" | while read -r file; do ln -s "$real/$file" .; done &&
+    rm -f .env broker ${FILES.compose} hosts && cp -Rp "$real/broker/." broker'
+  (directory=$next && check "$1")
+  send "$1" "rm -rf $next && cd $directory"
 }`;
 }
 
 /** The rest of the script, which is the same wherever the brokers run. */
-const COMMANDS = `# Runs strata in a temporary container with the image and the files of a broker.
-strata() { (at=$1 && shift && compose "$at" run --rm --no-deps -T "$(service "$at")" "$@"); }
+const COMMANDS = `# Containers get this machine's time zone, so that they read a time as strata does here.
+zone=$(echo "\${TZ:-$(readlink /etc/localtime)}" | sed 's|.*zoneinfo/||; s|^:||; s|^/.*||')
+
+# Runs strata in a temporary container with the image and the files of a broker.
+strata() { (at=$1 && shift && compose "$at" run --rm --no-deps -T -e "TZ=\${zone:-UTC}" "$(service "$at")" "$@"); }
 
 logs() { compose "$1" logs --tail 20 "$(service "$1")"; }
 
@@ -124,7 +130,8 @@ restore() {
 command=$1 && shift
 first=$(echo "$brokers" | head -n 1)
 case $command in
-  password | restore | restore-topic) ;;
+  password) ;;
+  restore | restore-topic) [ -n "$zone" ] || echo "A time without a zone is read as UTC. Set TZ to change that." >&2 ;;
   *)
     for broker; do echo "$brokers" | grep -qxF -e "$broker" || fail "$broker is not one of:" $brokers; done
     brokers=\${*:-$brokers}
