@@ -249,6 +249,6 @@ function stillImporting(topic: string): CodedError {
   const message =
     `topic ${topic} is being imported, and accepts producers after strata import kafka finish, ` +
     "or when strata topic restore is done";
-  const details = { topic, subcode: SUBCODE.settingMissing };
+  const details = { topic, subcode: SUBCODE.settingMissing, isImporting: true };
   return new CodedError("INVALID_REQUEST", message, { details });
 }
