@@ -4,6 +4,10 @@ import { measureOf, settingInWords, unitAdvice, withoutUnit } from "./amounts.ts
 describe("a setting's value", () => {
   it.each([
     ["retention.ms", "30d", "2592000000", "30 days"],
+    ["retention.ms", "30D", "2592000000", "30 days"],
+    ["retention.ms", "1w", "604800000", "7 days"],
+    ["retention.ms", "1y", "31536000000", "365 days"],
+    ["retention.bytes", "10Gi", "10737418240", "10 GiB"],
     ["retention.ms", "30", "30", "30 ms"],
     ["retention.ms", "0s", "0", "0 ms"],
     ["retention.ms", " 1 day ", "86400000", "1 day"],
@@ -23,7 +27,7 @@ describe("a setting's value", () => {
   });
 
   it.each([
-    ...["6M", "1y", "1h30m", "0.4ms", "1,5d", "1GiB", "999999999999d"].map(
+    ...["6M", "6mo", "1h30m", "0.4ms", "1,5d", "1GiB", "999999999999d"].map(
       (text) => ["retention.ms", text] as const,
     ),
     ...["10G", "10Mb", "10m", "1.000MB", "1MB/s"].map((text) => ["retention.bytes", text] as const),

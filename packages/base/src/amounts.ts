@@ -7,26 +7,35 @@ export type Measure = "duration" | "size" | "rate";
 type Unit = readonly [value: number, one: string, ...others: string[]];
 
 const DURATIONS: readonly Unit[] = [
-  [86_400_000, "day", "days", "d"],
-  [3_600_000, "hour", "hours", "h"],
+  [86_400_000, "day", "days", "d", "D"],
+  [3_600_000, "hour", "hours", "h", "H"],
   [60_000, "minute", "minutes", "min", "m"],
   [1_000, "second", "seconds", "s"],
   [1, "ms"],
 ];
 const SIZES: readonly Unit[] = [
-  [1024 ** 4, "TiB"],
+  [1024 ** 4, "TiB", "TiB", "Ti"],
   [1e12, "TB"],
-  [1024 ** 3, "GiB"],
+  [1024 ** 3, "GiB", "GiB", "Gi"],
   [1e9, "GB"],
-  [1024 ** 2, "MiB"],
+  [1024 ** 2, "MiB", "MiB", "Mi"],
   [1e6, "MB"],
-  [1024, "KiB"],
+  [1024, "KiB", "KiB", "Ki"],
   [1e3, "kB", "kB", "KB"],
   [1, "byte", "bytes", "B"],
 ];
 const UNITS = { duration: DURATIONS, size: SIZES, rate: SIZES } as const;
+/** Weeks and years are read but not printed, because 30 days is clearer than about 4.3 weeks. */
+const READ_UNITS: Readonly<Record<Measure, readonly Unit[]>> = {
+  ...UNITS,
+  duration: [
+    [365 * 86_400_000, "year", "years", "y", "Y"],
+    [7 * 86_400_000, "week", "weeks", "w", "W"],
+    ...DURATIONS,
+  ],
+};
 const ADVICE = {
-  duration: "a duration takes ms, s, m, h or d, as in 30d",
+  duration: "a duration takes ms, s, m (minutes), h, d, w or y, as in 30d",
   size: "a size takes kB, MB, GB, TB, KiB, MiB, GiB or TiB, as in 10GiB",
   rate: "a rate takes kB, MB, GB, KiB, MiB or GiB, as in 10MB/s",
 } as const;
@@ -46,7 +55,7 @@ export function parseAmount(measure: Measure | undefined, text: string): number 
   const [, count = "", name = "", perSecond] =
     /^(\d+(?:\.\d\d?)?)\s?([A-Za-z]+)(\/s)?$/.exec(text.trim()) ?? [];
   if (measure === undefined || (perSecond !== undefined && measure !== "rate")) return undefined;
-  const [value] = UNITS[measure].find((unit) => unit.includes(name)) ?? [];
+  const [value] = READ_UNITS[measure].find((unit) => unit.includes(name)) ?? [];
   if (value === undefined) return undefined;
   const amount = value === 1 ? Number(count) : Math.round(Number(count) * value);
   return Number.isSafeInteger(amount) ? amount : undefined;

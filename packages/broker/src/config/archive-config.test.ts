@@ -92,6 +92,22 @@ it.each([
   expect(inspect(refusal)).not.toMatch(/hun\/?ter2/);
 });
 
+it.each([
+  ["30", ["only 30 ms"]],
+  ["604800", ["only about 10.1 minutes"]],
+  ["1w", []],
+])("a backup retention of %s has the warnings %j", (value, texts) => {
+  const flags = [
+    "node.id=1",
+    "data.dir=d",
+    `remote.storage.${S3}`,
+    `remote.backup.retention.ms=${value}`,
+  ];
+  expect(loadBrokerConfig({ flags }).warnings).toEqual(
+    texts.map((text) => expect.stringContaining(text)),
+  );
+});
+
 it("an endpoint without TLS gets a warning, unless it is on this machine", () => {
   expect(load(S3, "endpoint=http://s3.example").warnings).toEqual([
     expect.stringMatching(/no TLS/),

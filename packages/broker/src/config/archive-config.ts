@@ -1,4 +1,4 @@
-import { assert } from "@stratalog/base";
+import { assert, settingInWords } from "@stratalog/base";
 import { parseStoreUrl, type S3Address, type S3Location } from "@stratalog/object-store";
 import type { ArchiveConfig } from "./broker-config.ts";
 import type { Variables } from "./config-sources.ts";
@@ -73,6 +73,17 @@ export function archiveProblems(values: SettingValues): string[] {
 
 /** What is valid in the archive's settings and may not be meant. They must have no problems. */
 export function archiveWarnings(values: SettingValues): string[] {
+  return [...retentionWarnings(values), ...endpointWarnings(values)];
+}
+
+/** Hardly anyone undoes a deletion within an hour, so such a number was meant as days or seconds. */
+function retentionWarnings(values: SettingValues): string[] {
+  const key = "remote.backup.retention.ms";
+  if (values[key] === 0 || values[key] >= 3_600_000) return [];
+  return [`${key} is only ${settingInWords(key, `${values[key]}`)}; for seven days, write 7d`];
+}
+
+function endpointWarnings(values: SettingValues): string[] {
   const endpoint = values["remote.storage.endpoint"];
   if (endpoint === undefined || values.insecure) return [];
   const { protocol, hostname } = new URL(endpoint);

@@ -65,8 +65,8 @@ only plain numbers.
 
 | value | units |
 | --- | --- |
-| duration | \`ms\`, \`s\`, \`m\` (minutes), \`h\`, \`d\` |
-| size | \`B\`; \`kB\`, \`MB\`, \`GB\`, \`TB\` (powers of 1,000); \`KiB\`, \`MiB\`, \`GiB\`, \`TiB\` (powers of 1,024) |
+| duration | \`ms\`, \`s\`, \`m\` (minutes), \`h\`, \`d\`, \`w\`, \`y\` (365 days) |
+| size | \`B\`; \`kB\`, \`MB\`, \`GB\`, \`TB\` (powers of 1,000); \`KiB\`, \`MiB\`, \`GiB\`, \`TiB\` (powers of 1,024, also without the \`B\`) |
 | bytes per second | a size, with or without \`/s\` |
 
 ${SETTING_SUBJECTS.map(subjectSection).join("\n\n")}

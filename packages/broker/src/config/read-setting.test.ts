@@ -161,6 +161,6 @@ describe("a duration or a size", () => {
   });
 
   it("is refused with the list of units if its own is unknown", () => {
-    expect(() => load("retention.ms: 6M")).toThrow("a duration takes ms, s, m, h or d");
+    expect(() => load("retention.ms: 6M")).toThrow("a duration takes ms, s, m (minutes)");
   });
 });

@@ -188,7 +188,7 @@ describe("a cluster file", () => {
       "quotas:\n- { user: u, produce: 10Mb }",
       "it must be an integer of at least 0, or null; a rate takes",
     ],
-    ["topics:\n- { name: a, config: { retention.ms: 6M } }", "a duration takes ms, s, m, h or d"],
+    ["topics:\n- { name: a, config: { retention.ms: 6M } }", "a duration takes ms, s, m (minutes)"],
     ["topics: []\n---\nqueues: []", "2: the file must have one YAML document"],
     ["topics: &a [*a]", "nested or repeated too often"],
     [

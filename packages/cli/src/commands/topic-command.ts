@@ -27,7 +27,7 @@ import { addDeleteRecords } from "./delete-records-command.ts";
 import { addDescribeTopic, printConfig, queuesOf } from "./describe-topic-command.ts";
 import { collect, collectSetting, partitionCount, replicaCount } from "./option-parsers.ts";
 import { addRestoreTopic } from "./restore-topic-command.ts";
-import { briefRetentionWarning } from "../apply/core/change-in-words.ts";
+import { briefRetentionWarning, retentionInWords } from "../apply/core/change-in-words.ts";
 import { confirmLosses } from "../safety/confirm-losses.ts";
 
 /** Adds `strata topic`. */
@@ -137,6 +137,7 @@ deletion.protection.`,
           ...(config === undefined ? {} : { config }),
         };
         const topic = await client.admin().createTopic(wanted, { signal: context.signal });
+        if (topic.isNew) for (const text of retentionInWords(config)) context.output.note(text);
         const warning = briefRetentionWarning(name, config);
         if (topic.isNew && warning !== undefined) context.output.note(warning);
         if (dryRun === true) {

@@ -1,9 +1,5 @@
-const UNIT_MS: Readonly<Record<string, number>> = {
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-};
+import { parseAmount } from "@stratalog/base";
+
 const MONTHS =
   "january february march april may june july august september october november december".split(
     " ",
@@ -56,8 +52,8 @@ type Parts = Readonly<Record<string, string | undefined>>;
  * finds a date in "yesterday 5".
  */
 export function parseTime(text: string, nowMs: number): number | undefined {
-  const ago = /^-(\d{1,9})([smhd])$/.exec(text);
-  if (ago !== null) return nowMs - Number(ago[1]) * (UNIT_MS[ago[2] ?? ""] ?? 0);
+  const agoMs = text.startsWith("-") ? parseAmount("duration", text.slice(1)) : undefined;
+  if (agoMs !== undefined) return nowMs - agoMs;
   if (/^\d{1,15}$/.test(text)) return DATE_IN_DIGITS.test(text) ? undefined : Number(text);
   // JavaScript's dates end with the zone's name in brackets.
   const plain = text

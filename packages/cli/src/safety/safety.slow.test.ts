@@ -169,6 +169,22 @@ describe("a change that loses records", () => {
   });
 });
 
+it("topic create says in words which retention it was given", async () => {
+  expect(await run("topic create short -p 1 -c retention.ms=6m -c retention.bytes=500")).toEqual({
+    state: "done",
+    stdout: "created short: 1 partition, 3 replicas each\n",
+    stderr: "retention.ms is 6 minutes\nretention.bytes is 500 bytes\n",
+  });
+});
+
+it("produce does not take an import for a missing setting", async () => {
+  await run("topic create imported -p 1 -c import.source=old");
+  await writeFile(join(folder, "lines"), "one\n");
+  const { stderr } = await run(`produce imported --file ${join(folder, "lines")}`);
+  expect(stderr).toContain("is being imported");
+  expect(stderr).not.toContain("topic alter");
+});
+
 it("profile list has the column CONFIRM only if a profile asks", async () => {
   expect((await run("profile list")).stdout).toMatch(/LOGIN +CONFIRM\n/);
   vi.stubEnv("XDG_CONFIG_HOME", join(folder, "other"));

@@ -8,6 +8,13 @@ export function changeInWords(name: string, before: unknown, after: unknown): st
   return `${name} goes from ${from} to ${to}`;
 }
 
+/** The same for the retention that a new topic was given: "retention.ms is 6 minutes". */
+export function retentionInWords(settings: Readonly<Record<string, string>> = {}): string[] {
+  return Object.entries(settings)
+    .filter(([name, value]) => name.includes("retention.") && Number(value) >= 0)
+    .map(([name, value]) => `${name} is ${settingInWords(name, value)}`);
+}
+
 /** A new topic has nothing to lose yet, but a retention below a second was probably meant as days. */
 export function briefRetentionWarning(
   topic: string,
