@@ -17,6 +17,8 @@ interface LossRule {
   /** How much a topic keeps. A change that lowers this number causes the loss. */
   readonly kept: (settings: Settings) => number;
   readonly loss: string;
+  /** Whether a backup retention normally keeps what is lost. */
+  readonly isUndoable?: true;
 }
 
 const limit = (value: number): number => (value < 0 ? Infinity : value);
@@ -27,11 +29,13 @@ const RULES: readonly LossRule[] = [
     settings: ["retention.ms", "cleanup.policy", "import.source"],
     kept: (settings) => limit(resolveTopicConfig(settings).retentionMs),
     loss: "a shorter retention deletes old records",
+    isUndoable: true,
   },
   {
     settings: ["retention.bytes", "cleanup.policy", "import.source"],
     kept: (settings) => limit(resolveTopicConfig(settings).retentionBytes),
     loss: "a lower size limit deletes old records",
+    isUndoable: true,
   },
   {
     settings: ["cleanup.policy", "min.compaction.lag.ms", "import.source"],
@@ -47,6 +51,7 @@ const RULES: readonly LossRule[] = [
     settings: ["remove.done"],
     kept: (settings) => Number(!queueRetention(settings).removesDone),
     loss: "the records of finished jobs are deleted",
+    isUndoable: true,
   },
   {
     settings: ["message.id.window.ms"],
@@ -85,12 +90,20 @@ export function topicLosses(
       return value === undefined ? [] : [[name, value]];
     }),
   );
-  return RULES.flatMap(({ settings, kept, loss }) => {
+  return RULES.flatMap(({ settings, kept, loss, isUndoable }) => {
     const setting = settings.find((name) => changes.has(name));
     if (setting === undefined || kept(after) >= kept(before)) return [];
     const isGuess = changes.get(setting) === null && setting in WORST_DEFAULTS;
-    return [{ setting, loss: isGuess ? "the brokers' default may delete old records" : loss }];
+    const text = isGuess ? "the brokers' default may delete old records" : loss;
+    return [{ setting, loss: isUndoable ? text + backupException(after) : text }];
   });
+}
+
+function backupException(settings: Settings): string {
+  if (!archiveFlag(settings, "remote.storage.enable")) return "";
+  const text = ", and the backup will not keep them, because the topic";
+  if (erasureMsOf(settings) !== undefined) return `${text} has erasure`;
+  return isCompacted(settings) ? `${text} is compacted` : "";
 }
 
 /** Whether a topic is compacted. */
