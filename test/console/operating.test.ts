@@ -1,3 +1,4 @@
+import { deferred } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -174,6 +175,40 @@ describe.skipIf(!canUseBrowser())("the console for an operator", () => {
       await tab.page.getByRole("link", { name }).first().click();
       await tab.sees(text);
     }
+  });
+
+  it("lists an unfinished restore, and a backlog until a worker takes a job", async () => {
+    const admin = log.admin();
+    for (const [name, source] of [
+      ["half", "restore of half"],
+      ["moved", "kafka"],
+    ] as const) {
+      await admin.createTopic({ name, partitions: 1, config: { "import.source": source } });
+    }
+    await admin.createQueue({ name: "idle", partitions: 1 });
+    const queue = log.queue({ name: "idle" });
+    await Promise.all(Array.from({ length: 200 }, () => queue.add({ value: "job" })));
+    await expect.poll(async () => (await queue.counts()).oldestMs).toBeGreaterThan(5_000);
+    await using tab = await open();
+    await tab.sees("Queue idle has 200 waiting jobs, and no worker is running one");
+    expect((await concerns(tab)).join()).toMatch(/^Topic half is not fully restored(?!.*moved)/);
+
+    const [started, released] = [deferred<void>(), deferred<void>()];
+    await queue.work({
+      handler: () => {
+        started.resolve();
+        return released.promise;
+      },
+    });
+    await started.promise;
+    await admin.alterConfig("half", { reset: ["import.source"] });
+    await tab.page.reload();
+    await tab.sees("Queue mail has 3 dead jobs");
+    const left = await concerns(tab);
+    released.resolve();
+    await queue.close();
+    await admin.deleteTopic("idle");
+    expect(left.join()).not.toMatch(/idle|half/);
   });
 
   it("checks 50 groups of many, says so, and checks the others on request", async () => {

@@ -2,8 +2,7 @@ import { CodedError } from "@stratalog/base";
 import { deadLetterTopicOf, redriveGroupOf } from "@stratalog/client";
 import { browserClock } from "../browser/browser-time.ts";
 import { totalOf } from "../core/count-text.ts";
-import { answered } from "./api.ts";
-import { listAllTopics } from "./cluster.ts";
+import { answered, callApi } from "./api.ts";
 import { loadMailbox, type Mailbox } from "./dead-letters.ts";
 import { type GroupProgress, listAllGroups, progressOfListed } from "./groups.ts";
 import { listVisibleQueues, loadQueue, type QueuePicture } from "./queues.ts";
@@ -22,6 +21,8 @@ export interface Concerns {
   /** Only those without members. */
   readonly groups: readonly GroupProgress[];
   readonly mailboxes: readonly Mailbox[];
+  /** The names of the topics whose restore has not finished. */
+  readonly restoring: readonly string[];
   /** How many were beyond the scope. */
   readonly skippedCount: number;
   /** Whether a broker or a partition gave no answer. */
@@ -29,10 +30,10 @@ export interface Concerns {
 }
 
 export async function loadConcerns(scope: CheckScope): Promise<Concerns> {
-  const [allQueues, { groups: allGroups, silentCount }, topics] = await Promise.all([
+  const [allQueues, { groups: allGroups, silentCount }, { topics }] = await Promise.all([
     listVisibleQueues().catch(noneIfTooOld),
     listAllGroups(),
-    listAllTopics(),
+    callApi("getMetadata", { allTopics: true }),
   ]);
   const emptyGroups = allGroups.filter(({ memberCount }) => memberCount === 0);
   // Without the redrive's progress, letters that were sent back would count as waiting.
@@ -51,6 +52,7 @@ export async function loadConcerns(scope: CheckScope): Promise<Concerns> {
     queues,
     groups,
     mailboxes,
+    restoring: topics.filter(({ isRestoring }) => isRestoring).map(({ name }) => name),
     skippedCount: totalOf<Check<unknown>>(checks, ({ skippedCount }) => skippedCount),
     isPartial:
       silentCount > 0 ||

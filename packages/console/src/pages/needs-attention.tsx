@@ -12,6 +12,8 @@ import { queueLink } from "./queues/queue-facts.tsx";
 
 const POLL_MS: Readonly<Record<CheckScope, number>> = { first: 15_000, all: 300_000 };
 const FOLDED_LINES = 6;
+/** Brokers do not list workers, but an idle one would have taken a job within this time. */
+const UNTAKEN_MS = 5_000;
 
 interface Line {
   readonly tone: Tone;
@@ -39,7 +41,7 @@ export function NeedsAttention() {
       <LoadNote of={loaded} />
       {concerns && lines.length === 0 && (
         <p class="muted">
-          Found no dead jobs, dead letters or groups that lag without members
+          Found no dead jobs, dead letters, unattended backlogs or unfinished restores
           {seesAll ? "." : ", among those that you have permission to see."}
         </p>
       )}
@@ -77,8 +79,15 @@ export function NeedsAttention() {
 }
 
 /** Failures come before backlogs, and within each kind the largest comes first. */
-function linesOf({ queues, groups, mailboxes }: Concerns): readonly Line[] {
+function linesOf({ queues, groups, mailboxes, restoring }: Concerns): readonly Line[] {
   const kinds: readonly (readonly Line[])[] = [
+    restoring.map((topic) => ({
+      tone: "bad",
+      subject: `Topic ${topic}`,
+      link: linkTo(["topics", topic]),
+      count: 1,
+      problem: "is not fully restored. If its restore has stopped, run the same command again",
+    })),
     queues.map(({ queue, counts: { dead } }) => ({
       tone: "bad",
       subject: `Queue ${queue.name}`,
@@ -94,13 +103,18 @@ function linesOf({ queues, groups, mailboxes }: Concerns): readonly Line[] {
       problem: `has ${plural(waitingCount, "dead letter")}`,
     })),
     queues
-      .filter(({ queue }) => queue.paused)
+      .filter(
+        ({ queue, counts: { locked, oldestMs } }) =>
+          queue.paused || (locked === 0 && !queue.throttle && oldestMs >= UNTAKEN_MS),
+      )
       .map(({ queue, counts: { waiting } }) => ({
         tone: "warn",
         subject: `Queue ${queue.name}`,
         link: queueLink(queue),
         count: waiting,
-        problem: `is paused with ${plural(waiting, "waiting job")}`,
+        problem: queue.paused
+          ? `is paused with ${plural(waiting, "waiting job")}`
+          : `has ${plural(waiting, "waiting job")}, and no worker is running one`,
       })),
     groups.map(({ group: { groupId }, lag, isPartial }) => ({
       tone: "warn",
