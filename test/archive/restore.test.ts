@@ -2,12 +2,15 @@ import { execFile } from "node:child_process";
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Readable } from "node:stream";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { deferred, silentLogger } from "@stratalog/base";
 import { loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { connect, MemorySnapshotStore, type Stratalog } from "@stratalog/client";
-import { expect, onTestFinished, test } from "vitest";
+import { startTestCluster } from "@stratalog/testing";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { runStrata } from "../kit/strata/in-process-strata.ts";
 import { localEnvironment, STRATA } from "../kit/strata/strata-program.ts";
 
 const MAIL_SETTINGS = {
@@ -267,6 +270,84 @@ test("a cluster comes back from its archive: beside itself, for good, and once m
   await restore(third!, "--cluster-id", clusterId, "--take-over", "--execute");
   await using again = await start(third!, url);
   expect(await contentOf(again.log)).toEqual(content);
+});
+
+async function atTerminal<T>(typed: string, action: () => Promise<T>): Promise<T> {
+  const input = Object.assign(Readable.from([typed]), { isTTY: true });
+  using _ = vi.spyOn(process, "stdin", "get").mockReturnValue(input as typeof process.stdin);
+  const { isTTY } = process.stderr;
+  process.stderr.isTTY = true;
+  return await action().finally(() => (process.stderr.isTTY = isTTY));
+}
+
+test("a take-over asks first, and the original can repair its backup after a mistaken one", async () => {
+  const [store, home, second, third] = await Promise.all([1, 2, 3, 4].map(temporaryFolder));
+  const url = pathToFileURL(store!).href;
+  const run = (line: string) => runStrata(line, { XDG_CONFIG_HOME: home! });
+  await using original = await startTestCluster({
+    brokers: 3,
+    settings: { "remote.storage.url": url },
+  });
+  await using log = original.connect();
+  const { clusterId } = await log.admin().describeCluster();
+  const configs = {
+    carts: { ...ARCHIVED, "index.keys": "true", "erasure.ms": "60000" },
+    orders: TOPICS.orders,
+    prices: { ...TOPICS.prices, "deletion.protection": "true" },
+  };
+  for (const [name, config] of Object.entries(configs)) {
+    await log.admin().createTopic({ name, partitions: 1, config });
+    await log.producer().send({ topic: name, key: "k", value: "kept" });
+    await archived(log, name);
+  }
+  await run(`profile add production --brokers ${original.addresses[0]}`);
+  expect((await run("topic alter carts --set retention.ms=30 --dry-run")).stderr).toContain(
+    "the backup will not keep them, because the topic has erasure",
+  );
+  const restore = (rest: string) =>
+    run(`cluster restore --from ${url} --cluster-id ${clusterId} ${rest}`);
+  const restorable = async () => (await restore(third!)).stdout;
+  const whole = /carts\/0 +0 to [^]*prices\/0 +0 to /;
+  await expect.poll(restorable).toMatch(whole);
+  await restore(`${second} --execute`);
+  {
+    await using practice = await start(second!, url);
+    // The original's records become obsolete once the test cluster has its own copies.
+    const copies = async () =>
+      (await readdir(store!, { recursive: true })).filter(
+        (name) => !name.startsWith(clusterId) && name.endsWith("whole"),
+      );
+    await expect.poll(copies).toHaveLength(2);
+    await run(`profile add practice --brokers ${practice.address} --confirm`);
+    const takeOver = () => run("cluster take-over --profile practice");
+    const stderr = expect.stringContaining(`deletes the backup of cluster ${clusterId}`);
+    expect(await atTerminal("n\n", takeOver)).toMatchObject({ code: 2, stderr });
+    // Scripts written for 0.7.0 pass no --yes.
+    expect(await takeOver()).toMatchObject({ code: 0, stderr });
+    await expect
+      .poll(async () => (await run("archive verify")).stdout)
+      .toMatch(/topic alter carts[^]*orders: .*1 fault[^]*topic alter prices/);
+  }
+
+  await run("topic alter prices --set deletion.protection=false");
+  const advice = (await run("archive verify")).stdout;
+  for (const [line] of advice.matchAll(/topic alter .*/g)) {
+    expect(await run(line)).toMatchObject({ code: 0 });
+  }
+  for (const id of [1, 2, 3]) {
+    await original.stopBroker(id);
+    await original.startBroker(id);
+  }
+  expect((await run("cluster health --wait 60")).stdout).toBe("healthy\n");
+  await expect.poll(() => run("archive verify orders")).toMatchObject({ code: 0 });
+  await expect.poll(restorable).toMatch(whole);
+  for (const name of Object.keys(configs)) await archived(log, name);
+  expect(await run("archive verify --deep")).toMatchObject({ code: 0 });
+  expect(await restore(`${third} --execute`)).toMatchObject({ code: 0 });
+  await using again = await start(third!, url);
+  for (const name of Object.keys(configs)) {
+    for (const each of [log, again.log]) expect(await recordsOf(each, name)).toEqual(["0 k kept"]);
+  }
 });
 
 test("a cluster that forms on the store of a lost one warns of it, and the list tells them apart", async () => {

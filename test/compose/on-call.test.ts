@@ -155,7 +155,7 @@ describe.skipIf(!isPossible).each(["machine", "hosts"])(
     });
 
     it("restores the whole cluster, after a new deployment has formed an empty one", async () => {
-      const [plan = "", restore = ""] = steps("Restoring the whole cluster");
+      const [plan = "", restore = "", takeOver = ""] = steps("Restoring the whole cluster");
       expect((await reader.attempt(plan)).stderr).toContain("is running");
       const id = /of cluster (\S+)/.exec(await backedUp())?.[1];
       const loseAll = [1, 2, 3].map(loseDisk).join("\n");
@@ -164,6 +164,7 @@ describe.skipIf(!isPossible).each(["machine", "hosts"])(
       expect(await reader.run(plan)).toContain("orders/0");
       await reader.run(`./cluster.sh start\n${loseAll}`);
       await reader.run(restore.replace("--execute", `$& --cluster-id ${id}`));
+      expect(await reader.run(takeOver)).toContain(`may delete the objects of ${id}`);
       await expectWhole();
     });
 

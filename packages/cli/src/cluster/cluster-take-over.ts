@@ -1,8 +1,24 @@
 import type { Admin } from "@stratalog/client";
+import type { CliContext } from "../commands/cli-context.ts";
+import type { LossOptions } from "../commands/client-command.ts";
+import { confirmLosses, hasTerminal } from "../safety/confirm-losses.ts";
 import type { AcceptedChange, ChangeCall } from "./run-change.ts";
 
 /** Makes the change of `strata cluster take-over`. */
-export async function takeOver(admin: Admin, call: ChangeCall): Promise<AcceptedChange> {
+export async function takeOver(
+  admin: Admin,
+  call: ChangeCall,
+  options: LossOptions,
+  context: CliContext,
+): Promise<AcceptedChange> {
+  const losses = (await admin.takeOverArchive({ ...call, validateOnly: true })).map(
+    (id) =>
+      `this deletes the backup of cluster ${id}: at once for topics with erasure or compaction, ` +
+      "and the rest over time. Do not take over from a cluster that still runs.",
+  );
+  // Scripts written for 0.7.0 take over without --yes, also under a profile with `confirm`.
+  const yes = options.yes === true || !hasTerminal();
+  await confirmLosses(losses, async () => {}, { ...options, yes }, context);
   const clusterIds = await admin.takeOverArchive(call);
   const text =
     clusterIds.length === 0

@@ -1,10 +1,12 @@
 import type { Command } from "commander";
 import type { CliContext } from "./cli-context.ts";
 import {
+  acceptLossOption,
   type ConnectionOptions,
   destructive,
   dryRunOption,
   type FormatOptions,
+  type LossOptions,
   withClusterOption,
   withFormatOptions,
   withOutputOption,
@@ -30,9 +32,7 @@ export type RestoreOnceOptions = RestoreOptions &
   ConnectionOptions & { readonly peersFile?: string };
 
 /** Options of `strata cluster take-over`. */
-export interface TakeOverOptions extends FormatOptions {
-  readonly dryRun?: boolean;
-}
+type TakeOverOptions = FormatOptions & LossOptions;
 
 const EXAMPLES = `
 Examples:
@@ -63,8 +63,8 @@ Examples:
   strata cluster take-over --dry-run
   strata cluster take-over
 
-You cannot undo this. Afterwards, retention and deletion remove objects that the original cluster
-needs.`;
+Never run this in a test restore. It deletes the original cluster's backup of topics with erasure or
+compaction at once, and the rest over time. You cannot undo it.`;
 
 /** Adds `strata cluster restore`, `restore-once` and `take-over`. */
 export function addRestore(cluster: Command, context: CliContext): void {
@@ -110,12 +110,15 @@ export function addRestore(cluster: Command, context: CliContext): void {
   addRestoreOnce(cluster, restore, context);
   withFormatOptions(destructive(cluster.command("take-over"), context))
     .description("Lets a restored cluster delete the archived objects of the original cluster.")
+    .addOption(acceptLossOption())
     .addOption(dryRunOption())
     .addHelpText("after", TAKE_OVER_EXAMPLES)
     .action(async (options: TakeOverOptions) => {
       const { takeOver } = await import("../cluster/cluster-take-over.ts");
       const { runChange } = await import("../cluster/run-change.ts");
-      await runChange({ ...options, wait: false }, context, takeOver);
+      await runChange({ ...options, wait: false }, context, (admin, call) =>
+        takeOver(admin, call, options, context),
+      );
     });
 }
 

@@ -21,10 +21,11 @@ export async function confirmLosses(
     if (CodedError.from(error).code !== "UNSUPPORTED_VERSION") throw error;
   });
   const { label, profile } = await selectedCluster(options);
-  output.note(label);
+  if (options.notice === undefined) output.note(label);
+  else options.notice.show();
   for (const loss of losses) output.note(`warning: ${loss}`);
   if (profile.confirm !== true || options.yes === true || options.dryRun === true) return;
-  const canAsk = process.stdin.isTTY && process.stderr.isTTY;
+  const canAsk = hasTerminal();
   if (canAsk && (await isAgreed(signal))) return;
   const message = canAsk
     ? "nothing was changed"
@@ -32,6 +33,10 @@ export async function confirmLosses(
   output.note(message);
   signal.throwIfAborted();
   throw new CommanderError(EXIT.usage, "strata.unconfirmed", message);
+}
+
+export function hasTerminal(): boolean {
+  return process.stdin.isTTY && process.stderr.isTTY;
 }
 
 async function isAgreed(signal: AbortSignal): Promise<boolean> {
