@@ -78,3 +78,4 @@ export { withTimeout } from "./with-timeout.ts";
 export { SlabMemory } from "./slab-memory.ts";
 export { Semaphore } from "./semaphore.ts";
 export { protectionRefusal } from "./protection-refusal.ts";
+export { idWindowError } from "./id-window-error.ts";

@@ -1,8 +1,14 @@
-import { CodedError, present, protectionRefusal, refusalError } from "@stratalog/base";
+import {
+  CodedError,
+  idWindowError,
+  present,
+  protectionRefusal,
+  refusalError,
+} from "@stratalog/base";
 import { placeOf } from "../core/options/option-kind.ts";
 import { fromPublicOffset, toPublicOffset } from "../core/public-offset.ts";
 import { publicResult } from "../core/public-result.ts";
-import { askLeaders, type LeaderQuestion } from "../connection/ask-leaders.ts";
+import { askLeaders, type FoundOffset, type LeaderQuestion } from "../connection/ask-leaders.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { listOffsets, offsetSpecOf } from "../connection/list-offsets.ts";
 import type { TakenChange } from "./admin-call.ts";
@@ -79,7 +85,7 @@ async function planDeletions(
     throw refusalError(protectionRefusal(topic, "its records cannot be deleted"));
   }
   refuseCompacted(described);
-  const ask = (at: "earliest" | "latest"): Promise<readonly LogStart[]> => {
+  const ask = (at: "earliest" | "latest"): Promise<readonly FoundOffset[]> => {
     const questions = deletions.map(({ partition }) => ({ topic, partition, at }));
     return listOffsets(cluster, questions, signal);
   };
@@ -88,6 +94,9 @@ async function planDeletions(
     const start = present(starts[index], "the partition's start").offset;
     const end = present(ends[index], "the partition's end").offset;
     const offset = before === "latest" ? end : before;
+    const firstNeededOffset = ends[index]?.index?.firstNeededOffset ?? end;
+    if (offset > firstNeededOffset && offset <= end)
+      throw idWindowError(topic, { offset, firstNeededOffset });
     if (offset <= end) return { partition, offset: Math.max(start, offset) };
     const message = `offset ${offset} is beyond the end of ${topic}/${partition}, which is ${end}`;
     throw new CodedError("OFFSET_OUT_OF_RANGE", message, { details: { topic, partition } });

@@ -320,7 +320,7 @@ export class Admin {
    * some partitions may be done already, and repeating the call finishes the rest.
    *
    * A dry run returns the offsets that would remain. It does not check permissions, or whether an
-   * open transaction or the deduplication window still needs the records.
+   * open transaction still needs the records.
    */
   deleteRecords(topic: string, options: DeleteRecordsOptions): Promise<readonly PartitionOffset[]>;
   async deleteRecords(topic: string, options: DeleteRecordsOptions, further?: unknown) {

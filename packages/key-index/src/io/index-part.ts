@@ -87,6 +87,7 @@ export class IndexPart implements KeyedPart, PartitionKeys {
       highWatermark,
       diskBytes: runs.reduce((sum, run) => sum + run.sizeBytes, 0),
       memoryBytes: runs.reduce((sum, run) => sum + run.memoryBytes, ROW_BYTES * rowCount),
+      firstNeededOffset: this.firstNeededOffset,
       rowCount,
     };
   }

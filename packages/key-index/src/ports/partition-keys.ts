@@ -106,6 +106,8 @@ export interface IndexStatus {
   readonly highWatermark: number;
   readonly diskBytes: number;
   readonly memoryBytes: number;
+  /** Where the window of message ids begins, if there is one. */
+  readonly firstNeededOffset: number | undefined;
   /** Postings that are in no run yet. */
   readonly rowCount: number;
 }

@@ -450,6 +450,11 @@ export interface IndexStatus {
   readonly diskBytes: number;
   /** Bytes of memory that it takes. */
   readonly memoryBytes: number;
+  /**
+   * Records from this offset on are within message.id.window.ms, and cannot be deleted. Absent
+   * without a window, and before release 0.8.0.
+   */
+  readonly firstNeededOffset?: number;
 }
 
 /** How far the leader's replica of a partition is compacted. */

@@ -1,5 +1,5 @@
 import type { Operation } from "@stratalog/access";
-import { CodedError } from "@stratalog/base";
+import { CodedError, idWindowError } from "@stratalog/base";
 import type { IndexStatus } from "@stratalog/key-index";
 import { idWindowMsOf, isImporting } from "@stratalog/metadata";
 import type {
@@ -136,14 +136,9 @@ export class OffsetsService {
 
   /** A client would retry the partition's own refusal, and a window may last for days. */
   #inIdWindow(topic: string, { details }: CodedError): CodedError | undefined {
-    const { firstNeededOffset } = details;
-    if (firstNeededOffset === undefined || idWindowMsOf(this.#finder.settingsOf(topic)) === 0) {
-      return undefined;
-    }
-    const message =
-      `topic ${topic} keeps the records of its message.id.window.ms, here from offset ` +
-      `${firstNeededOffset} on; delete fewer, or shorten the window`;
-    return new CodedError("INVALID_REQUEST", message, { details: { ...details, topic } });
+    const hasWindow =
+      "firstNeededOffset" in details && idWindowMsOf(this.#finder.settingsOf(topic)) > 0;
+    return hasWindow ? idWindowError(topic, details) : undefined;
   }
 
   #each<Query extends PartitionName, Result>(
