@@ -28,7 +28,10 @@ interface DeletionOptions extends FormatOptions, DryRunFlag {
 /** Adds `strata topic delete-records`. */
 export function addDeleteRecords(topic: Command, context: CliContext): void {
   withFormatOptions(destructive(topic.command("delete-records <topic>"), context))
-    .description("Permanently deletes the oldest records of a topic. The topic itself remains.")
+    .description(
+      "Deletes the oldest records of a topic. The topic itself remains. That is permanent, unless " +
+        "its archive keeps them for remote.backup.retention.ms: see `strata topic restore`.",
+    )
     .requiredOption(
       "--before <where>",
       "delete the records before this position: end, an offset, or @time " +

@@ -2,7 +2,6 @@ import { CodedError, machineClock, machineTimers } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import type { Command } from "commander";
 import { endingNotice, turnsArchiveOff } from "../archive/archive-text.ts";
-import { deletionNotice } from "../archive/deletion-notice.ts";
 import { type ChangeOptions, WAITING_HELP, withChangeOptions } from "./change-options.ts";
 import {
   acceptLossOption,
@@ -56,12 +55,13 @@ Examples:
     example: "strata topic delete clicks",
     run: async (client, name, { signal, dryRun }, { notice }) => {
       const queues = await queuesOf(client, name, signal);
+      const { deletionNotice } = await import("../archive/deletion-notice.ts");
       const ofArchive = await deletionNotice(client.admin(), name, signal);
       await client.admin().deleteTopic(name, { signal, dryRun });
       notice?.show();
       const verb = dryRun ? "would be" : "is";
       for (const queue of queues) context.output.note(`its queue ${queue} ${verb} deleted too`);
-      if (ofArchive !== undefined && !dryRun) context.output.note(ofArchive);
+      for (const line of ofArchive) context.output.note(line);
     },
   });
   addDeleteRecords(topic, context);

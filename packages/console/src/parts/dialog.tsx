@@ -105,7 +105,13 @@ export function FormDialog({
 }
 
 /** Deletes something after its name was typed. */
-export function DeleteDialog(props: { name: string; loss: string; submit: () => Promise<void> }) {
+export function DeleteDialog(props: {
+  name: string;
+  loss: string;
+  /** How to undo the deletion, if that is possible. */
+  undo?: ComponentChildren;
+  submit: () => Promise<void>;
+}) {
   const [typed, setTyped] = useState("");
   return (
     <FormDialog
@@ -115,7 +121,11 @@ export function DeleteDialog(props: { name: string; loss: string; submit: () => 
       isReady={typed === props.name}
       submit={props.submit}
     >
-      <p>This deletes {props.loss}, and cannot be undone.</p>
+      <p>
+        This deletes {props.loss}
+        {props.undo ? "." : ", and cannot be undone."}
+      </p>
+      {props.undo}
       <TextField label="Type its name to confirm" value={typed} onChange={setTyped} />
     </FormDialog>
   );

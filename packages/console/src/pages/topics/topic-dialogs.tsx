@@ -5,6 +5,7 @@ import { callApi } from "../../data/api.ts";
 import { TextField } from "../../parts/controls.tsx";
 import { DeleteDialog, FormDialog } from "../../parts/dialog.tsx";
 import { Callout } from "../../parts/notes.tsx";
+import { hasArchive } from "./archive-tab.tsx";
 
 export function CreateTopicDialog() {
   const [name, setName] = useState("");
@@ -69,12 +70,24 @@ export function GrowTopicDialog({ topic: { name, partitions } }: { topic: TopicD
   );
 }
 
-export function DeleteTopicDialog({ topic: { name, topicId } }: { topic: TopicDescription }) {
+export function DeleteTopicDialog({ topic }: { topic: TopicDescription }) {
+  const { name, topicId } = topic;
+  const undo = hasArchive(topic) && (
+    <p>
+      Until <code>remote.delete.delay.ms</code> has passed, <code>strata topic restore</code> brings
+      back the records that were uploaded to the archive, but no queues.
+    </p>
+  );
   const submit = async (): Promise<void> => {
     await callApi("deleteTopic", { name, topicId });
     navigate(linkTo(["topics"]));
   };
   return (
-    <DeleteDialog name={name} loss="the topic with all of its records and queues" submit={submit} />
+    <DeleteDialog
+      name={name}
+      loss="the topic with all of its records and queues"
+      undo={undo}
+      submit={submit}
+    />
   );
 }
