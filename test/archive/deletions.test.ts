@@ -1,0 +1,112 @@
+// Deletions on three brokers with default intervals, so that only the deletion causes an upload.
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { connect } from "@stratalog/client";
+import { Kafka, logLevel } from "kafkajs";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { runStrata } from "../kit/strata/in-process-strata.ts";
+import { eventually } from "../kit/waits/eventually.ts";
+
+const PARTITIONS = [0, 1, 2];
+let cluster, log, kafka, bucket;
+
+beforeAll(async () => {
+  bucket = pathToFileURL(await mkdtemp(join(tmpdir(), "stratalog-bucket-")));
+  const settings = {
+    "remote.storage.url": bucket.href,
+    "remote.storage.default": "true",
+    "remote.backup.retention.ms": "7d",
+  };
+  cluster = await ProcessCluster.start({ brokers: 3, servesKafka: true, settings });
+  log = connect({ brokers: cluster.addresses });
+  kafka = new Kafka({ brokers: cluster.kafkaAddresses, logLevel: logLevel.NOTHING }).admin();
+  await kafka.connect();
+});
+
+afterAll(async () => {
+  await kafka?.disconnect();
+  await log?.close();
+  await cluster?.[Symbol.asyncDispose]();
+  await rm(bucket, { recursive: true, force: true });
+});
+
+const strata = (line: string) => runStrata(`${line} --brokers ${cluster.addresses[0]}`);
+const plan = (topic: string, at: string) =>
+  strata(`topic restore ${topic} --as copy --at ${at} --from ${bucket.href}`);
+
+/** Creates a topic with two records in each partition, and returns a time to restore it to. */
+async function fill(topic: string, config = {}): Promise<string> {
+  await log.admin().createTopic({ name: topic, partitions: PARTITIONS.length, config });
+  await eventually(
+    "a backup of the metadata",
+    async () => (await plan(topic, "-0s")).stdout !== "",
+  );
+  await using producer = log.producer();
+  for (const partition of [...PARTITIONS, ...PARTITIONS])
+    await producer.send({ topic, partition, value: "1" });
+  return new Date().toISOString();
+}
+
+async function expectRestorable(topic: string, at: string): Promise<void> {
+  const { stdout, stderr } = await plan(topic, at);
+  expect(stdout.match(/0 to 1\b/g), stdout + stderr).toHaveLength(PARTITIONS.length);
+}
+
+async function deleteWithKafka(topic: string): Promise<void> {
+  // kafkajs deletes records only of topics that are in its cache.
+  await kafka.fetchTopicOffsets(topic);
+  const partitions = PARTITIONS.map((partition) => ({ partition, offset: "-1" }));
+  await kafka.deleteTopicRecords({ topic, partitions });
+}
+
+test.each([
+  ["cli-topic", (topic) => strata(`topic delete ${topic} --yes`)],
+  ["cli-records", (topic) => strata(`topic delete-records ${topic} --before end --yes`)],
+  ["kafka-topic", (topic) => kafka.deleteTopics({ topics: [topic], timeout: 30_000 })],
+  ["kafka-records", deleteWithKafka],
+])("the archive has every record after the deletion %s", async (topic, remove) => {
+  const at = await fill(topic);
+  await remove(topic);
+  await expectRestorable(topic, at);
+});
+
+test("the records before an open transaction are uploaded", async () => {
+  const at = await fill("open");
+  await using producer = log.producer();
+  const aborted = producer.transaction(async (tx) => {
+    await tx.send({ topic: "open", partition: 0, value: "1" });
+    await log.admin().deleteTopic("open");
+    throw new Error("given up");
+  });
+  await expect(aborted).rejects.toThrow("given up");
+  await expectRestorable("open", at);
+});
+
+test("the command and its dry run warn of paused uploads", async () => {
+  await fill("paused", { "remote.log.copy.disable": "true" });
+  await eventually(
+    "the archive's beginning",
+    async () => (await log.admin().describeTopicArchive("paused")).length > 0,
+  );
+  for (const flag of ["--dry-run", "--yes"]) {
+    const { code, stderr } = await strata(`topic delete paused ${flag}`);
+    expect(stderr).toContain("may lack its newest records: remote.log.copy.disable");
+    expect(code).toBe(0);
+  }
+});
+
+test("a dry run refuses to delete records until their window of message ids is shortened", async () => {
+  await fill("ids", { "message.id.window.ms": "86400000" });
+  const remove = (flag: string) => strata(`topic delete-records ids --before end ${flag}`);
+  for (const flag of ["--dry-run", "--yes"]) {
+    expect((await remove(flag)).stderr).toContain(
+      "offset 0 on; delete fewer, or shorten the window",
+    );
+  }
+  expect((await strata("topic alter ids --set message.id.window.ms=1000")).code).toBe(0);
+  await eventually("the window's end", async () => (await remove("--dry-run")).code === 0);
+  expect((await remove("--yes")).code).toBe(0);
+});
