@@ -23,7 +23,7 @@ import { declareCall, jsonBody } from "@stratalog/raft-host";
 import type { Call, DeletionBackups, PendingDeletion } from "@stratalog/services";
 import type { LocalBroker } from "../local-broker.ts";
 import { type ClusterBackups, LATEST_STATE } from "./cluster-backups.ts";
-import { type ProgressSources, refuse } from "./progress-calls.ts";
+import { type ProgressSources, throwNotLeader } from "./progress-calls.ts";
 
 const WAIT_MS_MAX = 30_000;
 /** Long enough for a failed upload to be repeated, or for a short transaction to end. */
@@ -57,11 +57,11 @@ export class FinalBackups implements DeletionBackups {
     this.#local = local;
     this.#options = options;
     HURRY.serve(local.calls, async ({ group, target }) => {
-      if (group === CONTROLLER_GROUP) return backups?.hurry(target) ?? refuse();
-      const running = options.progress.replica(group) ?? refuse();
+      if (group === CONTROLLER_GROUP) return backups?.hurry(target) ?? throwNotLeader();
+      const running = options.progress.replica(group) ?? throwNotLeader();
       // A deposed leader would leave out the records that its successor has acknowledged.
       await running.group.confirmLeadership();
-      return running.replica.archive?.hurry(target) ?? refuse();
+      return running.replica.archive?.hurry(target) ?? throwNotLeader();
     });
   }
 
@@ -108,7 +108,7 @@ export class FinalBackups implements DeletionBackups {
     let [target, dueMs] = [before, untilMs];
     for (let attempt = 1; clock.monotonicMs() < dueMs; attempt++) {
       try {
-        const leader = leaders.leaderOf(group)?.leader ?? refuse();
+        const leader = leaders.leaderOf(group)?.leader ?? throwNotLeader();
         const timeoutMs = Math.ceil(Math.min(ANSWER_MS, untilMs - clock.monotonicMs()));
         const request = { group, ...(target !== undefined && { target }) };
         const lag = await HURRY.ask(calls, leader, request, { timeoutMs });

@@ -61,10 +61,10 @@ export function serveProgress(calls: Calls, sources: ProgressSources): void {
     return running?.group.isLeaderReady === true ? running : undefined;
   };
   GROUP_PROGRESS.serve(calls, ({ partition }) => ({
-    groups: sources.groupsIn(partition) ?? refuse(),
+    groups: sources.groupsIn(partition) ?? throwNotLeader(),
   }));
   QUEUE_PROGRESS.serve(calls, ({ group, released }) => {
-    const backup = led(group)?.replica.queueBackup ?? refuse();
+    const backup = led(group)?.replica.queueBackup ?? throwNotLeader();
     if (released.length > 0) backup.release(released);
     return { group, queues: backup.save() };
   });
@@ -78,7 +78,7 @@ export function serveProgress(calls: Calls, sources: ProgressSources): void {
 async function endOf({ wanted, group, replica }: RunningReplica, producerIds: ReadonlySet<number>) {
   // A deposed leader would leave out the records that its successor has acknowledged.
   if (isArchived(wanted.topic.config)) await group.confirmLeadership();
-  const service = replica.service ?? refuse();
+  const service = replica.service ?? throwNotLeader();
   const { highWatermark: endOffset, archive } = service.describe();
   const producers = (producerIds.size === 0 ? [] : service.describeProducers())
     .filter(({ producerId }) => endOffset > 0 && producerIds.has(producerId))
@@ -87,6 +87,6 @@ async function endOf({ wanted, group, replica }: RunningReplica, producerIds: Re
   return { end, archivedOffset: archive?.endOffset ?? 0 };
 }
 
-export function refuse(): never {
+export function throwNotLeader(): never {
   throw new CodedError("NOT_LEADER", "this broker does not lead the partition");
 }
