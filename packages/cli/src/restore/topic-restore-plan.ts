@@ -105,6 +105,7 @@ export function planNotes(archived: ArchivedTopic, plan: TopicRestorePlan): read
       "an erasure in the restored topic does not reach the original or its archive, nor the reverse",
     "queues and schedules are not restored",
     list("groups whose offsets are restored", restored),
+    list("groups whose offsets are restored only with --group", groupsLeftOut(archived, plan)),
     archived.groups.length === 0 && "the backup has no offsets of groups in this topic",
     lifetimes.length > 1 &&
       `warning: several topics have had this name, and --at chooses one: ${lifetimes.join(", or ")}`,
@@ -112,14 +113,18 @@ export function planNotes(archived: ArchivedTopic, plan: TopicRestorePlan): read
   return notes.filter((note) => note !== false);
 }
 
+function groupsLeftOut({ groups }: ArchivedTopic, plan: TopicRestorePlan): readonly string[] {
+  const restored = new Set(plan.groups.map(({ groupId }) => groupId));
+  return groups.map(({ groupId }) => groupId).filter((id) => !restored.has(id));
+}
+
 /** Warns of the groups that the plan leaves without offsets. */
 export function groupWarnings(
-  { groups }: ArchivedTopic,
+  archived: ArchivedTopic,
   plan: TopicRestorePlan,
   isExecuted: boolean,
 ): readonly string[] {
-  const restored = new Set(plan.groups.map(({ groupId }) => groupId));
-  const others = groups.map(({ groupId }) => groupId).filter((id) => !restored.has(id));
+  const others = groupsLeftOut(archived, plan);
   if (others.length === 0) return [];
   const advice = isExecuted
     ? `Before each starts, run \`strata group reset-offsets GROUP --topic ${plan.name} --to start --execute\`, or give --to a time`
