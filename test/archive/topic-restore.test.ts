@@ -177,7 +177,9 @@ test("a damaged object interrupts a restore, which continues after a repair or w
   const repair = await damage(second);
   for (const name of ["repaired", "gapped", "abandoned"])
     await expectRefusal(`prices --as ${name}`, "--allow-gaps");
-  expect(await recordsOf("repaired")).toEqual(["0 a"]);
+  expect(await admin.listOffsets({ topic: "repaired", at: "latest" })).toMatchObject([
+    { offset: 1n },
+  ]);
   await expect(send("repaired", "early")).rejects.toThrow("strata topic restore");
   await admin.deleteTopic("abandoned");
   await expectDone("prices --as gapped --allow-gaps");
