@@ -1,14 +1,16 @@
 import { CodedError, type Deferred, deferred, present, SUBCODE } from "@stratalog/base";
 import type { ServiceName } from "@stratalog/protocol";
 import {
+  lacksEntry,
   lastEntryOf,
+  leadsTo,
   type Route,
   type RouteEffect,
   type RouteEvent,
   type RouteFacts,
   searchError,
+  sparesEntries,
   stepRoute,
-  wasDirect,
   wayOf,
 } from "./core/route.ts";
 import { noRelayError, withObstacle } from "./core/route-texts.ts";
@@ -76,8 +78,7 @@ export class BrokerRoute implements Connection {
 
   /** Why no entry helps, unless the advertised address is known to be right. */
   get obstacle(): string | undefined {
-    const isRight = wasDirect(this.#route) || this.#entries.given.includes(this.address);
-    if (isRight || this.entry !== undefined) return undefined;
+    if (!lacksEntry(this.#route, this.#entries.given.includes(this.address))) return undefined;
     return this.#entries.obstacle ?? this.#relayRefusal;
   }
 
@@ -122,7 +123,7 @@ export class BrokerRoute implements Connection {
     const other = this.direct.check.isConfirmed ? "some broker" : "unknown";
     return {
       advertisedLeadsTo: this.isDirect ? "this broker" : other,
-      entryLeadsThere: isConfirmed && (identity?.relays || identity?.brokerId === this.brokerId),
+      entryLeadsThere: isConfirmed && identity !== undefined && leadsTo(this.brokerId, identity),
       entriesRelay: relays,
       usesOnlyEntries: isOnlyWay,
       nowMs: time.clock.monotonicMs(),
@@ -156,9 +157,7 @@ export class BrokerRoute implements Connection {
   #ready(): Connection | undefined {
     if (this.#route.state === "direct" && this.isDirect) return this.direct;
     const way = wayOf(this.#route, this.#facts());
-    if (way === "direct") this.handle({ type: "foundDirect" });
-    if (way === "entry" && this.#route.state === "redialling")
-      this.handle({ type: "foundEntry", entry: this.#route.entry });
+    this.handle({ type: "called" });
     return way === "none" ? undefined : way === "entry" ? this.#detour : this.direct;
   }
 
@@ -193,12 +192,11 @@ export class BrokerRoute implements Connection {
 
   async #search(): Promise<Connection> {
     const entries = this.#entries;
-    const { clock } = entries.time;
     const listing = entries.listBrokers();
     const { check } = this.direct;
     if (listing !== undefined && this.mayBeDirect && !check.isConfirmed) void check.probeBriefly();
     await listing;
-    if (this.#route.state === "down" && clock.monotonicMs() < this.#route.untilMs) {
+    if (sparesEntries(this.#route, this.#facts())) {
       await this.direct.confirm(entries.scope.signal);
       if (this.isDirect) return this.direct;
     }
@@ -245,10 +243,9 @@ export class BrokerRoute implements Connection {
   ): Promise<CodedError | undefined> {
     try {
       const identity = await entry.confirm(signal);
-      // Without relaying, naming the broker changes nothing at its own advertised address.
-      const isOther = entry.address !== this.address || this.#entries.isOnlyWay;
-      const leadsThere = identity.relays || (identity.brokerId === this.brokerId && isOther);
-      if (!leadsThere) return noRelayError({ address: entry.address, identity });
+      const isProbedDirectly = entry.address === this.address && !this.#entries.isOnlyWay;
+      if (!leadsTo(this.brokerId, identity, isProbedDirectly))
+        return noRelayError({ address: entry.address, identity });
       this.#entries.scope.check(signal);
       // A connection of its own, because a failed call may close the broker's route meanwhile.
       const through = this.#entries.through(entry.address, this.brokerId);

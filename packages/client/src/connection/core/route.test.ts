@@ -24,6 +24,7 @@ function after(...events: RouteEvent[]): string {
 
 it("keeps its sockets if only the broker has failed", () => {
   expect(after(found, { type: "relayedCallFailed", error: down })).toBe("doubted");
+  expect(after(found, { type: "brokerSilent" }, { type: "called" })).toBe("doubted");
   expect(after(found, { type: "brokerSilent" }, found)).toBe("relayed");
 });
 
@@ -32,6 +33,7 @@ it("does not doubt a route because of a socket that was never greeted", () => {
   const failed = { type: "relayedCallFailed", error } as const;
   expect(after(found, failed, { type: "brokerSilent" })).toBe("redialling");
   expect(after(found, failed, found)).toBe("relayed");
+  expect(after(found, failed, { type: "called" })).toBe("relayed");
 });
 
 it.each<RouteEvent>([

@@ -1,6 +1,7 @@
 import { type CodedError, SUBCODE } from "@stratalog/base";
 import { isAccessError } from "./access-errors.ts";
 import { asOutage, isForeign } from "./foreign-address.ts";
+import type { Responder } from "./route-texts.ts";
 import { isFailedDial, isUnreachable, wasNeverGreeted } from "./unreachable-error.ts";
 
 /** How a client reaches one broker. A call for which `wayOf` has no way waits for a search. */
@@ -39,7 +40,7 @@ export interface SearchFailures {
 
 /** What a search, a call or the router has found out. */
 export type RouteEvent =
-  | { readonly type: "foundDirect" | "foundShared" | "foundNothing" | "brokerSilent" }
+  | { readonly type: "called" | "foundDirect" | "foundShared" | "foundNothing" | "brokerSilent" }
   | { readonly type: "foundEntry" | "entrySilent"; readonly entry: string }
   | { readonly type: "directProbeFailed" | "relayedCallFailed"; readonly error: CodedError };
 
@@ -56,6 +57,12 @@ const DOWN_MS = 1_000;
 /** Makes every transition of a route. */
 export function stepRoute(route: Route, event: RouteEvent, facts: RouteFacts): Step {
   switch (event.type) {
+    case "called": {
+      const way = wayOf(route, facts);
+      if (way === "direct") return stepRoute(route, { type: "foundDirect" }, facts);
+      if (way !== "entry" || route.state !== "redialling") return [route];
+      return stepRoute(route, { type: "foundEntry", entry: route.entry }, facts);
+    }
     case "foundDirect":
       return [{ state: "direct" }, { type: "retire" }, { type: "moveStreams" }];
     case "foundShared":
@@ -104,13 +111,28 @@ export function wayOf({ state }: Route, facts: RouteFacts): "direct" | "shared" 
   return isShared && !facts.entriesRelay ? "shared" : "none";
 }
 
+/** Whether a search leaves the entries alone, because they have just failed to reach the broker. */
+export function sparesEntries(route: Route, { nowMs }: RouteFacts): boolean {
+  return route.state === "down" && nowMs < route.untilMs;
+}
+
+/** Without relaying, naming a broker changes nothing at the address that the direct probe tries. */
+export function leadsTo(brokerId: number, entry: Responder, isProbedDirectly = false): boolean {
+  return entry.relays || (entry.brokerId === brokerId && !isProbedDirectly);
+}
+
+/** Whether a failure may be due to the advertised address, and so should say why no entry helps. */
+export function lacksEntry(route: Route, isAddressGiven: boolean): boolean {
+  return !isAddressGiven && !wasDirect(route) && !("entry" in route);
+}
+
 /** The entry through which the broker was last reached, if it was. */
 export function lastEntryOf(route: Route): string | undefined {
   return "entry" in route ? route.entry : undefined;
 }
 
 /** Whether the broker was last reached at its advertised address. */
-export function wasDirect({ state }: Route): boolean {
+function wasDirect({ state }: Route): boolean {
   return state === "direct" || state === "down";
 }
 
