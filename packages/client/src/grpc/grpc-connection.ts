@@ -234,6 +234,9 @@ class GrpcConnection implements TokenConnection, CheckableConnection {
       if (isAborted()) throw abortedError(signal).withOutcomeUnknown();
       if (this.#scope.isClosed) throw this.#scope.closedError().withOutcomeUnknown();
       const failure = transportError(this.address, CodedError.from(error));
+      // Behind a load balancer, the next socket may get to a broker that has joined its cluster.
+      if (failure.code === "CLUSTER_NOT_FORMED" && this.#sockets.get(owner) === sockets)
+        this.#closeClient(owner);
       throw (isEarlyHangUp(failure) && this.#security.explainHangUp?.(failure)) || failure;
     } finally {
       forget?.();

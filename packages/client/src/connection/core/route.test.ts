@@ -38,6 +38,7 @@ it("does not doubt a route because of a socket that was never greeted", () => {
 
 it.each<RouteEvent>([
   { type: "relayedCallFailed", error: notRelayed },
+  { type: "relayedCallFailed", error: new CodedError("CLUSTER_NOT_FORMED", "") },
   { type: "entrySilent", entry: "a" },
 ])("takes new sockets if the entry has failed: $type", (event) => {
   expect(after(found, event, { type: "brokerSilent" }, found)).toBe("relayed retire connect");

@@ -86,7 +86,7 @@ export function stepRoute(route: Route, event: RouteEvent, facts: RouteFacts): S
     }
     case "relayedCallFailed":
       // Behind a load balancer, new sockets may get to an entry that does relay.
-      if ("entry" in route && event.error.details["subcode"] === SUBCODE.notRelayed)
+      if ("entry" in route && cannotRelay(event.error))
         return [{ ...route, state: "abandoned" }, { type: "retire" }];
       // With probes in between, round robin could give every replacement to the same broker.
       if ("entry" in route && mayRedial(route, event.error, facts))
@@ -134,6 +134,11 @@ export function lastEntryOf(route: Route): string | undefined {
 /** Whether the broker was last reached at its advertised address. */
 function wasDirect({ state }: Route): boolean {
   return state === "direct" || state === "down";
+}
+
+/** A broker that waits with an empty disk belongs to no cluster, and so knows no other broker. */
+function cannotRelay({ code, details }: CodedError): boolean {
+  return details["subcode"] === SUBCODE.notRelayed || code === "CLUSTER_NOT_FORMED";
 }
 
 /** A refused dial gets only one more try, because the entry itself may be down. */
