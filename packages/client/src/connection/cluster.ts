@@ -1,5 +1,6 @@
 import { CodedError, type ErrorCode } from "@stratalog/base";
 import type { ServiceName } from "@stratalog/protocol";
+import { doubtOf, mayBlameBroker } from "./core/address-order.ts";
 import { LEADER_BACKOFF, RETRY_BACKOFF } from "./core/backoff.ts";
 import { FirstContact } from "./core/first-contact.ts";
 import { checkNotReplaced } from "./core/foreign-address.ts";
@@ -119,6 +120,11 @@ export class Cluster {
       this.waits.note(`broker ${brokerId}`, brokerWaitText(brokerId, way, reason));
     }
     this.#router.suspect(brokerId, address);
+  }
+
+  /** Notes a failed attempt, after which the client may look its broker up again. */
+  noteSetback(error: CodedError): void {
+    if (mayBlameBroker(error)) this.#router.noteSetback();
   }
 
   /** Stops logging the wait for a suspected broker, because it has answered. */
@@ -323,7 +329,7 @@ export class Cluster {
         const limits = { timeoutMs, totalMs, signal };
         const value = await connection.call(service, method, request, limits);
         adaptive?.noteAnswer(askedMs, clock.monotonicMs());
-        if (call.isLookUp === true) this.#router.noteDoubt(candidate, "lookUp");
+        if (call.isLookUp === true) this.#router.noteDoubt(candidate, doubtOf(method, value));
         this.#markGood(candidate);
         this.firstContact.noteUp();
         this.waits.end("brokers");
@@ -337,7 +343,8 @@ export class Cluster {
         }
         const error = CodedError.from(thrown);
         if (error.code === "QUEUE_NOT_FOUND") this.firstContact.noteUp();
-        if (error.retriable || error.outcomeUnknown)
+        const isEndedPoll = call.maxWaitMs !== undefined && error.code === "ABORTED";
+        if (mayBlameBroker(error) && !isEndedPoll)
           this.#router.noteDoubt(candidate, isChange ? "failedChange" : "failedRead");
         if (isChange && error.outcomeUnknown) throw error;
         if (isUnreachable(error)) {

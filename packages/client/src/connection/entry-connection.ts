@@ -1,5 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import type { ServiceName } from "@stratalog/protocol";
+import { isEndOfStream } from "./core/end-of-stream.ts";
 import type {
   CallLimits,
   Connection,
@@ -10,6 +11,7 @@ import type {
   StreamName,
   UnaryName,
 } from "../ports/transport.ts";
+import { WaitingStream } from "./waiting-stream.ts";
 
 interface EntryListener {
   onFailure?(error: CodedError): void;
@@ -60,15 +62,20 @@ export class EntryConnection implements Connection {
     listener: StreamListener<MethodResponse<S, M>>,
   ): OutgoingStream<MethodRequest<S, M>> {
     this.#streams.add(listener);
-    return this.#inner.open(service, method, {
+    const stream = new WaitingStream<MethodRequest<S, M>>();
+    const inner = this.#inner.open(service, method, {
       onMessage: (message) => listener.onMessage(message),
       onEnd: (error) => {
         this.#streams.delete(listener);
-        if (!this.#isRetired) this.#listener.onFailure?.(error);
+        // A stream also ends with an error when its owner or its broker is done with it.
+        const hasFailed = !stream.signal.aborted && !isEndOfStream(error);
+        if (hasFailed && !this.#isRetired) this.#listener.onFailure?.(error);
         listener.onEnd(this.#breach ?? error);
         this.#closeIfOver();
       },
     });
+    stream.attach(inner);
+    return stream;
   }
 
   /** Closes the connection after its last call or stream. */

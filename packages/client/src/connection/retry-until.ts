@@ -19,6 +19,7 @@ export interface RetryLimits {
 interface RetryContext {
   readonly environment: { readonly random: Random };
   readonly scope: Scope;
+  noteSetback?(error: CodedError): void;
 }
 
 /** First timeout of one request. */
@@ -32,10 +33,11 @@ const LATE_SHARE = 0.1;
  * attempt that began just before the deadline does not replace the reason of the earlier ones.
  */
 export async function retryUntil<T>(
-  { environment, scope }: RetryContext,
+  context: RetryContext,
   { backoff, leftMs, signal }: RetryLimits,
   ask: (attempt: number) => Promise<Outcome<T>>,
 ): Promise<T> {
+  const { environment, scope } = context;
   const lateMs = leftMs() * LATE_SHARE;
   let failure: CodedError | undefined;
   for (let attempt = 1; ; attempt++) {
@@ -43,6 +45,7 @@ export async function retryUntil<T>(
       failure !== undefined && leftMs() < lateMs ? failure : undefined;
     const outcome = await ask(attempt);
     if (outcome.ok) return outcome.value;
+    context.noteSetback?.(outcome.error);
     failure = reasonOf(outcome.error, earlier);
     const waitMs = waitAfter(outcome.error, backoffMs(backoff, attempt, environment.random));
     if (waitMs >= leftMs()) throw failure;

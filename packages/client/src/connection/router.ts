@@ -127,6 +127,10 @@ export class Router {
     this.#redialled.set(name, connection);
   }
 
+  noteSetback(): void {
+    this.#order.noteSetback();
+  }
+
   noteAnswer({ name }: Candidate): void {
     this.#order.noteAnswer(name);
   }
@@ -142,6 +146,7 @@ export class Router {
   suspect(brokerId: number, address: string): void {
     const route = this.#routes.get(keyOf(brokerId, address));
     if (route?.entry !== undefined) route.handle({ type: "brokerSilent" });
+    this.noteSetback();
     this.noteFailure({ name: route === undefined ? address : nameOf(route) });
   }
 

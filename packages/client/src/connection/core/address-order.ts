@@ -1,3 +1,6 @@
+import type { CodedError } from "@stratalog/base";
+import type { GetMetadataResponse } from "@stratalog/protocol";
+
 /** How long a broker that did not answer stays at the end of the list of brokers to try. */
 const SUSPECT_MS = 5_000;
 
@@ -16,15 +19,24 @@ const IN_DOUBT = new Set<Standing>(["untried", "failed", "unproven"]);
 /** What is known of an address. An "unproven" one must respond to a probe before it is tried. */
 export type Standing = keyof typeof RANKS;
 
-/**
- * How much each sign counts towards reconnecting. Lookups count even if they succeed, because a
- * client repeats them when a broker's metadata is stale.
- */
-const DOUBT_WEIGHTS = { lookUp: 1, failedRead: 1, failedChange: 5 };
+/** How much each sign counts towards reconnecting. A broker that is cut off knows no controller. */
+const DOUBT_WEIGHTS = { lookUp: 1, noController: 1, failedRead: 1, failedChange: 5 };
 const REDIAL = { weight: 5, pauseMs: 1_000 };
 
 /** A sign that the broker at an address may be unable to help. */
 export type Doubt = keyof typeof DOUBT_WEIGHTS;
+
+/** The sign that the answer to a lookup gives. */
+export function doubtOf(method: PropertyKey, answer: unknown): Doubt {
+  const { controllerId } = answer as Partial<GetMetadataResponse>;
+  return method === "getMetadata" && controllerId === undefined ? "noController" : "lookUp";
+}
+
+/** Whether another broker might have done better. All of them report a missing topic or a quota. */
+export function mayBlameBroker({ code, retriable, outcomeUnknown }: CodedError): boolean {
+  if (code === "UNKNOWN_TOPIC_OR_PARTITION" || code === "THROTTLED") return false;
+  return retriable || outcomeUnknown;
+}
 
 interface OrderWish {
   readonly first: string | undefined;
@@ -42,6 +54,7 @@ export class AddressOrder {
   /** When each address last failed to answer. */
   readonly #failedMs = new Map<string, number>();
   readonly #doubts = new Map<string, { weight: number; readonly sinceMs: number }>();
+  #hadSetback = false;
 
   constructor(given: readonly string[]) {
     this.#given = given;
@@ -57,8 +70,17 @@ export class AddressOrder {
     if (this.#lastGood === address) this.#lastGood = undefined;
   }
 
+  /** A lookup counts as a doubt only after a failure, which stale metadata may have caused. */
+  noteSetback(): void {
+    this.#hadSetback = true;
+  }
+
   /** Returns whether it is time for a new connection to the address, and then resets its sum. */
   noteDoubt(address: string, doubt: Doubt, nowMs: number): boolean {
+    if (doubt === "lookUp") {
+      if (!this.#hadSetback) return false;
+      this.#hadSetback = false;
+    }
     const sum = this.#doubts.get(address) ?? { weight: 0, sinceMs: nowMs };
     sum.weight += DOUBT_WEIGHTS[doubt];
     const isDue = sum.weight >= REDIAL.weight && nowMs - sum.sinceMs >= REDIAL.pauseMs;
