@@ -2,7 +2,8 @@
 import { CodedError, SeededRandom, silentLogger } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { messageCodec } from "@stratalog/protocol";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { Cluster } from "../connection/cluster.ts";
 import { ClientCallStream } from "../grpc/client-call-stream.ts";
 import { WorkLink } from "../queues/work-link.ts";
 import { Stratalog } from "./stratalog.ts";
@@ -92,6 +93,14 @@ describe("a consume stream", () => {
   it("is replaced when the probe gets no answer", async () => {
     const { streams, pass } = await waitingReader();
     await pass(55);
+    expect(streams.map(({ isCancelled }) => isCancelled)).toEqual([true, false]);
+  });
+
+  it("is replaced soon after the probe if it is relayed, and the broker answers a call", async () => {
+    const relayed = vi.spyOn(Cluster.prototype, "usesEntry").mockReturnValue(true);
+    onTestFinished(() => relayed.mockRestore());
+    const { streams, pass } = await waitingReader();
+    await pass(17);
     expect(streams.map(({ isCancelled }) => isCancelled)).toEqual([true, false]);
   });
 

@@ -127,6 +127,11 @@ export class Cluster {
     if (mayBlameBroker(error)) this.#router.noteSetback();
   }
 
+  /** Whether a broker was last reached through an entry. */
+  usesEntry(brokerId: number): boolean {
+    return this.#router.usesEntry(brokerId);
+  }
+
   /** Stops logging the wait for a suspected broker, because it has answered. */
   trust(brokerId: number): void {
     this.waits.end(`broker ${brokerId}`);

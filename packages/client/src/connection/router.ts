@@ -150,6 +150,10 @@ export class Router {
     this.noteFailure({ name: route === undefined ? address : nameOf(route) });
   }
 
+  usesEntry(brokerId: number): boolean {
+    return this.#relayed().some((route) => route.brokerId === brokerId);
+  }
+
   /** Where the client looks for a broker, and why no entry helps if none does. */
   describe(brokerId: number, address: string): { place: string; obstacle: string | undefined } {
     const route = this.#routes.get(keyOf(brokerId, address));

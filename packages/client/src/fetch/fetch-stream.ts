@@ -97,12 +97,16 @@ export class FetchStream {
    * Counts a period in which a partition had room, and got no push. After some of them the stream
    * subscribes to it once more, which a broker must answer, and ends if that brings nothing either.
    */
-  noteSilence(periodMs: number, partition: Omit<FeedSubscription, "subscription">): void {
+  noteSilence(
+    periodMs: number,
+    partition: Omit<FeedSubscription, "subscription">,
+    isLost: (silentMs: number) => boolean,
+  ): void {
     const { receivedBytes = 0 } = this.#stream;
     // A large message may take minutes on a slow line.
     if (receivedBytes !== this.#silence.receivedBytes) this.#silence = { ms: 0, receivedBytes };
     const silentMs = (this.#silence.ms += periodMs);
-    if (silentMs >= SILENT_MS_MAX) {
+    if (silentMs >= SILENT_MS_MAX || isLost(silentMs)) {
       this.#failure = new CodedError("REQUEST_TIMED_OUT", `no response for ${silentMs} ms`);
       this.cancel();
     } else if (silentMs >= PROBE_AFTER_MS && !this.#isProbing) {

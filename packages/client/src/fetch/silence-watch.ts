@@ -1,5 +1,6 @@
 import type { Timer } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
+import { LostStreams } from "../connection/lost-streams.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { type Feed, lacksRoom, subscriptionOf } from "./feed.ts";
 import { noteHeldUp } from "./held-up-feeds.ts";
@@ -25,12 +26,14 @@ const PAUSE_MS_MAX = 30_000;
  */
 export class SilenceWatch {
   readonly #options: SilenceWatchOptions;
+  readonly #lost: LostStreams;
   #timer: Timer | undefined;
   #pauseMs = SILENT_MS;
   #dueMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: SilenceWatchOptions) {
     this.#options = options;
+    this.#lost = new LostStreams(options.cluster);
     options.scope.onClose(() => this.#timer?.cancel());
   }
 
@@ -52,7 +55,7 @@ export class SilenceWatch {
       ({ state, lastPushMs }) => state === "subscribed" && nowMs - lastPushMs >= SILENT_MS,
     );
     if (silent.length === 0) return this.#resetPause();
-    noteSilentStreams(silent);
+    noteSilentStreams(silent, this.#lost);
     if (nowMs >= this.#dueMs) {
       this.#dueMs = nowMs + this.#pauseMs;
       this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX);
@@ -77,12 +80,13 @@ export class SilenceWatch {
 }
 
 /** A broker answers no subscription without credit, so only feeds with room can test a stream. */
-function noteSilentStreams(silent: readonly Feed[]): void {
+function noteSilentStreams(silent: readonly Feed[], lost: LostStreams): void {
   const byStream = new Map<Feed["stream"], Feed>();
   for (const feed of silent) if (!lacksRoom(feed)) byStream.set(feed.stream, feed);
   for (const [stream, feed] of byStream) {
     // At the partition's end, the broker has nothing to read.
     const offset = Math.max(feed.position, feed.highWatermark);
-    stream?.noteSilence(SILENT_MS, { ...subscriptionOf(feed, undefined), offset });
+    const isLost = (silentMs: number): boolean => lost.check(feed.brokerId, silentMs);
+    stream?.noteSilence(SILENT_MS, { ...subscriptionOf(feed, undefined), offset }, isLost);
   }
 }

@@ -170,13 +170,23 @@ export class ProducerStream {
   }
 
   /**
-   * Tests a stream that owes answers and is silent, and ends it after `limitMs`. The limit must be
-   * generous, because an overloaded broker does not even read the probe.
+   * Tests a stream that owes answers and is silent, and ends it when `isLost` says so or after
+   * `limitMs`. The limit must be generous, because an overloaded broker does not even read the probe.
    */
-  checkSilence(nowMs: number, limitMs: number, error: CodedError): void {
+  checkSilence(
+    nowMs: number,
+    limitMs: number,
+    error: CodedError,
+    isLost: (silentMs: number) => boolean,
+  ): void {
     if (this.#owedSinceMs === undefined) return;
     const sinceMs = Math.max(this.#owedSinceMs, this.#throttledUntilMs);
-    if (nowMs - sinceMs >= limitMs) return this.#share?.fail(error);
+    // On a slow line, the first answer has to wait only for the first message.
+    const [oldest] = this.#unanswered.values();
+    const firstMs = transferMs(this.#messageBytes + (oldest?.append.batch?.length ?? 0));
+    const silentMs = nowMs - sinceMs;
+    if (silentMs >= limitMs || isLost(silentMs - Math.min(firstMs, this.transferMs)))
+      return this.#share?.fail(error);
     if (nowMs - Math.max(sinceMs, this.#probedMs) < PROBE_AFTER_MS) return;
     this.#probedMs = nowMs;
     this.#share?.write({ appends: [{ ...PROBE, correlation: this.#streams.nextCorrelation() }] });

@@ -1,5 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
+import { LostStreams } from "../connection/lost-streams.ts";
 import type { ProducerStream, SentBatch } from "./producer-stream.ts";
 
 /** After this time without an answer a batch is stalled. A pause for a quota does not count. */
@@ -18,15 +19,17 @@ const BROKER_SHARE = 0.9;
 /**
  * Watches batches that get no answer. A broker answers every batch of a stream that stays open, so
  * a second copy would only queue behind the first and add to the overload. A batch is therefore
- * sent again only when its partition has a new leader, or its stream has ended.
+ * sent again only when its partition has a new leader, or its stream has ended or is lost.
  */
 export class StalledBatches {
   readonly #cluster: Cluster;
   readonly #deliveryTimeoutMs: number;
+  readonly #lost: LostStreams;
   #refreshedMs = Number.NEGATIVE_INFINITY;
 
   constructor(cluster: Cluster, deliveryTimeoutMs: number) {
     this.#cluster = cluster;
+    this.#lost = new LostStreams(cluster);
     this.#deliveryTimeoutMs = deliveryTimeoutMs;
   }
 
@@ -62,7 +65,8 @@ export class StalledBatches {
         return isOld || (leader !== undefined && leader.brokerId !== brokerId);
       };
       stream.abandon(isLate, error);
-      stream.checkSilence(nowMs, silentMsMax + stream.transferMs, error);
+      const isLost = (silentMs: number): boolean => this.#lost.check(brokerId, silentMs);
+      stream.checkSilence(nowMs, silentMsMax + stream.transferMs, error, isLost);
     }
     if (isRefreshDue && topics.size > 0) this.#refreshedMs = nowMs;
     return topics;
