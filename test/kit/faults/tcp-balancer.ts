@@ -3,14 +3,14 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 
 /** A load balancer without health checks, which gives each connection to the next port. */
 export class TcpBalancer implements AsyncDisposable {
+  connectionCount = 0;
   readonly #sockets = new Set<Socket>();
   readonly #server = createServer({ noDelay: true });
 
   static async start(ports: readonly number[]): Promise<TcpBalancer> {
     const balancer = new TcpBalancer();
-    let count = 0;
     balancer.#server.on("connection", (client) => {
-      const port = ports[count++ % ports.length]!;
+      const port = ports[balancer.connectionCount++ % ports.length]!;
       balancer.#join(client, connect({ host: "127.0.0.1", port, noDelay: true }));
     });
     await once(balancer.#server.listen(0, "127.0.0.1"), "listening");
