@@ -54,8 +54,10 @@ export const ENVOY: ProxyKind = {
 /** What takes the place of the manual's addresses and paths. */
 export interface ProxyPlan {
   readonly port: number;
-  /** The ports that stand for log-1, log-2 and log-3. */
-  readonly brokerPorts: readonly number[];
+  /** The addresses that stand for log-1, log-2 and log-3. */
+  readonly brokers: readonly { readonly host: string; readonly port: number }[];
+  /** The HTTP port on each of those hosts. Without it, the checks of that port are left out. */
+  readonly httpPort?: number;
   /** Has the certificates of `makeCertificates`, and gets a folder for the proxy. */
   readonly directory: string;
   /** Changes a configuration, to show what one of its lines is for. */
@@ -121,8 +123,12 @@ function localized(text: string, plan: ProxyPlan, own: string): string {
     .replace("https://:443 {", `https://:${plan.port} {\n  bind 127.0.0.1`)
     .replace(/0\.0\.0\.0(:|, port_value: )443/g, `127.0.0.1$1${plan.port}`)
     .replace(/log-(\d)(:|, port_value: )9095/g, (_, id: string, between: string) => {
-      return `127.0.0.1${between}${plan.brokerPorts[Number(id) - 1]}`;
+      const { host, port } = plan.brokers[Number(id) - 1]!;
+      return `${host}${between}${port}`;
     })
+    .replace(/^ *health(Check|_uri|_port).*\n/gm, (line) =>
+      plan.httpPort === undefined ? "" : line.replace("9644", String(plan.httpPort)),
+    )
     .replaceAll("/etc/stratalog/tls.", join(plan.directory, "broker."))
     .replaceAll("/etc/stratalog", plan.directory)
     .replaceAll("/etc/traefik", own)

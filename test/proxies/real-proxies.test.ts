@@ -47,25 +47,38 @@ const TEST_MS_MAX = 400_000;
 /** With "one address", the brokers advertise ports on which nothing listens. */
 type Layout = "one address" | "a port for each broker";
 
+const hostOf = (id: number): string => `127.0.0.${id}`;
+
 /** Brokers with TLS and the users "writer" and "reader", behind proxies. */
 async function startBehind(kind: ProxyKind, layout: Layout, edit?: ProxyPlan["edit"]) {
   const cluster = await ProcessCluster.create({ brokers: 3 });
   onTestFinished(() => cluster[Symbol.asyncDispose]());
   const { directory, brokers } = cluster;
   makeCertificates(directory, ["127.0.0.1", PUBLIC_NAME]);
-  const [shared = 0, ...advertised] = await freePorts(4);
+  const [shared = 0, httpPort = 0, ...advertised] = await freePorts(5);
   for (const [at, { plan }] of brokers.entries()) {
     Object.assign(plan.settings, tlsSettings("client", directory, "none"));
     Object.assign(plan.settings, tlsSettings("peer", directory, "required"));
     Object.assign(plan.settings, { "listeners.client.advertised.port": advertised[at] });
+    // A proxy checks the same HTTP port on every broker, so each needs a host of its own.
+    const host = hostOf(plan.id);
+    Object.assign(plan.settings, tlsSettings("http", directory, "none"), {
+      "listeners.client.host": host,
+      "listeners.client.advertised.host": "127.0.0.1",
+      "listeners.http.host": host,
+    });
+    const https = { host, servername: PUBLIC_NAME, ca: pemOf(directory, "ca.crt") };
+    Object.assign(plan, { httpPort, https });
   }
   await cluster.startAll();
-  const ports = brokers.map(({ plan }) => plan.clientPort);
+  const targets = brokers.map(({ plan }) => ({ host: hostOf(plan.id), port: plan.clientPort }));
   const plans =
     layout === "one address"
-      ? [{ port: shared, brokerPorts: ports }]
-      : ports.map((own, at) => ({ port: advertised[at]!, brokerPorts: [own, own, own] }));
-  const proxies = plans.map((plan) => new ManualProxy(kind, { ...plan, directory, edit }));
+      ? [{ port: shared, brokers: targets }]
+      : targets.map((own, at) => ({ port: advertised[at]!, brokers: [own, own, own] }));
+  const proxies = plans.map(
+    (plan) => new ManualProxy(kind, { ...plan, httpPort, directory, edit }),
+  );
   for (const proxy of proxies) onTestFinished(() => proxy.kill());
   await Promise.all(proxies.map((proxy) => proxy.start()));
 
@@ -109,7 +122,7 @@ describe.skipIf(!runs)("behind a proxy", () => {
     ["Caddy", "one address", CADDY],
     ...(hasEnvoy ? [["Envoy", "one address", ENVOY] as const] : []),
   ])(
-    "a service outlasts restarts of %s with %s, and of each broker",
+    "a service outlasts restarts of %s with %s, restarts of each broker, and a frozen one",
     { timeout: TEST_MS_MAX },
     async (_name, layout, kind) => {
       const setup = await startBehind(kind, layout);
@@ -129,6 +142,9 @@ describe.skipIf(!runs)("behind a proxy", () => {
         await broker.start();
         await expectRound(`broker ${broker.plan.id}`);
       }
+      // Broker 1 has run for the longest time, so most streams enter there.
+      cluster.broker(1).signal("SIGSTOP");
+      await expectRound("frozen").finally(() => cluster.broker(1).signal("SIGCONT"));
       expect(warnings.filter((line) => line.includes("413"))).toEqual([]);
     },
   );
@@ -163,7 +179,8 @@ describe.skipIf(!runs)("the access matrix behind Caddy, which shares its connect
     makeCertificates(directory, ["127.0.0.1", PUBLIC_NAME]);
     const startProxy = async (entry: number) => {
       const [port = 0] = await freePorts(1);
-      proxy = new ManualProxy(CADDY, { port, brokerPorts: [entry, entry, entry], directory });
+      const only = { host: "127.0.0.1", port: entry };
+      proxy = new ManualProxy(CADDY, { port, brokers: [only, only, only], directory });
       await proxy.start();
       return port;
     };

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { get, type IncomingMessage } from "node:http";
+import { get as getSecure, type RequestOptions } from "node:https";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
@@ -21,6 +22,8 @@ export interface BrokerPlan {
   readonly clientPort: number;
   readonly peerPort: number;
   readonly httpPort: number;
+  /** How to reach the HTTP port, if it has TLS. */
+  readonly https?: RequestOptions;
   readonly seeds: readonly string[];
   /** More settings under their outside names. */
   readonly settings: Readonly<Record<string, string | number>>;
@@ -120,11 +123,14 @@ export class BrokerProcess {
   async get(
     path: string,
     timeoutMs = ANSWER_MS_MAX,
+    headers: Record<string, string> = {},
   ): Promise<{ status: number; body: string } | undefined> {
     try {
       // Not `fetch`, which costs several times as much for each of many polls.
-      const url = `http://127.0.0.1:${this.plan.httpPort}${path}`;
-      const request = get(url, { agent: false, signal: AbortSignal.timeout(timeoutMs) });
+      const { httpPort: port, https } = this.plan;
+      const signal = AbortSignal.timeout(timeoutMs);
+      const options = { host: "127.0.0.1", port, path, headers, agent: false, signal };
+      const request = https ? getSecure({ ...options, ...https }) : get(options);
       const [answer] = (await once(request, "response")) as [IncomingMessage];
       // A failure from now on also ends the reading of the body.
       request.on("error", () => undefined);

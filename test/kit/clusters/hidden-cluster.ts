@@ -1,5 +1,3 @@
-import { get as getPlain } from "node:http";
-import { text } from "node:stream/consumers";
 import type { Stratalog } from "@stratalog/client";
 import { eventually } from "../waits/eventually.ts";
 import type { BrokerProcess } from "./broker-process.ts";
@@ -40,11 +38,8 @@ export async function createAt(log: Stratalog, topic: string, broker: number): P
 
 /** The value of a broker's metric without labels. */
 export async function metricOf(broker: BrokerProcess, name: string, token = ""): Promise<number> {
-  const url = `http://127.0.0.1:${broker.plan.httpPort}/metrics`;
-  const headers = token === "" ? {} : { authorization: `Bearer ${token}` };
-  const page = await new Promise<string>((resolve, reject) => {
-    getPlain(url, { headers, agent: false }, (answer) => resolve(text(answer))).on("error", reject);
-  });
+  const headers = token === "" ? undefined : { authorization: `Bearer ${token}` };
+  const page = (await broker.get("/metrics", 60_000, headers))?.body ?? "";
   const value = new RegExp(`^${name} (\\S+)$`, "m").exec(page)?.[1];
   if (value === undefined) throw new Error(`broker ${broker.plan.id} has no metric ${name}`);
   return Number(value);
