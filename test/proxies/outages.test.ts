@@ -3,10 +3,10 @@ import { silentLogger } from "@stratalog/base";
 import { connect } from "@stratalog/client";
 import { it, type TestContext } from "vitest";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { FaultyProxy } from "../kit/faults/faulty-proxy.ts";
 import { LAST_RELEASE, releasedProgram } from "../kit/repository/releases.ts";
 import { STRATA } from "../kit/strata/strata-program.ts";
 import { eventually } from "../kit/waits/eventually.ts";
-import { FaultyProxy } from "./faulty-proxy.ts";
 import { type Feature, startService } from "./running-service.ts";
 
 async function startBehindProxy(

@@ -8,9 +8,9 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { codeOf, readAll } from "../kit/clusters/enforced-cluster.ts";
 import { createAt } from "../kit/clusters/hidden-cluster.ts";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { FaultyProxy } from "../kit/faults/faulty-proxy.ts";
 import { TcpBalancer } from "../kit/faults/tcp-balancer.ts";
 import { eventually } from "../kit/waits/eventually.ts";
-import { FaultyProxy } from "../proxies/faulty-proxy.ts";
 import { clientOf } from "./doors.ts";
 
 const topic = "orders";
