@@ -19,6 +19,8 @@ export interface Written {
   /** An `uncommitted` record is in a transaction whose commit has not been requested. */
   outcome: "uncommitted" | "unknown" | "stored" | "refused";
   offset?: number;
+  /** Known once its writer has chosen it, or a reader has seen it. */
+  timestamp?: number | undefined;
   /** When a client first learned that it is stored. */
   storedMs?: number;
   /** When its erasure was confirmed. */
@@ -37,7 +39,7 @@ export interface Claim {
 export type ReadRecord = Pick<
   ConsumedRecord<unknown, unknown>,
   "topic" | "partition" | "offset" | "key" | "text" | "header"
->;
+> & { readonly timestamp?: number };
 
 /** Some keys change all the time, and others keep their value for long. */
 const KEY_COUNTS = [2, 6, 20];
@@ -47,6 +49,8 @@ const ledgers = new WeakMap<World, Ledger>();
 export class Ledger {
   /** The events of each acknowledged append. */
   readonly appends: (readonly Written[])[] = [];
+  /** Called when a client first learns that a record is stored. */
+  onLearned: ((record: Written) => void) | undefined;
   readonly #world: World;
   readonly #records = new Map<number, Written>();
   /** The highest log start that any replica has had, by partition. */
@@ -85,6 +89,12 @@ export class Ledger {
     return this.#records.get(serial);
   }
 
+  /** The records of a partition, whatever their outcome. */
+  sent(topic: SharedTopic, partition: number): readonly Written[] {
+    const all = [...this.#records.values()];
+    return all.filter((each) => each.topic === topic && each.partition === partition);
+  }
+
   /** The records that are known to be stored, in the order of their offsets. */
   stored(topic: SharedTopic): readonly (Written & { readonly offset: number })[] {
     const isStored = (each: Written): each is Written & { offset: number } =>
@@ -106,6 +116,7 @@ export class Ledger {
     Object.assign(record, { outcome: "stored", offset, storedMs: this.#world.nowMs });
     this.#world.cluster.note(`${who}: ${describe(record)} is stored`);
     this.#world.coverage.add("record");
+    this.onLearned?.(record);
   }
 
   onRefused(records: readonly Written[]): void {
@@ -141,6 +152,9 @@ export class Ledger {
       isInPlace && String(read.key) === key && text === value,
       `${who} has a wrong ${describe(record)}`,
     );
+    const { timestamp = record.timestamp } = read;
+    record.timestamp ??= timestamp;
+    must(timestamp === record.timestamp, `${who} has a wrong time for ${describe(record)}`);
     must(erasedMs >= sinceMs, `${who} has the erased ${describe(record)}`);
     this.onStored(record, read.offset, who);
     return record;

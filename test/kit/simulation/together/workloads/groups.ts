@@ -3,6 +3,7 @@ import type { ClientProcess } from "../../runner/client-process.ts";
 import type { Workload } from "../../runner/simulation.ts";
 import { describe, Ledger, type Written } from "../ledger.ts";
 import type { SharedTopic } from "../shared-topic.ts";
+import { BUFFER_SIZES } from "./replays.ts";
 
 /** Two members take sized batches slowly. A batch claims only what it has delivered. */
 export const groups: Workload<SharedTopic> = {
@@ -22,6 +23,7 @@ export const groups: Workload<SharedTopic> = {
         from: "earliest",
         autoOffsetReset: "earliest",
         sessionTimeoutMs: 3_000,
+        bufferBytes: dice.pick(BUFFER_SIZES),
       });
       for await (const batch of consumer.batches(size)) {
         const got: Written[] = [];

@@ -5,6 +5,9 @@ import { Ledger, type Written } from "../ledger.ts";
 import { repeatCalls } from "../repeated-calls.ts";
 import type { SharedTopic } from "../shared-topic.ts";
 
+/** With the small ones, a reader's stream runs out of credit. */
+export const BUFFER_SIZES = [1_024, 4_096, 1_000_000];
+
 /** Replays whole topics. A replay has every record that was stored before it began. */
 export const replays: Workload<SharedTopic> = {
   open: (simulation, topics) =>
@@ -22,7 +25,8 @@ export async function replay(
   const [ledger, sinceMs] = [Ledger.of(world), world.nowMs];
   const ends = world.places(topic.name).map(({ partition }) => ledger.end(topic, partition));
   const got: Written[] = [];
-  for await (const record of log.replay({ topic: topic.name })) {
+  const bufferBytes = world.dice.pick(BUFFER_SIZES);
+  for await (const record of log.replay({ topic: topic.name, bufferBytes })) {
     got.push(ledger.onRead(record, instance, sinceMs));
   }
   for (const [partition, to] of ends.entries()) {

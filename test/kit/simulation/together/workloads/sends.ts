@@ -1,19 +1,32 @@
+import type { ProducerOptions } from "@stratalog/client";
 import { must } from "@stratalog/simulator";
-import { expectedCode } from "../../runner/client-process.ts";
+import { type ClientProcess, expectedCode } from "../../runner/client-process.ts";
 import type { Workload } from "../../runner/simulation.ts";
 import { describe, Ledger, type Written } from "../ledger.ts";
 import { repeatCalls } from "../repeated-calls.ts";
 import type { SharedTopic } from "../shared-topic.ts";
 
+interface SendStyle {
+  /** How many records may be sent at once. */
+  readonly counts: readonly number[];
+  readonly producer?: ProducerOptions;
+  /** What to change about a record before it is sent. */
+  readonly vary?: (record: Written, process: ClientProcess) => Partial<Written>;
+}
+
 /** Sends events and tombstones, several at once. Those of one key keep their order. */
-export const sends: Workload<SharedTopic> = {
+export const sendsWith = (style: SendStyle): Workload<SharedTopic> => ({
   open: (simulation, topics) =>
-    repeatCalls(simulation, "sends", (log, { world, instance }) => {
+    repeatCalls(simulation, "sends", (log, process) => {
+      const { world, instance } = process;
       const [ledger, { dice }] = [Ledger.of(world), world];
-      const producer = log.producer({ deliveryTimeoutMs: dice.pick([1_500, 10_000]) });
+      const producer = log.producer({
+        deliveryTimeoutMs: dice.pick([1_500, 10_000]),
+        ...style.producer,
+      });
       const send = async (record: Written, isRepeat = false): Promise<void> => {
-        const { topic, key, value, headers, id } = record;
-        const sent = producer.send({ topic: topic.name, key, value, headers, id });
+        const { topic, key, value, headers, id, timestamp } = record;
+        const sent = producer.send({ topic: topic.name, key, value, headers, id, timestamp });
         const { offset, duplicate } = await ledger.writing([record], sent);
         if (duplicate === true && isRepeat) return void topic.acted.add("message ids");
         ledger.onStored(record, offset, instance);
@@ -21,14 +34,14 @@ export const sends: Workload<SharedTopic> = {
         await send(Object.assign(ledger.draw(topic, key), { id }), true);
       };
       return async () => {
-        const records = Array.from({ length: dice.pick([1, 2, 6]) }, () => {
+        const records = Array.from({ length: dice.pick(style.counts) }, () => {
           const record = ledger.draw(
             dice.pick(topics),
             undefined,
             dice.oneIn(8) ? "tombstone" : "event",
           );
           if (record.topic.isOn("message ids") && dice.oneIn(2)) record.id = `id ${record.serial}`;
-          return record;
+          return Object.assign(record, style.vary?.(record, process));
         });
         const calls = records.map((record) => send(record));
         await Promise.all(calls.map((call) => call.catch(expectedCode)));
@@ -45,4 +58,6 @@ export const sends: Workload<SharedTopic> = {
         }
       };
     }),
-};
+});
+
+export const sends = sendsWith({ counts: [1, 2, 6] });
