@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { LossyProxy } from "../../test/kit/faults/lossy-proxy.ts";
+import { TcpBalancer } from "../../test/kit/faults/tcp-balancer.ts";
 import { median } from "../../test/kit/observers/statistics.ts";
 import { secondsOf } from "../many-partitions/cost.ts";
 import { type Trial, times } from "./trial.ts";
@@ -10,13 +10,13 @@ const WORK_SECONDS = 4;
 
 /** One client whose round trip to each broker takes `roundTripMs`. Bandwidth is not limited. */
 export async function measureDistance(trial: Trial, roundTripMs: number): Promise<void> {
-  await using first = await LossyProxy.start();
-  await using second = await LossyProxy.start();
-  await using third = await LossyProxy.start();
+  await using first = await TcpBalancer.start();
+  await using second = await TcpBalancer.start();
+  await using third = await TcpBalancer.start();
   const proxies = [first, second, third];
   for (const [index, proxy] of proxies.entries()) {
     const { plan } = trial.cluster.broker(index + 1);
-    proxy.target = plan.clientPort;
+    proxy.ports = [plan.clientPort];
     Object.assign(plan.settings, { "listeners.client.advertised.port": proxy.port });
   }
   await trial.cluster.startAll();

@@ -1,7 +1,6 @@
 // Follows "A deleted topic" of docs/operations/on-call.md beside a running application. The brokers
 // are processes with the backup settings of `init compose`, and a stand-in `docker` runs `strata`.
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { connect as dial, createServer } from "node:net";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -10,6 +9,7 @@ import { connect, MemorySnapshotStore } from "@stratalog/client";
 import { expect, onTestFinished, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { TcpBalancer } from "../kit/faults/tcp-balancer.ts";
 import { MemoryDatabase } from "../kit/loads/memory-database.ts";
 import { needsS3Server, S3Server } from "../kit/outside/s3-server.ts";
 import { canRun } from "../kit/skips.ts";
@@ -39,12 +39,11 @@ async function gateTo({ endpoint }: S3Server, isHeld: (request: string) => Promi
   async function* passed(chunks) {
     for await (const chunk of chunks) if (!(await isHeld(String(chunk)))) yield chunk;
   }
-  const gate = createServer((client) =>
-    pipeline(client, passed, dial(Number(new URL(endpoint).port), "127.0.0.1"), client, () => {}),
-  );
-  await new Promise((resolve) => gate.listen(0, "127.0.0.1", resolve));
-  onTestFinished(() => void gate.close());
-  return `http://127.0.0.1:${gate.address().port}`;
+  const gate = await TcpBalancer.start([Number(new URL(endpoint).port)], {
+    carry: (client, server) => pipeline(client, passed, server, client, () => {}),
+  });
+  onTestFinished(() => gate[Symbol.asyncDispose]());
+  return `http://${gate.address}`;
 }
 
 test.skipIf(!canRun(needsS3Server("the on-call procedure for a deleted topic")))(

@@ -7,15 +7,15 @@ import { silentLogger } from "@stratalog/base";
 import { connect, type Stratalog } from "@stratalog/client";
 import { startTestCluster } from "@stratalog/testing";
 import { afterAll, describe, expect, it, vi } from "vitest";
-import { LossyProxy } from "../kit/faults/lossy-proxy.ts";
+import { TcpBalancer } from "../kit/faults/tcp-balancer.ts";
 import { STRATA } from "../kit/strata/strata-program.ts";
 
 afterAll(() => vi.restoreAllMocks());
 
-async function startBehind(proxy: LossyProxy) {
+async function startBehind(proxy: TcpBalancer) {
   const settings = { "listeners.client.advertised.port": proxy.port };
   const cluster = await startTestCluster({ settings });
-  proxy.target = Number(cluster.addresses[0]?.split(":")[1]);
+  proxy.ports = [Number(cluster.addresses[0]?.split(":")[1])];
   return cluster;
 }
 
@@ -29,7 +29,7 @@ function createAll(log: Stratalog) {
 
 describe("a client", () => {
   it("waits in every call for a cluster whose name does not resolve yet", async () => {
-    await using proxy = await LossyProxy.start();
+    await using proxy = await TcpBalancer.start();
     let resolves = false;
     const real = dns.promises.lookup;
     vi.spyOn(dns.promises, "lookup").mockImplementation(async (name, options) => {
@@ -70,7 +70,7 @@ describe("a client", () => {
   });
 
   it("waits for a cluster to log in to, as strata does with --request-timeout", async () => {
-    await using proxy = await LossyProxy.start();
+    await using proxy = await TcpBalancer.start();
     await using _cluster = await startBehind(proxy);
     const options = { brokers: [proxy.address], requestTimeoutMs: 120_000, logger: silentLogger };
     const auth = { user: "admin", password: "a long test password" };
@@ -81,8 +81,8 @@ describe("a client", () => {
       await using admin = connect({ ...options, auth });
       await admin.access().setMode("enforce");
     }
-    const { target } = proxy;
-    proxy.target = undefined;
+    const { ports } = proxy;
+    proxy.ports = [];
     await using log = connect({ ...options, auth });
     await using stranger = connect({ ...options, auth: { ...auth, password: "wrong" } });
     const env = { ...process.env, STRATALOG_USER: auth.user, STRATALOG_PASSWORD: auth.password };
@@ -100,14 +100,14 @@ describe("a client", () => {
     ]);
     await expect(list()).rejects.toMatchObject({ stderr: expect.stringContaining(proxy.address) });
     await delay(2_000);
-    proxy.target = target;
+    proxy.ports = ports;
     expect((await calls).flatMap(({ reason }) => reason?.code ?? [])).toEqual([
       "AUTHENTICATION_FAILED",
     ]);
   });
 
   it("runs a job with one attempt that was sent into a dropped connection", async () => {
-    await using proxy = await LossyProxy.start();
+    await using proxy = await TcpBalancer.start();
     await using _cluster = await startBehind(proxy);
     await using log = connect({ brokers: [proxy.address], logger: silentLogger });
     // The lock outlasts the test, so only a release can bring the job back.
@@ -122,7 +122,7 @@ describe("a client", () => {
   }, 120_000);
 
   it("does not wait at its close for aborted calls that never reached a cluster", async () => {
-    await using proxy = await LossyProxy.start();
+    await using proxy = await TcpBalancer.start();
     const log = connect({ brokers: [proxy.address], requestTimeoutMs: 300_000 });
     const signal = AbortSignal.timeout(200);
     const record = { topic: "orders", value: "one" };
@@ -146,7 +146,7 @@ describe("a client", () => {
     ["change", (log, name, options) => log.admin().createTopic({ name }, options)],
     ["streamed call", (log, _, options) => log.stream({ topic: "events" }).read("key", options)],
   ])("completes a %s after its connections were dropped silently", async (_, call) => {
-    await using proxy = await LossyProxy.start();
+    await using proxy = await TcpBalancer.start();
     await using _cluster = await startBehind(proxy);
     await using log = connect({
       brokers: [proxy.address],
@@ -163,7 +163,7 @@ describe("a client", () => {
   });
 
   it("keeps its connections on a slow link", async () => {
-    await using proxy = await LossyProxy.start();
+    await using proxy = await TcpBalancer.start();
     await using _cluster = await startBehind(proxy);
     await using log = connect({
       brokers: [proxy.address],

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { canRun } from "../kit/skips.ts";
 import { configuredStore, putForeignObjects } from "../kit/outside/configured-store.ts";
 import { KMS_KEY, NEEDS_MINIO, startMinio } from "./minio-server.ts";
-import { startDelayingProxy } from "../kit/faults/delaying-proxy.ts";
+import { TcpBalancer } from "../kit/faults/tcp-balancer.ts";
 import { needsS3Server, S3Server } from "../kit/outside/s3-server.ts";
 
 const DIGITS = encodeUtf8("0123456789");
@@ -194,14 +194,15 @@ describe.skipIf(!canRun(needsS3Server("the contract of object stores on S3")))("
   behavesLikeS3((prefix) => server.settings(prefix));
 
   it("is unreachable while it is down, and then has its objects, also behind a proxy", async () => {
-    const proxy = await startDelayingProxy(server.endpoint);
-    const store = configuredStore(server.settings("restart", proxy.endpoint));
+    await using proxy = await TcpBalancer.start([Number(new URL(server.endpoint).port)]);
+    proxy.roundTripMs = 30;
+    const store = configuredStore(server.settings("restart", `http://${proxy.address}`));
     await store.put("a", [new Uint8Array(3_000_000), DIGITS]);
     await server.kill();
     await expectAllCallsToFail(configuredStore(server.settings()), "unreachable");
     await server.restart();
     expect(text(await store.get("a", { start: 3_000_000, length: 99 }))).toBe("0123456789");
-    await Promise.all([store.close(), proxy.stop()]);
+    await store.close();
   });
 });
 

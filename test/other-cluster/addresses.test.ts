@@ -101,7 +101,7 @@ describe.each(PROGRAMS)("with brokers of %s", (version, program) => {
     const log = await withOrders(clientOf([two.proxy]));
     const before = await callsBeyondProbes(two.other);
     two.proxy.drop();
-    two.proxy.target = two.other.plan.clientPort;
+    two.proxy.ports = [two.other.plan.clientPort];
     // Only a connection that has been quiet for a second is pinged before a change.
     await delay(1_100);
     await expect(log.admin().deleteTopic("orders")).rejects.toMatchObject(MISMATCH);

@@ -3,7 +3,7 @@ import { type ConnectOptions, connect } from "@stratalog/client";
 import { onTestFinished } from "vitest";
 import type { BrokerProcess } from "../kit/clusters/broker-process.ts";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
-import { LossyProxy } from "../kit/faults/lossy-proxy.ts";
+import { TcpBalancer } from "../kit/faults/tcp-balancer.ts";
 import { releasedProgram } from "../kit/repository/releases.ts";
 import { STRATA } from "../kit/strata/strata-program.ts";
 
@@ -20,21 +20,21 @@ export type TwoClusters = Awaited<ReturnType<typeof startTwoClusters>>;
  * A broker's real address is then like a port forward to it.
  */
 export async function startTwoClusters(program: string) {
-  const proxy = await LossyProxy.start();
+  const proxy = await TcpBalancer.start();
   const settings = { "listeners.client.advertised.port": proxy.port };
   const create = () => ProcessCluster.create({ brokers: 1, settings });
   const clusters = [await create(), await create()];
   const [own, other] = clusters.map((cluster) => cluster.broker(1));
   const stop = () => Promise.all([proxy, ...clusters].map((each) => each[Symbol.asyncDispose]()));
   own.program = other.program = program;
-  proxy.target = own.plan.clientPort;
+  proxy.ports = [own.plan.clientPort];
   await Promise.all([own.start(), other.start()]).catch(async (error) => {
     await stop();
     throw error;
   });
   /** Gives the advertised address to a broker, and ends the connections to the one before. */
   const leadTo = async ({ plan }: BrokerProcess): Promise<void> => {
-    proxy.target = plan.clientPort;
+    proxy.ports = [plan.clientPort];
     await proxy.hangUp();
   };
   return { own, other, proxy, leadTo, stop };

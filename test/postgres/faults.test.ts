@@ -2,7 +2,6 @@
 // A projection in real processes, on three brokers and a real PostgreSQL, while each of them fails.
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import { createConnection, createServer } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { silentLogger } from "@stratalog/base";
@@ -10,6 +9,7 @@ import { connect } from "@stratalog/client";
 import pg from "pg";
 import { expect, it, onTestFailed, onTestFinished } from "vitest";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { type Carrier, TcpBalancer } from "../kit/faults/tcp-balancer.ts";
 import { hasPostgres, PostgresServer } from "../kit/outside/postgres-server.ts";
 
 const topic = "bank";
@@ -17,10 +17,7 @@ const PATIENT = { timeout: 60_000, interval: 200 };
 
 /** A proxy that drops the answer to a COMMIT of balances for each function in `cuts`, and calls it. */
 async function commitCutter(port: number, cuts: (() => unknown)[]): Promise<string> {
-  const proxy = createServer({ noDelay: true }, (client) => {
-    const server = createConnection({ host: "127.0.0.1", port, noDelay: true });
-    const close = (): void => void [client.destroy(), server.destroy()];
-    for (const socket of [client, server]) socket.on("error", close).on("close", close);
+  const carry: Carrier = (client, server) => {
     let hasWritten = false;
     client.on("data", (bytes) => {
       hasWritten = bytes.includes("INTO balances") || (hasWritten && !bytes.includes("BEGIN"));
@@ -30,12 +27,13 @@ async function commitCutter(port: number, cuts: (() => unknown)[]): Promise<stri
       const cut = hasWritten && bytes.includes("COMMIT") ? cuts.shift() : undefined;
       if (cut === undefined) return void client.write(bytes);
       cut();
-      close();
+      client.destroy();
+      server.destroy();
     });
-  });
-  await once(proxy.listen(0, "127.0.0.1"), "listening");
-  onTestFinished(() => void proxy.close());
-  return `postgres://postgres@127.0.0.1:${proxy.address().port}/postgres`;
+  };
+  const proxy = await TcpBalancer.start([port], { carry });
+  onTestFinished(() => proxy[Symbol.asyncDispose]());
+  return `postgres://postgres@${proxy.address}/postgres`;
 }
 
 function startMember(args: string[]) {

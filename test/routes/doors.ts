@@ -2,7 +2,7 @@ import { silentLogger } from "@stratalog/base";
 import { type ConnectOptions, connect } from "@stratalog/client";
 import { onTestFinished } from "vitest";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
-import { LossyProxy } from "../kit/faults/lossy-proxy.ts";
+import { TcpBalancer } from "../kit/faults/tcp-balancer.ts";
 import { STRATA } from "../kit/strata/strata-program.ts";
 
 export type Doors = Awaited<ReturnType<typeof startBehindDoors>>;
@@ -19,12 +19,15 @@ interface DoorOptions {
  */
 export async function startBehindDoors({ brokers, program = STRATA, settings }: DoorOptions) {
   const cluster = await ProcessCluster.create({ brokers, settings });
-  const doors = await Promise.all(cluster.brokers.map(() => LossyProxy.start()));
-  const entry = await LossyProxy.start();
+  const doors = await Promise.all(cluster.brokers.map(() => TcpBalancer.start()));
+  const entry = await TcpBalancer.start();
   const stop = () => Promise.all([cluster, entry, ...doors].map((it) => it[Symbol.asyncDispose]()));
   /** Lets each door lead to a port, or hang up, and ends its connections. */
   const leadTo = async (portOf: (id: number) => number | undefined): Promise<void> => {
-    for (const [at, door] of doors.entries()) door.target = portOf(at + 1);
+    for (const [at, door] of doors.entries()) {
+      const port = portOf(at + 1);
+      door.ports = port === undefined ? [] : [port];
+    }
     await Promise.all(doors.map((door) => door.hangUp()));
   };
   const portOf = (id: number): number => cluster.broker(id).plan.clientPort;
@@ -33,7 +36,7 @@ export async function startBehindDoors({ brokers, program = STRATA, settings }: 
       broker.program = program;
       Object.assign(broker.plan.settings, { "listeners.client.advertised.port": doors[at].port });
     }
-    entry.target = portOf(1);
+    entry.ports = [portOf(1)];
     await leadTo(portOf);
     await cluster.startAll();
     await using log = connect({ brokers: cluster.addresses, logger: silentLogger });

@@ -4,7 +4,6 @@ import { type AddressInfo, createServer } from "node:net";
 import { startTestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from "vitest";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
-import { LossyProxy } from "../kit/faults/lossy-proxy.ts";
 import { TcpBalancer } from "../kit/faults/tcp-balancer.ts";
 import { runStrata } from "../kit/strata/in-process-strata.ts";
 import { eventually } from "../kit/waits/eventually.ts";
@@ -75,7 +74,7 @@ it("advertised addresses that lead to another cluster are avoided", async () => 
 
 it("entries that are down or silent do not block the one that works", async () => {
   using dropping = await startDroppingPort();
-  await using down = await LossyProxy.start();
+  await using down = await TcpBalancer.start();
   await rig.leadTo(() => dropping.port);
   const client = clientOf([dropping, down, rig.entry]);
   await client.sendToAll();
@@ -83,26 +82,24 @@ it("entries that are down or silent do not block the one that works", async () =
 });
 
 it("a client changes to another entry when its own goes away", async () => {
-  await using first = await LossyProxy.start();
-  first.target = rig.portOf(2);
+  await using first = await TcpBalancer.start([rig.portOf(2)]);
   await rig.shut();
   const client = clientOf([first, rig.entry]);
   await client.sendToAll();
-  first.target = undefined;
+  first.ports = [];
   await first.hangUp();
   await client.sendToAll();
 });
 
 it("a client leaves an entry that falls silent, long before its keepalive would", async () => {
   using dropping = await startDroppingPort();
-  await using first = await LossyProxy.start();
-  first.target = rig.portOf(2);
+  await using first = await TcpBalancer.start([rig.portOf(2)]);
   await rig.shut();
   const { log } = clientOf([first, rig.entry]);
   const producer = log.producer({ deliveryTimeoutMs: 25_000 });
   const send = (partition: number) => producer.send({ topic: "orders", partition, value: 1 });
   await Promise.all([0, 1, 2].map(send));
-  first.target = dropping.port;
+  first.ports = [dropping.port];
   first.drop();
   await Promise.all([0, 1, 2].map(send));
 });

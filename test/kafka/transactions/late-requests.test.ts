@@ -6,6 +6,7 @@ import { type Api, endTxnApi, produceApi, txnOffsetCommitApi } from "@stratalog/
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { eventually } from "../../kit/waits/eventually.ts";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
+import { TcpBalancer } from "../../kit/faults/tcp-balancer.ts";
 import { canRun, isRequired } from "../../kit/skips.ts";
 import {
   goClients,
@@ -21,7 +22,7 @@ import {
   pythonWithClients,
 } from "../../kit/outside/kafka/installed-clients.ts";
 import { TransactingClient } from "../scenarios/transacting-client.ts";
-import { type Delivery, HoldingProxy } from "./holding-proxy.ts";
+import { type Delivery, RequestTraps } from "./request-traps.ts";
 
 const isPossible = canRun({
   need: "kafka-clients",
@@ -59,7 +60,8 @@ const FIRST_PROTOCOL = clients
 
 let cluster: ProcessCluster;
 let sdk: Stratalog;
-const proxy = new HoldingProxy();
+const traps = new RequestTraps();
+const proxies: TcpBalancer[] = [];
 const proxyAddresses: string[] = [];
 let runs: readonly Run[] = [];
 
@@ -83,7 +85,7 @@ class Run extends TransactingClient {
 
   /** Does steps of which one loses a request and repeats it. */
   async losing(api: Api, ...steps: readonly string[]): Promise<Delivery> {
-    const [deliver] = await Promise.all([proxy.holdNext(api, this.#topic), this.do(...steps)]);
+    const [deliver] = await Promise.all([traps.holdNext(api, this.#topic), this.do(...steps)]);
     return deliver;
   }
 
@@ -134,9 +136,14 @@ describe.skipIf(!isPossible)("behind a proxy", { timeout: TIMEOUT_MS }, () => {
   beforeAll(async () => {
     cluster = await ProcessCluster.create({ brokers: 3, servesKafka: true, settings: SETTINGS });
     for (const { plan } of cluster.brokers) {
-      const port = await proxy.listen(Number(plan.settings["listeners.kafka.port"]));
-      Object.assign(plan.settings, { "listeners.kafka.advertised.port": port });
-      proxyAddresses.push(`127.0.0.1:${port}`);
+      const proxy = await TcpBalancer.start([Number(plan.settings["listeners.kafka.port"])], {
+        carry: traps.carry,
+        // franz-go takes a connection that is closed at once for a lack of TLS, and leaves its group.
+        waitsForServer: true,
+      });
+      Object.assign(plan.settings, { "listeners.kafka.advertised.port": proxy.port });
+      proxies.push(proxy);
+      proxyAddresses.push(proxy.address);
     }
     await cluster.startAll();
     sdk = connect({ brokers: cluster.addresses });
@@ -155,7 +162,7 @@ describe.skipIf(!isPossible)("behind a proxy", { timeout: TIMEOUT_MS }, () => {
 
   afterAll(async () => {
     await Promise.all(runs.map((run) => run.kill()));
-    proxy[Symbol.dispose]();
+    await Promise.all(proxies.map((proxy) => proxy[Symbol.asyncDispose]()));
     await sdk?.close();
     await cluster?.[Symbol.asyncDispose]();
   });
@@ -220,7 +227,7 @@ describe.skipIf(!isPossible)("behind a proxy", { timeout: TIMEOUT_MS }, () => {
   it("every client goes on when its idle connections are closed", async () => {
     await withAllBut([], (run) => run.do("begin"));
     for (const stepOf of [() => "send f", (run: Run) => run.nextOffset(), () => "commit"]) {
-      proxy.closeConnections();
+      for (const proxy of proxies) void proxy.hangUp();
       await delay(NOTICE_MS);
       await withAllBut([], (run) => run.do(stepOf(run)));
     }
