@@ -20,7 +20,7 @@ import { toolOptions } from "../scripts/tool-options.ts";
 import { connect } from "@stratalog/client";
 import { caughtUp, figureOf } from "../test/kit/waits/caught-up.ts";
 import { type Leaders, LeaderWatch } from "../test/kit/observers/leader-watch.ts";
-import { PartitionLoad } from "../test/kit/loads/partition-load.ts";
+import { AcknowledgedLoad } from "../test/kit/loads/acknowledged-load.ts";
 import { spreadOf } from "../test/kit/observers/statistics.ts";
 import type { BrokerProcess } from "../test/kit/clusters/broker-process.ts";
 import { ProcessCluster } from "../test/kit/clusters/process-cluster.ts";
@@ -65,7 +65,7 @@ interface Syncs {
 interface Bench {
   readonly cluster: ProcessCluster;
   readonly watch: LeaderWatch;
-  readonly load: PartitionLoad;
+  readonly load: AcknowledgedLoad;
 }
 
 /** The broker that leads most partitions, and which those are. */
@@ -99,9 +99,14 @@ async function newLeadersAt(
   return performance.now();
 }
 
-async function resumed(load: PartitionLoad, sinceMs: number): Promise<void> {
+async function resumed(load: AcknowledgedLoad, sinceMs: number): Promise<void> {
   const limits = { waitMs: RESUME_MS_MAX, pollMs: 5 };
-  await eventually("writes resume", () => load.goesOnSince(sinceMs), limits);
+  await eventually(
+    "writes resume",
+    () => load.failures.size > 0 || load.goesOnSince(sinceMs),
+    limits,
+  );
+  load.throwIfFailed();
 }
 
 async function syncsOf(brokers: readonly BrokerProcess[]): Promise<Syncs> {
@@ -125,14 +130,14 @@ async function runRound(bench: Bench, kind: Kind, round: number): Promise<Round>
   const syncsBefore = await syncsOf(survivors);
   const stall = monitorEventLoopDelay({ resolution: 5 });
   stall.enable();
-  load.beginRound();
+  load.takeLongestGapsMs();
   const startMs = performance.now();
   victim.signal(kind === "kill" ? "SIGKILL" : "SIGSTOP");
   const movedMs = await Promise.all(
     survivors.map((survivor) => newLeadersAt(bench, survivor, before, led)),
   );
   await resumed(load, startMs);
-  const gaps = load.gapsMs();
+  const gaps = load.takeLongestGapsMs();
   const after = await watch.agreement(survivors, AGREE_MS_MAX);
   const termsOf = (partition: number): number =>
     (after[partition]?.leaderEpoch ?? 0) - (before[partition]?.leaderEpoch ?? 0);
@@ -197,8 +202,16 @@ async function main(): Promise<void> {
     .createTopic({ name: TOPIC, partitions: partitionCount, replicationFactor: 3 });
   using watch = new LeaderWatch(cluster.brokers, TOPIC);
   await watch.agreement(cluster.brokers, AGREE_MS_MAX);
-  const options = { topic: TOPIC, partitionCount, intervalMs, valueBytes: VALUE_BYTES };
-  const load = new PartitionLoad(client, options);
+  const value = "x".repeat(VALUE_BYTES);
+  using load = new AcknowledgedLoad(client, TOPIC, {
+    partitionCount,
+    recordsPerSecond: (1000 * partitionCount) / intervalMs,
+    tickMs: intervalMs,
+    inFlightMax: 200,
+    record: () => ({ value }),
+    // A list of all records would cause pauses for garbage collection, which count as gaps.
+    onAcknowledged: () => {},
+  });
   await resumed(load, performance.now());
   await delay(CALM_MS);
   const bench = { cluster, watch, load };
@@ -212,7 +225,10 @@ async function main(): Promise<void> {
     print({ summary: true, ...(summaryOf(kind, rounds) as object) });
   }
   await load.stop();
-  process.stderr.write(`${load.ackedCount.toLocaleString("en")} records acknowledged, none lost\n`);
+  load.throwIfFailed();
+  process.stderr.write(
+    `${load.acknowledgedCount.toLocaleString("en")} records acknowledged, none lost\n`,
+  );
 }
 
 await main();

@@ -15,7 +15,7 @@ import { connect } from "@stratalog/client";
 import { pause } from "../../test/kit/faults/broker-faults.ts";
 import { figureOf } from "../../test/kit/waits/caught-up.ts";
 import { type Leaders, LeaderWatch } from "../../test/kit/observers/leader-watch.ts";
-import { PartitionLoad } from "../../test/kit/loads/partition-load.ts";
+import { AcknowledgedLoad } from "../../test/kit/loads/acknowledged-load.ts";
 import { spreadOf } from "../../test/kit/observers/statistics.ts";
 import type { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
@@ -105,18 +105,26 @@ async function run(options: {
   await client.admin().createTopic(topic);
   using watch = new LeaderWatch(brokers, TOPIC);
   await watch.agreement(brokers, AGREE_MS_MAX);
-  const plan = { topic: TOPIC, partitionCount: PARTITION_COUNT, intervalMs };
-  const load = new PartitionLoad(client, { ...plan, valueBytes: VALUE_BYTES });
+  const value = "x".repeat(VALUE_BYTES);
+  using load = new AcknowledgedLoad(client, TOPIC, {
+    partitionCount: PARTITION_COUNT,
+    recordsPerSecond: (1000 * PARTITION_COUNT) / intervalMs,
+    tickMs: intervalMs,
+    inFlightMax: 200,
+    record: () => ({ value }),
+    // A list of all records would cause pauses for garbage collection, which count as gaps.
+    onAcknowledged: () => {},
+  });
   await delay(WARM_UP_MS);
   const before = await watch.agreement(brokers, AGREE_MS_MAX);
   const [campaigns, elected] = ["raft_campaigns_total", "raft_elected_total"] as const;
   const counts = [await sumOf(brokers, campaigns), await sumOf(brokers, elected)] as const;
-  const ackedBefore = load.ackedCount;
-  load.beginRound();
+  const ackedBefore = load.acknowledgedCount;
+  load.takeLongestGapsMs();
   const endMs = performance.now() + minutes * 60_000;
   const stallCount = await stallInTurn(brokers, { endMs, stallMs, everyMs });
-  const gapMs = spreadOf(load.gapsMs());
-  const recordCount = load.ackedCount - ackedBefore;
+  const gapMs = spreadOf(load.takeLongestGapsMs());
+  const recordCount = load.acknowledgedCount - ackedBefore;
   const after = await watch.agreement(brokers, AGREE_MS_MAX);
   const entry: Entry = {
     commit,
@@ -131,6 +139,7 @@ async function run(options: {
     loadAverage: Math.round((loadavg()[0] ?? 0) * 10) / 10,
   };
   await load.stop();
+  load.throwIfFailed();
   return entry;
 }
 

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "@stratalog/base";
 import { type Broker, loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
+import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { BATCHES } from "./entries/batches.ts";
 import { CONNECTIONS } from "./entries/connections.ts";
@@ -14,7 +15,7 @@ import { NUMBERS } from "./entries/numbers.ts";
 import { ADDRESSES, PEERS } from "./entries/peers.ts";
 import { PROTOBUF } from "./entries/protobuf.ts";
 import { isExpected } from "../kit/bad-requests/entry.ts";
-import { HealthyClient } from "./healthy-client.ts";
+import { AcknowledgedLoad } from "../kit/loads/acknowledged-load.ts";
 import { extraMiB, heldMiB, peakMiB, usePoolOfBroker } from "./memory.ts";
 import { Target } from "../kit/bad-requests/target.ts";
 
@@ -37,7 +38,8 @@ const SETTINGS = [
 
 let directory = "";
 let broker: Broker;
-let healthy: HealthyClient;
+let client: Stratalog;
+let healthy: AcknowledgedLoad;
 let target: Target;
 /** After the entry before: collecting garbage is what costs most here, so it is done once an entry. */
 let lastHeldMiB = 0;
@@ -52,9 +54,16 @@ beforeAll(async () => {
   const onFatal = (reason: string): void => void faults.push(reason);
   broker = await startBroker(nodeEnvironment(config, { logger: silentLogger, onFatal }), config);
   await broker.ready;
-  healthy = new HealthyClient(`127.0.0.1:${broker.ports.client}`, "healthy");
-  const admin = healthy.client.admin();
+  client = connect({ brokers: [`127.0.0.1:${broker.ports.client}`], requestTimeoutMs: 10_000 });
+  const admin = client.admin();
   await admin.createTopic({ name: "healthy", partitions: 1 });
+  healthy = new AcknowledgedLoad(client, "healthy", {
+    recordsPerSecond: 200,
+    tickMs: 5,
+    inFlightMax: 1,
+    // A list of acknowledgements would count as memory that an entry holds.
+    onAcknowledged: () => {},
+  });
   await admin.createTopic({ name: "catalogue", partitions: 2 });
   await admin.createTopic({ name: "cata_logue", partitions: 1 });
   // Answers once both partitions have a leader.
@@ -64,12 +73,13 @@ beforeAll(async () => {
   // The first calls fill caches that are not the attacks' doing.
   for (const entry of [NAMES[0], BATCHES[3], PROTOBUF[0], PEERS[5]]) await entry?.attack(target);
   target.release();
-  expect(await healthy.goesOn()).toBe(true);
+  await healthy.more(1, 5_000);
   lastHeldMiB = heldMiB();
 });
 
 afterAll(async () => {
-  await healthy[Symbol.asyncDispose]();
+  await healthy.stop();
+  await client.close();
   await broker.stop();
   await rm(directory, { recursive: true, force: true });
 });
@@ -90,21 +100,22 @@ describe("the catalogue of bad input", () => {
     expect([outcome, isExpected(outcome, expected)]).toEqual([outcome, true]);
     expect(extra).toBeLessThan(EXTRA_MIB_MAX);
     expect(passing).toBeLessThan(PASSING_MIB_MAX);
-    expect(await healthy.goesOn()).toBe(true);
-    expect([faults, healthy.failures]).toEqual([[], []]);
+    await healthy.more(1, 5_000);
+    expect(faults).toEqual([]);
+    healthy.throwIfFailed();
   });
 
   it("changed nothing", async () => {
     await healthy.stop();
-    const admin = healthy.client.admin();
+    const admin = client.admin();
     const topics = (await admin.listTopics()).map(({ name }) => name);
     expect(topics.toSorted()).toEqual(["cata_logue", "catalogue", "healthy"]);
     const values: (string | null)[] = [];
-    for await (const record of healthy.client.replay({ topic: "healthy" })) {
+    for await (const record of client.replay({ topic: "healthy" })) {
       values.push(record.text());
     }
-    expect(values).toHaveLength(healthy.count);
-    for await (const _ of healthy.client.replay({ topic: "catalogue" })) {
+    expect(values).toHaveLength(healthy.acknowledgedCount);
+    for await (const _ of client.replay({ topic: "catalogue" })) {
       expect.fail("a record that nobody should have been able to write");
     }
   });

@@ -1,16 +1,15 @@
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { connect, type Stratalog } from "@stratalog/client";
 import { expect } from "vitest";
+import { AcknowledgedLoad } from "../kit/loads/acknowledged-load.ts";
 import { blocksOf, codeOf, textOf } from "../kit/repository/told-commands.ts";
 import { repositoryRoot } from "../kit/skips.ts";
 import { type Finished, RunningProgram } from "../kit/strata/strata-process.ts";
 import { STRATA } from "../kit/strata/strata-program.ts";
 
 const PAGE = "docs/operations/production.md";
-const SEND_INTERVAL_MS = 100;
 
 /** The blocks of commands under a heading of the page. */
 export function blocksUnder(heading: string, page = PAGE): readonly string[] {
@@ -77,25 +76,11 @@ export class ProductionReader {
   /** Sends as `shop` until the task ends. No send may fail. Resolves to the values sent. */
   async sendDuring(brokers: readonly string[], task: () => Promise<void>): Promise<string[]> {
     await using client = this.connect(brokers, "shop");
-    await using producer = client.producer();
-    const [sent, failures]: [string[], unknown[]] = [[], []];
-    const end = new AbortController();
-    const sending = (async () => {
-      while (!end.signal.aborted) {
-        const value = `${sent.length}`;
-        sent.push(value);
-        await producer.send({ topic: "orders", key: value, value }).catch((e) => failures.push(e));
-        await delay(SEND_INTERVAL_MS);
-      }
-    })();
-    try {
-      await task();
-    } finally {
-      end.abort();
-      await sending;
-    }
-    expect(failures).toEqual([]);
-    return sent;
+    using load = new AcknowledgedLoad(client, "orders", { recordsPerSecond: 10, inFlightMax: 1 });
+    await task();
+    await load.stop();
+    load.throwIfFailed();
+    return load.acknowledged.map(({ value }) => value);
   }
 
   /** The values of all records of `orders`, sorted. */

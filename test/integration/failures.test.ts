@@ -50,10 +50,10 @@ describe("three brokers under load", () => {
     const load = await loadOn("killed");
     await load.more(500);
     const leader = await leaderOfMost("killed");
-    load.takeLongestGapMs();
+    load.takeLongestGapsMs();
     await leader.kill();
     await load.more(2_000);
-    const gapMs = load.takeLongestGapMs();
+    const [gapMs] = load.takeLongestGapsMs();
     await leader.start();
     await load.more(500);
     await load.stop();
@@ -69,10 +69,10 @@ describe("three brokers under load", () => {
     const load = await loadOn("asleep");
     await load.more(500);
     const sleeper = await leaderOfMost("asleep");
-    load.takeLongestGapMs();
+    load.takeLongestGapsMs();
     sleeper.signal("SIGSTOP");
     await load.more(2_000);
-    const gapMs = load.takeLongestGapMs();
+    const [gapMs] = load.takeLongestGapsMs();
     await load.stop();
     sleeper.signal("SIGCONT");
     console.log(`longest gap in acknowledged writes at a SIGSTOP: ${Math.round(gapMs)} ms`);

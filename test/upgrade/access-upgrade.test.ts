@@ -35,7 +35,7 @@ async function releasedSdk(dir: string): Promise<{ readonly connect: typeof conn
 /** A producer without a pause, and a group that reads its records. */
 function startService(client: Stratalog, group: string) {
   onTestFinished(() => client.close({ timeoutMs: 200 }).catch(() => {}));
-  const load = new AcknowledgedLoad(client, topic, group);
+  const load = new AcknowledgedLoad(client, topic, { tag: group });
   const seen = new Set<string | null | undefined>();
   const consumer = client.consumer({ group, topics: [topic], fromBeginning: true });
   const ended = consumer

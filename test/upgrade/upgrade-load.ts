@@ -36,7 +36,8 @@ export class UpgradeLoad implements AsyncDisposable {
   /** Runs `step` while each client also sends plain records as fast as it can. */
   async atFullSpeed<T>(step: () => Promise<T>): Promise<T> {
     for (const [index, client] of this.#clients.entries()) {
-      this.#sending.push(new AcknowledgedLoad(client, this.#topic, `${this.#sent.length + index}`));
+      const tag = `${this.#sent.length + index}`;
+      this.#sending.push(new AcknowledgedLoad(client, this.#topic, { tag }));
     }
     try {
       await this.more();

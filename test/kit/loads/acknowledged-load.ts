@@ -1,4 +1,3 @@
-import { setTimeout as delay } from "node:timers/promises";
 import { CodedError, type Producer, type Stratalog } from "@stratalog/client";
 import { eventually } from "../waits/eventually.ts";
 
@@ -9,77 +8,177 @@ export interface Acknowledged {
   readonly value: string;
 }
 
-/** Records on their way at one time. */
-const WINDOW = 64;
+/** An acknowledged record, with times of `performance.now()`. */
+export interface Acknowledgement extends Acknowledged {
+  readonly sentMs: number;
+  readonly acknowledgedMs: number;
+}
+
+export interface LoadOptions {
+  /** Default: as fast as the cluster takes them. */
+  readonly recordsPerSecond?: number;
+  /** The time between two bursts of records, and before a failed send is replaced. Default 20. */
+  readonly tickMs?: number;
+  /** Records that fall due while so many are unanswered are left out. Default 64. */
+  readonly inFlightMax?: number;
+  /**
+   * Gives each partition its share of the rate, its own `inFlightMax` and its own gaps, so that one
+   * without a leader holds up no other. Default: the producer chooses partitions.
+   */
+  readonly partitionCount?: number;
+  /** Tells the default records of several loads on one topic apart. */
+  readonly tag?: string;
+  /** Makes the next record. Default: the tag and the number, as key and as value. */
+  readonly record?: (number: number, partition?: number) => { key?: string; value: string };
+  /** Takes the place of the list `acknowledged`, in a run that is too long to keep one. */
+  readonly onAcknowledged?: (acknowledgement: Acknowledgement) => void;
+}
+
+/** The sends to one partition, or to the whole topic if the producer chooses partitions. */
+interface Lane {
+  readonly partition: number | undefined;
+  readonly inFlight: Set<Promise<void>>;
+  /** Records that may still be sent in this tick. */
+  dueCount: number;
+  lastAckMs: number;
+  longestGapMs: number;
+  /** When the newest acknowledged record was sent. */
+  sentMs: number;
+}
 
 /**
- * Producers that send without a pause and write down what was acknowledged and when. A send that
- * fails for good is counted and not retried: the record may or may not be there.
+ * A producer that sends steadily and writes down what was acknowledged and when. A send that fails
+ * for good is counted and not retried: the record may or may not be there.
  */
-export class AcknowledgedLoad {
-  readonly acknowledged: Acknowledged[] = [];
+export class AcknowledgedLoad implements Disposable {
+  readonly acknowledged: Acknowledgement[] = [];
+  /** Counts by error code. */
   readonly failures = new Map<string, number>();
+  sentCount = 0;
+  acknowledgedCount = 0;
   readonly #producer: Producer;
   readonly #topic: string;
-  readonly #tag: string;
-  #isRunning = true;
-  #sequence = 0;
-  #lastAckMs = performance.now();
-  #longestGapMs = 0;
-  readonly #workers: Promise<void>[];
+  readonly #options: LoadOptions;
+  readonly #lanes: readonly Lane[];
+  readonly #timer: NodeJS.Timeout;
+  readonly #startMs = performance.now();
+  /** Records that have fallen due in each lane since the start. */
+  #scheduledCount = 0;
+  #firstFailure: unknown;
 
-  constructor(client: Stratalog, topic: string, tag = "r") {
+  constructor(client: Stratalog, topic: string, options: LoadOptions = {}) {
+    const { partitionCount, tickMs = 20 } = options;
     this.#producer = client.producer();
     this.#topic = topic;
-    this.#tag = tag;
-    this.#workers = Array.from({ length: WINDOW }, () => this.#work());
+    this.#options = options;
+    this.#lanes = Array.from({ length: partitionCount ?? 1 }, (_, index) => ({
+      partition: partitionCount === undefined ? undefined : index,
+      inFlight: new Set(),
+      dueCount: 0,
+      lastAckMs: this.#startMs,
+      longestGapMs: 0,
+      sentMs: 0,
+    }));
+    this.#timer = setInterval(() => this.#tick(), tickMs).unref();
+    this.#tick();
   }
 
-  /** Longest time without any acknowledgement since the last call. */
-  takeLongestGapMs(): number {
-    const gapMs = Math.max(this.#longestGapMs, performance.now() - this.#lastAckMs);
-    this.#longestGapMs = 0;
-    return gapMs;
+  /** The longest time without an acknowledgement since the last call, in each lane. */
+  takeLongestGapsMs(): readonly number[] {
+    return this.#lanes.map((lane) => {
+      const gapMs = Math.max(lane.longestGapMs, performance.now() - lane.lastAckMs);
+      lane.longestGapMs = 0;
+      return gapMs;
+    });
+  }
+
+  /** Whether each lane has an acknowledged record that was sent after `sinceMs`. */
+  goesOnSince(sinceMs: number): boolean {
+    return this.#lanes.every(({ sentMs }) => sentMs > sinceMs);
+  }
+
+  /** Throws the first error of a send or of `onAcknowledged`, if there was one. */
+  throwIfFailed(): void {
+    if (this.failures.size > 0) throw this.#firstFailure;
   }
 
   /** Waits until so many more records are acknowledged. */
   async more(count: number, withinMs = 60_000): Promise<void> {
-    const target = this.acknowledged.length + count;
+    const target = this.acknowledgedCount + count;
     const what = (): string =>
-      `${count} more records; ${target - this.acknowledged.length} are missing, ` +
+      `${count} more records; ${target - this.acknowledgedCount} are missing, ` +
       `with the failures ${JSON.stringify(Object.fromEntries(this.failures))}`;
-    await eventually(what, () => this.acknowledged.length >= target, {
-      waitMs: withinMs,
-      pollMs: 5,
-    });
+    await eventually(what, () => this.acknowledgedCount >= target, { waitMs: withinMs, pollMs: 5 });
   }
 
   /** Sends nothing more and waits for what is on its way. */
   async stop(): Promise<void> {
-    this.#isRunning = false;
-    await Promise.all(this.#workers);
+    this[Symbol.dispose]();
+    await Promise.all(this.#lanes.flatMap(({ inFlight }) => [...inFlight]));
     await this.#producer.close();
   }
 
-  async #work(): Promise<void> {
-    while (this.#isRunning) {
-      const value = `${this.#tag}-${this.#sequence++}`;
-      try {
-        const { partition, offset } = await this.#producer.send({
-          topic: this.#topic,
-          key: value,
-          value,
-        });
-        this.acknowledged.push({ partition, offset, value });
-        const nowMs = performance.now();
-        this.#longestGapMs = Math.max(this.#longestGapMs, nowMs - this.#lastAckMs);
-        this.#lastAckMs = nowMs;
-      } catch (error) {
-        const { code } = CodedError.from(error);
-        this.failures.set(code, (this.failures.get(code) ?? 0) + 1);
-        await delay(20);
-      }
+  /** Sends nothing more, and leaves what is on its way to the closing of the client. */
+  [Symbol.dispose](): void {
+    clearInterval(this.#timer);
+    for (const lane of this.#lanes) lane.dueCount = 0;
+  }
+
+  #tick(): void {
+    const dueCount = this.#takeDueCount();
+    for (const lane of this.#lanes) {
+      lane.dueCount = dueCount;
+      this.#fill(lane);
     }
+  }
+
+  #takeDueCount(): number {
+    const { recordsPerSecond } = this.#options;
+    if (recordsPerSecond === undefined) return Number.POSITIVE_INFINITY;
+    const before = this.#scheduledCount;
+    const seconds = (performance.now() - this.#startMs) / 1000;
+    this.#scheduledCount = Math.ceil((seconds * recordsPerSecond) / this.#lanes.length);
+    return this.#scheduledCount - before;
+  }
+
+  #fill(lane: Lane): void {
+    const { inFlightMax = 64 } = this.#options;
+    for (; lane.dueCount > 0 && lane.inFlight.size < inFlightMax; lane.dueCount--) {
+      const sending: Promise<void> = this.#send(lane).then(
+        () => {
+          lane.inFlight.delete(sending);
+          return this.#fill(lane);
+        },
+        (error: unknown) => {
+          lane.inFlight.delete(sending);
+          const { code } = CodedError.from(error);
+          this.failures.set(code, (this.failures.get(code) ?? 0) + 1);
+          this.#firstFailure ??= error;
+        },
+      );
+      lane.inFlight.add(sending);
+    }
+  }
+
+  async #send(lane: Lane): Promise<void> {
+    const { tag = "r", record, onAcknowledged } = this.#options;
+    const number = this.sentCount++;
+    const name = `${tag}-${number}`;
+    const content = record?.(number, lane.partition) ?? { key: name, value: name };
+    const sentMs = performance.now();
+    const { partition, offset } = await this.#producer.send({
+      topic: this.#topic,
+      ...(lane.partition !== undefined && { partition: lane.partition }),
+      ...content,
+    });
+    const acknowledgedMs = performance.now();
+    lane.longestGapMs = Math.max(lane.longestGapMs, acknowledgedMs - lane.lastAckMs);
+    lane.lastAckMs = acknowledgedMs;
+    lane.sentMs = Math.max(lane.sentMs, sentMs);
+    this.acknowledgedCount++;
+    const acknowledgement = { partition, offset, value: content.value, sentMs, acknowledgedMs };
+    if (onAcknowledged === undefined) this.acknowledged.push(acknowledgement);
+    else onAcknowledged(acknowledgement);
   }
 }
 

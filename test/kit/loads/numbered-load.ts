@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { setTimeout as delay } from "node:timers/promises";
-import type { Consumer, Producer, Stratalog } from "@stratalog/client";
+import type { Consumer, Stratalog } from "@stratalog/client";
 import { eventually } from "../waits/eventually.ts";
+import { AcknowledgedLoad } from "./acknowledged-load.ts";
 
 const TICK_MS = 25;
 const VALUE_BYTES = 100;
@@ -19,7 +19,7 @@ export function valueAt(partition: number, offset: number): string {
 }
 
 /**
- * One producer at an even rate, and one member of a group. The producer is alone on its topic and
+ * An {@link AcknowledgedLoad} that a member of a group checks. The load is alone on its topic and
  * gives no record up, so its n-th record of a partition belongs at offset n. A record that is lost,
  * doubled or out of order therefore shows at once, without a list of all records.
  */
@@ -30,12 +30,11 @@ export class NumberedLoad {
   /** Records that the group got again. */
   repeatedCount = 0;
   readonly #client: Stratalog;
-  readonly #producer: Producer;
   readonly #consumer: Consumer;
   readonly #readCounts: number[];
-  readonly #answers: { readonly atMs: number; readonly count: number }[] = [];
-  #unansweredCount = 0;
-  #isSending = false;
+  /** Counts of acknowledged records, by the millisecond of the wall clock. */
+  readonly #answers = new Map<number, number>();
+  #writer: AcknowledgedLoad | undefined;
   #failure: unknown;
 
   constructor(client: Stratalog, options: NumberedLoadOptions) {
@@ -43,29 +42,50 @@ export class NumberedLoad {
     this.sentCounts = Array.from({ length: options.partitionCount }, () => 0);
     this.#readCounts = [...this.sentCounts];
     this.#client = client;
-    this.#producer = client.producer();
     this.#consumer = client.consumer({
       group: "checker",
       topics: [options.topic],
       fromBeginning: true,
     });
-    this.#guard(this.#read());
+    void this.#read()
+      .catch((error: unknown) => (this.#failure = error))
+      .finally(() => this.#writer?.[Symbol.dispose]());
   }
 
   /** Stores some records in each partition at full speed, then sends at the rate. */
   async start(recordsEach: number): Promise<void> {
+    const { topic, partitionCount, recordsPerSecond } = this.options;
+    await using producer = this.#client.producer();
+    const fill = async (partition: number): Promise<void> => {
+      const first = this.sentCounts[partition]!;
+      const records = Array.from({ length: FILL_RECORDS }, () => this.#nextRecord(partition));
+      const results = await producer.sendBatch({ topic, records });
+      for (const [at, { offset }] of results.entries()) assert.equal(Number(offset), first + at);
+    };
     for (let count = 0; count < recordsEach; count += FILL_RECORDS) {
-      await Promise.all(this.sentCounts.map((_, partition) => this.#send(partition, FILL_RECORDS)));
+      await Promise.all(this.sentCounts.map((_, partition) => fill(partition)));
     }
     await this.caughtUp();
-    this.#isSending = true;
-    this.#guard(this.#sendEvenly());
+    this.#writer = new AcknowledgedLoad(this.#client, topic, {
+      partitionCount,
+      recordsPerSecond,
+      tickMs: TICK_MS,
+      // A backlog of more than half a second is not made up for, so a stall lowers the rate.
+      inFlightMax: recordsPerSecond / partitionCount / 2,
+      record: (_, partition) => this.#nextRecord(partition!),
+      onAcknowledged: ({ partition, offset, value }) => {
+        assert.equal(value, valueAt(partition, Number(offset)));
+        const atMs = Date.now();
+        this.#answers.set(atMs, (this.#answers.get(atMs) ?? 0) + 1);
+      },
+    });
   }
 
   /** Waits until the group has read all that was sent so far. Rejects with any fault so far. */
   async caughtUp(): Promise<void> {
     const counts = [...this.sentCounts];
     await eventually("the group reads what was sent", () => {
+      this.#writer?.throwIfFailed();
       if (this.#failure !== undefined) throw this.#failure;
       return counts.every((count, partition) => this.#readCounts[partition]! >= count);
     });
@@ -73,15 +93,14 @@ export class NumberedLoad {
 
   /** Acknowledged records between two times of the wall clock, as a share of the rate. */
   shareOfRate(fromMs: number, toMs: number): number {
-    const answers = this.#answers.filter(({ atMs }) => atMs >= fromMs && atMs < toMs);
-    const count = answers.reduce((sum, answer) => sum + answer.count, 0);
+    let count = 0;
+    for (const [atMs, each] of this.#answers) if (atMs >= fromMs && atMs < toMs) count += each;
     return (1000 * count) / (toMs - fromMs) / this.options.recordsPerSecond;
   }
 
   /** Stops, and compares a replay of the topic with what was sent. Resolves with the count. */
   async finish(): Promise<number> {
-    this.#isSending = false;
-    await eventually("every record is acknowledged", () => this.#unansweredCount === 0);
+    await this.#writer?.stop();
     await this.caughtUp();
     await this.#consumer.close();
     const counts = this.sentCounts.map(() => 0);
@@ -92,44 +111,8 @@ export class NumberedLoad {
     return counts.reduce((sum, count) => sum + count, 0);
   }
 
-  #guard(work: Promise<void>): void {
-    work.catch((error: unknown) => {
-      this.#failure ??= error;
-      this.#isSending = false;
-    });
-  }
-
-  async #sendEvenly(): Promise<void> {
-    const { recordsPerSecond, partitionCount } = this.options;
-    const startMs = performance.now();
-    let dueEach = 0;
-    while (this.#isSending) {
-      const due = ((performance.now() - startMs) / 1000) * recordsPerSecond;
-      const count = Math.floor(due / partitionCount) - dueEach;
-      dueEach += count;
-      // A backlog of more than half a second is not made up for, so a stall lowers the rate.
-      if (count > 0 && this.#unansweredCount <= recordsPerSecond / 2) {
-        for (const partition of this.sentCounts.keys()) this.#guard(this.#send(partition, count));
-      }
-      await delay(TICK_MS);
-    }
-  }
-
-  async #send(partition: number, count: number): Promise<void> {
-    const first = this.sentCounts[partition]!;
-    this.sentCounts[partition] = first + count;
-    const records = Array.from({ length: count }, (_, at) => ({
-      partition,
-      value: valueAt(partition, first + at),
-    }));
-    this.#unansweredCount += count;
-    try {
-      const results = await this.#producer.sendBatch({ topic: this.options.topic, records });
-      for (const [at, { offset }] of results.entries()) assert.equal(Number(offset), first + at);
-      this.#answers.push({ atMs: Date.now(), count });
-    } finally {
-      this.#unansweredCount -= count;
-    }
+  #nextRecord(partition: number): { partition: number; value: string } {
+    return { partition, value: valueAt(partition, this.sentCounts[partition]!++) };
   }
 
   async #read(): Promise<void> {
