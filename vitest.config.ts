@@ -76,7 +76,7 @@ function projects(mode: string) {
 export default defineConfig(({ mode }) => ({
   test: {
     pool: "forks",
-    setupFiles: ["test/kit/setup/seed.ts", "test/kit/setup/broker-logs.ts"],
+    setupFiles: ["test/kit/setup/steps.ts", "test/kit/setup/seed.ts", "test/kit/setup/broker-logs.ts"],
     // Reading the seed here reports a bad value once, instead of once for each test file.
     env: { TEST_SEED: String(testSeed()) },
     // Inlining costs V8 more than a test gains by it. Runs from source may use threads, which

@@ -31,25 +31,38 @@ export async function endProcessTree(pid, signal) {
   signalGroups(groups, "SIGKILL");
 }
 
+/** Kills a process and its descendants, but not the other processes of its group. */
+export function killWithDescendants(pid) {
+  if (!HAS_PROCESS_GROUPS) return void endProcessTree(pid);
+  for (const each of withDescendants((other) => other.pid === pid)) send(each.pid, "SIGKILL");
+}
+
 function signalGroups(groups, signal) {
-  for (const group of groups) {
-    try {
-      process.kill(-group, signal);
-    } catch {
-      // All processes of the group have ended.
-    }
+  for (const group of groups) send(-group, signal);
+}
+
+function send(target, signal) {
+  try {
+    process.kill(target, signal);
+  } catch {
+    // The process or group has ended.
   }
 }
 
 /** Those of the groups that still have a process, and the groups of their descendants. */
 function livingGroups(groups) {
+  const found = withDescendants(({ group }) => groups.includes(group));
+  return [...new Set(found.map(({ group }) => group))];
+}
+
+function withDescendants(isWanted) {
   const all = livingProcesses();
-  const found = new Set(all.filter(({ group }) => groups.includes(group)));
+  const found = new Set(all.filter(isWanted));
   // The loop also visits the processes that it adds.
   for (const { pid } of found) {
     for (const each of all) if (each.parent === pid || each.group === pid) found.add(each);
   }
-  return [...new Set([...found].map(({ group }) => group))];
+  return [...found];
 }
 
 /** The processes of this machine, without zombies. */

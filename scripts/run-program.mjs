@@ -80,6 +80,10 @@ export function runProgram(args, { capture, timeoutMs, env = {}, stop }) {
       if (!capture) process.stdout.write(output);
       resolve({ code: code ?? -1, isOverdue, output });
     };
+    child.on("exit", (code) => {
+      // A worker that has died leaves orphans, which only their group still identifies.
+      if (code > 0 && HAS_PROCESS_GROUPS && !isInterrupted && !isOverdue) void end("SIGTERM");
+    });
     child.on("close", (code, signal) => {
       const waits = INTERRUPTIONS.includes(signal) ? [ending, sleep(OWN_SIGNAL_WAIT_MS)] : [ending];
       void Promise.all(waits).then(() => finish(code, signal));
