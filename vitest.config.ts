@@ -4,22 +4,26 @@ import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { testSeed } from "./packages/base/src/testing/test-seed.ts";
 import { COMPILED_MODULES, COMPILED_PATH, SOURCE_MODULES } from "./scripts/tests/modules.ts";
-import { testFiles, tierOf } from "./scripts/tests/tiers.mjs";
+import { isSimulation, isStaticCheck, testFiles, tierOf } from "./scripts/tests/tiers.mjs";
 
 /** The test commands name their tier. Without one, vitest can run any file. */
 const tier = process.env["TEST_TIER"] ?? "";
-const files = testFiles().filter((path) => tier === "" || tierOf(path) === tier);
+const files = testFiles()
+  .filter((path) => tier === "" || tierOf(path) === tier)
+  .filter((path) => process.env["TEST_STATIC"] !== "false" || !isStaticCheck(path));
 const isUnit = (path: string): boolean => /^(?:packages|bench)\//.test(path);
 
 /**
- * How a file is run. Quick unit tests share a process, unless they replace functions or timers. A
- * file that replaces modules also needs the source.
+ * How a file is run. Quick unit tests share a process, and so do the tests that only compute,
+ * unless they replace functions or timers. A file that replaces modules also needs the source.
  */
-function projectOf(path: string): "packages" | "isolated" | "mocked" {
-  if (!isUnit(path)) return "isolated";
+function projectOf(path: string): "packages" | "computing" | "isolated" | "mocked" {
+  const onlyComputes = isSimulation(path) || isStaticCheck(path);
+  if (!isUnit(path) && !onlyComputes) return "isolated";
   const text = readFileSync(path, "utf8");
-  if (/\bvi\s*\.mock\(/.test(text)) return "mocked";
-  if (/\bvi\s*\.(?:spyOn|stub|useFake)/.test(text)) return "isolated";
+  if (isUnit(path) && /\bvi\s*\.mock\(/.test(text)) return "mocked";
+  if (/\bvi\s*\.(?:mock|spyOn|stub|useFake)/.test(text)) return "isolated";
+  if (onlyComputes) return "computing";
   return tierOf(path) === "quick" ? "packages" : "isolated";
 }
 
@@ -28,28 +32,46 @@ const filesOf = (name: string): string[] =>
   files.filter((path) => projectByFile.get(path) === name);
 
 /** Tests of half a minute and more. */
-const LONG =
-  /\/(?:other-clients|tools|moving-groups|node-clients|own-project|rolling-upgrade|released-programs|joining|full-disk|readme|dev|object-store\/contract)\.test\.ts$/;
+const LONG = [
+  /\/(?:other-clients|tools|moving-groups|node-clients|own-project|rolling-upgrade|released-programs|joining|full-disk|readme|dev|object-store\/contract)\.test\.ts$/,
+  /\/(?:simulations|failed-seeds|found-seeds|fuzz|balancer|redeploy|soak|smoke\/cluster)\.test\.ts$/,
+  /(?:-simulation|-faults|crash)(?:\.slow)?\.test\.ts$/,
+];
 
 /** Starts the long tests first, so that none of them runs alone at the end. */
 class LongFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number => (LONG.test(moduleId) ? 0 : 1);
+    // A shared process ends when the next file belongs to another project.
+    const rank = ({ moduleId, project }: TestSpecification): number =>
+      project.name !== "packages" && LONG.some((names) => names.test(moduleId)) ? 0 : 1;
     return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b));
   }
 }
 
+/** Bounds and no claims: on a busy machine a test takes many times as long. */
+const patient = {
+  testTimeout: 300_000,
+  hookTimeout: 300_000,
+  expect: { poll: { timeout: 60_000 } },
+};
+
+/** These files run first, so that they take no processor time from real brokers. */
+const inSharedProcess = {
+  sequence: { groupOrder: 0 },
+  // Loading the modules again for each file costs more than most of these tests.
+  isolate: false,
+  // Vitest would leave one core free, and the client's tests wait for real timers.
+  maxWorkers: availableParallelism() + 1,
+};
+
 const withProcesses = {
+  ...patient,
   sequence: { groupOrder: 1 },
   // In a shared process, the clients, timers and memory of earlier files would pile up.
   isolate: true,
   setupFiles: ["test/kit/setup/ports.ts"],
   // These tests wait for up to half of their time.
   maxWorkers: availableParallelism() * 2,
-  // Bounds and no claims: real processes on a busy machine take many times as long.
-  testTimeout: 300_000,
-  hookTimeout: 300_000,
-  expect: { poll: { timeout: 60_000 } },
 };
 
 /** The test commands have just built, and pass `--mode compiled`. */
@@ -58,16 +80,9 @@ function projects(mode: string) {
   return [
     {
       ...modules,
-      test: {
-        name: "packages",
-        include: filesOf("packages"),
-        sequence: { groupOrder: 0 },
-        // Loading the modules again for each file costs more than most of these tests.
-        isolate: false,
-        // Vitest would leave one core free, and the client's tests wait for real timers.
-        maxWorkers: availableParallelism() + 1,
-      },
+      test: { ...inSharedProcess, ...patient, name: "computing", include: filesOf("computing") },
     },
+    { ...modules, test: { ...inSharedProcess, name: "packages", include: filesOf("packages") } },
     { ...modules, test: { ...withProcesses, name: "isolated", include: filesOf("isolated") } },
     { ...SOURCE_MODULES, test: { ...withProcesses, name: "mocked", include: filesOf("mocked") } },
   ].map((project) => ({ ...project, extends: true as const }));
@@ -76,7 +91,11 @@ function projects(mode: string) {
 export default defineConfig(({ mode }) => ({
   test: {
     pool: "forks",
-    setupFiles: ["test/kit/setup/steps.ts", "test/kit/setup/seed.ts", "test/kit/setup/broker-logs.ts"],
+    setupFiles: [
+      "test/kit/setup/steps.ts",
+      "test/kit/setup/seed.ts",
+      "test/kit/setup/broker-logs.ts",
+    ],
     // Reading the seed here reports a bad value once, instead of once for each test file.
     env: { TEST_SEED: String(testSeed()) },
     // Inlining costs V8 more than a test gains by it. Runs from source may use threads, which

@@ -1,9 +1,9 @@
 // `npm test` and `npm run test:system`: one tier of the tests, with a short report.
-import { existsSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { FORMAT, LINT, runProgram, SETUP } from "./run-program.mjs";
-import { unknownNeedError } from "./tests/needs.mjs";
+import { requiredNeeds, unknownNeedError } from "./tests/needs.mjs";
 import {
   durationText,
   failureText,
@@ -13,14 +13,21 @@ import {
   timesText,
 } from "./tests/report.mjs";
 import { runVitest } from "./tests/run-vitest.mjs";
+import {
+  BUILD_MS_MAX,
+  buildOutcome,
+  RELEASE_SCRIPT,
+  testedVersions,
+} from "./tests/tested-releases.mjs";
 import { root, toolPath } from "./tools.mjs";
 
-const HELP = `npm test [-- OPTIONS]              build, types, lint, format, fast unit tests, simulations, a smoke test
+const HELP = `npm test [-- OPTIONS]              build, static checks, fast unit tests, simulations, a smoke test
 npm run test:system [-- OPTIONS]   real processes, upgrades, installations, guides, browser, S3, slow unit tests
 
-  PATH...    only the tests in these files or folders, of either tier, and no lint
-  -t TEXT    only the tests whose name matches; vitest's other options work too
-  --times    also print the time by folder, and the slowest files
+  PATH...       only the tests in these files or folders, of either tier, and no lint
+  -t TEXT       only the tests whose name matches; vitest's other options work too
+  --times       also print the time by folder, and the slowest files
+  --no-static   leave out lint, format, the tidy rules and the checks of the manual
 
 TEST_SEED=N changes the seed of property tests and simulations.
 STRATALOG_REQUIRE=s3,browser runs the tests that need these, and fails if it cannot.
@@ -34,12 +41,16 @@ const CHECK_MS_MAX = 10 * 60_000;
 const TESTS_MS_MAX = Number(process.env.TEST_MS_MAX ?? 75 * 60_000);
 /** Without a terminal, progress is a line after each of this many parts of the files. */
 const PROGRESS_LINES = 10;
+const BUILDS_AT_ONCE = 2;
 const CLEAR_LINE = "\r\x1b[K";
 
 const words = process.argv.slice(2);
-const args = words.filter((word) => word !== "--system" && word !== "--times");
-const hasPaths = args.some((word) => /[/\\]/.test(word) || existsSync(join(root, word)));
+const args = words.filter((word) => !["--system", "--times", "--no-static"].includes(word));
+const hasPaths = args
+  .filter((word) => !word.startsWith("-"))
+  .some((word) => /[/\\]/.test(word) || existsSync(join(root, word)));
 const tier = hasPaths ? "" : words.includes("--system") ? "system" : "quick";
+const hasStatic = !words.includes("--no-static");
 const { isTTY } = process.stdout;
 const say = (text) => process.stdout.write(`${isTTY ? CLEAR_LINE : ""}${text}\n`);
 
@@ -52,6 +63,44 @@ async function check({ name, args: program }) {
   return code === 0;
 }
 
+/**
+ * Builds the releases before the tests, which the compilers would slow down. The tests of a release
+ * that cannot be built are skipped, but a build that hangs is a failure.
+ */
+async function buildReleases() {
+  const needs = requiredNeeds(process.env.STRATALOG_REQUIRE);
+  const isWanted = tier === "system" || (hasPaths && needs.includes("release"));
+  const waiting = isWanted ? testedVersions(needs.includes("slow")) : [];
+  const releases = { built: {}, failed: 0 };
+  const buildWaiting = async () => {
+    while (waiting.length > 0) {
+      const version = waiting.pop();
+      const startMs = performance.now();
+      const options = { capture: true, timeoutMs: BUILD_MS_MAX };
+      const { code, isOverdue, output } = await runProgram([RELEASE_SCRIPT, version], options);
+      releases.built[version] = buildOutcome(code, output);
+      if (isOverdue) releases.failed++;
+      const verdict = code === 0 ? "ok    " : isOverdue ? "FAILED" : "no    ";
+      say(`${verdict} build of release ${version} (${durationText(performance.now() - startMs)})`);
+      if (code !== 0) say(indented(output.trimEnd()));
+    }
+  };
+  await Promise.all(Array.from({ length: BUILDS_AT_ONCE }, buildWaiting));
+  return releases;
+}
+
+/** Returns a function that records a file's time at once, so that a run which is cut keeps it. */
+function openTimes(startMs) {
+  const table = join(root, "test-results", `times-${tier || "chosen"}.tsv`);
+  const seconds = (ms) => (ms / 1000).toFixed(1);
+  mkdirSync(join(root, "test-results"), { recursive: true });
+  writeFileSync(table, "seconds\tended at\tfile\n");
+  return ({ path, durationMs }) => {
+    const row = [seconds(durationMs), seconds(performance.now() - startMs), path];
+    appendFileSync(table, `${row.join("\t")}\n`);
+  };
+}
+
 function showProgress({ files, fileCount, passed, failed }) {
   const line = `       ${files.length} of ${fileCount} files: ${passed} tests passed, ${failed} failed`;
   const partOf = (count) => Math.floor((count * PROGRESS_LINES) / fileCount);
@@ -59,17 +108,25 @@ function showProgress({ files, fileCount, passed, failed }) {
   else if (files.length < fileCount && partOf(files.length) > partOf(files.length - 1)) say(line);
 }
 
-async function runTests() {
+async function runTests(builtReleases) {
   const startMs = performance.now();
   const titles = [];
+  const recordTime = openTimes(startMs);
   const run = await runVitest(args, {
-    env: { TEST_TIER: tier },
+    env: {
+      TEST_TIER: tier,
+      TEST_STATIC: String(hasStatic),
+      TEST_RELEASES: JSON.stringify(builtReleases),
+    },
     timeoutMs: TESTS_MS_MAX,
     onFailure(failure) {
       titles.push(failureTitle(failure));
       say(failureText(failure, process.env));
     },
-    onProgress: showProgress,
+    onProgress(progress) {
+      recordTime(progress.files.at(-1));
+      showProgress(progress);
+    },
   });
   const name = `${tier} tests in ${run.files.length} files`.trim();
   const took = durationText(performance.now() - startMs);
@@ -93,9 +150,11 @@ async function main() {
   }
   // Nothing else can be right without a build.
   if (!(await check(SETUP))) return 1;
-  const checks = tier === "quick" ? await Promise.all([LINT, FORMAT, EXAMPLES].map(check)) : [];
-  const run = await runTests();
-  const failed = run.failed + checks.filter((isFine) => !isFine).length;
+  const checks =
+    tier === "quick" && hasStatic ? await Promise.all([LINT, FORMAT, EXAMPLES].map(check)) : [];
+  const releases = await buildReleases();
+  const run = await runTests(releases.built);
+  const failed = run.failed + releases.failed + checks.filter((isFine) => !isFine).length;
   if (tier === "quick") say("`npm run test:system` runs the slower tests.");
   say(`\nFinished in ${durationText(performance.now())}.`);
   say(`${run.passed} passed, ${failed} failed, ${run.skipped} skipped`);

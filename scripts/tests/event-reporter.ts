@@ -57,8 +57,8 @@ export default class EventReporter implements Reporter {
     this.#writeFailures(file);
     const count = (state: string): number =>
       tests.filter((test) => test.result().state === state).length;
-    const { collectDuration, duration } = file.diagnostic();
-    const durationMs = collectDuration + duration;
+    const { setupDuration, collectDuration, duration } = file.diagnostic();
+    const durationMs = setupDuration + collectDuration + duration;
     write({ kind: "end", path, passed: count("passed"), skipped: count("skipped"), durationMs });
   }
 

@@ -5,15 +5,44 @@ import { root } from "../tools.mjs";
 
 const TEST_FOLDERS = ["packages", "bench", "test", "lab", "examples"];
 const NOT_SOURCE = new Set(["node_modules", "dist", "lib", "target"]);
-const QUICK_FOLDERS = ["packages/", "bench/", "test/tidy/", "test/smoke/"];
+
+/** Tests of the repository's own files, each with the changes after which `npm run check` runs it. */
+export const STATIC_CHECKS = {
+  "test/tidy/": /^/,
+  "test/docs/commands.test.ts": /\.md$|^package\.json$/,
+  "test/docs/examples.test.ts": /\.md$|^(?:examples|test\/docs\/given|packages\/client)\//,
+  "test/docs/generated-pages.test.ts":
+    /^(?:docs\/reference|scripts\/docs|packages\/(?:base|broker|cli|client|testing))\//,
+  "test/limits/page.test.ts": /^(?:docs\/reference|test\/limits|packages\/broker)\//,
+  "lab/mutants/planted.test.ts": /^(?:packages|lab\/mutants)\//,
+  "lab/subjects.test.ts": /^lab\//,
+};
+const QUICK = ["packages/", "bench/", "test/smoke/", "test/metrics/metrics.test.ts"];
+
+/** Long tests that only compute: they neither open ports nor wait for real time. */
+const SIMULATIONS = [
+  /^(?:test\/simulated\/|test\/smoke\/simulations\.|test\/kit\/simulation\/|lab\/raft-sim\/)/,
+  /^packages\/(?:simulator|log-store|groups\/src\/testing|coordinators|partition|replicas)\/.*\.slow\.test\.ts$/,
+  /\.property\.slow\.test\.ts$/,
+];
+
+/** @param {string} path */
+export function isStaticCheck(path) {
+  return Object.keys(STATIC_CHECKS).some((start) => path.startsWith(start));
+}
+
+/** @param {string} path */
+export function isSimulation(path) {
+  return SIMULATIONS.some((pattern) => pattern.test(path));
+}
 
 /**
  * The tier of a test file: "quick" for `npm test`, "system" for `npm run test:system`.
  * @param {string} path relative to the repository
  */
 export function tierOf(path) {
-  const isInQuickFolder = QUICK_FOLDERS.some((folder) => path.startsWith(folder));
-  return isInQuickFolder && !path.endsWith(".slow.test.ts") ? "quick" : "system";
+  const isQuick = isStaticCheck(path) || QUICK.some((start) => path.startsWith(start));
+  return isQuick && !path.endsWith(".slow.test.ts") ? "quick" : "system";
 }
 
 /**

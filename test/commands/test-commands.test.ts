@@ -43,6 +43,8 @@ describe("the tiers", () => {
     ["packages/base/src/clock.test.ts", "quick"],
     ["packages/base/src/clock.slow.test.ts", "system"],
     ["test/smoke/cluster.test.ts", "quick"],
+    ["test/docs/generated-pages.test.ts", "quick"],
+    ["lab/mutants/planted.test.ts", "quick"],
     ["test/upgrade/released-data.test.ts", "system"],
   ])("put %s into the %s tier", (path, tier) => {
     expect(tierOf(path)).toBe(tier);

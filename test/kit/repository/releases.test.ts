@@ -18,3 +18,11 @@ it("tests every release when the slow tests are required", () => {
   vi.stubEnv("STRATALOG_REQUIRE", "slow");
   expect(VERSIONS.filter(isReleaseTested)).toEqual(VERSIONS);
 });
+
+it("takes the outcome of a build that ran before the tests, also of a failed one", () => {
+  vi.stubEnv("STRATALOG_REQUIRE", "slow,release");
+  const built = { "0.2.0": { program: "strata.js" }, "0.3.0": { reason: "no history" } };
+  vi.stubEnv("TEST_RELEASES", JSON.stringify(built));
+  expect(releasedProgram("0.2.0", "a test")).toBe("strata.js");
+  expect(() => releasedProgram("0.3.0", "a test")).toThrow("no history");
+});

@@ -4,6 +4,12 @@ import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { connect, Stratalog } from "@stratalog/client";
+import {
+  BUILD_MS_MAX,
+  buildOutcome,
+  RELEASE_SCRIPT,
+  testedVersions,
+} from "../../../scripts/tests/tested-releases.mjs";
 import { canRun, isRequired, repositoryRoot } from "../skips.ts";
 
 /** A release that every build upgrades from. */
@@ -22,15 +28,11 @@ export const RELEASES: readonly Release[] = JSON.parse(
 /** The newest release. */
 export const LAST_RELEASE: Release = RELEASES.at(-1)!;
 
-/**
- * Whether this run tests against a release. The system tier takes the oldest and the newest, so
- * that it does not grow with each release. The tests of the others are noted as skipped.
- */
+/** Whether this run tests against a release. If not, those tests are noted as skipped. */
 export function isReleaseTested(version: string): boolean {
-  const isInMiddle = RELEASES.slice(1, -1).some((release) => release.version === version);
   return canRun({
     need: "slow",
-    isMet: !isInMiddle || isRequired("slow"),
+    isMet: testedVersions(isRequired("slow")).includes(version),
     name: `the tests against release ${version}`,
     reason: "neither the oldest nor the newest release: `npm run test:all -- upgrades` runs them",
   });
@@ -42,10 +44,21 @@ export function isReleaseTested(version: string): boolean {
  */
 export function releasedProgram(version: string, name: string): string | undefined {
   if (!isReleaseTested(version)) return undefined;
-  const script = [join(repositoryRoot, "scripts", "release.mjs"), version];
-  const { status, stdout, stderr } = spawnSync(process.execPath, script, { encoding: "utf8" });
-  const reason = stderr.trim().split("\n")[0] ?? "";
-  return canRun({ need: "release", isMet: status === 0, name, reason }) ? stdout.trim() : undefined;
+  // The system tier has built its releases before its first test.
+  const built = JSON.parse(process.env["TEST_RELEASES"] ?? "{}");
+  const { program, reason = "" } = built[version] ?? build(version);
+  return canRun({ need: "release", isMet: program !== undefined, name, reason })
+    ? program
+    : undefined;
+}
+
+function build(version: string): ReturnType<typeof buildOutcome> {
+  const { status, stdout, stderr, error } = spawnSync(process.execPath, [RELEASE_SCRIPT, version], {
+    encoding: "utf8",
+    timeout: BUILD_MS_MAX,
+  });
+  if (error !== undefined) throw new Error(`release ${version} was not built`, { cause: error });
+  return buildOutcome(status, stderr + stdout);
 }
 
 /** The folder `packages` of the release that a `strata` belongs to. */
