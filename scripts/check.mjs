@@ -1,15 +1,22 @@
-// The quick loop: build, format, lint, tidy and the tests of the packages and features that changed
-// since the branch left main. One line a step; the output of a step only when it fails.
+// The quick loop: build, format, lint, and the checks and tests of what has changed since the branch
+// left main. One line a step; the output of a step only when it fails.
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { FORMAT, LINT, runProgram, SETUP, VITEST } from "./run-program.mjs";
-import { FEATURE_TEST_FOLDERS, selectTests } from "./tests/selection.mjs";
+import { FORMAT, LINT, runProgram, SETUP } from "./run-program.mjs";
+import {
+  FEATURE_TEST_FOLDERS,
+  selectChangedTests,
+  selectChecks,
+  selectTests,
+} from "./tests/selection.mjs";
 import { testFiles } from "./tests/tiers.mjs";
 import { root } from "./tools.mjs";
 
 const STEP_MS_MAX = 10 * 60_000;
+/** test.mjs has shorter limits of its own, and names the file that hangs. */
+const TESTS_MS_MAX = 90 * 60_000;
 const MAIN_BRANCHES = ["main", "origin/main"];
 
 function git(...args) {
@@ -43,27 +50,29 @@ const code = present.filter((path) => /\.[cm]?[jt]sx?$/.test(path));
 const tests = testFiles(FEATURE_TEST_FOLDERS).map((path) => {
   return { path, text: readFileSync(join(root, path), "utf8") };
 });
-const { folders, features, files } = selectTests(changed, tests);
+const { folders, features, files: ofFeatures } = selectTests(changed, tests);
 const tested = folders.filter((folder) => existsSync(join(root, folder)));
+const checks = [...new Set(["test/tidy/", ...selectChecks(changed)])];
+const changedTests = selectChangedTests(present, [...checks, ...tested]);
+const files = ofFeatures.filter((path) => !changedTests.includes(path));
 const featureTests = `tests of ${features.join(", ")} in other folders`;
 
-async function step({ name, args }) {
+async function step({ name, args, timeoutMs = STEP_MS_MAX }) {
   const stepMs = performance.now();
-  const { code: exitCode, output } = await runProgram(args, {
-    capture: true,
-    timeoutMs: STEP_MS_MAX,
-  });
+  const { code: exitCode, output } = await runProgram(args, { capture: true, timeoutMs });
   const isFine = exitCode === 0;
   const seconds = ((performance.now() - stepMs) / 1000).toFixed(1);
   process.stdout.write(`${isFine ? "ok    " : "FAILED"} ${name} (${seconds} s)\n`);
   if (!isFine) process.stdout.write(`${output.trimEnd()}\n`);
+  // A changed test that did not run must not look as if it had passed.
+  else process.stdout.write(/^Skipped:\n(?: .*\n)+/m.exec(output)?.[0] ?? "");
   return isFine;
 }
 
-const vitest = (name, ...args) => ({
-  name,
-  args: [VITEST, "run", "--reporter=dot", "--silent=passed-only", ...args],
-});
+function testRow(name, paths) {
+  const args = [join(root, "scripts", "test.mjs"), ...paths];
+  return paths.length === 0 ? [] : [{ name, args, timeoutMs: TESTS_MS_MAX }];
+}
 
 /** Steps of one row run at the same time. */
 const rows = [
@@ -74,12 +83,10 @@ const rows = [
       : [{ ...FORMAT, args: [...FORMAT.args, "--no-errors-on-unmatched", ...present] }]),
     ...(code.length === 0 ? [] : [{ ...LINT, args: [...LINT.args, ...code] }]),
   ],
-  [vitest("tidy", "test/tidy")],
-  tested.length === 0
-    ? []
-    : [vitest(`unit tests of ${tested.map((path) => path.split("/")[1]).join(", ")}`, ...tested)],
-  // Whole clusters run faster from the build.
-  files.length === 0 ? [] : [vitest(featureTests, "--mode=compiled", ...files)],
+  testRow("tidy rules, and checks of the changed files", checks),
+  testRow("changed tests", changedTests),
+  testRow(`unit tests of ${tested.map((path) => path.split("/")[1]).join(", ")}`, tested),
+  testRow(featureTests, files),
 ];
 
 if (files.length > 0) {

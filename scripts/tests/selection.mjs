@@ -1,4 +1,5 @@
 // Which tests `npm run check` runs for a change.
+import { STATIC_CHECKS } from "./tiers.mjs";
 
 const SDK = "packages/client/src/";
 
@@ -57,6 +58,35 @@ export function selectTests(changed, tests) {
     .map(({ path }) => path)
     .filter((path) => !isIn(path, folders));
   return { folders, features, files };
+}
+
+/** Like `STATIC_CHECKS`, but these need git, a shell or a broker, or belong to a package. */
+export const OTHER_CHECKS = {
+  "test/upgrade/released-contract.test.ts": /^proto\//,
+  "test/site/pages.test.ts": /\.md$|^scripts\/site\//,
+  "test/metrics/metrics.test.ts": /metrics/i,
+  "packages/client/src/error-codes.test.ts": /error-codes|errors\.md$/i,
+  "test/commands/ci-run.test.ts": /^\.ci\//,
+  "test/commands/workflows.test.ts": /^\.github\/|^scripts\/tests\/stages/,
+};
+
+/**
+ * The cheap checks of the changed files.
+ * @param {string[]} changed
+ */
+export function selectChecks(changed) {
+  return Object.entries({ ...STATIC_CHECKS, ...OTHER_CHECKS })
+    .filter(([, concerns]) => changed.some((path) => concerns.test(path)))
+    .map(([path]) => path);
+}
+
+/**
+ * The changed test files of either tier, without those that `selected` has already.
+ * @param {string[]} changed
+ * @param {string[]} selected files and folders
+ */
+export function selectChangedTests(changed, selected) {
+  return changed.filter((path) => path.endsWith(".test.ts") && !isIn(path, selected));
 }
 
 function isIn(path, folders) {

@@ -4,10 +4,13 @@ import { expect, it } from "vitest";
 import {
   FEATURE_TEST_FOLDERS,
   FEATURES,
+  OTHER_CHECKS,
   SHARED_SDK_FOLDERS,
+  selectChangedTests,
+  selectChecks,
   selectTests,
 } from "../../scripts/tests/selection.mjs";
-import { testFiles } from "../../scripts/tests/tiers.mjs";
+import { STATIC_CHECKS, testFiles } from "../../scripts/tests/tiers.mjs";
 import { root } from "../../scripts/tools.mjs";
 
 const SDK = "packages/client/src/";
@@ -37,6 +40,26 @@ it.each([`${SDK}produce/a.ts`, `${SDK}streams/a.test.ts`, `${SDK}streams/README.
   "a change to %s selects only the package",
   (path) => expect(selectTests([path], TESTS)).toEqual({ folders: [SDK], features: [], files: [] }),
 );
+
+it("every changed test file is selected, once", () => {
+  const tests = ["test/new/a.test.ts", "lab/b.test.ts", "examples/c.test.ts", "bench/d.test.ts"];
+  expect(selectChangedTests([...tests, `${SDK}e.test.ts`, "lab/b.ts"], [SDK])).toEqual(tests);
+});
+
+it.each([
+  ["docs/reference/settings.md", "test/docs/generated-pages.test.ts"],
+  ["packages/cli/src/main.ts", "test/docs/generated-pages.test.ts"],
+  ["docs/guides/producing.md", "test/docs/examples.test.ts"],
+  ["proto/stratalog/v1/admin.proto", "test/upgrade/released-contract.test.ts"],
+  ["packages/partition/src/index.ts", "lab/mutants/planted.test.ts"],
+])("a change to %s selects the check %s", (path, check) => {
+  expect(selectChecks([path])).toContain(check);
+});
+
+it("each listed check exists", () => {
+  const paths = Object.keys({ ...STATIC_CHECKS, ...OTHER_CHECKS });
+  expect(paths.filter((path) => !existsSync(join(root, path)))).toEqual([]);
+});
 
 it("each folder of the SDK belongs to a feature or is shared, and each listed folder exists", () => {
   const listed = [
