@@ -20,10 +20,11 @@ const stages = allStages();
 const width = Math.max(...stages.map(({ name }) => name.length));
 const say = (line) => process.stdout.write(`${line}\n`);
 
-const HELP = `npm run test:all [-- STAGE...] [--again]
+const HELP = `npm run test:all [-- STAGE...] [--again] [--no-skips]
 
 Installs the programs that are missing, then runs one stage at a time. A stage that has passed on
-the present sources is not run again, unless you pass --again. The stages:
+the present sources is not run again, unless you pass --again. A stage whose programs cannot be
+installed is skipped, which fails the run only with --no-skips. The stages:
 
 ${stages.map(({ name, about }) => `  ${name.padEnd(width)}  ${about}`).join("\n")}
 `;
@@ -56,7 +57,7 @@ async function runStage(
   return { verdict: "FAILED", text: `${text}\n${indented(indented(output))}` };
 }
 
-async function main(chosen, runsAgain) {
+async function main(chosen, { runsAgain, maySkip }) {
   const error = unknownNeedError(process.env.STRATALOG_REQUIRE);
   if (error !== undefined) {
     process.stderr.write(`${error}\n`);
@@ -85,17 +86,20 @@ async function main(chosen, runsAgain) {
   );
   if (counts.FAILED > 0) say("Run the same command again to repeat only what has not passed.");
   say(`stages: ${counts.ok} passed, ${counts.FAILED} failed, ${counts.skipped} skipped`);
-  return counts.FAILED === 0 ? 0 : 1;
+  return counts.FAILED === 0 && (maySkip || counts.skipped === 0) ? 0 : 1;
 }
 
 const words = process.argv.slice(2);
-const names = words.filter((word) => word !== "--again");
+const names = words.filter((word) => word !== "--again" && word !== "--no-skips");
 const unknown = names.find((word) => !stages.some(({ name }) => name === word));
 if (unknown === "--help" || unknown === "-h") {
   process.stdout.write(HELP);
 } else if (unknown === undefined) {
   const chosen = stages.filter(({ name }) => names.length === 0 || names.includes(name));
-  process.exitCode = await main(chosen, words.includes("--again"));
+  process.exitCode = await main(chosen, {
+    runsAgain: words.includes("--again"),
+    maySkip: !words.includes("--no-skips"),
+  });
 } else {
   process.stderr.write(`test:all: there is no stage or option "${unknown}"\n\n${HELP}`);
   process.exitCode = 2;

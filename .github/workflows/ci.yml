@@ -21,8 +21,18 @@ defaults:
 
 jobs:
   test:
+    name: ${{ matrix.part }} ${{ matrix.shard }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - part: quick
+          - part: node-26
+          - { part: system, shard: 1/3 }
+          - { part: system, shard: 2/3 }
+          - { part: system, shard: 3/3 }
     runs-on: ubuntu-24.04
-    timeout-minutes: 100
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
         with:
@@ -33,23 +43,39 @@ jobs:
         with:
           # The oldest supported major version. .ci/run installs the newest itself.
           node-version: 20
-      - name: Install micromamba, which installs Node 26 and the S3 server
+      - name: Install micromamba, which installs Node 26, PostgreSQL and the S3 server
         uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
           init-shell: none
-      - name: Run the quick tests and the system tests
+      - name: Run the tests
         # Shorter than the job's limit, so that the log of a run that hangs is uploaded too.
-        timeout-minutes: 90
+        timeout-minutes: 50
         env:
           STRATALOG_REQUIRE: browser,s3,postgres,node-26,release
-        run: .ci/run 2>&1 | tee "$RUNNER_TEMP/ci.log"
+          PART: ${{ matrix.part }}
+          SHARD: ${{ matrix.shard }}
+        run: .ci/run "$PART" ${SHARD:+"--shard=$SHARD"} 2>&1 | tee "$RUNNER_TEMP/ci.log"
       - name: Upload the log, which has the brokers' logs of each failed test
         if: failure()
         uses: actions/upload-artifact@v7
         with:
-          name: ci-log-${{ github.run_attempt }}
+          name: ci-log-${{ strategy.job-index }}-${{ github.run_attempt }}
           path: ${{ runner.temp }}/ci.log
           retention-days: 14
+
+  image:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - name: Build the image and start a cluster, as the README says
+        run: |
+          docker compose up -d --build --wait
+          docker compose exec broker-1 strata cluster status
+      - if: failure()
+        run: docker compose logs --tail 200
 
   site:
     runs-on: ubuntu-24.04

@@ -16,7 +16,7 @@ import { repositoryRoot } from "../kit/skips.ts";
 
 /** The only real programs on the PATH, so that the script can install nothing. */
 const REAL = ["bash", "dirname", "env", "id", "mkdir", "mktemp", "rm"];
-const ALL_SUITES = ["npm test", "npm test on Node 26", "npm run test:system"];
+const ALL_SUITES = ["npm test", "npm test -- --no-static on Node 26", "npm run test:system"];
 
 interface Machine {
   /** It has a browser and micromamba. */
@@ -41,7 +41,7 @@ function standIns({ isEquipped, failing }: Machine, folder: string): Record<stri
   };
 }
 
-function runCi(machine: Machine) {
+function runCi(machine: Machine, args: string[] = []) {
   const folder = mkdtempSync(join(tmpdir(), "stratalog-ci-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   for (const name of ["bin", "newest"]) mkdirSync(join(folder, name));
@@ -54,7 +54,7 @@ function runCi(machine: Machine) {
   }
   const log = join(folder, "calls");
   const env = { PATH: join(folder, "bin"), CALLS: log, STRATALOG_REQUIRE: machine.required };
-  const result = spawnSync(join(repositoryRoot, ".ci/run"), { env, encoding: "utf8" });
+  const result = spawnSync(join(repositoryRoot, ".ci/run"), args, { env, encoding: "utf8" });
   const calls = existsSync(log) ? readFileSync(log, "utf8").trim().split("\n") : [];
   return { status: result.status, output: result.stdout + result.stderr, calls };
 }
@@ -73,8 +73,8 @@ it.for([undefined, "", "release"])(
   (required) => {
     expect(runCi({ isEquipped: false, required })).toEqual({
       status: 0,
-      output: "Chromium could not be installed.\nSkipped: npm test on Node 26.\n",
-      calls: ["apt-get", "npm test", "npm run test:system"],
+      output: "Skipped: npm test on Node 26.\nChromium could not be installed.\n",
+      calls: ["npm test", "apt-get", "npm run test:system"],
     });
   },
 );
@@ -85,10 +85,24 @@ it.for(["node-26", "s3, node-26 ,browser"])(
     expect(runCi({ isEquipped: false, required })).toEqual({
       status: 1,
       output: expect.stringContaining("Node 26 cannot be skipped"),
-      calls: ["apt-get", "npm test"],
+      calls: ["npm test"],
     });
   },
 );
+
+it.for([
+  ["quick", "npm test"],
+  ["node-26", "npm test on Node 26"],
+  ["system --shard=1/3", "npm run test:system -- --shard=1/3"],
+])("runs the part %s alone, and fails with it", ([part, call]) => {
+  const args = part.split(" ");
+  expect(runCi({ isEquipped: true }, args)).toMatchObject({ status: 0, calls: [call] });
+  expect(runCi({ isEquipped: true, failing: call }, args).status).toBe(1);
+});
+
+it("refuses an unknown part", () => {
+  expect(runCi({ isEquipped: true }, ["sytem"])).toMatchObject({ status: 2, calls: [] });
+});
 
 it.for(ALL_SUITES)("fails as soon as %s fails", (failing) => {
   const { status, calls } = runCi({ isEquipped: true, failing });

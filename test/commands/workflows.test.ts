@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { parse } from "yaml";
 import { requiredNeeds, unknownNeedError } from "../../scripts/tests/needs.mjs";
+import { allStages } from "../../scripts/tests/stages.mjs";
 import { condaProgram } from "../kit/outside/conda-program.ts";
 import { canRun, isRequired, repositoryRoot } from "../kit/skips.ts";
 
@@ -26,11 +27,11 @@ interface Step {
   readonly env?: Record<string, string>;
 }
 
+const jobsOf = (workflow: string) => parse(readFileSync(join(FOLDER, workflow), "utf8")).jobs;
+
 /** The first step of a workflow whose script contains a text. */
 function stepWith(workflow: string, text: string): Step {
-  const jobs: Record<string, { steps: Step[] }> = parse(
-    readFileSync(join(FOLDER, workflow), "utf8"),
-  ).jobs;
+  const jobs: Record<string, { steps: Step[] }> = jobsOf(workflow);
   const steps = Object.values(jobs).flatMap((job) => job.steps);
   return steps.find(({ run }) => run?.includes(text)) ?? expect.unreachable(`no step has ${text}`);
 }
@@ -46,6 +47,23 @@ it("CI requires the browser, the S3 server, Node 26 and the releases", () => {
   expect(requiredNeeds(required)).toEqual(
     expect.arrayContaining(["browser", "s3", "node-26", "release"]),
   );
+});
+
+it("CI runs each part of .ci/run, and each shard of the system tier", () => {
+  const [quick, newest, ...shards] = jobsOf("ci.yml").test.strategy.matrix.include;
+  expect([quick, newest]).toEqual([{ part: "quick" }, { part: "node-26" }]);
+  expect(shards).toEqual([1, 2, 3].map((index) => ({ part: "system", shard: `${index}/3` })));
+});
+
+it("CI builds the image with the README's commands", () => {
+  const readme = readFileSync(join(repositoryRoot, "README.md"), "utf8");
+  expect(readme).toContain(stepWith("ci.yml", "--build").run);
+});
+
+it("each opt-in stage that can install its programs runs at night", () => {
+  const nightly = jobsOf("nightly.yml").stage.strategy.matrix.stage;
+  const stages = allStages().map(({ name }) => name);
+  expect(new Set([...nightly, "quick", "system", "schemas"])).toEqual(new Set(stages));
 });
 
 it("a failed search fails its step, and the summary has the seed and its command", () => {

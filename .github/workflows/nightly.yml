@@ -1,0 +1,70 @@
+# The opt-in stages of `npm run test:all`, side by side.
+name: Nightly
+
+on:
+  schedule:
+    - cron: "41 1 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  stage:
+    name: ${{ matrix.stage }}
+    strategy:
+      fail-fast: false
+      matrix:
+        # The stage `schemas` is missing, because Karapace is in no package registry.
+        stage:
+          - browser
+          - site
+          - upgrades
+          - long
+          - grpc
+          - runtimes
+          - kafka-clients
+          - kafka-tools
+          - kafka-import
+          - proxies
+          - containers
+          - helm
+          - minio
+          - workflows
+          - lab
+    runs-on: ubuntu-24.04
+    # Longer than the limit of any stage, so that the log of a run that hangs is uploaded too.
+    timeout-minutes: 190
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          # The upgrade tests build the earlier releases from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 20
+      - if: matrix.stage == 'grpc' || startsWith(matrix.stage, 'kafka-')
+        uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          cache: false
+      - name: Install micromamba, which installs most outside programs
+        uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+        with:
+          init-shell: none
+      - name: Pull the base image, because the tests can make a stand-in only as root
+        if: matrix.stage == 'containers'
+        run: docker pull "$(sed -n 's/^ARG BASE_IMAGE=//p' cluster/Dockerfile)"
+      - run: npm run setup
+      - name: Run the stage
+        env:
+          STAGE: ${{ matrix.stage }}
+        run: npm run test:all -- "$STAGE" --no-skips
+      - name: Upload the log
+        if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: ${{ matrix.stage }}-log-${{ github.run_attempt }}
+          path: test-results/test-all
+          retention-days: 14
