@@ -34,7 +34,7 @@ const filesOf = (name: string): string[] =>
 /** Tests of half a minute and more. */
 const LONG = [
   /\/(?:other-clients|tools|moving-groups|node-clients|own-project|rolling-upgrade|released-programs|joining|full-disk|readme|dev|object-store\/contract)\.test\.ts$/,
-  /\/(?:simulations|failed-seeds|found-seeds|fuzz|balancer|redeploy|soak|smoke\/cluster)\.test\.ts$/,
+  /\/(?:simulations|failed-seeds|found-seeds|fuzz|released-data|inspect-beside-container\.slow|balancer|redeploy|soak|smoke\/cluster)\.test\.ts$/,
   /(?:-simulation|-faults|crash)(?:\.slow)?\.test\.ts$/,
 ];
 
