@@ -79,12 +79,6 @@ function mountDisks({ brokers }: ProcessCluster): Disposable {
   return { [Symbol.dispose]: () => disks.forEach((disk) => disk[Symbol.dispose]()) };
 }
 
-/** Writes while the work lasts. */
-async function underLoad(log: Stratalog, work: () => Promise<void>): Promise<void> {
-  const end = new AbortController();
-  await Promise.all([topic.write(log, end.signal), work().finally(() => end.abort())]);
-}
-
 async function untilWritten(bytes: number): Promise<void> {
   await patiently(`${bytes} bytes are acknowledged`, () => topic.acknowledgedBytes >= bytes);
 }
@@ -143,15 +137,15 @@ async function firstLife(cluster: ProcessCluster, store: KillableStore): Promise
   await using log = clientOf(cluster);
   await start(...cluster.brokers);
   await log.admin().createTopic({ name: TOPIC, partitions: PARTITION_COUNT, config: CONFIG });
-  await underLoad(log, () => writeThroughKills(cluster, store));
+  const failures = await topic.writeDuring(log, () => writeThroughKills(cluster, store));
   const mib = Math.round(topic.acknowledgedBytes / MIB);
-  say(`${mib} MiB acknowledged; failed sends: ${[...topic.failures].join(" ") || "none"}`);
+  say(`${mib} MiB acknowledged; failed sends: ${[...failures].join(" ") || "none"}`);
   const nowMs = Array.from({ length: PARTITION_COUNT }, () => Date.now());
   say(`the replay is equal: ${(await topic.checkReplay(log, nowMs)).recordCount} records`);
   const { next } = await consume(log, GROUP_RECORDS);
   // Offsets are backed up once in an interval.
   await delay(3 * UPLOAD_INTERVAL_MS);
-  await underLoad(log, async () => {
+  await topic.writeDuring(log, async () => {
     await untilWritten(topic.acknowledgedBytes + (options["disk-mib"] * MIB) / 2);
     await Promise.all(cluster.brokers.map((broker) => broker.kill()));
   });
@@ -193,7 +187,9 @@ async function secondLife(cluster: ProcessCluster, store: KillableStore, committ
     const described = await log.admin().describeTopic(TOPIC);
     return described.partitions.every(({ replicas, move }) => replicas.length === 3 && !move);
   });
-  await underLoad(log, () => untilWritten(topic.acknowledgedBytes + options["disk-mib"] * MIB));
+  await topic.writeDuring(log, () =>
+    untilWritten(topic.acknowledgedBytes + options["disk-mib"] * MIB),
+  );
   say("the restored cluster has three replicas, and takes the size of a disk again");
 }
 

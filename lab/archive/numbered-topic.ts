@@ -1,17 +1,15 @@
 import { randomBytes } from "node:crypto";
-import { setTimeout as delay } from "node:timers/promises";
-import { CodedError, present } from "@stratalog/base";
+import { present } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import { must } from "@stratalog/simulator";
+import { AcknowledgedLoad } from "../../test/kit/loads/acknowledged-load.ts";
 
 export const TOPIC = "history";
 export const PARTITION_COUNT = 2;
 
 const VALUE_BYTES = 16 * 1024;
-const RECORDS_IN_FLIGHT = 64;
-const RETRY_MS = 200;
-/** The value of a record is the bytes from its number on, so no two are equal. */
-const NOISE = randomBytes(16 * 1024 * 1024);
+/** The value of a record is its number, and the noise from that position on. */
+const NOISE = randomBytes(12 * 1024 * 1024).toString("base64");
 
 interface Acknowledged {
   readonly partition: number;
@@ -21,8 +19,6 @@ interface Acknowledged {
 
 /** Writes numbered records, and compares replays with what was acknowledged. */
 export class NumberedTopic {
-  /** Sends that have failed, by code. Their records may be stored. */
-  readonly failures = new Map<string, number>();
   /** By number. */
   readonly #acknowledged = new Map<number, Acknowledged>();
   #sentCount = 0;
@@ -31,30 +27,19 @@ export class NumberedTopic {
     return this.#acknowledged.size * VALUE_BYTES;
   }
 
-  /** Writes as fast as the cluster takes it, until the signal aborts. */
-  async write(log: Stratalog, signal: AbortSignal): Promise<void> {
-    const producer = log.producer();
-    const aborted = new Promise((resolve) => signal.addEventListener("abort", resolve));
-    const sendInTurn = async (): Promise<void> => {
-      while (!signal.aborted) {
-        const number = this.#sentCount++;
-        const partition = number % PARTITION_COUNT;
-        const record = { topic: TOPIC, partition, key: String(number), value: valueOf(number) };
-        try {
-          const { offset } = await producer.send(record);
-          this.#acknowledged.set(number, { partition, offset: Number(offset), atMs: Date.now() });
-        } catch (error) {
-          const { code } = CodedError.from(error);
-          this.failures.set(code, (this.failures.get(code) ?? 0) + 1);
-          await delay(RETRY_MS);
-        }
-      }
-    };
-    // The brokers may be gone, so sends in flight are left to the closing of the client.
-    await Promise.race([
-      aborted,
-      Promise.all(Array.from({ length: RECORDS_IN_FLIGHT }, sendInTurn)),
-    ]);
+  /** Writes as fast as the cluster takes it while the work lasts, and counts the failed sends. */
+  async writeDuring(log: Stratalog, work: () => Promise<void>) {
+    using load = new AcknowledgedLoad(log, TOPIC, {
+      partitionCount: PARTITION_COUNT,
+      inFlightMax: 32,
+      record: () => ({ key: String(this.#sentCount), value: valueOf(this.#sentCount++) }),
+      onAcknowledged: ({ partition, offset, value }) => {
+        const place = { partition, offset: Number(offset), atMs: Date.now() };
+        this.#acknowledged.set(Number.parseInt(value, 10), place);
+      },
+    });
+    await work();
+    return load.failures;
   }
 
   /**
@@ -65,12 +50,12 @@ export class NumberedTopic {
     const seen = new Set<number>();
     const endOffsets = upToMs.map(() => 0);
     for await (const record of log.replay({ topic: TOPIC, from: { offset: 0n } })) {
-      const { partition, value } = record;
+      const { partition } = record;
       const [number, offset] = [Number(record.keyText()), Number(record.offset)];
       const place = `record ${number} at ${partition}/${offset}`;
       must(offset === endOffsets[partition], `a replay leaves no gap: ${place}`);
       must(!seen.has(number), `a record is stored once: ${place}`);
-      must(valueOf(number).equals(present(value, "a value")), `a record has its bytes: ${place}`);
+      must(valueOf(number) === record.text(), `a record has its bytes: ${place}`);
       const { offset: told = offset } = this.#acknowledged.get(number) ?? {};
       must(told === offset, `a record is where it was acknowledged: ${place}, not ${told}`);
       seen.add(number);
@@ -86,7 +71,7 @@ export class NumberedTopic {
   }
 }
 
-function valueOf(number: number): Buffer {
+function valueOf(number: number): string {
   const start = number % (NOISE.length - VALUE_BYTES);
-  return NOISE.subarray(start, start + VALUE_BYTES);
+  return `${number} ${NOISE.slice(start, start + VALUE_BYTES)}`;
 }

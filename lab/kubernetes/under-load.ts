@@ -1,7 +1,12 @@
 import assert from "node:assert/strict";
 import { type Admin, connect } from "@stratalog/client";
-import { doubled, missing, replayAll } from "../../test/kit/loads/acknowledged-load.ts";
-import { TimedSends } from "../rolling-restart/timed-sends.ts";
+import {
+  AcknowledgedLoad,
+  doubled,
+  missing,
+  replayAll,
+} from "../../test/kit/loads/acknowledged-load.ts";
+import { Phases, RELENTLESS } from "../rolling-restart/phases.ts";
 import { type Release, SERVICE } from "./release.ts";
 import { say } from "./say.ts";
 
@@ -28,22 +33,24 @@ export async function underLoad(release: Release, rate: number, limitMs: number)
   await using client = connect({ brokers: [`${SERVICE}:9095`], ...(await release.install()) });
   say("installed");
   await client.admin().createTopic({ name: TOPIC, partitions: PARTITION_COUNT });
-  using sends = new TimedSends(client.producer(), TOPIC, rate);
+  using sends = new AcknowledgedLoad(client, TOPIC, { ...RELENTLESS, recordsPerSecond: rate });
+  const phases = new Phases();
   for (const [phase, change] of Object.entries(changes(release, client.admin()))) {
-    sends.phase = phase;
+    phases.begin(phase);
     await change();
     say(phase);
   }
-  const { sentCount, longestMs } = await sends.stop();
+  await sends.stop();
+  const [{ sentCount }, longestMs] = [sends, phases.longestMs(sends.acknowledged)];
   for (const [phase, tookMs] of longestMs) say(`longest send while ${phase}: ${tookMs} ms`);
   const records = await replayAll(client, TOPIC);
   const faults = {
-    failed: sends.failures,
     lost: missing(sends.acknowledged, records),
     doubled: doubled(records),
   };
   const counts = Object.entries(faults).map(([what, { length }]) => `${length} ${what}`);
   say(`${sentCount} records, ${sends.acknowledged.length} acknowledged, ${counts.join(", ")}`);
+  sends.throwIfFailed();
   assert.deepEqual(Object.values(faults).flat().slice(0, 5), []);
   assert.equal(await release.restartCount(), 0, "containers were restarted");
   assert.ok(Math.max(...longestMs.values()) <= limitMs, `a send took more than ${limitMs} ms`);

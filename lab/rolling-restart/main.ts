@@ -13,9 +13,10 @@ import { setTimeout as delay } from "node:timers/promises";
 import { connect, type Producer } from "@stratalog/client";
 import { toolOptions } from "../../scripts/tool-options.ts";
 import type { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
+import { AcknowledgedLoad } from "../../test/kit/loads/acknowledged-load.ts";
 import { Operator } from "../../test/kit/strata/operator.ts";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
-import { TimedSends } from "./timed-sends.ts";
+import { Phases, RELENTLESS } from "./phases.ts";
 
 const TOPIC = "orders";
 const PARTITION_COUNT = 6;
@@ -63,16 +64,20 @@ async function main(): Promise<void> {
   const topic = { name: TOPIC, partitions: PARTITION_COUNT, replicationFactor: 3 };
   await client.admin().createTopic(topic);
   await operator.run("cluster health --wait 60");
-  using sends = new TimedSends(client.producer(), TOPIC, options.rate);
+  using sends = new AcknowledgedLoad(client, TOPIC, {
+    ...RELENTLESS,
+    recordsPerSecond: options.rate,
+  });
+  const phases = new Phases();
   const fillProducer = filler.producer();
   await delay(CALM_MS);
   for (const broker of cluster.brokers) {
     const name = `broker ${broker.plan.id}`;
-    sends.phase = `${name} stops`;
+    phases.begin(`${name} stops`);
     await broker.stop();
-    sends.phase = `${name} is away`;
+    phases.begin(`${name} is away`);
     await fill(fillProducer, options["missed-mb"] * 1_000_000);
-    sends.phase = `${name} catches up`;
+    phases.begin(`${name} catches up`);
     const startMs = performance.now();
     await broker.spawn();
     await awaitPath(broker, options.hasty ? "/readyz" : "/readyz?replicas=caught-up");
@@ -81,12 +86,13 @@ async function main(): Promise<void> {
     say(`${name} is back after ${seconds} s; load average ${loadavg()[0]?.toFixed(1)}`);
   }
   await delay(CALM_MS);
-  const { sentCount, longestMs } = await sends.stop();
+  await sends.stop();
+  const [{ sentCount }, longestMs] = [sends, phases.longestMs(sends.acknowledged)];
   for (const [phase, tookMs] of longestMs) say(`longest send while ${phase}: ${tookMs} ms`);
   const worstMs = Math.max(...longestMs.values());
-  say(`${sentCount} records, ${sends.failures.length} failed, the longest took ${worstMs} ms`);
-  if (sends.failures[0] !== undefined) say(sends.failures[0]);
-  if (worstMs > options["limit-ms"] || sends.failures.length > 0) process.exitCode = 1;
+  say(`${sentCount} records, the longest took ${worstMs} ms`);
+  sends.throwIfFailed();
+  if (worstMs > options["limit-ms"]) process.exitCode = 1;
 }
 
 await main();

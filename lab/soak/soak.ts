@@ -1,11 +1,11 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { connect, type Stratalog } from "@stratalog/client";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
+import { AcknowledgedLoad } from "../../test/kit/loads/acknowledged-load.ts";
 import { settled } from "../../test/kit/waits/settled.ts";
 import { type BrokerFigures, figuresOf } from "./broker-figures.ts";
 import { isFlat, type MemorySample, type MemoryTrend, memoryTrend } from "./memory-slope.ts";
 import { StalledFetchers } from "./stalled-fetchers.ts";
-import { SteadyLoad } from "./steady-load.ts";
 
 const TOPIC = "soak";
 const PARTITION_COUNT = 6;
@@ -115,13 +115,17 @@ async function sampled(
 ): Promise<readonly SoakSample[]> {
   const living = cluster.brokers.filter((broker) => broker.isRunning);
   const { recordsPerSecond, valueBytes, stalledCount } = options;
-  const load = new SteadyLoad(client, {
-    topic: TOPIC,
-    group: "soak",
+  const load = new AcknowledgedLoad(client, TOPIC, {
     recordsPerSecond,
-    valueBytes,
-    presentCount: PREFILL_ROUNDS * PREFILL_BURST,
+    inFlightMax: 5_000,
+    record: (at) => ({ key: `key-${at % 1_000}`, value: `${at} `.padEnd(valueBytes, "soak ") }),
+    onAcknowledged: () => {},
   });
+  const consumer = client.consumer({ group: "soak", topics: [TOPIC], fromBeginning: true });
+  let readCount = 0;
+  const reading = (async () => {
+    for await (const _ of consumer) readCount++;
+  })();
   const addresses = living.map((broker) => broker.address);
   const starts = await logStarts(client);
   const stalled = new StalledFetchers({
@@ -145,8 +149,11 @@ async function sampled(
       const sample: SoakSample = {
         minutes: Math.round(minutes * 100) / 100,
         acknowledged: load.acknowledgedCount,
-        read: load.readCount,
-        lagRecords: load.lagRecords,
+        read: readCount,
+        lagRecords: Math.max(
+          0,
+          PREFILL_ROUNDS * PREFILL_BURST + load.acknowledgedCount - readCount,
+        ),
         failures: Object.fromEntries(load.failures),
         stalledOpen: stalled.openCount,
         stalledEnded: stalled.endedCount,
@@ -163,6 +170,7 @@ async function sampled(
   } finally {
     stalled.close();
     await load.stop();
+    await Promise.all([consumer.close(), reading]);
   }
   return samples;
 }
