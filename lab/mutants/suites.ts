@@ -2,6 +2,7 @@ import type { Mutant, MutantSuite } from "./mutant.ts";
 import { PLANTED_IN_ACCESS } from "./planted/access.ts";
 import { PLANTED_IN_ARCHIVE } from "./planted/archive.ts";
 import { PLANTED_IN_CALLS } from "./planted/calls.ts";
+import { PLANTED_FOR_CHAOS } from "./planted/chaos.ts";
 import { PLANTED_IN_CLOCKS } from "./planted/clocks.ts";
 import { PLANTED_IN_COMPACTION, PLANTED_IN_REWRITES } from "./planted/compaction.ts";
 import { PLANTED_IN_ERASURE, PLANTED_IN_ERASURE_STEPS } from "./planted/erasure.ts";
@@ -206,6 +207,12 @@ export const SUITES: readonly MutantSuite[] = [
     checks: [
       ["tsx", "-C", "@stratalog/source", "lab/rolled-back-disks/main.ts", "--seeds=60", "--fresh"],
     ],
+  },
+  {
+    name: "chaos",
+    planted: PLANTED_FOR_CHAOS,
+    dependsOn: ["packages", "test/kit", "lab/chaos", "lab/mutants"],
+    checks: PLANTED_FOR_CHAOS.flatMap(({ checks = [] }) => checks.map(({ command }) => command)),
   },
   {
     name: "access",

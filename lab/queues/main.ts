@@ -2,9 +2,6 @@
  * Queues on broker and worker processes: `npm run lab -- queues [PART...] [--jobs N] [--seed 1]`,
  * after `npm run build`. Without a part all of them run:
  *
- *   faults   200,000 jobs in a plain and an ordered queue, of which some fail, wait or hang,
- *            through kill -9 and pauses of workers and of each broker, replica moves, and a
- *            restart of everything
  *   in-hand  two leaders are killed in turn while workers hold 1,000 jobs beyond a lock's time
  *   urgent   an urgent job behind a million is among the next two
  *   schedule a schedule fires every second for two minutes, while each broker in turn is made
@@ -31,7 +28,6 @@ import { start } from "../../test/kit/faults/broker-faults.ts";
 import { WEIGHED_STRATA } from "../../test/kit/observers/footprint.ts";
 import { repositoryRoot } from "../../test/kit/skips.ts";
 import { delayed } from "./delayed.ts";
-import { faults } from "./faults.ts";
 import { hotKeys } from "./hot-keys.ts";
 import { inHand } from "./in-hand.ts";
 import { rate } from "./rate.ts";
@@ -40,16 +36,7 @@ import { schedule } from "./schedule.ts";
 import { unique } from "./unique.ts";
 import { urgent } from "./urgent.ts";
 
-const PARTS = {
-  faults,
-  "in-hand": inHand,
-  urgent,
-  schedule,
-  delayed,
-  rate,
-  unique,
-  "hot-keys": hotKeys,
-};
+const PARTS = { "in-hand": inHand, urgent, schedule, delayed, rate, unique, "hot-keys": hotKeys };
 /** A bound and no claim: on a busy machine a call may have to outlast a restart of all brokers. */
 const REQUEST_MS_MAX = 120_000;
 

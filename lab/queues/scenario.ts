@@ -19,10 +19,16 @@ export interface Scenario {
   run(stage: Stage): Promise<void>;
 }
 
+type Brokers = Pick<Stage, "cluster" | "client">;
+
 const BULK_JOBS = 5_000;
 
 /** Waits until a running broker leads the partition. */
-export async function leaderOf(stage: Stage, topic: string, partition = 0): Promise<BrokerProcess> {
+export async function leaderOf(
+  stage: Brokers,
+  topic: string,
+  partition = 0,
+): Promise<BrokerProcess> {
   let leader: BrokerProcess | undefined;
   await patiently(`${topic} has a leader`, async () => {
     const id = (await stage.client.admin().describeTopic(topic)).partitions[partition]?.leader;
@@ -34,7 +40,7 @@ export async function leaderOf(stage: Stage, topic: string, partition = 0): Prom
 
 /** Gives a partition a new replica, and waits until that one leads. */
 export async function moveLeader(
-  { cluster, client }: Stage,
+  { cluster, client }: Brokers,
   { topic, partition }: { readonly topic: string; readonly partition: number },
   meanwhile?: () => Promise<void>,
 ): Promise<void> {

@@ -15,12 +15,15 @@ export interface BriefRun {
 
 /** Takes the place of the programs' limits on latency, which only a quiet machine can judge. */
 const PATIENCE_MS = 30_000;
+const CHAOS_PRESETS = ["streams", "transfers", "queues", "transactions", "compaction", "stalls"];
 
 /** Each level of the simulator for some minutes, and then every other program once. */
 export function briefRuns(seed: number, minutes: number): readonly BriefRun[] {
   const anywhere = [
     ...allLevels().map(({ flags }) => `raft-sim${flags} --from ${seed} --minutes ${minutes}`),
     `explore --minutes ${minutes}`,
+    `chaos --from ${seed} --minutes ${minutes}`,
+    ...CHAOS_PRESETS.map((preset) => `chaos ${preset} --from ${seed} --rounds 4`),
     `fuzz --minutes ${minutes} --seed ${seed}`,
     "mutants handlers --only forgotten",
     `crash-matrix --states 300 --from ${seed}`,
@@ -31,16 +34,13 @@ export function briefRuns(seed: number, minutes: number): readonly BriefRun[] {
     `large-cluster --brokers 24 --partitions 600 --seed ${seed}`,
     "healing kills --steps promoting --victims leader --rate 1000",
     `rolling-restart --missed-mb 10 --limit-ms ${PATIENCE_MS}`,
-    "stalls --minutes 0.2 --interval-ms 20",
     "soak --minutes 0.3 --interval 5 --stalled 10",
     "call-soak --calls 10000 --rounds 2",
     `group-histories --histories 200 --from ${seed}`,
     "group-restart --members 3 --partitions 6 --restarts 2 --rate 200",
-    `queues faults --jobs 5000 --seed ${seed}`,
-    `streams transfers --seconds 5 --seed ${seed}`,
-    `transactions histories sdk kafkajs --runs 1 --seed ${seed}`,
+    "queues in-hand --jobs 100",
+    "transactions transform",
     "history-replay",
-    `compacted-views --rounds 2 --seed ${seed}`,
     `restore --runs 1 --seed ${seed}`,
     `access-timing --seed ${seed}`,
     `revocation --bar-ms ${PATIENCE_MS}`,

@@ -20,6 +20,8 @@ export interface ProcessClusterOptions {
   readonly servesKafka?: boolean;
   /** Whether broker N is in the rack `rack-N`. */
   readonly hasRacks?: boolean;
+  /** Where its directory is made. Default: among the temporary files. */
+  readonly parent?: string;
 }
 
 /** Brokers in processes on loopback, in a directory of their own that goes with them. */
@@ -46,7 +48,7 @@ export class ProcessCluster implements AsyncDisposable {
 
   /** Plans the brokers without starting them. */
   static async create(options: ProcessClusterOptions): Promise<ProcessCluster> {
-    const directory = await mkdtemp(join(tmpdir(), "stratalog-cluster-"));
+    const directory = await mkdtemp(join(options.parent ?? tmpdir(), "stratalog-cluster-"));
     const ports = await freePorts(4 * options.brokers);
     const port = (index: number): number => ports[index] ?? 0;
     const ids = Array.from({ length: options.brokers }, (_, index) => index + 1);
