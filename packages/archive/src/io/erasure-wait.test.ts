@@ -60,6 +60,15 @@ test("only an erasure makes a base of an uncompacted log, which is confirmed onc
   );
 });
 
+test("in a directory, the file of an unfinished upload delays the confirmation", async () => {
+  const harness = await erased();
+  Object.assign(harness.bucket.store, { url: "file:///archive" });
+  harness.objects.objects.set("~1.tmp", Buffer.from(valueAt(1)));
+  expect(await waitOf(harness)).toContain("unfinished upload: ~1.tmp");
+  harness.objects.objects.delete("~1.tmp");
+  expect(await waitOf(harness)).toBeUndefined();
+});
+
 test("a base is read across its holes, and retention deletes its objects one by one", async () => {
   const harness = await erased();
   const read = await harness.awaited(

@@ -1,4 +1,4 @@
-import { listAll } from "@stratalog/object-store";
+import { listAll, UNFINISHED_PREFIX } from "@stratalog/object-store";
 import { type ArchiveState, owesBase } from "../core/archive-state.ts";
 import {
   type ArchivePlace,
@@ -45,6 +45,11 @@ export async function erasureWaitIn(
   if (isRunning && owesBase(state, offset + 1)) return baseWait(archive);
   const late = unsettled.find((name) => !isErased(archive, offset, name));
   if (late !== undefined) return `an upload may still arrive in the archive: ${late}`;
+  if (bucket.store.url.startsWith("file:")) {
+    // A broker that crashed in an upload has left a file, whose name does not show its partition.
+    const [file] = await bucket.store.list(UNFINISHED_PREFIX);
+    if (file !== undefined) return `the archive has an unfinished upload: ${file.name}`;
+  }
   let restorePoint = "";
   for (const prefix of generationPrefixes(bucket.clusterId, place)) {
     for await (const { name } of listAll(bucket.store, prefix)) {

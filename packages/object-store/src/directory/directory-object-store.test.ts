@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { machineTime, randomUuid } from "@stratalog/base";
 import { runsOn, testRandom } from "@stratalog/base/testing";
 import { expect, it, onTestFinished } from "vitest";
+import { UNFINISHED_PREFIX } from "../ports/object-store.ts";
 import { DirectoryObjectStore } from "./directory-object-store.ts";
 import { temporaryName } from "./object-files.ts";
 
@@ -25,6 +26,17 @@ it("lists no temporary file, and removes only old ones", async () => {
   expect(await store.list("")).toEqual([{ name: "id", sizeBytes: 0 }]);
   await store.put("a", []);
   expect((await readdir(root)).toSorted()).toEqual(["a", "id", fresh]);
+});
+
+it("lists what a crashed writer has left, and removes it after the write's deadline", async () => {
+  const { root, store } = await setUp();
+  const name = temporaryName(randomUuid(testRandom));
+  const date = (seconds: number) => utimes(join(root, name), 1, Date.now() / 1_000 + seconds);
+  await writeFile(join(root, name), "secret");
+  await date(600);
+  expect(await store.list(UNFINISHED_PREFIX)).toMatchObject([{ name }]);
+  await date(-31);
+  expect([await store.list(UNFINISHED_PREFIX), await readdir(root)]).toEqual([[], []]);
 });
 
 it("leaves nothing of a failed write, and no empty folder", async () => {

@@ -1,6 +1,6 @@
 import { stat, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { type Clock, type Random, randomUuid } from "@stratalog/base";
+import { type Clock, type Random, randomUuid, sleep } from "@stratalog/base";
 import { CallDeadline, type DeadlineOptions, USUAL_OBJECT_BYTES } from "../io/call-deadline.ts";
 import { objectSizeBytes } from "../io/join-parts.ts";
 import { systemCode } from "../io/system-code.ts";
@@ -11,6 +11,7 @@ import {
   type ListingOptions,
   listingLimit,
   type ObjectStore,
+  UNFINISHED_PREFIX,
 } from "../ports/object-store.ts";
 import type { DirectoryAddress } from "../ports/store-address.ts";
 import { StoreFailure } from "../ports/store-failure.ts";
@@ -22,6 +23,7 @@ import {
   readRange,
   removeFile,
   removeTemporaries,
+  type TemporaryFile,
   temporaryName,
   writeSynced,
 } from "./object-files.ts";
@@ -31,6 +33,8 @@ import { walkObjects } from "./walk-objects.ts";
 const CALLS_MAX = 3;
 /** A temporary file of this age was left by a crash. */
 const TEMPORARY_AGE_MS = 3_600_000;
+/** Most running writes grow or end within this time. */
+const STANDSTILL_MS = 250;
 
 /** The ports of a {@link DirectoryObjectStore}. */
 export interface DirectoryStoreOptions extends DeadlineOptions {
@@ -94,6 +98,7 @@ export class DirectoryObjectStore implements ObjectStore {
     options?: ListingOptions,
     signal?: AbortSignal,
   ): Promise<readonly ListedObject[]> {
+    if (prefix === UNFINISHED_PREFIX) return this.#listUnfinished(signal);
     return this.#call(0, signal, async () => {
       const objects = walkObjects(this.#root, prefix, options?.after ?? "", (path, first) =>
         this.#folders.from(path, first),
@@ -148,12 +153,27 @@ export class DirectoryObjectStore implements ObjectStore {
     throw new StoreFailure("no-bucket", message);
   }
 
+  async #listUnfinished(signal: AbortSignal | undefined): Promise<readonly ListedObject[]> {
+    const { clock, timers } = this.#options;
+    const before = await this.#call(0, signal, () => removeTemporaries(this.#root, () => false));
+    if (before.length === 0) return [];
+    await sleep(timers, STANDSTILL_MS);
+    const standsStill = (file: TemporaryFile): boolean =>
+      before.some(({ name, sizeBytes }) => name === file.name && sizeBytes === file.sizeBytes);
+    // With a wrong clock this may hit a running write, which then fails and is repeated.
+    const isAbandoned = (file: TemporaryFile): boolean =>
+      standsStill(file) && clock.wallMs() - file.writtenMs > this.#deadline.limitMs(file.sizeBytes);
+    const left = await this.#call(0, signal, () => removeTemporaries(this.#root, isAbandoned));
+    return left.filter(standsStill);
+  }
+
   async #sweep(): Promise<void> {
     const { clock } = this.#options;
     if (clock.monotonicMs() - this.#sweptAtMs < TEMPORARY_AGE_MS) return;
     this.#sweptAtMs = clock.monotonicMs();
+    const beforeMs = clock.wallMs() - TEMPORARY_AGE_MS;
     // A file that cannot be removed must not stop the writing.
-    await removeTemporaries(this.#root, clock.wallMs() - TEMPORARY_AGE_MS).catch(() => {});
+    await removeTemporaries(this.#root, ({ writtenMs }) => writtenMs < beforeMs).catch(() => {});
   }
 }
 

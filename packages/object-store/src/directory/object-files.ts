@@ -1,7 +1,7 @@
 import { mkdir, open, readdir, rename, rmdir, stat, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { systemCode } from "../io/system-code.ts";
-import type { ByteRange } from "../ports/object-store.ts";
+import type { ByteRange, ListedObject } from "../ports/object-store.ts";
 import { unlessAbsent } from "./absent.ts";
 
 /** A backup holds password verifiers, so other users of the machine must not read it. */
@@ -76,13 +76,25 @@ export async function removeFile(root: string, name: string): Promise<void> {
   await syncFolder(root);
 }
 
-/** Removes the temporary files that were last written before a time. */
-export async function removeTemporaries(root: string, beforeMs: number): Promise<void> {
+/** A temporary file, and when it was last written. */
+export interface TemporaryFile extends ListedObject {
+  readonly writtenMs: number;
+}
+
+/** Removes the temporary files that are abandoned, and returns the others. */
+export async function removeTemporaries(
+  root: string,
+  isAbandoned: (file: TemporaryFile) => boolean,
+): Promise<readonly TemporaryFile[]> {
+  const kept: TemporaryFile[] = [];
   for (const name of await readdir(root)) {
-    if (!TEMPORARY.test(name)) continue;
-    const stats = await unlessAbsent(stat(join(root, name)));
-    if (stats && stats.mtimeMs < beforeMs) await unlessAbsent(unlink(join(root, name)));
+    const stats = TEMPORARY.test(name) ? await unlessAbsent(stat(join(root, name))) : undefined;
+    if (stats === undefined) continue;
+    const file = { name, sizeBytes: stats.size, writtenMs: stats.mtimeMs };
+    if (isAbandoned(file)) await removeFile(root, name);
+    else kept.push(file);
   }
+  return kept;
 }
 
 /** The paths of the folders between `root` and an object, from the outermost. */

@@ -27,6 +27,10 @@ export class CallDeadline {
     this.#advice = advice;
   }
 
+  limitMs(sizeBytes: number): number {
+    return this.#options.deadlineMs ?? DEADLINE_MS + sizeBytes / SLOWEST_BYTES_PER_MS;
+  }
+
   /**
    * Rejects at the deadline or the caller's abort, also if `call` never ends. The signal that `call`
    * gets aborts then.
@@ -37,7 +41,8 @@ export class CallDeadline {
     call: (signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
     signal?.throwIfAborted();
-    const { timers, deadlineMs = DEADLINE_MS + sizeBytes / SLOWEST_BYTES_PER_MS } = this.#options;
+    const { timers } = this.#options;
+    const deadlineMs = this.limitMs(sizeBytes);
     const end = new AbortController();
     const ended = new Promise<never>((_resolve, reject) => {
       end.signal.addEventListener("abort", () => reject(end.signal.reason));

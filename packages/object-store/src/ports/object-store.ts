@@ -44,6 +44,12 @@ export interface ListedObject {
   readonly sizeBytes: number;
 }
 
+/**
+ * In a directory, a listing with this prefix returns the files of writes that have stood still for
+ * a moment, as after a crash. It removes those that no writer can still be waiting for.
+ */
+export const UNFINISHED_PREFIX = "~";
+
 /** The most objects in one listing, as in S3. */
 export const LISTING_MAX = 1000;
 
