@@ -23,6 +23,7 @@ const QUICK = ["packages/", "bench/", "test/smoke/", "test/metrics/metrics.test.
 const SIMULATIONS = [
   /^(?:test\/simulated\/|test\/smoke\/simulations\.|test\/kit\/simulation\/|lab\/raft-sim\/)/,
   /^packages\/(?:simulator|log-store|groups\/src\/testing|coordinators|partition|replicas)\/.*\.slow\.test\.ts$/,
+  /^lab\/explore\/found-seeds\./,
   /\.property\.slow\.test\.ts$/,
 ];
 
