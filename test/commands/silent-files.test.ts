@@ -11,11 +11,13 @@ const MINUTE_MS = 60_000;
 /** Long enough for a busy machine to load a file of a few lines. */
 const SILENT_MS = 15_000;
 const WITH_CHILDREN = `
-  import { spawn } from "node:child_process";
+  import { execSync, spawn } from "node:child_process";
   import { appendFileSync } from "node:fs";
   for (const detached of [false, true]) {
     appendFileSync(process.env.CHILDREN, spawn("sleep", ["280"], { detached }).pid + " ");
   }
+  const orphan = execSync("sleep 280 >/dev/null 2>&1 & echo $!");
+  appendFileSync(process.env.CHILDREN, Number(orphan) + " ");
   const block = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 280_000);`;
 /** Vitest starts the largest files first, so `later` has to wait for a worker. */
 const FILES = {
@@ -49,7 +51,7 @@ it("kills and names each silent file, ends its children, and runs the other file
   ]);
   expect(run).toMatchObject({ passed: 2, failed: 3, files: { length: 5 } });
   const children = readFileSync(CHILDREN, "utf8").trim().split(" ").map(Number);
-  expect(children).toHaveLength(6);
+  expect(children).toHaveLength(9);
   await expect
     .poll(() => livingProcesses().filter(({ pid }) => children.includes(pid)))
     .toEqual([]);
