@@ -9,6 +9,7 @@
  *   transfers     The same writers move money between accounts.
  *   queues        Three worker processes run jobs, of which some fail, wait or hang.
  *   transactions  Writers commit, abort and are fenced, and some of their requests arrive late.
+ *   pipelines     A program copies a topic exactly once, and is killed within transactions.
  *   compaction    Views of a compacted topic are compared with those of the full log.
  *   stalls        Brokers stand still for 200 ms, which must cause no election on a quiet machine.
  *
@@ -24,6 +25,8 @@
  *   --jobs 20000    for queues
  *   --rate 1000     for stalls: records of 1 KiB per second
  *   --clients A,B   for transactions: sdk and kafkajs by default, and java with Java 17 and Maven
+ *                   for pipelines, one per seed: transform and kafkajs by default, java,
+ *                   confluent with Python, and franz with Go
  *   --file F        for streams and compaction: a history as for history-replay
  *
  * The exit code is 1 when a seed fails. Its logs and disks then stay in test-results/chaos.
@@ -37,7 +40,7 @@ import { chosen, refuse, toolOptions } from "../../scripts/tool-options.ts";
 import { repositoryRoot } from "../../test/kit/skips.ts";
 import type { Report, RunOptions } from "./run.ts";
 
-const PRESETS = ["all", "streams", "transfers", "queues", "transactions", "compaction", "stalls"];
+const PRESETS = "all streams transfers queues transactions pipelines compaction stalls".split(" ");
 const OF_RUNS = { rounds: Number, faults: String, patience: Number, source: false };
 const OF_PRESETS = {
   "one-address": false,
@@ -56,7 +59,7 @@ const OWNERS = {
   outage: ["all"],
   jobs: ["queues"],
   rate: ["stalls"],
-  clients: ["transactions"],
+  clients: ["transactions", "pipelines"],
   file: ["streams", "compaction"],
 };
 const flags = Object.entries(options).flatMap(([name, value]) => {

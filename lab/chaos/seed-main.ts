@@ -15,6 +15,7 @@ const PRESETS: Record<string, () => Promise<Preset>> = {
   transfers: async () => (await import("./streams/presets.ts")).transfers,
   queues: async () => (await import("./queues/preset.ts")).queues,
   transactions: async () => (await import("./transactions/preset.ts")).transactions,
+  pipelines: async () => (await import("./pipelines/preset.ts")).pipelines,
   compaction: async () => (await import("./compaction/preset.ts")).compaction,
   stalls: async () => (await import("./stalls/preset.ts")).stalls,
 };

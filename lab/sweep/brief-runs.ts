@@ -15,7 +15,9 @@ export interface BriefRun {
 
 /** Takes the place of the programs' limits on latency, which only a quiet machine can judge. */
 const PATIENCE_MS = 30_000;
-const CHAOS_PRESETS = ["streams", "transfers", "queues", "transactions", "compaction", "stalls"];
+const CHAOS_PRESETS = "streams transfers queues transactions pipelines compaction stalls".split(
+  " ",
+);
 
 /** Each level of the simulator for some minutes, and then every other program once. */
 export function briefRuns(seed: number, minutes: number): readonly BriefRun[] {
@@ -39,7 +41,6 @@ export function briefRuns(seed: number, minutes: number): readonly BriefRun[] {
     `group-histories --histories 200 --from ${seed}`,
     "group-restart --members 3 --partitions 6 --restarts 2 --rate 200",
     "queues in-hand --jobs 100",
-    "transactions transform",
     "history-replay",
     `restore --runs 1 --seed ${seed}`,
     `access-timing --seed ${seed}`,

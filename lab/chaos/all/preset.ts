@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { type Dice, must } from "@stratalog/simulator";
 import type { ClientProcess } from "../../../test/kit/simulation/runner/client-process.ts";
-import { describe, Ledger } from "../../../test/kit/simulation/together/ledger.ts";
+import { describe, Ledger, type Written } from "../../../test/kit/simulation/together/ledger.ts";
 import { SharedTopic } from "../../../test/kit/simulation/together/shared-topic.ts";
 import { administration } from "../../../test/kit/simulation/together/workloads/administration.ts";
 import { entities } from "../../../test/kit/simulation/together/workloads/entities.ts";
@@ -52,6 +52,7 @@ export const all: Preset = (dice, { directory, "one-address": hasOneAddress }) =
     connects: dice.oneIn(2) || hasOneAddress ? "through one address" : "directly",
     faults: [...KILLS, ...CUTS, "freeze", "frozen leader", "deleted index", "replaced disk"],
     roundCount: 5,
+    durationsMs: [300, 3_000, 5_000],
     open: (run) => open(run, topics, dice),
   };
 };
@@ -104,6 +105,13 @@ async function open(run: Run, topics: readonly SharedTopic[], dice: Dice): Promi
     const wanted = stored().length + CALM_RECORDS;
     await delay(CALM_MS);
     await run.until("more records are stored", () => stored().length >= wanted);
+    const places = new Map<string, Written>();
+    for (const record of stored()) {
+      const place = `${record.topic.name}/${record.partition}@${record.offset}`;
+      const other = places.get(place) ?? record;
+      must(other === record, `a write is lost: ${describe(record)} replaces ${describe(other)}`);
+      places.set(place, record);
+    }
   };
   await progress();
   return {

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { chosen } from "../../../scripts/tool-options.ts";
-import { judge } from "../../transactions/evidence.ts";
-import { Observer } from "../../transactions/observer.ts";
-import { javaFolder } from "../../transactions/pipelines/programs.ts";
+import { judge } from "./judge.ts";
+import { Observer } from "./observer.ts";
+import { javaFolder } from "../pipelines/programs.ts";
 import type { Load, Preset, Run } from "../run.ts";
 import { type ClientLibrary, PARTITIONS, TOPIC } from "./client-library.ts";
 import { grpcCarrier } from "./grpc-carrier.ts";
@@ -47,7 +47,7 @@ export const transactions: Preset = async (_dice, { clients = "sdk,kafkajs" }) =
 
 async function open(run: Run, held: HeldRequests, libraries: ClientLibrary[]): Promise<Load> {
   const history = new History((line) => run.note(line));
-  const observer = new Observer(run.cluster.addresses);
+  const observer = new Observer(run);
   const stage = { run, held, observer, history, random: run.random };
   const writers = libraries.flatMap((library) =>
     Array.from({ length: WRITERS_PER_LIBRARY }, (_, at) => {

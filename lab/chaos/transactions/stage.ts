@@ -1,5 +1,5 @@
 import type { Random } from "@stratalog/base";
-import type { Observer } from "../../transactions/observer.ts";
+import type { Observer } from "./observer.ts";
 import type { Run } from "../run.ts";
 import type { HeldRequests } from "./held-requests.ts";
 import type { History } from "./history.ts";

@@ -1,29 +1,28 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { machineClock, machineTimers, present, silentLogger } from "@stratalog/base";
-import { type Connection, connect, type Stratalog } from "@stratalog/client";
+import type { Connection, Stratalog } from "@stratalog/client";
 import type { HistoryEvent } from "@stratalog/simulator";
-import { grpcTransport } from "../../packages/client/src/grpc/grpc-connection.ts";
-import { eventually } from "../../test/kit/waits/eventually.ts";
+import { grpcTransport } from "../../../packages/client/src/grpc/grpc-connection.ts";
+import { eventually } from "../../../test/kit/waits/eventually.ts";
+import type { Run } from "../run.ts";
 
 const CALL = { timeoutMs: 2_000 };
 /** A bound and no claim: a call may have to outlast a restart of all brokers. */
 const REQUEST_MS_MAX = 90_000;
-const STATE_MS_MAX = 10_000;
 const RETRY_MS = 20;
 
 /** A client beside those under test, which finds out what the cluster holds. */
-export class Observer implements AsyncDisposable {
+export class Observer {
   readonly client: Stratalog;
   readonly #connections: readonly Connection[];
   /** Which connection has answered for a group last. */
   readonly #turns = new Map<string, number>();
-  #isClosed = false;
 
-  constructor(brokers: readonly string[]) {
+  constructor({ client, cluster }: Run) {
     const logger = silentLogger;
-    this.client = connect({ brokers: [...brokers], logger, requestTimeoutMs: REQUEST_MS_MAX });
+    this.client = client;
     const transport = grpcTransport({ clock: machineClock, timers: machineTimers, logger });
-    this.#connections = brokers.map((address) => transport.connect(address));
+    this.#connections = cluster.addresses.map((address) => transport.connect(address));
   }
 
   /** A group's offsets as a new member gets them: once none of them is pending. -1 for none. */
@@ -37,7 +36,7 @@ export class Observer implements AsyncDisposable {
         this.#turns.set(group, turn);
         return offsets.map(({ offset }) => Number(offset));
       } catch (cause) {
-        if (this.#isClosed || performance.now() > untilMs) {
+        if (performance.now() > untilMs) {
           throw new Error(`group ${group} has no stable offsets`, { cause });
         }
         // The first such call creates the groups' topic.
@@ -70,18 +69,6 @@ export class Observer implements AsyncDisposable {
     if (openCount > 0) throw new Error(`${openCount} records of ${topic} are not stable`);
   }
 
-  /** What an operator would look at after a stall. */
-  async state(topic: string): Promise<object> {
-    const [admin, options] = [this.client.admin(), { signal: AbortSignal.timeout(STATE_MS_MAX) }];
-    const groups = async () => {
-      const listed = await admin.listGroups(options);
-      return Promise.all(listed.map(({ groupId }) => admin.describeGroup(groupId, options)));
-    };
-    const transactions = admin.listTransactions({ includeIdle: true, ...options });
-    const parts = [transactions, admin.describeEnds(topic, options), groups()];
-    return { state: await Promise.all(parts.map((part) => part.catch(String))) };
-  }
-
   async stored(topic: string): Promise<Extract<HistoryEvent, { type: "stored" }>[]> {
     const events = [];
     for await (const record of this.client.replay({ topic })) {
@@ -95,11 +82,5 @@ export class Observer implements AsyncDisposable {
       });
     }
     return events;
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#isClosed = true;
-    for (const connection of this.#connections) connection.close();
-    await this.client.close({ timeoutMs: 1_000 }).catch(() => "a failed run leaves records behind");
   }
 }

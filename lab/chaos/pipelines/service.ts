@@ -6,14 +6,11 @@ import { repositoryRoot } from "../../../test/kit/skips.ts";
 import { localEnvironment } from "../../../test/kit/strata/strata-program.ts";
 
 const RESTART_MS = 500;
-/** Lines that are not part of a stack trace. */
-const UNINDENTED = /^(?!Node\.js )[^\s}].*/gm;
-const ERROR_CHARACTERS_MAX = 10_000;
 
 /** A program that is started again whenever it ends, as a service manager would. */
 export class Service implements AsyncDisposable {
-  /** The last error of each process that ended by itself. */
-  readonly failures: string[] = [];
+  /** How many processes have ended by themselves. */
+  failureCount = 0;
   readonly #logPath: string;
   readonly #supervised: Promise<void>;
   #child: ChildProcess | undefined;
@@ -42,13 +39,9 @@ export class Service implements AsyncDisposable {
         env: localEnvironment(),
       });
       this.#child = child;
-      let errors = "";
-      child.stderr.on("data", (text) => {
-        appendFileSync(this.#logPath, text);
-        errors = `${errors}${text}`.slice(-ERROR_CHARACTERS_MAX);
-      });
+      child.stderr.on("data", (text) => appendFileSync(this.#logPath, text));
       const [, signal] = await once(child, "close");
-      if (signal !== "SIGKILL") this.failures.push(errors.match(UNINDENTED)?.at(-1) ?? "");
+      if (signal !== "SIGKILL") this.failureCount++;
       await delay(RESTART_MS);
     }
   }
