@@ -118,8 +118,8 @@ export class Run {
   }
 
   /** Waits until there are no problems. A call that may succeed later counts as one. */
-  async reach(problems: () => Promise<readonly string[]> | readonly string[]): Promise<void> {
-    const { patience = 180 } = this.options;
+  async reach(problems: () => Promise<readonly string[]> | readonly string[], leastMs = 0) {
+    const patience = Math.max(this.options.patience ?? 180, leastMs / 1_000);
     for (const untilMs = performance.now() + 1_000 * patience; ; await delay(LOOK_MS)) {
       const isLast = performance.now() > untilMs;
       const found = await (async () => problems())().catch((error: unknown) => {
