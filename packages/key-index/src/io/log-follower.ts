@@ -129,7 +129,8 @@ export class LogFollower {
   get #readEndOffset(): number {
     const state = this.#state;
     const endOffset = this.#host.rules.settings.keys === "off" ? Infinity : state.stableOffset;
-    return Math.min(endOffset, this.#committedOffset);
+    // While a leader's snapshot is being stored, the log still ends below the high watermark.
+    return Math.min(endOffset, this.#committedOffset, state.log.nextOffset);
   }
 
   #stopsAt({ misplaced }: BatchPostings, span: IndexSpan): boolean {
