@@ -107,14 +107,17 @@ export class LocalStream implements OpenStream<unknown> {
     this.#deliver();
   }
 
-  write(response: unknown): void {
+  write(response: unknown, onReleased?: () => void): void {
     if (this.#state === "over") return;
-    const message = this.#codec?.responseThrough(response);
+    const encode = (): unknown => this.#codec?.responseThrough(response);
+    // As with a socket, lent memory is read only when its message leaves.
+    const encoded = onReleased === undefined ? encode() : undefined;
     this.#responsesInflight++;
     this.#port.carry(() => {
       this.#responsesInflight--;
       if (this.#state === "over") return;
-      this.#listener.onMessage(message);
+      this.#listener.onMessage(encoded ?? encode());
+      onReleased?.();
       this.#guard(() => this.#handler?.onWritable());
     });
   }

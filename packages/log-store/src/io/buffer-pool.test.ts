@@ -60,25 +60,11 @@ test("the result of a search by time does not use pooled memory", async () => {
   await before.appendData(group, 5);
   await before.store.close();
   const { store } = await StoreFixture.open({}, before.disk());
-  // Called with `call` below and restored afterwards.
-  // oxlint-disable-next-line typescript/unbound-method
-  const { lend } = BufferPool.prototype;
-  try {
-    // Simulates another reader that reuses the memory before the result of this one is used.
-    BufferPool.prototype.lend = function lendOnce<T>(
-      this: BufferPool,
-      sizeBytes: number,
-      work: (buffer: Uint8Array) => Promise<T>,
-    ): Promise<T> {
-      return lend.call(this, sizeBytes, async (buffer) => {
-        const result = await work(buffer);
-        buffer.fill(0xff);
-        return result;
-      }) as Promise<T>;
-    };
-    const found = await store.view(group).findByTimestamp(31, 10);
-    expect(found).toEqual({ offset: 5, timestampMs: 31 });
-  } finally {
-    BufferPool.prototype.lend = lend;
-  }
+  const found = await store.view(group).findByTimestamp(31, 10);
+  expect(found).toEqual({ offset: 5, timestampMs: 31 });
+});
+
+test("in tests, a buffer is overwritten when it returns to its pool", async () => {
+  const kept = await new BufferPool(1).lend(4, (buffer) => Promise.resolve(buffer.fill(1)));
+  expect([...kept]).not.toContain(1);
 });

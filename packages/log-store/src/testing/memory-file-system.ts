@@ -89,6 +89,11 @@ export class MemoryFileSystem implements FileSystem {
     return found;
   }
 
+  /** The contents of the files that any power cut would leave. These are views, not copies. */
+  syncedContents(): readonly Uint8Array[] {
+    return this.#root.syncedContents();
+  }
+
   /** Damages a file: changes the bytes on the disk and in the page cache. */
   damage(path: string, position: number, bytes: Uint8Array): void {
     const node = this.#find(path, "write");
@@ -257,8 +262,9 @@ class MemoryHandle implements FileHandle {
   }
 
   async write(parts: readonly Uint8Array[], position: number): Promise<void> {
-    const bytes = joined(parts);
     await this.#call("write");
+    // The kernel may read the caller's memory at any time until the call returns.
+    const bytes = joined(parts);
     const growth = Math.max(0, position + bytes.length - this.#file.sizeBytes);
     const { capacityBytes } = this.#system;
     const isBounded = Number.isFinite(capacityBytes);
@@ -280,6 +286,8 @@ class MemoryHandle implements FileHandle {
   }
 
   async dataSync(): Promise<void> {
+    // A sync need not cover what is written while it runs.
+    const { changeCount } = this.#file;
     try {
       await this.#call("dataSync");
     } catch (error) {
@@ -287,7 +295,7 @@ class MemoryHandle implements FileHandle {
       this.#file.failSync();
       throw error;
     }
-    if (!this.#system.ignored.has("dataSync")) this.#file.sync();
+    if (!this.#system.ignored.has("dataSync")) this.#file.sync(changeCount);
   }
 
   async truncate(sizeBytes: number): Promise<void> {

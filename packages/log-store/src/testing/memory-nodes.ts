@@ -9,6 +9,7 @@ type FileChange =
 
 interface UnsyncedFileChange {
   readonly change: FileChange;
+  readonly serial: number;
   /** The sync of this change failed. The kernel treats it as clean, so no later sync writes it. */
   isLost: boolean;
 }
@@ -69,6 +70,7 @@ class Content {
 
 /** A file: its current content, its content on the disk, and the unsynced changes. */
 export class MemoryFile {
+  changeCount = 0;
   #live: Content;
   #durable: Content;
   #unsynced: UnsyncedFileChange[] = [];
@@ -88,12 +90,18 @@ export class MemoryFile {
 
   change(change: FileChange): void {
     this.#live.apply(change);
-    this.#unsynced.push({ change, isLost: false });
+    this.#unsynced.push({ change, serial: this.changeCount++, isLost: false });
   }
 
-  sync(): void {
-    for (const { change, isLost } of this.#unsynced) if (!isLost) this.#durable.apply(change);
-    this.#unsynced = stillUnsynced(this.#unsynced);
+  /** Syncs the first `changeCount` changes that the file has had. */
+  sync(changeCount: number = this.changeCount): void {
+    const covered = this.#unsynced.filter(({ serial }) => serial < changeCount);
+    for (const { change, isLost } of covered) if (!isLost) this.#durable.apply(change);
+    this.#unsynced = [...stillUnsynced(covered), ...this.#unsynced.slice(covered.length)];
+  }
+
+  syncedContents(): readonly Uint8Array[] {
+    return [this.#durable.bytes.subarray(0, this.#durable.sizeBytes)];
   }
 
   failSync(): void {
@@ -103,6 +111,7 @@ export class MemoryFile {
   /** A copy with its unsynced changes, as a killed process leaves it. */
   copy(): MemoryFile {
     const copied = new MemoryFile();
+    copied.changeCount = this.changeCount;
     copied.#live = this.#live.copy();
     copied.#durable = this.#durable.copy();
     copied.#unsynced = this.#unsynced.map((each) => ({ ...each }));
@@ -191,6 +200,14 @@ export class MemoryDirectory {
 
   failSync(): void {
     for (const each of this.#unsynced) each.isLost = true;
+  }
+
+  /** Leaves out a file whose creation is not synced, and one whose removal has begun. */
+  syncedContents(): readonly Uint8Array[] {
+    const live = new Set(this.names.values());
+    const stays = ([name, node]: [string, MemoryNode]): boolean =>
+      live.has(node) || this.names.has(name);
+    return [...this.#durable].filter(stays).flatMap(([, node]) => node.syncedContents());
   }
 
   copy(copies: Map<MemoryNode, MemoryNode> = new Map()): MemoryDirectory {
