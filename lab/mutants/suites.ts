@@ -13,6 +13,7 @@ import { PLANTED_IN_MENDING } from "./planted/mending.ts";
 import { PLANTED_IN_QUEUE_PARTS, PLANTED_IN_QUEUES } from "./planted/queues.ts";
 import { PLANTED_IN_RAFT_HOST } from "./planted/raft-host.ts";
 import { PLANTED_IN_RAFT } from "./planted/raft.ts";
+import { PLANTED_IN_RECORDS } from "./planted/records.ts";
 import { PLANTED_IN_REPAIR } from "./planted/repair.ts";
 import { PLANTED_IN_ROLLBACK } from "./planted/rollback.ts";
 import { PLANTED_IN_STORAGE } from "./planted/storage.ts";
@@ -185,6 +186,12 @@ export const SUITES: readonly MutantSuite[] = [
     planted: PLANTED_TOGETHER,
     dependsOn: ["packages", "test/kit/simulation", "lab/mutants"],
     checks: [seeds("all", 150)],
+  },
+  {
+    name: "records",
+    planted: PLANTED_IN_RECORDS,
+    dependsOn: ["packages", "test/kit", "lab/mutants"],
+    checks: [seeds("all", 40)],
   },
   {
     name: "calls",

@@ -1,6 +1,7 @@
 import { present } from "@stratalog/base";
 import { type Frame, FileSystemError, type SegmentFacts } from "@stratalog/log-store";
 import { decodeFrame, GroupLog, type MemoryFileSystem } from "@stratalog/log-store/testing";
+import type { PartitionReplicaOptions } from "@stratalog/partition";
 import { must } from "@stratalog/simulator";
 import { segmentFileName } from "../../../packages/log-store/src/core/file-names.ts";
 import { lastIndexOf } from "../../../packages/log-store/src/core/gap-frame.ts";
@@ -37,6 +38,9 @@ export interface StoredFrame {
 export class InspectedCluster extends ChangingCluster {
   /** The default size of segments, from the next start on. No setting allows one so small. */
   segmentBytes: number | undefined;
+  /** The limits of each replica, from the next start on. */
+  partitionLimits: PartitionReplicaOptions["limits"];
+  onOpen: ((replica: OpenReplica) => void) | undefined;
   readonly #replicas = new Map<string, Map<number, OpenReplica>>();
   /** The positions of unreadable sectors, by broker and path. They outlast a process. */
   readonly #badSectors = new Map<string, number[]>();
@@ -49,7 +53,11 @@ export class InspectedCluster extends ChangingCluster {
         const own = segmentBytes === undefined ? {} : { segmentBytes, segmentMs: segmentBytes / 3 };
         return this.#watched(
           machine.id,
-          opener({ ...parts, defaults: { ...parts.defaults, ...own } }),
+          opener({
+            ...parts,
+            limits: { ...parts.limits, ...this.partitionLimits },
+            defaults: { ...parts.defaults, ...own },
+          }),
         );
       };
     }
@@ -62,6 +70,7 @@ export class InspectedCluster extends ChangingCluster {
       const replicas = this.replicasOf(`${place.topic.name}/${place.partition.partition}`);
       must(log instanceof GroupLog, "a broker keeps its logs in a log store");
       replicas.set(id, { id, log, hosted });
+      this.onOpen?.({ id, log, hosted });
       const close: typeof hosted.close = (reason) => {
         if (replicas.get(id)?.log === log) replicas.delete(id);
         return hosted.close(reason);

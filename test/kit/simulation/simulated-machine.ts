@@ -84,8 +84,9 @@ export class SimulatedMachine {
   settings: readonly string[] = [];
   /** False: files have the sizes of the settings, from the next start on. */
   hasTinyFiles = true;
-  /** Limits of its log store that no setting allows, from the next start on. */
+  /** Limits that no setting allows, from the next start on. */
   storageLimits: Partial<BrokerConfig["storage"]> = {};
+  limits: Partial<BrokerConfig["limits"]> = {};
   /** When its key indexes write a run, from the next start on. */
   indexLimits: RunMaker["limits"];
   wrapPartitions: Environment["wrapPartitions"];
@@ -124,7 +125,8 @@ export class SimulatedMachine {
       ? withTinyFiles(configOf(this.id, this.#founderCount, ["segment.ms=1000", ...this.settings]))
       : configOf(this.id, this.#founderCount, this.settings);
     const storage = { ...config.storage, ...this.storageLimits };
-    startBroker(this.#environment(disk), { ...config, storage }).then(
+    const limits = { ...config.limits, ...this.limits };
+    startBroker(this.#environment(disk), { ...config, storage, limits }).then(
       (broker) => this.#started(broker),
       (error: unknown) => this.#end(messageOf(error)),
     );

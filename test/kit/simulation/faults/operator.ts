@@ -3,7 +3,7 @@ import { CodedError } from "@stratalog/base";
 import { topicByName } from "@stratalog/metadata";
 import { ANONYMOUS, type Services } from "@stratalog/services";
 import { CALL } from "../changing-cluster.ts";
-import { nameOf, type TopicPlan, type World } from "../runner/world.ts";
+import { nameOf, type Place, type TopicPlan, type World } from "../runner/world.ts";
 
 const INTERNAL_TOPICS = ["__transactions", "__groups"];
 const REPLICATION_FACTOR = 3;
@@ -40,14 +40,19 @@ export function deleteTopic(world: World): void {
 
 /** Up to any offset, also into an open transaction, which must be refused. */
 export function deleteRecords(world: World): void {
-  const { cluster, coverage, dice, deletions } = world;
+  const { dice } = world;
   const places = deletable(world, "records").flatMap(({ name }) => world.places(name));
   if (places.length === 0) return;
-  const place = dice.pick(places);
+  deleteBelow(world, dice.pick(places), (end) =>
+    Math.max(0, end - dice.below(dice.pick([4, end + 1]))),
+  );
+}
+
+export function deleteBelow(world: World, place: Place, offsetOf: (end: number) => number): void {
+  const { cluster, coverage, deletions } = world;
   operate(world, async ({ finder }) => {
     const replica = finder.find(place, "fetch", ANONYMOUS);
-    const end = replica.highWatermark;
-    const before = Math.max(0, end - dice.below(dice.pick([4, end + 1])));
+    const before = offsetOf(replica.highWatermark);
     const deletion: World["deletions"][number] = { ...place, offset: before };
     if (replica.isLeader) deletions.push(deletion);
     await replica.deleteRecords({ before, timeoutMs: 1_000 });

@@ -4,7 +4,10 @@ import type { ConsumePush, ConsumeResponse, ServiceName } from "@stratalog/proto
 import type { Services } from "@stratalog/services";
 import type { SimNode } from "@stratalog/simulator";
 import type { LocalConnection } from "../../../../packages/gateways/src/local/local-connection.ts";
-import { LocalPort } from "../../../../packages/gateways/src/local/local-port.ts";
+import {
+  LocalPort,
+  type LocalPortOptions,
+} from "../../../../packages/gateways/src/local/local-port.ts";
 import { type Caller, ClientRoutes } from "./client-routes.ts";
 import { LateDeliveries } from "./late-deliveries.ts";
 import type { World } from "./world.ts";
@@ -62,6 +65,7 @@ export class ClientNetwork {
   readonly routes: ClientRoutes | undefined;
   /** Sees each push of a consume stream before the client does. */
   onPush: ((caller: Caller, broker: number, push: ConsumePush) => void) | undefined;
+  produceLimits: LocalPortOptions["produceLimits"];
   readonly #world: World;
   readonly #lines = new WeakMap<Services, Line>();
   readonly #open = new Set<Exchange>();
@@ -145,6 +149,7 @@ export class ClientNetwork {
     const relay = this.routes && { relayObstacle: () => undefined };
     const port = new LocalPort({
       ...relay,
+      ...(this.produceLimits && { produceLimits: this.produceLimits }),
       listener: "client",
       clock,
       timers,

@@ -7,6 +7,10 @@ export class Coverage<Name extends string = string> {
     this.counts = new Map(names.map((name) => [name, 0]));
   }
 
+  has(name: Name): boolean {
+    return (this.counts.get(name) ?? 0) > 0;
+  }
+
   add(name: Name, count = 1): void {
     if (count > 0) this.counts.set(name, (this.counts.get(name) ?? 0) + count);
   }

@@ -1,5 +1,6 @@
 import { SeededRandom } from "@stratalog/base";
 import { Dice, must, SimulationFailure } from "@stratalog/simulator";
+import "../../setup/buffer-pools.ts";
 import { CALL } from "../changing-cluster.ts";
 import { type Plan, Simulation, type WorkloadRun } from "./simulation.ts";
 import type { Phase, World } from "./world.ts";

@@ -3,6 +3,12 @@ import { ERASABLE_ROT, ROT_KINDS } from "../faults/disk-rot.ts";
 import type { FaultName } from "../faults/fault-list.ts";
 import type { Plan } from "../runner/simulation.ts";
 import { ARCHIVE_SETTING, WAYS_TO_CONNECT } from "../runner/world.ts";
+import { diskTime } from "./inside/disk-time.ts";
+import { emptyLogs } from "./inside/empty-logs.ts";
+import { intactBytes } from "./inside/intact-bytes.ts";
+import { burstySends, limits } from "./inside/limits.ts";
+import { logStarts } from "./inside/log-starts.ts";
+import { syncedRecords } from "./inside/synced-records.ts";
 import { pairsOf, SharedTopic } from "./shared-topic.ts";
 import { administration } from "./workloads/administration.ts";
 import { emptying } from "./workloads/emptying.ts";
@@ -11,15 +17,17 @@ import { erasures } from "./workloads/erasures.ts";
 import { groups } from "./workloads/groups.ts";
 import { jobs } from "./workloads/jobs.ts";
 import { keptObjects } from "./workloads/kept-objects.ts";
+import { lookups } from "./workloads/lookups.ts";
 import { mistakes } from "./workloads/mistakes.ts";
 import { projections } from "./workloads/projections.ts";
+import { promptService } from "./workloads/prompt-service.ts";
 import { replays } from "./workloads/replays.ts";
 import { sends } from "./workloads/sends.ts";
 import { transactions } from "./workloads/transactions.ts";
 import { views } from "./workloads/views.ts";
 
 /** Each runs if it can use one of the topics. */
-const WORKLOADS = [sends, transactions, entities, jobs, erasures, mistakes];
+const WORKLOADS = [transactions, entities, jobs, erasures, mistakes];
 /** Each runs in half of the seeds. */
 const READERS = [groups, replays, views, projections];
 
@@ -37,7 +45,7 @@ const FAULT_FAMILIES: readonly (readonly FaultName[])[] = [
 const FAMILIES_OF_REPLICAS: typeof FAULT_FAMILIES = [
   ["isolation", "cut link", "isolated leader", "lagging replica", "replaced leader"],
   ["move", "move", "transfer"],
-  ["replaced disk"],
+  ["replaced disk", "replaced disk", "replaced disk"],
   ["damage", "scrub of all", "crash in a repair", "power cut of all"],
 ];
 const STEPS = [
@@ -56,12 +64,28 @@ export function allPreset(dice: Dice): Plan<SharedTopic> {
   const topics = dice.pick([["a"], ["a"], ["a", "b"]]).map((name) => new SharedTopic(name, dice));
   const families = [...FAULT_FAMILIES, ...(founders > 1 ? FAMILIES_OF_REPLICAS : [])];
   const faults = dice.oneIn(10) ? [] : families.filter(() => dice.oneIn(3)).flat();
+  const hasTrueClocks = !faults.includes("clock jump");
   const plan: Plan<SharedTopic> = {
     founders,
     hasSpare: founders === 3 && faults.includes("move"),
     settings: SETTINGS,
     topics,
-    workloads: [...WORKLOADS, ...READERS.filter(() => dice.oneIn(2)), administration, emptying],
+    workloads: [
+      dice.oneIn(2) ? burstySends(dice) : sends,
+      ...WORKLOADS,
+      ...READERS.filter(() => dice.oneIn(2)),
+      administration,
+      lookups(hasTrueClocks),
+      promptService,
+      // These look inside the simulated brokers and disks.
+      limits,
+      diskTime(faults.length > 0),
+      syncedRecords,
+      intactBytes,
+      logStarts,
+      emptyLogs(faults),
+      emptying,
+    ],
     faults,
     steps: dice.oneIn(3) ? STEPS : [],
     pauseMsMax: dice.pick([200, 400, 800]),
@@ -81,6 +105,13 @@ export function allPreset(dice: Dice): Plan<SharedTopic> {
       "repaired range",
       "replaced disk",
       "emptied topic",
+      "log without entries",
+      "read of a segment",
+      "lookup by offset",
+      "lookup by time",
+      "retry in flight",
+      "retention by size",
+      "retention by time",
       "copy adopted",
       "kept object expired",
     ],

@@ -16,10 +16,10 @@ const SETTINGS = {
   erasure: [{ "erasure.ms": String(2 * ID_WINDOW_MS) }],
   archive: [ARCHIVED, { ...ARCHIVED, "local.retention.ms": "300" }],
   retention: [
-    { "retention.ms": "1000" },
     { "retention.ms": "3000" },
+    { "retention.ms": "1000", "retention.bytes": "3000" },
     { "retention.bytes": "2000" },
-    { "retention.bytes": "8000", "retention.ms": "600000" },
+    { "retention.bytes": "6000", "retention.ms": "5000" },
   ],
 };
 

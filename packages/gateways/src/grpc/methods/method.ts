@@ -87,6 +87,8 @@ export interface MethodEnvironment {
   readonly services: Services;
   /** Why the listener relays no calls to other brokers. Default: its transport cannot. */
   readonly relayObstacle?: () => string | undefined;
+  /** Replaces the limits of each produce stream, so that a simulation reaches them. */
+  readonly produceLimits?: { readonly inflightBytes: number; readonly inflightCount: number };
 }
 
 /** Adds the leader's address on the client's listener to an error that names a leader. */

@@ -44,11 +44,12 @@ export function produceMethods(
   const { produce, quotas } = environment.services;
   return {
     produceStream: stream((open: OpenStream<ProduceStreamResponse>) => {
-      const { timers } = environment;
+      const { timers, produceLimits } = environment;
       const session = new ProduceSession({
         service: produce,
         principal: open.principal,
         timers,
+        ...(produceLimits && { limits: produceLimits }),
         stream: {
           get isWritable() {
             return open.isWritable;
