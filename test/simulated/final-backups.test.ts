@@ -154,3 +154,19 @@ it("a call that is cancelled during the upload deletes nothing", async () => {
   await expect(rig.deleteTopic({ ...CALL, signal: cancel.signal })).rejects.toThrow("cancelled");
   expect(await rig.cluster.read(0)).toEqual(["a", "b", "c"]);
 });
+
+it("a restore finds a group that first committed just before the deletion", async () => {
+  const rig = await found();
+  const { cluster, store } = rig;
+  const commit = {
+    groupId: "new",
+    offsets: [{ topic: "orders", partition: 0, offset: 1, metadata: "" }],
+  };
+  await cluster.atCoordinator((groups) => groups.commitOffsets(commit, CALL));
+  const nowMs = Math.floor(cluster.machine(1).node.clock.wallMs());
+  await cluster.pass(100);
+  await rig.deleteTopic();
+  const choice = { name: "orders", clusterId: cluster.image.clusterId, metadataAtMs: nowMs, nowMs };
+  const { groups } = await findArchivedTopic({ store }, choice);
+  expect(groups).toMatchObject([{ groupId: "new", offsets: [{ partition: 0, offset: 1 }] }]);
+});

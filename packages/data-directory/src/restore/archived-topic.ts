@@ -6,7 +6,7 @@ import {
   readNewestIntact,
   StoredPartition,
 } from "@stratalog/archive";
-import { present } from "@stratalog/base";
+import { groupBy, present } from "@stratalog/base";
 import type { TopicImage } from "@stratalog/metadata";
 import { type BackedUpTopic, backedUpTopic, type TopicChoice } from "./backed-up-topic.ts";
 import { downloadObjects } from "./download-objects.ts";
@@ -48,7 +48,15 @@ export async function findArchivedTopic(
   const series = await listBackups(store, clusterId, "progress");
   const early = series.filter(({ takenMs }) => takenMs <= backupsAtMs);
   const progress = await readNewestIntact(store, early, progressBackupShape);
-  const groups = await newestGroups(store, survey, progress.intact?.content);
+  const known = [...(await newestGroups(store, survey, progress.intact?.content))];
+  // A group that had only just begun is in no earlier backup, and would skip its backlog. The next
+  // backup may have been collected before the chosen time, so the one after it is read too.
+  for (const next of series.filter(({ takenMs }) => takenMs > backupsAtMs).slice(0, 2)) {
+    const { intact } = await readNewestIntact(store, [next], progressBackupShape);
+    known.push(...(intact?.content.groups ?? []));
+  }
+  const inTopic = known.filter(({ offsets }) => offsets.some((one) => one.topicId === topicId));
+  const groups = [...groupBy(inTopic, ({ groupId }) => groupId).values()].map(([first]) => first);
   const states = survey.partitions.map(({ state }) => state);
   return {
     clusterId,
@@ -57,9 +65,8 @@ export async function findArchivedTopic(
     damagedBackups: [...damaged, ...(survey.damagedBackups ?? []), ...progress.damaged],
     ranges: survey.partitions.map(rangeOf),
     version: JSON.stringify(states.map(({ turn, startOffset, base }) => [turn, startOffset, base])),
-    groups: groups.flatMap(({ groupId, offsets: all }) => {
-      const offsets = all.filter((one) => one.topicId === topicId);
-      return offsets.length > 0 ? { groupId, offsets } : [];
+    groups: groups.map(({ groupId, offsets }) => {
+      return { groupId, offsets: offsets.filter((one) => one.topicId === topicId) };
     }),
     read(partition, startOffset, extent) {
       const state = { ...present(states[partition], "a partition"), startOffset };
