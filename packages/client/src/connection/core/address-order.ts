@@ -1,4 +1,4 @@
-import type { CodedError } from "@stratalog/base";
+import { type CodedError, SUBCODE } from "@stratalog/base";
 import type { GetMetadataResponse } from "@stratalog/protocol";
 
 /** How long a broker that did not answer stays at the end of the list of brokers to try. */
@@ -32,10 +32,10 @@ export function doubtOf(method: PropertyKey, answer: unknown): Doubt {
   return method === "getMetadata" && controllerId === undefined ? "noController" : "lookUp";
 }
 
-/** Whether another broker might have done better. All of them report a missing topic or a quota. */
-export function mayBlameBroker({ code, retriable, outcomeUnknown }: CodedError): boolean {
+/** Whether another broker might do better. All report a missing topic, a quota or a restore. */
+export function mayBlameBroker({ code, details, retriable, outcomeUnknown }: CodedError): boolean {
   if (code === "UNKNOWN_TOPIC_OR_PARTITION" || code === "THROTTLED") return false;
-  return retriable || outcomeUnknown;
+  return (retriable || outcomeUnknown) && details["subcode"] !== SUBCODE.restoreUnfinished;
 }
 
 interface OrderWish {
