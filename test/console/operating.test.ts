@@ -59,6 +59,18 @@ describe.skipIf(!canUseBrowser())("the console for an operator", () => {
     },
   );
 
+  it("says how to undo the deletion of an archived topic", async () => {
+    const archive = mkdtempSync(join(tmpdir(), "stratalog-console-archive-"));
+    onTestFinished(() => rmSync(archive, { recursive: true }));
+    await using archived = await startTestCluster({ archive });
+    await archived.connect().admin().createTopic({ name: "kept", tieredStorage: true });
+    await using tab = await ConsoleTab.open(browser, archived.consoleUrls[0]!);
+    await tab.go("topics/kept/settings");
+    await tab.press("Delete topic");
+    await tab.sees("strata topic restore --group '*'");
+    expect(await tab.front.innerText()).not.toContain("cannot be undone");
+  });
+
   it("names the profile of `strata console`, unless an address overrides it", async () => {
     const folder = mkdtempSync(join(tmpdir(), "stratalog-console-profile-"));
     onTestFinished(() => rmSync(folder, { recursive: true }));

@@ -74,8 +74,9 @@ export function DeleteTopicDialog({ topic }: { topic: TopicDescription }) {
   const { name, topicId } = topic;
   const undo = hasArchive(topic) && (
     <p>
-      Until <code>remote.delete.delay.ms</code> has passed, <code>strata topic restore</code> brings
-      back the records that were uploaded to the archive, but no queues.
+      Until <code>remote.delete.delay.ms</code> has passed,{" "}
+      <code>strata topic restore --group '*'</code> brings back the records that were uploaded to
+      the archive, but no queues.
     </p>
   );
   const submit = async (): Promise<void> => {
