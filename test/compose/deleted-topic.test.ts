@@ -102,6 +102,10 @@ test.skipIf(!canRun(needsS3Server("the on-call procedure for a deleted topic")))
     await first.consumer.close();
     await pay(3);
     await admin.waitForGroup("report", { topic, to: "end" });
+    // A new cluster takes a moment to write its first backup, before which no time can be restored.
+    const from = `--from s3://${s3.bucket}/backup --endpoint ${s3.endpoint} --keys-file ${s3.keysFile}`;
+    const plan = () => operator.attempt(`strata cluster restore ../plan ${from}`);
+    await eventually("a backup", async () => (await plan()).stdout.includes(topic), WAIT);
     const at = new Date().toISOString();
     await pay(1);
 
