@@ -8,6 +8,7 @@ import type { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { start } from "../../test/kit/faults/broker-faults.ts";
 import { QUICK_STRATA } from "../../test/kit/strata/strata-program.ts";
+import { bundleSources } from "./bundle-sources.ts";
 import { Network, type NetworkPlan } from "./network.ts";
 
 /** One seed, its directory, and the options of the command line. */
@@ -85,8 +86,7 @@ export class Run {
     });
     if (plan.faults.includes("move")) await cluster.add(4, []);
     const run = new Run(options, cluster, await Network.around(cluster, plan));
-    if (options.source) process.env["NODE_OPTIONS"] = "--import tsx -C @stratalog/source";
-    const program = options.source ? join(import.meta.dirname, "source-strata.mjs") : QUICK_STRATA;
+    const program = options.source ? await bundleSources() : QUICK_STRATA;
     for (const broker of cluster.brokers) broker.program = program;
     run.say(
       `starting ${cluster.brokers.length} brokers, whose clients connect ${plan.connects ?? "directly"}`,

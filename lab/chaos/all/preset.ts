@@ -19,6 +19,7 @@ import { transactions } from "../../../test/kit/simulation/together/workloads/tr
 import { views } from "../../../test/kit/simulation/together/workloads/views.ts";
 import { CUTS, KILLS } from "../faults.ts";
 import type { Load, Preset, Run } from "../run.ts";
+import { startBystanders } from "./bystanders.ts";
 import { standIn } from "./stand-in.ts";
 
 const REMOVERS = ["retention", "compaction", "erasure"] as const;
@@ -96,6 +97,8 @@ async function open(run: Run, topics: readonly SharedTopic[], dice: Dice): Promi
   }
   for (const each of runs) await each.prepare?.();
   run.say(`workloads: ${names.join(", ")}`);
+  const bystandersContinue = await startBystanders(run);
+  await bystandersContinue();
   world.phase = "faults";
   startClients();
   for (const each of runs) each.start?.();
@@ -117,9 +120,9 @@ async function open(run: Run, topics: readonly SharedTopic[], dice: Dice): Promi
   return {
     topics: topics.map(({ name }) => name),
     round: (strike) => strike().then(progress),
-    outage() {
+    async outage() {
       world.phase = "outage";
-      return run.reach(behind);
+      await Promise.all([bystandersContinue(), run.reach(behind)]);
     },
     async check() {
       world.phase = "ending";

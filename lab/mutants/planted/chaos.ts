@@ -11,7 +11,9 @@ export const PLANTED_FOR_CHAOS: readonly Mutant[] = [
     path: "packages/partition/src/io/appender.ts",
     find: 'acks: request.acks === "leader" ? "leader" : "all",',
     replace: 'acks: "leader",',
-    checks: [{ name: "isolated leaders", command: [...CHAOS, "--faults", "isolated leader"] }],
+    checks: [
+      { name: "isolated leaders", command: [...CHAOS, "--faults=isolated leader", "--rounds=8"] },
+    ],
   },
   {
     id: "a client stays with a frozen entry broker",
