@@ -1,4 +1,4 @@
-# The opt-in stages of `npm run test:all`, side by side.
+# The opt-in stages of `npm run test:all` and an hour of `chaos`, side by side.
 name: Nightly
 
 on:
@@ -67,4 +67,26 @@ jobs:
         with:
           name: ${{ matrix.stage }}-log-${{ github.run_attempt }}
           path: test-results/test-all
+          retention-days: 14
+
+  chaos:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 100
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 20
+      - run: npm run setup
+      - run: npm run lab -- chaos --minutes 60
+      - name: Upload the logs of the failed seeds
+        if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: chaos-logs-${{ github.run_attempt }}
+          path: |
+            test-results/chaos/*/*.log
+            test-results/chaos/**/broker.log
           retention-days: 14
