@@ -29,7 +29,7 @@ async function open(run: Run, rounds: readonly Round[]): Promise<Load> {
   return {
     topics: [COMPACTED],
     async round(strike, round) {
-      const { changes = [], expected } = rounds[round] ?? {};
+      const { changes, expected } = rounds.at(round) ?? { changes: [] };
       const struck = delay(run.random.below(FAULT_AFTER_MS_MAX)).then(strike);
       const work = Promise.all([struck, topics.write(changes, run.random)]);
       while (!(await Promise.race([work, delay(READ_PAUSE_MS, false)]))) {
