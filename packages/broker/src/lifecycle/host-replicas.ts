@@ -137,14 +137,10 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
   const ofStorage = () => [...ofDamage(), ...storage.keptFiles.warnings, ...archive.warnings];
   const ofErasures = watchErasures(parts, eraser, replicas);
   const ofCleaner = () => [...stalls.warnings(view.image, brokerId), ...ofErasures()];
-  const ofSettings = () => [
-    ...config.healthWarnings,
-    ...sharedAddressWarnings(view.image),
-    ...restoreWarnings(view.image),
-  ];
+  const ofSettings = () => [...configWarnings(parts), ...tlsWarnings(parts)];
   const health = new ReplicaHealth(localBrokerOf(parts), replicas, cleaner, {
     ownStore: () => ownStoreOf(archive, config.archive),
-    warnings: () => [...ofStorage(), ...ofCleaner(), ...ofSettings(), ...tlsWarnings(parts)],
+    warnings: () => [...ofStorage(), ...ofCleaner(), ...ofSettings()],
   });
   health.start();
   stops.add("replica reports", () => health.stop());
@@ -235,6 +231,11 @@ function addGauges(
     help: "Partitions that this broker leads and that have a replica which is not in sync.",
     read: () => underReplicatedCount(replication),
   });
+}
+
+function configWarnings({ config, controller }: JoinedParts): readonly string[] {
+  const { image } = controller.node.view;
+  return [...config.healthWarnings, ...sharedAddressWarnings(image), ...restoreWarnings(image)];
 }
 
 function tlsWarnings({ brokerId, environment }: JoinedParts): readonly string[] {

@@ -36,7 +36,7 @@ it.each([
   ["of more partitions", {}, { partitions: [0] }, "rebuild refuse resume", "other-partitions"],
   ["of another open view", {}, { hasRival: true }, "rebuild refuse refuse", "other-view"],
   ["of another open view and a restored topic", of("first"), { hasRival: true }, "rebuild refuse refuse", "other-view"],
-])("decides the fate of a snapshot %s", (_name, header, view, actions, mismatch = undefined) => {
+])("decides the fate of a snapshot %s", (_name, header, view, ...[actions, mismatch]) => {
   const fate = (canRebuild, isAccepted) =>
     snapshotFate({ ...VIEW, ...view, header: { ...HEADER, ...header }, canRebuild, isAccepted });
   expect([fate(true, false), fate(false, false), fate(false, true)]).toEqual(
