@@ -1,6 +1,6 @@
 import { CodedError, type ErrorCode } from "@stratalog/base";
 import type { ServiceName } from "@stratalog/protocol";
-import { doubtOf, mayBlameBroker } from "./core/address-order.ts";
+import { doubtAfter, doubtOf, mayBlameBroker } from "./core/address-order.ts";
 import { LEADER_BACKOFF, RETRY_BACKOFF } from "./core/backoff.ts";
 import { FirstContact } from "./core/first-contact.ts";
 import { checkNotReplaced } from "./core/foreign-address.ts";
@@ -350,7 +350,7 @@ export class Cluster {
         if (error.code === "QUEUE_NOT_FOUND") this.firstContact.noteUp();
         const isEndedPoll = call.maxWaitMs !== undefined && error.code === "ABORTED";
         if (mayBlameBroker(error) && !isEndedPoll)
-          this.#router.noteDoubt(candidate, isChange ? "failedChange" : "failedRead");
+          this.#router.noteDoubt(candidate, doubtAfter(error, call.effect));
         if (isChange && error.outcomeUnknown) throw error;
         if (isUnreachable(error)) {
           this.#router.noteFailure(candidate);

@@ -20,7 +20,7 @@ const IN_DOUBT = new Set<Standing>(["untried", "failed", "unproven"]);
 export type Standing = keyof typeof RANKS;
 
 /** How much each sign counts towards reconnecting. A broker that is cut off knows no controller. */
-const DOUBT_WEIGHTS = { lookUp: 1, noController: 1, failedRead: 1, failedChange: 5 };
+const DOUBT_WEIGHTS = { lookUp: 1, noController: 1, failedRead: 1, lateRead: 3, failedChange: 5 };
 const REDIAL = { weight: 5, pauseMs: 1_000 };
 
 /** A sign that the broker at an address may be unable to help. */
@@ -30,6 +30,12 @@ export type Doubt = keyof typeof DOUBT_WEIGHTS;
 export function doubtOf(method: PropertyKey, answer: unknown): Doubt {
   const { controllerId } = answer as Partial<GetMetadataResponse>;
   return method === "getMetadata" && controllerId === undefined ? "noController" : "lookUp";
+}
+
+/** The sign that a failure gives. Timeouts double, so five of them would take half a minute. */
+export function doubtAfter({ code }: CodedError, effect: "read" | "change"): Doubt {
+  if (effect === "change") return "failedChange";
+  return code === "REQUEST_TIMED_OUT" ? "lateRead" : "failedRead";
 }
 
 /** Whether another broker might do better. All report a missing topic, a quota or a restore. */
@@ -81,7 +87,7 @@ export class AddressOrder {
       if (!this.#hadSetback) return false;
       this.#hadSetback = false;
     }
-    const sum = this.#doubts.get(address) ?? { weight: 0, sinceMs: nowMs };
+    const sum = this.#doubts.get(address) ?? { weight: 0, sinceMs: -Infinity };
     sum.weight += DOUBT_WEIGHTS[doubt];
     const isDue = sum.weight >= REDIAL.weight && nowMs - sum.sinceMs >= REDIAL.pauseMs;
     this.#doubts.set(address, isDue ? { weight: 0, sinceMs: nowMs } : sum);
