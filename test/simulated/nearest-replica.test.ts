@@ -1,4 +1,4 @@
-import { encodeUtf8, silentLogger } from "@stratalog/base";
+import { deferred, encodeUtf8, silentLogger } from "@stratalog/base";
 import { Stratalog } from "@stratalog/client";
 import { frameCodec } from "@stratalog/log-store";
 import { topicByName } from "@stratalog/metadata";
@@ -43,6 +43,7 @@ function readerOf(cluster, rack = cluster.rack) {
     subscribed: [],
     warnings: [],
     muted: 0,
+    busy: Promise.resolve(),
     error: undefined,
   };
   const connect = (address) => {
@@ -76,7 +77,10 @@ function readerOf(cluster, rack = cluster.rack) {
   );
   (async () => {
     const assign = [{ ...place, offset: "earliest" }];
-    for await (const record of client.consumer({ assign })) seen.values.push(record.text());
+    for await (const record of client.consumer({ assign })) {
+      seen.values.push(record.text());
+      await seen.busy;
+    }
   })().catch((error) => (seen.error = error));
   /** Writes a record, and returns the broker from which it arrives in time. */
   const senderOf = async (value, withinMs) => {
@@ -239,6 +243,23 @@ test.for(["its leader", "its reader"])(
     expect(reader.values).toEqual(["first", "cut", "healed"]);
   },
 );
+
+test("a busy reader keeps its unread records when it leaves a follower", async () => {
+  using cluster = await threeRacks();
+  const reader = readerOf(cluster);
+  const work = deferred();
+  reader.busy = work.promise;
+  await cluster.pass(1_000);
+  await cluster.produce(0, ["unread"]);
+  await cluster.pass(1_000);
+  expect(reader.senders).toEqual([cluster.near, cluster.near]);
+  cluster.network.cut(cluster.far, cluster.near);
+  await cluster.pass(10_000);
+  expect(reader.values).toEqual(["first"]);
+  work.resolve();
+  expect(await reader.senderOf("last", 6_000)).toBe(cluster.far);
+  expect(reader.values).toEqual(["first", "unread", "last"]);
+});
 
 test.for([
   { level: 4, rack: undefined, warning: "feature level 5" },
