@@ -1,6 +1,7 @@
 import type { Mutant, MutantSuite } from "./mutant.ts";
 import { PLANTED_IN_ACCESS } from "./planted/access.ts";
 import { PLANTED_IN_ARCHIVE } from "./planted/archive.ts";
+import { PLANTED_BLIND } from "./planted/blind.ts";
 import { PLANTED_IN_CALLS } from "./planted/calls.ts";
 import { PLANTED_FOR_CHAOS } from "./planted/chaos.ts";
 import { PLANTED_IN_CLOCKS } from "./planted/clocks.ts";
@@ -192,6 +193,14 @@ export const SUITES: readonly MutantSuite[] = [
     planted: PLANTED_IN_RECORDS,
     dependsOn: ["packages", "test/kit", "lab/mutants"],
     checks: [seeds("all", 40)],
+  },
+  {
+    name: "blind",
+    planted: PLANTED_BLIND.map(({ test, ...mutant }) =>
+      test === undefined ? mutant : withOwnChecks({ ...mutant, test }),
+    ),
+    dependsOn: ["packages", "test", "lab/mutants"],
+    checks: [seeds("all", 40), check(...PLANTED_BLIND.flatMap(({ test }) => test ?? []))],
   },
   {
     name: "calls",
