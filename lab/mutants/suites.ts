@@ -196,11 +196,9 @@ export const SUITES: readonly MutantSuite[] = [
   },
   {
     name: "blind",
-    planted: PLANTED_BLIND.map(({ test, ...mutant }) =>
-      test === undefined ? mutant : withOwnChecks({ ...mutant, test }),
-    ),
-    dependsOn: ["packages", "test", "lab/mutants"],
-    checks: [seeds("all", 40), check(...PLANTED_BLIND.flatMap(({ test }) => test ?? []))],
+    planted: PLANTED_BLIND,
+    dependsOn: ["packages", "test/kit", "lab/mutants"],
+    checks: [seeds("all", 40)],
   },
   {
     name: "calls",

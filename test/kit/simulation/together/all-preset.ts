@@ -8,6 +8,8 @@ import { emptyLogs } from "./inside/empty-logs.ts";
 import { intactBytes } from "./inside/intact-bytes.ts";
 import { burstySends, limits } from "./inside/limits.ts";
 import { logStarts } from "./inside/log-starts.ts";
+import { replicaParts } from "./inside/replica-parts.ts";
+import { slowReaders } from "./inside/slow-readers.ts";
 import { syncedRecords } from "./inside/synced-records.ts";
 import { pairsOf, SharedTopic } from "./shared-topic.ts";
 import { administration } from "./workloads/administration.ts";
@@ -83,6 +85,7 @@ export function allPreset(dice: Dice): Plan<SharedTopic> {
       syncedRecords,
       intactBytes,
       logStarts,
+      replicaParts,
       emptyLogs(faults),
       emptying,
     ],
@@ -113,14 +116,22 @@ export function allPreset(dice: Dice): Plan<SharedTopic> {
       "retention by size",
       "retention by time",
       "copy adopted",
+      "slow reader",
       "kept object expired",
     ],
   };
-  if (!topics.some((topic) => topic.has("archive"))) return plan;
+  // The slow readers come last, because they leave slow reads behind.
+  if (!topics.some((topic) => topic.has("archive"))) {
+    return { ...plan, workloads: [...plan.workloads, slowReaders] };
+  }
   const keptMs = dice.pick([0, 2_000, 6_000]);
   return {
     ...plan,
     settings: [...SETTINGS, ARCHIVE_SETTING, `remote.backup.retention.ms=${keptMs}`],
-    workloads: [...plan.workloads, keptObjects(keptMs, faults.includes("failing archive"))],
+    workloads: [
+      ...plan.workloads,
+      keptObjects(keptMs, faults.includes("failing archive")),
+      slowReaders,
+    ],
   };
 }
