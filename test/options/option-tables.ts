@@ -22,7 +22,7 @@ export const VALUES = [
   ["", "any", "x", "5", "true", "false", "earliest", "key", "all", "after", "range", "dead"],
   ["forwards", { max: 1, perMs: 1 }, {}, { offset: 1 }, [], ["x"], [1], method],
   [{ serialize: method, deserialize: method, warn: method, load: method, save: method }],
-  [new AbortController().signal],
+  [{ advance: method }, new AbortController().signal],
 ].flat();
 
 /** The SDK exports no table, so this runs its bundle with a line that returns them. */
