@@ -7,8 +7,8 @@ export const LOOPBACK = "127.0.0.1";
  * The search stays below the ports that operating systems give to outgoing connections. Such a
  * connection could otherwise take a port before the broker binds it.
  */
-const FIRST_PORT = 10_000;
-const PORT_COUNT = 22_000;
+export const FIRST_PORT = 10_000;
+export const PORT_COUNT = 22_000;
 /** Processes with consecutive ids start this many ports apart, so that they seldom collide. */
 const PORTS_PER_PROCESS = 1_307;
 
