@@ -70,7 +70,14 @@ export { agreedWallMs } from "./agreed-wall-ms.ts";
 export { slowestWallMs } from "./slowest-wall-ms.ts";
 export { isRepairableDamage, laterRelease, unreadable } from "./stored-format.ts";
 export { type Startable } from "./startable.ts";
-export { decodeBase64, decodeUtf8, decodeUtf8Strict, encodeBase64, encodeUtf8 } from "./text.ts";
+export {
+  decodeBase64,
+  decodeUtf8,
+  decodeUtf8Range,
+  decodeUtf8Strict,
+  encodeBase64,
+  encodeUtf8,
+} from "./text.ts";
 export { decodeTextFile, textStart, utf8OfFile } from "./text-file.ts";
 export { holdsToken, withoutTokens } from "./token-text.ts";
 export { boundUnnamedId, newUnnamedId, userOfUnnamed } from "./unnamed-id.ts";

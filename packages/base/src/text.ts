@@ -23,6 +23,22 @@ export function decodeUtf8(bytes: Uint8Array): string {
   return decoder.decode(bytes);
 }
 
+/** `decodeUtf8` of `bytes[start, end)`. For a Buffer it is faster, and needs no view. */
+export function decodeUtf8Range(bytes: Uint8Array, start: number, end: number): string {
+  return bufferText(bytes, start, end) ?? decoder.decode(bytes.subarray(start, end));
+}
+
+/**
+ * Undefined unless the bytes are a Buffer with ordinary text. No standard says how a Buffer treats
+ * malformed bytes or a byte order mark, which begins with 0xEF.
+ */
+function bufferText(bytes: Uint8Array, start: number, end: number): string | undefined {
+  if (!("readUInt8" in bytes) || bytes[start] === 0xef) return undefined;
+  const buffer: { toString(encoding: undefined, start: number, end: number): string } = bytes;
+  const text = buffer.toString(undefined, start, end);
+  return text.includes("\uFFFD") ? undefined : text;
+}
+
 /** Decodes a text; malformed sequences become U+FFFD. Throws if the platform lacks `encoding`. */
 export function decodeText(bytes: Uint8Array, encoding: string): string {
   return new TextDecoder(encoding, { fatal: false, ignoreBOM: true }).decode(bytes);
@@ -31,7 +47,7 @@ export function decodeText(bytes: Uint8Array, encoding: string): string {
 /** Decodes UTF-8; undefined when it is malformed. */
 export function decodeUtf8Strict(bytes: Uint8Array): string | undefined {
   try {
-    return strictDecoder.decode(bytes);
+    return bufferText(bytes, 0, bytes.length) ?? strictDecoder.decode(bytes);
   } catch {
     // A fatal decoder throws only for malformed bytes.
     return undefined;

@@ -10,36 +10,46 @@ export {
   patchMaxTimestamp,
 } from "./core/batch-time.ts";
 export { BATCH_RECORDS_MAX, STORED_RECORDS_MAX, validateBatch } from "./core/batch-validation.ts";
+export { ByteViews } from "./core/byte-views.ts";
 export { type Decoder, openBatchWith, withoutTransaction } from "./core/codec.ts";
 export { COMPRESSIONS, type Compression, FIRST_COMPRESSIONS } from "./core/compression.ts";
-export { crc32c } from "./core/crc32c.ts";
+export { crc32c, shortCrc32c } from "./core/crc32c.ts";
 export {
+  ATTRIBUTES_POSITION,
   BATCH_HEADER_BYTES,
+  BATCH_LENGTH_POSITION,
   BATCH_MAGIC,
+  BATCH_PREFIX_BYTES,
   type BatchHeader,
   baseOffsetOf,
   baseSequenceOf,
   baseTimestampOf,
   belongsToTransaction,
   compressionTypeOf,
+  CRC_POSITION,
   crcOf,
   endOffsetOf,
   isControl,
   isSparse,
   isTransactional,
+  LAST_OFFSET_DELTA_POSITION,
   lastOffsetDeltaOf,
+  LEADER_EPOCH_POSITION,
   leaderEpochOf,
+  MAGIC_POSITION,
   magicOf,
   maxTimestampOf,
   patchBaseOffset,
   patchLeaderEpoch,
   producerEpochOf,
   producerIdOf,
+  RECORD_COUNT_POSITION,
   recordCountOf,
   totalBytesOf,
+  TRANSACTIONAL_BIT,
 } from "./core/header.ts";
 export { JoinedBatches } from "./core/joined-batches.ts";
-export { readUint32, writeInt16, writeInt32, writeInt64 } from "./core/integers.ts";
+export { int64At, readUint32, writeInt16, writeInt32, writeInt64 } from "./core/integers.ts";
 export {
   ATTEMPTS_HEADER,
   BACKOFF_HEADER,

@@ -46,7 +46,7 @@ describe("crc32c", () => {
     "combines a checksum with that of %i following bytes",
     (size) => {
       const bytes = new Uint8Array(9 + size).map((_, at) => at * 31 + 5);
-      expect(combineCrc32c(crc32c(bytes, 0, 9), crc32c(bytes, 9), size)).toBe(crc32c(bytes));
+      expect(combineCrc32c(crc32c(bytes, 0, 9), crc32c(bytes, 9), size)).toBe(crc32c(bytes) | 0);
     },
   );
 

@@ -60,6 +60,24 @@ export function crc32cPortable(
   return ~crc >>> 0;
 }
 
+/** `crc32c` of a few bytes, such as a header. Its result is signed, so V8 never allocates it. */
+export function shortCrc32c(view: DataView, start: number, end: number, seed: number): number {
+  let crc = ~seed;
+  let position = start;
+  for (; position + 4 <= end; position += 4) {
+    const word = crc ^ view.getInt32(position, true);
+    crc =
+      (TABLE[768 + (word & 0xff)] as number) ^
+      (TABLE[512 + ((word >>> 8) & 0xff)] as number) ^
+      (TABLE[256 + ((word >>> 16) & 0xff)] as number) ^
+      (TABLE[word >>> 24] as number);
+  }
+  for (; position < end; position++) {
+    crc = (TABLE[(crc ^ view.getUint8(position)) & 0xff] as number) ^ (crc >>> 8);
+  }
+  return ~crc;
+}
+
 /** Below this size the call into native code costs more than it saves. */
 const NATIVE_BYTES_MIN = 256;
 
@@ -92,13 +110,26 @@ export function crc32c(
 
 /**
  * The checksum of two ranges in a row, from the checksum of each. A checksum is a polynomial, and
- * each byte that follows multiplies it by x^8.
+ * each byte that follows multiplies it by x^8. The result is signed, like that of `shortCrc32c`.
  */
 export function combineCrc32c(first: number, second: number, secondBytes: number): number {
-  return (multiply(first, factorFor(secondBytes)) ^ second) >>> 0;
+  if (secondBytes >= FACTORS.length) return multiply(first, factorFor(secondBytes)) ^ second;
+  const products = (PRODUCTS[secondBytes] ??= productsWith(factorFor(secondBytes)));
+  let crc = second;
+  for (let digit = 0; digit < 8; digit++) {
+    crc ^= products[16 * digit + ((first >>> (4 * digit)) & 15)] as number;
+  }
+  return crc;
 }
 
 const FACTORS = createFactors(1_024);
+/** A table for each size that has occurred, because a log of single events multiplies so often. */
+const PRODUCTS = Array.from<Int32Array | undefined>({ length: FACTORS.length });
+
+/** The products of a factor with each value of each of a checksum's eight hexadecimal digits. */
+function productsWith(factor: number): Int32Array {
+  return new Int32Array(8 * 16).map((_zero, at) => multiply((at & 15) << (4 * (at >> 4)), factor));
+}
 
 /** x^(8n) for each n below `count`. The highest bit stands for x^0. */
 function createFactors(count: number): Int32Array {

@@ -27,6 +27,11 @@ export function readInt64(bytes: Uint8Array, position: number): number {
   return readInt32(bytes, position) * UINT32_RANGE + readUint32(bytes, position + 4);
 }
 
+/** `readInt64` for a loop over many batches, where one DataView pays for itself. */
+export function int64At(view: DataView, position: number): number {
+  return view.getInt32(position) * UINT32_RANGE + view.getUint32(position + 4);
+}
+
 export function readUint8(bytes: Uint8Array, position: number): number {
   return bytes[position] ?? 0;
 }

@@ -1,8 +1,11 @@
+import fc from "fast-check";
 import { expect, test } from "vitest";
 import { BatchBuilder } from "./batch-builder.ts";
+import { patchLogAppendTime } from "./batch-time.ts";
 import { crc32cPortable, useNativeCrc32c } from "./crc32c.ts";
-import { ATTRIBUTES_POSITION } from "./header.ts";
+import { ATTRIBUTES_POSITION, patchBaseOffset } from "./header.ts";
 import { JoinedBatches } from "./joined-batches.ts";
+import { plainSection, RecordCursor } from "./record-cursor.ts";
 
 const CRC_POSITION = ATTRIBUTES_POSITION - 4;
 const builder = new BatchBuilder();
@@ -35,4 +38,42 @@ test("ends before a batch that is cut off", () => {
   for (let size = batch.length; size < 2 * batch.length; size++) {
     expect(new JoinedBatches(threeBatches().subarray(0, size)).intactBytes).toBe(batch.length);
   }
+});
+
+function recordsOf(cursor: RecordCursor) {
+  const records = [];
+  while (cursor.next()) records.push(cursor.view());
+  return records;
+}
+
+test("one cursor over joined batches reads what a cursor for each does, up to a flipped bit", () => {
+  const time = fc.integer({ min: 0, max: 2 ** 42 });
+  const record = fc.record({
+    key: fc.option(fc.uint8Array()),
+    value: fc.option(fc.uint8Array()),
+    timestampMs: time,
+  });
+  const plan = fc.tuple(
+    fc.array(record, { minLength: 1 }),
+    fc.maxSafeNat(),
+    fc.option(time, { freq: 2 }),
+  );
+  const property = fc.property(fc.array(plan, { minLength: 2 }), fc.nat(), (plans, bit) => {
+    const batches = plans.map(([records, offset, appendedMs]) => {
+      const each = new BatchBuilder();
+      for (const input of records) each.append(input);
+      const bytes = Buffer.from(each.build());
+      patchBaseOffset(bytes, 0, offset);
+      if (appendedMs !== null) patchLogAppendTime(bytes, appendedMs);
+      return bytes;
+    });
+    const last = batches.pop();
+    last[CRC_POSITION + ((bit >> 3) % (last.length - CRC_POSITION))] ^= 1 << (bit & 7);
+    const joined = new JoinedBatches(Buffer.concat([...batches, last]));
+    const separate = batches.flatMap((bytes) =>
+      recordsOf(new RecordCursor(plainSection(bytes, 0))),
+    );
+    expect(recordsOf(joined.cursorOver(0, joined.intactBytes))).toEqual(separate);
+  });
+  fc.assert(property);
 });

@@ -1,17 +1,27 @@
 import { ByteViews } from "./byte-views.ts";
-import { combineCrc32c, crc32c } from "./crc32c.ts";
+import { COMPRESSION_MASK } from "./compression.ts";
+import { combineCrc32c, crc32c, shortCrc32c } from "./crc32c.ts";
 import {
   ATTRIBUTES_POSITION,
   BATCH_HEADER_BYTES,
+  BATCH_LENGTH_POSITION,
   BATCH_MAGIC,
-  crcOf,
+  BATCH_PREFIX_BYTES,
+  CONTROL_BIT,
+  CRC_POSITION,
   endOffsetOf,
-  lastOffsetDeltaOf,
-  magicOf,
-  recordCountOf,
-  totalBytesOf,
+  LAST_OFFSET_DELTA_POSITION,
+  MAGIC_POSITION,
+  RECORD_COUNT_POSITION,
 } from "./header.ts";
+import { int64At } from "./integers.ts";
 import { plainSection, RecordCursor } from "./record-cursor.ts";
+
+/** The place between two stored batches, in their array and in the log. */
+interface Boundary {
+  readonly position: number;
+  readonly offset: number;
+}
 
 /**
  * Stored batches that lie one after the other in one array. The constructor verifies their
@@ -25,65 +35,88 @@ export class JoinedBatches {
   readonly recordCount: number;
   /** The offset after those batches; −1 if there are none. */
   readonly endOffset: number;
-  #views: ByteViews | undefined;
+  readonly #views: ByteViews;
 
   constructor(bytes: Uint8Array) {
-    let position = 0;
-    let last = -1;
-    let recordCount = 0;
-    const areAllVerified = allChecksumsMatch(bytes);
-    while (isWellFormed(bytes, position) && (areAllVerified || checksumMatches(bytes, position))) {
-      last = position;
-      recordCount += recordCountOf(bytes, position);
-      position += totalBytesOf(bytes, position);
-    }
+    this.#views = new ByteViews(bytes);
+    const intact = intactPart(bytes, this.#views.data, "together");
     this.bytes = bytes;
-    this.intactBytes = position;
-    this.recordCount = recordCount;
-    this.endOffset = last < 0 ? -1 : endOffsetOf(bytes, last);
+    this.intactBytes = intact.position;
+    this.recordCount = intact.recordCount;
+    this.endOffset = intact.offset;
   }
 
   get isDamaged(): boolean {
     return this.intactBytes < this.bytes.length;
   }
 
+  /** Whether an intact batch has a record at each of its offsets, and is not compressed. */
+  isPlain(position: number): boolean {
+    return isPlain(this.#views.data, position);
+  }
+
+  /** Passes the plain batches that continue at `start` without a gap, and end within `limit`. */
+  passPlain(start: Boundary, limit: Boundary): Boundary & { readonly batchCount: number } {
+    const { data } = this.#views;
+    let { position, offset } = start;
+    let batchCount = 0;
+    for (; position < this.intactBytes && isPlain(data, position); batchCount++) {
+      const count = data.getInt32(position + RECORD_COUNT_POSITION);
+      const end = endOf(data, position);
+      if (end > limit.position || offset + count > limit.offset) break;
+      if (int64At(data, position) !== offset) break;
+      offset += count;
+      position = end;
+    }
+    return { position, offset, batchCount };
+  }
+
   /** One cursor over the batches between two positions, which must be intact and uncompressed. */
   cursorOver(start: number, end: number): RecordCursor {
-    this.#views ??= new ByteViews(this.bytes);
     return new RecordCursor(plainSection(this.bytes, start), end, this.#views);
   }
 }
 
 /**
- * Compares the checksum of the whole array with the one that follows from the stored checksums. For
- * single events, a call into native code for each batch would take twice as long.
+ * Compares the checksum of all batches together with the one that follows from the stored checksums.
+ * That is one call into native code. Only a mismatch takes one for each batch, to find the damage.
  */
-function allChecksumsMatch(bytes: Uint8Array): boolean {
-  let expected = 0;
-  for (let position = 0; position < bytes.length; ) {
-    const start = position + ATTRIBUTES_POSITION;
-    const end = position + totalBytesOf(bytes, position);
-    if (end < start || end > bytes.length) return false;
+function intactPart(
+  bytes: Uint8Array,
+  data: DataView,
+  checksums: "together" | "each",
+): Boundary & { readonly recordCount: number } {
+  let [position, last, recordCount, expected] = [0, -1, 0, 0];
+  for (const { length } = bytes; position + BATCH_HEADER_BYTES <= length; ) {
+    const end = endOf(data, position);
+    const span = data.getInt32(position + LAST_OFFSET_DELTA_POSITION) + 1;
+    const count = data.getInt32(position + RECORD_COUNT_POSITION);
+    if (end - position < BATCH_HEADER_BYTES || end > length) break;
+    if (data.getUint8(position + MAGIC_POSITION) !== BATCH_MAGIC) break;
+    if (span <= 0 || count < 0 || count > span) break;
     // A batch's own checksum does not cover its first bytes.
-    expected = crc32c(bytes, position, start, expected);
-    expected = combineCrc32c(expected, crcOf(bytes, position), end - start);
+    const start = position + ATTRIBUTES_POSITION;
+    const stored = data.getInt32(position + CRC_POSITION);
+    if (checksums === "each" && crc32c(bytes, start, end) !== stored >>> 0) break;
+    expected = combineCrc32c(shortCrc32c(data, position, start, expected), stored, end - start);
+    recordCount += count;
+    last = position;
     position = end;
   }
-  return crc32c(bytes) === expected;
+  if (checksums === "together" && crc32c(bytes, 0, position) !== expected >>> 0) {
+    return intactPart(bytes, data, "each");
+  }
+  return { position, offset: last < 0 ? -1 : endOffsetOf(bytes, last), recordCount };
 }
 
-function checksumMatches(bytes: Uint8Array, position: number): boolean {
-  const end = position + totalBytesOf(bytes, position);
-  return crc32c(bytes, position + ATTRIBUTES_POSITION, end) === crcOf(bytes, position);
+function endOf(data: DataView, position: number): number {
+  return position + BATCH_PREFIX_BYTES + data.getInt32(position + BATCH_LENGTH_POSITION);
 }
 
-function isWellFormed(bytes: Uint8Array, position: number): boolean {
-  if (bytes.length - position < BATCH_HEADER_BYTES) return false;
-  const end = position + totalBytesOf(bytes, position);
-  if (end - position < BATCH_HEADER_BYTES || end > bytes.length) return false;
-  const span = lastOffsetDeltaOf(bytes, position) + 1;
-  const recordCount = recordCountOf(bytes, position);
+function isPlain(data: DataView, position: number): boolean {
+  const count = data.getInt32(position + RECORD_COUNT_POSITION);
   return (
-    magicOf(bytes, position) === BATCH_MAGIC && span > 0 && recordCount >= 0 && recordCount <= span
+    (data.getInt16(position + ATTRIBUTES_POSITION) & (COMPRESSION_MASK | CONTROL_BIT)) === 0 &&
+    count > data.getInt32(position + LAST_OFFSET_DELTA_POSITION)
   );
 }

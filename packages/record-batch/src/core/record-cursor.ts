@@ -1,14 +1,22 @@
-import { decodeUtf8 } from "@stratalog/base";
 import { ByteViews } from "./byte-views.ts";
 import {
+  ATTRIBUTES_POSITION,
+  BASE_TIMESTAMP_POSITION,
   BATCH_HEADER_BYTES,
+  BATCH_LENGTH_POSITION,
+  BATCH_PREFIX_BYTES,
   baseOffsetOf,
   baseTimestampOf,
   isLogAppendTime,
+  MAX_TIMESTAMP_POSITION,
   maxTimestampOf,
+  RECORD_COUNT_POSITION,
   recordCountOf,
+  TIMESTAMP_TYPE_BIT,
   totalBytesOf,
 } from "./header.ts";
+import { HeaderCursor } from "./header-cursor.ts";
+import { int64At } from "./integers.ts";
 import type { RecordHeader, RecordView } from "./record.ts";
 
 const NO_HEADERS: readonly RecordHeader[] = [];
@@ -79,11 +87,15 @@ export class RecordCursor {
   #views: ByteViews | undefined;
   readonly #firstSection: RecordSection;
   readonly #joinedEnd: number;
-  #section: RecordSection;
-  #position: number;
-  #headersStart = 0;
+  // The current batch, as fields, so that a log of single events costs no object for each.
+  #batchEnd = 0;
+  #baseOffset = 0;
+  #baseTimestamp = 0;
+  #isAppendTime = false;
+  #position = 0;
+  #valueEnd = 0;
   #recordEnd = 0;
-  #remaining: number;
+  #remaining = 0;
 
   /**
    * With `joinedEnd`, the cursor goes on through the batches that follow up to that position. They
@@ -93,15 +105,13 @@ export class RecordCursor {
     this.#firstSection = section;
     this.#joinedEnd = joinedEnd;
     this.#views = views;
-    this.#section = section;
     this.#bytes = section.bytes;
-    this.#position = section.start;
-    this.#remaining = section.recordCount;
+    this.rewind();
   }
 
   /** The base offset of the batch that is being read. */
   get baseOffset(): number {
-    return this.#section.baseOffset;
+    return this.#baseOffset;
   }
 
   /** The bytes that the positions refer to. */
@@ -117,27 +127,26 @@ export class RecordCursor {
   /** Moves to the next record; false at the end and at damage. */
   next(): boolean {
     while (this.#remaining === 0 || this.isCorrupt) {
-      if (this.isCorrupt || this.#position !== this.#section.end) return this.#becomeCorrupt();
+      if (this.isCorrupt || this.#position !== this.#batchEnd) return this.#becomeCorrupt();
       if (this.#position >= this.#joinedEnd) return false;
-      this.#begin(plainSection(this.#bytes, this.#position));
+      this.#beginNextBatch();
     }
-    const section = this.#section;
     const bodyBytes = this.#readVarint();
     const recordEnd = this.#position + bodyBytes;
     // A body has six fields of at least a byte: attributes, two deltas, key, value, header count.
-    if (bodyBytes < 6 || recordEnd > section.end) return this.#becomeCorrupt();
+    if (bodyBytes < 6 || recordEnd > this.#batchEnd) return this.#becomeCorrupt();
     this.#position++; // Attributes of a record: none are defined.
     const timestampDelta = this.#readVarlong();
-    this.timestampMs = section.logAppendTimestamp ?? section.baseTimestamp + timestampDelta;
-    this.offset = section.baseOffset + this.#readVarint();
+    this.timestampMs = this.#baseTimestamp + (this.#isAppendTime ? 0 : timestampDelta);
+    this.offset = this.#baseOffset + this.#readVarint();
     this.keyLength = this.#readVarint();
     this.keyStart = this.#position;
     if (this.keyLength > 0) this.#position += this.keyLength;
     this.valueLength = this.#readVarint();
     this.valueStart = this.#position;
     if (this.valueLength > 0) this.#position += this.valueLength;
+    this.#valueEnd = this.#position;
     this.headerCount = this.#readVarint();
-    this.#headersStart = this.#position;
     if (this.#position > recordEnd || this.keyLength < -1 || this.valueLength < -1) {
       return this.#becomeCorrupt();
     }
@@ -159,21 +168,30 @@ export class RecordCursor {
       const bodyBytes = this.#readVarint();
       this.#position += bodyBytes;
       this.#remaining--;
-      if (bodyBytes < 6 || this.#position > this.#section.end) this.isCorrupt = true;
+      if (bodyBytes < 6 || this.#position > this.#batchEnd) this.isCorrupt = true;
     }
     this.#recordEnd = this.#position;
   }
 
   /** Moves back before the first record. */
   rewind(): void {
-    this.#begin(this.#firstSection);
+    const section = this.#firstSection;
+    this.#batchEnd = section.end;
+    this.#baseOffset = section.baseOffset;
+    this.#baseTimestamp = section.logAppendTimestamp ?? section.baseTimestamp;
+    this.#isAppendTime = section.logAppendTimestamp !== undefined;
+    this.#position = section.start;
+    this.#remaining = section.recordCount;
     this.isCorrupt = false;
   }
 
   /** An independent cursor, whose `next` moves to the same record as that of this one. */
   fork(): RecordCursor {
     const fork = new RecordCursor(this.#firstSection, this.#joinedEnd, this.views);
-    fork.#section = this.#section;
+    fork.#batchEnd = this.#batchEnd;
+    fork.#baseOffset = this.#baseOffset;
+    fork.#baseTimestamp = this.#baseTimestamp;
+    fork.#isAppendTime = this.#isAppendTime;
     fork.#position = this.#position;
     fork.#remaining = this.#remaining;
     fork.isCorrupt = this.isCorrupt;
@@ -192,58 +210,29 @@ export class RecordCursor {
 
   /** The headers, with values as views. */
   headers(): readonly RecordHeader[] {
-    if (this.headerCount === 0) return NO_HEADERS;
-    const resume = this.#position;
-    this.#position = this.#headersStart;
-    const headers: RecordHeader[] = [];
-    for (let index = 0; index < this.headerCount; index++) {
-      const nameLength = this.#readVarint();
-      const name = this.#bytes.subarray(this.#position, this.#position + nameLength);
-      this.#position += nameLength;
-      const valueLength = this.#readVarint();
-      headers.push({ key: decodeUtf8(name), value: this.#view(this.#position, valueLength) });
-      if (valueLength > 0) this.#position += valueLength;
-    }
-    this.#position = resume;
-    return headers;
+    return this.headerCount === 0 ? NO_HEADERS : this.views.headers(this.#valueEnd);
   }
 
   /** The value of the last header with a name in UTF-8, as a view; undefined without one. */
   header(name: Uint8Array): Uint8Array | null | undefined {
     if (this.headerCount === 0) return undefined;
-    const resume = this.#position;
-    this.#position = this.#headersStart;
     let value: Uint8Array | null | undefined;
-    for (let index = 0; index < this.headerCount; index++) {
-      const nameLength = this.#readVarint();
-      const isWanted = nameLength === name.length && this.#isAt(name);
-      this.#position += nameLength;
-      const valueLength = this.#readVarint();
-      if (isWanted) value = this.#view(this.#position, valueLength);
-      if (valueLength > 0) this.#position += valueLength;
+    for (const header = new HeaderCursor(this.#bytes, this.#valueEnd); header.next(); ) {
+      if (header.isNamed(name)) value = this.#view(header.valueStart, header.valueLength);
     }
-    this.#position = resume;
     return value;
   }
 
   /** Like `header` for each name, in one pass. Undefined if the record has none of them. */
   headersNamed(names: readonly Uint8Array[]): (Uint8Array | null | undefined)[] | undefined {
     if (this.headerCount === 0) return undefined;
-    const resume = this.#position;
-    this.#position = this.#headersStart;
     let values: (Uint8Array | null | undefined)[] | undefined;
-    for (let index = 0; index < this.headerCount; index++) {
-      const nameLength = this.#readVarint();
-      const wanted = this.#indexOfName(names, nameLength);
-      this.#position += nameLength;
-      const valueLength = this.#readVarint();
-      if (wanted >= 0) {
-        values ??= names.map(() => undefined);
-        values[wanted] = this.#view(this.#position, valueLength);
-      }
-      if (valueLength > 0) this.#position += valueLength;
+    for (const header = new HeaderCursor(this.#bytes, this.#valueEnd); header.next(); ) {
+      const wanted = names.findIndex((name) => header.isNamed(name));
+      if (wanted < 0) continue;
+      values ??= names.map(() => undefined);
+      values[wanted] = this.#view(header.valueStart, header.valueLength);
     }
-    this.#position = resume;
     return values;
   }
 
@@ -268,31 +257,20 @@ export class RecordCursor {
     return this.#recordEnd;
   }
 
-  #begin(section: RecordSection): void {
-    this.#section = section;
-    this.#position = section.start;
-    this.#remaining = section.recordCount;
+  #beginNextBatch(): void {
+    const { data } = this.views;
+    const start = this.#position;
+    this.#isAppendTime = (data.getInt16(start + ATTRIBUTES_POSITION) & TIMESTAMP_TYPE_BIT) !== 0;
+    const timePosition = this.#isAppendTime ? MAX_TIMESTAMP_POSITION : BASE_TIMESTAMP_POSITION;
+    this.#baseTimestamp = int64At(data, start + timePosition);
+    this.#baseOffset = int64At(data, start);
+    this.#batchEnd = start + BATCH_PREFIX_BYTES + data.getInt32(start + BATCH_LENGTH_POSITION);
+    this.#remaining = data.getInt32(start + RECORD_COUNT_POSITION);
+    this.#position = recordsStart(start);
   }
 
   #view(start: number, length: number): Uint8Array | null {
     return this.views.of(start, length);
-  }
-
-  #indexOfName(names: readonly Uint8Array[], length: number): number {
-    for (let index = 0; index < names.length; index++) {
-      const name = names[index];
-      if (name?.length === length && this.#isAt(name)) return index;
-    }
-    return -1;
-  }
-
-  #isAt(name: Uint8Array): boolean {
-    const bytes = this.#bytes;
-    const start = this.#position;
-    for (let at = 0; at < name.length; at++) {
-      if (bytes[start + at] !== name[at]) return false;
-    }
-    return true;
   }
 
   #becomeCorrupt(): false {
@@ -301,7 +279,7 @@ export class RecordCursor {
   }
 
   /**
-   * Validates the headers of the current record once, so that `headers` can rely on their lengths.
+   * Validates the headers of the current record once, so that a `HeaderCursor` can rely on them.
    */
   #areHeadersValid(recordEnd: number): boolean {
     if (this.headerCount < 0 || this.headerCount > HEADERS_MAX) return false;
