@@ -1,5 +1,6 @@
 import { assert } from "@stratalog/base";
 import {
+  ATTRIBUTES_POSITION,
   baseOffsetOf,
   BATCH_HEADER_BYTES,
   BATCH_MAGIC,
@@ -37,10 +38,17 @@ import {
 // The checksum of a record batch does not cover its first 21 bytes (offset, length, epoch, magic,
 // the checksum itself). The frame header repeats each of these fields, and a read compares them.
 const MAGIC = 0xc7;
-const CRC_POSITION = 8;
-const BATCH_CRC_START = 21;
+export const LENGTH_AT = 4;
+export const HEADER_CRC_AT = 8;
+export const PAYLOAD_CRC_AT = 12;
+export const TERM_AT = 16;
+export const SPAN_AT = 20;
+export const INDEX_AT = 24;
+export const OFFSET_AT = 32;
 
 const TYPE_OF_KIND: Record<FrameKind, number> = { data: 1, noop: 2, config: 3, command: 4, gap: 5 };
+/** The first four bytes of a data frame: magic, type and flags. */
+export const DATA_FRAME_START: number = (MAGIC << 24) | (TYPE_OF_KIND.data << 16);
 const KIND_OF_TYPE: readonly (FrameKind | undefined)[] = [
   undefined,
   "data",
@@ -107,8 +115,8 @@ const BAD_LENGTH = { ok: false, reason: "bad-length" } as const;
 const LATER_RELEASE = { ok: false, reason: "later-release" } as const;
 
 function headerCrc(group: number, bytes: Uint8Array, position: number): number {
-  const first = crc32c(bytes, position, position + CRC_POSITION, group);
-  return crc32c(bytes, position + CRC_POSITION + 4, position + FRAME_HEADER_BYTES, first);
+  const first = crc32c(bytes, position, position + HEADER_CRC_AT, group);
+  return crc32c(bytes, position + PAYLOAD_CRC_AT, position + FRAME_HEADER_BYTES, first);
 }
 
 function payloadCrcOf(frame: Frame): number {
@@ -178,13 +186,13 @@ function makeFrameHeader(group: number, frame: Frame, target: Uint8Array, positi
   target[position + 1] = TYPE_OF_KIND[frame.kind];
   target[position + 2] = 0;
   target[position + 3] = 0;
-  writeInt32(target, position + 4, frame.payload.length);
-  writeInt32(target, position + 12, payloadCrcOf(frame));
-  writeInt32(target, position + 16, frame.term);
-  writeInt32(target, position + 20, frame.span);
-  writeInt64(target, position + 24, frame.index);
-  writeInt64(target, position + 32, frame.baseOffset);
-  writeInt32(target, position + CRC_POSITION, headerCrc(group, target, position));
+  writeInt32(target, position + LENGTH_AT, frame.payload.length);
+  writeInt32(target, position + PAYLOAD_CRC_AT, payloadCrcOf(frame));
+  writeInt32(target, position + TERM_AT, frame.term);
+  writeInt32(target, position + SPAN_AT, frame.span);
+  writeInt64(target, position + INDEX_AT, frame.index);
+  writeInt64(target, position + OFFSET_AT, frame.baseOffset);
+  writeInt32(target, position + HEADER_CRC_AT, headerCrc(group, target, position));
 }
 
 /**
@@ -224,14 +232,14 @@ function readHeader(
 ): FrameRefusal | undefined {
   if (position < 0 || bytes.length - position < FRAME_HEADER_BYTES) return TRUNCATED;
   if (bytes[position] !== MAGIC) return BAD_MAGIC;
-  const stored = readUint32(bytes, position + CRC_POSITION);
+  const stored = readUint32(bytes, position + HEADER_CRC_AT);
   if (stored !== headerCrc(group, bytes, position)) return BAD_CHECKSUM;
   const kind = KIND_OF_TYPE[bytes[position + 1] as number];
   if (kind === undefined || readUint16(bytes, position + 2) !== 0) return LATER_RELEASE;
-  const payloadBytes = readUint32(bytes, position + 4);
-  const span = readUint32(bytes, position + 20);
-  const index = readUint64(bytes, position + 24);
-  const baseOffset = readUint64(bytes, position + 32);
+  const payloadBytes = readUint32(bytes, position + LENGTH_AT);
+  const span = readUint32(bytes, position + SPAN_AT);
+  const index = readUint64(bytes, position + INDEX_AT);
+  const baseOffset = readUint64(bytes, position + OFFSET_AT);
   const isSane =
     payloadBytes <= FRAME_PAYLOAD_BYTES_MAX &&
     Number.isSafeInteger(index) &&
@@ -239,12 +247,12 @@ function readHeader(
     (kind === "gap" || (kind === "data") === span > 0);
   if (!isSane) return BAD_LENGTH;
   header.kind = kind;
-  header.term = readUint32(bytes, position + 16);
+  header.term = readUint32(bytes, position + TERM_AT);
   header.index = index;
   header.baseOffset = baseOffset;
   header.span = span;
   header.payloadBytes = payloadBytes;
-  header.payloadCrc = readUint32(bytes, position + 12);
+  header.payloadCrc = readUint32(bytes, position + PAYLOAD_CRC_AT);
   return undefined;
 }
 
@@ -258,7 +266,7 @@ export function payloadIsIntact(
   if (header.kind !== "data") return crc32c(bytes, start, end) === header.payloadCrc;
   return (
     batchMatchesHeader(header, bytes, start, end) &&
-    crc32c(bytes, start + BATCH_CRC_START, end) === header.payloadCrc
+    crc32c(bytes, start + ATTRIBUTES_POSITION, end) === header.payloadCrc
   );
 }
 

@@ -1,5 +1,6 @@
 import { FRAME_HEADER_BYTES, type Frame, type LogFrame } from "./frame.ts";
 import { frameAt, type FrameRefusal, HeaderFields, verifyFrame } from "./frame-codec.ts";
+import { lastIndexOf } from "./gap-frame.ts";
 
 /**
  * One frame of a block after the other, verified as by `decodeFrame`. The cursor itself stands for
@@ -7,16 +8,21 @@ import { frameAt, type FrameRefusal, HeaderFields, verifyFrame } from "./frame-c
  */
 export class FrameCursor extends HeaderFields implements Frame {
   readonly block: Uint8Array;
+  readonly view: DataView;
   readonly group: number;
   readonly readerChecks: boolean;
   /** Where the current frame begins in the block. */
   position = 0;
+  /** The frame at which a scan goes on. `joinFollowing` moves both past the frames that it takes. */
+  nextPosition = 0;
+  nextIndex = 0;
   #payload: Uint8Array | undefined;
 
   constructor(group: number, block: Uint8Array, readerChecks = false) {
     super();
     this.group = group;
     this.block = block;
+    this.view = new DataView(block.buffer, block.byteOffset, block.length);
     this.readerChecks = readerChecks;
   }
 
@@ -38,7 +44,11 @@ export class FrameCursor extends HeaderFields implements Frame {
   moveTo(position: number): FrameRefusal | undefined {
     this.position = position;
     this.#payload = undefined;
-    return verifyFrame(this, this);
+    const refusal = verifyFrame(this, this);
+    if (refusal !== undefined) return refusal;
+    this.nextPosition = position + this.byteLength;
+    this.nextIndex = (this.kind === "gap" ? lastIndexOf(this) : this.index) + 1;
+    return undefined;
   }
 
   /** The current frame as an object that stays when the cursor moves. It is a view of the block. */

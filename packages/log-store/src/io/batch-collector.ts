@@ -1,11 +1,9 @@
 import { recordCountOf } from "@stratalog/record-batch";
 import { FRAME_HEADER_BYTES, type Frame } from "../core/frame.ts";
 import { FrameCursor } from "../core/frame-cursor.ts";
+import { joinFollowing, MOVED_BYTES_MAX } from "../core/join-frames.ts";
 import type { BufferPool } from "./buffer-pool.ts";
 import type { KeptBlocks } from "./segment-scan.ts";
-
-/** Moving a smaller batch next to its predecessor costs less than sending it as a part of its own. */
-const MOVED_BYTES_MAX = 16 * 1024;
 
 /** A read by offset. */
 export interface BatchRange {
@@ -58,14 +56,16 @@ export function hasRecords(frame: Frame): boolean {
  */
 export class BatchCollector {
   readonly #request: BatchRange;
+  readonly #lastIndex: number;
   readonly #batches: Uint8Array[] = [];
   /** The joined batches that follow `#batches`, and to which more may be added. */
   #run: { readonly block: Uint8Array; readonly start: number; end: number } | undefined;
   #bytes = 0;
   #nextOffset: number;
 
-  constructor(request: BatchRange) {
+  constructor(request: BatchRange, lastIndex: number) {
     this.#request = request;
+    this.#lastIndex = lastIndex;
     this.#nextOffset = request.fromOffset;
   }
 
@@ -79,6 +79,7 @@ export class BatchCollector {
 
   /** Collects the frame's batch if the request covers it. False when the read is complete. */
   take(frame: Frame): boolean {
+    if (frame.index > this.#lastIndex) return false;
     const endOffset = frame.baseOffset + frame.span;
     if (frame.span === 0 || endOffset <= this.#request.fromOffset) return true;
     if (!hasRecords(frame)) {
@@ -89,23 +90,30 @@ export class BatchCollector {
     if (endOffset > this.#request.endOffset) return false;
     const sizeBytes = frame.byteLength - FRAME_HEADER_BYTES;
     if (this.#bytes + sizeBytes > this.#request.maxBytes && !this.isEmpty) return false;
-    if (this.#request.mayJoin === true && frame instanceof FrameCursor) this.#join(frame);
-    else this.#batches.push(frame.payload);
     this.#bytes += sizeBytes;
     this.#nextOffset = endOffset;
+    if (this.#request.mayJoin === true && frame instanceof FrameCursor) this.#join(frame);
+    else this.#batches.push(frame.payload);
     return this.#bytes < this.#request.maxBytes;
   }
 
-  #join({ block, payloadStart, payloadBytes }: FrameCursor): void {
-    const run = this.#run;
-    const end = payloadStart + payloadBytes;
+  /** Adds the cursor's batch to the run or begins a new one, and takes the small ones that follow. */
+  #join(cursor: FrameCursor): void {
+    const { block, payloadStart, payloadBytes, nextPosition } = cursor;
+    let run = this.#run;
     if (run?.block === block && payloadBytes < MOVED_BYTES_MAX) {
-      block.copyWithin(run.end, payloadStart, end);
+      block.copyWithin(run.end, payloadStart, nextPosition);
       run.end += payloadBytes;
-      return;
+    } else {
+      this.#endRun();
+      run = this.#run = { block, start: payloadStart, end: nextPosition };
     }
-    this.#endRun();
-    this.#run = { block, start: payloadStart, end };
+    const { endOffset, maxBytes } = this.#request;
+    const limit = { index: this.#lastIndex, offset: endOffset, sizeBytes: maxBytes - this.#bytes };
+    const { sizeBytes, offset } = joinFollowing(cursor, run.end, limit);
+    run.end += sizeBytes;
+    this.#bytes += sizeBytes;
+    this.#nextOffset = offset;
   }
 
   #endRun(): void {

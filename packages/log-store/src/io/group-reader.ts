@@ -125,7 +125,7 @@ export class GroupReader {
   #batchesInMemory(request: BatchRange): BatchRead | undefined {
     const { shape, tail, logStartOffset } = this.#state;
     if (request.fromOffset < Math.max(logStartOffset, shape.firstOffset)) return BELOW_LOG_START;
-    const collector = new BatchCollector(request);
+    const collector = new BatchCollector(request, shape.lastIndex);
     if (request.fromOffset >= Math.min(shape.nextOffset, request.endOffset)) {
       return collector.result();
     }
@@ -139,9 +139,8 @@ export class GroupReader {
   }
 
   async #scanBatches(request: BatchRange): Promise<BatchRead> {
-    const collector = new BatchCollector(request);
+    const collector = new BatchCollector(request, this.#state.flushedIndex);
     const blockBytes = Math.min(READ_BLOCK_BYTES_MAX, request.maxBytes + READ_MARGIN_BYTES);
-    const { flushedIndex } = this.#state;
     const { readerChecks } = request;
     const isLookup = request.maxBytes === 1;
     const kept = new PooledBlocks(this.#buffers, collector);
@@ -152,7 +151,7 @@ export class GroupReader {
     for (const segment of segments) {
       const key = { by: "offset", offset: request.fromOffset } as const;
       await segment.scanFrom(key, { blockBytes, kept, readerChecks, isLookup }, (frame) => {
-        wantsMore = frame.index <= flushedIndex && collector.take(frame);
+        wantsMore = collector.take(frame);
         return wantsMore;
       });
       // The next segment is tried only when this one had no batch to return.

@@ -164,8 +164,9 @@ function inOrder(range: ScanRange, visit: FrameVisitor): FrameVisitor {
     if (index !== (nextIndex ?? index)) {
       throw damaged(range, position, `frame ${index} is in the place of frame ${nextIndex}`);
     }
-    nextIndex = (frame.kind === "gap" ? lastIndexOf(frame) : index) + 1;
-    return visit(frame, position);
+    const wantsMore = visit(frame, position);
+    nextIndex = frame.nextIndex;
+    return wantsMore;
   };
 }
 
@@ -184,7 +185,7 @@ function visitBlock(
   let refusal = cursor.moveTo(at);
   while (refusal === undefined) {
     if (!visit(cursor, start + at)) return { isDone: true };
-    at += cursor.byteLength;
+    at = cursor.nextPosition;
     refusal = cursor.moveTo(at);
   }
   if (refusal.reason === "later-release") {
