@@ -1,5 +1,6 @@
 import type { Clock } from "@stratalog/base";
 import { publicResult } from "../core/public-result.ts";
+import { ANY_SIZE, type BatchSize } from "../fetch/core/batch-size.ts";
 import type { PartitionRange } from "./core/replay-plan.ts";
 
 /** The progress of a replay in one partition. */
@@ -30,6 +31,8 @@ export interface ReplayProgress {
 }
 
 const INTERVAL_MS = 1_000;
+/** Batches grow only while each is read in less than this share of the interval. */
+const QUICK_SHARE = 0.01;
 
 /** Tracks the progress of a replay and reports it at intervals. */
 export class ProgressMeter {
@@ -42,6 +45,8 @@ export class ProgressMeter {
   readonly #unfinished = new Set<number>();
   #isFinished = false;
   #reportedMs = Number.NEGATIVE_INFINITY;
+  #passedMs = Number.NEGATIVE_INFINITY;
+  #joinedMax = 1;
 
   constructor(options: {
     readonly clock: Clock;
@@ -67,8 +72,19 @@ export class ProgressMeter {
     this.#positions.set(partition, position);
     if (position >= (this.#ranges.get(partition)?.end ?? 0)) this.#unfinished.delete(partition);
     if (this.#onProgress === undefined) return;
+    const nowMs = this.#clock.monotonicMs();
+    const wasQuick = nowMs - this.#passedMs < QUICK_SHARE * this.#intervalMs;
+    this.#joinedMax = wasQuick ? Math.min(2 * this.#joinedMax, ANY_SIZE.max) : 1;
+    this.#passedMs = nowMs;
     if (this.#unfinished.size === 0) this.finish();
-    else if (this.#clock.monotonicMs() - this.#reportedMs >= this.#intervalMs) this.#report();
+    else if (nowMs - this.#reportedMs >= this.#intervalMs) this.#report();
+  }
+
+  /** Progress is reported between batches, so a slow reader gets its stored batches one by one. */
+  limit(size: BatchSize): BatchSize {
+    const isReporting = this.#onProgress !== undefined && this.#unfinished.size > 0;
+    const max = this.#joinedMax;
+    return isReporting && !size.isExact && max < size.max ? { ...size, max } : size;
   }
 
   /** Notes that every partition was read to its end. */

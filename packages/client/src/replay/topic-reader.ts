@@ -6,7 +6,7 @@ import { onAbort } from "../runtime/abort-watch.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { BatchQueue } from "../fetch/batch-queue.ts";
 import { BUFFER_BYTES_DEFAULT } from "../fetch/buffer-bytes.ts";
-import { ANY_SIZE, AS_STORED, type BatchSize } from "../fetch/core/batch-size.ts";
+import { ANY_SIZE, type BatchSize } from "../fetch/core/batch-size.ts";
 import type { Feed } from "../fetch/feed.ts";
 import { isHeldUp, withHold } from "../fetch/held-up-feeds.ts";
 import { abortedError, Scope } from "../runtime/scope.ts";
@@ -302,9 +302,7 @@ export class TopicReader<Key, Value> {
   #take(queue: BatchQueue<Key, Value>, size: BatchSize): TopicBatch<Key, Value> | undefined {
     this.checkRecreated();
     const wantsHoles = this.#owner.wantsHoles === true && queue === this.#live;
-    // Progress is reported between batches, so joining them would delay a slow reader's reports.
-    const isReported = this.#options.onProgress !== undefined && !size.isExact;
-    for (let batch; (batch = queue.take(isReported ? AS_STORED : size)) !== undefined; ) {
+    for (let batch; (batch = queue.take(this.meter.limit(size))) !== undefined; ) {
       if (batch.count > 0 || wantsHoles) return batch;
       this.#passBatch(batch.feed.partition, batch.end);
     }
