@@ -47,7 +47,33 @@ async function scenario(storage, brokers) {
 }
 `;
 
+/** Prints how many values it has read, and those that records decode unlike `TextDecoder`. */
+const TEXTS = `import { connect, string } from "@stratalog/client";
+import { startTestCluster } from "@stratalog/testing";
+const pieces = ["", "00", "61", "c3a9", "efbbbf", "efbfbd", "f09f9880", "80", "c3", "c080", "e282", "eda080", "f4908080", "ff"];
+const values = pieces.flatMap((a) => pieces.map((b) => Buffer.from(a + b, "hex")));
+const cluster = await startTestCluster();
+const log = connect({ brokers: cluster.addresses });
+await log.admin().createTopic({ name: "texts", partitions: 1 });
+const records = values.map((value) => ({ key: value, value, headers: { a: "", "é": value } }));
+await log.producer().sendBatch({ topic: "texts", records });
+const result = { count: 0, wrong: [] };
+for await (const record of log.replay({ topic: "texts", value: string })) {
+  const bytes = values[result.count++];
+  const text = new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
+  const strict = await Promise.resolve().then(() => record.value).catch((error) => error.code);
+  const isRight =
+    [record.keyText(), record.text(), record.header("é")].every((each) => each === text) &&
+    record.headers[1].key === "é" &&
+    strict === (bytes.equals(Buffer.from(text)) ? text : "SERDE_FAILED");
+  if (!isRight) result.wrong.push(bytes.toString("hex"));
+}
+console.log(JSON.stringify(result));
+await log.close();
+await cluster.stop();`;
+
 const FILES = {
+  "texts.mjs": TEXTS,
   "package.json": '{ "name": "shop" }',
   "main.mjs": `import { connect } from "@stratalog/client";
 import { startTestCluster } from "@stratalog/testing";
@@ -123,6 +149,14 @@ describe.skipIf(!hasRuntimes)("the installed archives", () => {
       expect(JSON.parse(stdout)).toMatchObject({ success: true, numPassedTests: 1 });
     });
   });
+
+  it.each([["node24"], ["bun"], ["deno", "run", "--allow-all"]])(
+    "decode malformed text as the standard says on %s",
+    async (...command) => {
+      const { stdout } = await run("npm", ...command, "texts.mjs");
+      expect(JSON.parse(stdout)).toEqual({ count: 196, wrong: [] });
+    },
+  );
 
   it("work with pnpm and the settings that the installation page gives", async () => {
     await install("pnpm", { "pnpm-workspace.yaml": codeOf(PAGE, "yaml")[0] });

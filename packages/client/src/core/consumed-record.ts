@@ -1,5 +1,5 @@
 import { CodedError, decodeUtf8, decodeUtf8Strict, encodeBase64 } from "@stratalog/base";
-import type { RecordCursor, RecordHeader } from "@stratalog/record-batch";
+import { ByteViews, type RecordCursor, type RecordHeader } from "@stratalog/record-batch";
 import { checkNull, isNonNull } from "./serdes/non-null.ts";
 import { showAs } from "./inspect.ts";
 import { isPromiseLike } from "./serdes/json-form.ts";
@@ -27,7 +27,7 @@ export interface RecordOrigin<Key, Value> {
 export type RecordFields = Pick<
   RecordCursor,
   "offset" | "timestampMs" | "keyStart" | "keyLength" | "valueStart" | "valueLength" | "headers"
-> & { readonly views: Pick<RecordCursor["views"], "of"> };
+> & { readonly views: Pick<ByteViews, "of"> };
 
 /**
  * A record that was read from a topic.
@@ -52,7 +52,8 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
   readonly #keyLength: number;
   readonly #valueStart: number;
   readonly #valueLength: number;
-  readonly #headers: readonly RecordHeader[];
+  /** Undefined until their first use, if `#views` can decode them then. */
+  #headers: readonly RecordHeader[] | undefined;
 
   /** Records are created by consumers and replays. Do not call this yourself. */
   constructor(origin: RecordOrigin<Key, Value>, cursor: RecordFields) {
@@ -64,7 +65,7 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
     this.#keyLength = cursor.keyLength;
     this.#valueStart = cursor.valueStart;
     this.#valueLength = cursor.valueLength;
-    this.#headers = cursor.headers();
+    if (!(this.#views instanceof ByteViews)) this.#headers = cursor.headers();
   }
 
   /** The name of the record's topic. */
@@ -84,7 +85,7 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
 
   /** The record's headers, in order. A name may occur more than once. */
   get headers(): readonly RecordHeader[] {
-    return this.#headers;
+    return (this.#headers ??= (this.#views as ByteViews).headers(this.#valueEnd));
   }
 
   /**
@@ -115,14 +116,12 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
 
   /** Returns the key as a UTF-8 string, or null if the record has no key. */
   keyText(): string | null {
-    const bytes = this.keyBytes;
-    return bytes === null ? null : decodeUtf8(bytes);
+    return this.#text(this.#keyStart, this.#keyLength);
   }
 
   /** Returns the value as a UTF-8 string, or null for a tombstone. Invalid bytes become U+FFFD. */
   text(): string | null {
-    const bytes = this.valueBytes;
-    return bytes === null ? null : decodeUtf8(bytes);
+    return this.#text(this.#valueStart, this.#valueLength);
   }
 
   /**
@@ -130,6 +129,15 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
    * a tombstone, and throws SERDE_FAILED for invalid JSON. The type `T` is not checked.
    */
   json<T = unknown>(): T {
+    const views = this.#views;
+    // Only a value that begins with a zero can have a registry's prefix.
+    if (
+      this.#valueLength > 0 &&
+      views instanceof ByteViews &&
+      views.bytes[this.#valueStart] !== 0
+    ) {
+      return parseJson(views.text(this.#valueStart, this.#valueLength)) as T;
+    }
     const bytes = this.valueBytes;
     // The caller names the type; a serde with a validator is the way to have it checked.
     return (bytes === null ? null : parseJson(decodeUtf8(withoutSchemaId(bytes)))) as T;
@@ -137,7 +145,10 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
 
   /** Returns the last header with this name as a string, or undefined if there is none. */
   header(name: string): string | undefined {
-    const found = this.#headers.findLast((header) => header.key === name)?.value;
+    if (this.#headers === undefined && typeof name === "string") {
+      return (this.#views as ByteViews).headerText(this.#valueEnd, name);
+    }
+    const found = this.headers.findLast((header) => header.key === name)?.value;
     return found === undefined || found === null ? undefined : decodeUtf8(found);
   }
 
@@ -164,8 +175,18 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
       timestamp: record.timestamp,
       key: readable(record.keyBytes),
       value: readable(record.valueBytes),
-      headers: record.#headers.map(({ key, value }) => ({ key, value: readable(value) })),
+      headers: record.headers.map(({ key, value }) => ({ key, value: readable(value) })),
     }));
+  }
+
+  get #valueEnd(): number {
+    return this.#valueStart + Math.max(0, this.#valueLength);
+  }
+
+  #text(start: number, length: number): string | null {
+    if (length >= 0 && this.#views instanceof ByteViews) return this.#views.text(start, length);
+    const bytes = this.#views.of(start, length);
+    return bytes === null ? null : decodeUtf8(bytes);
   }
 
   #decode<T>(what: string, bytes: Uint8Array | null, serde: Deserializer<T> | undefined): T | null {
@@ -175,14 +196,18 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
       if (bytes === null) return checkNull(null, serde);
       const decoded = serdeFor(serde, this).deserialize(bytes);
       if (!isPromiseLike(decoded)) return checkNull(decoded, serde);
-      const checked = isNonNull(serde) ? decoded.then((each) => checkNull(each, serde)) : decoded;
-      // The serde's promise, with a failure that names the record.
-      return checked.then(undefined, (error: unknown) => {
-        throw this.#failure(what, error);
-      }) as T;
+      return this.#checkLater(what, decoded, serde) as T;
     } catch (error) {
       throw this.#failure(what, error);
     }
+  }
+
+  /** A method of its own, because V8 allocates a context in each call of one that has closures. */
+  #checkLater(what: string, decoded: PromiseLike<unknown>, serde: object): PromiseLike<unknown> {
+    const checked = isNonNull(serde) ? decoded.then((each) => checkNull(each, serde)) : decoded;
+    return checked.then(undefined, (error: unknown) => {
+      throw this.#failure(what, error);
+    });
   }
 
   #failure(what: string, cause: unknown): CodedError {

@@ -98,7 +98,9 @@ export class ConsumedBatch<Key = Uint8Array, Value = Uint8Array, Null extends nu
           if (value !== undefined) this.#hasDelivered = true;
           else if (this.#hasDelivered) source.warn?.(READ_AGAIN);
         }
-        return value === undefined ? { done: true, value: undefined } : { done: false, value };
+        // V8 can leave out the allocation of a result that is made in one place.
+        const result = { done: value === undefined, value };
+        return result as IteratorResult<ConsumedRecord<Key, Value, Null>>;
       },
     };
   }

@@ -1,7 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import {
   baseOffsetOf,
-  compressionTypeOf,
   isControl,
   isSparse,
   type JoinedBatches,
@@ -163,19 +162,17 @@ export class FeedInbox {
     if (start === intactBytes) throw this.#unreadable(arrival.from, WRONG_CHECKSUM);
     const baseOffset = baseOffsetOf(bytes, start);
     const from = Math.max(arrival.from, baseOffset);
-    const isJoinable = isPlain(bytes, start);
+    const isJoinable = batches.isPlain(start);
     let position = start + totalBytesOf(bytes, start);
     let end = baseOffset + lastOffsetDeltaOf(bytes, start) + 1;
     let storedCount = recordCountOf(bytes, start);
     let batchCount = 1;
-    const mayJoin = isJoinable && storedCount < max && !this.#counter.watchesFetches;
-    for (; mayJoin && position < intactBytes && isPlain(bytes, position); batchCount++) {
-      const count = recordCountOf(bytes, position);
-      if (baseOffsetOf(bytes, position) !== end || end + count > Math.min(to, from + max)) break;
-      if (position - start + totalBytesOf(bytes, position) > JOINED_BYTES_MAX) break;
-      end += count;
-      storedCount += count;
-      position += totalBytesOf(bytes, position);
+    if (isJoinable && storedCount < max && !this.#counter.watchesFetches) {
+      const limit = { position: start + JOINED_BYTES_MAX, offset: Math.min(to, from + max) };
+      const joined = batches.passPlain({ position, offset: end }, limit);
+      storedCount += joined.offset - end;
+      batchCount += joined.batchCount;
+      ({ position, offset: end } = joined);
     }
     end = Math.min(end, to);
     // Control batches have no records for applications. A batch may also lie outside the range.
@@ -235,12 +232,6 @@ const WRONG_CHECKSUM = {
   code: "CORRUPT_BATCH",
   message: "its checksum or header is wrong",
 } as const;
-
-/** Whether a stored batch has a record at each of its offsets, and is not compressed. */
-function isPlain(bytes: Uint8Array, position: number): boolean {
-  const isCompressed = compressionTypeOf(bytes, position) !== "none";
-  return !isCompressed && !isControl(bytes, position) && !isSparse(bytes, position);
-}
 
 /** Takes the offsets after an arrival's last record, so that the reader's position passes them. */
 function holeAtEndOf(arrival: FetchedBatches, to: number): RecordRun | undefined {

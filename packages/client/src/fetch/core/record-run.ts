@@ -48,14 +48,17 @@ export function sparseExtent(cursor: RecordCursor, wanted: BatchExtent): BatchEx
 }
 
 /**
- * Splits a run after `count` records. The second part keeps the run's bytes of the fetch buffer. A
- * damaged run stays whole, and its reader reports the damage.
+ * Splits the run of one stored batch after `count` records. The second part keeps its bytes of the
+ * fetch buffer. If damage hides that place, the run stays whole. Its reader reports any damage.
  */
 export function splitRun(run: RecordRun, count: number): readonly [RecordRun, RecordRun?] {
   const { cursor, to, share, sizeBytes } = run;
   if (cursor === undefined || run.count <= count) return [run];
   const rest = cursor.fork();
-  for (let left = count; left > 0 && rest.next(); ) if (rest.offset >= run.from) left--;
+  while (rest.next() && rest.offset < run.from);
+  // The reader parses the first part. Here, only the offset of its last record is needed.
+  rest.skip(count - 2);
+  if (count > 1) rest.next();
   const end = rest.offset + 1;
   const peek = rest.fork();
   if (!peek.next()) return [run];
