@@ -5,7 +5,6 @@ import { jetstream, jetstreamManager } from "@nats-io/jetstream";
 import { connect as connectToNats } from "@nats-io/transport-node";
 import { connect } from "@stratalog/client";
 import pg from "pg";
-import { CALLERS_PER_PROCESS } from "../kafka/step.ts";
 import { serveCalls } from "../load-process.ts";
 
 /** The servers of one side. */
@@ -18,12 +17,14 @@ export interface Destination {
 /** What the process can be asked. */
 export interface Callers {
   /** Resolves with the milliseconds of each call. */
-  run(seconds: number): Promise<number[]>;
+  run(seconds: number, callerCount: number): Promise<number[]>;
 }
 
 type Write = (key: string, value: string) => Promise<unknown>;
 
 const VALUE = JSON.stringify({ note: "".padEnd(189, "copper kettle ") });
+/** Of one process, however many callers it has. PostgreSQL allows 100 in all by default. */
+const CONNECTION_COUNT = 16;
 const WRITERS = { stratalog: openTopic, nats: openStreams, postgres: openTable };
 
 async function openTopic(address: string, partitions: number): Promise<Write> {
@@ -50,7 +51,7 @@ async function openStreams(address: string, partitions: number): Promise<Write> 
 }
 
 async function openTable(connectionString: string): Promise<Write> {
-  const pool = new pg.Pool({ connectionString, max: CALLERS_PER_PROCESS });
+  const pool = new pg.Pool({ connectionString, max: CONNECTION_COUNT });
   await pool.query(
     "CREATE TABLE IF NOT EXISTS events (id bigserial PRIMARY KEY, key text, value jsonb)",
   );
@@ -62,7 +63,7 @@ const destination = JSON.parse(process.argv[2] ?? "") as Destination;
 const write = await WRITERS[destination.kind](destination.address, destination.partitions);
 
 serveCalls({
-  async run(seconds) {
+  async run(seconds, callerCount) {
     const timesMs: number[] = [];
     const untilMs = performance.now() + seconds * 1_000;
     const call = async (): Promise<void> => {
@@ -71,7 +72,7 @@ serveCalls({
         timesMs.push(performance.now() - startMs);
       }
     };
-    await Promise.all(Array.from({ length: CALLERS_PER_PROCESS }, call));
+    await Promise.all(Array.from({ length: callerCount }, call));
     return timesMs;
   },
 } satisfies Callers);

@@ -1,9 +1,10 @@
 /**
- * 64 callers in four processes, each of which awaits a write of 200 bytes before it makes the next:
- * `npm run bench -- callers`. It takes about three minutes and needs Linux. A side whose server is
+ * Many callers in four processes, each of which awaits a write of 200 bytes before it makes the next:
+ * `npm run bench -- callers`. It takes about five minutes and needs Linux. A side whose server is
  * not installed is skipped. Kafka's figure is the row `callers` of `versus-kafka`.
  *
  *   --sides LIST       stratalog, nats, postgres; with commas between
+ *   --callers 64,1024  each number gets a table; multiples of 4
  *   --partitions 12    of Stratalog's topic; NATS gets as many streams
  *   --runs 3
  *   --seconds 4        of a run
@@ -27,13 +28,17 @@ import type { Callers, Destination } from "./load-main.ts";
 
 const options = toolOptions({
   sides: String,
+  callers: "64,1024",
   partitions: 12,
   runs: 3,
   seconds: 4,
   "warm-seconds": 30,
 });
 const { partitions, seconds } = options;
-const samples: Sample[] = [];
+const samples = new Map(options.callers.split(",").map((count) => [Number(count), [] as Sample[]]));
+if ([...samples.keys()].some((count) => !(count > 0 && count % CALLERS.processCount === 0))) {
+  throw new Error(`--callers takes multiples of ${CALLERS.processCount}, not ${options.callers}`);
+}
 
 async function measure(
   { title, processes }: Pick<Servers, "title" | "processes">,
@@ -42,21 +47,24 @@ async function measure(
   const command = [join(import.meta.dirname, "load-main.ts"), JSON.stringify(destination)];
   const pids = processes.flatMap(({ pid }) => pid ?? []);
   const loads: LoadProcess<Callers>[] = [];
-  const runAll = (time: number) => Promise.all(loads.map((load) => load.call("run", time)));
   try {
     while (loads.length < CALLERS.processCount) loads.push(await LoadProcess.start(command));
-    await runAll(options["warm-seconds"]);
-    for (let run = 0; run < options.runs; run++) {
-      const { result, serversUs } = await metered(pids, () => runAll(seconds));
-      const timesMs = result.flat();
-      const { p50, p99 } = percentilesOf(timesMs);
-      const measured = {
-        "Writes/s": timesMs.length / seconds,
-        "p50, ms": p50,
-        "p99, ms": p99,
-        "Servers' CPU µs per write": serversUs / timesMs.length,
-      };
-      samples.push({ target: title, measured });
+    for (const [callerCount, table] of samples) {
+      const runAll = (time: number) =>
+        Promise.all(loads.map((load) => load.call("run", time, callerCount / loads.length)));
+      await runAll(options["warm-seconds"]);
+      for (let run = 0; run < options.runs; run++) {
+        const { result, serversUs } = await metered(pids, () => runAll(seconds));
+        const timesMs = result.flat();
+        const { p50, p99 } = percentilesOf(timesMs);
+        const measured = {
+          "Writes/s": timesMs.length / seconds,
+          "p50, ms": p50,
+          "p99, ms": p99,
+          "Servers' CPU µs per write": serversUs / timesMs.length,
+        };
+        table.push({ target: title, measured });
+      }
     }
   } finally {
     await Promise.all(loads.map((load) => load[Symbol.asyncDispose]()));
@@ -76,5 +84,6 @@ for (const kind of chosen(["stratalog", "nats", "postgres"] as const, options.si
     await measure({ title, processes: [server] }, { kind, address: server.url, partitions });
   }
 }
-console.log(`${describeMachine(machine())}, ${options.runs} runs\n`);
-console.log(comparison(samples, "64 callers"));
+console.log(`${describeMachine(machine())}, ${options.runs} runs`);
+for (const [count, table] of samples)
+  console.log(`\n${comparison(table, `${count.toLocaleString("en")} callers`)}`);

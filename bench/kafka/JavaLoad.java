@@ -24,6 +24,8 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
@@ -42,6 +44,9 @@ public record JavaLoad(
   private static final String[] WORDS =
       {"kettle", "lantern", "copper", "harbour", "orchard", "saddle", "meadow", "thimble"};
   private static final int CALLERS_PER_PROCESS = 16;
+  private static final List<Header> HEADERS = List.of(
+      new RecordHeader("type", "OrderPlaced".getBytes()),
+      new RecordHeader("correlation-id", "4bf92f3577b34da6".getBytes()));
   private static final ObjectMapper JSON = new ObjectMapper();
   /** An entity takes 108 bytes, with its string, its array and its place in the list. */
   private static final int ENTITIES_PER_MIB = 9_700;
@@ -61,7 +66,8 @@ public record JavaLoad(
       var answer = switch (phase) {
         case "send", "sendBatch" -> load.produce();
         case "awaitSend" -> load.awaitSend();
-        case "fill", "fillSingly" -> load.fill(phase.equals("fillSingly"));
+        case "fill", "fillSingly" -> load.fill(phase.equals("fillSingly"), null);
+        case "fillWithHeaders" -> load.fill(true, HEADERS);
         case "replayJson" -> load.read(false, (value, at) -> parse(value));
         case "replay", "group" -> load.read(phase.equals("group"), (value, at) -> {});
         case "latency" -> load.latency();
@@ -107,7 +113,7 @@ public record JavaLoad(
     }
   }
 
-  private double[] fill(boolean isSingly) {
+  private double[] fill(boolean isSingly, List<Header> headers) {
     var values = documents();
     // A request has one batch for each partition, so waiting for the replicas would take too long.
     // The small buffer keeps records from expiring in it.
@@ -115,7 +121,7 @@ public record JavaLoad(
         "batch.size", 0, "acks", "1", "enable.idempotence", false, "buffer.memory", 1024 * 1024);
     try (var producer = isSingly ? openProducer(0, singly) : openProducer(5)) {
       long startNs = System.nanoTime();
-      for (int at = 0; at < amount; at++) send(producer, at, values[at % values.length]);
+      for (int at = 0; at < amount; at++) send(producer, at, values[at % values.length], headers);
       producer.flush();
       return new double[] {msSince(startNs), amount};
     }
@@ -178,7 +184,12 @@ public record JavaLoad(
   }
 
   private Future<RecordMetadata> send(KafkaProducer<byte[], byte[]> producer, int at, byte[] value) {
-    var record = new ProducerRecord<>(topic, KEYS[at % KEYS.length], value);
+    return send(producer, at, value, null);
+  }
+
+  private Future<RecordMetadata> send(
+      KafkaProducer<byte[], byte[]> producer, int at, byte[] value, List<Header> headers) {
+    var record = new ProducerRecord<byte[], byte[]>(topic, null, KEYS[at % KEYS.length], value, headers);
     return producer.send(record, (result, failure) -> {
       if (failure == null) return;
       failure.printStackTrace();

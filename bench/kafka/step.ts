@@ -22,10 +22,13 @@ export interface Step {
     // These write a log for later reads, in large batches or with a batch for each record.
     | "fill"
     | "fillSingly"
+    // Like `fillSingly`, with two headers for each record.
+    | "fillWithHeaders"
     | "replay"
     | "replayJson"
-    // Reads in a new consumer group.
+    // These read in a new consumer group, with a loop over batches or a handler for each record.
     | "group"
+    | "groupRun"
     | "latency";
   readonly bootstrap: string;
   readonly topic: string;

@@ -21,7 +21,7 @@ export interface Work {
   readonly valueBytes: number;
   readonly codec: Codec;
   readonly partitionCount: number;
-  readonly reads: readonly ("replay" | "group")[];
+  readonly reads: readonly ("replay" | "group" | "groupRun")[];
 }
 
 /** How long a step took, and how many records it had. */

@@ -13,11 +13,14 @@ export interface Column {
 }
 
 const BASIC_ROWS: readonly RowName[] = ["batch-1k", "batch-100", "latency"];
-/** Kafka's clients have one fast way to send, and those for Node read only in groups. */
-const JAVA = { client: "java", twins: { send: "sendBatch", enqueue: "sendBatch" } } as const;
+/** Kafka's clients have one fast way to send and to read, and those for Node read only in groups. */
+const JAVA = {
+  client: "java",
+  twins: { send: "sendBatch", enqueue: "sendBatch", groupRun: "group" },
+} as const;
 const NODE = {
   cluster: "kafka",
-  twins: { send: "sendBatch", enqueue: "sendBatch", replay: "group" },
+  twins: { send: "sendBatch", enqueue: "sendBatch", replay: "group", groupRun: "group" },
 } as const;
 
 /** The columns by their names on the command line. */

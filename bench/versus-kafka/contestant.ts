@@ -121,7 +121,7 @@ export class Contestant {
     await runStep(this.#pairing.client, step);
     const { recordCount, batchCount } = await countStored(this.target, topic, amount);
     const found = `${whole(recordCount)} records in ${whole(batchCount)} stored batches`;
-    if (recordCount !== amount || (log.phase === "fillSingly" && batchCount !== amount)) {
+    if (recordCount !== amount || (log.phase !== "fill" && batchCount !== amount)) {
       throw new Error(`${whole(amount)} records were written, but the topic has ${found}`);
     }
     this.notes.push(`${this.column.name}: the ${log.name} has ${found}.`);

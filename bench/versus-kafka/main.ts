@@ -5,7 +5,7 @@
  * standard output. The exit code is 1 when a row has failed.
  *
  *   --rows LIST   with commas between; by default all
- *       batch-1k, batch-100  `sendBatch`, then a replay and a consumer group
+ *       batch-1k, batch-100  `sendBatch`, then a replay, and a consumer group's `batches` and `run`
  *       send-1k, send-100    `send`
  *       enqueue-100          `enqueue`, then one `flush`
  *       lz4-1k, zstd-1k      `sendBatch`, compressed
@@ -14,6 +14,7 @@
  *       latency              end to end, at 1,000 records a second
  *       real-bytes           a replay of the real log: 200 bytes of JSON in each stored batch
  *       real-json            the same, with each value parsed
+ *       real-headers         as real-bytes, with two headers that the reader ignores
  *       bulk-bytes           a replay of 1 KiB records in large batches
  *       real-heap, bulk-heap as the rows *-bytes, by a reader with 200 MiB of live objects
  *       callers              64 callers in four processes, each of which awaits its `send`

@@ -12,8 +12,8 @@ const SMALL: Work = { ...LARGE, valueBytes: 100 };
 
 /** The work on one topic, by its name on the command line. */
 export const WORKS = {
-  "batch-1k": { ...LARGE, reads: ["replay", "group"] },
-  "batch-100": { ...SMALL, reads: ["replay", "group"] },
+  "batch-1k": { ...LARGE, reads: ["replay", "group", "groupRun"] },
+  "batch-100": { ...SMALL, reads: ["replay", "group", "groupRun"] },
   "send-1k": { ...LARGE, phase: "send" },
   "send-100": { ...SMALL, phase: "send" },
   "enqueue-100": { ...SMALL, phase: "enqueue" },
@@ -27,7 +27,7 @@ export const WORKS = {
 /** A log that is written once, and then read in every run. */
 export interface Log {
   readonly name: string;
-  readonly phase: "fill" | "fillSingly";
+  readonly phase: "fill" | "fillSingly" | "fillWithHeaders";
   readonly valueBytes: number;
   readonly recordCount: number;
 }
@@ -39,6 +39,7 @@ const REAL_LOG: Log = {
   valueBytes: 200,
   recordCount: 600_000,
 };
+const HEADERS_LOG: Log = { ...REAL_LOG, name: "real log with headers", phase: "fillWithHeaders" };
 const BULK_LOG: Log = {
   name: "bulk log of 1 KiB",
   phase: "fill",
@@ -59,6 +60,7 @@ const BYTES = { phase: "replay", heapMiB: 0 } as const;
 export const READS = {
   "real-bytes": { ...BYTES, log: REAL_LOG },
   "real-json": { ...BYTES, log: REAL_LOG, phase: "replayJson" },
+  "real-headers": { ...BYTES, log: HEADERS_LOG },
   "real-heap": { ...BYTES, log: REAL_LOG, heapMiB: 200 },
   "bulk-bytes": { ...BYTES, log: BULK_LOG },
   "bulk-heap": { ...BYTES, log: BULK_LOG, heapMiB: 200 },
@@ -84,9 +86,12 @@ export function readTitleOf({ log, phase, heapMiB }: Read): string {
   return `${log.name} as ${phase === "replay" ? "bytes" : "JSON"}${heap}`;
 }
 
+const PHASE_TITLES: Record<string, string> = { group: "group batches", groupRun: "group run" };
+
 /** Names a phase of some work in the tables. */
 export function titleOf({ valueBytes, codec, partitionCount }: Work, phase: string): string {
-  const parts = [`${phase} ${valueBytes === 1_024 ? "1 KiB" : `${valueBytes} B`}`];
+  const size = valueBytes === 1_024 ? "1 KiB" : `${valueBytes} B`;
+  const parts = [`${PHASE_TITLES[phase] ?? phase} ${size}`];
   if (codec !== "none") parts.push(codec);
   if (partitionCount !== PARTITION_COUNT) {
     parts.push(`${partitionCount.toLocaleString("en")} partitions`);

@@ -16,6 +16,8 @@ const ENTITIES_PER_MIB = 6_300;
 /** The smallest size that the SDK accepts. It holds one event of the real log. */
 const SINGLE_BATCH_BYTES = 256;
 const FLUSH_COUNT = 10_000;
+/** JavaLoad.java has the same. */
+const HEADERS = { type: "OrderPlaced", "correlation-id": "4bf92f3577b34da6" };
 
 const [heapMiB, ...brokers] = process.argv.slice(2);
 // A variable that nothing reads could be collected.
@@ -92,14 +94,15 @@ async function awaitSend({ topic, valueBytes, amount: durationMs }: Step): Promi
 
 async function fill({ phase, topic, valueBytes, amount: recordCount }: Step): Promise<number[]> {
   const { keys, values } = recordPool(valueBytes);
-  const options = phase === "fillSingly" ? { maxBatchBytes: SINGLE_BATCH_BYTES } : {};
+  const options = phase === "fill" ? {} : { maxBatchBytes: SINGLE_BATCH_BYTES };
+  const headers = phase === "fillWithHeaders" ? HEADERS : {};
   await using producer = client.producer(options);
   const startMs = performance.now();
   for (let at = 0; at < recordCount; at++) {
     const key = keys[at % keys.length] ?? "";
-    await producer.enqueue({ topic, key, value: values[at % values.length] ?? EMPTY });
+    await producer.enqueue({ topic, key, headers, value: values[at % values.length] ?? EMPTY });
     // Records must not expire in the buffer.
-    if (phase === "fillSingly" && at % FLUSH_COUNT === 0) await producer.flush();
+    if (phase !== "fill" && at % FLUSH_COUNT === 0) await producer.flush();
   }
   await producer.flush();
   return [performance.now() - startMs, recordCount];
@@ -126,6 +129,19 @@ async function replayJson({ topic, amount: recordCount }: Step): Promise<number[
 }
 
 async function group({ topic, valueBytes, amount: recordCount }: Step): Promise<number[]> {
+  const name = `${topic}-${performance.now()}`;
+  await using consumer = client.consumer({ group: name, topics: [topic], fromBeginning: true });
+  let startMs: number | undefined;
+  let bytes = 0;
+  for await (const batch of consumer.batches({ max: POLL_COUNT })) {
+    startMs ??= performance.now();
+    for (const record of batch) bytes += record.value?.length ?? 0;
+    if (bytes >= valueBytes * recordCount) return [performance.now() - startMs, recordCount];
+  }
+  throw new Error(`read ${bytes} bytes`);
+}
+
+async function groupRun({ topic, valueBytes, amount: recordCount }: Step): Promise<number[]> {
   const { answer, onRecord } = timedRead(recordCount);
   const name = `${topic}-${performance.now()}`;
   const consumer = client.consumer({ group: name, topics: [topic], fromBeginning: true });
@@ -164,8 +180,10 @@ await serveSteps({
   awaitSend,
   fill,
   fillSingly: fill,
+  fillWithHeaders: fill,
   replay,
   replayJson,
   group,
+  groupRun,
   latency,
 });
