@@ -10,7 +10,7 @@ export {
   patchMaxTimestamp,
 } from "./core/batch-time.ts";
 export { BATCH_RECORDS_MAX, STORED_RECORDS_MAX, validateBatch } from "./core/batch-validation.ts";
-export { ByteViews } from "./core/byte-views.ts";
+export type { ByteViews } from "./core/byte-views.ts";
 export { type Decoder, openBatchWith, withoutTransaction } from "./core/codec.ts";
 export { COMPRESSIONS, type Compression, FIRST_COMPRESSIONS } from "./core/compression.ts";
 export { crc32c, shortCrc32c } from "./core/crc32c.ts";

@@ -1,5 +1,5 @@
 import { CodedError, decodeUtf8, decodeUtf8Strict, encodeBase64 } from "@stratalog/base";
-import { ByteViews, type RecordCursor, type RecordHeader } from "@stratalog/record-batch";
+import type { ByteViews, RecordCursor, RecordHeader } from "@stratalog/record-batch";
 import { checkNull, isNonNull } from "./serdes/non-null.ts";
 import { showAs } from "./inspect.ts";
 import { isPromiseLike } from "./serdes/json-form.ts";
@@ -27,7 +27,7 @@ export interface RecordOrigin<Key, Value> {
 export type RecordFields = Pick<
   RecordCursor,
   "offset" | "timestampMs" | "keyStart" | "keyLength" | "valueStart" | "valueLength" | "headers"
-> & { readonly views: Pick<ByteViews, "of"> };
+> & { readonly views: ByteViews | Pick<ByteViews, "of"> };
 
 /**
  * A record that was read from a topic.
@@ -65,7 +65,7 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
     this.#keyLength = cursor.keyLength;
     this.#valueStart = cursor.valueStart;
     this.#valueLength = cursor.valueLength;
-    if (!(this.#views instanceof ByteViews)) this.#headers = cursor.headers();
+    if (!("headers" in this.#views)) this.#headers = cursor.headers();
   }
 
   /** The name of the record's topic. */
@@ -131,11 +131,7 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
   json<T = unknown>(): T {
     const views = this.#views;
     // Only a value that begins with a zero can have a registry's prefix.
-    if (
-      this.#valueLength > 0 &&
-      views instanceof ByteViews &&
-      views.bytes[this.#valueStart] !== 0
-    ) {
+    if (this.#valueLength > 0 && "text" in views && views.bytes[this.#valueStart] !== 0) {
       return parseJson(views.text(this.#valueStart, this.#valueLength)) as T;
     }
     const bytes = this.valueBytes;
@@ -184,7 +180,7 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
   }
 
   #text(start: number, length: number): string | null {
-    if (length >= 0 && this.#views instanceof ByteViews) return this.#views.text(start, length);
+    if (length >= 0 && "text" in this.#views) return this.#views.text(start, length);
     const bytes = this.#views.of(start, length);
     return bytes === null ? null : decodeUtf8(bytes);
   }
