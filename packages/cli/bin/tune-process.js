@@ -9,6 +9,14 @@ process.env.UV_THREADPOOL_SIZE ||= "16";
 // With a memory limit or a machine of less than 2 GiB, the heap's growth shrinks in proportion, as the broker's caches do.
 const memoryBytes = Math.min(process.constrainedMemory() || Infinity, totalmem() || Infinity);
 const memoryShare = Math.min(1, memoryBytes / 2 ** 31);
+const nodeMajor = Number.parseInt(process.versions.node, 10);
+
+// Collections in a quiet minute would drop the hidden classes of requests, and with them the optimised code that the next burst needs.
+const WARM_FLAGS = [
+  "--retain-maps-for-n-gc=10000",
+  // `--no-memory-reducer` works only on Node's command line. Node 20 can only put the reducer off, by 24 days at most.
+  nodeMajor < 22 ? "--gc-memory-reducer-start-delay-ms=2147483647" : "--memory-reducer-gc-count=0",
+];
 
 // V8 reads these flags at each use, so setting them here is early enough. decisions/limits-of-throughput.md has what each gains.
 const BROKER_FLAGS = [
@@ -17,7 +25,8 @@ const BROKER_FLAGS = [
   `--heap-growing-percent=${Math.max(50, Math.round(400 * memoryShare))}`,
   // Records wait while young objects are collected. On a busy machine half of that pause would be the wait for helper threads.
   // From Node 24 on, the helpers shorten the pause instead.
-  ...(Number.parseInt(process.versions.node, 10) < 24 ? ["--no-parallel-scavenge"] : []),
+  ...(nodeMajor < 24 ? ["--no-parallel-scavenge"] : []),
+  ...(memoryShare === 1 ? WARM_FLAGS : []),
 ];
 if (process.argv[2] === "broker") {
   if (memoryShare < 0.5) restartWithThriftyMalloc();

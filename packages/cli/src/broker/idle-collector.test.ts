@@ -6,10 +6,11 @@ const LOAD = { busyShare: 0.5, bytes: 300 };
 const IDLE = { busyShare: 0.01 };
 
 /** A process that starts with 100 bytes, and has `keptBytes` after a collection. */
-function watchedProcess({ keptBytes = 100, collectionMs = 10 } = {}) {
+function watchedProcess({ keptBytes = 100, collectionMs = 10, availableBytes = 2 ** 31 - 1 } = {}) {
   const time = new ManualTime();
   const state = { workedMs: 0, bytes: 100, collections: 0 };
   const collector = new IdleCollector(time, {
+    availableBytes,
     workedMs: () => state.workedMs,
     residentBytes: () => state.bytes,
     shrinkHeap: () => {
@@ -37,6 +38,12 @@ describe("the idle collector", () => {
     for (let load = 0; load < 2; load++) {
       expect([run(90, LOAD), run(30, IDLE), run(30, IDLE), run(600, IDLE)]).toEqual([0, 0, 3, 0]);
     }
+  });
+
+  it("waits for a quarter of an hour without load if the process has 2 GiB", () => {
+    const { run } = watchedProcess({ availableBytes: 2 ** 31 });
+    expect([run(60, LOAD), run(880, IDLE), run(8, LOAD), run(880, IDLE)]).toEqual([0, 0, 0, 0]);
+    expect([run(60, IDLE), run(3_600, IDLE)]).toEqual([3, 0]);
   });
 
   it("leaves a process alone that has hardly grown", () => {

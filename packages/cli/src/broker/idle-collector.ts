@@ -5,6 +5,9 @@ const CHECK_MS = 4_000;
 const BUSY_SHARE = 0.1;
 /** By then the log store has evicted the frames and buffers of the last load. */
 const IDLE_MS = 8 * CHECK_MS;
+/** Shrinking the heap discards optimised code, so a broker with this much memory waits longer. */
+const AMPLE_BYTES = 2 ** 31;
+const AMPLE_IDLE_MS = 15 * 60_000;
 /**
  * The first collection finds the garbage. Only the next ones know which pages are nearly empty, and
  * each of them moves a limited number of bytes out of those.
@@ -15,6 +18,8 @@ const GROWTH_MIN = 1.2;
 
 /** What the collector needs of a process. */
 export interface CollectedProcess {
+  /** Its memory limit, or else the machine's memory. */
+  readonly availableBytes: number;
   /** The time that the event loop has worked since the process began. */
   workedMs(): number;
   residentBytes(): number;
@@ -65,7 +70,8 @@ export class IdleCollector {
 
     const bytes = this.#process.residentBytes();
     this.#leastBytes = Math.min(this.#leastBytes, bytes);
-    if (this.#idleMs === IDLE_MS && bytes > this.#leastBytes * GROWTH_MIN) {
+    const dueMs = this.#process.availableBytes >= AMPLE_BYTES ? AMPLE_IDLE_MS : IDLE_MS;
+    if (this.#idleMs === dueMs && bytes > this.#leastBytes * GROWTH_MIN) {
       this.#collectionsLeft = COLLECTION_COUNT;
     }
     if (this.#collectionsLeft === 0) return;

@@ -1,3 +1,4 @@
+import { totalmem } from "node:os";
 import { setFlagsFromString } from "node:v8";
 import type { CollectedProcess } from "./idle-collector.ts";
 
@@ -6,6 +7,7 @@ const TRIGGER_BYTES = 65 * 1024 * 1024;
 
 /** This process. */
 export const nodeProcess: CollectedProcess = {
+  availableBytes: Math.min(process.constrainedMemory() || Infinity, totalmem() || Infinity),
   workedMs: () => performance.eventLoopUtilization().active,
   residentBytes: () => process.memoryUsage.rss(),
   shrinkHeap,
