@@ -96,6 +96,7 @@ export class RecordAccumulator {
     wait: AbortableWait | undefined,
   ): void | Promise<void> {
     const { topic, partition } = record;
+    this.#time.beginCall();
     const input = this.#encode(record, topic);
     const known = this.#readyTopic(record);
     if (known !== undefined && !(input instanceof Promise)) {
@@ -113,6 +114,7 @@ export class RecordAccumulator {
   /** Adds a record to its batch, and promises its outcome. */
   send(record: ProducerRecord, wait: AbortableWait | undefined): Promise<SendResult> {
     const { topic, partition } = record;
+    this.#time.beginCall();
     const input = this.#encode(record, topic);
     const known = this.#readyTopic(record);
     if (known === undefined || input instanceof Promise) {
@@ -133,6 +135,7 @@ export class RecordAccumulator {
     results: BatchResults,
     wait: AbortableWait | undefined,
   ): void | Promise<void> {
+    this.#time.beginCall();
     const known = this.#finder.cached({ topic, wait });
     const promised =
       known !== undefined && !this.#admission.hasWaiting(topic)
@@ -174,6 +177,7 @@ export class RecordAccumulator {
     wait: AbortableWait | undefined,
   ): Promise<readonly SendResult[]> {
     const { topic, partition, records, condition } = append;
+    this.#time.beginCall();
     const kept = allKept(records.map((record) => this.#keep(this.#encode(record, topic))));
     const severalKeys = condition.keys !== undefined;
     const keyIndex = severalKeys || condition.revision !== undefined;

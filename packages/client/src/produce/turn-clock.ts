@@ -10,12 +10,17 @@ const RECORDS_PER_READING = 32;
 export class TurnClock {
   readonly #clock: Clock;
   #restCount = 0;
-  /** Milliseconds since 1970, at the last `update`. */
+  /** Milliseconds since 1970, at the last reading. */
   wallMs = 0;
   monotonicMs = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
+  }
+
+  /** Time order needs a timestamp from after the call began, also in the middle of a turn. */
+  beginCall(): void {
+    if (this.#restCount > 0) this.wallMs = this.#clock.wallMs();
   }
 
   /** Reads the clocks if needed. Must be called before the times are used. */
