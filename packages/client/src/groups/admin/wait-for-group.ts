@@ -19,7 +19,9 @@ export interface WaitForGroupOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-const POLL_INTERVAL_MS = 100;
+/** Most writes are applied within milliseconds, so polls begin quickly and then slow down. */
+const PAUSE_MS_MIN = 4;
+const PAUSE_MS_MAX = 100;
 /** After this many polls, a partition without a commit is checked for having only aborted records. */
 const POLLS_BEFORE_READ = 20;
 const POLLS_PER_ORIGIN_CHECK = 10;
@@ -32,6 +34,8 @@ interface Poll {
   readonly runs: SharedRuns<Committed>;
   waiterCount: number;
   dueAtMs: number;
+  /** When the newest waiter came. */
+  sinceMs: number;
 }
 
 /** By client, because each call of `log.admin()` returns a new object. */
@@ -50,10 +54,16 @@ export async function waitForGroup(
   let goals = await goalsFor(cluster, options);
   const writes = goals.filter(({ origin }) => origin !== undefined);
   const polls = pollsByCluster.get(cluster) ?? new Map<string, Poll>();
-  const poll = polls.get(groupId) ?? { runs: new SharedRuns(), waiterCount: 0, dueAtMs: 0 };
+  const poll = polls.get(groupId) ?? {
+    runs: new SharedRuns(),
+    waiterCount: 0,
+    dueAtMs: 0,
+    sinceMs,
+  };
   pollsByCluster.set(cluster, polls.set(groupId, poll));
   const ask = (signal: AbortSignal) => askWhenDue(cluster, groupId, poll, signal);
   poll.waiterCount += 1;
+  poll.sinceMs = sinceMs;
   try {
     for (let pollCount = 0, round = 1; goals.length > 0; round++) {
       if (round % POLLS_PER_ORIGIN_CHECK === 0)
@@ -146,7 +156,8 @@ async function askWhenDue(
     if (error.code === "GROUP_NOT_FOUND" || isOutage(error)) return error;
     throw error;
   } finally {
-    poll.dueAtMs = clock.monotonicMs() + POLL_INTERVAL_MS;
+    const nowMs = clock.monotonicMs();
+    poll.dueAtMs = nowMs + Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN + (nowMs - poll.sinceMs) / 4);
   }
 }
 
