@@ -10,6 +10,7 @@ export interface ReplayCommandOptions extends ConnectionOptions {
   readonly from: string;
   readonly to: string;
   readonly follow?: boolean;
+  readonly orderBy: "partition" | "time";
   readonly printCursor?: boolean;
   readonly partition?: number;
   readonly key?: readonly string[];
@@ -23,6 +24,7 @@ Examples:
   strata replay orders                                        all records
   strata replay orders --from @-1h --json                     the last hour, as JSON lines
   strata replay orders --from @2026-01-31T00:00:00Z --to @2026-02-01T00:00:00Z
+  strata replay orders --order-by time                        oldest first, across partitions
   strata replay orders --from -100                            the last 100 of each partition
   strata replay orders --partition 3 --from 100 --max 10
   strata replay orders --key order-17 --key order-18          fast if the topic has a key index
@@ -54,6 +56,11 @@ export function addReplayCommand(program: Command, context: CliContext): void {
         "--follow",
         "keep printing new records, also of new partitions, until Ctrl-C",
       ).conflicts("to"),
+    )
+    .addOption(
+      new Option("--order-by <order>", "time merges the partitions by their timestamps")
+        .choices(["partition", "time"])
+        .default("partition"),
     )
     .option("--print-cursor", "at the end, print a cursor to standard error, for a later --from")
     .option("--partition <number>", "only this partition", wholeNumber(0, 9999))

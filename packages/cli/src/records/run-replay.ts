@@ -58,6 +58,7 @@ export async function runReplay(
       ...(follow ? { follow } : { to }),
       ...partitions,
       ...(keys && { keys }),
+      orderBy: options.orderBy,
       uncommitted,
       signal,
     });

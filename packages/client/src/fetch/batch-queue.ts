@@ -7,6 +7,9 @@ import { ANY_SIZE, type BatchSize } from "./core/batch-size.ts";
 import { type Feed, lacksRoom } from "./feed.ts";
 import { FeedBatch } from "./feed-batch.ts";
 import { Fetcher } from "./fetcher.ts";
+import { TimeOrder } from "./time-order.ts";
+
+const SHARING = { arrival: "none", paced: "paced", time: "even" } as const;
 
 /** How batches are read. */
 export interface BatchQueueOptions<Key, Value> {
@@ -15,8 +18,8 @@ export interface BatchQueueOptions<Key, Value> {
   /** Ends the streams to the brokers when it closes. Default: `scope`. */
   readonly fetching?: Scope;
   readonly bufferBytes: number;
-  /** Whether partitions are read at their own pace, so that each needs its share of the buffer. */
-  readonly isShared: boolean;
+  /** Partitions are read as their records arrive, each at its own pace, or merged by time. */
+  readonly order: keyof typeof SHARING;
   readonly serdes: ConsumerSerdes<Key, Value>;
   readonly isUncommitted: boolean;
   /** Offset at which a partition's reading ends. */
@@ -33,10 +36,11 @@ interface Round<Key, Value> {
   recordCount: number;
 }
 
-/** Hands out the fetched records of all partitions in batches, round-robin and without waiting. */
+/** Hands out the fetched records of all partitions in batches, in turns or by time, without waiting. */
 export class BatchQueue<Key, Value> {
   readonly fetcher: Fetcher;
   readonly #options: BatchQueueOptions<Key, Value>;
+  readonly #timeOrder: TimeOrder | undefined;
   /** The feeds whose inbox may have something, with the one that has waited longest first. */
   readonly #ready = new Set<Feed>();
   readonly #stopped = new Map<Feed, CodedError>();
@@ -51,9 +55,11 @@ export class BatchQueue<Key, Value> {
   constructor(options: BatchQueueOptions<Key, Value>) {
     this.#options = options;
     const scope = options.fetching ?? options.scope;
+    if (options.order === "time") this.#timeOrder = new TimeOrder(options.cluster, scope, this);
     this.fetcher = new Fetcher({
       ...options,
       scope,
+      sharing: SHARING[options.order],
       listener: {
         onData: (feed) => {
           if (feed?.inbox.isEmpty === false) this.#ready.add(feed);
@@ -76,6 +82,13 @@ export class BatchQueue<Key, Value> {
     return true;
   }
 
+  /** Begins to read a partition. In time order, its feed must not be moved or paused afterwards. */
+  add(topic: string, partition: number, offset: number): Feed {
+    const feed = this.fetcher.add(topic, partition, offset);
+    this.#timeOrder?.merge.add(feed, this.#options.endOf(feed));
+    return feed;
+  }
+
   /** Resolves the promise of `changed`. */
   wake(): void {
     this.#wake?.resolve();
@@ -94,14 +107,18 @@ export class BatchQueue<Key, Value> {
     this.wake();
   }
 
-  /** The next batch, if one is ready. Throws a failure of the fetcher, and at a damaged batch. */
-  take(size: BatchSize): FeedBatch<Key, Value> | undefined {
+  /**
+   * The next batch, if one is ready. `sizeOf` can give a partition a size of its own. Throws a
+   * failure of the fetcher, and at a damaged batch.
+   */
+  take(size: BatchSize, sizeOf?: (feed: Feed) => BatchSize): FeedBatch<Key, Value> | undefined {
     this.#check();
     if (this.#zstd === "loading") return undefined;
     try {
+      if (this.#timeOrder !== undefined) return this.#takeEarliest(this.#timeOrder, size);
       for (let round; (round = this.#roundFor(size)) !== undefined; ) {
         const { feed, origin } = round;
-        const runs = feed.inbox.take(size, this.#options.endOf(feed));
+        const runs = feed.inbox.take(sizeOf?.(feed) ?? size, this.#options.endOf(feed));
         if (runs === undefined) continue;
         const batch = new FeedBatch(feed, origin, runs);
         round.recordCount += batch.count;
@@ -130,6 +147,17 @@ export class BatchQueue<Key, Value> {
     for (const [feed, error] of this.#stopped) {
       if (feed.state === "stopped") throw error;
       this.#stopped.delete(feed);
+    }
+  }
+
+  #takeEarliest(order: TimeOrder, size: BatchSize): FeedBatch<Key, Value> | undefined {
+    const { serdes, endOf } = this.#options;
+    for (;;) {
+      const feed = order.next();
+      if (feed === undefined) return undefined;
+      const { topic, partition, inbox } = feed;
+      const runs = inbox.take(size, endOf(feed), () => order.next() === feed);
+      if (runs !== undefined) return new FeedBatch(feed, { topic, partition, serdes }, runs);
     }
   }
 

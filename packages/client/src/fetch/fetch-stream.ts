@@ -8,7 +8,7 @@ import type {
 } from "@stratalog/protocol";
 import { PROBE_AFTER_MS } from "../connection/core/stream-silence.ts";
 import type { Connection, OutgoingStream } from "../ports/transport.ts";
-import { FetchBuffer } from "./core/fetch-buffer.ts";
+import { FetchBuffer, type Sharing } from "./core/fetch-buffer.ts";
 
 /** A partition to read, with the number that its pushes will carry. */
 export type FeedSubscription = Input<ConsumePartition> & { readonly subscription: number };
@@ -28,8 +28,7 @@ export interface FetchStreamOptions {
   readonly clientId: string;
   /** Bytes of batches that may be in flight or unread. */
   readonly bufferBytes: number;
-  /** Whether each partition is limited to its share of those bytes. */
-  readonly isShared: boolean;
+  readonly sharing: Sharing;
   readonly isUncommitted: boolean;
 }
 
@@ -52,7 +51,7 @@ export class FetchStream {
   #failure: CodedError | undefined;
 
   constructor(connection: Connection, options: FetchStreamOptions, listener: FetchStreamListener) {
-    this.buffer = new FetchBuffer(options.bufferBytes, options.isShared, (credit) => {
+    this.buffer = new FetchBuffer(options.bufferBytes, options.sharing, (credit) => {
       this.#stream.write({ credit });
     });
     this.#stream = connection.open("FetchService", "consume", {

@@ -5,6 +5,7 @@ import { backoffMs, LEADER_BACKOFF, waitAfter } from "../connection/core/backoff
 import type { Cluster } from "../connection/cluster.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { BacklogWatch } from "./backlog-watch.ts";
+import type { Sharing } from "./core/fetch-buffer.ts";
 import { FetchStream } from "./fetch-stream.ts";
 import {
   abortedBefore,
@@ -37,8 +38,7 @@ export interface FetcherOptions {
   readonly scope: Scope;
   /** Bytes buffered or in flight per broker. */
   readonly bufferBytes: number;
-  /** Whether each partition is limited to its share of those bytes, and its end is kept current. */
-  readonly isShared: boolean;
+  readonly sharing: Sharing;
   readonly isUncommitted: boolean;
   /** Offset at which a partition's reading ends. */
   readonly endOf: (feed: Feed) => number;
@@ -69,7 +69,7 @@ export class Fetcher {
     this.#scope = options.scope;
     const onRefreshed = (feeds: readonly Feed[]): void => this.#rerouteIfLeaderMoved(feeds);
     this.#silence = new SilenceWatch({ ...options, feeds: this.#feeds, onRefreshed });
-    if (options.isShared) {
+    if (options.sharing === "paced") {
       this.#backlogs = new BacklogWatch({ ...options, feeds: this.#feeds, streams: this.#streams });
     }
     const { rack } = this.#cluster.options;

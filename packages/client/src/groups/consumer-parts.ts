@@ -41,7 +41,7 @@ export function consumerParts<Key, Value>(
     cluster,
     scope,
     bufferBytes: settings.bufferBytes,
-    isShared: true,
+    order: "paced",
     endOf: () => Number.POSITIVE_INFINITY,
     onData: () => {},
     isUncommitted: settings.isUncommitted,

@@ -43,8 +43,8 @@ import {
   errorOf,
   findQueue,
   nameFields,
-  needsLevel,
 } from "./queue-calls.ts";
+import { needsLevel } from "../core/needs-level.ts";
 import {
   applyTopicOptions,
   compareDeduplication,

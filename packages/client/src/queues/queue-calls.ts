@@ -5,6 +5,7 @@ import {
   type QueueDescription as WireQueue,
   type QueueFailure,
 } from "@stratalog/protocol";
+import { needsLevel } from "../core/needs-level.ts";
 import { isUnknownMethod } from "../connection/core/access-errors.ts";
 import { LEADER_BACKOFF } from "../connection/core/backoff.ts";
 import type { MethodRequest, MethodResponse, UnaryName } from "../ports/transport.ts";
@@ -90,14 +91,6 @@ export async function callQueueWith<M extends Method>(
       throw new CodedError(error.code, message, { cause: error });
     }
   });
-}
-
-/** The refusal of a call or an option that the cluster is too old for. */
-export function needsLevel(level: number, what: string, cause?: CodedError): CodedError {
-  const message =
-    `${what} needs feature level ${level}: upgrade every broker to 0.${level}.0 or later, then run ` +
-    "`strata cluster upgrade finish`";
-  return new CodedError("UNSUPPORTED_VERSION", message, cause && { cause });
 }
 
 /** Repeats a read until every partition has answered, for at most the client's request timeout. */

@@ -2,7 +2,7 @@ import { CodedError } from "@stratalog/base";
 import type { Outcome } from "./core/settlement.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import type { HeldJob } from "./held-job.ts";
-import { needsLevel } from "./queue-calls.ts";
+import { needsLevel } from "../core/needs-level.ts";
 
 /**
  * A worker's releases with `holdQueue`, until a leader has answered them.

@@ -1,7 +1,8 @@
 // An earlier broker ignores the fields and headers that it does not know. So the client checks
 // the cluster's feature level before it uses them.
 import type { Cluster } from "../connection/cluster.ts";
-import { callQueue, nameFields, needsLevel, requiredPart } from "./queue-calls.ts";
+import { needsLevel } from "../core/needs-level.ts";
+import { callQueue, nameFields, requiredPart } from "./queue-calls.ts";
 import type { QueueName } from "./queue-types.ts";
 
 /** Brokers report the level from this one on, so it is the lowest that can be required. */

@@ -5,7 +5,7 @@ import { type ComparedSetting, warnOfDifferences } from "../admin/setting-warnin
 import { alterConfig, askForTopic } from "../admin/topic-changes.ts";
 import { windowMsOf } from "../admin/topic-settings.ts";
 import type { Cluster } from "../connection/cluster.ts";
-import { needsLevel } from "./queue-calls.ts";
+import { needsLevel } from "../core/needs-level.ts";
 import type { NewQueue } from "./queue-types.ts";
 
 const WINDOW = "message.id.window.ms";

@@ -14,6 +14,7 @@ import {
 } from "../core/options/option-kind.ts";
 import type { Deserializer } from "../core/serdes/serde.ts";
 import { BUFFER_BYTES } from "../fetch/buffer-bytes.ts";
+import { READ_ORDER } from "../fetch/time-order.ts";
 import type { ReplayProgress } from "./replay-progress.ts";
 
 /**
@@ -60,6 +61,11 @@ export interface ReplayOptions<Key = Uint8Array, Value = Uint8Array> {
   readonly to?: ReplayEnd;
   /** Keeps waiting for new records instead of ending. Leave `to` out with it. Default: false. */
   readonly follow?: boolean;
+  /**
+   * "time" merges the partitions: a write that was acknowledged in an earlier millisecond than
+   * another began comes first. It uses no key index. Default: "partition", an order only within each.
+   */
+  readonly orderBy?: "partition" | "time" | undefined;
   /** Also reads the records of open and aborted transactions. Default: false. */
   readonly uncommitted?: boolean;
   /** Aborting this signal ends the replay with ABORTED, and releases its streams at once. */
@@ -105,6 +111,7 @@ export const REPLAY_OPTIONS: OptionSetOf<ReplayOptions> = {
     from: { kind: REPLAY_START },
     to: { kind: REPLAY_END },
     follow: { kind: orLeftOut(flag) },
+    orderBy: { kind: READ_ORDER },
     uncommitted: { kind: flag },
     signal: { kind: signal },
     bufferBytes: { kind: BUFFER_BYTES },

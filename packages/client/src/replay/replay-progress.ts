@@ -39,10 +39,9 @@ export class ProgressMeter {
   readonly #clock: Clock;
   readonly #intervalMs: number;
   readonly #onProgress: ((progress: ReplayProgress) => void) | undefined;
-  readonly #ranges = new Map<number, PartitionRange>();
-  readonly #positions = new Map<number, number>();
-  /** The partitions that have not been read to their end. */
-  readonly #unfinished = new Set<number>();
+  readonly #ranges = new Map<number, PartitionRange & { position: number }>();
+  /** How many partitions have not been read to their end. */
+  #unfinishedCount = 0;
   #isFinished = false;
   #reportedMs = Number.NEGATIVE_INFINITY;
   #passedMs = Number.NEGATIVE_INFINITY;
@@ -60,29 +59,30 @@ export class ProgressMeter {
 
   begin(ranges: readonly PartitionRange[]): void {
     for (const range of ranges) {
-      this.#ranges.set(range.partition, range);
-      if (range.start < range.end) this.#unfinished.add(range.partition);
+      this.#ranges.set(range.partition, { ...range, position: range.start });
+      if (range.start < range.end) this.#unfinishedCount++;
     }
     this.#report();
   }
 
   /** Notes that every record before `position` was read. */
   pass(partition: number, position: number): void {
-    if (!this.#unfinished.has(partition)) return;
-    this.#positions.set(partition, position);
-    if (position >= (this.#ranges.get(partition)?.end ?? 0)) this.#unfinished.delete(partition);
+    const range = this.#ranges.get(partition);
+    if (range === undefined || range.position >= range.end) return;
+    range.position = Math.min(position, range.end);
+    if (position >= range.end) this.#unfinishedCount--;
     if (this.#onProgress === undefined) return;
     const nowMs = this.#clock.monotonicMs();
     const wasQuick = nowMs - this.#passedMs < QUICK_SHARE * this.#intervalMs;
     this.#joinedMax = wasQuick ? Math.min(2 * this.#joinedMax, ANY_SIZE.max) : 1;
     this.#passedMs = nowMs;
-    if (this.#unfinished.size === 0) this.finish();
+    if (this.#unfinishedCount === 0) this.finish();
     else if (nowMs - this.#reportedMs >= this.#intervalMs) this.#report();
   }
 
   /** Progress is reported between batches, so a slow reader gets its stored batches one by one. */
   limit(size: BatchSize): BatchSize {
-    const isReporting = this.#onProgress !== undefined && this.#unfinished.size > 0;
+    const isReporting = this.#onProgress !== undefined && this.#unfinishedCount > 0;
     const max = this.#joinedMax;
     return isReporting && !size.isExact && max < size.max ? { ...size, max } : size;
   }
@@ -91,15 +91,14 @@ export class ProgressMeter {
   finish(): void {
     if (this.#isFinished) return;
     this.#isFinished = true;
-    this.#unfinished.clear();
-    for (const { partition, end } of this.#ranges.values()) this.#positions.set(partition, end);
+    this.#unfinishedCount = 0;
+    for (const range of this.#ranges.values()) range.position = range.end;
     this.#report();
   }
 
   progress(): ReplayProgress {
     let [done, total] = [0, 0];
-    const partitions = [...this.#ranges.values()].map(({ partition, start, end }) => {
-      const position = Math.min(this.#positions.get(partition) ?? start, end);
+    const partitions = [...this.#ranges.values()].map(({ partition, start, position, end }) => {
       done += position - start;
       total += end - start;
       return publicResult({

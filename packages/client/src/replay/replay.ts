@@ -1,4 +1,4 @@
-import type { Logger } from "@stratalog/base";
+import { CodedError, type Logger } from "@stratalog/base";
 import { ConsumedBatch } from "../fetch/core/consumed-batch.ts";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import { KeyFilter } from "./core/key-filter.ts";
@@ -24,8 +24,8 @@ import { isInterruption, TopicReader } from "./topic-reader.ts";
  * Iterate over it once, either directly or with `batches()`.
  *
  * The end of each partition is fixed when the replay starts. Records are in order within
- * a partition. The replay waits for transactions that are open before its end, and skips aborted
- * records.
+ * a partition, and with `orderBy: "time"` across them. The replay waits for transactions that are
+ * open before its end, and skips aborted records.
  *
  * In a compacted topic, a key can be missing completely if a record after the replay's end has
  * replaced its last record. `materialize` handles that case by reading further.
@@ -36,6 +36,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
   readonly #reader: TopicReader<Key, Value>;
   readonly #filter: KeyFilter | undefined;
   readonly #follows: boolean;
+  readonly #isByTime: boolean;
   readonly #logger: Logger;
 
   /** @internal Use `Stratalog.replay`. */
@@ -44,6 +45,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
     this.#reader = new TopicReader(cluster, options, { scope: cluster.scope });
     this.#filter = keys === undefined ? undefined : new KeyFilter(keys);
     this.#logger = cluster.environment.logger;
+    this.#isByTime = options.orderBy === "time";
     this.#follows = follow && to === undefined;
     if (follow && !this.#follows) {
       const text = "replay: follow is ignored, because the option to sets an end";
@@ -75,13 +77,18 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
 
   /**
    * Iterates over batches, each with records of one partition. This is the fastest way to read.
-   * Pass `max` to get batches of that size, however the records were written.
+   * Pass `max` to get batches of that size, however the records were written. In time order, a batch
+   * also ends where another partition is next.
    *
    * With `keys`, a batch's `count` includes records that do not match, but iterating over the batch
    * skips them. With `whole`, the replay scans the topic instead of using its key index.
    */
   batches(options?: BatchOptions): AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void> {
     const size = batchSizeOf(takeOptions(BATCH_OPTIONS, options, this.#logger));
+    if (this.#isByTime && size.maxWaitMs > 0) {
+      const message = "batches: leave maxWaitMs out, because batches in time order do not fill";
+      throw new CodedError("INVALID_REQUEST", message);
+    }
     return interruptible((left) => this.#batches(size, left));
   }
 

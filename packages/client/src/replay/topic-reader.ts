@@ -180,7 +180,7 @@ export class TopicReader<Key, Value> {
 
   async #start(): Promise<Start<Key, Value>> {
     const { topic, from, keys, key, value, uncommitted = false, signal } = this.#options;
-    const { bufferBytes = BUFFER_BYTES_DEFAULT } = this.#options;
+    const { bufferBytes = BUFFER_BYTES_DEFAULT, orderBy } = this.#options;
     const { scope } = this;
     this.check();
     if (signal !== undefined) scope.onClose(onAbort(signal, () => scope.close()));
@@ -198,7 +198,7 @@ export class TopicReader<Key, Value> {
     this.meter.begin(ranges);
     const reading = { serdes: { key, value }, bufferBytes, signal: scope.signal };
     const indexed =
-      keys !== undefined && !uncommitted && canUseIndex(known, keys.length)
+      keys !== undefined && !uncommitted && orderBy !== "time" && canUseIndex(known, keys.length)
         ? new IndexedBatches(replayByIndex(this.#cluster, known, ranges, { ...reading, keys }))
         : undefined;
     return { known, ranges, indexed };
@@ -246,9 +246,9 @@ export class TopicReader<Key, Value> {
     this.#cluster.refreshIfOld(known, nowMs, isConfirmed ? undefined : LIVE_CHECK_MS);
   }
 
-  #addFeed({ fetcher }: BatchQueue<Key, Value>, partition: number): void {
+  #addFeed(queue: BatchQueue<Key, Value>, partition: number): void {
     const position = this.#positions[partition] ?? 0;
-    this.feeds.set(partition, fetcher.add(this.#options.topic, partition, position));
+    this.feeds.set(partition, queue.add(this.#options.topic, partition, position));
   }
 
   /** Replaces the previous queue, so that a reader never has two streams to one broker. */
@@ -263,7 +263,7 @@ export class TopicReader<Key, Value> {
       cluster: this.#cluster,
       scope: this.#fetchScope,
       bufferBytes,
-      isShared: false,
+      order: this.#options.orderBy === "time" ? "time" : "arrival",
       serdes: { key, value },
       isUncommitted: uncommitted,
       endOf: ({ partition }) => this.#endOf(partition),
@@ -292,7 +292,8 @@ export class TopicReader<Key, Value> {
       if (await this.#staysSilent(queue, waitMs)) {
         this.#checkDeleted();
         if (leftMs() > 0) continue;
-        if (!unfinished.every(isHeldUp)) throw this.#timedOut();
+        if (unfinished.some((feed) => feed.inbox.isEmpty && !isHeldUp(feed)))
+          throw this.#timedOut();
       }
       leftMs = this.#cluster.timeLeft();
     }

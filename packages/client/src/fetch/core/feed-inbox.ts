@@ -1,10 +1,12 @@
 import { CodedError } from "@stratalog/base";
 import {
   baseOffsetOf,
+  baseTimestampOf,
   isControl,
   isSparse,
   type JoinedBatches,
   lastOffsetDeltaOf,
+  maxTimestampOf,
   openBatch,
   type RecordCursor,
   recordCountOf,
@@ -76,6 +78,24 @@ export class FeedInbox {
     return this.#rest === undefined ? (this.#first?.arrivedMs ?? 0) : this.#restArrivedMs;
   }
 
+  /**
+   * The largest timestamp of the next stored batch, or Infinity if the inbox is empty. A hole, damage
+   * and the rest of a split batch need not wait for anything, so their time is −Infinity.
+   */
+  get nextTimeMs(): number {
+    const batches = this.#first?.batches;
+    if (this.#rest !== undefined || this.#position === batches?.intactBytes) return -Infinity;
+    if (batches === undefined) return Infinity;
+    const timeMs = maxTimestampOf(batches.bytes, this.#position);
+    // Early releases stored the −1 that some of Kafka's clients send.
+    return timeMs === -1 ? baseTimestampOf(batches.bytes, this.#position) : timeMs;
+  }
+
+  /** The base offset of the batch with that time. */
+  get nextOffset(): number {
+    return this.#first === undefined ? -1 : baseOffsetOf(this.#first.batches.bytes, this.#position);
+  }
+
   add(arrival: FetchedBatches): void {
     const last = this.#last;
     // Holes take no credit, so a reader that is not reading must not collect one for each push.
@@ -101,18 +121,19 @@ export class FeedInbox {
 
   /**
    * Takes the next records before the offset `to`, as a list of runs, or else a hole. Throws at a
-   * stored batch that cannot be opened, which stays in the inbox.
+   * stored batch that cannot be opened, which stays in the inbox. With `isNext`, each stored batch
+   * after the first is taken only if that function agrees.
    */
-  take(size: BatchSize, to: number): RecordRun | undefined {
+  take(size: BatchSize, to: number, isNext?: () => boolean): RecordRun | undefined {
     const wasSplit = this.#rest !== undefined;
-    const first = this.#nextRun(size.max, to);
+    const first = this.#nextRun(size.max, to, isNext);
     if (first === undefined || first.count === 0 || !size.isExact) return first;
     const head = size.isWhole ? first : this.#cut(first, size.max);
     let hole: RecordRun | undefined;
     let room = size.max - head.count;
     let { sizeBytes } = head;
     for (let last = head; room > 0; ) {
-      const run = this.#tryNextRun(room, to);
+      const run = isNext?.() === false ? undefined : this.#tryNextRun(room, to, isNext);
       if (run === undefined) break;
       hole = run.count === 0 ? run : undefined;
       if (hole !== undefined) continue;
@@ -133,23 +154,25 @@ export class FeedInbox {
     return head;
   }
 
-  #tryNextRun(max: number, to: number): RecordRun | undefined {
+  #tryNextRun(max: number, to: number, isNext?: () => boolean): RecordRun | undefined {
     try {
-      return this.#nextRun(max, to);
+      return this.#nextRun(max, to, isNext);
     } catch {
       // The records before that batch are delivered first. The next `take` throws again.
       return undefined;
     }
   }
 
-  #nextRun(max: number, to: number): RecordRun | undefined {
+  #nextRun(max: number, to: number, isNext?: () => boolean): RecordRun | undefined {
     let run = this.#rest;
     this.#rest = undefined;
     for (let arrival; run === undefined && (arrival = this.#first) !== undefined; ) {
       const { length } = arrival.batches.bytes;
       this.#restArrivedMs = arrival.arrivedMs;
-      run = this.#position < length ? this.#open(arrival, max, to) : holeAtEndOf(arrival, to);
+      if (this.#position === length) run = holeAtEndOf(arrival, to);
+      else run = this.#open(arrival, isNext === undefined ? max : 0, to);
       if (this.#position === length && arrival.from >= arrival.end) this.#shift();
+      if (run === undefined && isNext?.() === false) break;
     }
     return run;
   }

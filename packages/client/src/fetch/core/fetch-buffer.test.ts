@@ -7,7 +7,7 @@ const SIZE = 64_000;
 /** A buffer, and a broker that sends all that its credit allows. */
 function streamOf(count: number, isShared = true) {
   let streamCredit = SIZE;
-  const buffer = new FetchBuffer(SIZE, isShared, ({ bytes, subscriptions }) => {
+  const buffer = new FetchBuffer(SIZE, isShared ? "paced" : "none", ({ bytes, subscriptions }) => {
     streamCredit += bytes;
     for (const change of subscriptions) credits[change.subscription] += change.bytes;
   });

@@ -6,6 +6,12 @@ export interface CreditChange {
   readonly subscriptions: readonly { readonly subscription: number; readonly bytes: number }[];
 }
 
+/**
+ * How partitions share a buffer: with no limits of their own, "paced" by how fast each is read, or
+ * in "even" parts for a reader that may have to wait for any one of them.
+ */
+export type Sharing = "none" | "paced" | "even";
+
 /** A share has at least this part of the buffer, because smaller reads are inefficient. */
 const SHARE_MIN = 1 / 64;
 /** Shares stop making room for their readers' needs once this part of the buffer is held. */
@@ -54,15 +60,18 @@ export class Share implements BufferShare {
  * The bytes of one stream that may be in flight or unread. The broker sends only what it has credit
  * for. Credit returns a quarter of the buffer at a time, so that a fast reader never waits.
  *
- * In a shared buffer, each subscription also has a limit of its own, so that a slow partition
+ * In a paced buffer, each subscription also has a limit of its own, so that a slow partition
  * leaves room for the others. Half of the buffer is divided evenly. A partition that is read
  * quickly may exceed its part: it may hold what it reads in one tick, which it will free soon.
  * Unless the buffer is crowded, the limit also gives way to what the reader needs: it leaves out
  * the records that handlers are working on, and has room for a batch of the wanted size.
+ *
+ * In an even buffer, only the subscriptions' limits count, and the stream's credit returns at once.
+ * A batch can exceed its limit, and such batches must not use up the credit of the awaited partition.
  */
 export class FetchBuffer {
   readonly #sizeBytes: number;
-  readonly #isShared: boolean;
+  readonly #sharing: Sharing;
   readonly #send: (change: CreditChange) => void;
   readonly #shares = new Map<number, Share>();
   #creditBytes: number;
@@ -71,9 +80,9 @@ export class FetchBuffer {
   #freedBytes = 0;
 
   /** The caller grants the first `sizeBytes`. */
-  constructor(sizeBytes: number, isShared: boolean, send: (change: CreditChange) => void) {
+  constructor(sizeBytes: number, sharing: Sharing, send: (change: CreditChange) => void) {
     this.#sizeBytes = sizeBytes;
-    this.#isShared = isShared;
+    this.#sharing = sharing;
     this.#send = send;
     this.#creditBytes = sizeBytes;
   }
@@ -82,7 +91,7 @@ export class FetchBuffer {
   add(subscriptions: readonly number[]): readonly Share[] {
     const shares = subscriptions.map((each) => new Share(each, this.#onChanged));
     for (const share of shares) this.#shares.set(share.subscription, share);
-    for (const share of this.#isShared ? shares : []) {
+    for (const share of this.#sharing === "none" ? [] : shares) {
       share.isLimited = true;
       share.creditBytes = this.#limitOf(share);
     }
@@ -103,6 +112,10 @@ export class FetchBuffer {
     this.#heldBytes += sizeBytes;
     share.creditBytes -= sizeBytes;
     share.heldBytes += sizeBytes;
+    if (this.#sharing === "even") {
+      this.#freedBytes += sizeBytes;
+      this.#onChanged(share, 0);
+    }
     return share;
   }
 
@@ -114,13 +127,14 @@ export class FetchBuffer {
 
   /** Takes credit back from the subscriptions that have slowed down. To be called every second. */
   tick(): void {
+    if (this.#sharing !== "paced") return;
     const changed: Share[] = [];
-    for (const share of this.#isShared ? this.#shares.values() : []) {
+    for (const share of this.#shares.values()) {
       share.earlierReadBytes = share.readBytes;
       share.readBytes = 0;
       if (this.#usedBy(share) > this.#limitOf(share) || this.#isDue(share)) changed.push(share);
     }
-    const isBlocked = this.#isShared && this.#creditBytes <= 0 && this.#freedBytes > 0;
+    const isBlocked = this.#creditBytes <= 0 && this.#freedBytes > 0;
     if (isBlocked && changed.length === 0) this.#grant([]);
     while (changed.length > 0) this.#grant(changed.splice(0, SUBSCRIPTIONS_PER_MESSAGE));
   }
@@ -129,7 +143,7 @@ export class FetchBuffer {
     this.#heldBytes -= sizeBytes;
     share.heldBytes -= sizeBytes;
     share.readBytes += sizeBytes;
-    this.#freedBytes += sizeBytes;
+    if (this.#sharing !== "even") this.#freedBytes += sizeBytes;
     if (share.isLimited && this.#isDue(share)) this.#grant([share]);
     else if (4 * this.#freedBytes >= this.#sizeBytes) this.#grant([]);
   };
@@ -148,6 +162,7 @@ export class FetchBuffer {
 
   #limitOf({ readBytes, earlierReadBytes, wantedBytes }: Share): number {
     const { size: count } = this.#shares;
+    if (this.#sharing === "even") return Math.ceil(this.#sizeBytes / count);
     const evenBytes = this.#sizeBytes * Math.max(SHARE_MIN, 1 / (2 * count));
     const mostBytes = count === 1 ? this.#sizeBytes : this.#sizeBytes / 2;
     // Credit is renewed when half of the limit is free, so a full batch needs twice its size.

@@ -1,0 +1,82 @@
+import { CodedError } from "@stratalog/base";
+import type { Cluster } from "../connection/cluster.ts";
+import { listOffsets } from "../connection/list-offsets.ts";
+import { isOutage, OUTAGE_PAUSE_MS } from "../connection/retry-until.ts";
+import { needsLevel } from "../core/needs-level.ts";
+import { oneOf, orLeftOut } from "../core/options/option-kind.ts";
+import { partitionName } from "../core/topic-partition.ts";
+import type { Scope } from "../runtime/scope.ts";
+import { TimeMerge } from "./core/time-merge.ts";
+import type { Feed } from "./feed.ts";
+
+/** The values of `orderBy`. Before 0.8.0, any value caused only a warning. */
+export const READ_ORDER = orLeftOut(oneOf("partition", "time"));
+
+/** Older brokers have no credit for each partition, so nothing would bound a merge's memory. */
+const CREDIT_LEVEL = 6;
+const WAIT_LOGGED_MS = 2_000;
+
+interface Listener {
+  wake(): void;
+  fail(error: CodedError): void;
+}
+
+/** Merges feeds by time. It asks the leaders for their ends when needed, and logs long waits. */
+export class TimeOrder {
+  readonly merge = new TimeMerge<Feed>();
+  readonly #cluster: Cluster;
+  readonly #scope: Scope;
+  readonly #listener: Listener;
+  #isAsking = false;
+  #waitsSinceMs: number | undefined;
+
+  /** The client must have metadata. */
+  constructor(cluster: Cluster, scope: Scope, listener: Listener) {
+    this.#cluster = cluster;
+    this.#scope = scope;
+    this.#listener = listener;
+    if (cluster.cache.featureLevel < CREDIT_LEVEL) throw needsLevel(CREDIT_LEVEL, "time order");
+  }
+
+  /** The feed whose next batch may be taken. */
+  next(): Feed | undefined {
+    const feed = this.merge.next();
+    const { awaited } = this.merge;
+    if (awaited === undefined) this.#waitsSinceMs = undefined;
+    else this.#noteWait(awaited);
+    if (awaited === "ends" && !this.#isAsking) {
+      this.#askForEnds().catch((error: unknown) => this.#listener.fail(CodedError.from(error)));
+    }
+    return feed;
+  }
+
+  /** No timeout may stand in for an answer, so this asks for as long as it takes. */
+  async #askForEnds(): Promise<void> {
+    this.#isAsking = true;
+    const endRound = this.merge.beginRound();
+    const at = "latest" as const;
+    const questions = this.merge.feeds.map(({ topic, partition }) => ({ topic, partition, at }));
+    while (this.#isAsking) {
+      try {
+        const ends = await listOffsets(this.#cluster, questions, this.#scope.signal);
+        endRound(ends.map(({ offset }) => offset));
+        this.#isAsking = false;
+      } catch (error) {
+        if (!isOutage(error) && !CodedError.from(error).retriable) throw error;
+        await this.#scope.sleep(OUTAGE_PAUSE_MS);
+      }
+    }
+    this.#listener.wake();
+  }
+
+  #noteWait(awaited: Feed | "ends"): void {
+    const nowMs = this.#cluster.environment.clock.monotonicMs();
+    const sinceMs = (this.#waitsSinceMs ??= nowMs);
+    if (nowMs - sinceMs < WAIT_LOGGED_MS) return;
+    const isDown = (each: Feed): boolean => each.state === "unrouted" || each.attempts > 0;
+    const feed = awaited === "ends" ? this.merge.feeds.find(isDown) : awaited;
+    const what = feed ? `${partitionName(feed)} can be read` : "every partition's leader answers";
+    const text = `a reader in time order holds its records back until ${what}`;
+    this.#cluster.waits.note(`time order, until ${what}`, text, sinceMs);
+  }
+}
