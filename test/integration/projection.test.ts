@@ -3,7 +3,7 @@
 import { deferred, silentLogger } from "@stratalog/base";
 import { json, type Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
-import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { MemoryDatabase } from "../kit/loads/memory-database.ts";
 
 const PATIENT = { timeout: 30_000 };
@@ -12,6 +12,7 @@ let log: Stratalog;
 let store: MemoryDatabase<unknown>;
 let lines: string[];
 let topic: string;
+let orderBy: "time" | undefined;
 let testCount = 0;
 
 beforeAll(async () => {
@@ -20,6 +21,7 @@ beforeAll(async () => {
 afterAll(() => cluster.stop());
 beforeEach(async () => {
   testCount += 1;
+  orderBy = undefined;
   [store, lines, topic] = [new MemoryDatabase(), [], `bank-${testCount}`];
   const note = (_fields, text) => void lines.push(text);
   log = cluster.connect({ logger: { ...silentLogger, warn: note, error: note } });
@@ -32,6 +34,7 @@ const project = (options = {}, client = log) =>
   client.project({
     group: topic,
     topics: [topic],
+    orderBy,
     value: json(),
     store,
     apply,
@@ -47,69 +50,203 @@ const send = (...values) =>
 const caughtUp = () => log.admin().waitForGroup(topic, { topic, to: "end" });
 const fail = () => Promise.reject(new Error("no such column"));
 
-it("applies whole batches with their tombstones, and continues after a restart", async () => {
-  await send(1, 2, null);
-  await send(3);
-  const options = { max: 1, apply: (records, tx) => tx.push(records.map(({ value }) => value)) };
-  const first = await project(options);
-  await caughtUp();
-  expect(first.status).toEqual({ state: "running", error: undefined });
-  await first.close();
-  await send(4);
-  await project(options);
-  await caughtUp();
-  expect(store.rows).toEqual([[1, 2, null], [3], [4]]);
-  expect(lines).toEqual([]);
-});
+describe.for([undefined, "time"])("with orderBy %s", (order) => {
+  beforeEach(() => void (orderBy = order));
 
-it("applies a backlog of single events in a few transactions", async () => {
-  const producer = log.producer();
-  for (let value = 0; value < 300; value++) await producer.send({ topic, partition: 0, value });
-  const counted = vi.fn(apply);
-  await project({ apply: counted });
-  await caughtUp();
-  expect(store.rows).toHaveLength(300);
-  expect(counted.mock.calls.length).toBeLessThan(5);
-});
-
-it("moves the store and the group past an aborted transaction at the end", async () => {
-  const aborted = log.producer().transaction(async (tx) => {
-    await tx.send({ topic, partition: 0, value: 1 });
-    await fail();
+  it("applies whole batches with their tombstones, and continues after a restart", async () => {
+    await send(1, 2, null);
+    await send(3);
+    const options = { max: 1, apply: (records, tx) => tx.push(records.map(({ value }) => value)) };
+    const first = await project(options);
+    await caughtUp();
+    expect(first.status).toEqual({ state: "running", error: undefined });
+    await first.close();
+    await send(4);
+    await project(options);
+    await caughtUp();
+    expect(store.rows).toEqual([[1, 2, null], [3], [4]]);
+    expect(lines).toEqual([]);
   });
-  await expect(aborted).rejects.toThrow("no such column");
-  await project();
-  await caughtUp();
-  expect(store.partitions.get(`${topic}/0`)).toMatchObject({ offset: 1n, rows: [] });
-});
 
-it("has moved the group back to an emptied store when it resolves", async () => {
-  await send(1, 2);
-  const first = await project();
-  await caughtUp();
-  await first.close();
-  store.partitions.clear();
-  await project({ apply: fail });
-  const { offsets } = await log.admin().describeGroup(topic);
-  expect(offsets.map(({ offset }) => offset)).toEqual([0n, 0n]);
-});
-
-it("reports an apply that keeps throwing, and retries all of its records", async () => {
-  await send(1, 2);
-  const broken = vi.fn((records, _tx) => records.pop() && fail());
-  const projection = await project({ apply: broken });
-  await expect.poll(() => broken.mock.calls.length, PATIENT).toBeGreaterThan(6);
-  const text = `applying offsets 0 to 1 of ${topic}/0 has failed`;
-  expect(projection.status.state).toBe("retrying");
-  expect(projection.status.error).toMatchObject({
-    message: expect.stringContaining(text),
-    details: { topic, partition: 0, firstOffset: 0, lastOffset: 1 },
-    cause: { message: "no such column" },
+  it("applies a backlog of single events in a few transactions", async () => {
+    const producer = log.producer();
+    for (let value = 0; value < 300; value++) await producer.send({ topic, partition: 0, value });
+    const counted = vi.fn(apply);
+    await project({ apply: counted });
+    await caughtUp();
+    expect(store.rows).toHaveLength(300);
+    expect(counted.mock.calls.length).toBeLessThan(5);
   });
-  expect(lines[0]).toContain(`${text} in attempt 1: Error: no such column`);
-  broken.mockImplementation(apply);
-  await caughtUp();
-  expect([store.rows, projection.status.state]).toEqual([[1, 2], "running"]);
+
+  it("moves the store and the group past an aborted transaction at the end", async () => {
+    const aborted = log.producer().transaction(async (tx) => {
+      await tx.send({ topic, partition: 0, value: 1 });
+      await fail();
+    });
+    await expect(aborted).rejects.toThrow("no such column");
+    await project();
+    await caughtUp();
+    expect(store.partitions.get(`${topic}/0`)).toMatchObject({ offset: 1n, rows: [] });
+  });
+
+  it("has moved the group back to an emptied store when it resolves", async () => {
+    await send(1, 2);
+    const first = await project();
+    await caughtUp();
+    await first.close();
+    store.partitions.clear();
+    await project({ apply: fail });
+    const { offsets } = await log.admin().describeGroup(topic);
+    expect(offsets.map(({ offset }) => offset)).toEqual([0n, 0n]);
+    expect(lines[0]).toContain(
+      `its group has handled ${topic}/0 up to offset 2, but its store has 0`,
+    );
+  });
+
+  it("reports an apply that keeps throwing, and retries all of its records", async () => {
+    await send(1, 2);
+    const broken = vi.fn((records, _tx) => records.pop() && fail());
+    const projection = await project({ apply: broken });
+    await expect.poll(() => broken.mock.calls.length, PATIENT).toBeGreaterThan(6);
+    const text = `applying offsets 0 to 1 of ${topic}/0 has failed`;
+    expect(projection.status.state).toBe("retrying");
+    expect(projection.status.error).toMatchObject({
+      message: expect.stringContaining(text),
+      details: { topic, partition: 0, firstOffset: 0, lastOffset: 1 },
+      cause: { message: "no such column" },
+    });
+    expect(lines[0]).toContain(`${text} in attempt 1: Error: no such column`);
+    broken.mockImplementation(apply);
+    await caughtUp();
+    expect([store.rows, projection.status.state]).toEqual([[1, 2], "running"]);
+  });
+
+  it("stops at a record that cannot be parsed, and after its last attempt", async () => {
+    await send(1, Buffer.from("{"), 3);
+    expect(await failureOf()).toMatchObject({
+      code: "SERDE_FAILED",
+      details: { topic, partition: 0, offset: 1, firstOffset: 0, lastOffset: 2 },
+    });
+    expect(lines).toEqual([expect.stringContaining(`value of ${topic}/0 at 1`)]);
+    const error = await failureOf({ apply: fail, retry: { attempts: 2 } });
+    expect(error.message).toMatch(/offsets 0 to 2 .*no such column/);
+    expect(store.partitions.get(`${topic}/0`)).toMatchObject({ offset: 0n, rows: [] });
+  });
+
+  it("stops at deleted records, and goes on in the ways that it names", async () => {
+    for (const value of [1, 2, 3]) await send(value);
+    await log.admin().deleteRecords(topic, { partitions: [0], before: { offset: 2 } });
+    expect((await failureOf()).message).toMatch(/offsets 0 to 1 .* pass from: "earliest"/);
+    store.setOffset(`${topic}/0`, 1);
+    expect((await failureOf({ from: "earliest" })).message).toContain("set its stored offset to 2");
+    store.setOffset(`${topic}/0`, 9);
+    expect((await failureOf()).message).toMatch(/beyond the end .* rebuild/);
+    store.partitions.clear();
+    await project({ from: "earliest" });
+    await caughtUp();
+    expect(store.rows).toEqual([3]);
+  });
+
+  it("stops when its topic is created again, and does not start on another cluster", async () => {
+    await send(1);
+    const failure = failureOf();
+    await caughtUp();
+    await log.admin().deleteTopic(topic);
+    await log.admin().createTopic({ name: topic, partitions: 2 });
+    await send(2, 3);
+    const refusal = {
+      details: { subcode: "other-origin" },
+      message: expect.stringContaining("rebuild"),
+    };
+    expect(await failure).toMatchObject(refusal);
+    await using other = await startTestCluster();
+    await using client = other.connect({ logger: silentLogger });
+    await client.admin().createTopic({ name: topic });
+    await expect(project({}, client)).rejects.toMatchObject(refusal);
+    expect(store.rows).toEqual([1]);
+  });
+
+  it("does not count an apply that returns because its time is over", async () => {
+    await send(1);
+    await project({
+      timeoutMs: 50,
+      apply: (records, tx, { attempt, signal }) =>
+        attempt > 1
+          ? apply(records, tx)
+          : new Promise((resolve) => void signal.addEventListener("abort", resolve)),
+    });
+    await caughtUp();
+    expect(store.rows).toEqual([1]);
+    expect(lines[0]).toContain("did not finish within timeoutMs");
+  });
+
+  it("finishes its transaction when its signal aborts", async () => {
+    await send(1);
+    const [stop, gate] = [new AbortController(), deferred()];
+    const held = vi.fn((records, tx) => gate.promise.then(() => apply(records, tx)));
+    const projection = await project({ signal: stop.signal, apply: held });
+    await expect.poll(() => held, PATIENT).toHaveBeenCalled();
+    stop.abort();
+    expect(projection.status.state).toBe("closed");
+    gate.resolve();
+    await projection.finished;
+    await caughtUp();
+    expect(store.rows).toEqual([1]);
+  });
+
+  it("starts before its topic exists, and gives each transaction with records a span", async () => {
+    topic = `later-${topic}`;
+    const startSpan = vi.fn(() => ({ headers: () => ({}), run: (work) => work(), end() {} }));
+    await using traced = cluster.connect({ telemetry: { startSpan }, logger: silentLogger });
+    await project({}, traced);
+    await log.admin().createTopic({ name: topic });
+    await send(1, 2);
+    await caughtUp();
+    expect(startSpan.mock.calls).toMatchObject([
+      [{ type: "process", topic, group: topic, recordCount: 2 }],
+    ]);
+  });
+
+  it.for([3, 1_000])(
+    "narrows a failure down to one stored batch, with %d attempts",
+    async (attempts) => {
+      for (let value = 0; value < 40; value += 2) await send(value, value + 1);
+      const projection = await project({
+        retry: { backoffMs: 1, attempts },
+        apply: (records, tx) =>
+          records.some(({ value }) => value === 27) ? fail() : apply(records, tx),
+      });
+      await expect
+        .poll(() => projection.status, PATIENT)
+        .toMatchObject({
+          state: attempts === 3 ? "closed" : "retrying",
+          error: { details: { firstOffset: 26, lastOffset: 27 } },
+        });
+      expect(store.rows).toEqual([...Array(26).keys()]);
+    },
+  );
+
+  it("applies a backlog that does not fit its time limit", async () => {
+    for (let value = 0; value < 8; value++) await send(value);
+    const slow = (records, tx) => (records.length > 2 ? deferred().promise : apply(records, tx));
+    await project({ timeoutMs: 50, apply: slow });
+    await caughtUp();
+    expect(store.rows).toEqual([...Array(8).keys()]);
+  });
+
+  it("says so when its store gets no connection", async () => {
+    const hang = () => deferred().promise;
+    const { status } = await project({ timeoutMs: 50, store: { advance: hang, advanceAll: hang } });
+    expect(status.error.message).toContain("no connection to the database came");
+  });
+
+  it("reads a partition that is added later", async () => {
+    await project();
+    await log.admin().addPartitions(topic, 3);
+    await log.producer().send({ topic, partition: 2, value: 1 });
+    await caughtUp();
+    expect(store.rows).toEqual([1]);
+  });
 });
 
 it("hands partitions over while it retries", async () => {
@@ -125,95 +262,38 @@ it("hands partitions over while it retries", async () => {
   expect(store.rows).toEqual([1, 1]);
 });
 
-it("stops at a record that cannot be parsed, and after its last attempt", async () => {
-  await send(1, Buffer.from("{"), 3);
-  expect(await failureOf()).toMatchObject({
-    code: "SERDE_FAILED",
-    details: { topic, partition: 0, offset: 1, firstOffset: 0, lastOffset: 2 },
+it("lets other partitions go on while one is retried", async () => {
+  await send(1);
+  const projection = await project({
+    apply: (records, tx) =>
+      records[0].partition === 0 && store.rows.length === 0 ? fail() : apply(records, tx),
   });
-  expect(lines).toEqual([expect.stringContaining(`value of ${topic}/0 at 1`)]);
-  const error = await failureOf({ apply: fail, retry: { attempts: 2 } });
-  expect(error.message).toMatch(/offsets 0 to 2 .*no such column/);
-  expect(store.partitions.get(`${topic}/0`)).toMatchObject({ offset: 0n, rows: [] });
+  await expect.poll(() => projection.status.state, PATIENT).toBe("retrying");
+  await log.producer().send({ topic, partition: 1, value: 2 });
+  await caughtUp();
+  expect([store.rows.length, projection.status.state]).toEqual([2, "running"]);
 });
 
-it("stops at deleted records, and goes on in the ways that it names", async () => {
-  for (const value of [1, 2, 3]) await send(value);
-  await log.admin().deleteRecords(topic, { partitions: [0], before: { offset: 2 } });
-  expect((await failureOf()).message).toMatch(/offsets 0 to 1 .* pass from: "earliest"/);
-  store.setOffset(`${topic}/0`, 1);
-  expect((await failureOf({ from: "earliest" })).message).toContain("set its stored offset to 2");
-  store.setOffset(`${topic}/0`, 9);
-  expect((await failureOf()).message).toMatch(/beyond the end .* rebuild/);
-  store.partitions.clear();
-  await project({ from: "earliest" });
+it("in time order, one transaction covers several partitions, and equal times go by topics", async () => {
+  const topics = [`causes-of-${topic}`, topic];
+  await log.admin().createTopic({ name: topics[0], partitions: 2 });
+  for (const value of [3, 2, 1, 0]) {
+    const [partition, timestamp] = value < 2 ? [1, 100] : [0, 200];
+    await log.producer().send({ topic: topics[value % 2], partition, timestamp, value });
+  }
+  const counted = vi.fn(apply);
+  await project({ topics, orderBy: "time", apply: counted, instanceId: "a" });
   await caughtUp();
-  expect(store.rows).toEqual([3]);
-});
-
-it("stops when its topic is created again, and does not start on another cluster", async () => {
-  await send(1);
-  const failure = failureOf();
-  await caughtUp();
-  await log.admin().deleteTopic(topic);
-  await log.admin().createTopic({ name: topic, partitions: 2 });
-  await send(2, 3);
-  const refusal = {
-    details: { subcode: "other-origin" },
-    message: expect.stringContaining("rebuild"),
-  };
-  expect(await failure).toMatchObject(refusal);
-  await using other = await startTestCluster();
-  await using client = other.connect({ logger: silentLogger });
-  await client.admin().createTopic({ name: topic });
-  await expect(project({}, client)).rejects.toMatchObject(refusal);
-  expect(store.rows).toEqual([1]);
-});
-
-it("does not count an apply that returns because its time is over", async () => {
-  await send(1);
-  await project({
-    timeoutMs: 50,
-    apply: (records, tx, { attempt, signal }) =>
-      attempt > 1
-        ? apply(records, tx)
-        : new Promise((resolve) => void signal.addEventListener("abort", resolve)),
-  });
-  await caughtUp();
-  expect(store.rows).toEqual([1]);
-  expect(lines[0]).toContain("did not finish within timeoutMs");
-});
-
-it("finishes its transaction when its signal aborts", async () => {
-  await send(1);
-  const [stop, gate] = [new AbortController(), deferred()];
-  const held = vi.fn((records, tx) => gate.promise.then(() => apply(records, tx)));
-  const projection = await project({ signal: stop.signal, apply: held });
-  await expect.poll(() => held, PATIENT).toHaveBeenCalled();
-  stop.abort();
-  expect(projection.status.state).toBe("closed");
-  gate.resolve();
-  await projection.finished;
-  await caughtUp();
-  expect(store.rows).toEqual([1]);
-});
-
-it("starts before its topic exists, and gives each transaction with records a span", async () => {
-  topic = "later";
-  const startSpan = vi.fn(() => ({ headers: () => ({}), run: (work) => work(), end() {} }));
-  await using traced = cluster.connect({ telemetry: { startSpan }, logger: silentLogger });
-  await project({}, traced);
-  await log.admin().createTopic({ name: topic });
-  await send(1, 2);
-  await caughtUp();
-  expect(startSpan.mock.calls).toMatchObject([
-    [{ type: "process", topic, group: topic, recordCount: 2 }],
-  ]);
+  expect(store.rows).toEqual([0, 1, 2, 3]);
+  expect(counted.mock.calls.length).toBeLessThan(4);
+  expect(lines).toEqual([expect.stringContaining("instanceId is ignored")]);
 });
 
 it.for([
   [{ deadLetter: true }, "skips no record"],
   [{ from: "latest" }, '"earliest"'],
+  [{ orderBy: "time", store: { advance: fail } }, "needs a store with advanceAll"],
+  [{ orderBy: "time", topics: [] }, "topics is empty"],
   [{ store: {} }, "an offset store"],
   [{ store: { advance: async () => {} } }, "must await work"],
   [{ store: { advance: (_key, work) => work([], { next_offset: 1 }) } }, "must be a bigint"],

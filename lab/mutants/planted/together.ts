@@ -53,13 +53,19 @@ export const PLANTED_TOGETHER: readonly Mutant[] = [
   {
     id: "a projection applies a batch again after a lost answer",
     path: "packages/client/src/projections/store-transactions.ts",
-    find: "Number(stored.offset) === step.from",
-    replace: "step.from >= 0 && Number(stored.offset) >= step.from",
+    find: "Number(stored.offset) === move.from",
+    replace: "move.from >= 0 && Number(stored.offset) >= move.from",
   },
   {
     id: "a projection overlooks that its database has gone back",
     path: "packages/client/src/projections/store-transactions.ts",
-    find: "Number(stored.offset) === step.from",
-    replace: "Number(stored.offset) <= step.from",
+    find: "Number(stored.offset) === move.from",
+    replace: "Number(stored.offset) <= move.from",
+  },
+  {
+    id: "a merge does not wait for a quiet partition",
+    path: "packages/client/src/fetch/core/time-merge.ts",
+    find: 'first.existedTo ? undefined : "ends"',
+    replace: "first.existedTo ? undefined : undefined",
   },
 ];

@@ -26,6 +26,25 @@ export class MemoryDatabase<Row> implements OffsetStore<Row[]> {
     this.partitions.set(name, { ...position, rows });
   }
 
+  /** Keeps the rows of all partitions in one list, under the name "all". */
+  async advanceAll(
+    keys: readonly PositionKey[],
+    work: Parameters<Required<OffsetStore<Row[]>>["advanceAll"]>[1],
+  ) {
+    const names = [...keys.map(({ topic, partition }) => `${topic}/${partition}`), "all"];
+    const before = names.map((name) => this.partitions.get(name));
+    const rows = [...(before.at(-1)?.rows ?? [])];
+    const positions = await work(rows, before.slice(0, -1));
+    // Instances that only read their positions must not make the working one fail.
+    if (positions.every(({ offset }, at) => offset === before[at]?.offset)) return;
+    if (names.some((name, at) => this.partitions.get(name) !== before[at]))
+      throw new Error("could not serialize access");
+    for (const [at, name] of names.entries()) {
+      const position = positions[at] ?? { offset: 0n, origin: null, rows };
+      this.partitions.set(name, { rows: before[at]?.rows ?? [], ...position });
+    }
+  }
+
   /** Sets an offset by hand, as an operator would. */
   setOffset(name: string, offset: number): void {
     const rows = this.partitions.get(name)?.rows ?? [];

@@ -301,7 +301,7 @@ export class Stratalog implements AsyncDisposable {
 
   /**
    * Starts a projection, which applies each record of its topics to a database exactly once.
-   * Projections with the same `group` share the partitions.
+   * Projections with the same `group` share the partitions, or in time order stand by for each other.
    *
    * Resolves when it has joined its group and read the stored positions, or has begun to wait for
    * its database. To wait until it has caught up, use `admin().waitForGroup`.

@@ -41,7 +41,7 @@ export function consumerStatus(facts: StatusFacts): ConsumerStatus {
   if (facts.isClosing || failure !== undefined) return status("closed", failure);
   // A paused partition has no subscription, so it tells nothing about its leader.
   const fetching = feeds.filter(({ state }) => state === "unrouted" || state === "subscribed");
-  const errors = fetching.map((feed) => feed.lastError ?? leaderlessError(cluster, feed));
+  const errors = fetching.map((feed) => feedError(cluster, feed));
   const leaderError = errors.includes(undefined) ? undefined : errors[0];
   const error = owner.groupError ?? leaderError;
   const awaitsLeader =
@@ -51,9 +51,10 @@ export function consumerStatus(facts: StatusFacts): ConsumerStatus {
   return status(facts.isPaused ? "paused" : "running");
 }
 
-/** A feed without a known leader makes no attempt, and so has no error of its own. */
-function leaderlessError({ cache }: Cluster, feed: Feed): CodedError | undefined {
-  const { topic, partition } = feed;
+/** Why a feed is not read. One without a known leader makes no attempt, and has no error itself. */
+export function feedError({ cache }: Cluster, feed: Feed): CodedError | undefined {
+  const { topic, partition, lastError } = feed;
+  if (lastError !== undefined) return lastError;
   if (feed.state !== "unrouted" || cache.topic(topic) === undefined) return undefined;
   if (cache.leader(topic, partition) !== undefined) return undefined;
   const message = `${partitionName(feed)} has no leader: are most of its brokers running?`;

@@ -2,52 +2,55 @@ import { type CodedError, deferred, messageOf } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import { originOf } from "../core/origin.ts";
-import { partitionName, type TopicPartition } from "../core/topic-partition.ts";
+import type { TopicPartition } from "../core/topic-partition.ts";
 import { batchSizeOf } from "../fetch/core/batch-size.ts";
 import type { Feed } from "../fetch/feed.ts";
 import { ConsumerEvents } from "../groups/consumer-events.ts";
 import { consumerSettings } from "../groups/consumer-options.ts";
 import { type ConsumerParts, consumerParts } from "../groups/consumer-parts.ts";
+import { type ConsumerStatus, consumerStatus } from "../groups/consumer-status.ts";
 import { EventLoopYielder } from "../groups/event-loop-yielder.ts";
 import type { Scope } from "../runtime/scope.ts";
-import { warnOnce } from "../runtime/warn-once.ts";
+import { CHECK_INTERVAL_MS, PartitionState, UNKNOWN } from "./core/partition-state.ts";
+import type { RetryState } from "./core/retry-state.ts";
 import type { PositionKey } from "./offset-store.ts";
 import type { ProjectOptions } from "./project-options.ts";
-import { rangeError } from "./projection-errors.ts";
+import { startAfter } from "./projection-errors.ts";
+import type { ProjectionLoop } from "./projection-loop.ts";
+import { warnIfBehindGroup, warnOfMissedTombstones } from "./projection-warnings.ts";
 import { StoreTransactions } from "./store-transactions.ts";
 
-/** An assigned partition. */
-interface Lane {
+interface Assigned {
   readonly key: PositionKey;
   readonly feed: Feed;
   /** The topic's id at the time of the assignment. */
   readonly topicId: string;
-  /** The offset that the store had last. The feed's next batch continues exactly there. */
-  stored: number;
+  /** The group's offset at that time. */
+  readonly committed: number;
+  readonly state: PartitionState;
+  readonly retries: RetryState;
   /** The stored offset at which the feed began. */
   start: number;
-  /** When to read the stored position again, if no record arrives. */
-  checkAtMs: number;
+  /** Why the feed has last stopped. */
+  rangeError?: CodedError;
 }
 
-const UNKNOWN = -1;
-const CHECK_INTERVAL_MS = 5_000;
 const HANDOVER_MS = 10_000;
+const WHOLE = batchSizeOf({ max: 1, whole: true });
 
 /**
  * Applies a member's batches, one transaction at a time. The store alone says how far a partition
  * is: whenever it has another offset than expected, reading and the group's offset move there.
  */
-export class ProjectionLoop<Key, Value> {
-  readonly parts: ConsumerParts<Key, Value>;
-  readonly transactions: StoreTransactions<Key, Value>;
-  /** Resolves when the group has the positions of the first assignment, or the store has failed. */
+export class MemberLoop<Key, Value> implements ProjectionLoop {
   readonly started = deferred<void>();
+  readonly reading: Scope;
+  readonly #parts: ConsumerParts<Key, Value>;
+  readonly #transactions: StoreTransactions<Key, Value>;
   readonly #cluster: Cluster;
   readonly #scope: Scope;
   readonly #options: ProjectOptions<unknown, Key, Value>;
-  readonly #lanes = new WeakMap<Feed, Lane>();
-  readonly #rangeErrors = new WeakMap<Feed, CodedError>();
+  readonly #byFeed = new WeakMap<Feed, Assigned>();
   #attempt: Promise<unknown> | undefined;
   #committing: Promise<void> | undefined;
 
@@ -64,10 +67,10 @@ export class ProjectionLoop<Key, Value> {
       ...(bufferBytes && { bufferBytes }),
     };
     const events = new ConsumerEvents();
-    events.on("assigned", (partitions) => this.#addLanes(partitions));
+    events.on("assigned", (partitions) => this.#add(partitions));
     const drain = (): Promise<void> =>
       scope.waitFor(Promise.allSettled([this.#attempt]), HANDOVER_MS);
-    this.parts = consumerParts(cluster, {
+    this.#parts = consumerParts(cluster, {
       settings: consumerSettings({ ...member, from: "earliest" }, cluster.environment.logger),
       scope,
       fetching: scope,
@@ -84,143 +87,147 @@ export class ProjectionLoop<Key, Value> {
         resume() {},
       },
       onOutOfRange: (feed, error) => {
-        this.#rangeErrors.set(feed, error);
-        this.parts.queue.wake();
+        const assigned = this.#byFeed.get(feed);
+        if (assigned !== undefined) assigned.rangeError = error;
+        this.#parts.queue.wake();
       },
     });
-    this.transactions = new StoreTransactions(cluster, scope, options);
+    this.reading = this.#parts.owner.reading;
+    this.#transactions = new StoreTransactions(cluster, scope, options);
   }
 
-  /** Runs until the owner closes. Rejects if the projection cannot continue. */
+  get retried(): Error | undefined {
+    return this.#assigned().find(({ retries }) => retries.error)?.retries.error;
+  }
+
+  get connection(): ConsumerStatus {
+    const { owner, table } = this.#parts;
+    const plain = {
+      hasFixedPartitions: false,
+      isClosing: false,
+      isPaused: false,
+      failure: undefined,
+    };
+    return consumerStatus({ cluster: this.#cluster, owner, feeds: table.feeds(), ...plain });
+  }
+
   async run(): Promise<void> {
-    const { owner, queue, table } = this.parts;
+    const { owner, queue } = this.#parts;
     const yielder = new EventLoopYielder(this.#cluster.environment, () => owner.caughtUp());
     await owner.begin(undefined);
     for (let isStarting = true; !owner.isClosing; ) {
       if (yielder.isDue) await yielder.yield();
-      const [changed, { hasStarted }] = [queue.changed(), owner];
-      const lanes = table
-        .feeds()
-        .flatMap((feed) => (feed.state === "removed" ? [] : (this.#lanes.get(feed) ?? [])));
-      for (const lane of lanes)
-        if (lane.stored === UNKNOWN || isBlocked(lane)) await this.#check(lane);
+      const [changed, { hasStarted }, assigned] = [queue.changed(), owner, this.#assigned()];
+      for (const each of assigned) if (each.state.isNew || isBlocked(each)) await this.#check(each);
       if (isStarting && hasStarted) {
         while (this.#committing !== undefined) await this.#committing;
         this.started.resolve();
         isStarting = false;
+        if (assigned.length === 0) await this.#transactions.touch(this.reading.signal);
       }
       // Checks and batches take turns, so that neither can starve the other.
-      const [due] = lanes.sort((a, b) => a.checkAtMs - b.checkAtMs);
-      const waitMs = due === undefined ? CHECK_INTERVAL_MS : due.checkAtMs - this.#nowMs();
-      if (due !== undefined && waitMs <= 0) await this.#check(due);
+      const [due] = this.#assigned().sort((a, b) => a.state.dueAtMs - b.state.dueAtMs);
+      const waitMs = due === undefined ? CHECK_INTERVAL_MS : due.state.dueAtMs - this.#nowMs();
+      if (due !== undefined && waitMs <= 0) {
+        if (due.state.phase === "backing-off") this.#read(due, due.state.stored);
+        else await this.#check(due);
+      }
       if (!(await this.#applyBatch()) && waitMs > 0)
-        await owner.reading.waitFor(changed, Math.ceil(waitMs));
+        await this.reading.waitFor(changed, Math.ceil(waitMs));
     }
   }
 
-  /** New partitions stay paused until their stored position is known. */
-  async #addLanes(partitions: readonly TopicPartition[]): Promise<void> {
-    const { table, queue } = this.parts;
-    const feeds = table.feeds().filter((feed) => !this.#lanes.has(feed));
+  abort(): void {
+    this.#parts.table.abortAll(this.#scope.closedError());
+  }
+
+  leave(timeoutMs: number): Promise<void> {
+    return this.#parts.owner.leave(timeoutMs);
+  }
+
+  #assigned(): Assigned[] {
+    const feeds = this.#parts.table.feeds().filter(({ state }) => state !== "removed");
+    return feeds.flatMap((feed) => this.#byFeed.get(feed) ?? []);
+  }
+
+  async #add(partitions: readonly TopicPartition[]): Promise<void> {
+    const { table, queue } = this.#parts;
+    const feeds = table.feeds().filter((feed) => !this.#byFeed.has(feed));
     for (const feed of feeds) table.pause(feed, "run");
     const { signal } = this.#scope;
     await this.#cluster.refresh([...new Set(partitions.map(({ topic }) => topic))], signal);
     for (const feed of feeds) {
       const { topicId } = await this.#cluster.topic(feed.topic, signal);
       const key = { group: this.#options.group, topic: feed.topic, partition: feed.partition };
-      this.#lanes.set(feed, { key, feed, topicId, stored: UNKNOWN, start: 0, checkAtMs: 0 });
+      const committed = table.positionOf(feed)?.committed ?? 0;
+      const [state, retries] = [new PartitionState(), this.#transactions.newRetries()];
+      this.#byFeed.set(feed, { key, feed, topicId, committed, state, retries, start: 0 });
     }
     queue.wake();
   }
 
   /** Reads the stored position, and throws if the log cannot be read from there. */
-  async #check(lane: Lane): Promise<void> {
-    const error = isBlocked(lane) ? this.#rangeErrors.get(lane.feed) : undefined;
-    await this.#advance(lane, [], lane.stored);
-    if (error === undefined || !isBlocked(lane)) return;
-    const start = Number(error.details["logStartOffset"] ?? 0);
-    const mayStart = lane.stored === 0 && (start === 0 || this.#options.from === "earliest");
-    if (!mayStart) throw rangeError(lane.key, lane.stored, error);
-    this.parts.table.seek(lane.key, start);
+  async #check(assigned: Assigned): Promise<void> {
+    const { key, state } = assigned;
+    const error = isBlocked(assigned) ? assigned.rangeError : undefined;
+    await this.#advance(assigned, [], state.stored);
+    if (error === undefined || !isBlocked(assigned)) return;
+    this.#parts.table.seek(key, startAfter(error, key, state.stored, this.#options.from));
   }
 
   /** Returns false if no batch has arrived. One without records moves the position past a gap. */
   async #applyBatch(): Promise<boolean> {
-    const batch = this.parts.queue.take(
-      batchSizeOf({ max: this.#options.max, maxWaitMs: 0, whole: true }),
-    );
+    const batch = this.#parts.queue.take(WHOLE, (feed) => {
+      return { ...WHOLE, max: this.#byFeed.get(feed)?.retries.max ?? 1 };
+    });
     if (batch === undefined) return false;
     const records: ConsumedRecord<Key, Value>[] = [];
     for (let record; (record = batch.reader.next()) !== undefined; ) records.push(record);
     batch.release();
-    const lane = this.#lanes.get(batch.feed);
-    if (lane !== undefined) await this.#advance(lane, records, batch.end);
+    const assigned = this.#byFeed.get(batch.feed);
+    if (assigned !== undefined) await this.#advance(assigned, records, batch.end);
     return true;
   }
 
-  /** Repeats one step until it succeeds, the partition is handed over, or the projection closes. */
+  /** After a failure only this partition pauses, because the others may have what it lacks. */
   async #advance(
-    lane: Lane,
+    assigned: Assigned,
     records: readonly ConsumedRecord<Key, Value>[],
     end: number,
   ): Promise<void> {
-    const { table, owner } = this.parts;
-    const { key, feed, stored: from } = lane;
-    const origin = originOf(this.#cluster.cache.clusterId ?? "", feed.topicId ?? lane.topicId);
-    const step = { key, origin, from, end, records, signal: table.signalOf(key) };
-    for (let attempt = 1; feed.state !== "removed" && !owner.isClosing; attempt++) {
-      let outcome: number | CodedError;
-      try {
-        outcome = await (this.#attempt = this.transactions.attempt(step, attempt));
-      } catch (error) {
-        if (step.signal.aborted) break;
-        const delayMs = this.transactions.onFailed(step, attempt, error);
-        this.started.resolve();
-        await Promise.allSettled([owner.reading.sleep(delayMs, step.signal)]);
-        continue;
-      }
-      if (typeof outcome !== "number") throw outcome;
-      if (outcome === end) table.positionOf(feed)?.passAtLeast(end);
-      else this.#follow(lane, outcome);
-      this.#onStored(lane, outcome);
-      if (attempt > 1)
-        this.#cluster.environment.logger.info({ ...key }, `projection ${key.group} runs again`);
-      break;
+    const [{ table }, { logger }] = [this.#parts, this.#cluster.environment];
+    const { key, feed, state, retries } = assigned;
+    const isGone = (): boolean => feed.state === "removed";
+    const position = table.positionOf(feed);
+    if (position === undefined || isGone() || this.reading.isClosed) return;
+    const origin = originOf(this.#cluster.cache.clusterId ?? "", feed.topicId ?? assigned.topicId);
+    const moves = [{ key, origin, from: state.stored, end }];
+    const step = { moves, records, signal: table.signalOf(key) };
+    const outcome = await (this.#attempt = this.#transactions.attempt(step, retries));
+    if (outcome.kind === "applied") position.passAtLeast(end);
+    if (isGone()) return;
+    if (outcome.kind === "failed") {
+      state.onFailed(records.length > 0 ? "batch" : "check", this.#nowMs() + outcome.delayMs);
+      table.pause(key, "run");
+      if (!step.signal.aborted) this.started.resolve();
+      return;
     }
-    this.transactions.error = undefined;
-  }
-
-  #follow(lane: Lane, offset: number): void {
-    const { key, feed, stored } = lane;
-    if (feed.state === "removed") return;
-    if (offset < stored) {
-      this.#cluster.environment.logger.warn(
-        { ...key, offset },
-        `projection ${key.group}: the stored offset of ${partitionName(key)} has gone back from ` +
-          `${stored} to ${offset}, so the records from there on are applied again`,
-      );
-    }
-    lane.start = offset;
-    this.parts.table.seek(key, offset);
-    this.parts.table.resume(key, "run");
-  }
-
-  #onStored(lane: Lane, offset: number): void {
-    const { key, feed, start } = lane;
-    lane.stored = offset;
-    lane.checkAtMs = this.#nowMs() + CHECK_INTERVAL_MS;
+    const [stored = 0] = outcome.offsets;
+    if (state.stored === UNKNOWN) warnIfBehindGroup(logger, key, assigned.committed, stored);
+    if (outcome.kind === "moved") table.seek(key, (assigned.start = stored));
+    this.#read(assigned, stored);
     this.#commitToGroup();
-    if (start === 0 || feed.missedTombstonesBelow <= start) return;
-    // This is no error, because a rebuild that was interrupted looks the same and lacks nothing.
-    const text =
-      `projection ${key.group}: compaction may have removed tombstones of ${key.topic} before ` +
-      "they were applied, so the read model may keep deleted keys until you rebuild it";
-    warnOnce(this.#cluster.environment.logger, { group: key.group }, text);
+    warnOfMissedTombstones(logger, key.group, feed, assigned.start);
+  }
+
+  #read({ key, state }: Assigned, stored: number): void {
+    state.readFrom(stored, this.#nowMs());
+    this.#parts.table.resume(key, "run");
   }
 
   /** Only `waitForGroup` and the lag depend on the group's offsets, so no batch waits for this. */
   #commitToGroup(): void {
-    const { owner, table } = this.parts;
+    const { owner, table } = this.#parts;
     const positions = table.uncommitted();
     if (this.#committing !== undefined || positions.length === 0 || owner.isClosing) return;
     this.#committing = owner.committer
@@ -240,6 +247,6 @@ export class ProjectionLoop<Key, Value> {
 }
 
 /** Whether all fetched records are applied, and the broker has refused the next offset. */
-function isBlocked({ feed }: Lane): boolean {
+function isBlocked({ feed }: Assigned): boolean {
   return feed.state === "stopped" && feed.inbox.isEmpty;
 }

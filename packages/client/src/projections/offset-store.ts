@@ -14,18 +14,35 @@ export interface StoredPosition {
   readonly origin: string | null;
 }
 
+/** The limits of one transaction of an {@link OffsetStore}. */
+export interface StoreLimits {
+  /** Aborts when the projection stops waiting for the transaction. */
+  readonly signal: AbortSignal;
+  /** The signal aborts after this many milliseconds at the latest. */
+  readonly timeoutMs: number;
+  /** Whether the projection has used the store before, so that a missing table is an error. */
+  readonly hasStarted?: boolean;
+}
+
 /** Keeps a projection's positions in the database of its read model. `Tx` is what `apply` gets. */
 export interface OffsetStore<Tx> {
   /**
    * In one transaction, locks and reads the position, calls `work`, saves the position that it
    * returns, and commits. If anything fails, it rolls back and rejects. The lock must also hold for
    * a position that does not exist yet, which is passed as undefined or with offset 0.
-   *
-   * The projection stops waiting when `limits.signal` aborts, at the latest after `timeoutMs`.
    */
   advance(
     key: PositionKey,
     work: (tx: Tx, stored?: StoredPosition) => Promise<StoredPosition>,
-    limits: { readonly signal: AbortSignal; readonly timeoutMs: number },
+    limits: StoreLimits,
+  ): Promise<void>;
+  /** Like `advance`, for any number of positions, which it locks in order. Time order needs it. */
+  advanceAll?(
+    keys: readonly PositionKey[],
+    work: (
+      tx: Tx,
+      stored: readonly (StoredPosition | undefined)[],
+    ) => Promise<readonly StoredPosition[]>,
+    limits: StoreLimits,
   ): Promise<void>;
 }

@@ -1,7 +1,9 @@
+import { CodedError, type Logger } from "@stratalog/base";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import { forbid, guard, warn } from "../core/options/mistakes.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import { aFunction, objectWith, oneOf, wholeNumberFrom } from "../core/options/option-kind.ts";
+import { READ_ORDER } from "../fetch/time-order.ts";
 import { CONSUMER_OPTIONS, type GroupConsumerOptions } from "../groups/consumer-options.ts";
 import {
   type HandlerContext,
@@ -9,6 +11,7 @@ import {
   type RetryOptions,
   RUN_OPTIONS,
 } from "../groups/run-options.ts";
+import { warnOnce } from "../runtime/warn-once.ts";
 import type { OffsetStore } from "./offset-store.ts";
 
 /** The options of {@link Stratalog.project}. */
@@ -23,11 +26,16 @@ export interface ProjectOptions<
   > {
   /** The topics to read. They do not have to exist yet. */
   readonly topics: readonly string[];
+  /**
+   * "time" merges all partitions as in a replay, and equal times go by the order of `topics`. One
+   * instance then works, and the others stand by. Default: "partition", an order only within each.
+   */
+  readonly orderBy?: "partition" | "time" | undefined;
   /** Keeps the positions, such as `postgresOffsets(pool)` of `@stratalog/client/postgres`. */
   readonly store: OffsetStore<Tx>;
   /**
-   * Applies consecutive records of one partition, including tombstones. What it changes through
-   * `tx` happens exactly once. Its other effects may repeat.
+   * Applies consecutive records of one partition, or in time order of all, including tombstones.
+   * What it changes through `tx` happens exactly once. Its other effects may repeat.
    */
   readonly apply: (
     records: ConsumedRecord<Key, Value, Null>[],
@@ -60,6 +68,7 @@ export const PROJECT_OPTIONS: OptionSetOf<ProjectOptions> = {
   rules: {
     group: { ...group, isRequired: true },
     topics: { ...topics, isRequired: true },
+    orderBy: { kind: READ_ORDER },
     store: {
       kind: objectWith("an offset store, such as postgresOffsets(pool)", "advance"),
       isRequired: true,
@@ -86,3 +95,21 @@ export const PROJECT_OPTIONS: OptionSetOf<ProjectOptions> = {
     ...guard({ group: ["groupId"], topics: ["topic"], apply: ["handler", "eachBatch"] }),
   },
 };
+
+/** Throws INVALID_CONFIG if options cannot be used in time order. */
+export function checkTimeOrder(
+  options: Omit<ProjectOptions<unknown, unknown, unknown>, "apply">,
+  logger: Logger,
+): void {
+  if (options.topics.length === 0)
+    throw new CodedError("INVALID_CONFIG", "project: topics is empty");
+  if (typeof options.store.advanceAll !== "function") {
+    const message =
+      'project: orderBy "time" needs a store with advanceAll, such as postgresOffsets';
+    throw new CodedError("INVALID_CONFIG", message);
+  }
+  for (const option of ["instanceId", "sessionTimeoutMs"] as const) {
+    const text = `project: ${option} is ignored, because instances in time order join no group`;
+    if (options[option] !== undefined) warnOnce(logger, { option }, text);
+  }
+}

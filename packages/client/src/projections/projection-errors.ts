@@ -1,6 +1,6 @@
 import { CodedError, SUBCODE } from "@stratalog/base";
 import { chainText } from "../core/error-chain.ts";
-import { partitionName } from "../core/topic-partition.ts";
+import { partitionName, type TopicPartition } from "../core/topic-partition.ts";
 import type { PositionKey, StoredPosition } from "./offset-store.ts";
 
 const REBUILD = "rebuild the read model, by emptying its tables and deleting its stored positions";
@@ -19,8 +19,19 @@ export function positionError(
   return isForeign ? originError(key) : undefined;
 }
 
-/** Adds the way out to the error of a fetch at a stored offset. */
-export function rangeError(key: PositionKey, offset: number, cause: CodedError): CodedError {
+/** Where to go on after a broker has refused a stored offset. Throws if that would skip records. */
+export function startAfter(
+  cause: CodedError,
+  key: PositionKey,
+  stored: number,
+  from: "earliest" | undefined,
+): number {
+  const start = Number(cause.details["logStartOffset"] ?? 0);
+  if (stored === 0 && (start === 0 || from === "earliest")) return start;
+  throw rangeError(key, stored, cause);
+}
+
+function rangeError(key: PositionKey, offset: number, cause: CodedError): CodedError {
   if (cause.details["isNewTopic"] === true) return originError(key);
   const start = Number(cause.details["logStartOffset"]);
   const name = partitionName(key);
@@ -41,6 +52,34 @@ export function withRestoreAdvice(cause: Error): Error {
   if (!CodedError.is(cause) || cause.code !== "CLUSTER_ID_MISMATCH") return cause;
   const message = `${cause.message}. After a restore, also ${REBUILD}`;
   return new CodedError(cause.code, message, { cause, details: cause.details });
+}
+
+/** Names a transaction for its error. Of several partitions, it names that of the first record. */
+export function describeStep(
+  group: string,
+  moves: readonly { readonly key: PositionKey }[],
+  records: readonly (TopicPartition & { readonly position: number })[],
+): { readonly name: string; readonly place: CodedError["details"] } {
+  const [first] = records;
+  if (first === undefined) {
+    const key = moves.length === 1 ? moves[0]?.key : undefined;
+    const what = key ? `position of ${partitionName(key)}` : "positions";
+    return { name: `checking the stored ${what}`, place: { group, ...key } };
+  }
+  const { topic, partition, position: firstOffset } = first;
+  const own = records.filter((each) => each.topic === topic && each.partition === partition);
+  const lastOffset = (own.at(-1) ?? first).position;
+  const others = own.length < records.length ? " with records of other partitions" : "";
+  const name = `applying offsets ${firstOffset} to ${lastOffset} of ${partitionName(first)}${others}`;
+  return { name, place: { group, topic, partition, firstOffset, lastOffset } };
+}
+
+/** `hasLock` is whether the store got as far as calling `work`. */
+export function timeoutError(timeoutMs: number, hasLock: boolean): CodedError {
+  const why = hasLock ? "" : ": no connection to the database came, or the position stayed locked";
+  const message = `the transaction did not finish within timeoutMs, ${timeoutMs} ms${why}`;
+  const details = { subcode: SUBCODE.handlerTimedOut, timeoutMs };
+  return new CodedError("REQUEST_TIMED_OUT", message, { details });
 }
 
 /** Says where a transaction has failed. An error of the SDK keeps its code. */

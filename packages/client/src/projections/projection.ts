@@ -3,13 +3,14 @@ import type { Cluster } from "../connection/cluster.ts";
 import { type ClientPart, type Closing, closeChecked } from "../connection/shutdown.ts";
 import { errorFields } from "../core/error-chain.ts";
 import { publicResult } from "../core/public-result.ts";
-import { consumerStatus } from "../groups/consumer-status.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
 import { type CloseTimes, closeTimes } from "../runtime/core/close-times.ts";
 import { Scope } from "../runtime/scope.ts";
-import type { ProjectOptions } from "./project-options.ts";
+import { MemberLoop } from "./member-loop.ts";
+import { OrderedLoop } from "./ordered-loop.ts";
+import { checkTimeOrder, type ProjectOptions } from "./project-options.ts";
 import { withRestoreAdvice } from "./projection-errors.ts";
-import { ProjectionLoop } from "./projection-loop.ts";
+import type { ProjectionLoop } from "./projection-loop.ts";
 
 const DEFAULT_TIMES: CloseTimes = { drainMs: 3_000, totalMs: 5_000 };
 
@@ -40,21 +41,22 @@ export class RunningProjection<Key, Value> implements Projection, ClientPart {
   readonly started: Promise<void>;
   readonly #cluster: Cluster;
   readonly #scope: Scope;
-  readonly #loop: ProjectionLoop<Key, Value>;
+  readonly #loop: ProjectionLoop;
   readonly #running: Promise<void>;
   #closing: Closing | undefined;
   #failure: Error | undefined;
 
   constructor(cluster: Cluster, options: ProjectOptions<unknown, Key, Value>) {
-    const { group, signal } = options;
+    const { group, orderBy, signal } = options;
     const { logger, timers } = cluster.environment;
+    if (orderBy === "time") checkTimeOrder(options, logger);
     const scope = new Scope("projection", timers, cluster.scope);
     this.#cluster = cluster;
     this.#scope = scope;
-    this.#loop = new ProjectionLoop(cluster, scope, options);
-    const { parts, started } = this.#loop;
+    this.#loop = new (orderBy === "time" ? OrderedLoop : MemberLoop)(cluster, scope, options);
+    const { reading, started } = this.#loop;
     this.#running = this.#loop.run().catch((thrown: unknown) => {
-      if (parts.owner.isClosing) return;
+      if (reading.isClosed) return;
       const error = withRestoreAdvice(isError(thrown) ? thrown : CodedError.from(thrown));
       this.#failure = error;
       logger.error(
@@ -71,18 +73,10 @@ export class RunningProjection<Key, Value> implements Projection, ClientPart {
   }
 
   get status(): ProjectionStatus {
-    const { owner, table } = this.#loop.parts;
-    const retried = this.#loop.transactions.error;
-    if (retried && !owner.isClosing) return publicResult({ state: "retrying", error: retried });
-    return consumerStatus({
-      cluster: this.#cluster,
-      owner,
-      feeds: table.feeds(),
-      hasFixedPartitions: false,
-      isClosing: owner.isClosing,
-      isPaused: false,
-      failure: this.#failure,
-    }) as ProjectionStatus;
+    const { reading, retried } = this.#loop;
+    if (reading.isClosed) return publicResult({ state: "closed", error: this.#failure });
+    if (retried) return publicResult({ state: "retrying", error: retried });
+    return publicResult({ ...this.#loop.connection }) as ProjectionStatus;
   }
 
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
@@ -104,12 +98,10 @@ export class RunningProjection<Key, Value> implements Projection, ClientPart {
       { timeoutMs, drainTimeoutMs: undefined },
       DEFAULT_TIMES,
     );
-    const [scope, { owner, table }] = [this.#scope, this.#loop.parts];
-    owner.close();
-    const drained = scope
-      .waitFor(this.#running, drainMs)
-      .then(() => table.abortAll(scope.closedError()));
-    const left = this.#closing?.closed ?? drained.then(() => owner.leave(totalMs));
+    const [scope, loop] = [this.#scope, this.#loop];
+    loop.reading.close();
+    const drained = scope.waitFor(this.#running, drainMs).then(() => loop.abort());
+    const left = this.#closing?.closed ?? drained.then(() => loop.leave(totalMs));
     this.#closing = { drained, closed: scope.waitFor(left, totalMs).then(() => scope.close()) };
     return this.#closing;
   }

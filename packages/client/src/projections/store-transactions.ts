@@ -1,7 +1,6 @@
-import { CodedError, SUBCODE } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
-import { partitionName } from "../core/topic-partition.ts";
 import { CallContext } from "../groups/call-context.ts";
 import { runSettings } from "../groups/run-options.ts";
 import { type RetryPolicy, retryDelayMs } from "../handlers/core/retry-policy.ts";
@@ -10,36 +9,52 @@ import { isolateCalls } from "../handlers/isolate-calls.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { endAfter } from "../tracing/end-after.ts";
 import { Tracer } from "../tracing/tracer.ts";
+import { RetryState } from "./core/retry-state.ts";
 import type { PositionKey, StoredPosition } from "./offset-store.ts";
 import type { ProjectOptions } from "./project-options.ts";
-import { positionError, transactionError } from "./projection-errors.ts";
+import {
+  describeStep,
+  positionError,
+  timeoutError,
+  transactionError,
+} from "./projection-errors.ts";
+import { warnIfGoneBack } from "./projection-warnings.ts";
 
-/** Moves a stored position from one offset to another, with all the records between the two. */
-export interface Step<Key, Value> {
-  readonly key: PositionKey;
-  readonly origin: string;
-  readonly from: number;
-  readonly end: number;
+/** Moves stored positions from one offset to another, with all the records between the two. */
+interface Step<Key, Value> {
+  readonly moves: readonly {
+    readonly key: PositionKey;
+    readonly origin: string;
+    readonly from: number;
+    readonly end: number;
+  }[];
   readonly records: readonly ConsumedRecord<Key, Value>[];
-  /** Aborts when the partition is gone. */
+  /** Aborts when the partitions are gone. */
   readonly signal: AbortSignal;
 }
 
+/** "moved": the store had other offsets than the step expected, so nothing was applied. */
+interface Committed {
+  readonly kind: "applied" | "moved";
+  /** What is stored afterwards, for each move. */
+  readonly offsets: readonly number[];
+}
+
+const MAX_DEFAULT = 500;
 const TIMEOUT_MS = 60_000;
 /** OpenTelemetry drops further links by default. */
 const LINKS_MAX = 128;
 
 /** Runs a projection's transactions with their time limit and span, and judges their failures. */
 export class StoreTransactions<Key, Value> {
-  /** Why the last attempt at the current step has failed. */
-  error: Error | undefined;
   readonly #cluster: Cluster;
   readonly #scope: Scope;
   readonly #options: ProjectOptions<unknown, Key, Value>;
   readonly #retry: RetryPolicy;
   readonly #failures: FailureLog<{ readonly name: string; readonly attempt: number }>;
   /** Isolating only `apply` would cut it off from a transaction in the store's AsyncLocalStorage. */
-  readonly #isolated = isolateCalls((call: () => Promise<number | CodedError>) => call());
+  readonly #isolated = isolateCalls((call: () => Promise<Committed | CodedError>) => call());
+  #hasStarted = false;
 
   constructor(cluster: Cluster, scope: Scope, options: ProjectOptions<unknown, Key, Value>) {
     const { group, retry } = options;
@@ -53,79 +68,131 @@ export class StoreTransactions<Key, Value> {
     scope.onClose(() => this.#failures.close());
   }
 
-  /** Resolves with the offset that is stored afterwards, or with why the position is unusable. */
-  attempt(step: Step<Key, Value>, attempt: number): Promise<number | CodedError> {
-    return this.#isolated(() => {
-      const { key, records } = step;
-      const run = (): Promise<number | CodedError> => this.#advance(step, attempt);
-      const span =
-        records[0] &&
-        Tracer.of(this.#cluster)?.start({
-          type: "process",
-          topic: key.topic,
-          group: key.group,
-          attempt,
-          recordCount: records.length,
-          parent: records.length === 1 ? records[0] : undefined,
-          links: records.slice(0, LINKS_MAX),
-        });
-      return span === undefined ? run() : endAfter(span, () => span.run(run));
+  newRetries(): RetryState {
+    return new RetryState({
+      max: this.#options.max ?? MAX_DEFAULT,
+      attempts: this.#retry.attempts,
     });
   }
 
-  /** Reports a failed attempt, and returns the delay before the next. Throws if there is none. */
-  onFailed({ key, records }: Step<Key, Value>, attempt: number, error: unknown): number {
-    const [first, last] = [records[0], records.at(-1)];
-    const range = first && last && { firstOffset: first.position, lastOffset: last.position };
-    const what = range
-      ? `applying offsets ${range.firstOffset} to ${range.lastOffset}`
-      : "checking the stored position";
-    const name = `${what} of ${partitionName(key)}`;
-    this.error = transactionError(name, { ...key, ...range }, error);
-    const delayMs = retryDelayMs(this.#retry, { attempt, error }, this.#cluster.environment.random);
-    if (delayMs === undefined) throw this.error;
-    this.#failures.note(
-      { ...key, ...range, name: `projection ${key.group}: ${name}`, attempt },
-      "has failed",
-      error,
-    );
-    return delayMs;
+  /** Uses the store without a position, so that a table which is dropped later counts as lost. */
+  async touch(signal: AbortSignal): Promise<void> {
+    if (this.#options.store.advanceAll === undefined) return;
+    await Promise.allSettled([this.#advance({ moves: [], records: [], signal }, 1)]);
   }
 
-  async #advance(step: Step<Key, Value>, attempt: number): Promise<number | CodedError> {
-    const { key, origin, records } = step;
-    const { store, timeoutMs = TIMEOUT_MS } = this.#options;
+  /** Tries a step once, and notes that in `retries`. Rejects if the projection cannot continue. */
+  async attempt(
+    step: Step<Key, Value>,
+    retries: RetryState,
+  ): Promise<Committed | { readonly kind: "failed"; readonly delayMs: number }> {
+    const { clock, logger, random } = this.#cluster.environment;
+    const { group, timeoutMs = TIMEOUT_MS } = this.#options;
+    const [{ moves, records }, { attempt, error: earlier }] = [step, retries];
+    const extent = {
+      from: sum(moves.map(({ from }) => from)),
+      end: sum(moves.map(({ end }) => end)),
+      recordCount: records.length,
+    };
+    const startMs = clock.monotonicMs();
+    let outcome: Committed | CodedError;
+    try {
+      outcome = await this.#isolated(() => this.#advanceInSpan(step, attempt));
+    } catch (error) {
+      if (step.signal.aborted) return { kind: "failed", delayMs: 0 };
+      const { name, place } = describeStep(group, moves, records);
+      const failure = transactionError(name, place, error);
+      const delayMs = retryDelayMs(this.#retry, { attempt, error }, random);
+      if (delayMs === undefined) throw failure;
+      retries.onFailed(extent, failure);
+      const item = { ...place, name: `projection ${group}: ${name}`, attempt };
+      this.#failures.note(item, "has failed", error);
+      return { kind: "failed", delayMs };
+    }
+    if (outcome instanceof CodedError) throw outcome;
+    const { offsets } = outcome;
+    for (const [at, { key, from }] of moves.entries())
+      warnIfGoneBack(logger, key, from, offsets[at] ?? 0);
+    retries.onSucceeded(extent, sum(offsets), clock.monotonicMs() - startMs < timeoutMs / 4);
+    if (earlier !== undefined && retries.error === undefined) {
+      logger.info(describeStep(group, moves, []).place, `projection ${group} runs again`);
+    }
+    return outcome;
+  }
+
+  #advanceInSpan(step: Step<Key, Value>, attempt: number): Promise<Committed | CodedError> {
+    const { records } = step;
+    const run = (): Promise<Committed | CodedError> => this.#advance(step, attempt);
+    const span =
+      records[0] &&
+      Tracer.of(this.#cluster)?.start({
+        type: "process",
+        topic: records[0].topic,
+        group: this.#options.group,
+        attempt,
+        recordCount: records.length,
+        parent: records.length === 1 ? records[0] : undefined,
+        links: records.slice(0, LINKS_MAX),
+      });
+    return span === undefined ? run() : endAfter(span, () => span.run(run));
+  }
+
+  /** Resolves with an error if a position is unusable, and rejects if the transaction has failed. */
+  async #advance(step: Step<Key, Value>, attempt: number): Promise<Committed | CodedError> {
+    const { moves, records } = step;
+    const { store, orderBy, timeoutMs = TIMEOUT_MS } = this.#options;
     const context = new CallContext(attempt, step.signal);
     const { signal } = context;
-    let outcome: number | CodedError | undefined;
-    const work = async (tx: unknown, found?: StoredPosition): Promise<StoredPosition> => {
+    let outcome: Committed | CodedError | undefined;
+    let hasLock = false;
+    const work = async (
+      tx: unknown,
+      found: readonly (StoredPosition | undefined)[],
+    ): Promise<readonly StoredPosition[]> => {
       signal.throwIfAborted();
-      const stored = found ?? { offset: 0n, origin };
-      outcome = positionError(key, stored, origin);
-      if (outcome !== undefined) return stored;
-      // The offsets differ after a lost answer, another member's write or a database's failover.
-      const isNext = Number(stored.offset) === step.from;
+      hasLock = true;
+      const rows = moves.map((move, at) => ({
+        move,
+        stored: found[at] ?? { offset: 0n, origin: move.origin },
+      }));
+      outcome = rows
+        .map(({ move, stored }) => positionError(move.key, stored, move.origin))
+        .find(Boolean);
+      if (outcome !== undefined) return rows.map(({ stored }) => stored);
+      // The offsets differ after a lost answer, another instance's write or a database's failover.
+      const isNext = rows.every(({ move, stored }) => Number(stored.offset) === move.from);
       if (isNext && records.length > 0) await this.#options.apply([...records], tx, context);
       // `apply` may have reacted to its signal by returning early.
       signal.throwIfAborted();
-      outcome = isNext ? step.end : Number(stored.offset);
-      return { offset: BigInt(outcome), origin };
+      const offsets = rows.map(({ move, stored }) => (isNext ? move.end : Number(stored.offset)));
+      outcome = { kind: isNext ? "applied" : "moved", offsets };
+      return moves.map(({ origin }, at) => ({ offset: BigInt(offsets[at] ?? 0), origin }));
     };
+    const workOnOne = async (tx: unknown, found?: StoredPosition): Promise<StoredPosition> =>
+      (await work(tx, [found]))[0] as StoredPosition;
+    const keys = moves.map(({ key }) => key);
+    const only = orderBy === "time" ? undefined : keys[0];
     try {
-      const advanced = store.advance(key, work, { signal, timeoutMs });
-      await this.#scope.within(advanced, { timeoutMs, signal: step.signal }, () => {
-        const message = `the transaction did not finish within timeoutMs, ${timeoutMs} ms`;
-        const details = { subcode: SUBCODE.handlerTimedOut, timeoutMs };
-        return new CodedError("REQUEST_TIMED_OUT", message, { details });
-      });
+      const limits = { signal, timeoutMs, hasStarted: this.#hasStarted };
+      const advanced = only
+        ? store.advance(only, workOnOne, limits)
+        : store.advanceAll?.(keys, work, limits);
+      const late = (): CodedError => timeoutError(timeoutMs, hasLock);
+      await this.#scope.within(Promise.resolve(advanced), { timeoutMs, signal: step.signal }, late);
     } catch (error) {
       context.abort(CodedError.from(error));
       throw error;
     }
     context.end();
+    this.#hasStarted = true;
+    const method = only ? "store.advance" : "store.advanceAll";
     return (
       outcome ??
-      new CodedError("INVALID_CONFIG", "store.advance must await work, and reject if work does")
+      new CodedError("INVALID_CONFIG", `${method} must await work, and reject if work does`)
     );
   }
+}
+
+function sum(offsets: readonly number[]): number {
+  return offsets.reduce((total, offset) => total + offset, 0);
 }

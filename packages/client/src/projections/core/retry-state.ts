@@ -1,0 +1,44 @@
+/** What one transaction covers. An offset of several partitions is the sum of theirs. */
+export interface StepExtent {
+  readonly from: number;
+  readonly end: number;
+  readonly recordCount: number;
+}
+
+/**
+ * The retries of one partition, or in time order of all. A failing batch is halved until it fits its
+ * time, or is the one stored batch that fails. It grows again once that range has been applied.
+ */
+export class RetryState {
+  /** The number of the next attempt. It starts at 1 again whenever the position moves. */
+  attempt = 1;
+  /** How many records that attempt takes, rounded up to whole stored batches. */
+  max: number;
+  /** The last failure, until all of its records have been applied. */
+  error: Error | undefined;
+  readonly #limits: { readonly max: number; readonly attempts: number };
+  #failedEnd = -Infinity;
+
+  constructor(limits: { readonly max: number; readonly attempts: number }) {
+    this.#limits = limits;
+    this.max = limits.max;
+  }
+
+  onFailed({ end, recordCount }: StepExtent, error: Error): void {
+    this.error = error;
+    this.attempt++;
+    if (recordCount === 0) return;
+    this.#failedEnd = end;
+    // The error that stops the projection should name a single stored batch.
+    const isLast = this.attempt >= this.#limits.attempts;
+    this.max = isLast ? 1 : Math.ceil(Math.min(this.max, recordCount) / 2);
+  }
+
+  /** `stored` is the offset afterwards. With `hasTime`, twice the records would fit the time limit. */
+  onSucceeded({ from, end, recordCount }: StepExtent, stored: number, hasTime: boolean): void {
+    if (stored !== from) this.attempt = 1;
+    if (stored === end && end < this.#failedEnd) return;
+    [this.attempt, this.error, this.#failedEnd] = [1, undefined, -Infinity];
+    if (hasTime && recordCount >= this.max) this.max = Math.min(2 * this.max, this.#limits.max);
+  }
+}

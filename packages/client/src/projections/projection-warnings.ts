@@ -1,0 +1,52 @@
+// Signs of a wrong read model. None is an error, because a rebuild looks the same.
+import type { Logger } from "@stratalog/base";
+import { partitionName } from "../core/topic-partition.ts";
+import type { Feed } from "../fetch/feed.ts";
+import { warnOnce } from "../runtime/warn-once.ts";
+import type { PositionKey } from "./offset-store.ts";
+
+/** Compares a stored offset with the one that the store had before. */
+export function warnIfGoneBack(
+  logger: Logger,
+  key: PositionKey,
+  before: number,
+  offset: number,
+): void {
+  if (offset >= before) return;
+  logger.warn(
+    { ...key, offset },
+    `projection ${key.group}: the stored offset of ${partitionName(key)} has gone back from ` +
+      `${before} to ${offset}, so the records from there on are applied again`,
+  );
+}
+
+/** Compares a stored offset with one that the group had before the store was read. */
+export function warnIfBehindGroup(
+  logger: Logger,
+  key: PositionKey,
+  committed: number,
+  offset: number,
+): void {
+  if (offset >= committed) return;
+  logger.warn(
+    { ...key, offset, committed },
+    `projection ${key.group}: its group has handled ${partitionName(key)} up to offset ` +
+      `${committed}, but its store has ${offset}, so the records from there on are applied again. ` +
+      "Unless this is a rebuild, the stored positions were lost, or a consumer or a projection " +
+      "with another database has the same group",
+  );
+}
+
+/** `start` is the stored offset at which the feed began. */
+export function warnOfMissedTombstones(
+  logger: Logger,
+  group: string,
+  feed: Feed,
+  start: number,
+): void {
+  if (start === 0 || feed.missedTombstonesBelow <= start) return;
+  const text =
+    `projection ${group}: compaction may have removed tombstones of ${feed.topic} before ` +
+    "they were applied, so the read model may keep deleted keys until you rebuild it";
+  warnOnce(logger, { group }, text);
+}
