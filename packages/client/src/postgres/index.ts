@@ -1,19 +1,10 @@
 // `@stratalog/client/postgres`: takes a pool of `pg` by its shape, and does not import that package.
 import { CodedError } from "@stratalog/base";
-import type { OffsetStore, PositionKey } from "../projections/offset-store.ts";
-import { onAbort } from "../runtime/abort-watch.ts";
+import { partitionName } from "../core/topic-partition.ts";
+import type { OffsetStore, PositionKey, StoredPosition } from "../projections/offset-store.ts";
+import { codeOf, endedError, inTransaction, type PostgresConnection } from "./transaction.ts";
 
-/** What {@link postgresOffsets} needs from a connection. `PoolClient` of `pg` has it. */
-export interface PostgresConnection {
-  /** Runs SQL with the parameters $1, $2 and so on. */
-  query(sql: string, parameters?: unknown[]): Promise<{ readonly rows: unknown[] }>;
-  /** Returns the connection to its pool, or closes it. */
-  release(destroy?: boolean): void;
-  /** Adds a listener for the loss of the connection. */
-  on(event: "error", listener: (error: Error) => void): unknown;
-  /** Removes that listener. */
-  off(event: "error", listener: (error: Error) => void): unknown;
-}
+export type { PostgresConnection };
 
 /** What {@link postgresOffsets} needs from a pool. `Pool` of `pg` has it. */
 export interface PostgresPool<Sql extends PostgresConnection = PostgresConnection> {
@@ -25,7 +16,7 @@ export interface PostgresPool<Sql extends PostgresConnection = PostgresConnectio
   on(event: "error", listener: (error: Error) => void): unknown;
 }
 
-interface LockedRow {
+interface LockedRow extends PositionKey {
   readonly next_offset: string;
   readonly origin: string | null;
   readonly txid: string;
@@ -36,7 +27,7 @@ const UNDEFINED_TABLE = "42P01";
 const watchedPools = new WeakSet<object>();
 
 /**
- * Keeps the positions of projections in a PostgreSQL table, which it creates if it is missing.
+ * Keeps the positions of projections in a PostgreSQL table, which a starting projection creates.
  * `table` is written as in SQL, may include a schema, and defaults to `stratalog_offsets`.
  * `apply` gets a connection of the pool, inside a transaction that it must not end.
  */
@@ -59,79 +50,80 @@ export function postgresOffsets<Sql extends PostgresConnection>(
   // The pool replaces a broken idle connection, but without a listener its event ends the process.
   if (!watchedPools.has(pool)) pool.on("error", () => {});
   watchedPools.add(pool);
+  const advanceAll: Required<OffsetStore<Sql>>["advanceAll"] = async (keys, work, limits) => {
+    const sql = await pool.connect();
+    await inTransaction(sql, limits, async () => {
+      if (limits.hasStarted !== true) await createIfMissing(sql, table);
+      const rows = await lock(sql, table, keys);
+      const stored = rows.map(({ next_offset, origin }) => ({
+        offset: BigInt(next_offset),
+        origin,
+      }));
+      await save(sql, table, rows, await work(sql, stored));
+    });
+  };
   return {
-    async advance(key, work, { signal, timeoutMs }) {
-      await withConnection(await pool.connect(), signal, async (sql) => {
-        const row = await lock(sql, table, key, timeoutMs).catch(async (error: unknown) => {
-          if ((error as { readonly code?: string }).code !== UNDEFINED_TABLE) throw error;
-          await sql.query("ROLLBACK");
-          await createTable(sql, table);
-          return await lock(sql, table, key, timeoutMs);
-        });
-        const next = await work(sql, { offset: BigInt(row.next_offset), origin: row.origin });
-        // If `apply` has swallowed an error, COMMIT would silently roll back, but this fails.
-        const { rows } = await sql.query(
-          `UPDATE ${table} SET next_offset = $4, origin = $5
-           WHERE group_id = $1 AND topic = $2 AND partition_id = $3 AND txid_current() = $6
-           RETURNING 1`,
-          [key.group, key.topic, key.partition, String(next.offset), next.origin, row.txid],
-        );
-        if (rows.length === 0)
-          throw invalid("apply must not run COMMIT or ROLLBACK: remove that, and rebuild");
-        await sql.query("COMMIT");
-      });
-    },
+    advanceAll,
+    advance: (key, work, limits) =>
+      advanceAll([key], async (sql, [stored]) => [await work(sql, stored)], limits),
   };
 }
 
-/** Closes the connection after a failure or an abort, which rolls back whatever state it is in. */
-async function withConnection<Sql extends PostgresConnection>(
-  sql: Sql,
-  signal: AbortSignal,
-  use: (sql: Sql) => Promise<void>,
-): Promise<void> {
-  if (signal.aborted) sql.release();
-  signal.throwIfAborted();
-  let lost: Error | undefined;
-  const onError = (error: Error): void => void (lost ??= error);
-  sql.on("error", onError);
-  const forget = onAbort(signal, () => sql.release(true));
-  let hasFailed = true;
-  try {
-    await use(sql);
-    hasFailed = false;
-  } catch (error) {
-    // A query on a lost connection says only that it is "not queryable".
-    throw lost ?? error;
-  } finally {
-    forget();
-    if (!signal.aborted) sql.release(hasFailed);
-    if (!hasFailed) sql.off("error", onError);
-  }
-}
-
+/** Returns a row for each key, in their order. */
 async function lock(
   sql: PostgresConnection,
   table: string,
-  key: PositionKey,
-  timeoutMs: number,
-): Promise<LockedRow> {
-  // The server needs the time limit too, or a frozen process would keep the row locked for ever.
-  await sql.query(`BEGIN; SELECT set_config(name, '${Math.ceil(timeoutMs)}', true)
-    FROM unnest(ARRAY['idle_in_transaction_session_timeout', 'statement_timeout']) AS name
-    WHERE current_setting(name) = '0'`);
-  const { rows } = await sql.query(
+  keys: readonly PositionKey[],
+): Promise<LockedRow[]> {
+  const locking = sql.query(
     `INSERT INTO ${table} AS stored (group_id, topic, partition_id, next_offset)
-     VALUES ($1, $2, $3, 0)
+     SELECT *, 0 FROM unnest($1::text[], $2::text[], $3::int[])
      ON CONFLICT (group_id, topic, partition_id) DO UPDATE SET next_offset = stored.next_offset
-     RETURNING next_offset::text, origin, txid_current()::text AS txid`,
-    [key.group, key.topic, key.partition],
+     RETURNING group_id AS "group", topic, partition_id AS "partition", next_offset::text, origin,
+       txid_current()::text AS txid`,
+    columnsOf(keys),
   );
-  return rows[0] as LockedRow;
+  const { rows } = await locking.catch((cause: unknown) => {
+    if (codeOf(cause) !== UNDEFINED_TABLE) throw cause;
+    // This is retried, because a projection that stopped would soon be started again.
+    const message =
+      `the table ${table} was dropped, perhaps by a migration tool. Restore it with its rows, or ` +
+      "empty the read model before you restart: a new start applies every record again";
+    throw new Error(message, { cause });
+  });
+  const nameOf = (key: PositionKey): string => `${key.group}/${partitionName(key)}`;
+  const byName = new Map((rows as LockedRow[]).map((row) => [nameOf(row), row]));
+  return keys.map((key) => byName.get(nameOf(key)) as LockedRow);
+}
+
+/** If `apply` has swallowed an error, COMMIT would silently roll back, but this fails. */
+async function save(
+  sql: PostgresConnection,
+  table: string,
+  locked: readonly LockedRow[],
+  next: readonly StoredPosition[],
+): Promise<void> {
+  const values = [next.map(({ offset }) => String(offset)), next.map(({ origin }) => origin)];
+  const { rows } = await sql.query(
+    `UPDATE ${table} SET next_offset = new_offset, origin = new_origin
+     FROM unnest($1::text[], $2::text[], $3::int[], $4::bigint[], $5::text[])
+       AS given (g, t, p, new_offset, new_origin)
+     WHERE group_id = g AND topic = t AND partition_id = p AND txid_current() = $6
+     RETURNING 1`,
+    [...columnsOf(locked), ...values, locked[0]?.txid ?? null],
+  );
+  if (rows.length < locked.length) throw endedError();
+}
+
+function columnsOf(keys: readonly PositionKey[]): unknown[] {
+  return (["group", "topic", "partition"] as const).map((name) => keys.map((key) => key[name]));
 }
 
 /** Without the advisory lock, IF NOT EXISTS fails when two sessions create the table together. */
-async function createTable(sql: PostgresConnection, table: string): Promise<void> {
+async function createIfMissing(sql: PostgresConnection, table: string): Promise<void> {
+  // A user who may not create tables would be refused despite IF NOT EXISTS.
+  const { rows } = await sql.query("SELECT 1 WHERE to_regclass($1) IS NULL", [table]);
+  if (rows.length === 0) return;
   await sql.query(`SELECT pg_advisory_xact_lock(hashtext('stratalog_offsets'));
     CREATE TABLE IF NOT EXISTS ${table} (
       group_id text, topic text, partition_id integer, next_offset bigint NOT NULL, origin text,
