@@ -12,7 +12,10 @@ import { erasures } from "../../../test/kit/simulation/together/workloads/erasur
 import { groups } from "../../../test/kit/simulation/together/workloads/groups.ts";
 import { jobs } from "../../../test/kit/simulation/together/workloads/jobs.ts";
 import { mistakes } from "../../../test/kit/simulation/together/workloads/mistakes.ts";
-import { projections } from "../../../test/kit/simulation/together/workloads/projections.ts";
+import {
+  orderedProjections,
+  projections,
+} from "../../../test/kit/simulation/together/workloads/projections.ts";
 import { replay, replays } from "../../../test/kit/simulation/together/workloads/replays.ts";
 import { sends } from "../../../test/kit/simulation/together/workloads/sends.ts";
 import { transactions } from "../../../test/kit/simulation/together/workloads/transactions.ts";
@@ -78,9 +81,13 @@ async function open(run: Run, topics: readonly SharedTopic[], dice: Dice): Promi
   const { simulation, startClients, writers } = standIn(run, topics);
   const { world } = simulation;
   const ledger = Ledger.of(world);
-  const readers = Object.entries({ groups, replays, views, projections }).filter(
-    () => !dice.oneIn(3),
-  );
+  const readers = Object.entries({
+    groups,
+    replays,
+    views,
+    projections,
+    orderedProjections,
+  }).filter(() => !dice.oneIn(3));
   const others = Object.entries({ sends, transactions, entities, jobs, erasures, mistakes });
   const names: string[] = [];
   const runs = [...others, ...readers, ...Object.entries({ administration })].flatMap(

@@ -21,7 +21,7 @@ import { jobs } from "./workloads/jobs.ts";
 import { keptObjects } from "./workloads/kept-objects.ts";
 import { lookups } from "./workloads/lookups.ts";
 import { mistakes } from "./workloads/mistakes.ts";
-import { projections } from "./workloads/projections.ts";
+import { orderedProjections, projections } from "./workloads/projections.ts";
 import { promptService } from "./workloads/prompt-service.ts";
 import { replays } from "./workloads/replays.ts";
 import { sends } from "./workloads/sends.ts";
@@ -31,7 +31,7 @@ import { views } from "./workloads/views.ts";
 /** Each runs if it can use one of the topics. */
 const WORKLOADS = [transactions, entities, jobs, erasures, mistakes];
 /** Each runs in half of the seeds. */
-const READERS = [groups, replays, views, projections];
+const READERS = [groups, replays, views, projections, orderedProjections];
 
 /** A run has only some of these families, so that each strikes often enough to matter. */
 const FAULT_FAMILIES: readonly (readonly FaultName[])[] = [

@@ -21,6 +21,8 @@ export interface Written {
   offset?: number;
   /** Known once its writer has chosen it, or a reader has seen it. */
   timestamp?: number | undefined;
+  /** Whether its writer has chosen an earlier timestamp than the present. */
+  isDatedBack?: boolean;
   /** When a client first learned that it is stored. */
   storedMs?: number;
   /** When its erasure was confirmed. */
@@ -251,4 +253,15 @@ export class Ledger {
 
 export function describe({ kind, serial, key, topic, partition, offset }: Written): string {
   return `${kind} ${serial} of ${key} (${topic.name}/${partition}@${offset ?? "?"})`;
+}
+
+/** A write that was acknowledged in an earlier millisecond than another began must come first. */
+export function checkTimeOrder(got: readonly Written[], who: string): void {
+  let newest: Written | undefined;
+  for (const record of got) {
+    if (newest !== undefined && Number(record.storedMs) + 1 <= newest.sentMs) {
+      must(false, `${who} has ${describe(newest)} before the earlier ${describe(record)}`);
+    }
+    if (record.isDatedBack !== true && record.sentMs > (newest?.sentMs ?? -1)) newest = record;
+  }
 }

@@ -45,6 +45,7 @@ export function burstySends(plan: Dice): Workload<SharedTopic> {
     vary: ({ value }, { node, world: { dice } }) => ({
       value: value?.padEnd(dice.oneIn(30) ? dice.pick(LARGE_BYTES) : 0) ?? null,
       timestamp: node.clock.wallMs() - dice.below(dice.pick([1, 10, 10, 5_000])),
+      isDatedBack: true,
     }),
   });
 }

@@ -1,7 +1,7 @@
 import type { Stratalog } from "@stratalog/client";
 import type { ClientProcess } from "../../runner/client-process.ts";
 import type { Workload } from "../../runner/simulation.ts";
-import { Ledger, type Written } from "../ledger.ts";
+import { checkTimeOrder, Ledger, type Written } from "../ledger.ts";
 import { repeatCalls } from "../repeated-calls.ts";
 import type { SharedTopic } from "../shared-topic.ts";
 
@@ -26,9 +26,11 @@ export async function replay(
   const ends = world.places(topic.name).map(({ partition }) => ledger.end(topic, partition));
   const got: Written[] = [];
   const bufferBytes = world.dice.pick(BUFFER_SIZES);
-  for await (const record of log.replay({ topic: topic.name, bufferBytes })) {
+  const orderBy = world.dice.pick(["partition", "time"] as const);
+  for await (const record of log.replay({ topic: topic.name, bufferBytes, orderBy })) {
     got.push(ledger.onRead(record, instance, sinceMs));
   }
+  if (orderBy === "time") checkTimeOrder(got, instance);
   for (const [partition, to] of ends.entries()) {
     const own = got.filter((record) => record.partition === partition);
     ledger.onRange({ topic, partition, from: 0, to }, own, instance);
