@@ -28,7 +28,7 @@ export async function projectOrders(log: Stratalog, pool: Pool): Promise<Project
         } else if (event.type === "placed") {
           const row = [key, event.email, event.item, event.quantity, new Date(timestamp)];
           await sql.query("INSERT INTO orders VALUES ($1, $2, $3, $4, $5, 'placed')", row);
-        } else {
+        } else if (event.type !== "unknown") {
           await sql.query("UPDATE orders SET status = $2 WHERE id = $1", [key, event.type]);
         }
       }

@@ -5,9 +5,13 @@ import { goods } from "./stock.ts";
 
 export const orderForm = goods.extend({ email: z.email().max(254) });
 
+const LATER_TYPES = ["reserved", "rejected", "paid", "expired"] as const;
+const newType = z.string().refine((type) => !["placed", ...LATER_TYPES].includes(type));
 const eventSchema = z.union([
   orderForm.extend({ type: z.literal("placed") }),
-  z.object({ type: z.enum(["reserved", "rejected", "paid", "expired"]) }),
+  z.object({ type: z.enum(LATER_TYPES) }),
+  // During a deployment, newer instances write types that this one must pass over.
+  z.object({ type: newType.transform(() => "unknown" as const) }),
 ]);
 export const orderEvent = json(eventSchema);
 
@@ -35,7 +39,7 @@ export async function openOrders(log: Stratalog) {
     topic: "orders",
     value: orderEvent,
     initial: (): Status => "missing",
-    fold: (_status, event): Status => event.type,
+    fold: (status, { type }): Status => (type === "unknown" ? status : type),
   });
 
   async function isErased(id: string): Promise<boolean> {

@@ -5,7 +5,7 @@ import { PGlite } from "@electric-sql/pglite";
 import type { Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, afterEach, beforeEach, expect, test, vi } from "vitest";
-import { startService } from "./service.ts";
+import { startService, toToken } from "./service.ts";
 import { testPool } from "./test-pool.ts";
 
 const HOUR_MS = 3_600_000;
@@ -134,6 +134,21 @@ test("an erasure reaches the table and the log, and a late request does not undo
     for await (const record of log.replay({ topic }))
       expect(record.text() ?? "").not.toContain(email);
   }
+});
+
+test("an event of a newer version's type changes nothing", async () => {
+  const id = await order("reserved");
+  const written = await log.stream({ topic: "orders" }).append(id, [{ type: "wrapped" }]);
+  expect(await list(toToken(written))).toMatchObject([{ id, status: "reserved" }]);
+  expect(await list((await pay(id)).text)).toMatchObject([{ id, status: "paid" }]);
+  await log.admin().waitForGroup("checkout", { to: written });
+});
+
+test("a token can also name the writes of updateStreams", async () => {
+  const notes = log.stream({ topic: "stock" });
+  const written = await log.updateStreams((tx) => tx.append(notes, "note", [{ text: "counted" }]));
+  const position = JSON.parse(Buffer.from(toToken(written), "base64url").toString());
+  expect(position.written).toMatchObject([{ topic: "stock", partition: 0 }]);
 });
 
 test("bad requests are refused", async () => {

@@ -14,8 +14,8 @@ const search = z.object({ email: z.email(), after: z.string().optional() });
 
 // A token is the position of a write in the log, so any instance can wait for it. It leaves out
 // the result's state and events, which have personal data.
-const POSITION = ["origin", "topic", "partition", "offset", "marks"];
-const toToken = (written: object) =>
+const POSITION = ["origin", "topic", "partition", "offset", "marks", "written"];
+export const toToken = (written: object) =>
   Buffer.from(JSON.stringify(written, POSITION)).toString("base64url");
 const fromToken = (token: string) => Buffer.from(token, "base64url").toString();
 

@@ -19,6 +19,11 @@ function socketTo(database: PGlite): Duplex {
     },
     final: () => void socket.destroy(),
   });
-  const connect = () => process.nextTick(() => socket.emit("connect"));
+  // A real server rolls back when a connection closes, but here the next one gets the same session.
+  const connect = () =>
+    database.exec("ROLLBACK").then(
+      () => socket.emit("connect"),
+      (error) => socket.destroy(error),
+    );
   return Object.assign(socket, { connect, setNoDelay() {}, ref() {} });
 }

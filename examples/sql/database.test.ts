@@ -3,7 +3,7 @@ import { startTestCluster } from "@stratalog/testing";
 import type { Client } from "pg";
 import { expect, onTestFinished, test } from "vitest";
 import { testPool } from "../orders/test-pool.ts";
-import { postgres } from "./database.ts";
+import { postgres, type Query } from "./database.ts";
 import { placeOrder, runRelay, setUpOutbox } from "./outbox.ts";
 
 // An uncaught exception, which would end a service, fails the run.
@@ -34,4 +34,24 @@ test("a lost connection fails only the call that uses it", async () => {
   expect(errors).toMatchObject([{ message: "Connection terminated unexpectedly" }]);
 
   await expect(db.transaction(async () => drop())).rejects.toThrow(/connection/i);
+});
+
+test("a failed transaction rejects and stores nothing, even if its error was caught", async () => {
+  const server = await PGlite.create();
+  const pool = testPool(server);
+  onTestFinished(() => pool.end().then(() => server.close()));
+  const db = postgres(pool);
+  await db.query("CREATE TABLE totals (cents integer)");
+  const failures: ((query: Query) => Promise<unknown>)[] = [
+    () => Promise.reject(new Error("failed")),
+    (query) => query("SELECT 1 / 0"),
+    (query) => query("SELECT 1 / 0").catch(() => {}),
+  ];
+  for (const fail of failures) {
+    const written = db.transaction((query) =>
+      query("INSERT INTO totals VALUES (1)").then(() => fail(query)),
+    );
+    await expect(written).rejects.toThrow(/failed|zero/);
+    expect(await db.query("SELECT * FROM totals")).toEqual([]);
+  }
 });

@@ -24,7 +24,9 @@ export function postgres(pool: Pool): Database {
       try {
         await connection.query("BEGIN");
         const result = await work(queryOn(connection));
-        await connection.query("COMMIT");
+        // If `work` has caught an error of a statement, COMMIT rolls back without failing.
+        const { command } = await connection.query("COMMIT");
+        if (command !== "COMMIT") throw new Error("a statement failed, so nothing was stored");
         connection.off("error", ignore).release();
         return result;
       } catch (error) {

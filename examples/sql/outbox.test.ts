@@ -24,7 +24,7 @@ afterEach(async () => {
 
 async function published(): Promise<unknown[]> {
   const values: unknown[] = [];
-  for await (const record of log.replay({ topic: "orders" })) values.push(record.json());
+  for await (const record of log.replay({ topic: "sales" })) values.push(record.json());
   return values;
 }
 
@@ -42,7 +42,7 @@ function failingToDelete(isFailing: () => boolean): Database {
 test("publishes the event of a committed transaction, and none of a rolled back one", async () => {
   await placeOrder(db, "o-1", 1200);
   const failing = db.transaction(async (query) => {
-    await addToOutbox(query, { topic: "orders", key: "o-2", value: { type: "placed" } });
+    await addToOutbox(query, { topic: "sales", key: "o-2", value: { type: "placed" } });
     throw new Error("out of stock");
   });
   await expect(failing).rejects.toThrow("out of stock");
@@ -62,7 +62,7 @@ test("stores an event once when the relay crashes before it deletes the row", as
 
 test("keeps the order of a key when two relays run at once", async () => {
   const values = Array.from({ length: 20 }, (_, step) => ({ step }));
-  for (const value of values) await addToOutbox(db.query, { topic: "orders", key: "o-1", value });
+  for (const value of values) await addToOutbox(db.query, { topic: "sales", key: "o-1", value });
   await using other = cluster.connect();
   await Promise.all([relayOnce(log.producer(), db), relayOnce(other.producer(), db)]);
   expect(await published()).toEqual(values);
@@ -70,7 +70,7 @@ test("keeps the order of a key when two relays run at once", async () => {
 
 test("holds back only the key of a row that the broker refuses", async () => {
   const tooLarge = { text: "x".repeat(2_000_000) };
-  await addToOutbox(db.query, { topic: "orders", key: "o-1", value: tooLarge });
+  await addToOutbox(db.query, { topic: "sales", key: "o-1", value: tooLarge });
   await placeOrder(db, "o-1", 1);
   await placeOrder(db, "o-2", 2);
   await expect(relayOnce(log.producer(), db)).rejects.toMatchObject({ retriable: false });

@@ -13,7 +13,7 @@ interface OutboxRow {
 
 /** Creates the tables and the topic. */
 export async function setUpOutbox(log: Stratalog, db: Database): Promise<void> {
-  await db.query(`CREATE TABLE IF NOT EXISTS orders (id text PRIMARY KEY, cents integer NOT NULL)`);
+  await db.query(`CREATE TABLE IF NOT EXISTS sales (id text PRIMARY KEY, cents integer NOT NULL)`);
   await db.query(`CREATE TABLE IF NOT EXISTS outbox (
     seq bigserial PRIMARY KEY,
     message_id text NOT NULL,
@@ -21,14 +21,14 @@ export async function setUpOutbox(log: Stratalog, db: Database): Promise<void> {
     key text NOT NULL,
     value text NOT NULL)`);
   const deduplication = { windowMs: 3 * 86_400_000 };
-  await log.admin().createTopic({ name: "orders", deduplication, ifNotExists: true });
+  await log.admin().createTopic({ name: "sales", deduplication, ifNotExists: true });
 }
 
 /** Stores an order and its event. The database commits both or neither. */
 export function placeOrder(db: Database, id: string, cents: number): Promise<void> {
   return db.transaction(async (query) => {
-    await query("INSERT INTO orders (id, cents) VALUES ($1, $2)", [id, cents]);
-    await addToOutbox(query, { topic: "orders", key: id, value: { type: "placed", cents } });
+    await query("INSERT INTO sales (id, cents) VALUES ($1, $2)", [id, cents]);
+    await addToOutbox(query, { topic: "sales", key: id, value: { type: "placed", cents } });
   });
 }
 
