@@ -72,6 +72,7 @@ catalog:
   commander: 14.0.3
   croner: 11.2.0
   csv-parse: 7.0.3
+  drizzle-orm: 0.45.4
   express: 5.3.0
   fast-check: 4.10.2
   fzstd: 0.1.1

@@ -1,24 +1,30 @@
 import type { OffsetStore } from "@stratalog/client";
 import type { Database } from "node-sqlite3-wasm";
 
+const READ = "SELECT * FROM stratalog_offsets WHERE (group_id, topic, partition_id) = (?, ?, ?)";
+const SAVE = "REPLACE INTO stratalog_offsets VALUES (?, ?, ?, ?, ?)";
+
 export function sqliteOffsets(db: Database): OffsetStore<Database> {
-  return {
-    async advance({ group, topic, partition }, work) {
-      const key = [group, topic, partition];
+  const store: Required<OffsetStore<Database>> = {
+    advance: (key, work, limits) =>
+      store.advanceAll([key], async (tx, [stored]) => [await work(tx, stored)], limits),
+    async advanceAll(keys, work) {
+      const ids = keys.map(({ group, topic, partition }) => [group, topic, partition]);
       db.exec("BEGIN IMMEDIATE"); // locks the whole database for other writers
       try {
-        const row = db.get(
-          "SELECT * FROM stratalog_offsets WHERE (group_id, topic, partition_id) = (?, ?, ?)",
-          key,
-        ) as { next_offset: number; origin: string | null } | null;
-        const stored = { offset: BigInt(row?.next_offset ?? 0), origin: row?.origin ?? null };
-        const { offset, origin } = await work(db, stored);
+        const stored = ids.map((id) => {
+          const row = db.get(READ, id) as { next_offset: number; origin: string | null } | null;
+          return { offset: BigInt(row?.next_offset ?? 0), origin: row?.origin ?? null };
+        });
+        const next = await work(db, stored);
         if (!db.inTransaction) throw new Error("the transaction has ended inside apply");
-        db.run("REPLACE INTO stratalog_offsets VALUES (?, ?, ?, ?, ?)", [...key, offset, origin]);
+        for (const { offset, origin } of next)
+          db.run(SAVE, [...(ids.shift() ?? []), offset, origin]);
         db.exec("COMMIT");
       } finally {
         if (db.inTransaction) db.exec("ROLLBACK");
       }
     },
   };
+  return store;
 }

@@ -5,11 +5,11 @@ import { silentLogger } from "@stratalog/base";
 import { connect, json, type Stratalog } from "@stratalog/client";
 import { postgresOffsets } from "@stratalog/client/postgres";
 import { startTestCluster } from "@stratalog/testing";
-import { Kysely, PostgresDialect } from "kysely";
 import sqlite from "node-sqlite3-wasm";
 import pg from "pg";
 import { beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { kyselyOffsets } from "../../examples/sql/kysely-offsets.ts";
+import { drizzleOn, kyselyOn } from "../../examples/sql/query-builders.ts";
+import { unlessRefused } from "../../examples/sql/savepoint.ts";
 import { sqliteOffsets } from "../../examples/sql/sqlite-offsets.ts";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 import { hasPostgres, PostgresServer } from "../kit/outside/postgres-server.ts";
@@ -35,7 +35,7 @@ async function newClient(): Promise<Stratalog> {
 }
 
 /** Sends a payment, and projects the topic to its end. Every first attempt fails after its writes. */
-async function pay(log: Stratalog, cents: number, { store, insert, name = group }) {
+async function pay(log: Stratalog, cents: number, { store, insert, name = group, orderBy }) {
   await log.admin().createTopic({ name: topic, partitions: 1, ifNotExists: true });
   await log.producer().send({ topic, value: cents });
   const projection = await log.project({
@@ -43,6 +43,7 @@ async function pay(log: Stratalog, cents: number, { store, insert, name = group 
     topics: [topic],
     value: json(),
     store,
+    orderBy,
     retry: { backoffMs: 1, attempts: 3 },
     async apply(records, tx, { attempt }) {
       for (const { value } of records) await insert(tx, value, attempt);
@@ -57,15 +58,18 @@ async function payTwice(log: Stratalog, database): Promise<void> {
   for (const cents of [1, 10]) await (await pay(log, cents, database)).close();
 }
 
-it("the store for SQLite rolls back, and continues after a restart", async () => {
-  await using log = await newClient();
-  const db = new sqlite.Database();
-  onTestFinished(() => db.close());
-  db.exec(MIGRATION + TOTALS);
-  const insert = (tx, cents) => tx.run("INSERT INTO totals VALUES (?)", cents);
-  await payTwice(log, { store: sqliteOffsets(db), insert });
-  expect(db.get(SUM)).toEqual({ sum: 11 });
-});
+it.for(["partition", "time"])(
+  "the store for SQLite rolls back and continues, by %s",
+  async (orderBy) => {
+    await using log = await newClient();
+    const db = new sqlite.Database();
+    onTestFinished(() => db.close());
+    db.exec(MIGRATION + TOTALS);
+    const insert = (tx, cents) => tx.run("INSERT INTO totals VALUES (?)", cents);
+    await payTwice(log, { store: sqliteOffsets(db), insert, orderBy });
+    expect(db.get(SUM)).toEqual({ sum: 11 });
+  },
+);
 
 describe.skipIf(!hasPostgres("offset stores on PostgreSQL"))("on PostgreSQL", () => {
   let server: PostgresServer;
@@ -173,25 +177,94 @@ describe.skipIf(!hasPostgres("offset stores on PostgreSQL"))("on PostgreSQL", ()
     expect(await sum()).toBe(111);
   });
 
-  it("the store for Kysely rolls back, survives a lost connection, and locks", async () => {
+  it.for([
+    ["Kysely", (sql, cents) => kyselyOn(sql).insertInto("totals").values({ cents }).execute()],
+    ["Drizzle", (sql, cents) => drizzleOn(sql).execute(`INSERT INTO totals VALUES (${cents})`)],
+  ])("%s runs inside the projection's transaction", async ([, insert]) => {
     await using log = await newClient();
-    const own = new pg.Pool({ connectionString: server.url });
-    own.on("error", () => {}).on("connect", (connection) => connection.on("error", () => {}));
-    onTestFinished(() => own.end());
-    await pool.query(MIGRATION);
-    const store = kyselyOffsets(new Kysely({ dialect: new PostgresDialect({ pool: own }) }));
-    await payTwice(log, {
-      store,
-      async insert(tx, cents, attempt) {
-        await tx.insertInto("totals").values({ cents }).execute();
-        if (attempt !== 2) return;
-        await pool.query(`SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity
-          WHERE state = 'idle in transaction'`);
-      },
-    });
-    await Promise.all([1, 2, 3].map(() => store.advance(key, increment, limits)));
-    expect([await sum(), await offsets()]).toEqual([11, [5]]);
+    await payTwice(log, { store: postgresOffsets(pool), insert });
+    expect(await sum()).toBe(11);
   });
+
+  it.for([
+    [
+      "Kysely's transaction",
+      (sql) =>
+        kyselyOn(sql)
+          .transaction()
+          .execute(() => insert(sql, 1)),
+    ],
+    ["Drizzle's transaction", (sql) => drizzleOn(sql).transaction(() => insert(sql, 1))],
+    ["a ROLLBACK", (sql) => sql.query("ROLLBACK").then(() => insert(sql, 1))],
+  ])("%s stores nothing, even if apply catches the error and goes on", async ([, write]) => {
+    const store = postgresOffsets(pool);
+    await store.advance(key, increment, limits);
+    const work = async (sql, stored) => {
+      for (const _record of [1, 2, 3]) await write(sql).catch(() => {});
+      return increment(sql, stored);
+    };
+    for (const each of [write, work])
+      await expect(store.advance(key, each, limits)).rejects.toThrow("must not run COMMIT");
+    expect([await sum(), await offsets()]).toEqual([null, [1]]);
+  });
+
+  it("a server without cursors works, and still has a COMMIT reported", async () => {
+    pool.on("acquire", (sql) => {
+      sql.query = (text, ...rest) =>
+        pg.Client.prototype.query.call(sql, text.replace("WITH HOLD", "UNKNOWN"), ...rest);
+    });
+    const store = postgresOffsets(pool);
+    await store.advance(key, increment, limits);
+    const work = (sql, stored) => sql.query("COMMIT").then(() => increment(sql, stored));
+    await expect(store.advance(key, work, limits)).rejects.toThrow("must not run COMMIT");
+    expect(await offsets()).toEqual([1]);
+  });
+
+  it("a savepoint passes over a record that the database refuses", async () => {
+    const work = async (sql, stored) => {
+      for (const cents of [1, "many", 10]) await unlessRefused(sql, () => insert(sql, cents));
+      await expect(unlessRefused(sql, () => Promise.reject(new Error("bug")))).rejects.toThrow(
+        "bug",
+      );
+      return increment(sql, stored);
+    };
+    await postgresOffsets(pool).advance(key, work, limits);
+    expect([await sum(), await offsets()]).toEqual([11, [1]]);
+  });
+
+  it.for([
+    ["0", "30s"],
+    ["24h", "30s"],
+    ["9500ms", "9500ms"],
+  ])("a server's time limit of %s becomes %s", async ([given, used]) => {
+    const name = "idle_in_transaction_session_timeout";
+    await pool.query(`SET ${name} = '${given}'`);
+    const work = async (sql, stored) => {
+      expect((await sql.query(`SHOW ${name}`)).rows[0][name]).toBe(used);
+      return stored;
+    };
+    await postgresOffsets(pool).advance(key, work, limits);
+  });
+
+  it.for(["partition", "time"])(
+    "no running instance creates a dropped table again, by %s",
+    async (orderBy) => {
+      await using log = await newClient();
+      const store = postgresOffsets(pool);
+      const first = await pay(log, 1, { store, insert, orderBy });
+      // This one gets no partition at first.
+      const second = await pay(log, 10, { store, insert, orderBy });
+      await pool.query("ALTER TABLE stratalog_offsets RENAME TO backup");
+      const to = await log.producer().send({ topic, value: 100 });
+      for (const { finished } of [first, second])
+        await expect(finished).rejects.toThrow("stratalog_offsets was dropped");
+      expect(await sum()).toBe(11);
+      await pool.query("TRUNCATE totals");
+      await pay(log, 1_000, { store, insert, orderBy });
+      await log.admin().waitForGroup(group, { to });
+      expect(await sum()).toBe(1_111);
+    },
+  );
 
   const program = releasedProgram(LAST_RELEASE.version, "a projection on released brokers");
   it.skipIf(!program)(`a projection works with a broker of ${LAST_RELEASE.version}`, async () => {

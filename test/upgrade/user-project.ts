@@ -12,7 +12,6 @@ const DEPENDENCIES: Readonly<Record<string, string>> = {
   vitest: "node_modules/vitest",
   arktype: "test/node_modules/arktype",
   valibot: "test/node_modules/valibot",
-  kysely: "test/node_modules/kysely",
   zod: "test/node_modules/zod",
   // The libraries that the manual and the examples use.
   ...Object.fromEntries(
@@ -22,7 +21,9 @@ const DEPENDENCIES: Readonly<Record<string, string>> = {
       "@opentelemetry",
       "@types/express",
       "@types/pg",
+      "drizzle-orm",
       "express",
+      "kysely",
       "node-sqlite3-wasm",
       "pg",
       "reflect-metadata",

@@ -1,0 +1,31 @@
+import { PGlite } from "@electric-sql/pglite";
+import { startTestCluster } from "@stratalog/testing";
+import { afterAll, expect, test } from "vitest";
+import { testPool } from "../orders/test-pool.ts";
+import { projectSales, TABLES } from "./city-report.ts";
+
+const database = await PGlite.create();
+const pool = testPool(database);
+afterAll(() => pool.end().then(() => database.close()));
+
+test("the live run and two rebuilds give the same table", async () => {
+  let time = Date.now();
+  await using cluster = await startTestCluster();
+  await using log = cluster.connect({ now: () => ++time });
+  for (const name of ["customers", "orders"])
+    await log.admin().createTopic({ name, partitions: 6 });
+  const send = (topic: string, key: string, event: object) =>
+    log.producer().send({ topic, key, value: { customer: "ann", ...event } });
+  const sales = ["Bern", "Oslo", "Rome"].map((city, cents) => ({ city, cents }));
+
+  for (const run of ["live", "rebuild", "rebuild"]) {
+    await pool.query(`DROP TABLE IF EXISTS customers, sales, stratalog_offsets; ${TABLES}`);
+    await using _projection = await projectSales(log, pool);
+    for (const { city, cents } of run === "live" ? sales : []) {
+      await send("customers", "ann", { type: "moved", city });
+      await send("orders", `order-${cents}`, { type: "ordered", cents });
+    }
+    await log.admin().waitForGroup("sales", { topic: "orders", to: "end" });
+    expect((await pool.query("SELECT * FROM sales ORDER BY cents")).rows).toEqual(sales);
+  }
+});
