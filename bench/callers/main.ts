@@ -1,7 +1,7 @@
 /**
- * Many callers in four processes, each of which awaits a write of 200 bytes before it makes the next:
- * `npm run bench -- callers`. It takes about five minutes and needs Linux. A side whose server is
- * not installed is skipped. Kafka's figure is the row `callers` of `versus-kafka`.
+ * Many callers in four processes, each of which awaits a write of 200 bytes before it makes the
+ * next: `npm run bench -- callers`. It takes about five minutes and needs Linux. A side whose
+ * server is not installed is skipped. Kafka's figure is the row `callers` of `versus-kafka`.
  *
  *   --sides LIST       stratalog, nats, postgres; with commas between
  *   --callers 64,1024  each number gets a table; multiples of 4

@@ -64,7 +64,7 @@ export const PLANTED_TOGETHER: readonly Mutant[] = [
   },
   {
     id: "a merge does not wait for a quiet partition",
-    path: "packages/client/src/fetch/core/time-merge.ts",
+    path: "packages/client/src/fetch/core/feed-merge.ts",
     find: 'first.existedTo ? undefined : "ends"',
     replace: "first.existedTo ? undefined : undefined",
   },

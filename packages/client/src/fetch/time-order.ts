@@ -6,7 +6,7 @@ import { needsLevel } from "../core/needs-level.ts";
 import { oneOf, orLeftOut } from "../core/options/option-kind.ts";
 import { partitionName } from "../core/topic-partition.ts";
 import type { Scope } from "../runtime/scope.ts";
-import { TimeMerge } from "./core/time-merge.ts";
+import { FeedMerge } from "./core/feed-merge.ts";
 import type { Feed } from "./feed.ts";
 
 /** The values of `orderBy`. Before 0.8.0, any value caused only a warning. */
@@ -23,7 +23,7 @@ interface Listener {
 
 /** Merges feeds by time. It asks the leaders for their ends when needed, and logs long waits. */
 export class TimeOrder {
-  readonly merge = new TimeMerge<Feed>();
+  readonly merge = new FeedMerge<Feed>();
   readonly #cluster: Cluster;
   readonly #scope: Scope;
   readonly #listener: Listener;

@@ -38,7 +38,8 @@ const STANDBY_MS = 1_000;
 /**
  * Applies all partitions in time order. Instances join no group, and only the store decides between
  * them: a transaction applies its records only if every position is as expected. An instance that
- * finds one moved stands by. On a quiet topic all of them read, and the first to get the lock leads.
+ * finds one moved stands by. On a quiet topic all of them read, and the first to get the lock
+ * leads.
  */
 export class OrderedLoop<Key, Value> implements ProjectionLoop {
   readonly started = deferred<void>();

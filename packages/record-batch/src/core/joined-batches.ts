@@ -78,8 +78,9 @@ export class JoinedBatches {
 }
 
 /**
- * Compares the checksum of all batches together with the one that follows from the stored checksums.
- * That is one call into native code. Only a mismatch takes one for each batch, to find the damage.
+ * Compares the checksum of all batches together with the one that follows from the stored
+ * checksums. That is one call into native code. Only a mismatch takes one for each batch, to find
+ * the damage.
  */
 function intactPart(
   bytes: Uint8Array,

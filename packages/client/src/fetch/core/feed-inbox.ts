@@ -79,8 +79,8 @@ export class FeedInbox {
   }
 
   /**
-   * The largest timestamp of the next stored batch, or Infinity if the inbox is empty. A hole, damage
-   * and the rest of a split batch need not wait for anything, so their time is −Infinity.
+   * The largest timestamp of the next stored batch, or Infinity if the inbox is empty. A hole,
+   * damage and the rest of a split batch need not wait for anything, so their time is −Infinity.
    */
   get nextTimeMs(): number {
     const batches = this.#first?.batches;

@@ -67,7 +67,8 @@ export class Share implements BufferShare {
  * the records that handlers are working on, and has room for a batch of the wanted size.
  *
  * In an even buffer, only the subscriptions' limits count, and the stream's credit returns at once.
- * A batch can exceed its limit, and such batches must not use up the credit of the awaited partition.
+ * A batch can exceed its limit, and such batches must not use up the credit of the awaited
+ * partition.
  */
 export class FetchBuffer {
   readonly #sizeBytes: number;

@@ -6,8 +6,8 @@ export interface StepExtent {
 }
 
 /**
- * The retries of one partition, or in time order of all. A failing batch is halved until it fits its
- * time, or is the one stored batch that fails. It grows again once that range has been applied.
+ * The retries of one partition, or in time order of all. A failing batch is halved until it fits
+ * its time, or is the one stored batch that fails. It grows again once that range has been applied.
  */
 export class RetryState {
   /** The number of the next attempt. It starts at 1 again whenever the position moves. */

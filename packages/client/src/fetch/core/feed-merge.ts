@@ -28,7 +28,7 @@ interface Source<Feed> {
  * A partition without a waiting batch may yet bring an earlier one. So a batch passes it only once
  * it has been read up to an end that its leader confirmed after that batch existed.
  */
-export class TimeMerge<Feed extends MergedFeed> {
+export class FeedMerge<Feed extends MergedFeed> {
   /** What kept `next` from choosing: a feed's records, or a round. Undefined if no batch waits. */
   awaited: Feed | "ends" | undefined;
   readonly #sources: Source<Feed>[] = [];

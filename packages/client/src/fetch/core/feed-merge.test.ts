@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { TimeMerge } from "./time-merge.ts";
+import { FeedMerge } from "./feed-merge.ts";
 
 /** A partition whose stored batches have one record each, with these times. */
 class Partition {
@@ -23,7 +23,7 @@ class Partition {
 test("a chain of writes comes out in order, however pushes and answers are delayed", () => {
   const step = fc.tuple(fc.constantFrom("write", "push", "take", "ask", "answer"), fc.nat(2));
   const property = fc.property(fc.array(step, { maxLength: 200, size: "max" }), (steps) => {
-    const [merge, feeds] = [new TimeMerge(), [0, 1, 2].map(() => new Partition())];
+    const [merge, feeds] = [new FeedMerge(), [0, 1, 2].map(() => new Partition())];
     for (const feed of feeds) merge.add(feed, Infinity);
     const [written, taken] = [[], []];
     let round;
@@ -50,7 +50,7 @@ test("a chain of writes comes out in order, however pushes and answers are delay
 });
 
 test("a round does not count for a partition that was added while it ran", () => {
-  const [merge, busy] = [new TimeMerge(), Object.assign(new Partition(), { times: [5] })];
+  const [merge, busy] = [new FeedMerge(), Object.assign(new Partition(), { times: [5] })];
   for (const feed of [busy, new Partition()]) merge.add(feed, Infinity);
   busy.push();
   const endRound = merge.beginRound();
