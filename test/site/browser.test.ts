@@ -61,6 +61,9 @@ async function visit(href: string) {
     headings: all(".vp-doc :is(h1, h2, h3, h4, h5, h6)").map(({ id }) => id),
     links: all("a[href]").map((one) => (one as HTMLAnchorElement).href),
     overflow: document.documentElement.scrollWidth - innerWidth,
+    cutPrograms: all("div[class*=language-]:not(.language-, .language-text) > pre")
+      .filter((block) => block.scrollWidth > block.clientWidth)
+      .map((block) => block.textContent.split("\n")[0]),
   };
 }
 
@@ -82,7 +85,7 @@ describe.skipIf(!runs)("the documentation site", () => {
   });
 
   it.each([DESKTOP, PHONE])(
-    "has GitHub's anchors, no broken link and no page that is too wide, at $width",
+    "has GitHub's anchors, no broken link and nothing that is too wide, at $width",
     { timeout: LONG_MS_MAX },
     async (window) => {
       await using tab = await SiteTab.open(browser, host.url, window);
@@ -94,6 +97,7 @@ describe.skipIf(!runs)("the documentation site", () => {
         const address = host.url + addressOf(path);
         const shown = await tab.page.evaluate(visit, address);
         expect.soft(shown.overflow, path).toBe(0);
+        if (window === DESKTOP) expect.soft(shown.cutPrograms, path).toEqual([]);
         const anchors = path.endsWith(".md")
           ? [...anchorsOf({ path, text })]
           : [expect.any(String)];
