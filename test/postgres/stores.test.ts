@@ -9,7 +9,7 @@ import sqlite from "node-sqlite3-wasm";
 import pg from "pg";
 import { beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { drizzleOn, kyselyOn } from "../../examples/sql/query-builders.ts";
-import { unlessRefused } from "../../examples/sql/savepoint.ts";
+import { writeEach } from "../../examples/sql/savepoint.ts";
 import { sqliteOffsets } from "../../examples/sql/sqlite-offsets.ts";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 import { hasPostgres, PostgresServer } from "../kit/outside/postgres-server.ts";
@@ -222,10 +222,13 @@ describe.skipIf(!hasPostgres("offset stores on PostgreSQL"))("on PostgreSQL", ()
 
   it("a savepoint passes over a record that the database refuses", async () => {
     const work = async (sql, stored) => {
-      for (const cents of [1, "many", 10]) await unlessRefused(sql, () => insert(sql, cents));
-      await expect(unlessRefused(sql, () => Promise.reject(new Error("bug")))).rejects.toThrow(
-        "bug",
-      );
+      await writeEach(sql, [1, "many", 10], async (cents) => {
+        // If the writes overlapped, this one would fail last, and its rollback would undo all.
+        if (cents === "many") await sql.query("SELECT 1");
+        await insert(sql, cents);
+      });
+      const bug = new Error("bug");
+      await expect(writeEach(sql, [1], () => Promise.reject(bug))).rejects.toBe(bug);
       return increment(sql, stored);
     };
     await postgresOffsets(pool).advance(key, work, limits);
