@@ -1,4 +1,4 @@
-import { CONTROLLER_GROUP } from "@stratalog/base";
+import { CONTROLLER_GROUP, deferred } from "@stratalog/base";
 import { testSeed } from "@stratalog/base/testing";
 import { findArchivedTopic } from "@stratalog/broker";
 import { MemoryObjectStore } from "@stratalog/object-store";
@@ -135,6 +135,19 @@ it.each(["partition", "controller"])("a deletion waits for the %s's next leader"
   await rig.deleteTopic();
   expect(await rig.restorable()).toEqual(["0-3", "0-1"]);
   expect(rig.warnings).toEqual([]);
+});
+
+it("records that arrive during a slow upload are uploaded before the topic is deleted", async () => {
+  const rig = await found();
+  const { cluster, store } = rig;
+  const [put, stored] = [store.put.bind(store), deferred()];
+  store.put = (...request) => stored.promise.then(() => put(...request));
+  const deletion = cluster.services.topics.delete({ name: "orders" }, CALL);
+  await cluster.pass(500);
+  await cluster.produce(1, ["late"]);
+  stored.resolve();
+  await cluster.settled(deletion);
+  expect(await rig.restorable()).toEqual(["0-3", "0-2"]);
 });
 
 it("a topic is deleted while one of its partitions has no leader", async () => {

@@ -30,6 +30,8 @@ const WAIT_MS_MAX = 30_000;
 const OBSTACLE_WAIT_MS = 3_000;
 /** A leader that is silent for longer may have a successor. */
 const ANSWER_MS = 2_000;
+/** After this time, a request for several topics keeps the rest for their first uploads. */
+const SECOND_UPLOAD_WITHIN_MS = 500;
 const POLLING = { firstMs: 5, maxMs: 100 };
 
 const [count, text] = [shape.integer(0), shape.optional(shape.text)];
@@ -82,6 +84,10 @@ export class FinalBackups implements DeletionBackups {
       (missing) => missing && { lacks: LATEST_STATE, ...missing },
     );
     const all = await Promise.all([...ofRecords, ofState]);
+    // Producers have gone on writing during that upload, and a second one is much shorter.
+    const isComplete = all.every((missing) => missing === undefined);
+    if (records === undefined && isComplete && spentMs < SECOND_UPLOAD_WITHIN_MS)
+      await Promise.all(topic.partitions.map(({ group }) => this.#await(group, untilMs)));
     if (call.signal.aborted) throw new CodedError("ABORTED", "the deletion was cancelled");
     for (const missing of all.filter((one) => one !== undefined)) {
       const fields = { topic: name, ...missing };
