@@ -192,6 +192,17 @@ test("a damaged object interrupts a restore, which continues after a repair or w
   expect(await settingsOf("repaired")).toMatchObject(config);
 });
 
+test("an unfinished restore is not offered as a backup of its topic", async () => {
+  const [, second] = await objectsOf(await create("halted"), ["a", "b"]);
+  const line = `halted --at ${Date.now()}`;
+  await admin.deleteTopic("halted");
+  const repair = await damage(second);
+  await expectRefusal(line, "STORAGE_DAMAGED");
+  await planned("halted", "warning: at that time, halted was an unfinished restore");
+  await repair();
+  expect(await expectDone(line)).not.toContain("warning");
+});
+
 test("erasures count even if erasure was turned on after the chosen time", async () => {
   const [, second] = await objectsOf(await create("people", { "index.keys": "true" }), [
     "ann",

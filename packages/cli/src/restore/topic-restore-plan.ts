@@ -107,6 +107,8 @@ export function planNotes(archived: ArchivedTopic, plan: TopicRestorePlan): read
     list("groups whose offsets are restored", restored),
     list("groups whose offsets are restored only with --group", groupsLeftOut(archived, plan)),
     archived.groups.length === 0 && "the backup has no offsets of groups in this topic",
+    archived.isPartial &&
+      `warning: at that time, ${topic.name} was an unfinished restore, which may lack records: use the topic and --at of that restore`,
     lifetimes.length > 1 &&
       `warning: several topics have had this name, and --at chooses one: ${lifetimes.join(", or ")}`,
   ];

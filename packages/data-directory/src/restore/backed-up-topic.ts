@@ -3,6 +3,7 @@ import { CodedError } from "@stratalog/base";
 import {
   erasureMsOf,
   isArchived,
+  isRestoring,
   type MetadataImage,
   topicByName,
   type TopicImage,
@@ -26,8 +27,10 @@ export interface BackedUpTopic {
   readonly topic: TopicImage;
   /** The time of the backup that the topic's settings come from. */
   readonly metadataAtMs: number;
-  /** The range of times of each topic that has had the name, oldest first. */
+  /** The range of times of each topic that has had the name and is whole, oldest first. */
   readonly lifetimes: readonly string[];
+  /** Whether the topic was itself still being restored in its last backup. */
+  readonly isPartial: boolean;
   readonly damagedBackups: readonly string[];
 }
 
@@ -38,7 +41,10 @@ export async function backedUpTopic(
 ): Promise<BackedUpTopic & { readonly image: MetadataImage }> {
   const { name } = choice;
   const { topics, formerIds } = await nameHistory(store, choice);
-  const lifetimes = [...topics.values()].map((one) => `from ${one.from} to ${one.to}`).toReversed();
+  const lifetimes = [...topics.values()]
+    .filter(({ topic }) => !isRestoring(topic.config))
+    .map(({ from, to }) => `from ${from} to ${to}`)
+    .toReversed();
   const flags = formerIds.map((id) => `--cluster-id ${id}`).join(" or ");
   const advice = flags && `. For a time before this cluster was restored, add ${flags}`;
   const { backup, image, damaged } = await backedUpMetadata(store, choice).catch(
@@ -58,7 +64,9 @@ export async function backedUpTopic(
   const last = listed && listed.backup.takenMs > backup.takenMs ? listed : { backup, topic: then };
   const chosen = needsLastSettings(then, last.topic) ? last : { backup, topic: then };
   const topic = { ...chosen.topic, partitions: last.topic.partitions };
-  return { image, topic, metadataAtMs: chosen.backup.takenMs, lifetimes, damagedBackups: damaged };
+  const metadataAtMs = chosen.backup.takenMs;
+  const isPartial = isRestoring(last.topic.config);
+  return { image, topic, metadataAtMs, lifetimes, isPartial, damagedBackups: damaged };
 }
 
 /** Whether the records that were written later do not fit the settings of `then`. */
