@@ -104,7 +104,7 @@ async function loseDisksUnderLoad(
   for (const broker of cluster.brokers) await rm(dataOf(broker), { recursive: true });
 }
 
-/** Follows docs/operations/backup-and-restore.md, and returns the plan. */
+/** Follows docs/operations/backup/restoring-a-cluster.md, and returns the plan. */
 async function restoreByGuide(cluster: ProcessCluster, s3: FakeS3) {
   const flags = [...s3.flags(), dataOf(cluster.broker(1)), "--json", "--execute", "--take-over"];
   const { code, stdout, stderr: notes } = await strata(["cluster", "restore", ...flags]);

@@ -21,7 +21,14 @@ export const OPERATIONS_PAGES = [
   "changing",
   "upgrading",
   "recovering",
-  "backup-and-restore",
+  "backup/setting-up",
+  "backup/restoring-a-topic",
+  "backup/restoring-a-cluster",
+  "backup/repeated-work",
+  "backup/damaged-archive",
+  "backup/test-restores",
+  "backup/saving-a-topic",
+  "backup/copying-directories",
 ].map((name) => `docs/operations/${name}.md`);
 
 const SHELLS = new Set(["sh", "console", "bash", "shell", "powershell"]);
