@@ -32,10 +32,9 @@ type Committed = ReadonlyMap<string, bigint> | CodedError;
 /** What all waiters for one group share. */
 interface Poll {
   readonly runs: SharedRuns<Committed>;
-  waiterCount: number;
+  /** The oldest sets the pace, so that a stream of new waiters does not flood a slow group. */
+  readonly waiters: Set<{ readonly sinceMs: number }>;
   dueAtMs: number;
-  /** When the newest waiter came. */
-  sinceMs: number;
 }
 
 /** By client, because each call of `log.admin()` returns a new object. */
@@ -54,16 +53,11 @@ export async function waitForGroup(
   let goals = await goalsFor(cluster, options);
   const writes = goals.filter(({ origin }) => origin !== undefined);
   const polls = pollsByCluster.get(cluster) ?? new Map<string, Poll>();
-  const poll = polls.get(groupId) ?? {
-    runs: new SharedRuns(),
-    waiterCount: 0,
-    dueAtMs: 0,
-    sinceMs,
-  };
+  const poll = polls.get(groupId) ?? { runs: new SharedRuns(), waiters: new Set(), dueAtMs: 0 };
   pollsByCluster.set(cluster, polls.set(groupId, poll));
   const ask = (signal: AbortSignal) => askWhenDue(cluster, groupId, poll, signal);
-  poll.waiterCount += 1;
-  poll.sinceMs = sinceMs;
+  const waiter = { sinceMs };
+  poll.waiters.add(waiter);
   try {
     for (let pollCount = 0, round = 1; goals.length > 0; round++) {
       if (round % POLLS_PER_ORIGIN_CHECK === 0)
@@ -82,7 +76,8 @@ export async function waitForGroup(
       }
     }
   } finally {
-    if (--poll.waiterCount === 0) polls.delete(groupId);
+    poll.waiters.delete(waiter);
+    if (poll.waiters.size === 0) polls.delete(groupId);
   }
   await confirmOrigins(cluster, writes, options.signal);
 }
@@ -157,7 +152,9 @@ async function askWhenDue(
     throw error;
   } finally {
     const nowMs = clock.monotonicMs();
-    poll.dueAtMs = nowMs + Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN + (nowMs - poll.sinceMs) / 4);
+    const [oldest] = poll.waiters;
+    const waitedMs = nowMs - (oldest?.sinceMs ?? nowMs);
+    poll.dueAtMs = nowMs + Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN + waitedMs / 4);
   }
 }
 
