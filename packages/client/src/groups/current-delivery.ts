@@ -197,8 +197,11 @@ export class CurrentDelivery implements PartitionReader {
   }
 }
 
-/** The application may still be reading a batch that is done, and only a seek fetches it again. */
+/** A batch that is done may still be unread, so it loses only what a seek repeats. */
 function keepUntilSeek(reading: Reading, position: PartitionPosition, end: number): void {
-  const { seekCount } = position;
-  reading.keepWhile((offset) => offset < end && position.seekCount === seekCount);
+  let [seek, keptTo] = [position.lastSeek, end];
+  reading.keepWhile((offset) => {
+    for (; seek.next !== undefined; seek = seek.next) keptTo = Math.min(keptTo, seek.next.offset);
+    return offset < keptTo;
+  });
 }

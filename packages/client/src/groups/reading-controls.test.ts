@@ -330,6 +330,21 @@ test.each([
   expect([...earlier].slice(0, 1).map((record) => record.text())).toEqual(values);
 });
 
+test.each([
+  [[2], ["0", "4"]],
+  [[3], ["0", "4"]],
+  [[1], ["0"]],
+  [[1, 3], ["0"]],
+])("after seeks to %j, an earlier batch still delivers %j", async (offsets, values) => {
+  const consumer = log.consumer({ assign: [{ ...at(0), offset: 0 }] });
+  const batches = consumer.batches({ max: 2, maxWaitMs: 60_000 })[Symbol.asyncIterator]();
+  const { value: earlier } = await batches.next();
+  await orders.fillEvenly(8);
+  await batches.next();
+  for (const offset of offsets) consumer.seek({ ...at(0), offset });
+  expect([...earlier].map((record) => record.text())).toEqual(values);
+});
+
 test('a new group with autoOffsetReset "none" is told to reset its offsets', async () => {
   const consumer = member({ fromBeginning: false, autoOffsetReset: "none" });
   await expect(take(consumer, 1)).rejects.toThrow("strata group reset-offsets");

@@ -113,7 +113,9 @@ export class ReadingControls {
   #seekNow(partition: TopicPartition, offset: number): void {
     this.moveTo(partition, offset);
     const position = this.#parts.table.get(partition);
-    if (position !== undefined) position.seekCount++;
+    if (position === undefined) return;
+    position.lastSeek.next = { offset };
+    position.lastSeek = position.lastSeek.next;
   }
 
   /** Continues an assigned partition at another offset. */

@@ -11,8 +11,7 @@ export class PartitionPosition implements TopicPartition {
   readonly partition: number;
   /** Where reading began when the consumer got the partition. */
   readonly start: number;
-  /** The number of the application's seeks. Each ends the batches that were delivered before it. */
-  seekCount = 0;
+  lastSeek: Seek = { offset: Infinity };
   #delivered: number;
   #recordsEnd: number;
   #passed: number;
@@ -119,4 +118,10 @@ export class Positions {
   uncommitted(): readonly PartitionPosition[] {
     return this.all().filter(({ passed, committed }) => passed !== committed && passed >= 0);
   }
+}
+
+/** A seek of the application. It links to the next one, so a batch can find all that followed it. */
+interface Seek {
+  readonly offset: number;
+  next?: Seek;
 }
