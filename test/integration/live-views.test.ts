@@ -190,11 +190,12 @@ describe("two views with one name in a store", () => {
     await send({ ann: 1 });
     await using first = await live({ store });
     await writer.admin().deleteRecords(topic, { before: "latest" });
-    for (const acceptSnapshot of [false, true]) {
-      const refusal = { ...MISMATCH, message: expect.not.stringContaining("acceptSnapshot") };
-      await expect(live({ store, fold: tenfold, acceptSnapshot })).rejects.toMatchObject(refusal);
-    }
+    const refusal = { ...MISMATCH, message: expect.not.stringContaining("acceptSnapshot") };
+    await expect(live({ store, fold: tenfold })).rejects.toMatchObject(refusal);
     expect(logged).toEqual([expect.stringContaining("can fail to start")]);
+    await using same = await live({ store, fold: (...all) => fold(...all), acceptSnapshot: true });
+    expect(same.get("ann")).toBe(1);
+    expect(logged.at(-1)).toContain("another open view");
     await first.waitFor(await send({ ann: 1 }));
     await first.close();
     await using next = await live({ store });

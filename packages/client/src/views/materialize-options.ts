@@ -68,7 +68,7 @@ export interface MaterializeOptions<
    */
   readonly version?: number;
   /**
-   * Resumes from a snapshot that is from before a restore or includes other partitions, if the
+   * Resumes from a snapshot that is from before a restore or seems to be another view's, if the
    * topic no longer has the records to rebuild it. Otherwise such a view fails. Default: false.
    */
   readonly acceptSnapshot?: boolean;

@@ -262,6 +262,7 @@ export class ViewSnapshots<State> {
   #onlyCopyError(problem: string, mismatch: Mismatch): CodedError {
     const { topic } = this.#options;
     const rename = "To start from the remaining records, give the view another name";
+    // Another view's states are right only if both folds happen to do the same.
     const advice =
       mismatch === "other-view"
         ? rename

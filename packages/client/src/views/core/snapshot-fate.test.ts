@@ -34,8 +34,8 @@ it.each([
   ["of a restored topic, without an origin", { topicId: "first", origin: undefined }, {}, "rebuild refuse resume", "restored"],
   ["of a restored topic, and changed", of("first"), { states: "changed-by-serde" }, "rebuild refuse resume", "restored"],
   ["of more partitions", {}, { partitions: [0] }, "rebuild refuse resume", "other-partitions"],
-  ["of another open view", {}, { hasRival: true }, "rebuild refuse refuse", "other-view"],
-  ["of another open view and a restored topic", of("first"), { hasRival: true }, "rebuild refuse refuse", "other-view"],
+  ["of another open view", {}, { hasRival: true }, "rebuild refuse resume", "other-view"],
+  ["of another open view and a restored topic", of("first"), { hasRival: true }, "rebuild refuse resume", "other-view"],
 ])("decides the fate of a snapshot %s", (_name, header, view, ...[actions, mismatch]) => {
   const fate = (canRebuild, isAccepted) =>
     snapshotFate({ ...VIEW, ...view, header: { ...HEADER, ...header }, canRebuild, isAccepted });

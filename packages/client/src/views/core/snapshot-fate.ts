@@ -40,7 +40,7 @@ export function snapshotFate(facts: SnapshotFacts): SnapshotFate {
     return { action: isInDoubt && canRebuild ? "rebuild" : "resume" };
   }
   if (canRebuild) return { action: "rebuild", mismatch };
-  return { action: facts.isAccepted && mismatch !== "other-view" ? "resume" : "refuse", mismatch };
+  return { action: facts.isAccepted ? "resume" : "refuse", mismatch };
 }
 
 /** The partitions of which a snapshot has records. */
