@@ -7,7 +7,7 @@ const SAVE = "REPLACE INTO stratalog_offsets VALUES (?, ?, ?, ?, ?)";
 export function sqliteOffsets(db: Database): OffsetStore<Database> {
   const store: Required<OffsetStore<Database>> = {
     advance: (key, work, limits) =>
-      store.advanceAll([key], async (tx, [stored]) => [await work(tx, stored)], limits),
+      store.advanceAll([key], async (_db, [stored]) => [await work(db, stored)], limits),
     async advanceAll(keys, work) {
       const ids = keys.map(({ group, topic, partition }) => [group, topic, partition]);
       db.exec("BEGIN IMMEDIATE"); // locks the whole database for other writers

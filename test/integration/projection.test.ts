@@ -212,7 +212,7 @@ describe.for([undefined, "time"])("with orderBy %s", (order) => {
     async (attempts) => {
       for (let value = 0; value < 40; value += 2) await send(value, value + 1);
       const projection = await project({
-        retry: { backoffMs: 1, attempts },
+        retry: { backoffMs: 1, maxBackoffMs: 20, attempts },
         apply: (records, tx) =>
           records.some(({ value }) => value === 27) ? fail() : apply(records, tx),
       });

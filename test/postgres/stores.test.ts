@@ -208,6 +208,24 @@ describe.skipIf(!hasPostgres("offset stores on PostgreSQL"))("on PostgreSQL", ()
     expect([await sum(), await offsets()]).toEqual([null, [1]]);
   });
 
+  it("the application's own cursors are its own business", async () => {
+    const store = postgresOffsets(pool);
+    await pool.query("DECLARE own CURSOR WITH HOLD FOR SELECT 1");
+    for (const statement of ["FETCH own", "FETCH own", "CLOSE ALL"]) {
+      await store.advance(
+        key,
+        (sql, stored) => sql.query(statement).then(() => increment(sql, stored)),
+        limits,
+      );
+    }
+    expect(await offsets()).toEqual([3]);
+  });
+
+  it("a running projection's second store creates its table", async () => {
+    await postgresOffsets(pool).advance(key, increment, { ...limits, hasStarted: true });
+    expect(await offsets()).toEqual([1]);
+  });
+
   it("a server without cursors works, and still has a COMMIT reported", async () => {
     pool.on("acquire", (sql) => {
       sql.query = (text, ...rest) =>

@@ -50,10 +50,12 @@ export function postgresOffsets<Sql extends PostgresConnection>(
   // The pool replaces a broken idle connection, but without a listener its event ends the process.
   if (!watchedPools.has(pool)) pool.on("error", () => {});
   watchedPools.add(pool);
+  // A projection can have several stores, such as one for each shard.
+  let hadTable = false;
   const advanceAll: Required<OffsetStore<Sql>>["advanceAll"] = async (keys, work, limits) => {
     const sql = await pool.connect();
     await inTransaction(sql, limits, async () => {
-      if (limits.hasStarted !== true) await createIfMissing(sql, table);
+      if (!hadTable || limits.hasStarted !== true) await createIfMissing(sql, table);
       const rows = await lock(sql, table, keys);
       const stored = rows.map(({ next_offset, origin }) => ({
         offset: BigInt(next_offset),
@@ -61,11 +63,12 @@ export function postgresOffsets<Sql extends PostgresConnection>(
       }));
       await save(sql, table, rows, await work(sql, stored));
     });
+    hadTable = true;
   };
   return {
     advanceAll,
     advance: (key, work, limits) =>
-      advanceAll([key], async (sql, [stored]) => [await work(sql, stored)], limits),
+      advanceAll([key], async (sql, [stored]) => [await work(sql as Sql, stored)], limits),
   };
 }
 

@@ -24,12 +24,15 @@ interface Messages {
 const NO_COMMIT = "apply must not run COMMIT or ROLLBACK";
 /**
  * A commit runs the query of an open cursor WITH HOLD, and this one fails. So only a commit that
- * closes the cursor first takes effect. A pool on PGlite can leave the last one behind.
+ * closes the cursor first takes effect.
  */
-const GUARD = `CLOSE ALL;
-  DECLARE stratalog_guard CURSOR WITH HOLD FOR SELECT current_setting('${NO_COMMIT}')`;
+const GUARD = `DECLARE stratalog_guard CURSOR WITH HOLD FOR SELECT current_setting('${NO_COMMIT}')`;
 /** Not supported, a syntax error, or the guard's own error from a server that runs it at once. */
 const WITHOUT_CURSORS: readonly unknown[] = ["0A000", "42601", "42704"];
+/** On PGlite, a new connection can find the transaction of the last one still open. */
+const DUPLICATE_CURSOR = "42P03";
+/** `apply` may have run CLOSE ALL. */
+const UNKNOWN_CURSOR = "34000";
 const unguarded = new WeakSet<PostgresConnection>();
 
 /**
@@ -61,7 +64,8 @@ export async function inTransaction(
     await begin(sql, Math.ceil(timeoutMs));
     messages?.prependListener?.("readyForQuery", onReady);
     await use().finally(() => messages?.off?.("readyForQuery", onReady));
-    await sql.query(unguarded.has(sql) ? "COMMIT" : "CLOSE stratalog_guard; COMMIT");
+    if (!unguarded.has(sql)) await closeGuard(sql);
+    await sql.query("COMMIT");
   } catch (error) {
     fail(chainText(error).includes(NO_COMMIT) ? endedError() : error);
   }
@@ -90,9 +94,16 @@ async function begin(sql: PostgresConnection, timeoutMs: number): Promise<void> 
       WHERE current_setting(name)::interval NOT BETWEEN '1 ms' AND '${timeoutMs} ms';
       ${unguarded.has(sql) ? "" : GUARD}`);
   } catch (error) {
-    if (unguarded.has(sql) || !WITHOUT_CURSORS.includes(codeOf(error))) throw error;
-    unguarded.add(sql);
+    if (!unguarded.has(sql) && WITHOUT_CURSORS.includes(codeOf(error))) unguarded.add(sql);
+    else if (codeOf(error) !== DUPLICATE_CURSOR) throw error;
     await sql.query("ROLLBACK");
     await begin(sql, timeoutMs);
   }
+}
+
+async function closeGuard(sql: PostgresConnection): Promise<void> {
+  await sql.query("SAVEPOINT stratalog; CLOSE stratalog_guard").catch((error: unknown) => {
+    if (codeOf(error) !== UNKNOWN_CURSOR) throw error;
+    return sql.query("ROLLBACK TO stratalog");
+  });
 }

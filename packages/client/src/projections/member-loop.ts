@@ -36,6 +36,8 @@ interface Assigned {
 }
 
 const HANDOVER_MS = 10_000;
+/** When partitions fail one after the other, the database is likely down, and all wait this long. */
+const SHARED_BACKOFF_MS_MAX = 1_000;
 const WHOLE = batchSizeOf({ max: 1, whole: true });
 
 /**
@@ -53,6 +55,8 @@ export class MemberLoop<Key, Value> implements ProjectionLoop {
   readonly #byFeed = new WeakMap<Feed, Assigned>();
   #attempt: Promise<unknown> | undefined;
   #committing: Promise<void> | undefined;
+  /** The partition of the last transaction, if that failed. */
+  #failed: Assigned | undefined;
 
   constructor(cluster: Cluster, scope: Scope, options: ProjectOptions<unknown, Key, Value>) {
     this.#cluster = cluster;
@@ -206,10 +210,14 @@ export class MemberLoop<Key, Value> implements ProjectionLoop {
     const outcome = await (this.#attempt = this.#transactions.attempt(step, retries));
     if (outcome.kind === "applied") position.passAtLeast(end);
     if (isGone()) return;
+    const hasOtherFailed = (this.#failed ?? assigned) !== assigned;
+    this.#failed = outcome.kind === "failed" ? assigned : undefined;
     if (outcome.kind === "failed") {
       state.onFailed(records.length > 0 ? "batch" : "check", this.#nowMs() + outcome.delayMs);
       table.pause(key, "run");
       if (!step.signal.aborted) this.started.resolve();
+      if (hasOtherFailed)
+        await this.reading.sleep(Math.min(outcome.delayMs, SHARED_BACKOFF_MS_MAX));
       return;
     }
     const [stored = 0] = outcome.offsets;

@@ -40,7 +40,8 @@ export interface OffsetStore<Tx> {
   advanceAll?(
     keys: readonly PositionKey[],
     work: (
-      tx: Tx,
+      // With `Tx`, a store of 0.7.0 that spreads one with another `Tx` would no longer compile.
+      tx: unknown,
       stored: readonly (StoredPosition | undefined)[],
     ) => Promise<readonly StoredPosition[]>,
     limits: StoreLimits,

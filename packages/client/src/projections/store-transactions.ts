@@ -89,11 +89,7 @@ export class StoreTransactions<Key, Value> {
     const { clock, logger, random } = this.#cluster.environment;
     const { group, timeoutMs = TIMEOUT_MS } = this.#options;
     const [{ moves, records }, { attempt, error: earlier }] = [step, retries];
-    const extent = {
-      from: sum(moves.map(({ from }) => from)),
-      end: sum(moves.map(({ end }) => end)),
-      recordCount: records.length,
-    };
+    const extent = { end: sum(moves.map(({ end }) => end)), recordCount: records.length };
     const startMs = clock.monotonicMs();
     let outcome: Committed | CodedError;
     try {

@@ -6,7 +6,7 @@ function sizesOf(count: number, msOf: (size: number, call: number) => number): n
   const retries = new RetryState({ max: 16, attempts: Infinity });
   const sizes: number[] = [];
   for (let from = 0; from < count; ) {
-    const step = { from, end: from + retries.max, recordCount: retries.max };
+    const step = { end: from + retries.max, recordCount: retries.max };
     const spentMs = msOf(step.recordCount, sizes.length);
     sizes.push(spentMs > 100 ? -step.recordCount : step.recordCount);
     if (spentMs > 100) retries.onFailed(step, new Error("late"));
@@ -26,10 +26,20 @@ test("a batch grows back after an outage", () => {
 
 test("a check of the position ends the retries only if something else has moved it", () => {
   const retries = new RetryState({ max: 16, attempts: Infinity });
-  retries.onFailed({ from: 3, end: 4, recordCount: 1 }, new Error("no"));
-  const check = { from: 3, end: 3, recordCount: 0 };
+  retries.onFailed({ end: 4, recordCount: 1 }, new Error("no"));
+  const check = { end: 3, recordCount: 0 };
   retries.onSucceeded(check, 3, true);
   expect(retries).toMatchObject({ attempt: 2, error: { message: "no" } });
   retries.onSucceeded(check, 4, true);
   expect(retries).toMatchObject({ attempt: 1, error: undefined });
+});
+
+test("the attempts count on until the whole failed batch is applied", () => {
+  const retries = new RetryState({ max: 16, attempts: Infinity });
+  for (const end of [16, 8]) retries.onFailed({ end, recordCount: end }, new Error("no"));
+  const attempts = [4, 8, 12, 16].map((end) => {
+    retries.onSucceeded({ end, recordCount: 4 }, end, false);
+    return retries.attempt;
+  });
+  expect(attempts).toEqual([3, 3, 3, 1]);
 });

@@ -1,6 +1,5 @@
 /** What one transaction covers. An offset of several partitions is the sum of theirs. */
 export interface StepExtent {
-  readonly from: number;
   readonly end: number;
   readonly recordCount: number;
 }
@@ -10,13 +9,14 @@ export interface StepExtent {
  * its time, or is the one stored batch that fails. It grows again once that range has been applied.
  */
 export class RetryState {
-  /** The number of the next attempt. It starts at 1 again whenever the position moves. */
+  /** The number of the next attempt. It counts for all records of the batch that failed first. */
   attempt = 1;
   /** How many records that attempt takes, rounded up to whole stored batches. */
   max: number;
   /** The last failure, until all of its records have been applied. */
   error: Error | undefined;
   readonly #limits: { readonly max: number; readonly attempts: number };
+  #firstFailedEnd = -Infinity;
   #failedEnd = -Infinity;
 
   constructor(limits: { readonly max: number; readonly attempts: number }) {
@@ -28,6 +28,7 @@ export class RetryState {
     this.error = error;
     this.attempt++;
     if (recordCount === 0) return;
+    if (this.#firstFailedEnd === -Infinity) this.#firstFailedEnd = end;
     this.#failedEnd = end;
     // The error that stops the projection should name a single stored batch.
     const isLast = this.attempt >= this.#limits.attempts;
@@ -35,10 +36,11 @@ export class RetryState {
   }
 
   /** `stored` is the offset afterwards. With `hasTime`, twice the records would fit the time limit. */
-  onSucceeded({ from, end, recordCount }: StepExtent, stored: number, hasTime: boolean): void {
-    if (stored !== from) this.attempt = 1;
+  onSucceeded({ end, recordCount }: StepExtent, stored: number, hasTime: boolean): void {
     if (stored === end && end < this.#failedEnd) return;
-    [this.attempt, this.error, this.#failedEnd] = [1, undefined, -Infinity];
+    [this.error, this.#failedEnd] = [undefined, -Infinity];
+    if (stored !== end || end >= this.#firstFailedEnd)
+      [this.attempt, this.#firstFailedEnd] = [1, -Infinity];
     if (hasTime && recordCount >= this.max) this.max = Math.min(2 * this.max, this.#limits.max);
   }
 }
