@@ -221,6 +221,17 @@ describe.skipIf(!hasPostgres("offset stores on PostgreSQL"))("on PostgreSQL", ()
     expect(await offsets()).toEqual([3]);
   });
 
+  it("a transaction that a pool has kept open is rolled back", async () => {
+    // The order service's test pool of 0.7.0 did not end the session of a discarded connection.
+    const sql = await pool.connect();
+    const kept = { query: sql.query.bind(sql), release() {}, on() {}, off() {} };
+    const store = postgresOffsets({ connect: async () => kept, on() {} });
+    const failing = () => insert(sql, 1).then(() => Promise.reject(new Error("not yet")));
+    await expect(store.advance(key, failing, limits)).rejects.toThrow("not yet");
+    await store.advance(key, increment, limits).finally(() => sql.release());
+    expect([await sum(), await offsets()]).toEqual([null, [1]]);
+  });
+
   it("a running projection's second store creates its table", async () => {
     await postgresOffsets(pool).advance(key, increment, { ...limits, hasStarted: true });
     expect(await offsets()).toEqual([1]);
