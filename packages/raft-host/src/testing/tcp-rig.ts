@@ -54,11 +54,18 @@ export class TcpRig implements PeerLinkRig {
   }
 }
 
+/** Above the ports of test clusters, and below those that an outgoing connection could take. */
+const [FIRST_PORT, PORT_COUNT] = [32_000, 768];
+let nextIndex = process.pid * 97;
+
 async function freePort(): Promise<number> {
-  const server = createServer().listen(0, RIG_HOST);
-  await once(server, "listening");
-  const address = server.address();
-  server.close();
-  await once(server, "close");
-  return typeof address === "object" && address !== null ? address.port : 0;
+  for (let tries = 0; tries < PORT_COUNT; tries++) {
+    const port = FIRST_PORT + (nextIndex++ % PORT_COUNT);
+    const server = createServer().listen(port, RIG_HOST);
+    const [{ status }] = await Promise.allSettled([once(server, "listening")]);
+    if (status === "rejected") continue;
+    await once(server.close(), "close");
+    return port;
+  }
+  throw new Error(`no free port on ${RIG_HOST}`);
 }
