@@ -67,11 +67,14 @@ describe("retention", () => {
     expect(replica.logStartOffset).toBeLessThan(log.nextOffset);
   });
 
-  it("by size needs no second check", async () => {
+  it("by size needs current settings, but no second check", async () => {
     const harness = await openLeader({ config: { retentionBytes: 1_500, retentionMs: DAY_MS } });
     await store(harness, 3);
     const { time, replica } = harness;
     harness.log.files = segmentsOf2011(time.wallMs(), time.wallMs(), time.wallMs());
+    replica.maintain(false);
+    harness.raft.commit();
+    expect(replica.logStartOffset).toBe(0);
     replica.maintain();
     harness.raft.commit();
     expect(replica.logStartOffset).toBe(1);

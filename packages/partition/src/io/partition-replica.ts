@@ -305,7 +305,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
   }
 
   /** Maintains the parts and, on the leader, deletes expired records. Call it every second. */
-  maintain(): void {
+  maintain(mayExpire: boolean = true): void {
     this.#parts.maintain();
     // A new leader learns whose transaction holds its readers only after they have begun to wait.
     const { oldestOpen } = this.#parts.transactions;
@@ -313,7 +313,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     this.#announcedOpen = oldestOpen;
     const { config } = this.#appender;
     if (!this.isLeader || (config.retentionMs < 0 && config.retentionBytes < 0)) return;
-    this.#parts.logStart.expire(config);
+    if (mayExpire) this.#parts.logStart.expire(config);
   }
 
   describe(): PartitionStatus {

@@ -60,7 +60,7 @@ export interface HostedReplica {
   /** Ends what the coordinator of a transactional producer has decided. Only a leader can. */
   endTransaction?(producerId: number, decided?: TransactionStatus): Promise<void>;
   /** Does periodic work, such as retention. Called about once a second. */
-  maintain?(): void;
+  maintain?(mayExpire?: boolean): void;
   /** The records below it are deleted or archived, so no replica's disk must keep them. */
   droppableOffset?(): number;
   /** Drops records below the `droppableOffset` of a leader. */

@@ -123,7 +123,7 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
         replica.updateConfig(config);
         cleaning?.update({ replica, keys: parts.keys }, config, partition);
       },
-      maintain: () => replica.maintain(),
+      maintain: (mayExpire) => replica.maintain(mayExpire),
       admitTransaction: (producerId, opened) => replica.admitTransaction(producerId, opened),
       endTransaction: (producerId, decided) => replica.endTransaction(producerId, decided),
       droppableOffset: () => replica.droppableOffset(),

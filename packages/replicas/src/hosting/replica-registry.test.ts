@@ -156,7 +156,8 @@ async function createFixture(found: readonly RecoveredGroup[] = []) {
     timers: time,
     logger: { ...silentLogger, info: (_fields, message) => void told.push(message) },
   });
-  return { registry, metadata, notes, told, updated, leaders, time, failing, stored, founders };
+  const noted = { notes, told, updated, founders };
+  return { registry, metadata, leaders, time, failing, stored, replica, ...noted };
 }
 
 describe("ReplicaRegistry", () => {
@@ -170,6 +171,22 @@ describe("ReplicaRegistry", () => {
     await metadata.become(image(6));
     expect(notes.slice(2)).toEqual(["remove 5", "close deleted", "drop 5"]);
     expect(registry.lookup("orders", 0)).toEqual({ kind: "unknown" });
+  });
+
+  it("lets no retention run on the settings of an earlier start", async () => {
+    const before = await createFixture();
+    const current = image(6, topic("orders", [5]));
+    await before.registry.start();
+    await before.metadata.become(current);
+    const { registry, metadata, time, replica } = await createFixture([...before.stored.values()]);
+    const maintain = (replica.maintain = vi.fn());
+    await registry.start();
+    await metadata.become(registered(current, DIRECTORY, "start-0"));
+    await time.advanceAsync(3_000);
+    expect(maintain).toHaveBeenLastCalledWith(false);
+    await metadata.become(current);
+    await time.advanceAsync(3_000);
+    expect(maintain).toHaveBeenLastCalledWith(true);
   });
 
   it("looks only at topics that changed, once it has opened the others", async () => {

@@ -57,6 +57,8 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
   #reconciling: Promise<void> | undefined;
   /** Something changed since the last reconciliation began, so another must run. */
   #isStale = false;
+  /** Until then, a topic may have a longer retention than its replicas here know of. */
+  #hasCurrentSettings = false;
   /** The groups with a settled replica here, kept between two probes of readiness. */
   #settled: { readonly image: MetadataImage; readonly groups: readonly GroupNumber[] } | undefined;
   #stopWatching: (() => void) | undefined;
@@ -238,12 +240,15 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
     }
     // An image with this start's registration also has all that was committed before the start.
     const isCurrent = image.brokers.get(broker)?.incarnation === incarnation;
-    return this.#reconciler.reconcile(image, isCurrent);
+    const failures = await this.#reconciler.reconcile(image, isCurrent);
+    this.#hasCurrentSettings ||= isCurrent;
+    return failures;
   }
 
   #scheduleMaintenance(): void {
     this.#maintenanceTimer = afterPeriod(this.#options.timers, MAINTENANCE_MS, () => {
-      for (const { replica } of this.#running.values()) replica.maintain?.();
+      for (const { replica } of this.#running.values())
+        replica.maintain?.(this.#hasCurrentSettings);
       this.#scheduleMaintenance();
     });
   }
