@@ -23,7 +23,8 @@ beforeEach(async () => {
   testCount += 1;
   orderBy = undefined;
   [store, lines, topic] = [new MemoryDatabase(), [], `bank-${testCount}`];
-  const note = (_fields, text) => void lines.push(text);
+  // The client also logs any wait of two seconds, which depends on the machine's load.
+  const note = (_fields, text) => void (text.startsWith("waiting: ") || lines.push(text));
   log = cluster.connect({ logger: { ...silentLogger, warn: note, error: note } });
   await log.admin().createTopic({ name: topic, partitions: 2 });
 });

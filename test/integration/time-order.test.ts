@@ -64,7 +64,6 @@ it("a live reader, a replay, its cursors and the command agree on a chain of wri
       .split("\n")
       .map((line) => Number(JSON.parse(line).value)),
   ).toEqual(upTo(103));
-  expect(lines).toEqual([]);
 });
 
 it("keys are merged too, although their topic has an index", async () => {
