@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { connect as connectHttp2 } from "node:http2";
 import { connect, type Socket } from "node:net";
 import { loadPackageDefinition, Server, ServerCredentials } from "@grpc/grpc-js";
@@ -128,6 +129,18 @@ describe("GrpcListener", () => {
     await closed;
     expect(api.listener.refusedConnectionCount).toBe(1);
     await settled(() => api.listener.connectionCount === 0);
+  });
+
+  it("keeps a connection whose handshake waited for a blocked broker", async () => {
+    await using api = await startPort({ limits: { handshakeMs: 200 } });
+    const { socket, closed } = dial(api.port);
+    await once(socket, "data");
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 250);
+    await new Promise((resolve) => setTimeout(resolve, 1));
+    const [settings, acknowledgement] = ["\0\0\0\x04\0\0\0\0\0", "\0\0\0\x04\x01\0\0\0\0"];
+    socket.end(`PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n${settings}${acknowledgement}`);
+    expect(await closed).toContain(acknowledgement);
+    expect(api.listener.refusedConnectionCount).toBe(0);
   });
 
   it("survives connections that are reset as soon as they are made", async () => {

@@ -29,6 +29,8 @@ export interface SessionLimits {
 
 /** Spreads the ends of connections that were opened together. */
 const AGE_JITTER: Jitter = { below: 0.1, above: 0.1 };
+/** A blocked broker reads no settings. However long that lasts, it uses up only one step. */
+const HANDSHAKE_STEPS = 10;
 
 export interface Http2SessionsOptions {
   readonly limits: SessionLimits;
@@ -62,10 +64,14 @@ export class Http2Sessions {
     session.once("close", () => this.#open.delete(session));
     session.setLocalWindowSize(windowBytes);
     const address = clientAddress(session.socket);
-    const timer = timers.after(limits.handshakeMs, () => {
-      counter.refuse(address, "the client sent no HTTP/2 within connection.handshake.timeout.ms");
-      session.destroy();
-    });
+    let stepsLeft = HANDSHAKE_STEPS;
+    const step = (): Timer =>
+      timers.after(Math.ceil(limits.handshakeMs / HANDSHAKE_STEPS), () => {
+        if (--stepsLeft > 0) return void (timer = step());
+        counter.refuse(address, "the client sent no HTTP/2 within connection.handshake.timeout.ms");
+        session.destroy();
+      });
+    let timer = step();
     session.once("error", ({ code }: NodeJS.ErrnoException) => {
       if (code !== "ERR_HTTP2_ERROR") return;
       counter.refuse(
