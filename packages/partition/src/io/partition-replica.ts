@@ -306,7 +306,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
 
   /** Maintains the parts and, on the leader, deletes expired records. Call it every second. */
   maintain(mayExpire: boolean = true): void {
-    this.#parts.maintain();
+    this.#parts.maintain(mayExpire);
     // A new leader learns whose transaction holds its readers only after they have begun to wait.
     const { oldestOpen } = this.#parts.transactions;
     if (oldestOpen !== this.#announcedOpen && this.isLeader) this.#notifyAvailable();

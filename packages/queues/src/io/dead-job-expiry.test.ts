@@ -82,7 +82,12 @@ describe("dead jobs", () => {
     });
     await queue.define({ queues: [{ ...MAIL, keepDeadMs }], removesDone: true, holdMaxBytes: 100 });
     await expect(queue.add([{}])).rejects.toMatchObject({ code: "QUEUE_FULL" });
-    await queue.pass(keepDeadMs);
+    const withOldSettings = { mayExpire: false };
+    await queue.pass(keepDeadMs, withOldSettings);
+    expect(await queue.counts()).toHaveProperty("dead");
+    await queue.pass(1_000);
+    await queue.pass(1_000, withOldSettings);
+    expect(replica.logStartOffset).toBe(0);
     await queue.pass(1_000);
     expect(replica.logStartOffset).toBe(2);
     await queue.add([{}]);

@@ -154,14 +154,14 @@ export class QueueLeader implements LeaderTools {
   }
 
   /** Called once a second. */
-  maintain(committed: QueueSet | undefined): void {
+  maintain(committed: QueueSet | undefined, mayExpire: boolean): void {
     this.records.forget();
     const isLarge = this.draft.entryCount >= SHARED_ENTRIES_MIN;
     if (!this.#isMemoryShared && isLarge && this.commands.isEmpty && committed !== undefined) {
       this.draft.shareMemoryWith(committed);
       this.#isMemoryShared = true;
     }
-    if (!this.commands.isBackedUp) {
+    if (mayExpire && !this.commands.isBackedUp) {
       for (const queue of this.#queues.values()) queue.expiry.maintain();
     }
     this.commands.flush("all");

@@ -139,15 +139,15 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     this.#notify();
   }
 
-  maintain(): void {
+  maintain(mayExpire: boolean = true): void {
     const leader = this.#lead();
     if (leader === undefined) return;
-    leader.maintain(this.#committed);
+    leader.maintain(this.#committed, mayExpire);
     for (const { dispatcher } of leader.queues.values()) dispatcher.progress.sweep();
     const [topic, set] = [this.#topic, this.#committed];
     const hold = holdOf(topic, set);
     const { state, logger } = this.#context;
-    const removesDone = topic.removesDone && hasKnownHolder(topic, set);
+    const removesDone = mayExpire && topic.removesDone && hasKnownHolder(topic, set);
     const heldOffset = removesDone ? this.firstHeldOffset : undefined;
     if (heldOffset !== undefined) {
       const removable =

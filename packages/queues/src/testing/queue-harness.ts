@@ -176,10 +176,10 @@ export class QueueHarness {
   }
 
   /** Lets time pass, and commits what is proposed. */
-  async pass(durationMs: number): Promise<void> {
+  async pass(durationMs: number, { mayExpire = true } = {}): Promise<void> {
     const { time, raft } = this.partition;
     await time.advanceAsync(durationMs);
-    this.queues.maintain();
+    this.queues.maintain(mayExpire);
     await time.advanceAsync(0);
     raft.commit();
     await time.advanceAsync(0);

@@ -136,8 +136,8 @@ export class PartSet {
     }
   }
 
-  maintain(): void {
-    for (const part of this.#all) part.maintain?.();
+  maintain(mayExpire: boolean): void {
+    for (const part of this.#all) part.maintain?.(mayExpire);
     this.#hold?.maintain();
     if (this.#hold?.wantsSnapshot === true && !this.#snapshots.isWriting) void this.save();
   }

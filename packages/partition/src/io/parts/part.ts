@@ -19,8 +19,8 @@ export interface Part<State> {
    * every change of the topic.
    */
   update?(settings: unknown): void;
-  /** Does periodic work. Called about once a second, on followers too. */
-  maintain?(): void;
+  /** Called about once a second, on followers too. `mayExpire` is false while settings may be old. */
+  maintain?(mayExpire: boolean): void;
   /** Releases what the part holds outside the snapshot. "deleted" also removes its files. */
   close?(reason: CloseReason): Promise<void>;
   /** Applies a committed batch. A part without this method adds nothing to the cost of a batch. */
