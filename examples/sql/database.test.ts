@@ -1,4 +1,5 @@
 import { PGlite } from "@electric-sql/pglite";
+import { postgresOffsets } from "@stratalog/client/postgres";
 import { startTestCluster } from "@stratalog/testing";
 import type { Client } from "pg";
 import { expect, onTestFinished, test } from "vitest";
@@ -54,4 +55,19 @@ test("a failed transaction rejects and stores nothing, even if its error was cau
     await expect(written).rejects.toThrow(/failed|zero/);
     expect(await db.query("SELECT * FROM totals")).toEqual([]);
   }
+});
+
+test("a failed projection leaves PGlite's session ready for the next commit", async () => {
+  const server = await PGlite.create();
+  const pool = testPool(server);
+  onTestFinished(() => pool.end().then(() => server.close()));
+  const key = { group: "totals", topic: "payments", partition: 0 };
+  const limits = { signal: new AbortController().signal, timeoutMs: 30_000 };
+  const failing = postgresOffsets(pool).advance(
+    key,
+    () => Promise.reject(new Error("failed")),
+    limits,
+  );
+  await expect(failing).rejects.toThrow("failed");
+  await expect(server.exec("BEGIN; COMMIT")).resolves.toHaveLength(2);
 });

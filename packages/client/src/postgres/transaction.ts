@@ -37,7 +37,7 @@ const unguarded = new WeakSet<PostgresConnection>();
 
 /**
  * Runs `use` in a transaction that it cannot commit, and then releases the connection. A failure or
- * an abort closes the connection, which rolls back whatever state it is in.
+ * an abort closes the connection, which also rolls back while a statement runs.
  */
 export async function inTransaction(
   sql: PostgresConnection,
@@ -67,6 +67,8 @@ export async function inTransaction(
     if (!unguarded.has(sql)) await closeGuard(sql);
     await sql.query("COMMIT");
   } catch (error) {
+    // PGlite keeps its one session when a connection closes, and the guard would refuse its next commit.
+    if (failure === undefined) sql.query("ROLLBACK").catch(() => {});
     fail(chainText(error).includes(NO_COMMIT) ? endedError() : error);
   }
   forget();
