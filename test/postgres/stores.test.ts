@@ -97,6 +97,18 @@ describe.skipIf(!hasPostgres("offset stores on PostgreSQL"))("on PostgreSQL", ()
     expect(await offsets(table)).toEqual([10]);
   });
 
+  it("a migration may make the group's column a uuid", async () => {
+    await pool.query(
+      `${MIGRATION} ALTER TABLE stratalog_offsets ALTER group_id TYPE uuid USING NULL`,
+    );
+    const ofTenant = { ...key, group: crypto.randomUUID().toUpperCase() };
+    const store = postgresOffsets(pool);
+    await store.advance(ofTenant, increment, limits);
+    await store.advance(ofTenant, increment, limits);
+    await expect(store.advanceAll([ofTenant, key], increment, limits)).rejects.toThrow("one group");
+    expect(await offsets()).toEqual([2]);
+  });
+
   it("a migration's table serves a user who may not create one", async () => {
     await pool.query(`${MIGRATION} CREATE USER app; GRANT USAGE ON SCHEMA public TO app;
       GRANT SELECT, INSERT, UPDATE ON stratalog_offsets TO app`);

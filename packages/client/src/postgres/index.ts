@@ -80,7 +80,7 @@ async function lock(
 ): Promise<LockedRow[]> {
   const locking = sql.query(
     `INSERT INTO ${table} AS stored (group_id, topic, partition_id, next_offset)
-     SELECT *, 0 FROM unnest($1::text[], $2::text[], $3::int[])
+     SELECT $1, *, 0 FROM unnest($2::text[], $3::int[])
      ON CONFLICT (group_id, topic, partition_id) DO UPDATE SET next_offset = stored.next_offset
      RETURNING group_id AS "group", topic, partition_id AS "partition", next_offset::text, origin,
        txid_current()::text AS txid`,
@@ -94,9 +94,8 @@ async function lock(
       "empty the read model before you restart: a new start applies every record again";
     throw new Error(message, { cause });
   });
-  const nameOf = (key: PositionKey): string => `${key.group}/${partitionName(key)}`;
-  const byName = new Map((rows as LockedRow[]).map((row) => [nameOf(row), row]));
-  return keys.map((key) => byName.get(nameOf(key)) as LockedRow);
+  const byName = new Map((rows as LockedRow[]).map((row) => [partitionName(row), row]));
+  return keys.map((key) => byName.get(partitionName(key)) as LockedRow);
 }
 
 /** If `apply` has swallowed an error, COMMIT would silently roll back, but this fails. */
@@ -109,17 +108,20 @@ async function save(
   const values = [next.map(({ offset }) => String(offset)), next.map(({ origin }) => origin)];
   const { rows } = await sql.query(
     `UPDATE ${table} SET next_offset = new_offset, origin = new_origin
-     FROM unnest($1::text[], $2::text[], $3::int[], $4::bigint[], $5::text[])
-       AS given (g, t, p, new_offset, new_origin)
-     WHERE group_id = g AND topic = t AND partition_id = p AND txid_current() = $6
+     FROM unnest($2::text[], $3::int[], $4::bigint[], $5::text[])
+       AS given (t, p, new_offset, new_origin)
+     WHERE group_id = $1 AND topic = t AND partition_id = p AND txid_current() = $6
      RETURNING 1`,
     [...columnsOf(locked), ...values, locked[0]?.txid ?? null],
   );
   if (rows.length < locked.length) throw endedError();
 }
 
+/** The group is a parameter without a type, because a migration may have made its column a uuid. */
 function columnsOf(keys: readonly PositionKey[]): unknown[] {
-  return (["group", "topic", "partition"] as const).map((name) => keys.map((key) => key[name]));
+  const group = keys[0]?.group ?? null;
+  if (keys.some((key) => key.group !== group)) throw invalid("advanceAll takes keys of one group");
+  return [group, keys.map((key) => key.topic), keys.map((key) => key.partition)];
 }
 
 /** Without the advisory lock, IF NOT EXISTS fails when two sessions create the table together. */

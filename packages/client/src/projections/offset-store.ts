@@ -36,7 +36,7 @@ export interface OffsetStore<Tx> {
     work: (tx: Tx, stored?: StoredPosition) => Promise<StoredPosition>,
     limits: StoreLimits,
   ): Promise<void>;
-  /** Like `advance`, for any number of positions, which it locks in order. Time order needs it. */
+  /** Like `advance`, for any number of a group's positions, locked in order. Time order needs it. */
   advanceAll?(
     keys: readonly PositionKey[],
     work: (
