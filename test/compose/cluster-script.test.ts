@@ -166,6 +166,18 @@ describe("the script for hosts", () => {
     expect(readdirSync(home).toSorted()).toEqual(["certs", "prod-broker"]);
   });
 
+  it("checks inside the broker's folder if it cannot create one next to it", async () => {
+    const { folder, run } = await deploy(` --hosts ${BROKERS.join()}`);
+    // Permissions would not stop root, so this name is too long to take a suffix.
+    const name = "x".repeat(255);
+    const script = join(folder, "prod/cluster.sh");
+    writeFileSync(script, readFileSync(script, "utf8").replace("=prod-broker", `=${name}`));
+    const steps = ["check broker-1"];
+    expect(await run("copy broker-1")).toMatchObject({ code: 0, stderr: "", steps });
+    const copy = join(folder, "homes/broker-1", name);
+    expect(readdirSync(copy).toSorted()).toEqual([".env", "broker", "compose.yaml", "hosts"]);
+  });
+
   it("starts all brokers before it waits, and sends them no secret of the workstation", async () => {
     const { folder, run } = await deploy(` --hosts ${BROKERS.join()}`);
     const steps = ["check", "start", "wait"].flatMap((step) =>

@@ -34,10 +34,11 @@ send() {
 
 # The files are first checked in a folder of their own, which links to whatever else the host has.
 # That folder lies next to the broker's, so that a path such as ../certs means the same in both.
+# Where the host does not allow that, as in /opt, it lies inside the broker's.
 copy() {
   echo "$1: copying the files"
-  next=$directory.next
-  send "$1" "rm -rf $next && mkdir $next && real=\\$(cd $directory && pwd) && cd $next &&"'
+  next="$directory\\$(mkdir -p $directory.next 2> /dev/null || echo /).next"
+  send "$1" "rm -rf $next && mkdir -p $next && real=\\$(cd $directory && pwd) && cd $next &&"'
     ls -A "$real/" | while read -r file; do ln -s "$real/$file" .; done &&
     rm -f .env broker ${FILES.compose} hosts && cp -Rp "$real/broker/." broker'
   (directory=$next && check "$1")
