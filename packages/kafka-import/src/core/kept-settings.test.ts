@@ -27,7 +27,8 @@ it("names what it leaves out, and what acts otherwise", () => {
     "remote.storage.enable": "true",
     "vendor.feature": "true",
   };
-  const { config, named } = kept("topic", { ...otherwise, ...left, "import.source": "older" });
+  const history = { "import.source": "older", "restored.from": "an-id" };
+  const { config, named } = kept("topic", { ...otherwise, ...left, ...history });
   expect(config).toEqual(otherwise);
   expect(named).toEqual(Object.keys({ ...otherwise, ...left }).toSorted());
   expect(kept("topic", left, 5).config).toEqual({ "min.insync.replicas": "3" });

@@ -62,7 +62,7 @@ function decideSetting(
 ): SettingDecision {
   const rule = topicSettingRule(name);
   const isDefault = rule === undefined ? origin === "default" : value === String(rule.default);
-  if (name === SOURCE_SETTING) return { isKept: false };
+  if (name === SOURCE_SETTING || name === "restored.from") return { isKept: false };
   if (isDefault && !ALWAYS_KEPT.has(name)) return { isKept: false };
   if (rule === undefined) return leftOut("there is no such setting here");
   if (name in ARCHIVE_TOPIC_CONFIG)
