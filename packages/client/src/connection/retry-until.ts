@@ -66,10 +66,14 @@ export function answerTimeoutMs(attempt: number, leftMs: number): number {
   return Math.max(1, Math.min(leftMs, ANSWER_MS * 2 ** (attempt - 1)));
 }
 
+/** Whether waiting can cure a failure, for a caller that also waits for a missing topic. */
+export function isTemporary(error: unknown): boolean {
+  return CodedError.is(error) && (error.retriable || error.code === "REQUEST_TIMED_OUT");
+}
+
 /** Whether waiting can cure a failure. A missing topic is retriable only just after its creation. */
 export function isOutage(error: unknown): boolean {
-  if (!CodedError.is(error) || error.code === "UNKNOWN_TOPIC_OR_PARTITION") return false;
-  return error.retriable || error.code === "REQUEST_TIMED_OUT";
+  return isTemporary(error) && CodedError.from(error).code !== "UNKNOWN_TOPIC_OR_PARTITION";
 }
 
 /** The pause of a reader without a deadline, before it tries again during an outage. */

@@ -1,7 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
 import { listOffsets } from "../connection/list-offsets.ts";
-import { isOutage, OUTAGE_PAUSE_MS } from "../connection/retry-until.ts";
+import { isTemporary, OUTAGE_PAUSE_MS } from "../connection/retry-until.ts";
 import { needsLevel } from "../core/needs-level.ts";
 import { oneOf, orLeftOut } from "../core/options/option-kind.ts";
 import { partitionName } from "../core/topic-partition.ts";
@@ -62,7 +62,7 @@ export class TimeOrder {
         endRound(ends.map(({ offset }) => offset));
         this.#isAsking = false;
       } catch (error) {
-        if (!isOutage(error) && !CodedError.from(error).retriable) throw error;
+        if (!isTemporary(error)) throw error;
         await this.#scope.sleep(OUTAGE_PAUSE_MS);
       }
     }

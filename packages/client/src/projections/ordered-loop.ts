@@ -1,6 +1,6 @@
 import { CodedError, deferred } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
-import { isOutage } from "../connection/retry-until.ts";
+import { isTemporary } from "../connection/retry-until.ts";
 import { partitionName } from "../core/topic-partition.ts";
 import type { Feed } from "../fetch/feed.ts";
 import { type ConsumerStatus, feedError } from "../groups/consumer-status.ts";
@@ -14,9 +14,8 @@ import { GroupMirror } from "./group-mirror.ts";
 import { type MergedBatch, MergedRecords } from "./merged-records.ts";
 import type { PositionKey } from "./offset-store.ts";
 import type { ProjectOptions } from "./project-options.ts";
-import { startAfter } from "./projection-errors.ts";
 import type { ProjectionLoop } from "./projection-loop.ts";
-import { warnIfBehindGroup, warnOfMissedTombstones } from "./projection-warnings.ts";
+import { warnIfBehindGroup } from "./projection-warnings.ts";
 import { StoreTransactions } from "./store-transactions.ts";
 
 interface Position {
@@ -129,7 +128,7 @@ export class OrderedLoop<Key, Value> implements ProjectionLoop {
       this.#lookUpError = undefined;
     } catch (error) {
       this.#lookUpError = CodedError.from(error);
-      if (!isOutage(error) && !this.#lookUpError.retriable) throw error;
+      if (!isTemporary(error)) throw error;
     }
     return this.#lookUpError === undefined;
   }
@@ -147,48 +146,28 @@ export class OrderedLoop<Key, Value> implements ProjectionLoop {
 
   /** Applies records until something else moves a position, or a topic changes. */
   async #lead(scope: Scope): Promise<void> {
-    const [{ environment }, { group, topics, from }] = [this.#cluster, this.#options];
     const merged = new MergedRecords(this.#cluster, scope, this.#options);
-    const { queue, refusals } = merged;
-    const rankOf = ({ key }: Position): number => topics.indexOf(key.topic);
-    const sources = this.#positions
-      .toSorted((a, b) => rankOf(a) - rankOf(b))
-      .map((position) => {
-        const { key, stored: start } = position;
-        return {
-          position,
-          start,
-          feed: (position.feed = queue.add(key.topic, key.partition, start)),
-        };
-      });
-    const yielder = new EventLoopYielder(environment, async () => {});
+    const rankOf = ({ key }: Position): number => this.#options.topics.indexOf(key.topic);
+    for (const position of this.#positions.toSorted((a, b) => rankOf(a) - rankOf(b)))
+      position.feed = merged.add(position);
+    const yielder = new EventLoopYielder(this.#cluster.environment, async () => {});
     this.#commitToGroup();
     await scope.waitFor(this.#mirror.sending, CHECK_INTERVAL_MS);
     scope.check();
     this.started.resolve();
     for (let checkAtMs = this.#nowMs() + CHECK_INTERVAL_MS; !this.#isOutdated(); ) {
-      const changed = queue.changed();
+      const changed = merged.queue.changed();
       const batch = merged.peek(this.#retries.max);
-      const refused =
-        batch.ends.size > 0
-          ? []
-          : sources.filter(({ feed }) => feed.state === "stopped" && feed.inbox.isEmpty);
-      if (batch.ends.size === 0 && refused.length === 0 && this.#nowMs() < checkAtMs) {
-        await scope.waitFor(changed, STANDBY_MS).then(() => queue.wake());
+      if (batch.isEmpty && this.#nowMs() < checkAtMs) {
+        await scope.waitFor(changed, STANDBY_MS).then(() => merged.queue.wake());
         continue;
       }
       const outcome = await this.#attempt(batch);
       if (outcome === "failed") continue;
       if (outcome === "moved") return;
-      batch.pass();
       this.#commitToGroup();
+      batch.pass();
       checkAtMs = this.#nowMs() + CHECK_INTERVAL_MS;
-      for (const { feed, position } of refused) {
-        const error = refusals.get(feed) as CodedError;
-        queue.fetcher.skip(feed, startAfter(error, position.key, position.stored, from));
-      }
-      for (const { feed, start } of sources)
-        warnOfMissedTombstones(environment.logger, group, feed, start);
       if (yielder.isDue) await yielder.yield();
     }
   }
