@@ -4,6 +4,10 @@ import type { Database } from "node-sqlite3-wasm";
 const READ = "SELECT * FROM stratalog_offsets WHERE (group_id, topic, partition_id) = (?, ?, ?)";
 const SAVE = "REPLACE INTO stratalog_offsets VALUES (?, ?, ?, ?, ?)";
 
+/**
+ * If a process is killed in a transaction, node-sqlite3-wasm leaves the directory `FILE.lock` behind,
+ * and the database stays locked. In production, use a native driver such as better-sqlite3.
+ */
 export function sqliteOffsets(db: Database): OffsetStore<Database> {
   const store: Required<OffsetStore<Database>> = {
     advance: (key, work, limits) =>
