@@ -1,3 +1,4 @@
+/// <reference lib="esnext.disposable" />
 import { deferred } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
@@ -187,6 +188,23 @@ describe.skipIf(!canUseBrowser())("the console for an operator", () => {
       await tab.page.getByRole("link", { name }).first().click();
       await tab.sees(text);
     }
+  });
+
+  it("leaves out a group that advances without members, as a projection in time order does", async () => {
+    const admin = log.admin();
+    await admin.resetOffsets("sales", { topics: ["orders"], to: "earliest" });
+    await using tab = await open();
+    await tab.sees("Group sales has no members");
+    await tab.page.route("**/calls", async (route) => {
+      if (route.request().postData()?.includes('"sales"'))
+        await admin.resetOffsets("sales", { topics: ["orders"], to: { shift: 1 } });
+      await route.continue();
+    });
+    await tab.page.reload();
+    await tab.sees("Group shipping has no members");
+    expect((await concerns(tab)).join()).not.toContain("sales");
+    await tab.page.unrouteAll({ behavior: "wait" });
+    await admin.deleteGroup("sales");
   });
 
   it("lists an unfinished restore, and a backlog until a worker takes a job", async () => {

@@ -1,6 +1,6 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, sleep } from "@stratalog/base";
 import { deadLetterTopicOf, redriveGroupOf } from "@stratalog/client";
-import { browserClock } from "../browser/browser-time.ts";
+import { browserClock, browserTimers } from "../browser/browser-time.ts";
 import { totalOf } from "../core/count-text.ts";
 import { answered, callApi } from "./api.ts";
 import { loadMailbox, type Mailbox } from "./dead-letters.ts";
@@ -10,6 +10,7 @@ import { may } from "./session.ts";
 
 /** Each queue, group and dead-letter topic takes calls of its own, so they are checked in steps. */
 const STEP_ITEMS = 50;
+const STANDSTILL_MS = 1_000;
 
 /** "first" takes one step through each list, which bounds the cost on a large cluster. */
 export type CheckScope = "first" | "all";
@@ -18,7 +19,7 @@ export type CheckScope = "first" | "all";
 export interface Concerns {
   readonly atMs: number;
   readonly queues: readonly QueuePicture[];
-  /** Only those without members. */
+  /** Only those that lag without members, and whose offsets stand still. */
   readonly groups: readonly GroupProgress[];
   readonly mailboxes: readonly Mailbox[];
   /** The names of the topics whose restore has not finished. */
@@ -50,7 +51,7 @@ export async function loadConcerns(scope: CheckScope): Promise<Concerns> {
   return {
     atMs: browserClock.wallMs(),
     queues,
-    groups,
+    groups: await standingStill(groups.filter(({ lag }) => lag > 0)),
     mailboxes,
     restoring: topics.filter(({ isRestoring }) => isRestoring).map(({ name }) => name),
     skippedCount: totalOf<Check<unknown>>(checks, ({ skippedCount }) => skippedCount),
@@ -61,6 +62,18 @@ export async function loadConcerns(scope: CheckScope): Promise<Concerns> {
       groups.some(({ partitions }) => partitions.some(({ end }) => end === undefined)) ||
       mailboxes.some(({ leaderlessCount }) => leaderlessCount > 0),
   };
+}
+
+/** A projection in time order joins no group, so only its moving offsets show that it runs. */
+async function standingStill(groups: readonly GroupProgress[]): Promise<readonly GroupProgress[]> {
+  if (groups.length > 0) await sleep(browserTimers, STANDSTILL_MS);
+  const { states } = await check(groups, "all", (some) =>
+    answered(some.map(({ group: { groupId } }) => callApi("describeGroup", { groupId }))),
+  );
+  const sumOf = ({ offsets }: GroupProgress["group"]): number =>
+    totalOf(offsets, ({ offset }) => offset);
+  const later = new Map(states.map((group) => [group.groupId, sumOf(group)]));
+  return groups.filter(({ group }) => (later.get(group.groupId) ?? 0) <= sumOf(group));
 }
 
 interface Check<State> extends Pick<Concerns, "skippedCount" | "isPartial"> {
