@@ -160,6 +160,12 @@ it("a topic is deleted while one of its partitions has no leader", async () => {
   expect(warnings[0]).toMatchObject({ partition: 0, lacks: "any records since the last upload" });
 });
 
+it("a protected topic is not uploaded before its deletion is refused", async () => {
+  const rig = await found({ "deletion.protection": "true" });
+  await expect(rig.deleteTopic()).rejects.toThrow("it cannot be deleted");
+  expect(await rig.restorable()).toEqual(["0-0", "0-0"]);
+});
+
 it("a call that is cancelled during the upload deletes nothing", async () => {
   const rig = await found();
   const cancel = new AbortController();

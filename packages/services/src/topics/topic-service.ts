@@ -12,6 +12,7 @@ import {
   type ControllerCommand,
   type ControllerResponseOf,
   idWindowMsOf,
+  isProtected,
   type MetadataImage,
   type PartitionImage,
   pinnedDefaults,
@@ -30,6 +31,7 @@ import { dryRun } from "../cluster/dry-run.ts";
 import { checkFormed, followChange, waitForChange } from "../cluster/metadata-wait.ts";
 import type { ClusterMetadata, Controller, Leaders } from "../ports/cluster.ts";
 import type { DeletionBackups } from "../ports/deletion-backups.ts";
+import { checkUnprotected } from "./check-unprotected.ts";
 import { existingTopic, type PartitionFinder } from "./partition-finder.ts";
 import {
   changeCommand,
@@ -198,6 +200,9 @@ export class TopicService {
     // The controller compares the ids, because this broker's copy may be outdated.
     const command = { type: "delete-topic", ...topic, name } as const;
     if (isDryRun) return void dryRun(this.#options, command);
+    // A refusal needs no upload. The controller decides, because the protection may just have ended.
+    if (isProtected(topicByName(metadata.image, name)?.config ?? {}))
+      await checkUnprotected(this.#options, name, "it cannot be deleted", call);
     const backupMs = await backups.backUp({ topic: name, spentMs }, call);
     const timeoutMs = Math.max(1, call.timeoutMs - backupMs);
     const deleted = await controller.submit(command, { timeoutMs });
