@@ -73,12 +73,13 @@ test.each([
   await expectRestorable(topic, at);
 });
 
-test("the records before an open transaction are uploaded", async () => {
+test("the records before an open transaction are uploaded, and the command warns of the rest", async () => {
   const at = await fill("open");
-  await using producer = log.producer();
+  await using producer = log.producer({ transactionTimeoutMs: 120_000 });
   const aborted = producer.transaction(async (tx) => {
     await tx.send({ topic: "open", partition: 0, value: "1" });
-    await log.admin().deleteTopic("open");
+    const { stderr } = await strata("topic delete open --yes");
+    expect(stderr).toMatch(/may lack its newest records: .* open\/0 wait at offset 2/);
     throw new Error("given up");
   });
   await expect(aborted).rejects.toThrow("given up");

@@ -2,6 +2,7 @@ import type { Admin, ArchiveDescription } from "@stratalog/client";
 import { LEVEL } from "@stratalog/metadata";
 import { optionalAnswer } from "../cluster/optional-answer.ts";
 import { formatSpan } from "../output/figures.ts";
+import { holdLines } from "../transaction/hold-text.ts";
 
 /** What becomes of the objects of a topic that is deleted now; no lines when it has no archive. */
 export async function deletionNotice(
@@ -27,7 +28,11 @@ export async function deletionNotice(
       ? "the brokers' remote.delete.delay.ms"
       : `${formatSpan(delayMs)} (remote.delete.delay.ms)`;
   const upgrade = await optionalAnswer((call) => admin.describeUpgrade(call), signal);
-  const obstacle = value && uploadObstacle(value, upgrade.value?.featureLevel);
+  const ends = await optionalAnswer((call) => admin.describeEnds(topic, call), signal);
+  const [hold] = holdLines(ends.value ?? []);
+  const obstacle =
+    (value && uploadObstacle(value, upgrade.value?.featureLevel)) ??
+    (hold && `uploads stop at an open transaction, and ${hold}`);
   return [
     `its objects stay in the archive for ${time}. Until then, \`strata topic restore --group '*'\` brings back the uploaded records`,
     ...(obstacle ? [`warning: the archive may lack its newest records: ${obstacle}`] : []),
