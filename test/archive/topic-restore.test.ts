@@ -3,9 +3,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { deferred } from "@stratalog/base";
+import { readOnlyStore } from "@stratalog/broker";
 import { MemorySnapshotStore } from "@stratalog/client";
+import { StoreFailure } from "@stratalog/object-store";
 import { startTestCluster } from "@stratalog/testing";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { errorLine } from "../../packages/cli/src/output/error-line.ts";
+import { WaitNotices } from "../../packages/client/src/connection/core/wait-notices.ts";
 import { type EnforcedCluster, PASSWORD, startEnforced } from "../kit/clusters/enforced-cluster.ts";
 import { runStrata } from "../kit/strata/in-process-strata.ts";
 import { eventually } from "../kit/waits/eventually.ts";
@@ -171,6 +175,12 @@ test("refusals say what would work, and change nothing", async () => {
   await planned(`taken --at ${Date.now() + 3_600_000}`, "is in the future");
 });
 
+test("the error for a bucket that is down does not point to the brokers", async () => {
+  const get = () => Promise.reject(new StoreFailure("unreachable", "check the store"));
+  const line = await readOnlyStore({ get }).get("id").catch(errorLine);
+  expect(line).toBe("strata: REQUEST_TIMED_OUT: check the store");
+});
+
 test("a damaged object interrupts a restore, which continues after a repair or with a gap", async () => {
   const config = { "cleanup.policy": "compact", "deletion.protection": "true" };
   const [, second] = await objectsOf(await create("prices", config), ["a", "b", "c"]);
@@ -190,6 +200,14 @@ test("a damaged object interrupts a restore, which continues after a repair or w
   await expectDone("prices --as repaired");
   expect(await recordsOf("repaired")).toEqual(["0 a", "1 b", "2 c"]);
   expect(await settingsOf("repaired")).toMatchObject(config);
+});
+
+test("a slow restore does not say that it waits for itself", async () => {
+  await objectsOf(await create("slow"), ["a"]);
+  const isDue = vi.spyOn(WaitNotices.prototype, "isDue").mockReturnValue(true);
+  onTestFinished(() => isDue.mockRestore());
+  expect(await expectDone("slow --as slow-copy")).not.toContain("cannot be read until");
+  expect(isDue.mock.calls.map(([cause]) => cause)).toContain("restore of slow-copy");
 });
 
 test("an unfinished restore is not offered as a backup of its topic", async () => {

@@ -21,6 +21,8 @@ export interface ConnectionOptions extends TlsOptions, AuthOptions, RegistryOpti
   readonly rack?: string;
   /** Only commands that were declared with `destructive` have it. */
   readonly notice?: ClusterNotice;
+  /** Replaces `clientWarnings`. */
+  readonly logger?: ConnectOptions["logger"];
 }
 
 /** What a profile supplies, and its name as `profile`. */
@@ -99,8 +101,7 @@ export async function useClient<T>(
   const tls = await followTls(cluster);
   const { readAuth } = await import("../access/read-auth.ts");
   const auth = await readAuth(options, process.env, profile);
-  const logger = clientWarnings;
-  const { requestTimeout: requestTimeoutMs } = options;
+  const { requestTimeout: requestTimeoutMs, logger = clientWarnings } = options;
   const client = connect({
     brokers,
     clientId,

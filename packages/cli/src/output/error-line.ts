@@ -69,7 +69,7 @@ export function errorLine(error: unknown, strata = "strata"): string {
 }
 
 function adviceFor({ code, message, details }: CodedError): string | undefined {
-  if (details["subcode"] === SUBCODE.ofImport) return undefined;
+  if (details["subcode"] === SUBCODE.ofImport || details["isOfStore"] === true) return undefined;
   // These two have the subcode of a missing setting only so that the SDK asks again.
   if (details["isImporting"] === true || code === "UNSUPPORTED_VERSION") return undefined;
   const problem = details["certificateProblem"];

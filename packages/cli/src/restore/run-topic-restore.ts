@@ -1,4 +1,4 @@
-import { CodedError, machineClock } from "@stratalog/base";
+import { CodedError, type Logger, machineClock } from "@stratalog/base";
 import { type ArchiveSource, findArchivedTopic } from "@stratalog/broker";
 import type { Stratalog } from "@stratalog/client";
 import { ImportTarget } from "@stratalog/kafka-import";
@@ -8,6 +8,7 @@ import { useStore } from "../cluster/use-store.ts";
 import type { CliContext } from "../commands/cli-context.ts";
 import { selectedCluster, useClient } from "../commands/client-command.ts";
 import type { RestoreTopicOptions } from "../commands/restore-topic-command.ts";
+import { clientWarnings } from "../output/client-warnings.ts";
 import { formatCount, shareBar } from "../output/figures.ts";
 import { loggedProgress } from "../output/logged-progress.ts";
 import { TopicRestore } from "./topic-restore.ts";
@@ -61,7 +62,13 @@ export async function runTopicRestore(
     const next = `add --execute, with --at ${timeText(metadataAtMs)}`;
     note(isExecuted ? `done: ${plan.name} accepts producers` : `nothing was changed: ${next}`);
   };
-  await useStore(options, context, (source) => useClient(options, (client) => run(source, client)));
+  // The SDK's notice of an unfinished restore is meant for the topic's readers.
+  const warn: Logger["warn"] = (fields, message) => {
+    if (fields["cause"] !== `restore of ${options.as ?? name}`)
+      clientWarnings.warn(fields, message);
+  };
+  const cluster = { ...options, logger: { ...clientWarnings, warn } };
+  await useStore(options, context, (source) => useClient(cluster, (client) => run(source, client)));
 }
 
 async function checkedLevel({ admin, call }: ImportTarget): Promise<number> {

@@ -12,7 +12,7 @@ export function readOnlyStore(store: ObjectStore, signal?: AbortSignal): ObjectS
     }
     if (!(error instanceof StoreFailure)) throw error;
     const code = error.isTransient ? "REQUEST_TIMED_OUT" : "INVALID_CONFIG";
-    throw new CodedError(code, error.message, { cause: error });
+    throw new CodedError(code, error.message, { cause: error, details: { isOfStore: true } });
   };
   const refuse = () =>
     Promise.reject(new Error("a restore or recovery must not change any object"));
