@@ -227,6 +227,17 @@ describe.for([undefined, "time"])("with orderBy %s", (order) => {
     },
   );
 
+  it("uses up its attempts only with failures in a row", async () => {
+    for (let value = 0; value < 16; value++) await send(value);
+    let calls = 0;
+    const projection = await project({
+      retry: { backoffMs: 1, attempts: 3 },
+      apply: (records, tx) => (++calls % 3 === 0 ? apply(records, tx) : fail()),
+    });
+    await Promise.race([projection.finished, caughtUp()]);
+    expect(store.rows).toEqual([...Array(16).keys()]);
+  });
+
   it("applies a backlog that does not fit its time limit", async () => {
     for (let value = 0; value < 8; value++) await send(value);
     const slow = (records, tx) => (records.length > 2 ? deferred().promise : apply(records, tx));

@@ -98,7 +98,8 @@ export class StoreTransactions<Key, Value> {
       if (step.signal.aborted) return { kind: "failed", delayMs: 0 };
       const { name, place } = describeStep(group, moves, records);
       const failure = transactionError(name, place, error);
-      const delayMs = retryDelayMs(this.#retry, { attempt, error }, random);
+      const failed = { attempt: retries.failuresInARow + 1, error };
+      const delayMs = retryDelayMs(this.#retry, failed, random);
       if (delayMs === undefined) throw failure;
       retries.onFailed(extent, failure);
       const item = { ...place, name: `projection ${group}: ${name}`, attempt };

@@ -11,6 +11,8 @@ export interface StepExtent {
 export class RetryState {
   /** The number of the next attempt. It counts for all records of the batch that failed first. */
   attempt = 1;
+  /** Only these lengthen the backoff and use up `retry.attempts`. */
+  failuresInARow = 0;
   /** How many records that attempt takes, rounded up to whole stored batches. */
   max: number;
   /** The last failure, until all of its records have been applied. */
@@ -26,7 +28,8 @@ export class RetryState {
 
   onFailed({ end, recordCount }: StepExtent, error: Error): void {
     this.error = error;
-    this.attempt++;
+    this.failuresInARow++;
+    this.attempt = Math.min(this.attempt + 1, this.#limits.attempts);
     if (recordCount === 0) return;
     if (this.#firstFailedEnd === -Infinity) this.#firstFailedEnd = end;
     this.#failedEnd = end;
@@ -37,7 +40,9 @@ export class RetryState {
 
   /** `stored` is the offset afterwards. With `hasTime`, twice the records would fit the time limit. */
   onSucceeded({ end, recordCount }: StepExtent, stored: number, hasTime: boolean): void {
-    if (stored === end && end < this.#failedEnd) return;
+    const isFailureAhead = stored === end && end < this.#failedEnd;
+    if (recordCount > 0 || !isFailureAhead) this.failuresInARow = 0;
+    if (isFailureAhead) return;
     [this.error, this.#failedEnd] = [undefined, -Infinity];
     if (stored !== end || end >= this.#firstFailedEnd)
       [this.attempt, this.#firstFailedEnd] = [1, -Infinity];
