@@ -132,7 +132,9 @@ describe.skipIf(!runs)("behind a proxy", () => {
       await sendMuch(setup);
       const { token } = await setup.writer.access().createToken();
       const counts = await Promise.all(cluster.brokers.map((each) => relayedBytes(each, token)));
-      expect(counts.some((bytes) => bytes > 0)).toBe(layout === "one address");
+      // A client whose direct connection is slow to open also probes the other addresses.
+      const probeBytes = layout === "one address" ? 0 : 100_000;
+      expect(counts.some((bytes) => bytes > probeBytes)).toBe(layout === "one address");
 
       await Promise.all(proxies.map((proxy) => proxy.kill()));
       await Promise.all(proxies.map((proxy) => proxy.start()));
