@@ -10,7 +10,7 @@ import { may } from "./session.ts";
 
 /** Each queue, group and dead-letter topic takes calls of its own, so they are checked in steps. */
 const STEP_ITEMS = 50;
-const STANDSTILL_MS = 1_000;
+const STALL_MS = 1_000;
 
 /** "first" takes one step through each list, which bounds the cost on a large cluster. */
 export type CheckScope = "first" | "all";
@@ -19,7 +19,7 @@ export type CheckScope = "first" | "all";
 export interface Concerns {
   readonly atMs: number;
   readonly queues: readonly QueuePicture[];
-  /** Only those that lag without members, and whose offsets stand still. */
+  /** Only those that lag without members, and whose offsets do not advance. */
   readonly groups: readonly GroupProgress[];
   readonly mailboxes: readonly Mailbox[];
   /** The names of the topics whose restore has not finished. */
@@ -51,7 +51,7 @@ export async function loadConcerns(scope: CheckScope): Promise<Concerns> {
   return {
     atMs: browserClock.wallMs(),
     queues,
-    groups: await standingStill(groups.filter(({ lag }) => lag > 0)),
+    groups: await onlyStalled(groups.filter(({ lag }) => lag > 0)),
     mailboxes,
     restoring: topics.filter(({ isRestoring }) => isRestoring).map(({ name }) => name),
     skippedCount: totalOf<Check<unknown>>(checks, ({ skippedCount }) => skippedCount),
@@ -65,8 +65,8 @@ export async function loadConcerns(scope: CheckScope): Promise<Concerns> {
 }
 
 /** A projection in time order joins no group, so only its moving offsets show that it runs. */
-async function standingStill(groups: readonly GroupProgress[]): Promise<readonly GroupProgress[]> {
-  if (groups.length > 0) await sleep(browserTimers, STANDSTILL_MS);
+async function onlyStalled(groups: readonly GroupProgress[]): Promise<readonly GroupProgress[]> {
+  if (groups.length > 0) await sleep(browserTimers, STALL_MS);
   const { states } = await check(groups, "all", (some) =>
     answered(some.map(({ group: { groupId } }) => callApi("describeGroup", { groupId }))),
   );
