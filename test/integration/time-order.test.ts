@@ -64,6 +64,8 @@ it("a live reader, a replay, its cursors and the command agree on a chain of wri
       .split("\n")
       .map((line) => Number(JSON.parse(line).value)),
   ).toEqual(upTo(103));
+  // The client also logs any wait of two seconds, which depends on the machine's load.
+  expect(lines.filter((line) => !line.startsWith("waiting: "))).toEqual([]);
 });
 
 it("keys are merged too, although their topic has an index", async () => {
