@@ -146,6 +146,7 @@ const RELEASES: readonly string[] = [
   "0.6.0",
   "0.7.0",
   "0.8.0",
+  "0.9.0",
 ];
 
 /** The levels that this build supports. Every build opens the data of every release. */
