@@ -27,7 +27,7 @@ import { addTopicCommand } from "./commands/topic-command.ts";
 import { addTransactionCommand } from "./commands/transaction-command.ts";
 import { addUserCommand } from "./commands/user-command.ts";
 
-const VERSION = "0.8.0";
+const VERSION = "0.9.0";
 
 /** The commands in the order of the help, under its headings. */
 const COMMAND_GROUPS = {
