@@ -3,6 +3,7 @@ import {
   baseOffsetOf,
   baseTimestampOf,
   isControl,
+  isLogAppendTime,
   isSparse,
   type JoinedBatches,
   lastOffsetDeltaOf,
@@ -91,7 +92,14 @@ export class FeedInbox {
     return timeMs === -1 ? baseTimestampOf(batches.bytes, this.#position) : timeMs;
   }
 
-  /** The base offset of the batch with that time. */
+  /** The first timestamp of that batch. It is meaningful only while `nextTimeMs` is finite. */
+  get nextFirstTimeMs(): number {
+    const bytes = this.#first?.batches.bytes;
+    if (bytes === undefined || isLogAppendTime(bytes, this.#position)) return this.nextTimeMs;
+    return baseTimestampOf(bytes, this.#position);
+  }
+
+  /** The base offset of that batch. */
   get nextOffset(): number {
     return this.#first === undefined ? -1 : baseOffsetOf(this.#first.batches.bytes, this.#position);
   }
