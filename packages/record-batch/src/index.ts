@@ -30,6 +30,7 @@ export {
   crcOf,
   endOffsetOf,
   isControl,
+  isLogAppendTime,
   isSparse,
   isTransactional,
   LAST_OFFSET_DELTA_POSITION,
