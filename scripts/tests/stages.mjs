@@ -48,6 +48,7 @@ export function allStages() {
       name: "upgrades",
       about: "the tests against every release, with rolling upgrades and rollbacks under load",
       needs: ["slow", "release"],
+      extras: ["postgres"],
       args: upgrades,
     },
     optIn("long", "slow", "long installations and waits", long),

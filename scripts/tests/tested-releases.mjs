@@ -8,13 +8,13 @@ export const RELEASE_SCRIPT = join(root, "scripts", "release.mjs");
 export const BUILD_MS_MAX = 9 * 60_000;
 
 /**
- * The system tier takes the oldest and the newest release, so that it does not grow with each one.
+ * The system tier takes only the newest release, so that it does not grow with each one.
  * @param {boolean} takesAll
  * @returns {string[]}
  */
 export function testedVersions(takesAll) {
   const releases = JSON.parse(readFileSync(join(root, "scripts", "releases.json"), "utf8"));
-  return (takesAll ? releases : [releases[0], releases.at(-1)]).map(({ version }) => version);
+  return (takesAll ? releases : releases.slice(-1)).map(({ version }) => version);
 }
 
 /**

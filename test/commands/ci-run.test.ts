@@ -1,6 +1,7 @@
 // The branches of .ci/run. Stand-ins for npm, node, git and apt-get record how they were called.
 import { execFileSync, spawnSync } from "node:child_process";
 import {
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -16,7 +17,13 @@ import { repositoryRoot } from "../kit/skips.ts";
 
 /** The only real programs on the PATH, so that the script can install nothing. */
 const REAL = ["bash", "dirname", "env", "id", "mkdir", "mktemp", "rm"];
-const ALL_SUITES = ["npm test", "npm test -- --no-static on Node 26", "npm run test:system"];
+const SCRIPT = join(repositoryRoot, ".ci/run");
+const NODE_DEPENDENT_TESTS = readFileSync(SCRIPT, "utf8").match(/(?<=^ {2})\S+\.test\.ts$/gm);
+const ALL_SUITES = [
+  "npm test",
+  `npm test -- ${NODE_DEPENDENT_TESTS.join(" ")} on Node 26`,
+  "npm run test:system",
+];
 
 interface Machine {
   /** It has a browser and micromamba. */
@@ -24,6 +31,8 @@ interface Machine {
   readonly required?: string;
   /** The one of `ALL_SUITES` that fails. */
   readonly failing?: string;
+  /** The one of `NODE_DEPENDENT_TESTS` that its clone lacks. */
+  readonly missing?: string;
 }
 
 function standIns({ isEquipped, failing }: Machine, folder: string): Record<string, string> {
@@ -41,6 +50,14 @@ function standIns({ isEquipped, failing }: Machine, folder: string): Record<stri
   };
 }
 
+/** Makes a clone that has only the script and the tests that it names. Returns the script's path. */
+function makeClone({ missing }: Machine, folder: string): string {
+  for (const path of [".ci/run", ...NODE_DEPENDENT_TESTS]) {
+    if (path !== missing) cpSync(join(repositoryRoot, path), join(folder, "clone", path));
+  }
+  return join(folder, "clone/.ci/run");
+}
+
 function runCi(machine: Machine, args: string[] = []) {
   const folder = mkdtempSync(join(tmpdir(), "stratalog-ci-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -54,7 +71,7 @@ function runCi(machine: Machine, args: string[] = []) {
   }
   const log = join(folder, "calls");
   const env = { PATH: join(folder, "bin"), CALLS: log, STRATALOG_REQUIRE: machine.required };
-  const result = spawnSync(join(repositoryRoot, ".ci/run"), args, { env, encoding: "utf8" });
+  const result = spawnSync(makeClone(machine, folder), args, { env, encoding: "utf8" });
   const calls = existsSync(log) ? readFileSync(log, "utf8").trim().split("\n") : [];
   return { status: result.status, output: result.stdout + result.stderr, calls };
 }
@@ -98,6 +115,15 @@ it.for([
   const args = part.split(" ");
   expect(runCi({ isEquipped: true }, args)).toMatchObject({ status: 0, calls: [call] });
   expect(runCi({ isEquipped: true, failing: call }, args).status).toBe(1);
+});
+
+it("fails before any test if a test that it names for Node 26 has moved", () => {
+  const missing = NODE_DEPENDENT_TESTS.at(-1);
+  expect(runCi({ isEquipped: true, missing })).toEqual({
+    status: 1,
+    output: expect.stringContaining(`There is no file ${missing}`),
+    calls: [],
+  });
 });
 
 it("refuses an unknown part", () => {

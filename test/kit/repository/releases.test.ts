@@ -7,11 +7,11 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-it("tests the oldest and the newest release, and builds no other", () => {
+it("tests the newest release, and builds no other", () => {
   vi.stubEnv("STRATALOG_REQUIRE", "release");
   vi.stubEnv("STRATALOG_SKIPS", undefined);
-  expect(VERSIONS.filter(isReleaseTested)).toEqual(["0.1.0", LAST_RELEASE.version]);
-  expect(releasedProgram("0.2.0", "a test")).toBeUndefined();
+  expect(VERSIONS.filter(isReleaseTested)).toEqual([LAST_RELEASE.version]);
+  expect(releasedProgram("0.1.0", "a test")).toBeUndefined();
 });
 
 it("tests every release when the slow tests are required", () => {

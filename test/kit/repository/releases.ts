@@ -34,7 +34,7 @@ export function isReleaseTested(version: string): boolean {
     need: "slow",
     isMet: testedVersions(isRequired("slow")).includes(version),
     name: `the tests against release ${version}`,
-    reason: "neither the oldest nor the newest release: `npm run test:all -- upgrades` runs them",
+    reason: "not the newest release: `npm run test:all -- upgrades` runs them",
   });
 }
 
