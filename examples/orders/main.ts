@@ -2,6 +2,7 @@ import { connect } from "@stratalog/client";
 import pg from "pg";
 import { z } from "zod";
 import { startService } from "./service.ts";
+import { stopServer } from "./stop-server.ts";
 
 const env = z
   .object({
@@ -21,9 +22,13 @@ const server = app.listen(env.PORT, env.HOST, (error) => {
   console.log(`listening on port ${env.PORT}`);
 });
 
-for (const signal of ["SIGINT", "SIGTERM"]) {
-  process.once(signal, () => server.close(() => void log.close({ timeoutMs: 5_000 })));
+// Both steps together must fit into the ten seconds after which Docker kills the process.
+async function shutDown(): Promise<void> {
+  await stopServer(server, 3_000);
+  await log.close({ timeoutMs: 5_000 });
 }
+
+for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => void shutDown());
 
 // A rejection ends the process, so that its supervisor starts it again.
 await finished;
