@@ -1,4 +1,4 @@
-import type { Clock } from "@stratalog/base";
+import type { Clock, Timer, Timers } from "@stratalog/base";
 import { publicResult } from "../core/public-result.ts";
 import { ANY_SIZE, type BatchSize } from "../fetch/core/batch-size.ts";
 import type { PartitionRange } from "./core/replay-plan.ts";
@@ -9,7 +9,7 @@ export interface PartitionProgress {
   readonly partition: number;
   /** The offset at which the replay started. */
   readonly start: bigint;
-  /** Every record before this offset has been read. It advances after each finished batch. */
+  /** Every record before this offset has been read. It advances with each batch or report. */
   readonly position: bigint;
   /** The offset at which the replay stops. */
   readonly end: bigint;
@@ -33,10 +33,13 @@ export interface ReplayProgress {
 const INTERVAL_MS = 1_000;
 /** Batches grow only while each is read in less than this share of the interval. */
 const QUICK_SHARE = 0.01;
+/** Reading the clock for every record would slow a quick loop down. */
+const RECORDS_PER_CLOCK_READ = 16;
 
 /** Tracks the progress of a replay and reports it at intervals. */
 export class ProgressMeter {
   readonly #clock: Clock;
+  readonly #timers: Timers | undefined;
   readonly #intervalMs: number;
   readonly #onProgress: ((progress: ReplayProgress) => void) | undefined;
   readonly #ranges = new Map<number, PartitionRange & { position: number }>();
@@ -46,13 +49,18 @@ export class ProgressMeter {
   #reportedMs = Number.NEGATIVE_INFINITY;
   #passedMs = Number.NEGATIVE_INFINITY;
   #joinedMax = 1;
+  #recordsUntilClockRead = RECORDS_PER_CLOCK_READ;
+  #timer: Timer | undefined;
 
   constructor(options: {
     readonly clock: Clock;
+    /** They must not keep the process running, because a replay may be dropped. */
+    readonly timers?: Timers | undefined;
     readonly intervalMs: number | undefined;
     readonly onProgress: ((progress: ReplayProgress) => void) | undefined;
   }) {
     this.#clock = options.clock;
+    this.#timers = options.timers;
     this.#intervalMs = options.intervalMs ?? INTERVAL_MS;
     this.#onProgress = options.onProgress;
   }
@@ -80,7 +88,19 @@ export class ProgressMeter {
     else if (nowMs - this.#reportedMs >= this.#intervalMs) this.#report();
   }
 
-  /** Progress is reported between batches, so a slow reader gets its stored batches one by one. */
+  /**
+   * Whether a loop over single records should call `pass` before its batch ends. The clock is read
+   * when the interval's timer has fired, and every few records for a loop that lets no timer run.
+   */
+  isDueWithinBatch(): boolean {
+    if (this.#onProgress === undefined || --this.#recordsUntilClockRead > 0) return false;
+    this.#recordsUntilClockRead = RECORDS_PER_CLOCK_READ;
+    // Without an interval, there is one report for each batch.
+    if (this.#intervalMs === 0 || this.#isFinished) return false;
+    return this.#clock.monotonicMs() - this.#reportedMs >= this.#intervalMs;
+  }
+
+  /** A reader of batches gets reports only between them, so a slow one gets them as stored. */
   limit(size: BatchSize): BatchSize {
     const isReporting = this.#onProgress !== undefined && this.#unfinishedCount > 0;
     const max = this.#joinedMax;
@@ -97,7 +117,8 @@ export class ProgressMeter {
   }
 
   progress(): ReplayProgress {
-    let [done, total] = [0, 0];
+    let done = 0;
+    let total = 0;
     const partitions = [...this.#ranges.values()].map(({ partition, start, position, end }) => {
       done += position - start;
       total += end - start;
@@ -115,6 +136,11 @@ export class ProgressMeter {
   #report(): void {
     if (this.#onProgress === undefined) return;
     this.#reportedMs = this.#clock.monotonicMs();
+    this.#timer?.cancel();
+    if (this.#intervalMs > 0 && !this.#isFinished) {
+      // A report from the timer itself would show a cursor past a record that is still being handled.
+      this.#timer = this.#timers?.after(this.#intervalMs, () => (this.#recordsUntilClockRead = 0));
+    }
     this.#onProgress(this.progress());
   }
 }

@@ -119,6 +119,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
   [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord<Key, Value, Null>> {
     let current: TopicBatch<Key, Value> | undefined;
     let isDone = false;
+    const { meter } = this.#reader;
     const finish = (): IteratorResult<ConsumedRecord<Key, Value, Null>> => {
       isDone = true;
       this.#reader.scope.close();
@@ -145,6 +146,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
         try {
           // Checked for each record, because a batch may have thousands.
           this.#reader.check();
+          if (meter.isDueWithinBatch() && current !== undefined) this.#reportWithin(current);
           const value = read();
           if (value !== undefined) return Promise.resolve({ done: false, value });
         } catch (error) {
@@ -160,6 +162,10 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
       },
       return: () => Promise.resolve(finish()),
     };
+  }
+
+  #reportWithin({ feed: { partition } }: TopicBatch<Key, Value>): void {
+    this.#reader.meter.pass(partition, this.#reader.positions[partition] ?? 0);
   }
 
   #next(size?: BatchSize): Promise<TopicBatch<Key, Value> | undefined> {

@@ -73,6 +73,7 @@ export class TopicReader<Key, Value> {
     this.scope = owner.scope.droppableChild("replay");
     this.meter = new ProgressMeter({
       clock: cluster.environment.clock,
+      timers: cluster.environment.backgroundTimers,
       intervalMs: options.progressIntervalMs,
       onProgress: options.onProgress,
     });
