@@ -67,6 +67,8 @@ export class PartitionOwner {
   #stuckError: CodedError | undefined;
   #tickTimer: Timer | undefined;
   #isCommitting = false;
+  /** Whether the commit in `leave` has succeeded, or has logged its failure. */
+  #isLastCommitOver = false;
 
   constructor(cluster: Cluster, options: PartitionOwnerOptions) {
     this.#cluster = cluster;
@@ -78,7 +80,10 @@ export class PartitionOwner {
     this.reader = options.reader;
     const { group } = options.settings;
     this.committer = group === undefined ? undefined : new Committer(cluster, group);
-    this.#scope.onClose(() => this.#tickTimer?.cancel());
+    this.#scope.onClose(() => {
+      this.#tickTimer?.cancel();
+      this.#warnOfUnfinishedCommit();
+    });
   }
 
   /** Whether the consumer is closing, so that its reader gets no more records. */
@@ -132,6 +137,7 @@ export class PartitionOwner {
   async leave(timeoutMs: number): Promise<void> {
     this.close();
     if (this.#starting !== undefined) await this.#commitLast(this.#table.positions());
+    this.#isLastCommitOver = true;
     await Promise.all([this.#member?.leave(timeoutMs), this.#leavingAsStuck]);
   }
 
@@ -323,10 +329,21 @@ export class PartitionOwner {
       await committing;
       return true;
     } catch (thrown) {
-      const error = CodedError.from(thrown).message;
-      this.#cluster.environment.logger.warn({ error }, `offsets were not committed: ${error}`);
+      if (!this.#scope.isClosed) this.#warnOfFailedCommit(CodedError.from(thrown).message);
       return false;
     }
+  }
+
+  /** The interrupted commit fails only after `close` has resolved, when the program may be gone. */
+  #warnOfUnfinishedCommit(): void {
+    if (this.#isLastCommitOver || this.committer === undefined) return;
+    if (this.#settings.commit === "manual" || this.transform !== undefined) return;
+    if (this.#table.uncommitted().length === 0) return;
+    this.#warnOfFailedCommit("the time limit of close ran out before a broker confirmed them");
+  }
+
+  #warnOfFailedCommit(error: string): void {
+    this.#cluster.environment.logger.warn({ error }, `offsets were not committed: ${error}`);
   }
 
   async #commitPeriodically(): Promise<void> {
