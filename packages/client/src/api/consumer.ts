@@ -412,7 +412,9 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
       source: this.#source,
       table: this.#table,
       settings,
-      deadLetters: deadLetter && new DeadLetterSink(cluster, deadLetter, group),
+      deadLetters:
+        deadLetter &&
+        new DeadLetterSink(cluster, deadLetter, { group, signal: this.#scope.signal }),
       signal: signals.length === 0 ? undefined : AbortSignal.any(signals),
     };
   }

@@ -22,6 +22,11 @@ export interface AnyCall<S extends ServiceName, M extends UnaryName<S>> {
   readonly maxWaitMs?: number;
   /** Brokers answer it from memory, so the default of that timeout follows their recent answers. */
   readonly isLookUp?: boolean;
+  /**
+   * Whether anyone still waits for a call that several callers share. If not, the call logs no wait
+   * and ends with its current round, whose answer may serve later callers. Default: always.
+   */
+  readonly isAwaited?: () => boolean;
   /** Gets the failure of each round, for a caller that may stop waiting before the call ends. */
   readonly onFailure?: (error: CodedError) => void;
 }

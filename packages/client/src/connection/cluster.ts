@@ -90,7 +90,7 @@ export class Cluster {
     this.#refresher = new MetadataRefresher({
       scope,
       clock: environment.clock,
-      fetch: (topics) => this.#fetchMetadata(topics),
+      fetch: (topics, isAwaited) => this.#fetchMetadata(topics, isAwaited),
     });
   }
 
@@ -148,9 +148,12 @@ export class Cluster {
     }
   }
 
-  /** Refreshes the metadata of topics; calls within a short time share one request. */
+  /**
+   * Refreshes the metadata of topics; calls within a short time share one request. Pass the signal
+   * of whatever needs the answer: retries and warnings go on until that aborts.
+   */
   refresh(topics: readonly string[], signal?: AbortSignal): Promise<void> {
-    return this.scope.race(this.#refresher.refresh(topics), signal);
+    return this.scope.race(this.#refresher.refresh(topics, signal ?? this.scope.signal), signal);
   }
 
   /** Refreshes the list of brokers, without retries or warnings. Skipped before first contact. */
@@ -163,11 +166,11 @@ export class Cluster {
     if (round.ok) this.cache.apply(round.value, clock.monotonicMs());
   }
 
-  /** Refreshes a topic whose metadata is old: it may have more partitions now. */
+  /** Refreshes a topic whose metadata is old: it may have more partitions now. Nothing waits for it. */
   refreshIfOld(topic: KnownTopic, nowMs: number, ageMs = METADATA_AGE_MS): void {
     if (nowMs - topic.askedMs < ageMs) return;
     topic.askedMs = nowMs;
-    this.refresh([topic.name]).catch(() => {
+    this.#refresher.refresh([topic.name]).catch(() => {
       // The known metadata still works; the next refresh is due after the same time.
     });
   }
@@ -245,7 +248,9 @@ export class Cluster {
     const startMs = clock.monotonicMs();
     const budgetMs = call.timeoutMs ?? this.options.requestTimeoutMs;
     let error: CodedError | undefined;
+    const { isAwaited = () => true } = call;
     const noteWait = (): void => {
+      if (!isAwaited()) return;
       // A client that does not wait fails soon, with an error that names the reason.
       if (!this.firstContact.isPatient(error) && error !== undefined) return;
       // Unreachable brokers are one cause, for all methods.
@@ -256,6 +261,7 @@ export class Cluster {
     const noteTimer = timers.after(WAIT_LOGGED_MS + (call.maxWaitMs ?? 0), noteWait);
     const deadlineMs = startMs + budgetMs;
     const leftMs = (): number => {
+      if (!isAwaited()) return 0;
       const contactMs = this.firstContact.limitMs(budgetMs, error);
       return startMs + contactMs - clock.monotonicMs();
     };
@@ -293,14 +299,15 @@ export class Cluster {
   }
 
   /** A custom transport has no check of addresses, so this skips another cluster's response. */
-  async #fetchMetadata(topics: readonly string[]): Promise<void> {
+  async #fetchMetadata(topics: readonly string[], isAwaited: () => boolean): Promise<void> {
+    // One broker's metadata may be behind, so each request goes to the next broker.
+    const call = { ...HELLO, request: { topics }, order: "rotate", isAwaited } as const;
     for (let others = this.cache.addresses().length - 1; ; others--) {
-      // One broker's metadata may be behind, so each request goes to the next broker.
-      const response = await this.callAny({ ...HELLO, request: { topics }, order: "rotate" });
+      const response = await this.callAny(call);
       this.#router.checkEntries(response);
       try {
         this.cache.apply(response, this.environment.clock.monotonicMs());
-        for (const name of topics) this.waits.noteTopic(name, this.cache);
+        if (isAwaited()) for (const name of topics) this.waits.noteTopic(name, this.cache);
         return;
       } catch (error) {
         if (others <= 0) throw error;

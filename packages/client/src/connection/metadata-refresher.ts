@@ -5,8 +5,8 @@ import type { Scope } from "../runtime/scope.ts";
 export interface RefresherOptions {
   readonly scope: Scope;
   readonly clock: Clock;
-  /** Asks a broker and applies its answer. */
-  readonly fetch: (topics: readonly string[]) => Promise<void>;
+  /** Asks a broker and applies its answer. `isAwaited` says whether a caller still waits for it. */
+  readonly fetch: (topics: readonly string[], isAwaited: () => boolean) => Promise<void>;
 }
 
 /** Refreshes start at least this far apart. */
@@ -20,6 +20,8 @@ const TOPICS_PER_REQUEST = 1_000;
 export class MetadataRefresher {
   readonly #options: RefresherOptions;
   readonly #wanted = new Set<string>();
+  /** The signals of the callers that wait for the next refresh. */
+  readonly #signals = new Set<AbortSignal>();
   #running: Promise<void> | undefined;
   #next: Promise<void> | undefined;
   #lastStartMs = Number.NEGATIVE_INFINITY;
@@ -28,9 +30,13 @@ export class MetadataRefresher {
     this.#options = options;
   }
 
-  /** Resolves when requests that were sent after this call have answered for all of `topics`. */
-  refresh(topics: readonly string[]): Promise<void> {
+  /**
+   * Resolves when requests that were sent after this call have answered for all of `topics`. The
+   * caller counts as waiting until `signal` aborts, and without one it does not wait.
+   */
+  refresh(topics: readonly string[], signal?: AbortSignal): Promise<void> {
     for (const topic of topics) this.#wanted.add(topic);
+    if (signal !== undefined) this.#signals.add(signal);
     this.#next ??= this.#runNext();
     return this.#next;
   }
@@ -49,16 +55,18 @@ export class MetadataRefresher {
     this.#lastStartMs = clock.monotonicMs();
     const topics = [...this.#wanted];
     this.#wanted.clear();
-    const running = this.#fetchAll(topics);
+    const signals = [...this.#signals];
+    this.#signals.clear();
+    const running = this.#fetchAll(topics, () => signals.some(({ aborted }) => !aborted));
     this.#running = running;
     this.#next = undefined;
     await running;
   }
 
-  async #fetchAll(topics: string[]): Promise<void> {
+  async #fetchAll(topics: string[], isAwaited: () => boolean): Promise<void> {
     // A request without topics still refreshes the brokers.
     do {
-      await this.#options.fetch(topics.splice(0, TOPICS_PER_REQUEST));
+      await this.#options.fetch(topics.splice(0, TOPICS_PER_REQUEST), isAwaited);
     } while (topics.length > 0);
   }
 }

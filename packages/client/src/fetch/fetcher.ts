@@ -226,7 +226,9 @@ export class Fetcher {
   }
 
   #findLeaders(topics: readonly string[]): void {
-    const refreshed = this.#cluster.refresh(topics).then(() => undefined, permanentFailure);
+    const refreshed = this.#cluster
+      .refresh(topics, this.#scope.signal)
+      .then(() => undefined, permanentFailure);
     void refreshed.then((failure) => {
       for (const feed of this.#feeds) {
         const error = failure ?? this.#cluster.cache.topicError(feed.topic);
@@ -322,7 +324,7 @@ export class Fetcher {
     const isNewLeader = cache.applyHint(feed.topic, feed.partition, error.details);
     if (!isNewLeader) {
       cache.forgetLeader(feed.topic, feed.partition, feed.brokerId);
-      this.#cluster.refresh([feed.topic]).catch(() => {
+      this.#cluster.refresh([feed.topic], this.#scope.signal).catch(() => {
         // The next attempt finds no leader and refreshes again.
       });
     }

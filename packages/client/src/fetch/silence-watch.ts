@@ -60,7 +60,7 @@ export class SilenceWatch {
       this.#dueMs = nowMs + this.#pauseMs;
       this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX);
     } else if ((await this.#areAlive(silent)) || scope.isClosed) return;
-    await cluster.refresh([...new Set(silent.map(({ topic }) => topic))]);
+    await cluster.refresh([...new Set(silent.map(({ topic }) => topic))], scope.signal);
     onRefreshed(silent);
   }
 

@@ -36,13 +36,20 @@ export class DeadLetterSink implements DeadLetterSender {
   readonly #cluster: Cluster;
   readonly #options: DeadLetterOptions;
   readonly #group: string;
+  readonly #signal: AbortSignal;
   readonly #partitionCounts = new Map<string, Promise<number>>();
   #producer: RecordProducer | undefined;
 
-  constructor(cluster: Cluster, options: DeadLetterOptions, group: string | undefined) {
+  /** The consumer's `signal` aborts when it has closed. */
+  constructor(
+    cluster: Cluster,
+    options: DeadLetterOptions,
+    consumer: { readonly group: string | undefined; readonly signal: AbortSignal },
+  ) {
     this.#cluster = cluster;
     this.#options = options;
-    this.#group = group ?? "";
+    this.#group = consumer.group ?? "";
+    this.#signal = consumer.signal;
   }
 
   /**
@@ -152,16 +159,17 @@ export class DeadLetterSink implements DeadLetterSender {
   }
 
   async #findOrCreate(topic: string, origin: string): Promise<number> {
+    const signal = this.#signal;
     if (this.#options.create ?? true) {
-      const partitions = (await this.#cluster.topic(origin)).leaders.length;
-      await this.#cluster.refresh([topic]);
+      const partitions = (await this.#cluster.topic(origin, signal)).leaders.length;
+      await this.#cluster.refresh([topic], signal);
       if (this.#cluster.cache.topic(topic) === undefined) {
         const config = { "max.message.bytes": String(MESSAGE_BYTES_MAX) };
         const wanted = { name: topic, partitions, config, ifNotExists: true };
-        await createTopic(this.#cluster, wanted, {});
+        await createTopic(this.#cluster, wanted, { signal });
       }
     }
-    return (await this.#cluster.topic(topic)).leaders.length;
+    return (await this.#cluster.topic(topic, signal)).leaders.length;
   }
 }
 

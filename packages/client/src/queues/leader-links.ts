@@ -36,6 +36,7 @@ export class LeaderLinks {
   readonly #silentMsMax: number;
   readonly #startedMs: number;
   readonly #stopWatching: () => void;
+  readonly #closed = new AbortController();
   /** The links of leaders that have accepted the worker. */
   serving: readonly WorkLink[] = [];
   /** Whether the worker has ever been able to get jobs. */
@@ -46,7 +47,6 @@ export class LeaderLinks {
   #attempt = 0;
   #isRefreshing = false;
   #timer: Timer | undefined;
-  #isClosed = false;
 
   constructor(
     cluster: Cluster,
@@ -134,7 +134,7 @@ export class LeaderLinks {
   }
 
   close(): void {
-    this.#isClosed = true;
+    this.#closed.abort();
     this.#stopWatching();
     this.#timer?.cancel();
     for (const link of this.#links.values()) link.end();
@@ -210,7 +210,7 @@ export class LeaderLinks {
   }
 
   #refreshSoon(): void {
-    if (this.#isRefreshing || this.#isClosed) return;
+    if (this.#isRefreshing || this.#closed.signal.aborted) return;
     this.#isRefreshing = true;
     const { timers, random } = this.#cluster.environment;
     const waitMs = backoffMs(LEADER_BACKOFF, ++this.#attempt, random);
@@ -221,13 +221,13 @@ export class LeaderLinks {
     const cluster = this.#cluster;
     let failure: CodedError | undefined;
     try {
-      await cluster.refresh([this.#topic]);
+      await cluster.refresh([this.#topic], this.#closed.signal);
       failure = cluster.cache.topicError(this.#topic);
     } catch (error) {
       // The cluster has logged that it is not reached, and the next tick tries again.
       failure = CodedError.from(error);
     }
-    if (this.#isClosed) return;
+    if (this.#closed.signal.aborted) return;
     this.#isRefreshing = false;
     this.#lastError = failure ?? this.#lastError;
     this.#refreshedMs = cluster.environment.clock.monotonicMs();
